@@ -67,7 +67,7 @@ class RecordWriter {
   // `out` must outlive it.
   RecordWriter(Run& out, RecordBase base) : out_(out), base_(base) {}
 
-  // Of an author that has none yet, and gets the next one.
+  // An author that has none yet gets the next one.
   static constexpr uint32_t kNoNumber = 0xffffffff;
   // The parts of a record. `before` and `parent`: null if there is none. `author`: its number, and then
   // change.author is not looked at. `shared`: the path begins with so many bytes of the last record's.

@@ -67,7 +67,7 @@ class ClientTable {
   LargeRequests& large_requests_;
   std::unordered_map<ConnectionId, std::unique_ptr<ClientConnection>> by_id_;
   std::unordered_map<SessionId, ClientConnection*> by_session_;
-  // Of each: a client that sends many requests at once is looked for again and again.
+  // A client that sends many requests at once is looked for again and again, in each of them.
   ClientConnection* last_found_ = nullptr;
   ClientConnection* last_serving_ = nullptr;
   std::vector<ConnectionId> due_;
