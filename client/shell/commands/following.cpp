@@ -95,7 +95,7 @@ void run_for_event(Shell& shell, std::string_view event, const std::string& path
 
 ExitCode follow_changes(Shell& shell, const Arguments& arguments, int64_t limit, const std::string& command) {
   const std::string& path = arguments.at(0);
-  const auto from = parse_when(arguments.text(kFromFlag.name), clock_ms());
+  const auto from = parse_when(arguments.text(kFromPointFlag.name), clock_ms());
   if (!from) return shell.wrong_usage("--from: " + from.fault().message);
   // Says why, if this server cannot tell it.
   PastQuery query;

@@ -9,7 +9,7 @@
 
 namespace paddock::client::shell {
 
-inline constexpr FlagSpec kFromFlag{
+inline constexpr FlagSpec kFromPointFlag{
     "--from", "WHEN",
     "begin there: \"10 min ago\", 14:30, a zxid like 0x1f; whole transactions, with what has changed"};
 

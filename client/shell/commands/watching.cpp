@@ -104,7 +104,7 @@ ExitCode watch(Shell& shell, const Arguments& arguments) {
   if (!limit) return shell.wrong_usage(limit.fault().message);
   const std::string& path = arguments.at(0);
   const int64_t most = limit.value().value_or(INT64_MAX);
-  if (arguments.has(kFromFlag.name)) {
+  if (arguments.has(kFromPointFlag.name)) {
     if (arguments.has("-m"))
       return shell.wrong_usage("--from and -m exclude each other: it tells of all that is below");
     return follow_changes(shell, arguments, most, arguments.text("--exec"));
@@ -155,7 +155,7 @@ Family watching_commands() {
                .summary = "print the changes of a node and below, until Ctrl-C",
                .flags = {{"-n", "COUNT", "end after that many events"},
                          kModeFlag,
-                         kFromFlag,
+                         kFromPointFlag,
                          {"--exec", "COMMAND",
                           "run it with sh for each event: $PADDOCK_EVENT, $PADDOCK_PATH, $PADDOCK_ZXID"}},
                .examples = {"watch /app", "watch -n 1 /app/lock", "watch --from \"10 min ago\" /app",
