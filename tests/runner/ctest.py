@@ -32,6 +32,11 @@ def ran_out_of_patience(status, output):
     return bool(status == "Timeout" or HUNG.search(output) or exceptions) and all(IMPATIENT.search(name) or NOT_STARTED.search(said) for name, said in exceptions)
 
 
+def named(names):
+    """The arguments with which ctest runs just these tests."""
+    return ["-R", "^(" + "|".join(map(re.escape, names)) + ")$"]
+
+
 class Ctest:
     def __init__(self, jobs=None):
         self.jobs = jobs or os.cpu_count()
@@ -47,7 +52,7 @@ class Ctest:
             if os.environ.get("CI") and ran_out_of_patience(status, output):
                 print(f"{name} ran out of patience: once more, alone", flush=True)
                 self.tried_again.append(name)
-                again = self._run_once(["-R", f"^{re.escape(name)}$"])
+                again = self._run_once(named([name]))
                 status = again[name][0] if name in again else None
             if status:
                 self.failed[name] = status
@@ -86,7 +91,7 @@ class Ctest:
         for name, status in self.failed.items():
             print(f"\nFAILED: {name} ({status})")
         if not self.failed:
-            print(f"\n{len(self.seconds)} tests passed")
+            print(f"\n{len(self.seconds) - len(self.skipped)} tests passed")
         sys.stdout.flush()
 
 

@@ -12,7 +12,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from change import TOP, new_files
+from change import TOP, git, new_files
 
 TIDY = TOP / "build/tidy"
 
@@ -29,11 +29,23 @@ def ruff():
     return f"{fetched.stdout.strip()}/bin/ruff" if fetched.returncode == 0 else None
 
 
+def source_with(path):
+    """A .cpp file that is this file, or includes it through as few headers as possible."""
+    reached = [path]
+    for each in reached:
+        if each.endswith(".cpp"):
+            return each
+        users = git("grep", "-lF", f'#include "{each}"', "--", "*.cpp", "*.h").split()
+        users += git("grep", "-lF", f'#include "{Path(each).name}"', "--", str(Path(each).parent)).split()
+        reached.extend(user for user in users if user not in reached)
+    return path
+
+
 def compiled_with(files):
     """The units that hold any of these files, in a build without precompiled headers. Most units join several files."""
     subprocess.run(["cmake", "-S", TOP, "-B", TIDY, "-G", "Ninja", "-DCMAKE_CXX_COMPILER=clang++", "-DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON",
                     "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON"], check=True, stdout=subprocess.DEVNULL)
-    wanted = {str(TOP / path) for path in files}
+    wanted = {str(TOP / source_with(path)) for path in files}
     units = {entry["file"] for entry in json.loads((TIDY / "compile_commands.json").read_text())}
     return [unit for unit in sorted(units)
             if wanted & {unit, *(re.findall(r'^#include "(.*)"', Path(unit).read_text(), re.MULTILINE) if unit.endswith("_cxx.cxx") else [])}]
@@ -41,7 +53,8 @@ def compiled_with(files):
 
 def tidy(sources):
     """Only what these files say is judged, whatever else their units hold."""
-    lines = json.dumps([{"name": str(TOP / path)} for path in sources])
+    # clang-tidy compares the ends of names: the compiler finds a header through the link in its room's include folder.
+    lines = json.dumps([{"name": f"/{path}"} for path in sources])
     command = ["clang-tidy", "-p", TIDY, "--quiet", "--warnings-as-errors=*", "--header-filter=.*", f"--line-filter={lines}"]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         return list(pool.map(lambda unit: complaints([*command, unit]), compiled_with(sources)))

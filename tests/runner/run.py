@@ -1,4 +1,5 @@
 """Builds and runs a choice of the tests: `scripts/test` says how to call it."""
+import os
 import subprocess
 import sys
 import tempfile
@@ -8,6 +9,7 @@ from ctest import TOP, Ctest
 
 # What the quick tests start, besides the unit tests.
 QUICK_TARGETS = ["paddockd", "paddock", "unit_tests", "quick_programs"]
+LONG_TESTS_AT_ONCE = 2  # for each processor: most of them wait for timers and disks
 
 
 def build(preset, *targets):
@@ -29,7 +31,7 @@ def main(arguments, marker):
         build("release")
         choice = arguments
     print(f"built in {(time.monotonic() - started) / 60:.1f} minutes", flush=True)
-    run = Ctest()
+    run = Ctest(LONG_TESTS_AT_ONCE * os.cpu_count() if arguments == ["--all"] else None)
     passed = run.run(choice)
     subprocess.run([TOP / "scripts/slowest", TOP / "build", marker], check=True)
     run.print_summary()

@@ -11,7 +11,7 @@ import sys
 import time
 
 from change import changed_files, git
-from ctest import Ctest, tests
+from ctest import Ctest, named, tests
 from run import build
 
 ALWAYS = "new_files_tidy"  # at once over if there are no new files
@@ -66,7 +66,7 @@ def main():
     parser.add_argument("--list", action="store_true", help="only say what would run")
     options = parser.parse_args()
     deadline = time.monotonic() + options.minutes * 60
-    if not options.list:
+    if not options.list and options.minutes > 0:  # on a slow machine the quick tests have taken all the time
         build("release")
     tree = git("rev-parse", "HEAD^{tree}")
     names = due(tests(), changed_files(), tree)
@@ -75,9 +75,11 @@ def main():
     if options.list:
         return 0
     run = Ctest()
+    names.remove(ALWAYS)
+    run.run(named([ALWAYS]))
     while names and time.monotonic() < deadline:
         now, names = names[:AT_ONCE], names[AT_ONCE:]
-        run.run(["-R", "^(" + "|".join(map(re.escape, now)) + ")$"])
+        run.run(named(now))
     if names:
         print(f"\nnot reached: {' '.join(names)}")
     run.print_summary()

@@ -2,7 +2,9 @@
 """What may be tried again, and what is due."""
 import unittest
 
+from change import git
 from ctest import RESULT, ran_out_of_patience
+from lint import source_with
 from share import due
 
 TOO_LATE = """Traceback (most recent call last):
@@ -67,6 +69,14 @@ class Due(unittest.TestCase):
             self.assertFalse({"kill", "interop_fetch", "tickets_self"} & set(names))
         self.assertTrue(any("interop_killed_3.9.5" in names for names in orders))
         self.assertIn("tickets_self", due(KNOWN, ["tests/harness/wire.py"], "1"))
+
+
+@unittest.skipUnless(git("rev-parse", "HEAD"), "without git no file is new")
+class Lint(unittest.TestCase):
+    def test_a_header_without_a_source_of_its_own_is_checked_with_a_source_that_includes_it(self):
+        self.assertEqual(source_with("server/past/run.cpp"), "server/past/run.cpp")
+        self.assertRegex(source_with("server/past/image.h"), r"^server/past/\w+\.cpp$")
+        self.assertRegex(source_with("tests/compat/libraries/cpp/stages.h"), r"^tests/compat/libraries/cpp/\w+\.cpp$")
 
 
 if __name__ == "__main__":
