@@ -1,4 +1,4 @@
-paddock_pch(paddock_pch_std HEADERS <span> <variant> LINKS fmt::fmt)
+paddock_pch(paddock_pch_std LINKS fmt::fmt)
 
 paddock_room(protocol/base LINKS fmt::fmt)
 paddock_room(protocol/jute LINKS protocol/base Boost::headers)

@@ -1,6 +1,7 @@
 find_package(Catch2 2.13 REQUIRED)
 
 paddock_pch(paddock_pch_test HEADERS <catch2/catch.hpp> LINKS fmt::fmt Catch2::Catch2 paddock_test_flags)
+paddock_pch(paddock_pch_test_client HEADERS <boost/asio.hpp> LINKS paddock_asio paddock_test_flags)
 add_library(paddock_test_main STATIC test_main.cpp)
 target_link_libraries(paddock_test_main PUBLIC Catch2::Catch2 fmt::fmt paddock_test_flags)
 

@@ -8,7 +8,7 @@
 namespace paddock::sasl {
 namespace {
 
-std::string quoted(std::string_view text) {
+std::string quoted_string(std::string_view text) {
   std::string all = "\"";
   for (const char c : text) {
     if (c == '"' || c == '\\') all += '\\';
@@ -67,8 +67,8 @@ Result<std::string> DigestMd5Client::answer(std::string_view challenge) {
   return fmt::format(
       "charset=utf-8,username={},realm={},nonce={},nc=00000001,cnonce={},digest-uri={},maxbuf=65536,"
       "response={},qop=auth",
-      quoted(user_), quoted(parts.realm), quoted(parts.nonce), quoted(cnonce_), quoted(uri),
-      digest_response(parts, "AUTHENTICATE"));
+      quoted_string(user_), quoted_string(parts.realm), quoted_string(parts.nonce), quoted_string(cnonce_),
+      quoted_string(uri), digest_response(parts, "AUTHENTICATE"));
 }
 
 }  // namespace paddock::sasl

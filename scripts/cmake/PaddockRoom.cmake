@@ -17,6 +17,13 @@ function(paddock_unity target)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ${PADDOCK_UNITY} UNITY_BUILD_BATCH_SIZE ${PADDOCK_UNITY_BATCH})
 endfunction()
 
+# Each unit instantiates the templates of Asio, JSON and CLI11 anew, which takes longer than its own code. So their users have
+# larger units. The hot path keeps small ones: the compiler inlines less in a large unit.
+function(paddock_large_units)
+  math(EXPR files "${PADDOCK_UNITY_BATCH} * 5 / 2")
+  set_target_properties(${ARGN} PROPERTIES UNITY_BUILD_BATCH_SIZE ${files})
+endfunction()
+
 function(paddock_target_name room result)
   string(REPLACE "/" "_" name "${room}")
   if(TARGET ${name})
@@ -74,8 +81,9 @@ function(paddock_headers room header)
 endfunction()
 
 # Precompiled headers, each compiled once and reused. HEADERS are those besides what everybody uses.
-set(PADDOCK_PCH_BASE <algorithm> <cstdint> <functional> <map> <memory> <optional> <string> <string_view> <unordered_map>
-  <utility> <vector> <fmt/core.h>)
+set(PADDOCK_PCH_BASE <algorithm> <charconv> <chrono> <condition_variable> <cstdint> <deque> <filesystem> <functional> <map>
+  <memory> <mutex> <optional> <set> <span> <string> <string_view> <thread> <unordered_map> <unordered_set> <utility> <variant>
+  <vector> <fmt/format.h>)
 file(GENERATE OUTPUT "${CMAKE_BINARY_DIR}/pch/empty.cpp" CONTENT "")
 function(paddock_pch name)
   cmake_parse_arguments(ARG "" "" "HEADERS;LINKS" ${ARGN})

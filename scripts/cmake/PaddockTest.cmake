@@ -3,10 +3,9 @@
 # One Catch2 program per room. ctest runs it whole: starting a process per case costs more than the cases.
 # Half of a build is the tests' own files; better code would save them less time than it costs to make.
 add_library(paddock_test_flags INTERFACE)
-# There gcc 12 believes that a std::string is read and written beyond its buffer.
-target_compile_options(paddock_test_flags INTERFACE
-  $<$<CONFIG:Debug>:-O0>
-  $<$<AND:$<CONFIG:RelWithDebInfo>,$<CXX_COMPILER_ID:GNU>>:-O1;-Wno-stringop-overread;-Wno-stringop-overflow;-Wno-array-bounds>)
+target_compile_options(paddock_test_flags INTERFACE -O0)
+target_compile_definitions(paddock_test_flags INTERFACE CATCH_CONFIG_FAST_COMPILE)
+
 function(paddock_test)
   cmake_parse_arguments(ARG "" "NAME" "SOURCES;LINKS;LABELS" ${ARGN})
   set(target "test_${ARG_NAME}")
@@ -17,4 +16,12 @@ function(paddock_test)
   paddock_link(${target} PRIVATE ${ARG_LINKS})
   add_test(NAME ${ARG_NAME} COMMAND ${target} -d yes)
   set_tests_properties(${ARG_NAME} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT 900)
+endfunction()
+
+# paddock_test_client(agent SOURCES agent.cpp LINKS client/recipes): a program that a black-box test starts.
+function(paddock_test_client target)
+  cmake_parse_arguments(ARG "" "" "SOURCES;LINKS" ${ARGN})
+  add_executable(${target} ${ARG_SOURCES})
+  target_precompile_headers(${target} REUSE_FROM paddock_pch_test_client)
+  paddock_link(${target} PRIVATE paddock_test_flags ${ARG_LINKS})
 endfunction()

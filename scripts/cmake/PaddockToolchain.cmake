@@ -23,6 +23,8 @@ add_compile_options(-Wall -Wextra -Werror)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # gcc 12 takes the operator delete of Asio's coroutine frames for one that does not fit their operator new.
   add_compile_options(-Wno-mismatched-new-delete)
+  # The compiler collects its garbage from 512 MiB on, not from 128. The code is the same, and takes less time to make.
+  add_compile_options(--param=ggc-min-heapsize=524288)
   if(PADDOCK_UNITY)
     # In files compiled as one it takes coroutine frames of lambdas for types that others could see, and a moved
     # std::variant for one that was never set.
@@ -59,8 +61,9 @@ endif()
 
 find_program(PADDOCK_CCACHE ccache)
 if(PADDOCK_CCACHE)
-  # The sloppiness settings are what ccache's manual asks for with precompiled headers.
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
+  # The sloppiness settings are what ccache's manual asks for with precompiled headers. Large pages spare the compiler
+  # page faults, which are dear in a virtual machine.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864
     CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
     CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${PADDOCK_CCACHE})
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")

@@ -36,9 +36,7 @@ set(client_tour_files asynchronous blocking calls changes chroot creates crowds 
   main moves moving multis operations persistent_watches raw_requests read_only rearms reconfigures reconnects record recovers
   renews rights session tls tokens watches)
 list(TRANSFORM client_tour_files REPLACE "(.+)" "libraries/cpp/\\1.cpp")
-add_executable(client_tour ${client_tour_files})
-target_precompile_headers(client_tour REUSE_FROM paddock_pch_asio)
-paddock_link(client_tour PRIVATE client)
+paddock_test_client(client_tour SOURCES ${client_tour_files} LINKS client)
 
 # What the libraries do with Paddock, they do with Apache ZooKeeper.
 foreach(language C Java)

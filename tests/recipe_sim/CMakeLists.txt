@@ -2,6 +2,8 @@
 file(GLOB recipe_sim_sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.cpp")
 add_executable(recipe_sim ${recipe_sim_sources})
 target_precompile_headers(recipe_sim REUSE_FROM paddock_pch_asio)
+paddock_unity(recipe_sim)
+paddock_large_units(recipe_sim)
 paddock_export_path(recipe_sim PRIVATE tests/recipe_sim)
 paddock_link(recipe_sim PRIVATE client/recipes client)
 target_link_libraries(recipe_sim PRIVATE paddock_sim CLI11::CLI11)

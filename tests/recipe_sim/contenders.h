@@ -3,11 +3,17 @@
 #pragma once
 
 #include "tests/recipe_sim/seat.h"
+#include "tests/sim/rules.h"
 
 namespace paddock::recipe_sim {
 
 // Begins what a program does with the recipe of this name (plan.h).
 void contend(Program& program, Stage& stage, const std::string& recipe);
+
+// The committed transactions, whatever a client has heard of them.
+inline const sim::Chronicle& truth(Seat& seat) {
+  return seat.stage().world.rules->chronicle();
+}
 
 // In hold_contenders.cpp
 Async<void> use_lock(Seat seat);

@@ -20,8 +20,7 @@ recipes::LockOptions options_of(Seat& seat, recipes::Naming naming) {
 
 // When the node was made that stands for it; 0: it is gone.
 Zxid birth(Seat& seat, const Hold& hold) {
-  const sim::Chronicle& truth = seat.stage().world.rules->chronicle();
-  const auto stat = truth.stat(hold.path(), truth.last());
+  const auto stat = truth(seat).stat(hold.path(), truth(seat).last());
   return Zxid{stat ? stat->czxid : 0};
 }
 

@@ -10,10 +10,6 @@
 namespace paddock::recipe_sim {
 namespace {
 
-const sim::Chronicle& truth(Seat& seat) {
-  return seat.stage().world.rules->chronicle();
-}
-
 bool has_node_below(Seat& seat, std::string_view directory) {
   const znode::Tree& tree = truth(seat).state().tree();
   const auto nodes = tree.ephemerals_of(seat.zk()->session_id().value);

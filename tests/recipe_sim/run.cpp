@@ -17,8 +17,8 @@
 namespace paddock::recipe_sim {
 namespace {
 
-constexpr int kMostAtOnce = 100'000;      // events
-constexpr int64_t kLongest_ms = 120'000;  // of the faults
+constexpr int kMostEventsAtOnce = 100'000;  // events
+constexpr int64_t kLongest_ms = 120'000;    // of the faults
 constexpr int64_t kLookEvery_ns = 20'000'000;
 
 class Run {
@@ -129,7 +129,7 @@ class Run {
     const bool stepped = world_.scheduler.step(end);
     stage_.court.raise();
     at_once_ = world_.scheduler.now() == before ? at_once_ + 1 : 0;
-    sim::require(at_once_ < kMostAtOnce, "R9", "time stands still at {} ms", before.ms());
+    sim::require(at_once_ < kMostEventsAtOnce, "R9", "time stands still at {} ms", before.ms());
     return stepped;
   }
 

@@ -11,10 +11,6 @@ namespace {
 using recipes::ServiceInstance;
 using recipes::ServiceRegistration;
 
-const sim::Chronicle& truth(Seat& seat) {
-  return seat.stage().world.rules->chronicle();
-}
-
 // What all programs offer now.
 recipes::InstancePicker::Instances offered(Seat& seat) {
   recipes::InstancePicker::Instances all;

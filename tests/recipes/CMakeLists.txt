@@ -6,9 +6,7 @@ if(NOT PADDOCK_PYTHON)
 endif()
 
 foreach(agent agent sharing_agent)
-  add_executable(${agent} ${agent}.cpp)
-  target_precompile_headers(${agent} REUSE_FROM paddock_pch_asio)
-  paddock_link(${agent} PRIVATE client/recipes)
+  paddock_test_client(${agent} SOURCES ${agent}.cpp LINKS client/recipes)
 endforeach()
 
 add_custom_target(client_programs DEPENDS agent sharing_agent client_tour)

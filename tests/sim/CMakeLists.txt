@@ -6,6 +6,7 @@ list(FILTER sim_sources EXCLUDE REGEX "(_test|/main)\\.cpp$")
 
 add_library(paddock_sim STATIC ${sim_sources})
 target_precompile_headers(paddock_sim REUSE_FROM paddock_pch_std)
+paddock_unity(paddock_sim)
 paddock_export_path(paddock_sim PUBLIC tests/sim)
 paddock_link(paddock_sim PUBLIC server/replica server/store client/session tests/disks tests/registers fmt::fmt CLI11::CLI11)
 

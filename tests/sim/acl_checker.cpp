@@ -12,10 +12,6 @@ namespace {
 
 using client::OpCode;
 
-Zxid before(Zxid zxid) {
-  return Zxid{zxid.value - 1};
-}
-
 }  // namespace
 
 std::optional<AclChecker::Demand> AclChecker::demand_of(const Operation& asked) {

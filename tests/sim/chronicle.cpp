@@ -11,12 +11,6 @@
 namespace paddock::sim {
 namespace {
 
-class Nobody : public znode::WatchSink {
- public:
-  void deliver(ConnectionId, client::EventType, std::string_view, int64_t,
-               const jute::Vector<client::Acl>*) override {}
-};
-
 NodeThen decode_node(std::string_view bytes) {
   NodeThen node;
   jute::Reader reader(bytes);
@@ -66,7 +60,7 @@ const Committed& Chronicle::append(Zxid zxid, const Bytes& bytes) {
   entry.session = SessionId{txn->header.session_id};
   entry.cxid = txn->header.cxid;
   entry.type = static_cast<client::OpCode>(txn->header.type);
-  Nobody nobody;
+  NoWatchers nobody;
   znode::ApplyResult result;
   state_->apply(*txn, watches_, nobody, result);
   require(!result.digest_mismatch, "Z12", "{:#x} does not give the digest that its leader predicted",

@@ -26,6 +26,18 @@
 
 namespace paddock::sim {
 
+// The point of the chronicle at which a transaction is not applied yet.
+inline Zxid before(Zxid zxid) {
+  return Zxid{zxid.value - 1};
+}
+
+// For a checker's own copy of the state, which no client watches.
+class NoWatchers : public znode::WatchSink {
+ public:
+  void deliver(ConnectionId, client::EventType, std::string_view, int64_t,
+               const jute::Vector<client::Acl>*) override {}
+};
+
 struct Committed {
   Zxid zxid;
   Bytes txn;

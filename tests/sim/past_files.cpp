@@ -14,10 +14,6 @@ namespace {
 
 using Change = std::pair<Zxid, std::string>;
 
-Zxid before(Zxid zxid) {
-  return Zxid{zxid.value - 1};
-}
-
 // Each server makes the node of the configuration by itself.
 bool is_servers_own(std::string_view path) {
   return path.starts_with("/zookeeper");

@@ -5,6 +5,7 @@
 
 #include "protocol/jute/codec.h"
 #include "protocol/txn/txn.h"
+#include "tests/sim/chronicle.h"
 #include "tests/sim/snapshot_stream.h"
 #include "tests/sim/violation.h"
 
@@ -18,12 +19,6 @@ std::map<std::string, std::string> entries_of(const znode::State& state) {
   std::erase_if(image.entries, [](const auto& entry) { return entry.first.starts_with("n/zookeeper"); });
   return std::move(image.entries);
 }
-
-class Nobody : public znode::WatchSink {
- public:
-  void deliver(ConnectionId, client::EventType, std::string_view, int64_t,
-               const jute::Vector<client::Acl>*) override {}
-};
 
 std::string printable(std::string_view key) {
   return key.starts_with('n') ? fmt::format("node '{}'", key.substr(1)) : "a session";
@@ -45,7 +40,7 @@ void check_same_state(std::string_view whose, const znode::State& found, const z
 
 void replay(znode::State& state, const store::Recovered& recovered) {
   znode::Watches watches;
-  Nobody nobody;
+  NoWatchers nobody;
   for (const store::Append& entry : recovered.tail) {
     if (entry.zxid > recovered.commit_point) return;
     const auto txn = txn::decode_txn(entry.txn.view());
