@@ -15,7 +15,7 @@
 namespace paddock::client::tools {
 namespace {
 
-using inspect::StoredTree;
+using inspect::TreeOnDisk;
 using shell::Arguments;
 using shell::ExitCode;
 using shell::Json;
@@ -37,12 +37,12 @@ std::string_view form_name(inspect::TreeForm form) {
 }
 
 // Nothing where the stored digest is of a later tree than this: it was written while transactions went on.
-std::optional<bool> digest_matches(const StoredTree& tree) {
+std::optional<bool> digest_matches(const TreeOnDisk& tree) {
   if (!tree.digest || tree.digest->zxid != tree.state->last_applied()) return std::nullopt;
   return tree.digest->value == tree.state->tree().digest();
 }
 
-std::string digest_text(const StoredTree& tree) {
+std::string digest_text(const TreeOnDisk& tree) {
   const std::string text = fmt::format("0x{:x}", tree.state->tree().digest());
   if (!tree.digest) return text;
   const auto matches = digest_matches(tree);
@@ -53,7 +53,7 @@ std::string digest_text(const StoredTree& tree) {
                           : fmt::format("; the snapshot notes 0x{:x}", tree.digest->value));
 }
 
-std::string zxid_text(const StoredTree& tree) {
+std::string zxid_text(const TreeOnDisk& tree) {
   const std::string stored = fmt::format("0x{:x}", tree.zxid.value);
   if (tree.replayed == 0) return stored;
   return fmt::format("0x{:x}: {}, and {} of the log behind it", tree.state->last_applied().value, stored,
@@ -68,7 +68,7 @@ std::string rows_text(std::string_view title, const std::vector<std::pair<std::s
   return text;
 }
 
-std::string summary_text(const StoredTree& tree, const TreeSummary& summary) {
+std::string summary_text(const TreeOnDisk& tree, const TreeSummary& summary) {
   return fmt::format(
              "{}, {}\nzxid          {}\nnodes         {}, of which {} ephemeral\nsessions      {}\nbytes "
              "       "
@@ -84,7 +84,7 @@ Json rows_json(const std::vector<std::pair<std::string, int64_t>>& rows, const c
   return list;
 }
 
-Json summary_json(const StoredTree& tree, const TreeSummary& summary) {
+Json summary_json(const TreeOnDisk& tree, const TreeSummary& summary) {
   Json object = {{"form", form_name(tree.place.form)},
                  {"file", tree.place.path},
                  {"zxid", shell::hex_text(tree.state->last_applied().value)},
@@ -103,13 +103,13 @@ Json summary_json(const StoredTree& tree, const TreeSummary& summary) {
   return object;
 }
 
-ExitCode show_summary(Shell& shell, const StoredTree& tree, const std::string& path, size_t rows) {
+ExitCode show_summary(Shell& shell, const TreeOnDisk& tree, const std::string& path, size_t rows) {
   const TreeSummary summary = summary_of(nodes_of(tree.state->tree(), path), rows);
   shell.out().show(summary_text(tree, summary), summary_json(tree, summary));
   return digest_matches(tree).value_or(true) ? ExitCode::ok : ExitCode::refused;
 }
 
-ExitCode show_drawing(Shell& shell, const StoredTree& tree, const std::string& path,
+ExitCode show_drawing(Shell& shell, const TreeOnDisk& tree, const std::string& path,
                       const TreeLimits& limits) {
   const auto nodes = nodes_of(tree.state->tree(), path, limits);
   if (shell.out().format() == shell::Format::plain) {
@@ -123,7 +123,7 @@ ExitCode show_drawing(Shell& shell, const StoredTree& tree, const std::string& p
   return ExitCode::ok;
 }
 
-std::vector<OwnedAcl> acl_of(const StoredTree& tree, znode::NodeIndex node) {
+std::vector<OwnedAcl> acl_of(const TreeOnDisk& tree, znode::NodeIndex node) {
   return wire::from_records(tree.state->acls().list(tree.state->tree().acl(node)));
 }
 
@@ -135,7 +135,7 @@ std::string plain_node(const shell::Found& node, const jute::Buffer& data) {
   return fmt::format("{}\n{}\n{}\n", node.path, shell::stat_text(node.stat), text);
 }
 
-ExitCode show_nodes(Shell& shell, const StoredTree& tree, const std::string& path, const TreeLimits& limits) {
+ExitCode show_nodes(Shell& shell, const TreeOnDisk& tree, const std::string& path, const TreeLimits& limits) {
   const znode::Tree& nodes = tree.state->tree();
   for (const shell::Found& found : nodes_of(nodes, path, limits)) {
     if (shell::interrupt::requested()) return shell.interrupted();
@@ -154,7 +154,7 @@ ExitCode show_nodes(Shell& shell, const StoredTree& tree, const std::string& pat
   return ExitCode::ok;
 }
 
-ExitCode show_usage(Shell& shell, const StoredTree& tree, const std::string& path, size_t depth) {
+ExitCode show_usage(Shell& shell, const TreeOnDisk& tree, const std::string& path, size_t depth) {
   for (const shell::Usage& row : shell::usage_of(path, nodes_of(tree.state->tree(), path), depth)) {
     shell.out().row(fmt::format("{:>12} {:>9} {}", row.bytes, row.nodes, row.path),
                     {{"bytes", row.bytes}, {"nodes", row.nodes}, {"path", row.path}});
@@ -162,7 +162,7 @@ ExitCode show_usage(Shell& shell, const StoredTree& tree, const std::string& pat
   return ExitCode::ok;
 }
 
-ExitCode show_sessions(Shell& shell, const StoredTree& tree) {
+ExitCode show_sessions(Shell& shell, const TreeOnDisk& tree) {
   tree.state->for_each_session([&](SessionId session, int32_t timeout_ms) {
     const size_t ephemerals = tree.state->tree().ephemerals_of(session.value).size();
     shell.out().row(

@@ -19,7 +19,7 @@ std::vector<HealthCheck> readiness(const replica::ServerStatus& status) {
   return {{"quorum", has_role || status.read_only ? "" : "no leader is known"}, clients};
 }
 
-http::Answer health_answer(const std::string& name, const std::vector<HealthCheck>& checks, bool verbose) {
+http::Response health_answer(const std::string& name, const std::vector<HealthCheck>& checks, bool verbose) {
   const bool well = std::all_of(checks.begin(), checks.end(),
                                 [](const HealthCheck& check) { return check.trouble.empty(); });
   std::string text;

@@ -19,6 +19,6 @@ struct HealthCheck {
 std::vector<HealthCheck> readiness(const replica::ServerStatus& status);
 
 // 200 and "ok", or 503. The checks are named one by one if one of them fails, or `verbose` asks for it.
-http::Answer health_answer(const std::string& name, const std::vector<HealthCheck>& checks, bool verbose);
+http::Response health_answer(const std::string& name, const std::vector<HealthCheck>& checks, bool verbose);
 
 }  // namespace paddock::admin

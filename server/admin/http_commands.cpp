@@ -191,7 +191,7 @@ const HttpCommand* find_command(std::string_view name) {
   return found == kCommands.end() ? nullptr : &*found;
 }
 
-http::Answer command_answer(Json object, std::string_view name) {
+http::Response command_answer(Json object, std::string_view name) {
   const bool has_error = object.contains("error");
   append(object, "command", name);
   if (!has_error) append(object, "error", nullptr);
@@ -200,11 +200,11 @@ http::Answer command_answer(Json object, std::string_view name) {
 
 http::AnswerMaker failed(std::string_view name, std::string error, int status = 200) {
   return [name = std::string(name), error = std::move(error), status] {
-    return http::Answer{status, kJson, json_text(Json{{"command", name}, {"error", error}})};
+    return http::Response{status, kJson, json_text(Json{{"command", name}, {"error", error}})};
   };
 }
 
-http::Answer command_index(const std::string& url) {
+http::Response command_index(const std::string& url) {
   std::string text;
   for (const HttpCommand& command : kCommands)
     text += fmt::format("<a href=\"{0}/{1}\">{1}</a>\n<br/>\n", url, command.name);
@@ -213,8 +213,8 @@ http::Answer command_index(const std::string& url) {
 
 }  // namespace
 
-http::Answer command_answer(const std::string& name, int status) {
-  http::Answer answer = command_answer(Json::object(), name);
+http::Response command_answer(const std::string& name, int status) {
+  http::Response answer = command_answer(Json::object(), name);
   answer.status = status;
   return answer;
 }
@@ -223,11 +223,11 @@ http::AnswerMaker command_answer(const std::string& name, const Report& report) 
   return [name, report] { return command_answer(report(), name); };
 }
 
-http::Answer command_fault(const std::string& name, const std::string& reason, int status) {
+http::Response command_fault(const std::string& name, const std::string& reason, int status) {
   return failed(name, reason, status)();
 }
 
-http::Answer restore_answer(Zxid last) {
+http::Response restore_answer(Zxid last) {
   return command_answer(Json{{"last_zxid", last.value}}, "restore");
 }
 

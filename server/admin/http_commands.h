@@ -16,12 +16,12 @@
 namespace paddock::admin {
 
 // Of a command that has nothing to tell but that it is done, or its status.
-http::Answer command_answer(const std::string& name, int status = 200);
+http::Response command_answer(const std::string& name, int status = 200);
 http::AnswerMaker command_answer(const std::string& name, const Report& report);
 // Of one that failed, for this reason.
-http::Answer command_fault(const std::string& name, const std::string& reason, int status);
+http::Response command_fault(const std::string& name, const std::string& reason, int status);
 // Of `restore`.
-http::Answer restore_answer(Zxid last);
+http::Response restore_answer(Zxid last);
 
 class HttpCommands {
  public:

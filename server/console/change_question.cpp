@@ -54,19 +54,19 @@ std::string acl_bytes(const Json& json) {
   return jute::encoded(acl);
 }
 
-Result<Frame> create_frame(const Json& json, const std::string& path, const jute::Buffer& data) {
+Result<RequestFrame> create_frame(const Json& json, const std::string& path, const jute::Buffer& data) {
   const std::string wanted = text_in(json, "mode");
   for (const Mode& mode : kModes) {
     if (mode.name != (wanted.empty() ? "persistent" : wanted)) continue;
     // A CreateRequest in the order of its fields: the list is encoded already.
     std::string body = jute::encoded(jute::Text(path)) + jute::encoded(data) + acl_bytes(json);
     jute::Writer(body).write_int(static_cast<int32_t>(mode.mode));
-    return Frame{mode.type, std::move(body)};
+    return RequestFrame{mode.type, std::move(body)};
   }
   return make_fault("`mode` is persistent, sequential or container");
 }
 
-Result<Frame> frame_in(const Json& json, const std::string& path) {
+Result<RequestFrame> frame_in(const Json& json, const std::string& path) {
   const std::string what = text_in(json, "do");
   const auto data = data_in(json);
   if (!data) return data.fault();
@@ -77,8 +77,9 @@ Result<Frame> frame_in(const Json& json, const std::string& path) {
     return make_fault("`version` is missing: the one that was shown");
   const auto shown = version->get<int32_t>();
   if (what == "set")
-    return Frame{OpCode::set_data, jute::encoded(client::SetDataRequest{path, bytes, shown})};
-  if (what == "delete") return Frame{OpCode::remove, jute::encoded(client::DeleteRequest{path, shown})};
+    return RequestFrame{OpCode::set_data, jute::encoded(client::SetDataRequest{path, bytes, shown})};
+  if (what == "delete")
+    return RequestFrame{OpCode::remove, jute::encoded(client::DeleteRequest{path, shown})};
   return make_fault("`do` is create, set or delete");
 }
 
@@ -90,7 +91,7 @@ std::string created_path(const Reply& reply, const std::string& asked) {
 
 }  // namespace
 
-Result<Question> ask_for_change(const http::Request& request) {
+Result<PageQuestion> ask_for_change(const http::Request& request) {
   const Json json = Json::parse(request.body, nullptr, false);
   if (!json.is_object()) return make_fault("the body is no JSON object");
   const std::string path = text_in(json, "path");
@@ -98,7 +99,7 @@ Result<Question> ask_for_change(const http::Request& request) {
   auto frame = frame_in(json, path);
   if (!frame) return frame.fault();
   const bool creates = frame->type == OpCode::create2 || frame->type == OpCode::create_container;
-  Question question;
+  PageQuestion question;
   question.frames.push_back(std::move(*frame));
   question.answer = [path, creates](const Replies& replies, Notebook&) {
     if (replies[0].err != ErrorCode::ok) return refused(replies[0].err, path);

@@ -36,7 +36,7 @@ class Answered {
   const Summary& end_;
 };
 
-Moment between(const Sample& begin, const Sample& end) {
+Moment between(const Measurement& begin, const Measurement& end) {
   const Answered answered(begin.latency_us, end.latency_us);
   const double seconds = static_cast<double>(std::max<int64_t>(end.at_ms - begin.at_ms, 1)) / 1000;
   constexpr double kMicroseconds = 1000;
@@ -51,7 +51,7 @@ Moment between(const Sample& begin, const Sample& end) {
 
 }  // namespace
 
-bool Hour::add(const Sample& sample) {
+bool Hour::add(const Measurement& sample) {
   // The first one, or a clock that was set back.
   if (begin_.at_ms == 0 || sample.at_ms < begin_.at_ms) begin_ = sample;
   most_waiting_ = std::max(most_waiting_, sample.waiting);

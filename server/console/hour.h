@@ -18,11 +18,11 @@ struct Moment {
   double slow_ms = 0;     // that 99 of 100 requests did not exceed
   int64_t waiting = 0;    // requests without an answer: the most that was seen
   int64_t clients = 0;    // connections, at the end
-  char role = '-';        // the first letter of Sample::mode; '-': it served nobody
+  char role = '-';        // the first letter of Measurement::mode; '-': it served nobody
 };
 
 // As it is at one time. Requests and latencies are counted since some beginning, which may be a new one.
-struct Sample {
+struct Measurement {
   int64_t at_ms = 0;  // wall clock
   Summary latency_us;
   int64_t waiting = 0;
@@ -36,14 +36,14 @@ class Hour {
   static constexpr size_t kMoments = 360;
 
   // About once a second. True: a moment has ended.
-  bool add(const Sample& sample);
+  bool add(const Measurement& sample);
   // The oldest first. While this server was not heard there is none.
   const std::deque<Moment>& moments() const { return moments_; }
   // Covers the last ten seconds, or the time since the last moment ended if that is more than a second.
   const Moment& latest() const { return latest_; }
 
  private:
-  Sample begin_;
+  Measurement begin_;
   Moment latest_;
   int64_t most_waiting_ = 0;
   std::deque<Moment> moments_;

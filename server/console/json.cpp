@@ -6,11 +6,11 @@ std::string text_of(const Json& json) {
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
-http::Answer answer_of(const Json& json) {
+http::Response answer_of(const Json& json) {
   return answer_with(text_of(json));
 }
 
-http::Answer answer_with(const std::string& text) {
+http::Response answer_with(const std::string& text) {
   return {200, "application/json", text + "\n", {{"Cache-Control", "no-store"}}};
 }
 

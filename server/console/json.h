@@ -13,8 +13,8 @@ using Json = nlohmann::ordered_json;
 
 // In one line. Bytes that are no UTF-8 are written as U+FFFD.
 std::string text_of(const Json& json);
-http::Answer answer_of(const Json& json);
+http::Response answer_of(const Json& json);
 // `text`: as text_of() gives it.
-http::Answer answer_with(const std::string& text);
+http::Response answer_with(const std::string& text);
 
 }  // namespace paddock::console

@@ -19,7 +19,7 @@ std::string type_of(std::string_view name) {
 
 }  // namespace
 
-http::Answer page_answer(std::string_view name) {
+http::Response page_answer(std::string_view name) {
   const auto files = page_files();
   const auto file =
       std::find_if(files.begin(), files.end(), [&](const PageFile& f) { return f.name == name; });

@@ -17,6 +17,6 @@ std::span<const PageFile> page_files();
 
 // With the headers that keep a browser from running or loading anything else in this page, and from showing
 // it within another one. 404 if there is no such file.
-http::Answer page_answer(std::string_view name);
+http::Response page_answer(std::string_view name);
 
 }  // namespace paddock::console

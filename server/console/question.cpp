@@ -25,7 +25,7 @@ constexpr int32_t kPastBytes = 64 << 10;
 // A longer listing is asked for anew each time.
 constexpr size_t kMostKeptBytes = 32 << 20;
 
-Frame frame_of(OpCode type, const std::string& path) {
+RequestFrame frame_of(OpCode type, const std::string& path) {
   return {type, type == OpCode::get_acl ? jute::encoded(client::PathRecord{path})
                                         : jute::encoded(client::PathWatchRequest{path, false})};
 }
@@ -50,10 +50,10 @@ Json stat_of(const Reply& reply, SessionNames& sessions) {
 
 // --- One node
 
-Result<Question> ask_for_node(const http::Request& request) {
+Result<PageQuestion> ask_for_node(const http::Request& request) {
   const auto path = path_in(request);
   if (!path) return path.fault();
-  Question question;
+  PageQuestion question;
   question.frames = {frame_of(OpCode::exists, *path), frame_of(OpCode::get_data, *path),
                      frame_of(OpCode::get_acl, *path)};
   question.answer = [path = *path](const Replies& replies, Notebook& notebook) {
@@ -94,13 +94,13 @@ Json page_of(const std::vector<std::string_view>& names, std::string_view part, 
   return {{"total", names.size()}, {"matched", matched}, {"from", from}, {"names", std::move(page)}};
 }
 
-Result<Question> ask_for_children(const http::Request& request) {
+Result<PageQuestion> ask_for_children(const http::Request& request) {
   const auto path = path_in(request);
   if (!path) return path.fault();
   const auto listing = std::make_shared<std::shared_ptr<Listing>>();
-  Question question;
+  PageQuestion question;
   question.frames = {frame_of(OpCode::exists, *path)};
-  question.more = [path = *path, listing](Replies& replies, Notebook& notebook) -> std::vector<Frame> {
+  question.more = [path = *path, listing](Replies& replies, Notebook& notebook) -> std::vector<RequestFrame> {
     const auto node = jute::decoded<client::StatResponse>(replies[0].body);
     if (replies.back().err != ErrorCode::ok || !node) return {};
     if (replies.size() == 1) {
@@ -141,11 +141,11 @@ Result<std::vector<std::string>> paths_in(const std::string& body, bool& wants_d
   return paths;
 }
 
-Result<Question> ask_for_nodes(const http::Request& request) {
+Result<PageQuestion> ask_for_nodes(const http::Request& request) {
   bool wants_data = false;
   const auto paths = paths_in(request.body, wants_data);
   if (!paths) return paths.fault();
-  Question question;
+  PageQuestion question;
   for (const std::string& path : *paths)
     question.frames.push_back(frame_of(wants_data ? OpCode::get_data : OpCode::exists, path));
   question.answer = [wants_data](const Replies& replies, Notebook& notebook) {
@@ -186,7 +186,7 @@ Json change_json(const client::PastChange& change, SessionNames& sessions) {
           {"after", past_json(change.after, sessions)}};
 }
 
-Result<Question> ask_for_history(const http::Request& request) {
+Result<PageQuestion> ask_for_history(const http::Request& request) {
   const auto path = path_in(request);
   if (!path) return path.fault();
   client::PastRequest past;
@@ -194,7 +194,7 @@ Result<Question> ask_for_history(const http::Request& request) {
   past.paths = {jute::Text(*path)};
   past.before_zxid = parse_decoded(request.target.parameter("before").value_or("0")).value_or(0);
   past.data_bytes = kPastBytes;
-  Question question;
+  PageQuestion question;
   question.frames = {{client::kAskPast, jute::encoded(past)}};
   const size_t most = std::min(number_in(request, "count", kUsualNames), kMostNames);
   question.answer = [path = *path, most](const Replies& replies, Notebook& notebook) {
@@ -218,7 +218,7 @@ Result<Question> ask_for_history(const http::Request& request) {
 struct Entry {
   std::string_view name;
   const char* method;
-  Result<Question> (*ask)(const http::Request& request);
+  Result<PageQuestion> (*ask)(const http::Request& request);
 };
 constexpr auto kQuestions = std::to_array<Entry>({{"node", "GET", ask_for_node},
                                                   {"children", "GET", ask_for_children},
@@ -229,17 +229,17 @@ constexpr auto kQuestions = std::to_array<Entry>({{"node", "GET", ask_for_node},
 
 }  // namespace
 
-http::Answer refused(int status, const std::string& name, const std::string& reason) {
-  http::Answer answer = answer_of({{"error", name}, {"text", reason}});
+http::Response refused(int status, const std::string& name, const std::string& reason) {
+  http::Response answer = answer_of({{"error", name}, {"text", reason}});
   answer.status = status;
   return answer;
 }
 
-http::Answer refused(ErrorCode err, const std::string& path) {
+http::Response refused(ErrorCode err, const std::string& path) {
   return answer_of({{"error", name_of(err)}, {"path", path}});
 }
 
-Result<Question> question_of(const std::string& name, const http::Request& request) {
+Result<PageQuestion> question_of(const std::string& name, const http::Request& request) {
   const auto entry =
       std::find_if(kQuestions.begin(), kQuestions.end(), [&](const Entry& one) { return one.name == name; });
   if (entry == kQuestions.end()) return make_fault("there is no question of this name");

@@ -1,4 +1,4 @@
-// Question: what the page asks of the tree and of its clients, translated into requests of ZooKeeper's
+// PageQuestion: what the page asks of the tree and of its clients, translated into requests of ZooKeeper's
 // protocol and back into JSON. docs/console.md lists the questions. Pure.
 #pragma once
 
@@ -14,24 +14,24 @@
 
 namespace paddock::console {
 
-struct Question {
+struct PageQuestion {
   // Not empty.
-  std::vector<Frame> frames;
+  std::vector<RequestFrame> frames;
   // Called with the replies on the loop's thread: returns what else to ask. Null: nothing else.
-  std::function<std::vector<Frame>(Replies& so_far, Notebook& notebook)> more = {};
+  std::function<std::vector<RequestFrame>(Replies& so_far, Notebook& notebook)> more = {};
   // Copies what the server knows besides, on the loop's thread. Null: nothing.
   std::function<void(const admin::Sources& sources)> look = {};
   // Makes the answer, on the HTTP server's thread.
-  std::function<http::Answer(const Replies& replies, Notebook& notebook)> answer;
+  std::function<http::Response(const Replies& replies, Notebook& notebook)> answer;
 };
 
 // `name`: what stands behind /console/api/. A fault says what is wrong with the request.
-Result<Question> question_of(const std::string& name, const http::Request& request);
+Result<PageQuestion> question_of(const std::string& name, const http::Request& request);
 // Asks who has logged in, and whether as an administrator: with all rights on "/". The page sends `token`
 // from now on.
-Question login_question(const std::string& token);
+PageQuestion login_question(const std::string& token);
 
 // {"error": name, "text": reason}
-http::Answer refused(int status, const std::string& name, const std::string& reason);
+http::Response refused(int status, const std::string& name, const std::string& reason);
 
 }  // namespace paddock::console

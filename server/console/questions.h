@@ -5,10 +5,10 @@
 
 namespace paddock::console {
 
-Result<Question> ask_for_sessions(const http::Request& request);
-Result<Question> ask_for_change(const http::Request& request);
+Result<PageQuestion> ask_for_sessions(const http::Request& request);
+Result<PageQuestion> ask_for_change(const http::Request& request);
 
 // Names the error of the replica, with status 200, for the page has asked rightly.
-http::Answer refused(ErrorCode err, const std::string& path);
+http::Response refused(ErrorCode err, const std::string& path);
 
 }  // namespace paddock::console

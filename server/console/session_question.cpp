@@ -19,7 +19,7 @@ constexpr size_t kUsualSessions = 100;
 constexpr size_t kMostSessions = 1000;
 
 // Answered to administrators alone: whoever has all rights on "/".
-Frame administrator_frame() {
+RequestFrame administrator_frame() {
   const client::MaintenanceRequest request{static_cast<int32_t>(client::MaintenanceTask::report), 0};
   return {OpCode::maintain, jute::encoded(request)};
 }
@@ -79,9 +79,9 @@ Json session_json(const Connection& connection, const std::string& session, cons
 
 }  // namespace
 
-Result<Question> ask_for_sessions(const http::Request& request) {
+Result<PageQuestion> ask_for_sessions(const http::Request& request) {
   const auto seen = std::make_shared<Seen>();
-  Question question;
+  PageQuestion question;
   question.frames = {administrator_frame()};
   question.look = [seen](const admin::Sources& sources) {
     seen->connections = sources.connections();
@@ -118,8 +118,8 @@ Result<Question> ask_for_sessions(const http::Request& request) {
   return question;
 }
 
-Question login_question(const std::string& token) {
-  Question question;
+PageQuestion login_question(const std::string& token) {
+  PageQuestion question;
   question.frames = {{OpCode::who_am_i, ""}, administrator_frame()};
   question.answer = [token](const Replies& replies, Notebook& notebook) {
     if (replies[1].err == ErrorCode::ok) notebook.sessions.show_ids();

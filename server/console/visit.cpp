@@ -42,10 +42,10 @@ Visit::Visit(std::string_view login, Instant now) : last_asked_(now), last_said_
     frames_.push_back(request_frame(client::kXidAuth, OpCode::auth, client::AuthPacket{0, "digest", login}));
 }
 
-void Visit::ask(const std::vector<Frame>& frames, Done done, Instant now) {
+void Visit::ask(const std::vector<RequestFrame>& frames, Done done, Instant now) {
   PADDOCK_CHECK(!is_lost_ && !frames.empty(), "a page that is gone asks for {} things", frames.size());
   const auto group = std::make_shared<Group>(Group{{}, frames.size(), std::move(done)});
-  for (const Frame& frame : frames) {
+  for (const RequestFrame& frame : frames) {
     const client::RequestHeader header{++last_xid_, static_cast<int32_t>(frame.type)};
     frames_.push_back(jute::encoded(header) + frame.body);
     expected_.push_back(group);

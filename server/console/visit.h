@@ -25,7 +25,7 @@
 
 namespace paddock::console {
 
-struct Frame {
+struct RequestFrame {
   client::OpCode type = client::OpCode::error;
   std::string body;
 };
@@ -45,7 +45,7 @@ class Visit {
   Visit(std::string_view login, Instant now);
 
   // Requires: !is_lost(), and at least one frame.
-  void ask(const std::vector<Frame>& frames, Done done, Instant now);
+  void ask(const std::vector<RequestFrame>& frames, Done done, Instant now);
   // For the replica, without its length. Nothing: there is none that it may have now.
   bool has_frame() const;
   std::optional<std::string> next_frame(Instant now);

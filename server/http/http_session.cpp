@@ -24,7 +24,7 @@ using beast::http::verb;
 
 constexpr std::chrono::seconds kFarewell{2};
 
-Answer plain_text(int status, std::string text) {
+Response plain_text(int status, std::string text) {
   return {status, "text/plain;charset=utf-8", std::move(text) + "\n"};
 }
 
@@ -39,7 +39,7 @@ int status_for(const boost::system::error_code& met) {
 }
 
 // What goes wrong with one answer costs no other, and not the server.
-Answer made_by(const AnswerMaker& make) {
+Response made_by(const AnswerMaker& make) {
   try {
     return make();
   } catch (const std::exception& error) {
@@ -148,7 +148,7 @@ std::string HttpSession::address_of(const beast::http::fields& header) const {
   return std::string(trim(std::string_view(list).substr(0, list.find(','))));
 }
 
-void HttpSession::take_request(Pieces upload) {
+void HttpSession::take_request(Chunks upload) {
   auto& message = parser_->get();
   if (auto refused = refusal()) return answer(std::move(*refused));
   auto target = parse_target(text_of(message.target()));
@@ -173,8 +173,8 @@ void HttpSession::take_request(Pieces upload) {
 }
 
 // From any thread.
-Pieces HttpSession::upload_of_this() {
-  return [door = traffic_.door, self = weak_from_this(), turn = turn_](std::function<void(Piece)> deliver) {
+Chunks HttpSession::upload_of_this() {
+  return [door = traffic_.door, self = weak_from_this(), turn = turn_](std::function<void(Chunk)> deliver) {
     const std::lock_guard lock(door->mutex);
     if (door->io == nullptr) return;
     asio::post(*door->io, [self, turn, deliver = std::move(deliver)]() mutable {
@@ -185,7 +185,7 @@ Pieces HttpSession::upload_of_this() {
   };
 }
 
-void HttpSession::read_piece(std::function<void(Piece)> deliver) {
+void HttpSession::read_piece(std::function<void(Chunk)> deliver) {
   const auto hand_over = [self = shared_from_this(), deliver = std::move(deliver)](const Error& error) {
     self->lowest().expires_never();
     if (error) return deliver({"", true, true});
@@ -204,9 +204,9 @@ void HttpSession::read_piece(std::function<void(Piece)> deliver) {
   });
 }
 
-std::optional<Answer> HttpSession::refusal() const {
+std::optional<Response> HttpSession::refusal() const {
   const auto& message = parser_->get();
-  if (message.method() == verb::trace) return Answer{403, "", ""};
+  if (message.method() == verb::trace) return Response{403, "", ""};
   if (message.version() >= 11 && message.count(field::host) != 1)
     return plain_text(400, "a request names one host");
   if (!over_loopback_) return std::nullopt;
@@ -234,7 +234,7 @@ Reply HttpSession::reply_to_this() {
   };
 }
 
-void HttpSession::answer(Answer given) {
+void HttpSession::answer(Response given) {
   ++turn_;
   reply_timer_.cancel();
   const size_t size = given.body.size();
@@ -280,7 +280,7 @@ void HttpSession::ask_for_piece() {
   reply_timer_.async_wait([self = shared_from_this(), turn](const Error& stopped) {
     if (!stopped && self->turn_ == turn) self->close();
   });
-  pieces_([door = traffic_.door, self = weak_from_this(), turn](Piece piece) {
+  pieces_([door = traffic_.door, self = weak_from_this(), turn](Chunk piece) {
     const std::lock_guard lock(door->mutex);
     if (door->io == nullptr) return;
     asio::post(*door->io, [self, turn, piece = std::move(piece)]() mutable {
@@ -290,7 +290,7 @@ void HttpSession::ask_for_piece() {
   });
 }
 
-void HttpSession::write_piece(Piece piece) {
+void HttpSession::write_piece(Chunk piece) {
   ++turn_;
   reply_timer_.cancel();
   if (piece.broken) return close();

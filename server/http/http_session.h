@@ -95,18 +95,18 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
   void read();
   void take_header(const Error& error);
   void take(const Error& error);
-  void take_request(Pieces upload);
+  void take_request(Chunks upload);
   std::string address_of(const boost::beast::http::fields& header) const;
-  Pieces upload_of_this();
-  void read_piece(std::function<void(Piece)> deliver);
+  Chunks upload_of_this();
+  void read_piece(std::function<void(Chunk)> deliver);
   // What this port serves to nobody.
-  std::optional<Answer> refusal() const;
+  std::optional<Response> refusal() const;
   Reply reply_to_this();
-  void answer(Answer answer);
+  void answer(Response answer);
   void write();
   void write_header();
   void ask_for_piece();
-  void write_piece(Piece piece);
+  void write_piece(Chunk piece);
   void written();
   void finish();
   void say_goodbye();
@@ -122,7 +122,7 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
   std::optional<boost::beast::http::request_parser<GatheredBody>> parser_;
   boost::beast::http::response<boost::beast::http::string_body> response_;
   std::optional<boost::beast::http::response_serializer<boost::beast::http::string_body>> serializer_;
-  Pieces pieces_;                 // of the answer at hand, if it is a long one
+  Chunks pieces_;                 // of the answer at hand, if it is a long one
   std::string chunk_;             // that is being written
   bool awaits_go_ahead_ = false;  // the client sends its body when it is told to
   Phase phase_ = Phase::reading;

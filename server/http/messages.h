@@ -33,13 +33,13 @@ struct Target {
 
 // A part of a long body, of an answer or of a request. `broken`: the rest cannot be had; of an answer the
 // connection ends so that the reader notices.
-struct Piece {
+struct Chunk {
   std::string bytes;
   bool last = false;
   bool broken = false;
 };
 // Asks for the next piece, once the one before is taken. The reply: once, from any thread.
-using Pieces = std::function<void(std::function<void(Piece)>)>;
+using Chunks = std::function<void(std::function<void(Chunk)>)>;
 
 struct Request {
   std::string method;  // "GET"
@@ -47,7 +47,7 @@ struct Request {
   std::string authorization;  // empty: there is none
   std::string address;        // who asks, without the port
   std::string body;
-  Pieces upload = {};  // instead of `body`, on HttpPort::upload_paths; null: there is none
+  Chunks upload = {};  // instead of `body`, on HttpPort::upload_paths; null: there is none
   // These tell a browser's page from a program (page_guard.h). Empty: there is none.
   std::string accept = {};
   std::string host = {};
@@ -55,16 +55,16 @@ struct Request {
   std::string console = {};  // X-Paddock-Console
 };
 
-struct Answer {
+struct Response {
   int status = 200;
   std::string type;  // Content-Type; empty: none
   std::string body;
   std::vector<std::pair<std::string, std::string>> headers = {};
-  Pieces pieces = {};  // instead of `body`; null: there are none
+  Chunks pieces = {};  // instead of `body`; null: there are none
 };
 
 // Makes the text of an answer, on the HTTP server's thread: to write down a long one takes nobody else's
 // time.
-using AnswerMaker = std::function<Answer()>;
+using AnswerMaker = std::function<Response()>;
 
 }  // namespace paddock::http

@@ -56,7 +56,7 @@ std::vector<LimitStatus> Brakes::list(Instant now) const {
   return list;
 }
 
-Brakes::Ids Brakes::for_request(const Client& client, std::string_view path) const {
+Brakes::Ids Brakes::for_request(const Requester& client, std::string_view path) const {
   Ids ids;
   for (const auto& [id, brake] : brakes_) {
     const Limit& limit = brake.status.limit;

@@ -56,7 +56,7 @@ class Brakes {
   bool empty() const { return brakes_.empty(); }
 
   // Those that hold for such a request.
-  Ids for_request(const Client& client, std::string_view path) const;
+  Ids for_request(const Requester& client, std::string_view path) const;
   // Whether a request may go on now; then it is counted. `ids` of brakes that are gone hold nothing.
   bool take(const Ids& ids, int64_t bytes, Instant now);
   // It goes on whatever the brakes say.

@@ -16,7 +16,7 @@ std::string_view beginning_of(std::string_view path) {
 
 }  // namespace
 
-uint64_t Load::note(Kind kind, size_t bytes, std::string_view path, std::shared_ptr<const Client> client,
+uint64_t Load::note(Kind kind, size_t bytes, std::string_view path, std::shared_ptr<const Requester> client,
                     Instant now) {
   const double weight = minute_.pick(size_of(bytes));
   minute_.tick(now);

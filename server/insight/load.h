@@ -1,7 +1,7 @@
 // Load: what clients ask of this server, by path, address and user, for the last minute and the last day. It
 // keeps a sample, and any question is answered from that (ranking.h).
 //
-// Owner: the replica's core. Pure: time and chance are the caller's.
+// Owner: ReplicaState. Pure: time and chance are the caller's.
 //
 // Invariants
 // 1. Memory is bounded: some thousand samples for each window, each with kMostPathBytes of a path at most.
@@ -44,7 +44,7 @@ class Load {
   // Asked for each request and each event. `bytes`: of the part that may be long.
   bool skips(size_t bytes) { return minute_.skips(size_of(bytes)); }
   // Requires: skips(bytes) was false. Returns the number by which answered() knows it.
-  uint64_t note(Kind kind, size_t bytes, std::string_view path, std::shared_ptr<const Client> client,
+  uint64_t note(Kind kind, size_t bytes, std::string_view path, std::shared_ptr<const Requester> client,
                 Instant now);
   // A request that was noted before its answer was known. One that is no longer of the last minute is let be.
   void answered(uint64_t number, int64_t bytes, int64_t waited_us);

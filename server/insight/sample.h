@@ -10,7 +10,7 @@
 namespace paddock::insight {
 
 // Shared by all that one connection asks for.
-struct Client {
+struct Requester {
   std::string address;
   std::string user;  // "digest:alice"; empty: it has proved nothing
 };
@@ -22,7 +22,7 @@ struct Sample {
   double weight = 1;  // for so many it stands
   Kind kind = Kind::read;
   std::string path;  // up to kMostPathBytes of it; empty: it has none
-  std::shared_ptr<const Client> client;
+  std::shared_ptr<const Requester> client;
   int64_t bytes = 0;
   int64_t waited_us = 0;  // from the request to its answer
 };

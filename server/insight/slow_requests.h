@@ -1,6 +1,6 @@
 // SlowRequests: the last requests that took long, and which part of their way it was.
 //
-// Owner: the replica's core. Pure.
+// Owner: ReplicaState. Pure.
 #pragma once
 
 #include <algorithm>
@@ -20,7 +20,7 @@
 
 namespace paddock::insight {
 
-enum class Part : uint8_t {
+enum class WritePhase : uint8_t {
   queue,   // before the log took it; on a learner also the way to the leader and back
   disk,    // until it was durable here
   quorum,  // until enough others had it, too
@@ -41,7 +41,7 @@ struct SlowRequest {
   PartTimes times_us{};
   std::string_view operation;  // of static storage
   std::string path;            // empty: it has none, or it is not known any more
-  std::shared_ptr<const Client> client;
+  std::shared_ptr<const Requester> client;
   SessionId session;
   int64_t bytes = 0;
 

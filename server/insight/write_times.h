@@ -1,7 +1,7 @@
 // WriteTimes: when this server's log took each of the last groups of writes, and when they were durable. That
 // is known of a group, so it costs nothing for a single write.
 //
-// Owner: the replica's core. Pure.
+// Owner: ReplicaState. Pure.
 #pragma once
 
 #include <algorithm>
@@ -42,9 +42,9 @@ class WriteTimes {
         group == groups_.end() ? answered
                                : std::clamp(group->persisted_at.value_or(answered), logged_at, answered);
     PartTimes times{};
-    times[static_cast<size_t>(Part::queue)] = (logged_at.ns - received.ns) / 1000;
-    times[static_cast<size_t>(Part::disk)] = (persisted_at.ns - logged_at.ns) / 1000;
-    times[static_cast<size_t>(Part::quorum)] = (answered.ns - persisted_at.ns) / 1000;
+    times[static_cast<size_t>(WritePhase::queue)] = (logged_at.ns - received.ns) / 1000;
+    times[static_cast<size_t>(WritePhase::disk)] = (persisted_at.ns - logged_at.ns) / 1000;
+    times[static_cast<size_t>(WritePhase::quorum)] = (answered.ns - persisted_at.ns) / 1000;
     return times;
   }
 

@@ -33,7 +33,7 @@ uint64_t bytes_of(const std::string& path) {
   return bytes;
 }
 
-Status load_checkpoint(store::Env& env, StoredTree& tree) {
+Status load_checkpoint(store::Env& env, TreeOnDisk& tree) {
   const auto checkpoint = store::Checkpoint::open(env, tree.place.path);
   if (!checkpoint.ok()) return checkpoint.fault();
   if ((*checkpoint)->is_broken()) {
@@ -49,14 +49,14 @@ Status load_checkpoint(store::Env& env, StoredTree& tree) {
   return ok_status();
 }
 
-Status load_received(store::Env& env, StoredTree& tree) {
+Status load_received(store::Env& env, TreeOnDisk& tree) {
   const auto file = store::SnapshotFileReader::open(env, tree.place.path);
   if (!file.ok()) return file.fault();
   tree.zxid = (*file)->zxid();
   return store::load_snapshot(env, tree.place.path, tree.zxid, *tree.state);
 }
 
-Status load_elements(const store::JavaSnapshot& snapshot, StoredTree& tree) {
+Status load_elements(const store::JavaSnapshot& snapshot, TreeOnDisk& tree) {
   znode::SnapshotLoader loader(*tree.state);
   for (const auto& session : snapshot.sessions) loader.session(session.session_id, session.timeout_ms);
   for (const auto& acl : snapshot.acls) loader.acl(acl.id, acl.acl);
@@ -67,7 +67,7 @@ Status load_elements(const store::JavaSnapshot& snapshot, StoredTree& tree) {
   return loader.finish(tree.zxid);
 }
 
-Status load_java(store::Env& env, StoredTree& tree) {
+Status load_java(store::Env& env, TreeOnDisk& tree) {
   const std::string& path = tree.place.path;
   const auto content = store::read_java_snapshot_file(env, path);
   if (!content.ok()) return content.fault();
@@ -84,7 +84,7 @@ Status load_java(store::Env& env, StoredTree& tree) {
   return loaded.ok() ? loaded : make_fault("{}: {}", path, loaded.fault().message);
 }
 
-Status load(store::Env& env, StoredTree& tree) {
+Status load(store::Env& env, TreeOnDisk& tree) {
   switch (tree.place.form) {
     case TreeForm::checkpoint:
       return load_checkpoint(env, tree);
@@ -112,9 +112,9 @@ Status refuse_if_in_use(const TreePlace& place) {
 
 }  // namespace
 
-Result<StoredTree> load_tree(const std::string& named) {
+Result<TreeOnDisk> load_tree(const std::string& named) {
   OverlayEnv env;
-  StoredTree tree;
+  TreeOnDisk tree;
   auto place = find_tree(env, named);
   if (!place.ok()) return place.fault();
   tree.place = std::move(*place);
@@ -125,7 +125,7 @@ Result<StoredTree> load_tree(const std::string& named) {
   return tree;
 }
 
-Status replay_log(StoredTree& tree, const std::string& log_place) {
+Status replay_log(TreeOnDisk& tree, const std::string& log_place) {
   OverlayEnv env;
   const auto log = find_log(env, log_place);
   if (!log.ok()) return log.fault();

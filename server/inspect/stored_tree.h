@@ -20,7 +20,7 @@ struct StoredDigest {
   uint64_t value = 0;
 };
 
-struct StoredTree {
+struct TreeOnDisk {
   TreePlace place;
   Zxid zxid;                // of what is stored; of a ZooKeeper snapshot, that of its name
   uint64_t replayed = 0;    // transactions of the log, applied behind that
@@ -32,10 +32,10 @@ struct StoredTree {
 // What is shown is whole: checksums, seals, and that each node has a parent. A fault names the file and what
 // is wrong with it; also if a server has the directory open, because its checkpoint may change under the
 // reader.
-Result<StoredTree> load_tree(const std::string& place);
+Result<TreeOnDisk> load_tree(const std::string& place);
 
 // Applies what `log_place` has behind the stored state, of Paddock's log up to what is known to be committed,
 // as a start does before it hears from others. A fault if the log is damaged, or does not follow.
-Status replay_log(StoredTree& tree, const std::string& log_place);
+Status replay_log(TreeOnDisk& tree, const std::string& log_place);
 
 }  // namespace paddock::inspect

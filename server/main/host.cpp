@@ -223,7 +223,7 @@ void Host::heed_oracle(bool grants, Instant asked_at) {
 void Host::step() {
   clock_.next_batch();
   const Now begin = now();
-  replica::Ready ready = replica_.take_ready(begin);
+  replica::HostWork ready = replica_.take_ready(begin);
   if (probe_.is_applied(ready.peers.committed)) probe_.applied(begin.monotonic, now().monotonic);
   if (peers_) peers_->carry_out(ready.peers);
   if (history_ != nullptr) {

@@ -209,7 +209,7 @@ class Answering {
 
   const Timeline& timeline_;
   const Question& question_;
-  const Reader reader_;
+  const Viewer reader_;
   Zxid point_;
   std::deque<Trace> traces_;  // of each path
   std::unordered_map<std::string_view, Trace*> by_path_;

@@ -78,7 +78,7 @@ std::shared_ptr<const Piece> Recorder::rest() const {
   return std::make_shared<const Piece>(piece_);
 }
 
-znode::Witness* Recorder::before(const txn::Txn& txn, const znode::State& state, const Client& client) {
+znode::Witness* Recorder::before(const txn::Txn& txn, const znode::State& state, const LocalAuthor& client) {
   if (!is_noting_ || txn.zxid() <= piece_.span.until) return nullptr;
   if (piece_.records.size() >= kPieceBytes) cut();
   piece_.span.until = txn.zxid();

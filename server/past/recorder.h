@@ -34,7 +34,7 @@ struct AuthorMark {
 };
 
 // A client of this server; both null: another server has it. Its first identity is its address.
-struct Client {
+struct LocalAuthor {
   const znode::Identities* identities = nullptr;
   AuthorMark* mark = nullptr;
 };
@@ -52,7 +52,7 @@ class Recorder : private znode::Witness {
 
   // Requires: `txn` is applied next, to this state, with the witness that this returns, if any. All that is
   // given outlives that.
-  znode::Witness* before(const txn::Txn& txn, const znode::State& state, const Client& client);
+  znode::Witness* before(const txn::Txn& txn, const znode::State& state, const LocalAuthor& client);
 
   // What has been noted so far becomes a piece, however little it is.
   void cut();
@@ -96,7 +96,7 @@ class Recorder : private znode::Witness {
   // Of the transaction at hand
   const txn::TxnHeader* header_ = nullptr;
   const znode::State* state_ = nullptr;
-  Client client_;
+  LocalAuthor client_;
   std::string user_;
 };
 

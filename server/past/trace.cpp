@@ -37,7 +37,7 @@ client::Stat stat_of(const NodeCopy& node, const znode::Options& options) {
 
 }  // namespace
 
-Trace::Trace(std::optional<NodeCopy> present, const Reader& reader)
+Trace::Trace(std::optional<NodeCopy> present, const Viewer& reader)
     : reader_(reader), node_(std::move(present)) {
   if (!node_) return;
   creations_ = node_->stat.cversion;

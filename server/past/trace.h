@@ -20,7 +20,7 @@
 namespace paddock::past {
 
 // Who looks back.
-struct Reader {
+struct Viewer {
   const znode::Identities& who;
   const znode::Options& options;
 };
@@ -28,7 +28,7 @@ struct Reader {
 class Trace {
  public:
   // `reader` must outlive it.
-  Trace(std::optional<NodeCopy> present, const Reader& reader);
+  Trace(std::optional<NodeCopy> present, const Viewer& reader);
 
   void step_back(const std::optional<Image>& before);
   // A child came or went: the node's counts in front of that.
@@ -47,7 +47,7 @@ class Trace {
  private:
   void heed(std::string_view acl);
 
-  const Reader& reader_;
+  const Viewer& reader_;
   std::optional<NodeCopy> node_;
   int32_t later_changes_ = 0;  // of this node
   int32_t creations_ = 0;      // below all that had this path

@@ -7,9 +7,9 @@
 #include "server/replica/clients/connect_handshake.h"
 #include "server/replica/clients/maintenance.h"
 #include "server/replica/clients/operator_questions.h"
-#include "server/replica/core.h"
 #include "server/replica/limits/brake_queue.h"
 #include "server/replica/limits/request_throttle.h"
+#include "server/replica/replica_state.h"
 #include "server/replica/reports/history_report.h"
 #include "server/replica/reports/status_report.h"
 #include "server/replica/requests/past_reads.h"
@@ -50,17 +50,17 @@ void append(zab::Ready& to, zab::Ready&& from) {
 }  // namespace
 
 struct Replica::Impl {
-  Core core;
+  ReplicaState replica;
   ReadPath reads;
   ConnectHandshake handshake;
   RequestPath requests;
   RequestThrottle throttle;
   BrakeQueue brakes;
   Sequence sequence;
-  Maintenance maintenance{core};
-  PastReads past_reads{core, reads};
-  OperatorQuestions operator_questions{core};
-  LoadQuestions load_questions{core};
+  Maintenance maintenance{replica};
+  PastReads past_reads{replica, reads};
+  OperatorQuestions operator_questions{replica};
+  LoadQuestions load_questions{replica};
   RestoreRun restore;
   std::optional<ReadRounds> read_rounds;
   const Instant started;
@@ -69,47 +69,47 @@ struct Replica::Impl {
 
   Impl(const ReplicaOptions& options, std::unique_ptr<znode::State> state, const store::Recovered& recovered,
        Random random, Now now)
-      : core(options, std::move(state), recovered, random, now.monotonic),
-        reads(core),
-        handshake(core, random, now),
-        requests(core, reads),
-        throttle(core, requests),
-        brakes(core, requests, throttle),
-        sequence(core, reads, handshake, now),
-        restore(core, random),
+      : replica(options, std::move(state), recovered, random, now.monotonic),
+        reads(replica),
+        handshake(replica, random, now),
+        requests(replica, reads),
+        throttle(replica, requests),
+        brakes(replica, requests, throttle),
+        sequence(replica, reads, handshake, now),
+        restore(replica, random),
         started(now.monotonic) {
-    core.maintenance = &maintenance;
-    if (options.linearizable_reads) core.read_rounds = &read_rounds.emplace(core, reads, random);
-    core.past_reads = &past_reads;
-    core.operator_questions = &operator_questions;
-    core.load_questions = &load_questions;
+    replica.maintenance = &maintenance;
+    if (options.linearizable_reads) replica.read_rounds = &read_rounds.emplace(replica, reads, random);
+    replica.past_reads = &past_reads;
+    replica.operator_questions = &operator_questions;
+    replica.load_questions = &load_questions;
   }
 
-  bool serving() const { return core.service != nullptr; }
+  bool serving() const { return replica.service != nullptr; }
   bool serves_clients() const {
-    return serving() && !core.restore.open && (core.options.leader_serves || !sequence.is_leading());
+    return serving() && !replica.restore.open && (replica.options.leader_serves || !sequence.is_leading());
   }
   const char* why_not_served() const {
     if (!serving()) return "it has no leader";
-    return core.restore.open ? kRestoringRemark : "it leads, and leaderServes=no";
+    return replica.restore.open ? kRestoringRemark : "it leads, and leaderServes=no";
   }
 
   bool frame(ClientConnection& connection, std::string_view bytes, Now now) {
     if (connection.stage == Stage::closing) return true;
     if (draining || connection.stage == Stage::joining) return false;
     if (!serves_clients()) {
-      core.tell_refused(ClientRefused::Why::not_serving, why_not_served(), connection);
+      replica.tell_refused(ClientRefused::Why::not_serving, why_not_served(), connection);
       return false;
     }
     ++connection.counters.received;
-    ++core.counters.received;
+    ++replica.counters.received;
     return connection.stage == Stage::fresh ? handshake.connect(connection, bytes, now)
                                             : brakes.request(connection, bytes, now);
   }
 
   void tick(Now now) {
-    core.engine.tick(now);
-    core.observation.tick(now);
+    replica.engine.tick(now);
+    replica.observation.tick(now);
     if (!draining) sequence.tick(now);
     if (!draining) maintenance.tick(now.monotonic);
   }
@@ -117,10 +117,10 @@ struct Replica::Impl {
   // How long ago it was certain last that nobody else led (server/zab/leader/backing.h). That is learned anew
   // at each beat, so a session whose timeout is about as short must live with not quite so much.
   int64_t backed_ms(Now now) const {
-    const auto backed_at = core.engine.backed_at();
-    const bool is_moot = !backed_at || (serving() && core.service->is_read_only());
+    const auto backed_at = replica.engine.backed_at();
+    const bool is_moot = !backed_at || (serving() && replica.service->is_read_only());
     const int64_t age_ms = is_moot ? 0 : (now.monotonic.ns - backed_at->ns) / 1'000'000;
-    return age_ms <= 3 * core.options.engine.usual_beat_ms() ? 0 : age_ms;
+    return age_ms <= 3 * replica.options.engine.usual_beat_ms() ? 0 : age_ms;
   }
 
   zab::Ready step(Now now, std::vector<zab::MembershipChanged>& configs) {
@@ -133,7 +133,7 @@ struct Replica::Impl {
 
   zab::Ready next_ready(Now now) {
     if (read_rounds) read_rounds->ask(now);
-    return core.engine.take_ready();
+    return replica.engine.take_ready();
   }
 
   void work_off(Now now, std::vector<zab::MembershipChanged>& configs, zab::Ready& all) {
@@ -154,7 +154,7 @@ struct Replica::Impl {
     const auto last = std::ranges::find_if(ready.disk.rbegin(), ready.disk.rend(), [](const auto& work) {
       return std::holds_alternative<store::Append>(work);
     });
-    insight::WriteTimes& times = core.observation.write_times();
+    insight::WriteTimes& times = replica.observation.write_times();
     times.forget(ready.committed);
     if (last == ready.disk.rend()) return;
     const auto& append = std::get<store::Append>(*last);
@@ -162,78 +162,78 @@ struct Replica::Impl {
   }
 
   bool nothing_outstanding() const {
-    return (!serving() || core.service->idle()) && core.engine.outstanding() == 0 && throttle.held() == 0 &&
-           !brakes.is_holding() && !restore.busy();
+    return (!serving() || replica.service->idle()) && replica.engine.outstanding() == 0 &&
+           throttle.held() == 0 && !brakes.is_holding() && !restore.busy();
   }
 };
 
 Replica::Replica(const ReplicaOptions& options, std::unique_ptr<znode::State> state,
                  const store::Recovered& recovered, Random random, Now now)
     : impl_(std::make_unique<Impl>(options, std::move(state), recovered, random, now)) {
-  impl_->core.engine.tick(now);
+  impl_->replica.engine.tick(now);
 }
 
 Replica::~Replica() = default;
 
 void Replica::client_connected(ConnectionId connection, std::string_view address, Now now) {
-  impl_->core.clients.add(connection, address, now.wall);
+  impl_->replica.clients.add(connection, address, now.wall);
 }
 
 void Replica::client_certified(ConnectionId connection, std::string_view subject) {
-  if (ClientConnection* found = impl_->core.clients.find(connection)) {
-    add_identities(*found, znode::certificate_identities(subject, impl_->core.state->options()));
+  if (ClientConnection* found = impl_->replica.clients.find(connection)) {
+    add_identities(*found, znode::certificate_identities(subject, impl_->replica.state->options()));
   }
 }
 
 bool Replica::client_frame(ConnectionId connection, std::string_view frame, Now now) {
-  ClientConnection* found = impl_->core.clients.find(connection);
+  ClientConnection* found = impl_->replica.clients.find(connection);
   if (!found) return true;  // its close is on the way
   if (impl_->frame(*found, frame, now)) return true;
-  impl_->core.clients.close(*found);
+  impl_->replica.clients.close(*found);
   return false;
 }
 
 void Replica::client_disconnected(ConnectionId connection, Now now) {
-  if (ClientConnection* found = impl_->core.clients.find(connection)) {
+  if (ClientConnection* found = impl_->replica.clients.find(connection)) {
     impl_->brakes.disconnected(*found, now);
-    impl_->core.large_answers.connection_lost(found->session, connection, now.monotonic);
+    impl_->replica.large_answers.connection_lost(found->session, connection, now.monotonic);
     impl_->throttle.disconnected(*found, now);
   }
-  impl_->core.clients.drop(connection);
+  impl_->replica.clients.drop(connection);
 }
 
 void Replica::client_worked(ConnectionId connection, int64_t spent_ns) {
-  Observation& observation = impl_->core.observation;
-  if (!observation.wants_turn(spent_ns, impl_->core.counters.received)) return;
-  if (ClientConnection* found = impl_->core.clients.find(connection)) observation.worked(*found, spent_ns);
+  Observation& observation = impl_->replica.observation;
+  if (!observation.wants_turn(spent_ns, impl_->replica.counters.received)) return;
+  if (ClientConnection* found = impl_->replica.clients.find(connection)) observation.worked(*found, spent_ns);
 }
 
 void Replica::client_was_slow(ConnectionId connection, int64_t waited_ms) {
-  if (ClientConnection* found = impl_->core.clients.find(connection))
-    impl_->core.observation.taken_late(*found, waited_ms);
+  if (ClientConnection* found = impl_->replica.clients.find(connection))
+    impl_->replica.observation.taken_late(*found, waited_ms);
 }
 
 bool Replica::has_room(int64_t bytes) const {
-  return impl_->core.large_requests.has_room(bytes);
+  return impl_->replica.large_requests.has_room(bytes);
 }
 
 bool Replica::throttled(ConnectionId connection) const {
-  const ClientConnection* found = impl_->core.clients.find(connection);
+  const ClientConnection* found = impl_->replica.clients.find(connection);
   if (!found || impl_->draining || !impl_->serving()) return true;
   if (found->stage == Stage::joining || found->stage == Stage::closing || found->is_leaving) return true;
   if (found->output.size() > kMostHeldBytes || BrakeQueue::is_full(*found)) return true;
-  if (is_occupied(*found) || has_asked_enough(*found, impl_->core.options.limits)) return true;
+  if (is_occupied(*found) || has_asked_enough(*found, impl_->replica.options.limits)) return true;
   const auto held = static_cast<int64_t>(impl_->throttle.held());
-  return found->counted > 0 &&
-         std::max(impl_->core.counters.outstanding, held) > impl_->core.options.global_outstanding_limit;
+  return found->counted > 0 && std::max(impl_->replica.counters.outstanding, held) >
+                                   impl_->replica.options.global_outstanding_limit;
 }
 
 void Replica::tick(Now now) {
   impl_->tick(now);
 }
 void Replica::persisted(DiskSeq seq, Now now) {
-  impl_->core.observation.write_times().persisted(seq, now.monotonic);
-  impl_->core.engine.persisted(seq);
+  impl_->replica.observation.write_times().persisted(seq, now.monotonic);
+  impl_->replica.engine.persisted(seq);
 }
 void Replica::past_answered(const past::Answer& answer, Now now) {
   impl_->past_reads.answered(answer, now.monotonic);
@@ -245,14 +245,14 @@ void Replica::load_told(uint64_t number, std::string_view ranking) {
   impl_->load_questions.answer(number, ranking);
 }
 void Replica::note_memory(int64_t resident_bytes) {
-  const int64_t limit = impl_->core.options.limits.memory_bytes;
-  impl_->core.short_of_memory = limit > 0 && resident_bytes > limit / 100 * 85;
+  const int64_t limit = impl_->replica.options.limits.memory_bytes;
+  impl_->replica.short_of_memory = limit > 0 && resident_bytes > limit / 100 * 85;
 }
 void Replica::cut_delta() {
-  impl_->core.deltas.cut();
+  impl_->replica.deltas.cut();
 }
 zab::Engine& Replica::engine() {
-  return impl_->core.engine;
+  return impl_->replica.engine;
 }
 
 bool Replica::restore(std::unique_ptr<znode::State> snapshot, Zxid newest) {
@@ -264,34 +264,34 @@ bool Replica::wants_turn() const {
   return impl_->restore.wants_turn();
 }
 
-Ready Replica::take_ready(Now now) {
+HostWork Replica::take_ready(Now now) {
   // What it may do alone it may for a short time only (Engine::oracle_says).
-  if (impl_->core.engine.configs().sole()) impl_->core.engine.tick(now);
-  Ready ready;
+  if (impl_->replica.engine.configs().sole()) impl_->replica.engine.tick(now);
+  HostWork ready;
   ready.peers = impl_->step(now, ready.configs);
   impl_->note_writes(ready.peers, now);
-  ready.clients = impl_->core.clients.take_outputs(impl_->backed_ms(now));
-  if (impl_->draining && impl_->nothing_outstanding()) impl_->core.deltas.flush();
+  ready.clients = impl_->replica.clients.take_outputs(impl_->backed_ms(now));
+  if (impl_->draining && impl_->nothing_outstanding()) impl_->replica.deltas.flush();
   const auto ends_snapshot = [](const store::LogWork& work) {
     return std::holds_alternative<store::SnapshotEnd>(work);
   };
-  ready.deltas = impl_->core.deltas.take(std::ranges::any_of(ready.peers.disk, ends_snapshot));
-  if (impl_->core.recorder) {
-    if (!ready.deltas.empty()) impl_->core.recorder->cut();
-    ready.history = impl_->core.recorder->take();
+  ready.deltas = impl_->replica.deltas.take(std::ranges::any_of(ready.peers.disk, ends_snapshot));
+  if (impl_->replica.recorder) {
+    if (!ready.deltas.empty()) impl_->replica.recorder->cut();
+    ready.history = impl_->replica.recorder->take();
     ready.questions = impl_->past_reads.take();
   }
   ready.operator_questions = impl_->operator_questions.take();
   ready.load_questions = impl_->load_questions.take_questions();
   ready.load_answers = impl_->load_questions.take_answers();
-  ready.remarks = std::exchange(impl_->core.remarks, {});
-  if (impl_->core.audit) ready.audit = impl_->core.audit->take();
+  ready.remarks = std::exchange(impl_->replica.remarks, {});
+  if (impl_->replica.audit) ready.audit = impl_->replica.audit->take();
   ready.restored = impl_->restore.take_outcome();
   return ready;
 }
 
 void Replica::adjust(const ReplicaOptions& options, Now now) {
-  ReplicaOptions& own = impl_->core.options;
+  ReplicaOptions& own = impl_->replica.options;
   own.limits = options.limits;
   own.global_outstanding_limit = options.global_outstanding_limit;
   own.request_throttle = options.request_throttle;
@@ -299,20 +299,20 @@ void Replica::adjust(const ReplicaOptions& options, Now now) {
   own.min_session_timeout_ms = options.min_session_timeout_ms;
   own.max_session_timeout_ms = options.max_session_timeout_ms;
   if (own.access.sasl && options.access.sasl) own.access.sasl->passwords = options.access.sasl->passwords;
-  impl_->core.auth_failures.set_most(options.limits.auth_failures);
+  impl_->replica.auth_failures.set_most(options.limits.auth_failures);
   impl_->handshake.adjust(now.monotonic);
 }
 
 void Replica::drain(Now now) {
   impl_->brakes.release(now);
   impl_->draining = true;
-  impl_->hands_over = impl_->sequence.is_leading() && impl_->core.membership.members.size() > 1;
-  if (impl_->hands_over) impl_->core.engine.stop_leading();
+  impl_->hands_over = impl_->sequence.is_leading() && impl_->replica.membership.members.size() > 1;
+  if (impl_->hands_over) impl_->replica.engine.stop_leading();
 }
 
 bool Replica::idle() const {
   const bool still_leads = impl_->hands_over && impl_->serving();
-  return impl_->nothing_outstanding() && !impl_->core.clients.anything_due() && !still_leads;
+  return impl_->nothing_outstanding() && !impl_->replica.clients.anything_due() && !still_leads;
 }
 
 bool Replica::is_letting_go() const {
@@ -344,7 +344,7 @@ bool Replica::serving() const {
 }
 
 ServerStatus Replica::status(Now now) const {
-  ServerStatus status = report_server(impl_->core);
+  ServerStatus status = report_server(impl_->replica);
   status.serving = impl_->serves_clients();
   status.uptime_ms = now.monotonic.ms() - impl_->started.ms();
   status.drained = impl_->maintenance.is_drained();
@@ -357,14 +357,14 @@ ServerStatus Replica::status(Now now) const {
 }
 
 std::vector<ConnectionStatus> Replica::connections() const {
-  return report_connections(impl_->core);
+  return report_connections(impl_->replica);
 }
 DumpStatus Replica::dump(Now now) const {
   const Sequence& sequence = impl_->sequence;
-  return report_dump(impl_->core, sequence.is_leading() ? &sequence.leader().sessions() : nullptr, now);
+  return report_dump(impl_->replica, sequence.is_leading() ? &sequence.leader().sessions() : nullptr, now);
 }
 WatchCounts Replica::watch_counts() const {
-  return report_watch_counts(impl_->core);
+  return report_watch_counts(impl_->replica);
 }
 
 WatchList Replica::watches() const {
@@ -374,37 +374,37 @@ WatchList Replica::watches() const {
 }
 
 size_t Replica::watches(size_t first, size_t paths, WatchList& list) const {
-  return report_watches(impl_->core, first, paths, list);
+  return report_watches(impl_->replica, first, paths, list);
 }
 
 DigestStatus Replica::digests() const {
-  return report_digests(impl_->core);
+  return report_digests(impl_->replica);
 }
 
 HistoryStatus Replica::history() const {
-  return report_history(impl_->core);
+  return report_history(impl_->replica);
 }
 
 insight::Samples Replica::load(int64_t window_ms, Now now) const {
-  return impl_->core.observation.samples(window_ms, now.monotonic);
+  return impl_->replica.observation.samples(window_ms, now.monotonic);
 }
 const insight::SlowRequests& Replica::slow_requests() const {
-  return impl_->core.observation.slow();
+  return impl_->replica.observation.slow();
 }
 
 void Replica::reset_connection_stats() {
-  impl_->core.clients.for_each([](ClientConnection& connection) { connection.counters = {}; });
+  impl_->replica.clients.for_each([](ClientConnection& connection) { connection.counters = {}; });
 }
 
 void Replica::reset_server_stats() {
-  const int64_t outstanding = impl_->core.counters.outstanding;
-  impl_->core.counters = {};
-  impl_->core.counters.outstanding = outstanding;
-  impl_->core.notifier.forget_told();
+  const int64_t outstanding = impl_->replica.counters.outstanding;
+  impl_->replica.counters = {};
+  impl_->replica.counters.outstanding = outstanding;
+  impl_->replica.notifier.forget_told();
 }
 
 const znode::State& Replica::state() const {
-  return *impl_->core.state;
+  return *impl_->replica.state;
 }
 
 }  // namespace paddock::replica

@@ -70,7 +70,7 @@ struct ReplicaOptions {
   std::shared_ptr<const SessionPasswords> passwords = std::make_shared<ZooKeeperPasswords>();
   bool read_only_mode = false;  // without a quorum, clients that only read are served
   bool leader_serves = true;    // clients, too
-  bool audit = false;           // Ready::audit is filled
+  bool audit = false;           // HostWork::audit is filled
   std::optional<HistoryOptions> history;
   bool local_sessions = false;  // a session begins as this server's alone (local_sessions.h)
   bool upgrade_local_sessions = false;
@@ -112,18 +112,18 @@ struct OperatorQuestion {
 
 // Another server wants to know what the clients of this one ask for (roles/load_questions.h). To be answered
 // with Replica::load_told().
-struct LoadQuestion {
+struct AskedLoad {
   uint64_t number = 0;
   std::string parameters;  // of the HTTP command `top`, as a JSON object
 };
 // One server's answer to Replica::ask_load().
-struct LoadAnswer {
+struct ReportedLoad {
   uint64_t number = 0;
   ServerId server;
   std::string ranking;  // a JSON object, unless the server is none of ours
 };
 
-struct Ready {
+struct HostWork {
   zab::Ready peers;                   // disk, messages, links, reads; its sequence is already consumed
   std::vector<ClientOutput> clients;  // at most one per connection
   // For the checkpoint, in order, and before the disk's work: where that ends a snapshot, they are of the
@@ -135,8 +135,8 @@ struct Ready {
   std::vector<past::Piece> history;       // for the files, before `deltas` are: what those hold must be there
   std::vector<past::Question> questions;  // to be answered behind `history`
   std::vector<OperatorQuestion> operator_questions;
-  std::vector<LoadQuestion> load_questions;
-  std::vector<LoadAnswer> load_answers;
+  std::vector<AskedLoad> load_questions;
+  std::vector<ReportedLoad> load_answers;
   std::optional<Restored> restored;
 };
 
@@ -174,8 +174,8 @@ class Replica {
   void tick(Now now);
   void persisted(DiskSeq seq, Now now);
   void past_answered(const past::Answer& answer, Now now);
-  // Asks all other servers of the ensemble what their clients ask for. Ready::load_answers has the answers of
-  // those that give one, under the number that this returns.
+  // Asks all other servers of the ensemble what their clients ask for. HostWork::load_answers has the answers
+  // of those that give one, under the number that this returns.
   uint64_t ask_load(std::string_view parameters);
   void load_told(uint64_t number, std::string_view ranking);
   // What the process uses now (ClientLimits::memory_bytes).
@@ -186,13 +186,13 @@ class Replica {
   void cut_delta();
 
   // The tree of the whole ensemble is to become that of `snapshot`, and all sessions end (restore_step.h).
-  // `newest`: the highest zxid that it names. Ready::restored says when. False: another one is under way.
+  // `newest`: the highest zxid that it names. HostWork::restored says when. False: another one is under way.
   [[nodiscard]] bool restore(std::unique_ptr<znode::State> snapshot, Zxid newest);
   // A restore wants take_ready() to be called again, whatever else comes in.
   bool wants_turn() const;
 
   // --- Out. Call once per drained batch of inputs.
-  Ready take_ready(Now now);
+  HostWork take_ready(Now now);
 
   // Takes over the limits, the throttles, the bounds of sessions' timeouts and the passwords of logins, for
   // whatever comes from now on. The rest of `options` is not looked at.

@@ -20,38 +20,38 @@ bool is_of_load(PacketType type) {
 
 }  // namespace
 
-Sequence::Sequence(Core& core, ReadPath& reads, ConnectHandshake& handshake, Now now)
-    : core_(core),
+Sequence::Sequence(ReplicaState& replica, ReadPath& reads, ConnectHandshake& handshake, Now now)
+    : replica_(replica),
       handshake_(handshake),
-      commits_(core, reads, handshake),
-      leader_(core),
-      learner_(core.engine),
-      readers_(core, handshake),
-      interlude_(core, handshake),
+      commits_(replica, reads, handshake),
+      leader_(replica),
+      learner_(replica.engine),
+      readers_(replica, handshake),
+      interlude_(replica, handshake),
       last_served_(now.monotonic) {
   set_config_node(now.wall);
 }
 
 void Sequence::tick(Now now) {
-  if (core_.local_sessions) expire_local(now);
+  if (replica_.local_sessions) expire_local(now);
   if (interlude_.is_too_long(now)) stop_serving();
-  if (!core_.service && readers_.may_begin(last_served_, now)) {
-    core_.state->settle_children();
-    core_.service = &readers_;
+  if (!replica_.service && readers_.may_begin(last_served_, now)) {
+    replica_.state->settle_children();
+    replica_.service = &readers_;
   }
-  if (!core_.service) return;
+  if (!replica_.service) return;
   last_served_ = now.monotonic;
-  core_.service->tick(now);
+  replica_.service->tick(now);
 }
 
 bool Sequence::may_serve_soon(Now now) const {
-  return !core_.service && now.monotonic < last_served_.plus_ms(kElectionMs);
+  return !replica_.service && now.monotonic < last_served_.plus_ms(kElectionMs);
 }
 
 void Sequence::expire_local(Now now) {
-  while (const auto silent = core_.local_sessions->expire_one(now)) {
-    core_.note_expired(*silent);
-    if (ClientConnection* connection = core_.clients.serving(*silent)) core_.clients.close(*connection);
+  while (const auto silent = replica_.local_sessions->expire_one(now)) {
+    replica_.note_expired(*silent);
+    if (ClientConnection* connection = replica_.clients.serving(*silent)) replica_.clients.close(*connection);
   }
 }
 
@@ -61,13 +61,13 @@ void Sequence::work_off(const zab::SequenceItem& item, Now now) {
 
 // Behind the first delta's beginning: the checkpoint must learn of it.
 void Sequence::set_config_node(WallTime now) {
-  if (core_.options.standalone) return;
-  const std::string text = core_.membership.to_text();
-  if (core_.options.engine.reconfig_enabled) {
-    const std::string known = core_.state->config_text();
-    if (known == text || zab::version_in(known) > core_.membership.version) return;
+  if (replica_.options.standalone) return;
+  const std::string text = replica_.membership.to_text();
+  if (replica_.options.engine.reconfig_enabled) {
+    const std::string known = replica_.state->config_text();
+    if (known == text || zab::version_in(known) > replica_.membership.version) return;
   }
-  core_.state->set_config_node(text, core_.membership.version, now);
+  replica_.state->set_config_node(text, replica_.membership.version, now);
 }
 
 void Sequence::take(const zab::Committed& decided, Now now) {
@@ -77,51 +77,51 @@ void Sequence::take(const zab::Committed& decided, Now now) {
 }
 
 void Sequence::take(const zab::Serving& begin, Now now) {
-  if (core_.service == &readers_) stop_serving();
-  core_.deltas.flush();
-  core_.state->advance_to(begin.epoch_start);
-  core_.state->caught_up();
-  core_.syncs_are_proof = begin.syncs_are_proof;
-  if (core_.read_rounds != nullptr && !begin.syncs_are_proof)
-    core_.remarks.push_back(ReadsByTransactions{core_.engine.leader()});
-  if (core_.recorder) core_.recorder->begin(core_.state->last_applied(), now.wall);
+  if (replica_.service == &readers_) stop_serving();
+  replica_.deltas.flush();
+  replica_.state->advance_to(begin.epoch_start);
+  replica_.state->caught_up();
+  replica_.syncs_are_proof = begin.syncs_are_proof;
+  if (replica_.read_rounds != nullptr && !begin.syncs_are_proof)
+    replica_.remarks.push_back(ReadsByTransactions{replica_.engine.leader()});
+  if (replica_.recorder) replica_.recorder->begin(replica_.state->last_applied(), now.wall);
   if (begin.role != zab::Role::leading) {
-    core_.service = &learner_;
-    if (core_.maintenance) core_.maintenance->role_began();
+    replica_.service = &learner_;
+    if (replica_.maintenance) replica_.maintenance->role_began();
     return interlude_.end(now);
   }
   if (!is_leading()) leader_.start(now);
-  core_.service = &leader_;
+  replica_.service = &leader_;
   leader_.resume_proposals(now);
-  if (core_.maintenance) core_.maintenance->role_began();
-  if (core_.options.leader_serves) return interlude_.end(now);
+  if (replica_.maintenance) replica_.maintenance->role_began();
+  if (replica_.options.leader_serves) return interlude_.end(now);
   // They are the others' from now on.
   interlude_.give_up();
-  core_.clients.close_served();
+  replica_.clients.close_served();
 }
 
 // Local sessions are known to their server's role alone.
 void Sequence::take(const zab::StoppedServing& end, Now now) {
   const bool may_pause =
-      end.for_a_moment && core_.service && !core_.service->is_read_only() && !core_.local_sessions;
+      end.for_a_moment && replica_.service && !replica_.service->is_read_only() && !replica_.local_sessions;
   may_pause ? pause(now) : stop_serving();
 }
 
 void Sequence::pause(Now now) {
   interlude_.begin(now);
-  core_.service->stop();
-  core_.service = nullptr;
-  ++core_.services_ended;
+  replica_.service->stop();
+  replica_.service = nullptr;
+  ++replica_.services_ended;
 }
 
 void Sequence::stop_serving() {
   interlude_.give_up();
-  core_.clients.close_served();
-  if (core_.service) core_.service->stop();
-  core_.service = nullptr;
-  ++core_.services_ended;
-  if (core_.local_sessions) core_.local_sessions->clear();
-  if (core_.audit) core_.audit->forget();
+  replica_.clients.close_served();
+  if (replica_.service) replica_.service->stop();
+  replica_.service = nullptr;
+  ++replica_.services_ended;
+  if (replica_.local_sessions) replica_.local_sessions->clear();
+  if (replica_.audit) replica_.audit->forget();
 }
 
 // --- Another state
@@ -129,47 +129,47 @@ void Sequence::stop_serving() {
 void Sequence::take(const zab::StateBegin& begin, Now) {
   // What the clients know of the state and watch in it belongs to the old one.
   if (interlude_.is_under_way()) stop_serving();
-  core_.deltas.suspend();
-  incoming_ = std::make_unique<IncomingState>(core_.state->options(), begin.zxid);
+  replica_.deltas.suspend();
+  incoming_ = std::make_unique<IncomingState>(replica_.state->options(), begin.zxid);
 }
 
 void Sequence::take(const zab::StatePiece& piece, Now now) {
   if (!incoming_) return;  // an earlier piece was refused
   if (incoming_->feed(piece.bytes.view(), piece.last).ok()) return;
   incoming_.reset();
-  core_.engine.state_refused(now);
+  replica_.engine.state_refused(now);
 }
 
 // Nobody is served meanwhile, so no connection, watch or transaction under way refers to what the old one
 // was.
 void Sequence::take(const zab::StateReplaced& replaced, Now now) {
-  if (core_.service == &readers_) stop_serving();
-  PADDOCK_CHECK(incoming_ && !core_.service, "the state at zxid {:#x} replaces the old one, {}",
+  if (replica_.service == &readers_) stop_serving();
+  PADDOCK_CHECK(incoming_ && !replica_.service, "the state at zxid {:#x} replaces the old one, {}",
                 replaced.zxid.value, incoming_ ? "which is being served" : "and was refused");
   readers_.doubt_state(false);
-  core_.state->swap(incoming_->state());
-  core_.last_write_ms = 0;
-  core_.restore.open = core_.state->has_session(kRestoring);
-  core_.child_lists.clear();
-  if (core_.recorder) core_.recorder->end();
+  replica_.state->swap(incoming_->state());
+  replica_.last_write_ms = 0;
+  replica_.restore.open = replica_.state->has_session(kRestoring);
+  replica_.child_lists.clear();
+  if (replica_.recorder) replica_.recorder->end();
   incoming_.reset();
-  core_.deltas.restart();
-  core_.engine.adopt_config(core_.state->config_text());
+  replica_.deltas.restart();
+  replica_.engine.adopt_config(replica_.state->config_text());
   set_config_node(now.wall);
 }
 
 void Sequence::take(const zab::StateAbandoned&, Now) {
   incoming_.reset();
-  core_.deltas.resume();
+  replica_.deltas.resume();
 }
 
 // --- Peers
 
 void Sequence::take(const zab::FromLearner& packet, Now now) {
-  if (is_of_load(packet.type)) return core_.load_questions->take(packet.link, packet.type, packet.data);
+  if (is_of_load(packet.type)) return replica_.load_questions->take(packet.link, packet.type, packet.data);
   if (is_leading()) return leader_.from_learner(packet, now);
   // What comes in the batch that ends the service is lost with it.
-  if (core_.service == &learner_) learner_.from_observer(packet, now);
+  if (replica_.service == &learner_) learner_.from_observer(packet, now);
 }
 
 void Sequence::take(const zab::SyncPoint& point, Now now) {
@@ -177,16 +177,17 @@ void Sequence::take(const zab::SyncPoint& point, Now now) {
 }
 
 void Sequence::take(const zab::FromLeader& packet, Now now) {
-  if (is_of_load(packet.type)) return core_.load_questions->take(std::nullopt, packet.type, packet.data);
-  if (core_.service != &learner_) return;
+  if (is_of_load(packet.type)) return replica_.load_questions->take(std::nullopt, packet.type, packet.data);
+  if (replica_.service != &learner_) return;
   if (packet.type == PacketType::revalidate) return session_resumed(packet.data);
-  if (packet.type == PacketType::leave && core_.maintenance) core_.maintenance->leader_said(packet.data);
+  if (packet.type == PacketType::leave && replica_.maintenance)
+    replica_.maintenance->leader_said(packet.data);
   if (packet.type == PacketType::sync) commits_.synced(learner_.synced(), now.monotonic);
 }
 
 void Sequence::session_resumed(const Bytes& answer) {
   const LearnerService::Revalidated revalidated = learner_.revalidated(answer);
-  ClientConnection* connection = core_.clients.find(revalidated.connection);
+  ClientConnection* connection = replica_.clients.find(revalidated.connection);
   if (!connection || connection->stage != ClientConnection::Stage::joining) return;
   handshake_.session_resumed(*connection, revalidated.valid);
 }
@@ -198,12 +199,12 @@ void Sequence::take(const zab::LeaderPing& ping, Now) {
 // The first version of a configuration, and one that was learnt from others, come without a transaction.
 void Sequence::take(const zab::MembershipChanged& changed, Now now) {
   if (!changed.committed) return;
-  core_.membership = changed.membership;
+  replica_.membership = changed.membership;
   set_config_node(now.wall);
 }
 
 void Sequence::take(const zab::MembershipUnreadable& unreadable, Now) {
-  core_.remarks.push_back(UnreadableMembers{unreadable.why});
+  replica_.remarks.push_back(UnreadableMembers{unreadable.why});
 }
 
 }  // namespace paddock::replica

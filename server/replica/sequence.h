@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "server/replica/clients/connect_handshake.h"
-#include "server/replica/core.h"
+#include "server/replica/replica_state.h"
 #include "server/replica/requests/commit_path.h"
 #include "server/replica/roles/incoming_state.h"
 #include "server/replica/roles/interlude.h"
@@ -19,13 +19,13 @@ namespace paddock::replica {
 class Sequence {
  public:
   // All must outlive it. /zookeeper/config is set from the configuration, as ZooKeeper does at start.
-  Sequence(Core& core, ReadPath& reads, ConnectHandshake& handshake, Now now);
+  Sequence(ReplicaState& replica, ReadPath& reads, ConnectHandshake& handshake, Now now);
 
   void tick(Now now);
   void work_off(const zab::SequenceItem& item, Now now);
 
   const LeaderService& leader() const { return leader_; }
-  bool is_leading() const { return core_.service == &leader_; }
+  bool is_leading() const { return replica_.service == &leader_; }
   bool may_serve_soon(Now now) const;
   // Clients wait for the next leader, to whom the last one has handed over.
   bool is_pausing() const { return interlude_.is_under_way(); }
@@ -50,7 +50,7 @@ class Sequence {
   void session_resumed(const Bytes& answer);
   void set_config_node(WallTime now);
 
-  Core& core_;
+  ReplicaState& replica_;
   ConnectHandshake& handshake_;
   CommitPath commits_;
   LeaderService leader_;

@@ -203,12 +203,12 @@ class Opening {
     if (*unfinished) return import.retire();  // an export that was cut short
     const auto exported = read_export_note();
     if (!exported.ok()) return exported.fault();
-    const OwnHistory own{[this](znode::State& state) -> Status {
-                           if (!store_.base.has_checkpoint) return load_snapshot_file(state);
-                           const auto loaded = store_.checkpoint->load(state, Zxid{});
-                           return loaded.ok() ? ok_status() : loaded.fault();
-                         },
-                         store_.recovered.tail, store_.recovered.last_logged, *exported};
+    const StoredHistory own{[this](znode::State& state) -> Status {
+                              if (!store_.base.has_checkpoint) return load_snapshot_file(state);
+                              const auto loaded = store_.checkpoint->load(state, Zxid{});
+                              return loaded.ok() ? ok_status() : loaded.fault();
+                            },
+                            store_.recovered.tail, store_.recovered.last_logged, *exported};
     const auto java_counts = java_continues(env_, java_, own, state_.options());
     if (!java_counts.ok()) {
       return make_fault(

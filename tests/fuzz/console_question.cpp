@@ -11,12 +11,12 @@ namespace {
 using client::OpCode;
 
 template <class Record>
-bool names_a_path(const console::Frame& frame) {
+bool names_a_path(const console::RequestFrame& frame) {
   const auto record = jute::decoded<Record>(frame.body);
   return record && record->path.view().starts_with('/');
 }
 
-bool is_whole(const console::Frame& frame) {
+bool is_whole(const console::RequestFrame& frame) {
   switch (frame.type) {
     case OpCode::create2:
     case OpCode::create_container:
@@ -40,7 +40,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     const auto question = console::question_of(name, request);
     if (!question) continue;
     PADDOCK_CHECK(!question->frames.empty(), "a question asks for nothing");
-    for (const console::Frame& frame : question->frames)
+    for (const console::RequestFrame& frame : question->frames)
       PADDOCK_CHECK(is_whole(frame), "a frame of type {} is no request", static_cast<int32_t>(frame.type));
   }
   return 0;

@@ -28,9 +28,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string bytes(reinterpret_cast<const char*>(data), size);
   if (const auto address = parse_http_url(bytes); address && address->host.empty()) __builtin_trap();
   const CrlPtr crl = parse_crl(bytes);
-  if (crl && standing_by_crl(certificate.get(), certificate.get(), crl.get()).standing == Standing::good)
+  if (crl &&
+      standing_by_crl(certificate.get(), certificate.get(), crl.get()).standing == CertificateStatus::good)
     __builtin_trap();
-  if (standing_by_ocsp(certificate.get(), certificate.get(), bytes).standing != Standing::unknown)
+  if (standing_by_ocsp(certificate.get(), certificate.get(), bytes).standing != CertificateStatus::unknown)
     __builtin_trap();
   return 0;
 }

@@ -237,7 +237,7 @@ void BesiegedServer::answer_reads() {
 
 void BesiegedServer::settle() {
   for (bool wrote = true; wrote;) {
-    replica::Ready ready = replica_->take_ready(now_);
+    replica::HostWork ready = replica_->take_ready(now_);
     carry_out(ready.peers);
     for (const replica::ClientOutput& output : ready.clients) has_client_ = has_client_ && !output.close;
     wrote = !ready.peers.disk.empty();

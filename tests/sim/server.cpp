@@ -257,7 +257,7 @@ void Server::step() {
   if (paused_) return;  // the resume steps
   step_wanted_ = false;
   do {
-    replica::Ready ready = replica_->take_ready(now());
+    replica::HostWork ready = replica_->take_ready(now());
     carry_out(ready);
   } while (clients_.resume(*replica_, now()));
   if (ending_ && replica_->idle()) return end_soon();
@@ -271,7 +271,7 @@ void Server::end_soon() {
   });
 }
 
-void Server::carry_out(replica::Ready& ready) {
+void Server::carry_out(replica::HostWork& ready) {
   committed_ = std::max(committed_, ready.peers.committed);
   const bool before_checkpoint = !ready.deltas.empty();
   const uint64_t base = base_.in_use();  // of the state that was noted

@@ -1,5 +1,5 @@
 // Server: one machine of the ensemble: a disk and a clock that last, and a process, a real replica::Replica,
-// that comes and goes. It does what server/main's host does: brings inputs in, and carries out what is Ready.
+// that comes and goes. It does what server/main's host does: brings inputs in, and carries out the HostWork.
 //
 // Invariants
 // 1. take_ready() runs once behind every batch of inputs; disk work is handed over before any message leaves.
@@ -70,7 +70,7 @@ class Server {
   void run(const Input& input);
   void want_step();
   void step();
-  void carry_out(replica::Ready& ready);
+  void carry_out(replica::HostWork& ready);
   void note_commit_point();
   void arm_timer();
   bool timer();

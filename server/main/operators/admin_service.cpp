@@ -17,11 +17,11 @@
 namespace paddock {
 namespace {
 
-http::Answer not_found() {
+http::Response not_found() {
   return {404, "text/plain;charset=utf-8", "Not Found\n"};
 }
 
-http::Answer wrong_method(const std::string& method) {
+http::Response wrong_method(const std::string& method) {
   constexpr const char* kAllowed = "GET, HEAD, POST, OPTIONS";
   return {method == "OPTIONS" ? 200 : 405, "", "", {{"Allow", kAllowed}}};
 }
@@ -175,7 +175,7 @@ void AdminService::take_snapshot(const http::Request& request, const http::Reply
   const bool is_streamed = request.target.parameter("streaming").value_or("true") == "true";
   const bool begun = snapshot_.begin([reply, is_streamed](const LiveSnapshot::Opened& opened) {
     reply([opened, is_streamed] {
-      http::Answer answer = admin::command_answer("snapshot");
+      http::Response answer = admin::command_answer("snapshot");
       answer.headers = {{"last_zxid", fmt::format("{:#x}", opened.zxid.value)}};
       if (!is_streamed) return answer;
       answer.type = "application/octet-stream";
@@ -221,7 +221,7 @@ http::AnswerMaker AdminService::metrics(const http::Request& request) const {
     if (tells_process) {
       for (admin::Metric& metric : process_metrics()) metrics.push_back(std::move(metric));
     }
-    return http::Answer{200, admin::kPrometheusType, admin::prometheus_text(metrics, only)};
+    return http::Response{200, admin::kPrometheusType, admin::prometheus_text(metrics, only)};
   };
 }
 

@@ -56,7 +56,7 @@ bool is_any(const std::string& host) {
   return host.empty() || host == "0.0.0.0" || host == "::" || host == "0:0:0:0:0:0:0:0";
 }
 
-http::Answer too_many() {
+http::Response too_many() {
   return {
       503, "text/plain;charset=utf-8", "enough pages watch this server already\n", {{"Retry-After", "10"}}};
 }
@@ -90,7 +90,7 @@ struct Console::Beat {
 };
 
 struct Console::Stream {
-  std::function<void(http::Piece)> deliver;  // null: it has not taken the last piece yet
+  std::function<void(http::Chunk)> deliver;  // null: it has not taken the last piece yet
   bool is_greeted = false;
 };
 
@@ -161,7 +161,7 @@ void Console::answer_question(const http::Request& request, const http::Reply& r
   }
   auto question = console::question_of(name, request);
   if (!question) return refuse(400, "BadRequest", question.fault().message);
-  const auto shared = std::make_shared<const console::Question>(std::move(*question));
+  const auto shared = std::make_shared<const console::PageQuestion>(std::move(*question));
   boost::asio::post(loop_, [this, token = request.console, shared, reply] {
     clients_.ask(token, shared, sources_, reply);
   });
@@ -377,8 +377,8 @@ void Console::open_stream(const http::Reply& reply) {
   streams_.push_back(stream);
   // The stream lives as long as the answer's connection.
   reply([this, stream] {
-    http::Answer answer{200, "text/event-stream", "", {{"Cache-Control", "no-store"}}};
-    answer.pieces = [this, stream](std::function<void(http::Piece)> deliver) {
+    http::Response answer{200, "text/event-stream", "", {{"Cache-Control", "no-store"}}};
+    answer.pieces = [this, stream](std::function<void(http::Chunk)> deliver) {
       boost::asio::post(io_, [this, stream, deliver = std::move(deliver)]() mutable {
         next_piece(stream, std::move(deliver));
       });
@@ -387,7 +387,7 @@ void Console::open_stream(const http::Reply& reply) {
   });
 }
 
-void Console::next_piece(const std::shared_ptr<Stream>& stream, std::function<void(http::Piece)> deliver) {
+void Console::next_piece(const std::shared_ptr<Stream>& stream, std::function<void(http::Chunk)> deliver) {
   stream->deliver = std::move(deliver);
   // A page that was just opened does not wait for the next second.
   if (!stream->is_greeted && beat_) {

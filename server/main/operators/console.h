@@ -68,7 +68,7 @@ class Console {
   void tell(const console::Picture& picture);
   bool is_watched();
   void open_stream(const http::Reply& reply);
-  void next_piece(const std::shared_ptr<Stream>& stream, std::function<void(http::Piece)> deliver);
+  void next_piece(const std::shared_ptr<Stream>& stream, std::function<void(http::Chunk)> deliver);
 
   boost::asio::io_context& loop_;
   const AdminSettings settings_;

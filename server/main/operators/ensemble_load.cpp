@@ -33,8 +33,8 @@ void EnsembleLoad::ask(const http::Target& asked, std::function<void(admin::Repo
   boost::asio::post(io_, on_work_);
 }
 
-void EnsembleLoad::take(const std::vector<replica::LoadAnswer>& answers) {
-  for (const replica::LoadAnswer& answer : answers) {
+void EnsembleLoad::take(const std::vector<replica::ReportedLoad>& answers) {
+  for (const replica::ReportedLoad& answer : answers) {
     const auto found = gatherings_.find(answer.number);
     if (found == gatherings_.end()) continue;
     Gathering& gathering = found->second;
@@ -55,9 +55,9 @@ void EnsembleLoad::finish(uint64_t number) {
 }
 
 // To reckon with a large sample takes milliseconds, which are not the loop's.
-void EnsembleLoad::take(const std::vector<replica::LoadQuestion>& questions) {
+void EnsembleLoad::take(const std::vector<replica::AskedLoad>& questions) {
   using Answer = errands::Errands::Answer;
-  for (const replica::LoadQuestion& question : questions) {
+  for (const replica::AskedLoad& question : questions) {
     const auto rank =
         [report = admin::report_for_operator(sources_(), "top", question.parameters, "")]() -> Answer {
       return std::optional(admin::json_text(report()));

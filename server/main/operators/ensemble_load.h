@@ -36,9 +36,9 @@ class EnsembleLoad {
 
   // `done` gets the report once, later.
   void ask(const http::Target& asked, std::function<void(admin::Report)> done);
-  // Both take what Ready brings.
-  void take(const std::vector<replica::LoadQuestion>& questions);
-  void take(const std::vector<replica::LoadAnswer>& answers);
+  // Both take what HostWork brings.
+  void take(const std::vector<replica::AskedLoad>& questions);
+  void take(const std::vector<replica::ReportedLoad>& answers);
 
  private:
   struct Gathering {

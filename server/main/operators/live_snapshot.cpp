@@ -23,7 +23,7 @@ class LiveSnapshot::Reader {
   Reader(const Reader&) = delete;
   Reader& operator=(const Reader&) = delete;
 
-  void next(std::function<void(http::Piece)> deliver) const {
+  void next(std::function<void(http::Chunk)> deliver) const {
     boost::asio::post(owner_.io_, [&owner = owner_, id = id_, deliver = std::move(deliver)]() mutable {
       owner.give(id, std::move(deliver));
     });
@@ -73,7 +73,7 @@ bool LiveSnapshot::take(const store::SnapshotPiece& piece) {
   if (piece.id < kOwnReads) return false;
   if (!run_ || run_->id != piece.id) return true;
   run_->is_read = piece.last;
-  http::Piece made{run_->file.add(piece.bytes.view(), piece.last), piece.last};
+  http::Chunk made{run_->file.add(piece.bytes.view(), piece.last), piece.last};
   if (run_->waiting) {
     std::exchange(run_->waiting, nullptr)(std::move(made));
   } else {
@@ -81,14 +81,14 @@ bool LiveSnapshot::take(const store::SnapshotPiece& piece) {
   }
   if (run_->on_opened) {
     const auto reader = std::make_shared<Reader>(*this, piece.id);
-    std::exchange(run_->on_opened, nullptr)({piece.zxid, [reader](std::function<void(http::Piece)> deliver) {
+    std::exchange(run_->on_opened, nullptr)({piece.zxid, [reader](std::function<void(http::Chunk)> deliver) {
                                                reader->next(std::move(deliver));
                                              }});
   }
   return true;
 }
 
-void LiveSnapshot::give(uint64_t id, std::function<void(http::Piece)> deliver) {
+void LiveSnapshot::give(uint64_t id, std::function<void(http::Chunk)> deliver) {
   if (!run_ || run_->id != id) return deliver({"", true, true});
   if (run_->ready) return deliver(*std::exchange(run_->ready, std::nullopt));
   run_->waiting = std::move(deliver);

@@ -29,7 +29,7 @@ class LiveSnapshot {
  public:
   struct Opened {
     Zxid zxid;
-    http::Pieces pieces;
+    http::Chunks pieces;
   };
   using OnOpened = std::function<void(Opened)>;
 
@@ -51,8 +51,8 @@ class LiveSnapshot {
     OnOpened on_opened;
     std::chrono::steady_clock::time_point read_at;  // the last time
     store::JavaSnapshotStream file = {};
-    std::optional<http::Piece> ready = {};  // that nobody has asked for yet
-    std::function<void(http::Piece)> waiting = {};
+    std::optional<http::Chunk> ready = {};  // that nobody has asked for yet
+    std::function<void(http::Chunk)> waiting = {};
     bool is_read = false;  // to its end
   };
   // Whoever can ask for more holds it.
@@ -61,7 +61,7 @@ class LiveSnapshot {
   void reach_checkpoint();
   bool is_reached() const;
   void read_on();
-  void give(uint64_t id, std::function<void(http::Piece)> deliver);
+  void give(uint64_t id, std::function<void(http::Chunk)> deliver);
   void end(uint64_t id);
 
   boost::asio::io_context& io_;

@@ -39,7 +39,7 @@ struct PageClients::Client {
 
 // A question on its way.
 struct PageClients::Errand {
-  std::shared_ptr<const console::Question> question;
+  std::shared_ptr<const console::PageQuestion> question;
   const admin::Sources& sources;
   http::Reply reply;
   std::shared_ptr<console::Notebook> notebook;
@@ -79,10 +79,10 @@ void PageClients::enter(const std::string& login, const std::string& address, co
   replica_.client_connected(id, address, now);
   const std::string token = client->token;
   clients_.emplace(id.value, std::move(client));
-  ask(token, std::make_shared<const console::Question>(console::login_question(token)), sources, reply);
+  ask(token, std::make_shared<const console::PageQuestion>(console::login_question(token)), sources, reply);
 }
 
-void PageClients::ask(const std::string& token, const std::shared_ptr<const console::Question>& question,
+void PageClients::ask(const std::string& token, const std::shared_ptr<const console::PageQuestion>& question,
                       const admin::Sources& sources, const http::Reply& reply) {
   Client* const client = find(token);
   if (client == nullptr) return reply(answer_with(401, "LoggedOut", "log in again: the session has ended"));
@@ -91,7 +91,7 @@ void PageClients::ask(const std::string& token, const std::shared_ptr<const cons
 }
 
 void PageClients::go_on(Client& client, const std::shared_ptr<Errand>& errand,
-                        const std::vector<console::Frame>& frames) {
+                        const std::vector<console::RequestFrame>& frames) {
   const auto on_replies = [this, &client, errand](std::optional<console::Replies> replies) {
     if (!replies) {
       return errand->reply(client.visit.was_refused()
@@ -101,9 +101,9 @@ void PageClients::go_on(Client& client, const std::shared_ptr<Errand>& errand,
                                              "ended the session: try again"));
     }
     for (console::Reply& reply : *replies) errand->replies.push_back(std::move(reply));
-    const console::Question& question = *errand->question;
+    const console::PageQuestion& question = *errand->question;
     if (question.more) {
-      const std::vector<console::Frame> rest = question.more(errand->replies, *errand->notebook);
+      const std::vector<console::RequestFrame> rest = question.more(errand->replies, *errand->notebook);
       if (!rest.empty()) return go_on(client, errand, rest);
     }
     if (question.look) question.look(errand->sources);

@@ -35,7 +35,7 @@ class PageClients {
   // `login`: "user:password", or empty. The answer names the token of all further questions.
   void enter(const std::string& login, const std::string& address, const admin::Sources& sources,
              const http::Reply& reply);
-  void ask(const std::string& token, const std::shared_ptr<const console::Question>& question,
+  void ask(const std::string& token, const std::shared_ptr<const console::PageQuestion>& question,
            const admin::Sources& sources, const http::Reply& reply);
   void leave(const std::string& token);
 
@@ -53,7 +53,7 @@ class PageClients {
   bool make_room(Now now);
   bool may_ask(const Client& client) const;
   void go_on(Client& client, const std::shared_ptr<Errand>& errand,
-             const std::vector<console::Frame>& frames);
+             const std::vector<console::RequestFrame>& frames);
   void hand_over();
   void drop_lost();
 

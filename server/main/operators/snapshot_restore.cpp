@@ -31,16 +31,16 @@ class SnapshotRestore::Upload : public std::enable_shared_from_this<Upload> {
  public:
   using OnRead = std::function<void(std::shared_ptr<Upload>, Status)>;
 
-  Upload(http::Pieces pieces, const znode::Options& options, int32_t max_buffer, OnRead on_read)
+  Upload(http::Chunks pieces, const znode::Options& options, int32_t max_buffer, OnRead on_read)
       : pieces_(std::move(pieces)), on_read_(std::move(on_read)), intake_(options, max_buffer) {}
 
   void read_on() {
-    pieces_([self = shared_from_this()](const http::Piece& piece) { self->take(piece); });
+    pieces_([self = shared_from_this()](const http::Chunk& piece) { self->take(piece); });
   }
   store::JavaSnapshotIntake& intake() { return intake_; }
 
  private:
-  void take(const http::Piece& piece) {
+  void take(const http::Chunk& piece) {
     if (piece.broken) return end(make_fault("the snapshot did not come to its end"));
     if (Status fed = intake_.feed(piece.bytes, piece.last); !fed) return end(std::move(fed));
     if (piece.last) return end(ok_status());
@@ -56,7 +56,7 @@ class SnapshotRestore::Upload : public std::enable_shared_from_this<Upload> {
     std::exchange(on_read_, nullptr)(shared_from_this(), std::move(read));
   }
 
-  http::Pieces pieces_;
+  http::Chunks pieces_;
   OnRead on_read_;
   store::JavaSnapshotIntake intake_;
   uint64_t look_at_ = kBytesBetweenLooks;
@@ -70,7 +70,7 @@ SnapshotRestore::SnapshotRestore(boost::asio::io_context& io, replica::Replica& 
       directories_(std::move(directories)),
       step_(std::move(step)) {}
 
-bool SnapshotRestore::begin(http::Pieces upload, OnDone on_done) {
+bool SnapshotRestore::begin(http::Chunks upload, OnDone on_done) {
   if (on_done_) return false;
   on_done_ = std::move(on_done);
   began_ms_ = now().monotonic.ms();

@@ -47,7 +47,7 @@ class SnapshotRestore {
                   std::vector<std::string> directories, std::function<void()> step);
 
   // False: another one is under way.
-  [[nodiscard]] bool begin(http::Pieces upload, OnDone on_done);
+  [[nodiscard]] bool begin(http::Chunks upload, OnDone on_done);
   // The replica has done with it.
   void finish(replica::Restored restored);
   // One was refused because of others.

@@ -47,7 +47,7 @@ void add_urls(const GENERAL_NAMES* names, std::vector<std::string>& urls) {
 
 Finding unknown(std::string reason) {
   ERR_clear_error();
-  return {Standing::unknown, std::move(reason)};
+  return {CertificateStatus::unknown, std::move(reason)};
 }
 
 }  // namespace
@@ -101,8 +101,9 @@ Finding standing_by_plain_crl(X509* certificate, X509* issuer, X509_CRL* crl) {
       X509_cmp_current_time(until) <= 0)
     return unknown("the list is of another time");
   X509_REVOKED* entry = nullptr;
-  if (X509_CRL_get0_by_cert(crl, &entry, certificate) == 1) return {Standing::revoked, "certificate revoked"};
-  return {Standing::good, {}};
+  if (X509_CRL_get0_by_cert(crl, &entry, certificate) == 1)
+    return {CertificateStatus::revoked, "certificate revoked"};
+  return {CertificateStatus::good, {}};
 }
 
 }  // namespace
@@ -117,12 +118,13 @@ Finding standing_by_crl(X509* certificate, X509* issuer, X509_CRL* crl) {
     return unknown(take_openssl_reason());
   X509_STORE_CTX_set0_crls(context.get(), crls.get());
   X509_STORE_CTX_set_flags(context.get(), X509_V_FLAG_CRL_CHECK | X509_V_FLAG_PARTIAL_CHAIN);
-  if (X509_verify_cert(context.get()) == 1) return {Standing::good, {}};
+  if (X509_verify_cert(context.get()) == 1) return {CertificateStatus::good, {}};
   const int error = X509_STORE_CTX_get_error(context.get());
   ERR_clear_error();
   if (is_about_certificates(error)) return standing_by_plain_crl(certificate, issuer, crl);
   const bool revoked = error == X509_V_ERR_CERT_REVOKED;
-  return {revoked ? Standing::revoked : Standing::unknown, X509_verify_cert_error_string(error)};
+  return {revoked ? CertificateStatus::revoked : CertificateStatus::unknown,
+          X509_verify_cert_error_string(error)};
 }
 
 // --- OCSP
@@ -161,8 +163,8 @@ Finding standing_by_ocsp(X509* certificate, X509* issuer, const std::string& res
     return unknown("the answer is about another certificate");
   if (OCSP_check_validity(from, until, kSkewSeconds, -1) != 1)
     return unknown("the answer is not of this time");
-  if (status == V_OCSP_CERTSTATUS_GOOD) return {Standing::good, {}};
-  if (status == V_OCSP_CERTSTATUS_REVOKED) return {Standing::revoked, "certificate revoked"};
+  if (status == V_OCSP_CERTSTATUS_GOOD) return {CertificateStatus::good, {}};
+  if (status == V_OCSP_CERTSTATUS_REVOKED) return {CertificateStatus::revoked, "certificate revoked"};
   return unknown("the responder does not know the certificate");
 }
 

@@ -17,9 +17,9 @@ struct CrlFree {
 using CrlPtr = std::unique_ptr<X509_CRL, CrlFree>;
 
 // Unknown: this proof says nothing about the certificate, or nothing that can be believed now.
-enum class Standing { good, revoked, unknown };
+enum class CertificateStatus { good, revoked, unknown };
 struct Finding {
-  Standing standing = Standing::unknown;
+  CertificateStatus standing = CertificateStatus::unknown;
   std::string reason;  // of anything but good
 };
 

@@ -15,9 +15,9 @@ constexpr size_t kRemembered = 1024;
 
 Finding finding_of(X509* certificate, X509* issuer, bool is_list, const Result<std::string>& bytes,
                    X509_CRL* crl) {
-  if (!bytes) return {Standing::unknown, bytes.fault().message};
+  if (!bytes) return {CertificateStatus::unknown, bytes.fault().message};
   if (!is_list) return standing_by_ocsp(certificate, issuer, *bytes);
-  if (crl == nullptr) return {Standing::unknown, "what came is no list of revoked certificates"};
+  if (crl == nullptr) return {CertificateStatus::unknown, "what came is no list of revoked certificates"};
   return standing_by_crl(certificate, issuer, crl);
 }
 
@@ -66,12 +66,12 @@ void Revocations::heard(const std::shared_ptr<Check>& check, const Source& sourc
   const Finding finding = finding_of(certificate, check->chain[check->at + 1].get(), source.post.empty(),
                                      answer.bytes, answer.crl.get());
   switch (finding.standing) {
-    case Standing::good:
+    case CertificateStatus::good:
       ++check->at;
       return next_certificate(check);
-    case Standing::revoked:
+    case CertificateStatus::revoked:
       return check->done(make_fault("{} is revoked, says {}", subject_name(certificate), source.url));
-    case Standing::unknown:
+    case CertificateStatus::unknown:
       check->doubts += fmt::format("{}{}: {}", check->doubts.empty() ? "" : "; ", source.url, finding.reason);
       return next_source(check);
   }

@@ -1,7 +1,7 @@
 // AuditTrail: what this server's clients asked for, until it is decided, and then the records of it: for the
 // audit log, which whoever runs the replica writes.
 //
-// Owner: Core, if there is an audit log.
+// Owner: ReplicaState, if there is an audit log.
 //
 // Invariants
 // 1. A write has its records as soon as this server knows what came of it, also when its client is gone by

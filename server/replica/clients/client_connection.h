@@ -2,8 +2,8 @@
 //
 // Invariants
 // 1. `waiting` holds, in arrival order, the requests that were accepted and not answered. Whenever it is
-//    not empty its head is a write, a sync or a look into the past that is under way, or a read that waits for
-//    its round: anything else at the head is answered on the spot.
+//    not empty its head is a write, a sync or a look into the past that is under way, or a read that waits
+//    for its round: anything else at the head is answered on the spot.
 // 2. Identities are only ever added; a request keeps the list that was there when it arrived.
 #pragma once
 
@@ -32,7 +32,7 @@ struct Asked {
   Xid xid;
   client::OpCode type = client::OpCode::error;
   Instant received;
-  int64_t bytes = 0;  // of its frame
+  int64_t bytes = 0;    // of its frame
   uint64_t sample = 0;  // the load knows it by this number (observation.h); 0: it does not
 };
 
@@ -85,16 +85,17 @@ struct ClientConnection {
   int64_t braked = 0;  // held back by an operator's limit (brake_queue.h), in front of `waiting`
   int64_t braked_bytes = 0;
   bool is_braked_full = false;  // so much of it that nothing more is read
-  int64_t syncs = 0;  // of `waiting`, those that the leader has not confirmed
-  uint64_t read_round = 0;  // the last one that a read of it has waited for
+  int64_t syncs = 0;            // of `waiting`, those that the leader has not confirmed
+  uint64_t read_round = 0;      // the last one that a read of it has waited for
   // Output since the last take_outputs()
   std::string output;
-  size_t event_bytes = 0;  // of `output`
+  size_t event_bytes = 0;       // of `output`
   size_t last_output_size = 0;  // capacity to begin with: batches of a connection resemble each other
   bool due = false;
   ConnectionCounters counters;
   past::AuthorMark author;  // of what it changes
-  std::shared_ptr<const insight::Client> known_as;  // to whoever looks at the load; null: not asked for yet
+  std::shared_ptr<const insight::Requester>
+      known_as;  // to whoever looks at the load; null: not asked for yet
 };
 
 // A connection that has so many bytes coming waits for the next batch, and everybody else gets a turn: 64 KiB

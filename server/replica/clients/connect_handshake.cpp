@@ -18,24 +18,24 @@ constexpr int64_t kStandaloneServer = 1;
 
 }  // namespace
 
-ConnectHandshake::ConnectHandshake(Core& core, Random random, Now started)
-    : core_(core),
-      ids_(core.options.standalone ? kStandaloneServer : core.options.engine.self.value, started.wall),
+ConnectHandshake::ConnectHandshake(ReplicaState& replica, Random random, Now started)
+    : replica_(replica),
+      ids_(replica.options.standalone ? kStandaloneServer : replica.options.engine.self.value, started.wall),
       random_(random) {
   adjust(started.monotonic);
 }
 
 void ConnectHandshake::adjust(Instant now) {
-  throttle_.emplace(core_.options.connection_throttle, random_, now);
+  throttle_.emplace(replica_.options.connection_throttle, random_, now);
 }
 
 int32_t ConnectHandshake::min_timeout_ms() const {
-  const ReplicaOptions& options = core_.options;
+  const ReplicaOptions& options = replica_.options;
   return options.min_session_timeout_ms >= 0 ? options.min_session_timeout_ms : 2 * options.tick_ms;
 }
 
 int32_t ConnectHandshake::max_timeout_ms() const {
-  const ReplicaOptions& options = core_.options;
+  const ReplicaOptions& options = replica_.options;
   return options.max_session_timeout_ms >= 0 ? options.max_session_timeout_ms : 20 * options.tick_ms;
 }
 
@@ -43,26 +43,26 @@ bool ConnectHandshake::connect(ClientConnection& connection, std::string_view fr
   const auto request = jute::decoded<client::ConnectRequest>(frame);
   if (!request) return false;
   if (!throttle_->admits(request->session_id != 0, now.monotonic)) {
-    ++core_.counters.connections_throttled;
-    core_.tell_refused(ClientRefused::Why::throttled, "", connection);
+    ++replica_.counters.connections_throttled;
+    replica_.tell_refused(ClientRefused::Why::throttled, "", connection);
     return false;
   }
-  ++core_.counters.connection_requests;
+  ++replica_.counters.connection_requests;
   using Why = ClientRefused::Why;
-  if (core_.service->is_read_only() && !request->read_only.value_or(false)) {
-    core_.tell_refused(Why::read_only, "this server has no quorum and only reads", connection);
+  if (replica_.service->is_read_only() && !request->read_only.value_or(false)) {
+    replica_.tell_refused(Why::read_only, "this server has no quorum and only reads", connection);
     return false;
   }
-  if (core_.maintenance && !core_.maintenance->admits(connection, *request, now.monotonic)) {
-    core_.tell_refused(Why::drained, "", connection);
+  if (replica_.maintenance && !replica_.maintenance->admits(connection, *request, now.monotonic)) {
+    replica_.tell_refused(Why::drained, "", connection);
     return false;
   }
   // The client has seen more than this server: answering would take it back in time.
-  const Zxid here = core_.state->last_applied();
+  const Zxid here = replica_.state->last_applied();
   if (request->last_zxid_seen > here.value) {
-    core_.tell_refused(Why::ahead,
-                       fmt::format("{:#x}, and this server is at {:#x}", request->last_zxid_seen, here.value),
-                       connection);
+    replica_.tell_refused(
+        Why::ahead, fmt::format("{:#x}, and this server is at {:#x}", request->last_zxid_seen, here.value),
+        connection);
     return false;
   }
   if (request->session_id == 0 && !may_begin_session(connection)) return false;
@@ -78,14 +78,14 @@ bool ConnectHandshake::connect(ClientConnection& connection, std::string_view fr
 }
 
 bool ConnectHandshake::may_begin_session(const ClientConnection& connection) {
-  if (core_.short_of_memory) {
-    core_.tell_limit("paddock.maxMemoryMiB", core_.options.limits.memory_bytes >> 20, connection);
+  if (replica_.short_of_memory) {
+    replica_.tell_limit("paddock.maxMemoryMiB", replica_.options.limits.memory_bytes >> 20, connection);
     return false;
   }
-  const int64_t limit = core_.options.limits.sessions;
-  const size_t local = core_.local_sessions ? core_.local_sessions->size() : 0;
-  if (limit == 0 || core_.state->session_count() + local < static_cast<size_t>(limit)) return true;
-  core_.tell_limit("paddock.maxSessions", limit, connection);
+  const int64_t limit = replica_.options.limits.sessions;
+  const size_t local = replica_.local_sessions ? replica_.local_sessions->size() : 0;
+  if (limit == 0 || replica_.state->session_count() + local < static_cast<size_t>(limit)) return true;
+  replica_.tell_limit("paddock.maxSessions", limit, connection);
   return false;
 }
 
@@ -93,72 +93,72 @@ bool ConnectHandshake::may_begin_session(const ClientConnection& connection) {
 // it just now.
 SessionId ConnectHandshake::unclaimed_id() {
   SessionId id = ids_.next();
-  while (core_.clients.serving(id) != nullptr) id = ids_.next();
+  while (replica_.clients.serving(id) != nullptr) id = ids_.next();
   return id;
 }
 
 void ConnectHandshake::begin_session(ClientConnection& connection, Now now) {
   const SessionId session = unclaimed_id();
-  core_.clients.bind(connection, session);
+  replica_.clients.bind(connection, session);
   const Asked asked{Xid{0}, OpCode::create_session, now.monotonic};
-  if (core_.local_sessions) return begin_local(connection, asked, now);
-  core_.clients.push(connection, {WaitingRequest::Kind::write, asked, {}, {}});
+  if (replica_.local_sessions) return begin_local(connection, asked, now);
+  replica_.clients.push(connection, {WaitingRequest::Kind::write, asked, {}, {}});
   const std::string body = jute::encoded(client::CreateSessionRequest{connection.timeout_ms});
-  core_.service->submit({connection.id, session, asked.xid, asked.type, body, connection.identities}, now);
+  replica_.service->submit({connection.id, session, asked.xid, asked.type, body, connection.identities}, now);
 }
 
 void ConnectHandshake::begin_local(ClientConnection& connection, const Asked& asked, Now now) {
-  core_.local_sessions->begin(connection.session, connection.timeout_ms, now);
+  replica_.local_sessions->begin(connection.session, connection.timeout_ms, now);
   session_created(connection, asked, now.monotonic);
 }
 
 void ConnectHandshake::session_created(ClientConnection& connection, const Asked& asked, Instant now) {
   accept(connection);
-  core_.replies.count_answer(connection, asked, core_.state->last_applied(), now);
+  replica_.replies.count_answer(connection, asked, replica_.state->last_applied(), now);
 }
 
 void ConnectHandshake::resume_session(ClientConnection& connection, const client::ConnectRequest& request,
                                       Now now) {
   const SessionId session{request.session_id};
-  const SessionPasswords& passwords = *core_.options.passwords;
+  const SessionPasswords& passwords = *replica_.options.passwords;
   // ZooKeeper does not look at the password before: a wrong one closes the rightful connection too. Where
   // passwords can be computed that makes no difference.
   if (!passwords.are_secret()) end_earlier(session, now);
   if (!passwords.accepts(session, request.password.view())) return refuse(connection);
   end_earlier(session, now);
-  core_.clients.bind(connection, session);
-  if (core_.is_local(session) && core_.local_sessions->touch(session, connection.timeout_ms, now)) {
+  replica_.clients.bind(connection, session);
+  if (replica_.is_local(session) && replica_.local_sessions->touch(session, connection.timeout_ms, now)) {
     return session_resumed(connection, true);
   }
   ask_for_session(connection, now);
 }
 
 void ConnectHandshake::ask_for_session(ClientConnection& connection, Now now) {
-  const ClientService::Resumed resumed = core_.service->resume(connection, now);
+  const ClientService::Resumed resumed = replica_.service->resume(connection, now);
   if (resumed != ClientService::Resumed::later) {
     session_resumed(connection, resumed == ClientService::Resumed::yes);
   }
 }
 
 void ConnectHandshake::end_earlier(SessionId session, Now now) {
-  ClientConnection* const earlier = core_.clients.serving(session);
+  ClientConnection* const earlier = replica_.clients.serving(session);
   if (earlier == nullptr) return;
-  core_.large_answers.connection_lost(session, earlier->id, now.monotonic);
-  core_.clients.close(*earlier);
+  replica_.large_answers.connection_lost(session, earlier->id, now.monotonic);
+  replica_.clients.close(*earlier);
 }
 
 void ConnectHandshake::session_resumed(ClientConnection& connection, bool valid) {
   if (!valid) return refuse(connection);
   // What the session asked for on its earlier connection still comes before what it asks for on this one.
-  const size_t under_way = core_.service->adopt(connection.session, connection.id);
+  const size_t under_way = replica_.service->adopt(connection.session, connection.id);
   for (size_t i = 0; i < under_way; ++i) {
-    core_.clients.push(connection, {WaitingRequest::Kind::unanswered, {}, {}, {}});
+    replica_.clients.push(connection, {WaitingRequest::Kind::unanswered, {}, {}, {}});
   }
   accept(connection);
 }
 
 void ConnectHandshake::accept(ClientConnection& connection) {
-  const client::SessionPassword password = core_.options.passwords->make(connection.session);
+  const client::SessionPassword password = replica_.options.passwords->make(connection.session);
   respond(connection, connection.timeout_ms, connection.session, {password.data(), password.size()});
   connection.stage = Stage::established;
 }
@@ -166,7 +166,7 @@ void ConnectHandshake::accept(ClientConnection& connection) {
 void ConnectHandshake::refuse(ClientConnection& connection) {
   const client::SessionPassword zeros{};
   respond(connection, 0, SessionId{}, {zeros.data(), zeros.size()});
-  core_.clients.close(connection);
+  replica_.clients.close(connection);
 }
 
 void ConnectHandshake::respond(ClientConnection& connection, int32_t timeout_ms, SessionId session,
@@ -175,13 +175,13 @@ void ConnectHandshake::respond(ClientConnection& connection, int32_t timeout_ms,
   response.timeout_ms = timeout_ms;
   response.session_id = session.value;
   response.password = password;
-  if (connection.told_read_only) response.read_only = core_.service->is_read_only();
+  if (connection.told_read_only) response.read_only = replica_.service->is_read_only();
   std::string framed;
   jute::Writer writer(framed);
   const size_t start = writer.begin_frame();
   jute::encode(writer, response);
   writer.end_frame(start);
-  core_.replies.frame(connection, framed);
+  replica_.replies.frame(connection, framed);
 }
 
 }  // namespace paddock::replica

@@ -6,16 +6,16 @@
 #include <string_view>
 
 #include "protocol/client/records.h"
-#include "server/replica/core.h"
 #include "server/replica/limits/connection_throttle.h"
+#include "server/replica/replica_state.h"
 #include "server/replica/sessions/session_ids.h"
 
 namespace paddock::replica {
 
 class ConnectHandshake {
  public:
-  // `core` must outlive the handshake.
-  ConnectHandshake(Core& core, Random random, Now started);
+  // `replica` must outlive the handshake.
+  ConnectHandshake(ReplicaState& replica, Random random, Now started);
 
   // The connect request. False: drop the connection without a word.
   bool connect(ClientConnection& connection, std::string_view frame, Now now);
@@ -44,7 +44,7 @@ class ConnectHandshake {
   void respond(ClientConnection& connection, int32_t timeout_ms, SessionId session,
                std::string_view password);
 
-  Core& core_;
+  ReplicaState& replica_;
   SessionIds ids_;
   Random random_;
   std::optional<ConnectionThrottle> throttle_;

@@ -37,7 +37,7 @@ ErrorCode Maintenance::answer(ClientConnection& asker, std::string_view body, co
                               jute::Writer& writer, Instant now) {
   const auto request = jute::decoded<client::MaintenanceRequest>(body);
   if (!request) return ErrorCode::marshalling_error;
-  if (!has_all_rights(*core_.state, who)) return ErrorCode::no_auth;
+  if (!has_all_rights(*replica_.state, who)) return ErrorCode::no_auth;
   asker.is_operator = true;
   if (const ErrorCode err = begin(*request, asker, now); err != ErrorCode::ok) return err;
   jute::encode(writer, report());
@@ -74,9 +74,9 @@ void Maintenance::drain(int64_t patience_ms, Instant now) {
   if (stage_ == Stage::asking || is_drained()) return;
   to_go_ = 0;
   asked_at_ = now;
-  core_.engine.set_leaving(true);
+  replica_.engine.set_leaving(true);
   if (!is_leading()) return enter(Stage::asking);
-  const zab::Remainder rest = core_.engine.remainder();
+  const zab::Remainder rest = replica_.engine.remainder();
   std::vector<int64_t> away;
   for (const ServerId id : rest.away) away.push_back(id.value);
   judge(rest.has_quorum, std::move(away));
@@ -90,7 +90,7 @@ void Maintenance::leader_said(const Bytes& answer) {
 void Maintenance::judge(bool has_quorum, std::vector<int64_t> away) {
   away_ = std::move(away);
   if (!has_quorum) {
-    core_.engine.set_leaving(false);
+    replica_.engine.set_leaving(false);
     return enter(Stage::refused);
   }
   begin_letting_go(patience_ms_, asked_at_);
@@ -98,8 +98,8 @@ void Maintenance::judge(bool has_quorum, std::vector<int64_t> away) {
 }
 
 void Maintenance::undrain() {
-  core_.engine.set_leaving(false);
-  core_.clients.for_each([](ClientConnection& connection) { connection.is_leaving = false; });
+  replica_.engine.set_leaving(false);
+  replica_.clients.for_each([](ClientConnection& connection) { connection.is_leaving = false; });
   turned_away_.clear();
   lulls_.clear();
   cap_.reset();
@@ -108,12 +108,12 @@ void Maintenance::undrain() {
 }
 
 void Maintenance::role_began() {
-  if (stage_ == Stage::asking || is_drained()) core_.engine.set_leaving(true);
+  if (stage_ == Stage::asking || is_drained()) replica_.engine.set_leaving(true);
 }
 
 void Maintenance::enter(Stage stage) {
   stage_ = stage;
-  core_.remarks.push_back(MaintenanceStep{stage, clients(), asked_by_});
+  replica_.remarks.push_back(MaintenanceStep{stage, clients(), asked_by_});
 }
 
 // --- Time
@@ -121,7 +121,7 @@ void Maintenance::enter(Stage stage) {
 void Maintenance::tick(Instant now) {
   if (cap_ && now >= cap_->until) cap_.reset();
   if (stage_ == Stage::asking && now >= asked_at_.plus_ms(kLeaderPatienceMs)) {
-    const zab::Remainder rest = core_.engine.presumed_remainder();
+    const zab::Remainder rest = replica_.engine.presumed_remainder();
     std::vector<int64_t> away;
     for (const ServerId id : rest.away) away.push_back(id.value);
     judge(rest.has_quorum, std::move(away));
@@ -130,7 +130,7 @@ void Maintenance::tick(Instant now) {
 }
 
 void Maintenance::look_at_lead(Instant now) {
-  if (!core_.service) return;
+  if (!replica_.service) return;
   if (!is_leading()) {
     if (stage_ == Stage::handing_over) enter(Stage::drained);
     return;
@@ -138,7 +138,7 @@ void Maintenance::look_at_lead(Instant now) {
   if (stage_ == Stage::handing_over && now < asked_at_.plus_ms(kLeadIntervalMs)) return;
   if (stage_ == Stage::drained) enter(Stage::handing_over);
   asked_at_ = now;
-  core_.engine.hand_over();
+  replica_.engine.hand_over();
 }
 
 // --- Clients
@@ -167,10 +167,10 @@ std::vector<Departure> Maintenance::departures(Instant now) {
   std::vector<Departure> leaving;
   const bool all = stage_ == Stage::letting_go;
   const bool is_patient = now < patient_until_;
-  size_t most = core_.clients.served() / kTurns + 1;
+  size_t most = replica_.clients.served() / kTurns + 1;
   if (!all) most = std::min(most, static_cast<size_t>(to_go_));
   size_t left = 0;
-  core_.clients.for_each([&](ClientConnection& connection) {
+  replica_.clients.for_each([&](ClientConnection& connection) {
     if (!is_client(connection)) return;
     ++left;
     if (connection.stage != ClientConnection::Stage::established) return;
@@ -185,7 +185,7 @@ std::vector<Departure> Maintenance::departures(Instant now) {
       if (is_answered) leaving.push_back({connection.id, true});
     }
   });
-  if (all && left == 0 && core_.service) {
+  if (all && left == 0 && replica_.service) {
     lulls_.clear();
     enter(is_leading() ? Stage::handing_over : Stage::drained);
     asked_at_ = {};
@@ -205,15 +205,15 @@ void Maintenance::departed(const Departure& departure) {
 
 int64_t Maintenance::clients() const {
   int64_t count = 0;
-  core_.clients.for_each([&](const ClientConnection& connection) { count += is_client(connection); });
+  replica_.clients.for_each([&](const ClientConnection& connection) { count += is_client(connection); });
   return count;
 }
 
 client::MaintenanceReport Maintenance::report() const {
   client::MaintenanceReport report;
   report.stage = static_cast<int32_t>(stage_);
-  report.server = core_.options.engine.self.value;
-  report.leader = core_.engine.leader().value;
+  report.server = replica_.options.engine.self.value;
+  report.leader = replica_.engine.leader().value;
   report.clients = clients();
   report.let_go = let_go_;
   report.cut_short = cut_short_;

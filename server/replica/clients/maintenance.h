@@ -24,14 +24,14 @@
 #include "protocol/base/time.h"
 #include "protocol/client/records.h"
 #include "server/replica/clients/lull.h"
-#include "server/replica/core.h"
+#include "server/replica/replica_state.h"
 
 namespace paddock::replica {
 
 class Maintenance {
  public:
-  // `core` must outlive it.
-  explicit Maintenance(Core& core) : core_(core) {}
+  // `replica` must outlive it.
+  explicit Maintenance(ReplicaState& replica) : replica_(replica) {}
 
   // A request of OpCode::maintain, answered into `writer`.
   ErrorCode answer(ClientConnection& asker, std::string_view body, const znode::Identities& who,
@@ -62,11 +62,11 @@ class Maintenance {
   void enter(Stage stage);
   void begin_letting_go(int64_t patience_ms, Instant now);
   void look_at_lead(Instant now);
-  bool is_leading() const { return core_.engine.role() == zab::Role::leading; }
+  bool is_leading() const { return replica_.engine.role() == zab::Role::leading; }
   int64_t clients() const;
   client::MaintenanceReport report() const;
 
-  Core& core_;
+  ReplicaState& replica_;
   Stage stage_ = Stage::in_service;
   std::string asked_by_;
   Instant asked_at_;  // the leader; or to have somebody else lead

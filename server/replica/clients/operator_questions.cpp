@@ -9,15 +9,15 @@ namespace paddock::replica {
 void OperatorQuestions::ask(ClientConnection& connection, const Asked& asked, std::string_view body,
                             const znode::Identities& who, Instant now) {
   const auto question = jute::decoded<client::ServerQuestion>(body);
-  const ErrorCode err = !question                            ? ErrorCode::marshalling_error
-                        : !has_all_rights(*core_.state, who) ? ErrorCode::no_auth
-                                                             : ErrorCode::ok;
+  const ErrorCode err = !question                               ? ErrorCode::marshalling_error
+                        : !has_all_rights(*replica_.state, who) ? ErrorCode::no_auth
+                                                                : ErrorCode::ok;
   if (err != ErrorCode::ok)
-    return core_.replies.header(connection, asked, core_.state->last_applied(), now, err);
+    return replica_.replies.header(connection, asked, replica_.state->last_applied(), now, err);
   connection.is_operator = true;
   WaitingRequest waiting{WaitingRequest::Kind::past, asked, {}, {}};
   waiting.takes_long = true;
-  core_.clients.push_front(connection, std::move(waiting));
+  replica_.clients.push_front(connection, std::move(waiting));
   questions_.push_back({connection.id, question->command.str(), question->parameters.str(), who.front().id});
 }
 

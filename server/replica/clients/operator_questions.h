@@ -8,14 +8,14 @@
 #include <utility>
 #include <vector>
 
-#include "server/replica/core.h"
+#include "server/replica/replica_state.h"
 
 namespace paddock::replica {
 
 class OperatorQuestions {
  public:
-  // `core` must outlive it.
-  explicit OperatorQuestions(Core& core) : core_(core) {}
+  // `replica` must outlive it.
+  explicit OperatorQuestions(ReplicaState& replica) : replica_(replica) {}
 
   // Nothing that the client asked for before waits. It is refused at once if it may not know.
   void ask(ClientConnection& connection, const Asked& asked, std::string_view body,
@@ -24,7 +24,7 @@ class OperatorQuestions {
   std::vector<OperatorQuestion> take() { return std::exchange(questions_, {}); }
 
  private:
-  Core& core_;
+  ReplicaState& replica_;
   std::vector<OperatorQuestion> questions_;
 };
 

@@ -11,9 +11,9 @@ namespace paddock::replica {
 bool SaslLogin::answer(ClientConnection& connection, Xid xid, std::string_view body, Instant now) {
   const auto request = jute::decoded<client::SaslToken>(body);
   if (!request || request->token.is_null()) return false;
-  const auto& options = core_.options.access.sasl;
+  const auto& options = replica_.options.access.sasl;
   if (!options) {  // without a login ZooKeeper answers success, and no token
-    core_.tell_refused(ClientRefused::Why::no_login, "", connection);
+    replica_.tell_refused(ClientRefused::Why::no_login, "", connection);
     reply(connection, xid, ErrorCode::ok, {});
     return true;
   }
@@ -48,24 +48,24 @@ Status SaslLogin::succeed(ClientConnection& connection, const SaslOptions& optio
   if (!id) return make_fault("there can be no name for '{}'", user);
   znode::Identities proved = {{"sasl", *id}};
   if (options.super_users.contains(*id)) proved.push_back({"super", ""});
-  if (!core_.may_be_all_of(connection, proved)) return make_fault("'{}' is one name too many", user);
+  if (!replica_.may_be_all_of(connection, proved)) return make_fault("'{}' is one name too many", user);
   add_identities(connection, proved);
   return ok_status();
 }
 
 void SaslLogin::fail(ClientConnection& connection, Xid xid, const std::string& why, Instant now) {
-  core_.remarks.push_back(SaslFailure{why, connection.identities->front().id});
-  core_.note_auth_failure(connection, now);
-  const auto& required = core_.options.access.required_schemes;
+  replica_.remarks.push_back(SaslFailure{why, connection.identities->front().id});
+  replica_.note_auth_failure(connection, now);
+  const auto& required = replica_.options.access.required_schemes;
   const bool demanded = std::find(required.begin(), required.end(), "sasl") != required.end();
-  const bool keeps = core_.options.access.sasl->keep_failed;
+  const bool keeps = replica_.options.access.sasl->keep_failed;
   if (keeps && !demanded) return reply(connection, xid, ErrorCode::ok, {});
   reply(connection, xid, demanded ? ErrorCode::session_closed_require_auth : ErrorCode::auth_failed, {});
-  core_.clients.close(connection);
+  replica_.clients.close(connection);
 }
 
 void SaslLogin::reply(ClientConnection& connection, Xid xid, ErrorCode err, const client::SaslToken& token) {
-  core_.replies.reply_at_once(connection, xid, Zxid{}, [&](jute::Writer& writer) {
+  replica_.replies.reply_at_once(connection, xid, Zxid{}, [&](jute::Writer& writer) {
     jute::encode(writer, token);
     return err;
   });

@@ -8,13 +8,13 @@
 #include <string_view>
 
 #include "protocol/base/result.h"
-#include "server/replica/core.h"
+#include "server/replica/replica_state.h"
 
 namespace paddock::replica {
 
 class SaslLogin {
  public:
-  explicit SaslLogin(Core& core) : core_(core) {}
+  explicit SaslLogin(ReplicaState& replica) : replica_(replica) {}
 
   // False: the frame is no request, drop the connection.
   bool answer(ClientConnection& connection, Xid xid, std::string_view body, Instant now);
@@ -26,7 +26,7 @@ class SaslLogin {
   void fail(ClientConnection& connection, Xid xid, const std::string& why, Instant now);
   void reply(ClientConnection& connection, Xid xid, ErrorCode err, const client::SaslToken& token);
 
-  Core& core_;
+  ReplicaState& replica_;
   uint64_t exchanges_ = 0;
 };
 

@@ -1,7 +1,7 @@
 // AuthFailures: which addresses have failed so often to prove who they are that they are not heard for a
 // while: passwords are not to be found by trying.
 //
-// Owner: Core.
+// Owner: ReplicaState.
 #pragma once
 
 #include <cstddef>

@@ -52,7 +52,7 @@ void BrakeQueue::hold(ClientConnection& connection, const RequestHead& head, std
   }
   const auto bytes = static_cast<int64_t>(frame.size());
   note_held(connection, 1, bytes);
-  core_.large_requests.begin(bytes);
+  replica_.large_requests.begin(bytes);
   brakes_.begins_to_wait(ids);
   queue->second.held.push_back({head, std::string(frame), std::move(ids), now.monotonic});
 }
@@ -61,7 +61,7 @@ void BrakeQueue::hold(ClientConnection& connection, const RequestHead& head, std
 void BrakeQueue::answer_ping(ClientConnection& connection, Now now) {
   requests_.heard(connection, now);
   const Asked ping{Xid{client::kXidPing}, OpCode::ping, now.monotonic};
-  core_.replies.header(connection, ping, core_.state->last_applied(), now.monotonic, ErrorCode::ok);
+  replica_.replies.header(connection, ping, replica_.state->last_applied(), now.monotonic, ErrorCode::ok);
 }
 
 // Reads are answered at once, so their answers can be charged.
@@ -83,7 +83,7 @@ void BrakeQueue::let_go(Now now) {
     for (const ConnectionId id : std::exchange(turns_, {})) {
       const auto queue = queues_.find(id);
       if (queue == queues_.end()) continue;
-      ClientConnection* const connection = core_.clients.find(id);
+      ClientConnection* const connection = replica_.clients.find(id);
       if (connection == nullptr || connection->stage != Stage::established) {
         forget(connection, queue->second, now.monotonic);
         queues_.erase(queue);
@@ -103,8 +103,8 @@ void BrakeQueue::let_go(Now now) {
 }
 
 bool BrakeQueue::may_go(const ClientConnection& connection, const Queue& queue, Now now) {
-  if (core_.service == nullptr) return false;  // the connection is about to be closed
-  if (is_occupied(connection) || has_asked_enough(connection, core_.options.limits)) return false;
+  if (replica_.service == nullptr) return false;  // the connection is about to be closed
+  if (is_occupied(connection) || has_asked_enough(connection, replica_.options.limits)) return false;
   const Held& first = queue.held.front();
   const auto bytes = static_cast<int64_t>(first.frame.size());
   if (brakes_.take(first.ids, bytes, now.monotonic)) return true;
@@ -116,7 +116,7 @@ bool BrakeQueue::may_go(const ClientConnection& connection, const Queue& queue, 
 bool BrakeQueue::let_one_go(ClientConnection& connection, Queue& queue, Now now) {
   if (!is_full(connection) && now.monotonic >= queue.heard.plus_ms(connection.timeout_ms)) {
     forget(&connection, queue, now.monotonic);
-    core_.clients.close(connection);
+    replica_.clients.close(connection);
     return false;
   }
   if (!may_go(connection, queue, now)) return false;
@@ -124,7 +124,7 @@ bool BrakeQueue::let_one_go(ClientConnection& connection, Queue& queue, Now now)
   const Held held = take_first(&connection, queue, now.monotonic);
   if (was_full) queue.heard = now.monotonic;
   queue.went_on = now.monotonic;
-  if (!pass(connection, held.frame, held.ids, now)) core_.clients.close(connection);
+  if (!pass(connection, held.frame, held.ids, now)) replica_.clients.close(connection);
   return true;
 }
 
@@ -132,7 +132,7 @@ BrakeQueue::Held BrakeQueue::take_first(ClientConnection* connection, Queue& que
   Held held = std::move(queue.held.front());
   queue.held.pop_front();
   const auto bytes = static_cast<int64_t>(held.frame.size());
-  core_.large_requests.end(bytes);
+  replica_.large_requests.end(bytes);
   brakes_.waited(held.ids, now.ms() - held.arrived.ms());
   if (connection != nullptr) note_held(*connection, -1, -bytes);
   return held;

@@ -21,8 +21,8 @@
 #include <unordered_map>
 
 #include "server/insight/brakes.h"
-#include "server/replica/core.h"
 #include "server/replica/limits/request_throttle.h"
+#include "server/replica/replica_state.h"
 #include "server/replica/requests/request_path.h"
 
 namespace paddock::replica {
@@ -30,8 +30,8 @@ namespace paddock::replica {
 class BrakeQueue {
  public:
   // All must outlive it. `next`: where requests go on.
-  BrakeQueue(Core& core, RequestPath& requests, RequestThrottle& next)
-      : core_(core), requests_(requests), next_(next) {}
+  BrakeQueue(ReplicaState& replica, RequestPath& requests, RequestThrottle& next)
+      : replica_(replica), requests_(requests), next_(next) {}
 
   // As RequestPath::request(), now or later.
   bool request(ClientConnection& connection, std::string_view frame, Now now) {
@@ -85,7 +85,7 @@ class BrakeQueue {
   bool let_one_go(ClientConnection& connection, Queue& queue, Now now);
   void forget(ClientConnection* connection, Queue& queue, Instant now);
 
-  Core& core_;
+  ReplicaState& replica_;
   RequestPath& requests_;
   RequestThrottle& next_;
   insight::Brakes brakes_;

@@ -6,7 +6,7 @@
 // answer gets an error instead of the next one, which its library hands to whoever asked. How much a client
 // takes cannot be known before: most of them take any size.
 //
-// Owner: Core.
+// Owner: ReplicaState.
 #pragma once
 
 #include <cstddef>

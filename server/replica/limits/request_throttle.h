@@ -19,7 +19,7 @@
 
 #include "protocol/base/ids.h"
 #include "protocol/base/time.h"
-#include "server/replica/core.h"
+#include "server/replica/replica_state.h"
 #include "server/replica/requests/request_path.h"
 
 namespace paddock::replica {
@@ -27,8 +27,8 @@ namespace paddock::replica {
 class RequestThrottle {
  public:
   // Both must outlive the throttle.
-  RequestThrottle(Core& core, RequestPath& requests)
-      : core_(core), requests_(requests), options_(core.options.request_throttle) {}
+  RequestThrottle(ReplicaState& replica, RequestPath& requests)
+      : replica_(replica), requests_(requests), options_(replica.options.request_throttle) {}
 
   // As RequestPath::request(), now or later.
   bool request(ClientConnection& connection, std::string_view frame, Now now);
@@ -49,7 +49,7 @@ class RequestThrottle {
   void hold(ClientConnection& connection, const RequestHead& head, std::string_view frame, Now now);
   void begin(ClientConnection& connection, const Held& held, Now now);
 
-  Core& core_;
+  ReplicaState& replica_;
   RequestPath& requests_;
   const RequestThrottleOptions& options_;
   std::list<Held> held_;

@@ -74,24 +74,24 @@ std::string explain(const zab::Outlook& outlook) {
   return {};
 }
 
-HistoryStatus report_history(Core& core) {
-  const zab::Account account = core.engine.account();
+HistoryStatus report_history(ReplicaState& replica) {
+  const zab::Account account = replica.engine.account();
   HistoryStatus status;
   status.name = account.lineage.name();
-  status.epoch = core.engine.epochs().current;
+  status.epoch = replica.engine.epochs().current;
   status.committed = account.committed;
-  status.logged = core.engine.last_logged();
-  status.node_count = static_cast<int64_t>(core.state->tree().node_count()) + 1;
+  status.logged = replica.engine.last_logged();
+  status.node_count = static_cast<int64_t>(replica.state->tree().node_count()) + 1;
   if (account.holds != zab::Account::Holds::nothing) {
     // Looked for once: then it is known until something is applied.
-    if (core.last_write_ms == 0) core.last_write_ms = znode::last_change_ms(core.state->tree());
-    status.last_written_ms = core.last_write_ms;
+    if (replica.last_write_ms == 0) replica.last_write_ms = znode::last_change_ms(replica.state->tree());
+    status.last_written_ms = replica.last_write_ms;
   }
   if (account.lineage.voters) {
     for (const auto& [id, member] : account.lineage.voters->members) status.voters.push_back(id.value);
   }
   status.account = hex_of(zab::encode_account(account));
-  status.outlook = explain(core.engine.outlook());
+  status.outlook = explain(replica.engine.outlook());
   return status;
 }
 

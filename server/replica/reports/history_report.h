@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "server/replica/core.h"
+#include "server/replica/replica_state.h"
 #include "server/replica/status.h"
 #include "server/zab/history/histories.h"
 
@@ -12,6 +12,6 @@ namespace paddock::replica {
 
 // What it is that the operator should know, and what can be done; empty if all is clear.
 std::string explain(const zab::Outlook& outlook);
-HistoryStatus report_history(Core& core);
+HistoryStatus report_history(ReplicaState& replica);
 
 }  // namespace paddock::replica

@@ -10,7 +10,7 @@
 namespace paddock::replica {
 namespace {
 
-using insight::Part;
+using insight::WritePhase;
 
 // The first operation's, for a multi. Empty: it failed, or names none.
 std::string path_changed(std::string_view bytes) {
@@ -27,7 +27,7 @@ std::string path_changed(std::string_view bytes) {
   return first ? std::visit(path_of, *first) : std::string();
 }
 
-insight::PartTimes only(Part part, int64_t us) {
+insight::PartTimes only(WritePhase part, int64_t us) {
   insight::PartTimes times{};
   times[static_cast<size_t>(part)] = us;
   return times;
@@ -44,11 +44,11 @@ std::string user_among(const znode::Identities& identities) {
   return {};
 }
 
-const std::shared_ptr<const insight::Client>& Observation::known(ClientConnection& connection) {
+const std::shared_ptr<const insight::Requester>& Observation::known(ClientConnection& connection) {
   if (!connection.known_as) {
     const znode::Identities& identities = *connection.identities;
-    connection.known_as = std::make_shared<const insight::Client>(
-        insight::Client{identities.front().id, user_among(identities)});
+    connection.known_as = std::make_shared<const insight::Requester>(
+        insight::Requester{identities.front().id, user_among(identities)});
   }
   return connection.known_as;
 }
@@ -97,13 +97,13 @@ void Observation::note_large(const ClientConnection& connection, const Asked& as
 
 void Observation::note_slow_read(ClientConnection& connection, const Asked& asked, std::string_view body,
                                  Instant now) {
-  const Part part = asked.type == client::OpCode::sync ? Part::quorum : Part::queue;
+  const WritePhase part = asked.type == client::OpCode::sync ? WritePhase::quorum : WritePhase::queue;
   note_slow(connection, asked, path_asked(asked.type, body), only(part, (now.ns - asked.received.ns) / 1000));
 }
 
 void Observation::note_slow_write(ClientConnection& connection, const Asked& asked, std::string_view txn,
                                   Instant now) {
-  const insight::PartTimes times = txn.empty() ? only(Part::quorum, (now.ns - asked.received.ns) / 1000)
+  const insight::PartTimes times = txn.empty() ? only(WritePhase::quorum, (now.ns - asked.received.ns) / 1000)
                                                : write_times_.parts(txn::zxid_of(txn), asked.received, now);
   note_slow(connection, asked, path_changed(txn), times);
 }
@@ -113,13 +113,13 @@ void Observation::note_long_turn(ClientConnection& connection, int64_t spent_ns)
   Asked asked = is_known ? large_.asked : Asked{};
   if (!is_known) asked.type = connection.counters.last_op;
   note_slow(connection, asked, is_known ? std::string_view(large_.path) : std::string_view(),
-            only(Part::apply, spent_ns / 1000));
+            only(WritePhase::apply, spent_ns / 1000));
 }
 
 void Observation::taken_late(ClientConnection& connection, int64_t waited_ms) {
   Asked asked;
   asked.type = connection.counters.last_op;
-  note_slow(connection, asked, {}, only(Part::socket, waited_ms * 1000));
+  note_slow(connection, asked, {}, only(WritePhase::socket, waited_ms * 1000));
 }
 
 void Observation::note_slow(ClientConnection& connection, const Asked& asked, std::string_view path,

@@ -1,6 +1,6 @@
 // Observation: tells server/insight what clients ask, how long it took, and who they are.
 //
-// Owner: Core. A request costs it a few instructions, unless it is picked for the sample or is slow.
+// Owner: ReplicaState. A request costs it a few instructions, unless it is picked for the sample or is slow.
 #pragma once
 
 #include <cstdint>
@@ -67,7 +67,7 @@ class Observation {
   void taken_late(ClientConnection& connection, int64_t waited_ms);
 
   // The client's address, and its user if it has said so.
-  static const std::shared_ptr<const insight::Client>& known(ClientConnection& connection);
+  static const std::shared_ptr<const insight::Requester>& known(ClientConnection& connection);
   insight::WriteTimes& write_times() { return write_times_; }
   insight::Samples samples(int64_t window_ms, Instant now) const { return load_.samples(window_ms, now); }
   const insight::SlowRequests& slow() const { return slow_; }

@@ -67,10 +67,10 @@ ConnectionStatus report_connection(const ClientConnection& connection) {
   return status;
 }
 
-const char* mode_of(const Core& core, bool read_only) {
-  if (core.options.standalone) return "standalone";
+const char* mode_of(const ReplicaState& replica, bool read_only) {
+  if (replica.options.standalone) return "standalone";
   if (read_only) return "read-only";
-  switch (core.engine.role()) {
+  switch (replica.engine.role()) {
     case zab::Role::leading:
       return "leader";
     case zab::Role::following:
@@ -113,13 +113,13 @@ std::string report_peer_state(const zab::Engine& engine) {
   return role;
 }
 
-void report_ensemble(const Core& core, ServerStatus& status) {
-  status.peer_state = report_peer_state(core.engine);
-  for (const auto& [id, member] : core.membership.members) status.quorum_size += !member.observer;
-  const zab::EngineStatus engine = core.engine.status();
-  const zab::Role role = core.engine.role();
-  if (const auto master = core.engine.observer_master()) status.observer_master = master->value;
-  if (role == zab::Role::following && core.options.engine.observer_master_port > 0)
+void report_ensemble(const ReplicaState& replica, ServerStatus& status) {
+  status.peer_state = report_peer_state(replica.engine);
+  for (const auto& [id, member] : replica.membership.members) status.quorum_size += !member.observer;
+  const zab::EngineStatus engine = replica.engine.status();
+  const zab::Role role = replica.engine.role();
+  if (const auto master = replica.engine.observer_master()) status.observer_master = master->value;
+  if (role == zab::Role::following && replica.options.engine.observer_master_port > 0)
     status.synced_observers = static_cast<int64_t>(engine.synced_observers);
   if (role != zab::Role::leading) return;
   LeaderStatus& leader = status.leader.emplace();
@@ -135,35 +135,35 @@ void report_ensemble(const Core& core, ServerStatus& status) {
 
 }  // namespace
 
-ServerStatus report_server(const Core& core) {
-  const znode::State& state = *core.state;
+ServerStatus report_server(const ReplicaState& replica) {
+  const znode::State& state = *replica.state;
   ServerStatus status;
-  status.read_only = core.service && core.service->is_read_only();
-  status.mode = mode_of(core, status.read_only);
-  if (!core.options.standalone) report_ensemble(core, status);
+  status.read_only = replica.service && replica.service->is_read_only();
+  status.mode = mode_of(replica, status.read_only);
+  if (!replica.options.standalone) report_ensemble(replica, status);
   status.last_zxid = state.last_applied();
-  status.proposed = static_cast<int64_t>(core.engine.outstanding());
+  status.proposed = static_cast<int64_t>(replica.engine.outstanding());
   status.node_count = static_cast<int64_t>(state.tree().node_count()) + 1;
-  status.watch_count = static_cast<int64_t>(core.watches.count());
+  status.watch_count = static_cast<int64_t>(replica.watches.count());
   status.ephemeral_count = static_cast<int64_t>(state.tree().ephemeral_count());
   status.data_bytes = state.tree().data_bytes();
   status.sessions = static_cast<int64_t>(state.session_count());
-  if (core.local_sessions) status.local_sessions = static_cast<int64_t>(core.local_sessions->size());
+  if (replica.local_sessions) status.local_sessions = static_cast<int64_t>(replica.local_sessions->size());
   status.digest_mismatches = state.digest_mismatches();
-  status.restoring = core.restore.open;
-  if (!core.service) {
-    status.outlook = explain(core.engine.outlook());
+  status.restoring = replica.restore.open;
+  if (!replica.service) {
+    status.outlook = explain(replica.engine.outlook());
   } else if (status.restoring) {
     status.outlook = kRestoringRemark;
   }
-  status.stats = report_counters(core.counters);
-  status.stats.told = core.notifier.told();
+  status.stats = report_counters(replica.counters);
+  status.stats.told = replica.notifier.told();
   return status;
 }
 
-std::vector<ConnectionStatus> report_connections(const Core& core) {
+std::vector<ConnectionStatus> report_connections(const ReplicaState& replica) {
   std::vector<ConnectionStatus> connections;
-  core.clients.for_each(
+  replica.clients.for_each(
       [&](const ClientConnection& connection) { connections.push_back(report_connection(connection)); });
   return connections;
 }
@@ -181,18 +181,18 @@ std::vector<SessionBucket> report_expiry(std::vector<SessionTracker::Bucket>&& b
 
 }  // namespace
 
-DumpStatus report_dump(const Core& core, const SessionTracker* sessions, Now now) {
+DumpStatus report_dump(const ReplicaState& replica, const SessionTracker* sessions, Now now) {
   DumpStatus dump;
   if (sessions) {
     dump.expiry = report_expiry(sessions->buckets(), now);
   } else {
     dump.keeps_time = false;
-    core.state->for_each_session([&](SessionId session, int32_t timeout_ms) {
+    replica.state->for_each_session([&](SessionId session, int32_t timeout_ms) {
       dump.global_sessions.emplace_back(session, timeout_ms);
     });
   }
-  if (core.local_sessions) dump.local_expiry = report_expiry(core.local_sessions->buckets(), now);
-  const znode::Tree& tree = core.state->tree();
+  if (replica.local_sessions) dump.local_expiry = report_expiry(replica.local_sessions->buckets(), now);
+  const znode::Tree& tree = replica.state->tree();
   for (const int64_t owner : tree.ephemeral_owners()) {
     auto& paths = dump.ephemerals.emplace_back(SessionId{owner}, std::vector<std::string>{}).second;
     for (const znode::NodeIndex node : tree.ephemerals_of(owner)) paths.push_back(tree.path(node));
@@ -200,22 +200,22 @@ DumpStatus report_dump(const Core& core, const SessionTracker* sessions, Now now
   return dump;
 }
 
-size_t report_watches(Core& core, size_t first, size_t paths, WatchList& list) {
-  return core.watches.for_each_data(first, paths, [&](const std::string& path, ConnectionId watcher) {
-    if (const ClientConnection* const connection = core.clients.find(watcher))
+size_t report_watches(ReplicaState& replica, size_t first, size_t paths, WatchList& list) {
+  return replica.watches.for_each_data(first, paths, [&](const std::string& path, ConnectionId watcher) {
+    if (const ClientConnection* const connection = replica.clients.find(watcher))
       list.add(path, connection->session);
   });
 }
 
-WatchCounts report_watch_counts(const Core& core) {
-  const znode::Watches::Counts counts = core.watches.data_counts();
+WatchCounts report_watch_counts(const ReplicaState& replica) {
+  const znode::Watches::Counts counts = replica.watches.data_counts();
   return {static_cast<int64_t>(counts.connections), static_cast<int64_t>(counts.paths),
           static_cast<int64_t>(counts.watches)};
 }
 
-DigestStatus report_digests(const Core& core) {
+DigestStatus report_digests(const ReplicaState& replica) {
   DigestStatus status;
-  for (const znode::State::DigestEntry& entry : core.state->digest_history()) {
+  for (const znode::State::DigestEntry& entry : replica.state->digest_history()) {
     status.digests.emplace_back(entry.zxid, entry.digest);
   }
   return status;

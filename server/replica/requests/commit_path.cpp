@@ -22,22 +22,22 @@ bool CommitPath::committed(const zab::Committed& decided, Now now) {
   const auto txn = txn::decode_txn(decided.txn.view());
   PADDOCK_CHECK(txn.ok(), "transaction {:#x} was committed and cannot be read: {}", decided.zxid.value,
                 txn.fault().message);
-  if (core_.audit) core_.audit->before(*txn, *core_.state);
-  if (core_.read_rounds != nullptr) core_.read_rounds->before(txn->header, now.monotonic);
-  znode::Witness* const witness = core_.recorder ? record(*txn) : nullptr;
-  core_.state->apply(*txn, core_.watches, core_.notifier, result_, witness);
-  core_.deltas.applied();
-  core_.last_write_ms = txn->header.time_ms;
+  if (replica_.audit) replica_.audit->before(*txn, *replica_.state);
+  if (replica_.read_rounds != nullptr) replica_.read_rounds->before(txn->header, now.monotonic);
+  znode::Witness* const witness = replica_.recorder ? record(*txn) : nullptr;
+  replica_.state->apply(*txn, replica_.watches, replica_.notifier, result_, witness);
+  replica_.deltas.applied();
+  replica_.last_write_ms = txn->header.time_ms;
   if (result_.digest_mismatch && distrust(decided.zxid, now)) return false;
-  const ConnectionId asked_by = core_.service ? core_.service->applied(txn->header) : ConnectionId{};
+  const ConnectionId asked_by = replica_.service ? replica_.service->applied(txn->header) : ConnectionId{};
   if (txn->header.type == static_cast<int32_t>(OpCode::close_session)) {
     end_session(SessionId{txn->header.session_id}, asked_by);
   }
   if (txn->header.session_id == kRestoring.value) note_restore(txn->header);
   if (asked_by == ConnectionId{}) return true;
-  if (asked_by == kReadRound) return core_.read_rounds->answered(now.monotonic), true;
-  if (core_.audit) core_.audit->decided(txn->header, result_);
-  ClientConnection* connection = core_.clients.find(asked_by);
+  if (asked_by == kReadRound) return replica_.read_rounds->answered(now.monotonic), true;
+  if (replica_.audit) replica_.audit->decided(txn->header, result_);
+  ClientConnection* connection = replica_.clients.find(asked_by);
   if (connection && connection->stage != Stage::closing) {
     answer(*connection, decided.txn.view(), now.monotonic);
   }
@@ -45,32 +45,32 @@ bool CommitPath::committed(const zab::Committed& decided, Now now) {
 }
 
 znode::Witness* CommitPath::record(const txn::Txn& txn) {
-  past::Client client;
-  if (ClientConnection* const connection = core_.clients.serving(SessionId{txn.header.session_id}))
+  past::LocalAuthor client;
+  if (ClientConnection* const connection = replica_.clients.serving(SessionId{txn.header.session_id}))
     client = {connection->identities.get(), &connection->author};
-  return core_.recorder->before(txn, *core_.state, client);
+  return replica_.recorder->before(txn, *replica_.state, client);
 }
 
 bool CommitPath::distrust(Zxid zxid, Now now) {
-  return core_.engine.distrust_state(
+  return replica_.engine.distrust_state(
       fmt::format("transaction {:#x} gives another tree digest here than it foretells", zxid.value), now);
 }
 
 void CommitPath::end_session(SessionId session, ConnectionId asked_by) {
-  ClientConnection* connection = core_.clients.serving(session);
+  ClientConnection* connection = replica_.clients.serving(session);
   // The one that asked gets its reply first; any other, and that of an expired session, hears nothing.
-  if (connection && connection->id != asked_by) core_.clients.close(*connection);
+  if (connection && connection->id != asked_by) replica_.clients.close(*connection);
 }
 
 void CommitPath::note_restore(const txn::TxnHeader& header) {
   const auto type = static_cast<OpCode>(header.type);
   if (type == OpCode::create_session) {
-    core_.restore.open = true;
-    core_.clients.close_served();
-    if (core_.local_sessions) core_.local_sessions->clear();
+    replica_.restore.open = true;
+    replica_.clients.close_served();
+    if (replica_.local_sessions) replica_.local_sessions->clear();
   }
-  if (type == OpCode::close_session) core_.restore.open = false;
-  core_.restore.heard(header.cxid, type == OpCode::error ? result_.op.err : ErrorCode::ok);
+  if (type == OpCode::close_session) replica_.restore.open = false;
+  replica_.restore.heard(header.cxid, type == OpCode::error ? result_.op.err : ErrorCode::ok);
 }
 
 bool CommitPath::session_moved() const {
@@ -80,38 +80,39 @@ bool CommitPath::session_moved() const {
 }
 
 void CommitPath::answer(ClientConnection& connection, std::string_view txn, Instant now) {
-  const WaitingRequest request = core_.clients.pop(connection);
+  const WaitingRequest request = replica_.clients.pop(connection);
   const Asked& asked = request.asked;
   PADDOCK_CHECK(request.kind == Kind::write || request.kind == Kind::unanswered,
                 "connection {} does not wait for a write but for {}", connection.id.value,
                 client::name_of(asked.type));
   if (request.kind == Kind::write) {
-    if (session_moved()) return core_.clients.close(connection);
+    if (session_moved()) return replica_.clients.close(connection);
     if (asked.type == OpCode::create_session) {
       handshake_.session_created(connection, asked, now);
     } else {
       znode::answer_with_stats(request.body, result_);
-      core_.replies.reply(connection, asked, core_.state->last_applied(), now, [&](jute::Writer& writer) {
-        return znode::write_reply(asked.type, result_, *core_.state, writer);
-      });
+      replica_.replies.reply(connection, asked, replica_.state->last_applied(), now,
+                             [&](jute::Writer& writer) {
+                               return znode::write_reply(asked.type, result_, *replica_.state, writer);
+                             });
     }
-    core_.observation.written(connection, asked, txn, now);
-    if (asked.type == OpCode::close_session) return core_.clients.close(connection);
+    replica_.observation.written(connection, asked, txn, now);
+    if (asked.type == OpCode::close_session) return replica_.clients.close(connection);
   }
   reads_.serve_waiting(connection, now);
 }
 
 // A leader that is not ours may confirm a sync before the writes in front of it.
 void CommitPath::synced(ConnectionId asked_by, Instant now) {
-  if (asked_by == kReadRound) return core_.read_rounds->answered(now);
-  ClientConnection* connection = core_.clients.find(asked_by);
+  if (asked_by == kReadRound) return replica_.read_rounds->answered(now);
+  ClientConnection* connection = replica_.clients.find(asked_by);
   if (!connection || connection->stage == Stage::closing) return;
   auto& waiting = connection->waiting;
   const auto sync = std::find_if(waiting.begin(), waiting.end(),
                                  [](const WaitingRequest& request) { return request.kind == Kind::sync; });
   if (sync == waiting.end()) return;
   sync->kind = Kind::synced;
-  if (core_.syncs_are_proof && sync->body == client::proof_question()) sync->body = client::proof_answer();
+  if (replica_.syncs_are_proof && sync->body == client::proof_question()) sync->body = client::proof_answer();
   --connection->syncs;
   reads_.serve_waiting(*connection, now);
 }

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "server/replica/clients/connect_handshake.h"
-#include "server/replica/core.h"
+#include "server/replica/replica_state.h"
 #include "server/replica/requests/read_path.h"
 #include "server/zab/ready.h"
 #include "znode/state.h"
@@ -15,8 +15,8 @@ namespace paddock::replica {
 class CommitPath {
  public:
   // All must outlive the path.
-  CommitPath(Core& core, ReadPath& reads, ConnectHandshake& handshake)
-      : core_(core), reads_(reads), handshake_(handshake) {}
+  CommitPath(ReplicaState& replica, ReadPath& reads, ConnectHandshake& handshake)
+      : replica_(replica), reads_(reads), handshake_(handshake) {}
 
   // False: the state is not the leader's any more, and nobody is to hear of it.
   [[nodiscard]] bool committed(const zab::Committed& decided, Now now);
@@ -33,7 +33,7 @@ class CommitPath {
   void note_restore(const txn::TxnHeader& header);
   bool session_moved() const;
 
-  Core& core_;
+  ReplicaState& replica_;
   ReadPath& reads_;
   ConnectHandshake& handshake_;
   znode::ApplyResult result_;  // of the transaction at hand

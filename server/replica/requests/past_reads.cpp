@@ -25,13 +25,13 @@ bool is_path_of_node(std::string_view path) {
 
 void PastReads::ask(ClientConnection& connection, const Asked& asked, std::string_view body,
                     const znode::Identities& who, Instant now) {
-  const Zxid zxid = core_.state->last_applied();
+  const Zxid zxid = replica_.state->last_applied();
   const auto request = jute::decoded<client::PastRequest>(body);
   past::Question question;
   const ErrorCode err = request ? begin(*request, question) : ErrorCode::marshalling_error;
-  if (err != ErrorCode::ok) return core_.replies.header(connection, asked, zxid, now, err);
-  if (!core_.recorder) {
-    return core_.replies.reply(connection, asked, zxid, now, [](jute::Writer& writer) {
+  if (err != ErrorCode::ok) return replica_.replies.header(connection, asked, zxid, now, err);
+  if (!replica_.recorder) {
+    return replica_.replies.reply(connection, asked, zxid, now, [](jute::Writer& writer) {
       writer.write_raw(past::answer_of_none());
       return ErrorCode::ok;
     });
@@ -39,10 +39,10 @@ void PastReads::ask(ClientConnection& connection, const Asked& asked, std::strin
   question.connection = connection.id;
   question.who = std::make_shared<const znode::Identities>(who);
   question.now = zxid;
-  question.rest = core_.recorder->rest();
+  question.rest = replica_.recorder->rest();
   WaitingRequest waiting{WaitingRequest::Kind::past, asked, {}, {}};
   waiting.takes_long = true;
-  core_.clients.push_front(connection, std::move(waiting));
+  replica_.clients.push_front(connection, std::move(waiting));
   questions_.push_back(std::move(question));
 }
 
@@ -78,33 +78,33 @@ ErrorCode PastReads::begin(const client::PastRequest& request, past::Question& q
       break;
     }
     question.paths.emplace_back(path);
-    question.present.push_back(past::present_node(*core_.state, path, data_bytes));
+    question.present.push_back(past::present_node(*replica_.state, path, data_bytes));
     if (const auto& node = question.present.back(); node && node->data) bytes += node->data->size();
   }
   if (question.task == PastTask::children || question.task == PastTask::names)
-    question.children = past::present_children(*core_.state, question.paths.front());
+    question.children = past::present_children(*replica_.state, question.paths.front());
   return ErrorCode::ok;
 }
 
 void PastReads::ask_on(past::Question question) {
-  past::add_present_nodes(question, *core_.state);
-  question.now = core_.state->last_applied();
-  question.rest = core_.recorder->rest();
+  past::add_present_nodes(question, *replica_.state);
+  question.now = replica_.state->last_applied();
+  question.rest = replica_.recorder->rest();
   questions_.push_back(std::move(question));
 }
 
 void PastReads::answered(const past::Answer& answer, Instant now) {
   using Kind = WaitingRequest::Kind;
-  ClientConnection* const connection = core_.clients.find(answer.connection);
+  ClientConnection* const connection = replica_.clients.find(answer.connection);
   if (connection == nullptr || connection->waiting.empty() || connection->waiting.front().kind != Kind::past)
     return;
   if (answer.next) return ask_on(*answer.next);
-  const WaitingRequest request = core_.clients.pop(*connection);
-  core_.replies.reply(*connection, request.asked, core_.state->last_applied(), now,
-                      [&](jute::Writer& writer) {
-                        writer.write_raw(answer.body);
-                        return answer.err;
-                      });
+  const WaitingRequest request = replica_.clients.pop(*connection);
+  replica_.replies.reply(*connection, request.asked, replica_.state->last_applied(), now,
+                         [&](jute::Writer& writer) {
+                           writer.write_raw(answer.body);
+                           return answer.err;
+                         });
   reads_.serve_waiting(*connection, now);
 }
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "server/past/question.h"
-#include "server/replica/core.h"
+#include "server/replica/replica_state.h"
 #include "server/replica/requests/read_path.h"
 
 namespace paddock::replica {
@@ -18,7 +18,7 @@ namespace paddock::replica {
 class PastReads {
  public:
   // Both must outlive it.
-  PastReads(Core& core, ReadPath& reads) : core_(core), reads_(reads) {}
+  PastReads(ReplicaState& replica, ReadPath& reads) : replica_(replica), reads_(reads) {}
 
   // Nothing that the client asked for before waits. It is answered at once if there is nothing to look up.
   void ask(ClientConnection& connection, const Asked& asked, std::string_view body,
@@ -31,7 +31,7 @@ class PastReads {
   ErrorCode begin(const client::PastRequest& request, past::Question& question) const;
   void ask_on(past::Question question);
 
-  Core& core_;
+  ReplicaState& replica_;
   ReadPath& reads_;
   std::vector<past::Question> questions_;
 };

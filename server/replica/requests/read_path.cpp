@@ -34,45 +34,46 @@ bool may_raise_events(OpCode type) {
 
 void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::string_view body,
                      const znode::Identities& identities, Instant now) {
-  const Zxid zxid = core_.state->last_applied();
+  const Zxid zxid = replica_.state->last_applied();
   if (asked.type == OpCode::ping) {
     const Asked ping{Xid{client::kXidPing}, OpCode::ping, asked.received};
-    return core_.replies.header(connection, ping, zxid, now, ErrorCode::ok);
+    return replica_.replies.header(connection, ping, zxid, now, ErrorCode::ok);
   }
   if (asked.type == OpCode::maintain) {
-    return core_.replies.reply(connection, asked, zxid, now, [&](jute::Writer& writer) {
-      return core_.maintenance->answer(connection, body, identities, writer, now);
+    return replica_.replies.reply(connection, asked, zxid, now, [&](jute::Writer& writer) {
+      return replica_.maintenance->answer(connection, body, identities, writer, now);
     });
   }
-  if (asked.type == client::kAskPast) return core_.past_reads->ask(connection, asked, body, identities, now);
+  if (asked.type == client::kAskPast)
+    return replica_.past_reads->ask(connection, asked, body, identities, now);
   if (asked.type == client::kAskServer)
-    return core_.operator_questions->ask(connection, asked, body, identities, now);
+    return replica_.operator_questions->ask(connection, asked, body, identities, now);
   znode::ReadRequest request{connection.id, connection.session, asked.type, body, &identities};
-  request.lists = &core_.child_lists;
-  request.max_bytes = core_.large_answers.max_bytes(asked.type);
+  request.lists = &replica_.child_lists;
+  request.max_bytes = replica_.large_answers.max_bytes(asked.type);
   if (const ErrorCode refusal = watch_refusal(connection, request); refusal != ErrorCode::ok) {
-    core_.replies.header(connection, asked, zxid, now, refusal);
+    replica_.replies.header(connection, asked, zxid, now, refusal);
     return note_answer(connection, asked, body, now);
   }
   const auto read_into = [&](jute::Writer& writer) {
     const size_t begin = writer.out().size();
-    const ErrorCode err = znode::read(*core_.state, core_.watches, request, writer, core_.notifier);
+    const ErrorCode err = znode::read(*replica_.state, replica_.watches, request, writer, replica_.notifier);
     const size_t bytes = kReplyHeader + writer.out().size() - begin;
-    if (!core_.large_answers.is_large(bytes)) return err;
+    if (!replica_.large_answers.is_large(bytes)) return err;
     if (may_be_sent(connection, request, bytes, now)) return err;
     writer.out().resize(begin);
     return ErrorCode::marshalling_error;
   };
   if (!may_raise_events(asked.type)) {
-    core_.replies.reply(connection, asked, zxid, now, read_into);
-    return core_.observation.read(connection, asked, body, core_.counters.response_size.last(), now);
+    replica_.replies.reply(connection, asked, zxid, now, read_into);
+    return replica_.observation.read(connection, asked, body, replica_.counters.response_size.last(), now);
   }
 
   // Events go straight into the output, so the reply's frame cannot be begun before they are all there.
   late_body_.clear();
   jute::Writer late(late_body_);
   const ErrorCode err = read_into(late);
-  core_.replies.reply(connection, asked, zxid, now, [&](jute::Writer& writer) {
+  replica_.replies.reply(connection, asked, zxid, now, [&](jute::Writer& writer) {
     writer.write_raw(late_body_);
     return err;
   });
@@ -81,21 +82,21 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
 
 void ReadPath::note_answer(ClientConnection& connection, const Asked& asked, std::string_view body,
                            Instant now) {
-  core_.observation.read(connection, asked, body, core_.counters.response_size.last(), now);
+  replica_.observation.read(connection, asked, body, replica_.counters.response_size.last(), now);
 }
 
 ErrorCode ReadPath::watch_refusal(const ClientConnection& connection, const znode::ReadRequest& request) {
-  const ClientLimits& limits = core_.options.limits;
+  const ClientLimits& limits = replica_.options.limits;
   if (limits.watches == 0 && limits.all_watches == 0) return ErrorCode::ok;
   const size_t more = watches_asked(request.type, request.body);
   if (more == 0) return ErrorCode::ok;
   const auto is_over = [more](int64_t limit, size_t count) {
     return limit > 0 && count + more > static_cast<size_t>(limit);
   };
-  if (is_over(limits.watches, core_.watches.count_of(connection.id))) {
-    core_.tell_limit("paddock.maxWatchesPerConnection", limits.watches, connection);
-  } else if (is_over(limits.all_watches, core_.watches.count())) {
-    core_.tell_limit("paddock.maxWatches", limits.all_watches, connection);
+  if (is_over(limits.watches, replica_.watches.count_of(connection.id))) {
+    replica_.tell_limit("paddock.maxWatchesPerConnection", limits.watches, connection);
+  } else if (is_over(limits.all_watches, replica_.watches.count())) {
+    replica_.tell_limit("paddock.maxWatches", limits.all_watches, connection);
   } else {
     return ErrorCode::ok;
   }
@@ -104,12 +105,12 @@ ErrorCode ReadPath::watch_refusal(const ClientConnection& connection, const znod
 
 bool ReadPath::may_be_sent(const ClientConnection& connection, const znode::ReadRequest& request,
                            size_t bytes, Instant now) {
-  LargeAnswers& large = core_.large_answers;
+  LargeAnswers& large = replica_.large_answers;
   const LargeAnswer::Outcome outcome = large.outcome_of(connection.session, request.type, bytes);
   const bool above = outcome == LargeAnswer::Outcome::above_maximum;
-  core_.remarks.push_back(LargeAnswer{request.type, path_of(request), bytes,
-                                      above ? request.max_bytes : large.usual_bytes(), outcome,
-                                      connection.session, connection.identities->front().id});
+  replica_.remarks.push_back(LargeAnswer{request.type, path_of(request), bytes,
+                                         above ? request.max_bytes : large.usual_bytes(), outcome,
+                                         connection.session, connection.identities->front().id});
   if (outcome != LargeAnswer::Outcome::sent) return false;
   large.sent(connection.session, connection.id, bytes, now);
   return true;
@@ -122,25 +123,26 @@ void ReadPath::serve_waiting(ClientConnection& connection, Instant now) {
 bool ReadPath::serve_head(ClientConnection& connection, Instant now) {
   switch (connection.waiting.front().kind) {
     case Kind::read: {
-      const WaitingRequest read = core_.clients.pop(connection);
+      const WaitingRequest read = replica_.clients.pop(connection);
       serve(connection, read.asked, read.body, *read.identities, now);
       return true;
     }
     case Kind::synced: {
-      const WaitingRequest sync = core_.clients.pop(connection);
+      const WaitingRequest sync = replica_.clients.pop(connection);
       answer_sync(connection, sync, now);
       return true;
     }
     case Kind::refused: {
-      const WaitingRequest refused = core_.clients.pop(connection);
-      core_.replies.header(connection, refused.asked, core_.state->last_applied(), now, refused.refusal);
+      const WaitingRequest refused = replica_.clients.pop(connection);
+      replica_.replies.header(connection, refused.asked, replica_.state->last_applied(), now,
+                              refused.refusal);
       return true;
     }
     case Kind::local_end: {
-      const WaitingRequest end = core_.clients.pop(connection);
-      core_.local_sessions->end(connection.session);
-      core_.replies.header(connection, end.asked, core_.state->last_applied(), now, ErrorCode::ok);
-      core_.clients.close(connection);
+      const WaitingRequest end = replica_.clients.pop(connection);
+      replica_.local_sessions->end(connection.session);
+      replica_.replies.header(connection, end.asked, replica_.state->last_applied(), now, ErrorCode::ok);
+      replica_.clients.close(connection);
       return false;
     }
     case Kind::unproven:
@@ -155,11 +157,12 @@ bool ReadPath::serve_head(ClientConnection& connection, Instant now) {
 
 void ReadPath::answer_sync(ClientConnection& connection, const WaitingRequest& request, Instant now) {
   const auto path = jute::decoded<client::PathRecord>(request.body);
-  core_.replies.reply(connection, request.asked, core_.state->last_applied(), now, [&](jute::Writer& writer) {
-    if (!path) return ErrorCode::marshalling_error;
-    jute::encode(writer, *path);
-    return ErrorCode::ok;
-  });
+  replica_.replies.reply(connection, request.asked, replica_.state->last_applied(), now,
+                         [&](jute::Writer& writer) {
+                           if (!path) return ErrorCode::marshalling_error;
+                           jute::encode(writer, *path);
+                           return ErrorCode::ok;
+                         });
   note_answer(connection, request.asked, request.body, now);
 }
 

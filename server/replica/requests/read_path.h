@@ -4,15 +4,15 @@
 #include <string>
 #include <string_view>
 
-#include "server/replica/core.h"
+#include "server/replica/replica_state.h"
 #include "znode/read.h"
 
 namespace paddock::replica {
 
 class ReadPath {
  public:
-  // `core` must outlive the path.
-  explicit ReadPath(Core& core) : core_(core) {}
+  // `replica` must outlive the path.
+  explicit ReadPath(ReplicaState& replica) : replica_(replica) {}
 
   // Requires: kind_of(asked.type) == OpKind::read, and nothing that came before waits.
   void serve(ClientConnection& connection, const Asked& asked, std::string_view body,
@@ -30,7 +30,7 @@ class ReadPath {
   bool serve_head(ClientConnection& connection, Instant now);
   void answer_sync(ClientConnection& connection, const WaitingRequest& request, Instant now);
 
-  Core& core_;
+  ReplicaState& replica_;
   std::string late_body_;  // of a reply that events must precede
 };
 

@@ -33,8 +33,8 @@ bool is_of(const WaitingRequest& request, const txn::TxnHeader& header) {
 
 }  // namespace
 
-ReadRounds::ReadRounds(Core& core, ReadPath& reads, Random random)
-    : core_(core), reads_(reads), last_number_(static_cast<uint32_t>(random.next())) {}
+ReadRounds::ReadRounds(ReplicaState& replica, ReadPath& reads, Random random)
+    : replica_(replica), reads_(reads), last_number_(static_cast<uint32_t>(random.next())) {}
 
 bool ReadRounds::concerns(OpCode type) {
   switch (type) {
@@ -54,21 +54,21 @@ bool ReadRounds::concerns(OpCode type) {
 
 void ReadRounds::hold(ClientConnection& connection, const Asked& asked, std::string_view body) {
   WaitingRequest read{Kind::unproven, asked, std::string(body), connection.identities};
-  read.takes_long = takes_long(*core_.state, asked.type, body);
+  read.takes_long = takes_long(*replica_.state, asked.type, body);
   read.round = wanted_ = asked_ + 1;
   if (std::exchange(connection.read_round, wanted_) != wanted_) waiting_.push_back({wanted_, connection.id});
-  core_.clients.push(connection, std::move(read));
+  replica_.clients.push(connection, std::move(read));
 }
 
 void ReadRounds::ask(Now now) {
-  if (core_.service == nullptr) return;
-  if (std::exchange(service_, core_.services_ended) != core_.services_ended) {
+  if (replica_.service == nullptr) return;
+  if (std::exchange(service_, replica_.services_ended) != replica_.services_ended) {
     under_way_.clear();
     asked_ = over_;
   }
   if (asked_ == wanted_) return;
   // Transactions are synced to disks: the reads that come while one is under way share the next.
-  if (!core_.syncs_are_proof && !under_way_.empty()) return;
+  if (!replica_.syncs_are_proof && !under_way_.empty()) return;
   asked_ = wanted_;
   under_way_.push_back(asked_);
   submit(now);
@@ -78,11 +78,11 @@ void ReadRounds::submit(Now now) {
   static const std::string transaction = change_nothing();
   Submission question;
   question.connection = kReadRound;
-  question.session = round_session(core_.options.engine.self);
+  question.session = round_session(replica_.options.engine.self);
   question.cxid = Xid{static_cast<int32_t>(++last_number_ & INT32_MAX)};
-  question.type = core_.syncs_are_proof ? OpCode::sync : OpCode::multi;
-  question.body = core_.syncs_are_proof ? client::proof_question() : transaction;
-  core_.service->submit(question, now);
+  question.type = replica_.syncs_are_proof ? OpCode::sync : OpCode::multi;
+  question.body = replica_.syncs_are_proof ? client::proof_question() : transaction;
+  replica_.service->submit(question, now);
 }
 
 void ReadRounds::answered(Instant now) {
@@ -92,7 +92,7 @@ void ReadRounds::answered(Instant now) {
   while (!waiting_.empty() && waiting_.front().round <= over_) {
     const ConnectionId id = waiting_.front().connection;
     waiting_.pop_front();
-    if (ClientConnection* const connection = core_.clients.find(id)) release(*connection, over_, now);
+    if (ClientConnection* const connection = replica_.clients.find(id)) release(*connection, over_, now);
   }
 }
 
@@ -105,7 +105,7 @@ void ReadRounds::release(ClientConnection& connection, uint64_t round, Instant n
 }
 
 void ReadRounds::before(const txn::TxnHeader& header, Instant now) {
-  ClientConnection* const connection = core_.clients.serving(SessionId{header.session_id});
+  ClientConnection* const connection = replica_.clients.serving(SessionId{header.session_id});
   if (connection == nullptr || connection->waiting.empty()) return;
   auto& waiting = connection->waiting;
   if (waiting.front().kind != Kind::unproven) return;

@@ -21,7 +21,7 @@
 
 #include "protocol/base/random.h"
 #include "protocol/txn/txn.h"
-#include "server/replica/core.h"
+#include "server/replica/replica_state.h"
 #include "server/replica/requests/read_path.h"
 
 namespace paddock::replica {
@@ -33,7 +33,7 @@ inline constexpr ConnectionId kReadRound{UINT64_MAX};
 class ReadRounds {
  public:
   // Both must outlive it.
-  ReadRounds(Core& core, ReadPath& reads, Random random);
+  ReadRounds(ReplicaState& replica, ReadPath& reads, Random random);
 
   // Whether the answer to such a request tells something of the tree.
   static bool concerns(client::OpCode type);
@@ -50,7 +50,7 @@ class ReadRounds {
   void release(ClientConnection& connection, uint64_t round, Instant now);
   void submit(Now now);
 
-  Core& core_;
+  ReplicaState& replica_;
   ReadPath& reads_;
   // Rounds are numbered from 1.
   uint64_t wanted_ = 0;  // the last one that a read waits for
@@ -62,7 +62,7 @@ class ReadRounds {
     ConnectionId connection;
   };
   std::deque<Waiting> waiting_;
-  uint64_t service_ = 0;  // Core::services_ended when it was asked
+  uint64_t service_ = 0;  // ReplicaState::services_ended when it was asked
   uint32_t last_number_;  // of a transaction
 };
 

@@ -86,55 +86,56 @@ void RequestPath::admit(ClientConnection& connection, const Asked& asked, std::s
   }
   const OpKind kind = client::kind_of(asked.type);
   if (kind == OpKind::write) return write(connection, asked, body, session, now);
-  if (session == ErrorCode::session_moved) return core_.clients.close(connection);
+  if (session == ErrorCode::session_moved) return replica_.clients.close(connection);
   if (kind == OpKind::leader_sync) return sync(connection, asked, body, now);
   read(connection, asked, body, now);
 }
 
 ErrorCode RequestPath::check_session(const ClientConnection& connection, Now now) {
-  const bool local =
-      core_.local_sessions && core_.local_sessions->touch(connection.session, connection.timeout_ms, now);
-  return local ? ErrorCode::ephemeral_on_local_session : core_.service->admit(connection, now);
+  const bool local = replica_.local_sessions &&
+                     replica_.local_sessions->touch(connection.session, connection.timeout_ms, now);
+  return local ? ErrorCode::ephemeral_on_local_session : replica_.service->admit(connection, now);
 }
 
 void RequestPath::read(ClientConnection& connection, const Asked& asked, std::string_view body, Now now) {
-  if (core_.read_rounds != nullptr && ReadRounds::concerns(asked.type)) {
-    return core_.read_rounds->hold(connection, asked, body);
+  if (replica_.read_rounds != nullptr && ReadRounds::concerns(asked.type)) {
+    return replica_.read_rounds->hold(connection, asked, body);
   }
   if (connection.waiting.empty()) {
     return reads_.serve(connection, asked, body, *connection.identities, now.monotonic);
   }
   WaitingRequest waiting{Kind::read, asked, std::string(body), connection.identities};
-  waiting.takes_long = takes_long(*core_.state, asked.type, body);
-  core_.clients.push(connection, std::move(waiting));
+  waiting.takes_long = takes_long(*replica_.state, asked.type, body);
+  replica_.clients.push(connection, std::move(waiting));
 }
 
 void RequestPath::sync(ClientConnection& connection, const Asked& asked, std::string_view body, Now now) {
-  if (const ErrorCode refusal = core_.service->refusal(asked.type, body); refusal != ErrorCode::ok) {
+  if (const ErrorCode refusal = replica_.service->refusal(asked.type, body); refusal != ErrorCode::ok) {
     return refuse(connection, asked, refusal, now);
   }
-  core_.clients.push(connection, {Kind::sync, asked, std::string(body), {}});
-  core_.service->submit(
+  replica_.clients.push(connection, {Kind::sync, asked, std::string(body), {}});
+  replica_.service->submit(
       {connection.id, connection.session, asked.xid, asked.type, body, connection.identities}, now);
 }
 
 void RequestPath::write(ClientConnection& connection, const Asked& given, std::string_view body,
                         ErrorCode session_check, Now now) {
   Asked asked = given;
-  asked.sample = core_.observation.write(connection, asked, body, now.monotonic);
-  if (const ErrorCode refusal = core_.service->refusal(asked.type, body); refusal != ErrorCode::ok) {
+  asked.sample = replica_.observation.write(connection, asked, body, now.monotonic);
+  if (const ErrorCode refusal = replica_.service->refusal(asked.type, body); refusal != ErrorCode::ok) {
     return refuse(connection, asked, refusal, now);
   }
-  if (core_.short_of_memory && grows(asked.type)) {
-    core_.tell_limit("paddock.maxMemoryMiB", core_.options.limits.memory_bytes >> 20, connection);
+  if (replica_.short_of_memory && grows(asked.type)) {
+    replica_.tell_limit("paddock.maxMemoryMiB", replica_.options.limits.memory_bytes >> 20, connection);
     return refuse(connection, asked, ErrorCode::throttled_op, now);
   }
-  if (core_.options.access.eager_acl_check) {
-    const ErrorCode refusal = znode::eager_acl_error(*core_.state, asked.type, body, *connection.identities);
+  if (replica_.options.access.eager_acl_check) {
+    const ErrorCode refusal =
+        znode::eager_acl_error(*replica_.state, asked.type, body, *connection.identities);
     if (refusal != ErrorCode::ok) return refuse(connection, asked, refusal, now);
   }
   if (session_check == ErrorCode::ephemeral_on_local_session && creates_ephemeral(asked.type, body)) {
-    if (core_.local_sessions->upgrading()) {
+    if (replica_.local_sessions->upgrading()) {
       upgrade(connection, now);
       session_check = ErrorCode::ok;
     } else if (asked.type != OpCode::multi) {
@@ -143,9 +144,9 @@ void RequestPath::write(ClientConnection& connection, const Asked& given, std::s
     }
   }
   std::string create2s = asked.type == OpCode::multi ? client::create2_marks(body) : std::string();
-  core_.clients.push(connection, {Kind::write, asked, std::move(create2s), {}});
-  if (core_.audit) core_.audit->asked(connection, asked, body);
-  core_.service->submit(
+  replica_.clients.push(connection, {Kind::write, asked, std::move(create2s), {}});
+  if (replica_.audit) replica_.audit->asked(connection, asked, body);
+  replica_.service->submit(
       {connection.id, connection.session, asked.xid, asked.type, body, connection.identities, session_check},
       now);
 }
@@ -155,45 +156,46 @@ void RequestPath::turn_away(ClientConnection& connection, const Asked& asked, Er
 }
 
 void RequestPath::refuse(ClientConnection& connection, const Asked& asked, ErrorCode refusal, Now now) {
-  core_.clients.push(connection, {Kind::refused, asked, {}, {}, refusal});
+  replica_.clients.push(connection, {Kind::refused, asked, {}, {}, refusal});
   reads_.serve_waiting(connection, now.monotonic);
 }
 
 void RequestPath::end_local(ClientConnection& connection, const Asked& asked, Now now) {
-  core_.clients.push(connection, {Kind::local_end, asked, {}, {}});
+  replica_.clients.push(connection, {Kind::local_end, asked, {}, {}});
   reads_.serve_waiting(connection, now.monotonic);
 }
 
 void RequestPath::end_session(const ClientConnection& connection, Xid xid, Now now) {
-  if (!core_.service) return;  // it ends by itself
-  if (core_.is_local(connection.session)) return core_.local_sessions->end(connection.session);
+  if (!replica_.service) return;  // it ends by itself
+  if (replica_.is_local(connection.session)) return replica_.local_sessions->end(connection.session);
   // Sessions that a read-only server knows are not its own to end, or go with it.
-  if (core_.service->is_read_only()) return;
+  if (replica_.service->is_read_only()) return;
   if (check_session(connection, now) == ErrorCode::session_expired) return;
   Submission end;
   end.session = connection.session;
   end.cxid = xid;
   end.type = OpCode::close_session;
   end.identities = connection.identities;
-  core_.service->submit(end, now);
+  replica_.service->submit(end, now);
 }
 
 void RequestPath::upgrade(const ClientConnection& connection, Now now) {
-  const int32_t timeout_ms = core_.local_sessions->upgrade(connection.session);
+  const int32_t timeout_ms = replica_.local_sessions->upgrade(connection.session);
   const std::string body = jute::encoded(client::CreateSessionRequest{timeout_ms});
   Submission creation;  // nobody waits for it
   creation.session = connection.session;
   creation.type = OpCode::create_session;
   creation.body = body;
-  core_.service->submit(creation, now);
+  replica_.service->submit(creation, now);
 }
 
 bool RequestPath::prove(ClientConnection& connection, const RequestHead& head, std::string_view body,
                         Instant now) {
-  if (!core_.auth_failures.may_try(connection.identities->front().id, now)) {
-    core_.tell_limit("paddock.maxAuthFailuresPerMinute", core_.options.limits.auth_failures, connection);
-    core_.replies.header_at_once(connection, head.xid, Zxid{}, ErrorCode::auth_failed);
-    core_.clients.close(connection);
+  if (!replica_.auth_failures.may_try(connection.identities->front().id, now)) {
+    replica_.tell_limit("paddock.maxAuthFailuresPerMinute", replica_.options.limits.auth_failures,
+                        connection);
+    replica_.replies.header_at_once(connection, head.xid, Zxid{}, ErrorCode::auth_failed);
+    replica_.clients.close(connection);
     return true;
   }
   if (head.type == OpCode::auth) return authenticate(connection, head.xid, body, now);
@@ -203,46 +205,46 @@ bool RequestPath::prove(ClientConnection& connection, const RequestHead& head, s
 bool RequestPath::authenticate(ClientConnection& connection, Xid xid, std::string_view body, Instant now) {
   const auto packet = jute::decoded<client::AuthPacket>(body);
   if (!packet) return false;
-  if (core_.options.access.ensemble && packet->scheme.view() == "ensemble") {
+  if (replica_.options.access.ensemble && packet->scheme.view() == "ensemble") {
     check_ensemble(connection, xid, packet->auth.view());
     return true;
   }
-  const auto proved = znode::authenticate(*packet, *connection.identities, core_.state->options());
+  const auto proved = znode::authenticate(*packet, *connection.identities, replica_.state->options());
   if (!proved)
-    core_.tell_refused(ClientRefused::Why::wrong_proof, std::string(packet->scheme.view()), connection);
-  if (!proved || !core_.may_be_all_of(connection, *proved)) {
-    core_.note_auth_failure(connection, now);
-    core_.replies.header_at_once(connection, xid, Zxid{}, ErrorCode::auth_failed);
-    core_.clients.close(connection);
+    replica_.tell_refused(ClientRefused::Why::wrong_proof, std::string(packet->scheme.view()), connection);
+  if (!proved || !replica_.may_be_all_of(connection, *proved)) {
+    replica_.note_auth_failure(connection, now);
+    replica_.replies.header_at_once(connection, xid, Zxid{}, ErrorCode::auth_failed);
+    replica_.clients.close(connection);
     return true;
   }
-  if (znode::is_wrong_super_user(*proved, core_.state->options())) {
-    core_.auth_failures.failed(connection.identities->front().id, now);
+  if (znode::is_wrong_super_user(*proved, replica_.state->options())) {
+    replica_.auth_failures.failed(connection.identities->front().id, now);
   }
   add_identities(connection, *proved);
-  core_.replies.header_at_once(connection, xid, Zxid{}, ErrorCode::ok);
+  replica_.replies.header_at_once(connection, xid, Zxid{}, ErrorCode::ok);
   return true;
 }
 
 // Who means another ensemble is closed without an answer: it is to try its next server, and -115 would end
 // it.
 void RequestPath::check_ensemble(ClientConnection& connection, Xid xid, std::string_view name) {
-  const auto& names = core_.options.access.ensemble->names;
+  const auto& names = replica_.options.access.ensemble->names;
   const bool is_right = names && names->contains(name);
-  ServerCounters& counters = core_.counters;
+  ServerCounters& counters = replica_.counters;
   ++(name.empty() || !names ? counters.ensembles_unproved
      : is_right             ? counters.ensembles_right
                             : counters.ensembles_wrong);
   if (name.empty() || !names || is_right) {
-    return core_.replies.header_at_once(connection, xid, Zxid{}, ErrorCode::ok);
+    return replica_.replies.header_at_once(connection, xid, Zxid{}, ErrorCode::ok);
   }
-  core_.remarks.push_back(UnknownEnsemble{std::string(name), connection.identities->front().id});
-  core_.clients.close(connection);
+  replica_.remarks.push_back(UnknownEnsemble{std::string(name), connection.identities->front().id});
+  replica_.clients.close(connection);
 }
 
 // enforce.auth.*: nothing else is answered before one of the schemes is proved, not even a ping.
 bool RequestPath::may_ask(const ClientConnection& connection) const {
-  const auto& schemes = core_.options.access.required_schemes;
+  const auto& schemes = replica_.options.access.required_schemes;
   return schemes.empty() ||
          std::any_of(connection.identities->begin(), connection.identities->end(), [&](const auto& identity) {
            return std::find(schemes.begin(), schemes.end(), identity.scheme) != schemes.end();
@@ -250,14 +252,15 @@ bool RequestPath::may_ask(const ClientConnection& connection) const {
 }
 
 void RequestPath::refuse_unproved(ClientConnection& connection, Xid xid) {
-  core_.tell_refused(ClientRefused::Why::unproved, core_.options.access.required_schemes.front(), connection);
-  core_.replies.header_at_once(connection, xid, Zxid{}, ErrorCode::session_closed_require_auth);
-  core_.clients.close(connection);
+  replica_.tell_refused(ClientRefused::Why::unproved, replica_.options.access.required_schemes.front(),
+                        connection);
+  replica_.replies.header_at_once(connection, xid, Zxid{}, ErrorCode::session_closed_require_auth);
+  replica_.clients.close(connection);
 }
 
 void RequestPath::refuse_type(ClientConnection& connection, Xid xid) {
-  core_.replies.header_at_once(connection, xid, Zxid{-1}, ErrorCode::unimplemented);
-  core_.clients.close(connection);
+  replica_.replies.header_at_once(connection, xid, Zxid{-1}, ErrorCode::unimplemented);
+  replica_.clients.close(connection);
 }
 
 }  // namespace paddock::replica

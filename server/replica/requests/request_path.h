@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "server/replica/clients/sasl_login.h"
-#include "server/replica/core.h"
+#include "server/replica/replica_state.h"
 #include "server/replica/requests/read_path.h"
 
 namespace paddock::replica {
@@ -22,7 +22,7 @@ struct RequestHead {
 class RequestPath {
  public:
   // Both must outlive the path.
-  RequestPath(Core& core, ReadPath& reads) : core_(core), reads_(reads), login_(core) {}
+  RequestPath(ReplicaState& replica, ReadPath& reads) : replica_(replica), reads_(reads), login_(replica) {}
 
   // Requires: the connection is established. False: the frame is no request, drop the connection. `arrived`:
   // when the frame did.
@@ -55,7 +55,7 @@ class RequestPath {
   void refuse_unproved(ClientConnection& connection, Xid xid);
   void refuse_type(ClientConnection& connection, Xid xid);
 
-  Core& core_;
+  ReplicaState& replica_;
   ReadPath& reads_;
   SaslLogin login_;
 };

@@ -22,9 +22,9 @@ constexpr size_t kChangedBytes = 1 << 20;
 
 }  // namespace
 
-RestoreRun::RestoreRun(Core& core, Random random) : core_(core) {
+RestoreRun::RestoreRun(ReplicaState& replica, Random random) : replica_(replica) {
   // Other servers' steps are answered in the same session.
-  core_.restore.asked = core_.restore.answered = static_cast<int32_t>(random.next() >> 34);
+  replica_.restore.asked = replica_.restore.answered = static_cast<int32_t>(random.next() >> 34);
 }
 
 void RestoreRun::begin(std::unique_ptr<znode::State> wanted, Zxid newest) {
@@ -44,15 +44,15 @@ std::optional<Restored> RestoreRun::take_outcome() {
 bool RestoreRun::work(Now now) {
   if (!busy()) return false;
   now_ = now;
-  const bool is_served = core_.service != nullptr && !core_.service->is_read_only();
-  const bool role_ended = stage_ != Stage::waiting && service_ != core_.services_ended;
-  const ErrorCode refusal = std::exchange(core_.restore.refusal, ErrorCode::ok);
-  const int32_t asked = core_.restore.asked;
+  const bool is_served = replica_.service != nullptr && !replica_.service->is_read_only();
+  const bool role_ended = stage_ != Stage::waiting && service_ != replica_.services_ended;
+  const ErrorCode refusal = std::exchange(replica_.restore.refusal, ErrorCode::ok);
+  const int32_t asked = replica_.restore.asked;
   if (is_served) {
     unserved_since_.reset();
   } else if (!unserved_since_) {
     unserved_since_ = now.monotonic;
-  } else if (!core_.restore.open && now.monotonic >= unserved_since_->plus_ms(kLeaderMs)) {
+  } else if (!replica_.restore.open && now.monotonic >= unserved_since_->plus_ms(kLeaderMs)) {
     end("there is no leader");
     return false;
   }
@@ -62,12 +62,12 @@ bool RestoreRun::work(Now now) {
     end(refusal == ErrorCode::unimplemented
             ? "the leader is a server of an earlier version, which cannot restore"
             : "the leader cannot read what it is asked for");
-  } else if (core_.restore.answered == asked) {
+  } else if (replica_.restore.answered == asked) {
     go_on();
   } else if (stage_ == Stage::asking && now.monotonic >= wake_) {
     end("the leader does not answer: only a Paddock server that leads can restore");
   }
-  return core_.restore.asked != asked;
+  return replica_.restore.asked != asked;
 }
 
 void RestoreRun::go_on() {
@@ -75,13 +75,13 @@ void RestoreRun::go_on() {
     case Stage::waiting:
       return now_.monotonic >= wake_ ? ask() : void();
     case Stage::asking:
-      plan_.emplace(*wanted_, *core_.state);
+      plan_.emplace(*wanted_, *replica_.state);
       stage_ = Stage::comparing;
       return compare();
     case Stage::comparing:
       return compare();
     case Stage::beginning:
-      plan_.emplace(*wanted_, *core_.state);
+      plan_.emplace(*wanted_, *replica_.state);
       stage_ = Stage::changing;
       return change();
     case Stage::changing:
@@ -97,11 +97,11 @@ void RestoreRun::wait() {
   if (stage_ != Stage::waiting) wake_ = now_.monotonic.plus_ms(kPauseMs);
   if (stage_ == Stage::changing || stage_ == Stage::ending) left_in_ = stage_;
   stage_ = Stage::waiting;
-  core_.restore.forget_steps();
+  replica_.restore.forget_steps();
 }
 
 void RestoreRun::ask() {
-  service_ = core_.services_ended;
+  service_ = replica_.services_ended;
   stage_ = Stage::asking;
   wake_ = now_.monotonic.plus_ms(kAnswerMs);
   submit(RestoreStep::Kind::ask);
@@ -109,12 +109,13 @@ void RestoreRun::ask() {
 
 void RestoreRun::compare() {
   using Verdict = RestorePlan::Verdict;
-  if (!core_.restore.open && left_in_ == Stage::ending) return end({});
-  if (!core_.restore.open && left_in_ == Stage::changing) return end("another restore has taken its place");
-  const Verdict verdict = core_.restore.open ? Verdict::different : plan_->compare(kNodesCompared);
+  if (!replica_.restore.open && left_in_ == Stage::ending) return end({});
+  if (!replica_.restore.open && left_in_ == Stage::changing)
+    return end("another restore has taken its place");
+  const Verdict verdict = replica_.restore.open ? Verdict::different : plan_->compare(kNodesCompared);
   if (verdict == Verdict::open) return;
   if (verdict == Verdict::same) return end({});
-  const uint32_t epoch = core_.engine.epochs().accepted;
+  const uint32_t epoch = replica_.engine.epochs().accepted;
   if (newest_.epoch() > epoch + kLargestLeap) {
     return end(
         fmt::format("the snapshot names epoch {}, and this ensemble is in {}: it is no snapshot of "
@@ -127,7 +128,7 @@ void RestoreRun::compare() {
 
 // So that nobody is turned away who has seen more than this ensemble has done by now.
 int32_t RestoreRun::epochs_to_pass() const {
-  const bool may_be_behind = newest_.epoch() >= core_.engine.epochs().current;
+  const bool may_be_behind = newest_.epoch() >= replica_.engine.epochs().current;
   return may_be_behind ? static_cast<int32_t>(newest_.epoch() + kLaterEpochs) : 0;
 }
 
@@ -146,19 +147,19 @@ void RestoreRun::submit(RestoreStep::Kind kind, const RestoreChange& change, int
   const std::string body = step.encoded();
   Submission submission;
   submission.session = kRestoring;
-  submission.cxid = Xid{core_.restore.asked++};
+  submission.cxid = Xid{replica_.restore.asked++};
   submission.type = kRestoreStep;
   submission.body = body;
-  core_.service->submit(submission, now_);
+  replica_.service->submit(submission, now_);
 }
 
 void RestoreRun::end(std::string fault) {
-  if (!fault.empty() && core_.restore.open)
+  if (!fault.empty() && replica_.restore.open)
     fault += "; the tree holds a part of the old and of the new one now, so restore again";
   plan_.reset();
   stage_ = Stage::idle;
-  core_.restore.forget_steps();
-  outcome_ = Restored{core_.state->last_applied(), std::move(fault), std::move(wanted_)};
+  replica_.restore.forget_steps();
+  outcome_ = Restored{replica_.state->last_applied(), std::move(fault), std::move(wanted_)};
 }
 
 }  // namespace paddock::replica

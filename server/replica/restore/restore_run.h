@@ -15,7 +15,7 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/random.h"
 #include "protocol/base/time.h"
-#include "server/replica/core.h"
+#include "server/replica/replica_state.h"
 #include "server/replica/restore/restore_plan.h"
 #include "server/replica/restore/restore_step.h"
 
@@ -23,8 +23,8 @@ namespace paddock::replica {
 
 class RestoreRun {
  public:
-  // `core` must outlive the run.
-  RestoreRun(Core& core, Random random);
+  // `replica` must outlive the run.
+  RestoreRun(ReplicaState& replica, Random random);
 
   bool busy() const { return wanted_ != nullptr; }
   // Requires: !busy().
@@ -55,14 +55,14 @@ class RestoreRun {
   void end(std::string fault);
   int32_t epochs_to_pass() const;
 
-  Core& core_;
+  ReplicaState& replica_;
   std::unique_ptr<znode::State> wanted_;
   std::optional<RestorePlan> plan_;
   Zxid newest_;  // that the snapshot names
   Stage stage_ = Stage::idle;
   Stage left_in_ = Stage::idle;  // that changes the tree, when the role ended
   std::optional<Instant> unserved_since_;
-  uint64_t service_ = 0;  // Core::services_ended when it was asked
+  uint64_t service_ = 0;  // ReplicaState::services_ended when it was asked
   Now now_;
   Instant wake_;  // from waiting, or from an answer that does not come
   std::optional<Restored> outcome_;

@@ -2,7 +2,7 @@
 // and the way that a write takes. A leader, stand-alone or not, decides and proposes (LeaderService); a
 // learner asks its leader (LearnerService); a server without any serves readers (ReadOnlyService).
 //
-// Owner: Replica. Core::service is the one in use, and is there exactly while the server serves.
+// Owner: Replica. ReplicaState::service is the one in use, and is there exactly while the server serves.
 #pragma once
 
 #include <cstddef>

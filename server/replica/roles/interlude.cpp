@@ -10,7 +10,7 @@ using Stage = ClientConnection::Stage;
 
 void Interlude::begin(Now now) {
   began_ = now.monotonic;
-  unfinished_ = core_.service->take_unfinished();
+  unfinished_ = replica_.service->take_unfinished();
 }
 
 bool Interlude::is_too_long(Now now) const {
@@ -21,12 +21,12 @@ void Interlude::end(Now now) {
   if (!std::exchange(began_, std::nullopt)) return;
   for (Unfinished& request : std::exchange(unfinished_, {})) ask_again(request, now);
   std::vector<ConnectionId> waiting;
-  core_.clients.for_each([&](const ClientConnection& connection) {
+  replica_.clients.for_each([&](const ClientConnection& connection) {
     const bool resumes = connection.stage == Stage::joining && connection.waiting.empty();
     if (resumes || connection.syncs > 0) waiting.push_back(connection.id);
   });
   for (const ConnectionId id : waiting) {
-    ClientConnection* const connection = core_.clients.find(id);
+    ClientConnection* const connection = replica_.clients.find(id);
     if (connection == nullptr) continue;
     if (connection->stage == Stage::joining) {
       handshake_.ask_for_session(*connection, now);
@@ -45,26 +45,26 @@ void Interlude::give_up() {
 void Interlude::ask_again(Unfinished& request, Now now) {
   Submission& submission = request.submission;
   submission.body = request.body;
-  ClientConnection* const connection = core_.clients.find(submission.connection);
+  ClientConnection* const connection = replica_.clients.find(submission.connection);
   const bool is_there = connection != nullptr && connection->stage != Stage::closing;
   const OpCode type = submission.type;
   if (!is_there && type != OpCode::close_session) return;
   if (!is_there) submission.connection = {};
   // What a leader refuses of its own clients a learner must not even forward.
-  if (core_.service->refusal(type, submission.body) != ErrorCode::ok) {
-    if (is_there) core_.clients.close(*connection);
+  if (replica_.service->refusal(type, submission.body) != ErrorCode::ok) {
+    if (is_there) replica_.clients.close(*connection);
     return;
   }
   const bool is_of_session = type != OpCode::close_session && type != OpCode::create_session;
-  submission.session_check = is_of_session ? core_.service->admit(*connection, now) : ErrorCode::ok;
-  core_.service->submit(submission, now);
+  submission.session_check = is_of_session ? replica_.service->admit(*connection, now) : ErrorCode::ok;
+  replica_.service->submit(submission, now);
 }
 
 void Interlude::sync_again(ClientConnection& connection, Now now) {
   for (const WaitingRequest& request : connection.waiting) {
     if (request.kind != WaitingRequest::Kind::sync) continue;
     const Asked& asked = request.asked;
-    core_.service->submit(
+    replica_.service->submit(
         {connection.id, connection.session, asked.xid, asked.type, request.body, connection.identities}, now);
   }
 }

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "server/replica/clients/connect_handshake.h"
-#include "server/replica/core.h"
+#include "server/replica/replica_state.h"
 #include "server/replica/requests/unfinished.h"
 
 namespace paddock::replica {
@@ -19,7 +19,7 @@ namespace paddock::replica {
 class Interlude {
  public:
   // Both must outlive it.
-  Interlude(Core& core, ConnectHandshake& handshake) : core_(core), handshake_(handshake) {}
+  Interlude(ReplicaState& replica, ConnectHandshake& handshake) : replica_(replica), handshake_(handshake) {}
 
   // Takes what is unfinished from the service in use, which is to be stopped behind this.
   void begin(Now now);
@@ -35,7 +35,7 @@ class Interlude {
   void ask_again(Unfinished& request, Now now);
   void sync_again(ClientConnection& connection, Now now);
 
-  Core& core_;
+  ReplicaState& replica_;
   ConnectHandshake& handshake_;
   std::optional<Instant> began_;
   std::vector<Unfinished> unfinished_;

@@ -10,17 +10,17 @@ namespace paddock::replica {
 
 using client::OpCode;
 
-LeaderService::LeaderService(Core& core)
-    : core_(core),
-      sessions_(core.options.tick_ms),
-      ended_(int64_t{2} * core.options.engine.sync_limit_ticks * core.options.engine.tick_ms),
-      writes_(core.engine, sessions_, *core.state, core.remarks),
-      learners_(core.engine, sessions_, writes_, ended_, core.options),
-      expiry_(sessions_, writes_, core.options.tick_ms),
-      reaper_(core.options.container_check_interval_ms, core.options.container_max_per_minute) {}
+LeaderService::LeaderService(ReplicaState& replica)
+    : replica_(replica),
+      sessions_(replica.options.tick_ms),
+      ended_(int64_t{2} * replica.options.engine.sync_limit_ticks * replica.options.engine.tick_ms),
+      writes_(replica.engine, sessions_, *replica.state, replica.remarks),
+      learners_(replica.engine, sessions_, writes_, ended_, replica.options),
+      expiry_(sessions_, writes_, replica.options.tick_ms),
+      reaper_(replica.options.container_check_interval_ms, replica.options.container_max_per_minute) {}
 
 void LeaderService::start(Now now) {
-  core_.state->for_each_session([&](SessionId session, int32_t timeout_ms) {
+  replica_.state->for_each_session([&](SessionId session, int32_t timeout_ms) {
     if (session == kRestoring) return writes_.inherit_restore();
     sessions_.track(session, timeout_ms, now);
   });
@@ -47,7 +47,7 @@ void LeaderService::reap(Now now) {
   if (!writes_.may_propose()) return;
   const size_t batch = reaper_.due(now.monotonic);
   if (batch == 0) return;
-  const std::vector<std::string> paths = core_.state->reapable(now.wall, batch);
+  const std::vector<std::string> paths = replica_.state->reapable(now.wall, batch);
   for (const std::string& path : paths) {
     const std::string body = jute::encoded(client::PathRecord{path});
     Submission removal;
@@ -62,7 +62,7 @@ ConnectionId LeaderService::synced(uint64_t id, Now now) {
   const WritePipeline::Sync sync = writes_.synced(id);
   if (sync.from == kOwnClients) return sync.connection;
   if (sync.from == SessionOwner{}) {
-    for (const SessionId session : expiry_.confirmed(now)) core_.note_expired(session);
+    for (const SessionId session : expiry_.confirmed(now)) replica_.note_expired(session);
   } else {
     learners_.synced(sync.from, now);
   }
@@ -84,7 +84,7 @@ ConnectionId LeaderService::applied(const txn::TxnHeader& header) {
     const SessionId session{header.session_id};
     if (session == kRestoring) writes_.restore_ended();
     sessions_.forget(session);
-    if (core_.options.local_sessions) ended_.add(session);
+    if (replica_.options.local_sessions) ended_.add(session);
   }
   return writes_.applied(Zxid{header.zxid});
 }

@@ -2,7 +2,7 @@
 // makes transactions for its own clients and for learners', ends silent sessions and reaps containers.
 #pragma once
 
-#include "server/replica/core.h"
+#include "server/replica/replica_state.h"
 #include "server/replica/requests/write_pipeline.h"
 #include "server/replica/roles/client_service.h"
 #include "server/replica/roles/learner_requests.h"
@@ -16,8 +16,8 @@ namespace paddock::replica {
 
 class LeaderService : public ClientService {
  public:
-  // `core` must outlive the service.
-  explicit LeaderService(Core& core);
+  // `replica` must outlive the service.
+  explicit LeaderService(ReplicaState& replica);
 
   // Serving begins: every session's time starts anew, and none is owned.
   void start(Now now);
@@ -48,7 +48,7 @@ class LeaderService : public ClientService {
  private:
   void reap(Now now);
 
-  Core& core_;
+  ReplicaState& replica_;
   SessionTracker sessions_;
   EndedSessions ended_;
   WritePipeline writes_;

@@ -25,9 +25,9 @@ uint64_t LoadQuestions::ask(std::string_view parameters) {
 void LoadQuestions::pass_on(uint64_t number, const Asker& asker, std::string_view parameters) {
   const quorum::LoadQuestion question{static_cast<int64_t>(number), parameters};
   const bool is_of_learner = asker.link.has_value();
-  if ((asker.is_here || is_of_learner) && core_.engine.learns_from_ours())
+  if ((asker.is_here || is_of_learner) && replica_.engine.learns_from_ours())
     send(std::nullopt, PacketType::ask_load, jute::encoded(question));
-  for (const LinkId learner : core_.engine.learners_of_ours()) {
+  for (const LinkId learner : replica_.engine.learners_of_ours()) {
     if (learner != asker.link) send(learner, PacketType::ask_load, jute::encoded(question));
   }
 }
@@ -46,7 +46,7 @@ void LoadQuestions::take(std::optional<LinkId> from, PacketType type, const Byte
 }
 
 void LoadQuestions::answer(uint64_t number, std::string_view ranking) {
-  give({static_cast<int64_t>(number), core_.options.engine.self.value, ranking});
+  give({static_cast<int64_t>(number), replica_.options.engine.self.value, ranking});
 }
 
 void LoadQuestions::give(const quorum::LoadAnswer& answer) {
@@ -65,9 +65,9 @@ void LoadQuestions::give(const quorum::LoadAnswer& answer) {
 void LoadQuestions::send(std::optional<LinkId> link, PacketType type, std::string packet) {
   const Bytes data(std::move(packet));
   if (link) {
-    core_.engine.send_to_learner(*link, type, Zxid{}, data);
+    replica_.engine.send_to_learner(*link, type, Zxid{}, data);
   } else {
-    core_.engine.send_to_leader(type, Zxid{}, data, {});
+    replica_.engine.send_to_leader(type, Zxid{}, data, {});
   }
 }
 

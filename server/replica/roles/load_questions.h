@@ -20,7 +20,7 @@
 #include "protocol/base/bytes.h"
 #include "protocol/base/ids.h"
 #include "protocol/quorum/records.h"
-#include "server/replica/core.h"
+#include "server/replica/replica_state.h"
 
 namespace paddock::replica {
 
@@ -28,18 +28,18 @@ class LoadQuestions {
  public:
   static constexpr size_t kMost = 64;
 
-  // `core` must outlive it.
-  explicit LoadQuestions(Core& core) : core_(core) {}
+  // `replica` must outlive it.
+  explicit LoadQuestions(ReplicaState& replica) : replica_(replica) {}
 
   // This server asks all others. Their answers carry the number that this returns.
   uint64_t ask(std::string_view parameters);
-  // The host's answer to a question of Ready::load_questions.
+  // The host's answer to a question of HostWork::load_questions.
   void answer(uint64_t number, std::string_view ranking);
   // A packet of another server: of this learner, or, without a link, of the server that this one learns from.
   void take(std::optional<LinkId> from, quorum::PacketType type, const Bytes& data);
 
-  std::vector<LoadQuestion> take_questions() { return std::exchange(questions_, {}); }
-  std::vector<LoadAnswer> take_answers() { return std::exchange(answers_, {}); }
+  std::vector<AskedLoad> take_questions() { return std::exchange(questions_, {}); }
+  std::vector<ReportedLoad> take_answers() { return std::exchange(answers_, {}); }
 
  private:
   struct Asker {
@@ -53,11 +53,11 @@ class LoadQuestions {
   void give(const quorum::LoadAnswer& answer);
   void send(std::optional<LinkId> link, quorum::PacketType type, std::string packet);
 
-  Core& core_;
+  ReplicaState& replica_;
   uint64_t first_ = 1;  // the number of askers_.front()
   std::deque<Asker> askers_;
-  std::vector<LoadQuestion> questions_;
-  std::vector<LoadAnswer> answers_;
+  std::vector<AskedLoad> questions_;
+  std::vector<ReportedLoad> answers_;
 };
 
 }  // namespace paddock::replica

@@ -11,19 +11,20 @@ using client::OpCode;
 
 }  // namespace
 
-ReadOnlyService::ReadOnlyService(Core& core, ConnectHandshake& handshake)
-    : core_(core), handshake_(handshake), sessions_(core.options.tick_ms) {}
+ReadOnlyService::ReadOnlyService(ReplicaState& replica, ConnectHandshake& handshake)
+    : replica_(replica), handshake_(handshake), sessions_(replica.options.tick_ms) {}
 
 bool ReadOnlyService::may_begin(Instant idle_since, Now now) const {
-  if (!core_.options.read_only_mode || core_.options.standalone || state_doubted_) return false;
-  const int64_t patience_ms = std::max<int64_t>(kElectionMs, core_.options.tick_ms);
-  return core_.engine.role() == zab::Role::looking && now.monotonic.ms() - idle_since.ms() >= patience_ms;
+  if (!replica_.options.read_only_mode || replica_.options.standalone || state_doubted_) return false;
+  const int64_t patience_ms = std::max<int64_t>(kElectionMs, replica_.options.tick_ms);
+  return replica_.engine.role() == zab::Role::looking && now.monotonic.ms() - idle_since.ms() >= patience_ms;
 }
 
 void ReadOnlyService::tick(Now now) {
   while (const auto session = sessions_.expire_one(now)) {
     sessions_.forget(*session);
-    if (ClientConnection* connection = core_.clients.serving(*session)) core_.clients.close(*connection);
+    if (ClientConnection* connection = replica_.clients.serving(*session))
+      replica_.clients.close(*connection);
   }
 }
 
@@ -34,7 +35,7 @@ ErrorCode ReadOnlyService::admit(const ClientConnection& connection, Now now) {
 ClientService::Resumed ReadOnlyService::resume(const ClientConnection& connection, Now now) {
   const SessionId session = connection.session;
   const bool began_here = sessions_.touch(session, connection.timeout_ms, now);
-  if (!began_here && !core_.state->has_session(session)) return Resumed::no;
+  if (!began_here && !replica_.state->has_session(session)) return Resumed::no;
   sessions_.track(session, connection.timeout_ms, now);
   return Resumed::yes;
 }
@@ -44,11 +45,11 @@ ErrorCode ReadOnlyService::refusal(OpCode type, std::string_view) const {
 }
 
 void ReadOnlyService::submit(const Submission& submission, Now now) {
-  ClientConnection* connection = core_.clients.find(submission.connection);
+  ClientConnection* connection = replica_.clients.find(submission.connection);
   PADDOCK_CHECK(
       connection && (submission.type == OpCode::create_session || submission.type == OpCode::close_session),
       "a read-only server was to write a {}", client::name_of(submission.type));
-  const Asked asked = core_.clients.pop(*connection).asked;
+  const Asked asked = replica_.clients.pop(*connection).asked;
   if (submission.type == OpCode::close_session) return end_session(*connection, asked, now);
   sessions_.track(submission.session, connection->timeout_ms, now);
   handshake_.session_created(*connection, asked, now.monotonic);
@@ -56,13 +57,13 @@ void ReadOnlyService::submit(const Submission& submission, Now now) {
 
 // The ensemble's sessions are not this server's to end.
 void ReadOnlyService::end_session(ClientConnection& connection, const Asked& asked, Now now) {
-  const Zxid zxid = core_.state->last_applied();
-  if (core_.state->has_session(connection.session)) {
-    return core_.replies.header(connection, asked, zxid, now.monotonic, ErrorCode::not_read_only);
+  const Zxid zxid = replica_.state->last_applied();
+  if (replica_.state->has_session(connection.session)) {
+    return replica_.replies.header(connection, asked, zxid, now.monotonic, ErrorCode::not_read_only);
   }
   sessions_.forget(connection.session);
-  core_.replies.header(connection, asked, zxid, now.monotonic, ErrorCode::ok);
-  core_.clients.close(connection);
+  replica_.replies.header(connection, asked, zxid, now.monotonic, ErrorCode::ok);
+  replica_.clients.close(connection);
 }
 
 }  // namespace paddock::replica

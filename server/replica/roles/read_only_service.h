@@ -8,7 +8,7 @@
 #pragma once
 
 #include "server/replica/clients/connect_handshake.h"
-#include "server/replica/core.h"
+#include "server/replica/replica_state.h"
 #include "server/replica/roles/client_service.h"
 #include "server/replica/sessions/session_tracker.h"
 
@@ -17,7 +17,7 @@ namespace paddock::replica {
 class ReadOnlyService : public ClientService {
  public:
   // Both must outlive the service.
-  ReadOnlyService(Core& core, ConnectHandshake& handshake);
+  ReadOnlyService(ReplicaState& replica, ConnectHandshake& handshake);
 
   // Nobody has been served since `idle_since`: whether readers are to be served now.
   bool may_begin(Instant idle_since, Now now) const;
@@ -40,7 +40,7 @@ class ReadOnlyService : public ClientService {
  private:
   void end_session(ClientConnection& connection, const Asked& asked, Now now);
 
-  Core& core_;
+  ReplicaState& replica_;
   ConnectHandshake& handshake_;
   SessionTracker sessions_;  // those that are served here, wherever they began
   bool state_doubted_ = false;

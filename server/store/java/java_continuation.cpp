@@ -46,7 +46,7 @@ Status load_java_snapshot(const std::string& path, const std::string& content, Z
 
 class Comparison {
  public:
-  Comparison(Env& env, const JavaDirectories& from, const OwnHistory& own, const znode::Options& options)
+  Comparison(Env& env, const JavaDirectories& from, const StoredHistory& own, const znode::Options& options)
       : env_(env), from_(from), own_(own), options_(options) {}
 
   Result<bool> run() {
@@ -124,14 +124,14 @@ class Comparison {
 
   Env& env_;
   const JavaDirectories& from_;
-  const OwnHistory& own_;
+  const StoredHistory& own_;
   const znode::Options& options_;
   Zxid snapshot_;  // Java's newest
 };
 
 }  // namespace
 
-Result<bool> java_continues(Env& env, const JavaDirectories& from, const OwnHistory& own,
+Result<bool> java_continues(Env& env, const JavaDirectories& from, const StoredHistory& own,
                             const znode::Options& options) {
   return Comparison(env, from, own, options).run();
 }

@@ -18,7 +18,7 @@
 
 namespace paddock::store {
 
-struct OwnHistory {
+struct StoredHistory {
   std::function<Status(znode::State&)> load_checkpoint;
   const std::vector<Append>& behind;  // the log behind that
   Zxid last;
@@ -27,7 +27,7 @@ struct OwnHistory {
 
 // True: the Java server's history continues ours; false: ours continues that one, or they are the same. A
 // fault if neither can be proven.
-Result<bool> java_continues(Env& env, const JavaDirectories& from, const OwnHistory& own,
+Result<bool> java_continues(Env& env, const JavaDirectories& from, const StoredHistory& own,
                             const znode::Options& options);
 
 }  // namespace paddock::store

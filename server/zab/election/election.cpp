@@ -33,7 +33,7 @@ struct Election::Impl {
   Histories& histories;
   const ElectionOptions options;
 
-  Part part = Part::candidate;
+  ElectionRole part = ElectionRole::candidate;
   Position given;       // this server's, whatever its part
   Position own;         // as it says it
   bool at_rest = true;  // before the first round, and between a role and the round after it
@@ -75,7 +75,7 @@ struct Election::Impl {
 
   Vote candidacy() const { return {options.self, own.zxid, own.epoch, round}; }
   Vote first_vote() const {
-    if (configs.committed().is_voter(options.self) && part != Part::supporter) return candidacy();
+    if (configs.committed().is_voter(options.self) && part != ElectionRole::supporter) return candidacy();
     return {ServerId{kNoOpinion}, Zxid{kNoOpinion}, kNoOpinion, round};
   }
   // A voter of the proposed configuration alone.
@@ -87,7 +87,7 @@ struct Election::Impl {
   // nothing (inherited_history.h). A vote does not show which it is, so both ways get their rounds.
   Vote answer_to(const Vote& theirs) const {
     const bool holds_more = std::tie(own.epoch, own.zxid) > std::tie(theirs.peer_epoch, theirs.zxid);
-    const bool insists = is_voter_to_be(options.self) && part == Part::candidate && holds_more &&
+    const bool insists = is_voter_to_be(options.self) && part == ElectionRole::candidate && holds_more &&
                          round % kStandBackRounds != 0;
     return insists ? candidacy() : first_vote();
   }
@@ -158,7 +158,7 @@ struct Election::Impl {
   void start_round(int64_t number, const Position& position, Now now) {
     given = position;
     part = histories.part();
-    own = part == Part::onlooker ? Position{0, kNoVote} : position;
+    own = part == ElectionRole::onlooker ? Position{0, kNoVote} : position;
     decided.reset();
     support.reset();
     roles.clear();
@@ -184,7 +184,7 @@ struct Election::Impl {
 
   void appoint(ServerId leader, const Position& position, Now now) {
     given = own = position;
-    part = Part::candidate;
+    part = ElectionRole::candidate;
     vote = {leader, own.zxid, own.epoch, round};
     decided = leader;
     settled_at.reset();
@@ -232,7 +232,7 @@ struct Election::Impl {
 
   // A supporter is there for those of whom it knows that they hold a history, and who served that.
   bool is_supported(const Vote& theirs) const {
-    return (part != Part::supporter || histories.is_holder(theirs.leader)) && reaches_enough(theirs);
+    return (part != ElectionRole::supporter || histories.is_holder(theirs.leader)) && reaches_enough(theirs);
   }
 
   // What was heard since gives it another part, or forbids the vote that it has given.

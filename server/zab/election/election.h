@@ -54,7 +54,7 @@ class Election {
   void start(const Position& own, Now now);
   // The last role has named the next leader, who is this round's choice.
   void appoint(ServerId leader, const Position& own, Now now);
-  // In this round its votes say that they must not be counted (Part::onlooker).
+  // In this round its votes say that they must not be counted (ElectionRole::onlooker).
   bool is_onlooker() const;
   // The role that followed has ended, and the next round waits for something. Until then this server answers
   // nobody: others would count on a role that is no more. Who looks meanwhile is heard at the start.

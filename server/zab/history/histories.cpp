@@ -174,26 +174,27 @@ bool Histories::contradict_each_other(const std::set<ServerId>& holders) const {
   });
 }
 
-Part Histories::part() const {
-  if (!configs_->is_voter(self_)) return Part::candidate;  // of no consequence
-  if (!own_.knows_members) return Part::onlooker;
+ElectionRole Histories::part() const {
+  if (!configs_->is_voter(self_)) return ElectionRole::candidate;  // of no consequence
+  if (!own_.knows_members) return ElectionRole::onlooker;
   if (own_.account.holds == Holds::something) {
     if (awaited_because_of_copies().empty())
-      return own_.account.reached < least_to_vote_for() ? Part::supporter : Part::candidate;
-    if (own_.remembers) return Part::onlooker;
+      return own_.account.reached < least_to_vote_for() ? ElectionRole::supporter : ElectionRole::candidate;
+    if (own_.remembers) return ElectionRole::onlooker;
   }
-  if (own_.account.holds == Holds::nothing && nobody_has_written()) return Part::candidate;
+  if (own_.account.holds == Holds::nothing && nobody_has_written()) return ElectionRole::candidate;
   const std::set<ServerId> holding = holders();
   if (!holding.empty()) return part_beside(holding);
-  return own_.account.holds == Holds::nothing && own_.may_begin ? Part::candidate : Part::onlooker;
+  return own_.account.holds == Holds::nothing && own_.may_begin ? ElectionRole::candidate
+                                                                : ElectionRole::onlooker;
 }
 
-Part Histories::part_beside(const std::set<ServerId>& holding) const {
-  if (contradict_each_other(holding)) return Part::onlooker;
+ElectionRole Histories::part_beside(const std::set<ServerId>& holding) const {
+  if (contradict_each_other(holding)) return ElectionRole::onlooker;
   const bool is_free = own_.remembers || std::ranges::none_of(holding, [&](ServerId holder) {
                          return served_by(heard_.at(holder), holder, self_);
                        });
-  return is_free ? Part::supporter : Part::onlooker;
+  return is_free ? ElectionRole::supporter : ElectionRole::onlooker;
 }
 
 Outlook Histories::outlook() const {
@@ -212,7 +213,7 @@ Outlook Histories::outlook() const {
     const std::set<ServerId> empty = those_who_lost_it();
     return can_do_without(empty) ? Outlook{} : Outlook{Outlook::Kind::voters_empty, empty};
   }
-  if (part() == Part::candidate) return {};
+  if (part() == ElectionRole::candidate) return {};
   if (contradict_each_other(holding)) return {Outlook::Kind::two_histories, holding};
   if (!holding.empty()) return {Outlook::Kind::history_away, holding};
   return {Outlook::Kind::first_start, not_heard_to_hold(Holds::nothing)};

@@ -30,7 +30,7 @@
 namespace paddock::zab {
 
 // Of a server in an election, the greatest first.
-enum class Part {
+enum class ElectionRole {
   candidate,  // votes, and may be elected
   supporter,  // votes for those that hold a history
   onlooker,   // says zxid -1, and follows a leader that others follow
@@ -74,7 +74,7 @@ class Histories {
   void hear(ServerId from, const quorum::Notification& message);
   void hear(ServerId from, const Account& account);
 
-  Part part() const;
+  ElectionRole part() const;
   // A leader that had reached less is none for this server's vote.
   Position least_to_vote_for() const;
   bool is_other(ServerId server) const { return others_.contains(server); }
@@ -98,7 +98,7 @@ class Histories {
   std::set<ServerId> not_heard_to_hold(Account::Holds what) const;
   bool nobody_has_written() const;
   bool contradict_each_other(const std::set<ServerId>& holders) const;
-  Part part_beside(const std::set<ServerId>& holders) const;
+  ElectionRole part_beside(const std::set<ServerId>& holders) const;
 
   const Configs* configs_;
   const ServerId self_;

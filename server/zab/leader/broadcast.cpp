@@ -10,14 +10,14 @@
 namespace paddock::zab {
 namespace {
 
-void note_sent(LearnerLink& link, Zxid zxid, Instant now) {
+void note_sent(LearnerHandle& link, Zxid zxid, Instant now) {
   if (!link.counts) return;
   if (!link.unacknowledged) link.unacknowledged = {zxid, now, zxid, now};
   link.unacknowledged->newest = zxid;
   link.unacknowledged->newest_sent = now;
 }
 
-void note_acknowledged(LearnerLink& link, Zxid zxid) {
+void note_acknowledged(LearnerHandle& link, Zxid zxid) {
   link.acknowledged = std::max(link.acknowledged, zxid);
   auto& waiting = link.unacknowledged;
   if (!waiting || zxid < waiting->oldest) return;
@@ -39,7 +39,7 @@ void Broadcast::propose(Zxid zxid, Bytes txn) {
                 last_proposed_.value);
   last_proposed_ = zxid;
   Bytes packet;
-  links_.for_each([&](LearnerLink& link) {
+  links_.for_each([&](LearnerHandle& link) {
     if (link.observer || !link.takes_broadcast()) return;
     if (packet.empty()) packet = encode_packet(PacketType::proposal, zxid, txn.view());
     links_.broadcast(link, zxid, packet);
@@ -49,31 +49,31 @@ void Broadcast::propose(Zxid zxid, Bytes txn) {
   links_.drop_overfull();
 }
 
-void Broadcast::catch_up(LearnerLink& link) {
+void Broadcast::catch_up(LearnerHandle& link) {
   if (link.observer) return;
   for (const LogEntry& entry : state_.ledger.tail()) {
     links_.broadcast(link, entry.zxid, encode_packet(PacketType::proposal, entry.zxid, entry.txn.view()));
   }
 }
 
-void Broadcast::activated(LearnerLink& link) {
+void Broadcast::activated(LearnerHandle& link) {
   // What its queue holds, flushed by now, is on its way.
   if (!state_.ledger.tail().empty()) note_sent(link, state_.ledger.tail().back().zxid, state_.now);
   ask_in_round(link);
 }
 
 void Broadcast::reconfigured() {
-  links_.for_each([this](LearnerLink& link) {
+  links_.for_each([this](LearnerHandle& link) {
     if (link.is_active() && link.round_ping == 0) ask_in_round(link);
   });
   look_at_round();
 }
 
-void Broadcast::forget(const LearnerLink& link) {
+void Broadcast::forget(const LearnerHandle& link) {
   if (link.counts) tally_.forget(link.server);
 }
 
-bool Broadcast::acknowledged(LearnerLink& link, Zxid zxid) {
+bool Broadcast::acknowledged(LearnerHandle& link, Zxid zxid) {
   if (zxid > last_proposed_) return false;
   // An entry of the sync, or one that was committed meanwhile.
   if (zxid <= state_.ledger.last_committed()) return note_acknowledged(link, zxid), true;
@@ -84,7 +84,7 @@ bool Broadcast::acknowledged(LearnerLink& link, Zxid zxid) {
 }
 
 // `oldest` is exact until something is acknowledged.
-int64_t Broadcast::not_acknowledged(const LearnerLink& link) const {
+int64_t Broadcast::not_acknowledged(const LearnerHandle& link) const {
   if (!link.unacknowledged) return 0;
   const Zxid before_oldest{link.unacknowledged->oldest.value - 1};
   const Zxid known = link.acknowledged == Zxid{} ? before_oldest : link.acknowledged;
@@ -108,7 +108,7 @@ uint64_t Broadcast::request_proof() {
 void Broadcast::go_round() {
   if (!rounds_.wants_round()) return;
   rounds_.start_round();
-  links_.for_each([&](LearnerLink& link) {
+  links_.for_each([&](LearnerHandle& link) {
     link.round_ping = 0;
     if (!link.counts || !link.is_active()) return;
     ping(link);
@@ -117,7 +117,7 @@ void Broadcast::go_round() {
   look_at_round();
 }
 
-void Broadcast::ask_in_round(LearnerLink& link) {
+void Broadcast::ask_in_round(LearnerHandle& link) {
   if (!rounds_.running() || !link.counts) return;
   ping(link);
   link.round_ping = link.pings_sent;
@@ -126,7 +126,7 @@ void Broadcast::ask_in_round(LearnerLink& link) {
 void Broadcast::look_at_round() {
   if (!rounds_.running()) return;
   std::set<ServerId> answered{state_.options.self};
-  links_.for_each([&](const LearnerLink& link) {
+  links_.for_each([&](const LearnerHandle& link) {
     if (link.round_ping != 0 && link.pings_answered >= link.round_ping) answered.insert(link.server);
   });
   if (!state_.configs.is_quorum(answered)) return;
@@ -134,11 +134,11 @@ void Broadcast::look_at_round() {
   go_round();
 }
 
-void Broadcast::ping(LearnerLink& link) {
+void Broadcast::ping(LearnerHandle& link) {
   links_.ping(link, last_proposed_);
 }
 
-bool Broadcast::ping_answered(LearnerLink& link) {
+bool Broadcast::ping_answered(LearnerHandle& link) {
   if (!link.answer_ping(state_.now)) return false;
   if (link.pings_answered == link.round_ping) look_at_round();
   return true;
@@ -201,7 +201,7 @@ ServerId Broadcast::leader_under(const Membership& next) const {
 void Broadcast::send_commit(const LogEntry& entry, std::optional<ServerId> leader) {
   Bytes commit;
   Bytes inform;
-  links_.for_each([&](LearnerLink& link) {
+  links_.for_each([&](LearnerHandle& link) {
     if (!link.takes_broadcast()) return;
     Bytes& packet = link.observer ? inform : commit;
     if (packet.empty()) packet = encode_commit(entry.zxid, link.observer ? entry.txn : Bytes(), leader);

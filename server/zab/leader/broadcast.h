@@ -35,28 +35,28 @@ class Broadcast {
   Zxid last_proposed() const { return last_proposed_; }
   size_t outstanding() const { return state_.ledger.tail().size(); }
   // How many proposals this voter has not acknowledged.
-  int64_t not_acknowledged(const LearnerLink& link) const;
+  int64_t not_acknowledged(const LearnerHandle& link) const;
   size_t waiting_syncs() const { return rounds_.waiting(); }
 
   void propose(Zxid zxid, Bytes txn);
   // A learner begins to take part: what is outstanding, which its plan did not cover.
-  void catch_up(LearnerLink& link);
+  void catch_up(LearnerHandle& link);
   // UPTODATE has left.
-  void activated(LearnerLink& link);
+  void activated(LearnerHandle& link);
   // Other links count.
   void reconfigured();
   // The link is gone: what the learner acknowledged by it, its log may not hold when it comes back.
-  void forget(const LearnerLink& link);
+  void forget(const LearnerHandle& link);
 
   // False: the learner acknowledges what was never sent to it.
-  [[nodiscard]] bool acknowledged(LearnerLink& link, Zxid zxid);
+  [[nodiscard]] bool acknowledged(LearnerHandle& link, Zxid zxid);
   void request_sync(uint64_t id, bool awaits_writes);
   // A round of PINGs from now on; which one it is.
   uint64_t request_proof();
   bool is_proven(uint64_t round) const { return rounds_.is_answered(round); }
-  void ping(LearnerLink& link);
+  void ping(LearnerHandle& link);
   // False: it was not asked.
-  [[nodiscard]] bool ping_answered(LearnerLink& link);
+  [[nodiscard]] bool ping_answered(LearnerHandle& link);
 
   // Commits what a quorum holds, and answers the syncs that may be answered.
   void advance();
@@ -71,7 +71,7 @@ class Broadcast {
   ServerId leader_under(const Membership& next) const;
   void send_commit(const LogEntry& entry, std::optional<ServerId> leader);
   void go_round();
-  void ask_in_round(LearnerLink& link);
+  void ask_in_round(LearnerHandle& link);
   void look_at_round();
 
   EngineState& state_;

@@ -38,7 +38,7 @@ void Discovery::begin() {
   const uint32_t logged = state_.disk.log().durable().epoch();
   quorums_.join(state_.options.self,
                 std::max({epochs.accepted, epochs.current, logged, state_.orders.passed_epoch()}));
-  links_.for_each([this](const LearnerLink& link) {
+  links_.for_each([this](const LearnerHandle& link) {
     if (link.renewing && link.counts) quorums_.join(link.server, epoch_);
   });
   if (quorums_.epoch()) fix_epoch();
@@ -48,8 +48,8 @@ bool Discovery::is_out_of_reach(uint32_t accepted) const {
   return accepted > std::min(state_.disk.epochs().accepted + kLargestLeap, kLastEpoch - 1);
 }
 
-void Discovery::join(LearnerLink& link, uint32_t accepted) {
-  link.stage = LearnerLink::Stage::joined;
+void Discovery::join(LearnerHandle& link, uint32_t accepted) {
+  link.stage = LearnerHandle::Stage::joined;
   const bool was_fixed = quorums_.epoch().has_value();
   quorums_.join(link.counts ? link.server : state_.options.self, accepted);
   if (!was_fixed && quorums_.epoch()) fix_epoch();
@@ -73,20 +73,20 @@ void Discovery::fix_epoch() {
 bool Discovery::deliver(const EpochPromise& promise) {
   quorums_.promise(state_.options.self);
   PADDOCK_CHECK(promise.epoch == epoch_, "epoch {} promised to a leader of {}", promise.epoch, epoch_);
-  links_.for_each([this](LearnerLink& link) {
-    if (link.stage == LearnerLink::Stage::joined) invite(link);
+  links_.for_each([this](LearnerHandle& link) {
+    if (link.stage == LearnerHandle::Stage::joined) invite(link);
   });
   return is_agreed();
 }
 
-void Discovery::invite(LearnerLink& link) {
-  link.stage = LearnerLink::Stage::promising;
+void Discovery::invite(LearnerHandle& link) {
+  link.stage = LearnerHandle::Stage::promising;
   Account account = state_.own_history.summary().account;
   account.lineage = state_.own_history.next_lineage();
   links_.send(link, encode_leader_info(epoch_, encode_account(account), state_.backing.protocol()));
 }
 
-Discovery::Answer Discovery::promised(LearnerLink& link, int32_t current_epoch) {
+Discovery::Answer Discovery::promised(LearnerHandle& link, int32_t current_epoch) {
   if (current_epoch < 0) return Answer::noted;
   const Position position{static_cast<uint32_t>(current_epoch), link.position};
   link.ahead = inherited_.is_ahead(position);
@@ -116,7 +116,7 @@ void Discovery::forget(ServerId voter) {
 // --- Learners that are ahead
 
 // It waits until that is known.
-bool Discovery::may_be_cut_back(const LearnerLink& link) const {
+bool Discovery::may_be_cut_back(const LearnerHandle& link) const {
   const bool is_voter_to_be = link.counts && !state_.configs.committed().is_voter(link.server);
   return is_voter_to_be && inherited_.pending() != Fate::maybe_committed;
 }
@@ -124,7 +124,7 @@ bool Discovery::may_be_cut_back(const LearnerLink& link) const {
 void Discovery::judge_those_ahead() {
   const Fate fate = inherited_.pending();
   if (fate == Fate::unknown) return;
-  links_.for_each([&](LearnerLink& link) {
+  links_.for_each([&](LearnerHandle& link) {
     if (!link.ahead) return;
     if (fate == Fate::not_committed) {
       quorums_.promise(link.server);
@@ -132,16 +132,16 @@ void Discovery::judge_those_ahead() {
       refuse_ahead(link);
     }
   });
-  if (fate == Fate::maybe_committed) links_.close_if([](const LearnerLink& link) { return link.ahead; });
+  if (fate == Fate::maybe_committed) links_.close_if([](const LearnerHandle& link) { return link.ahead; });
 }
 
 // Its history has what this one lacks, so it cannot count here. If there is no quorum without it, it should
 // lead instead, and the next election knows.
-void Discovery::refuse_ahead(const LearnerLink& link) {
+void Discovery::refuse_ahead(const LearnerHandle& link) {
   if (!link.counts) return;  // it could not lead
   state_.configs.rely_on(std::nullopt);
   std::set<ServerId> others{state_.options.self};
-  links_.for_each([&](const LearnerLink& other) {
+  links_.for_each([&](const LearnerHandle& other) {
     if (other.counts && !other.ahead && other.id != link.id) others.insert(other.server);
   });
   if (!state_.configs.is_quorum_for_epoch(others)) has_failed_ = true;

@@ -35,13 +35,13 @@ class Discovery {
   // Elections bring no learner so far ahead of a leader that it could have promised this epoch.
   bool is_out_of_reach(uint32_t accepted) const;
   // FOLLOWERINFO or OBSERVERINFO. Also when the epoch is agreed on, or in use: a learner may come late.
-  void join(LearnerLink& link, uint32_t accepted);
+  void join(LearnerHandle& link, uint32_t accepted);
   // This server's own promise is durable. True: with it a quorum has promised.
   [[nodiscard]] bool deliver(const EpochPromise& promise);
   // ACKEPOCH. `current_epoch` -1: the learner has promised this epoch before, maybe to another leader.
   // Requires: is_open().
   enum class Answer { noted, refused, is_quorum };
-  [[nodiscard]] Answer promised(LearnerLink& link, int32_t current_epoch);
+  [[nodiscard]] Answer promised(LearnerHandle& link, int32_t current_epoch);
   // The voter holds the epoch's initial history.
   void hold_history(ServerId voter) { quorums_.hold_history(voter); }
   bool history_held() const { return quorums_.history_held(); }
@@ -59,10 +59,10 @@ class Discovery {
  private:
   InheritedHistory what_is_inherited() const;
   void fix_epoch();
-  void invite(LearnerLink& link);
-  bool may_be_cut_back(const LearnerLink& link) const;
+  void invite(LearnerHandle& link);
+  bool may_be_cut_back(const LearnerHandle& link) const;
   void judge_those_ahead();
-  void refuse_ahead(const LearnerLink& link);
+  void refuse_ahead(const LearnerHandle& link);
   bool is_agreed();
 
   EngineState& state_;

@@ -19,7 +19,7 @@ std::optional<ServerId> LeadershipTransfer::choose() const {
   std::optional<std::pair<bool, ServerId>> best;
   std::set<ServerId> followers;
   if (!stops_) followers.insert(state_.options.self);
-  links_.for_each([&](const LearnerLink& link) {
+  links_.for_each([&](const LearnerHandle& link) {
     if (!link.counts || !link.is_active() || !link.ours) return;
     followers.insert(link.server);
     // One that is about to be stopped is the last choice.
@@ -36,11 +36,11 @@ bool LeadershipTransfer::name_next_leader() {
   if (!stops_) successor_ = next;
   const std::string word = jute::encoded(quorum::HandOver{next->value});
   const Bytes packet = encode_packet(PacketType::hand_over, Zxid{}, quorum::Buffer(word));
-  links_.for_each([&](LearnerLink& link) {
+  links_.for_each([&](LearnerHandle& link) {
     if (link.is_active() && link.ours) links_.send(link, packet);
   });
   named_at_ = state_.now;
-  links_.close_if([](const LearnerLink& link) { return !link.is_active() || !link.ours; });
+  links_.close_if([](const LearnerHandle& link) { return !link.is_active() || !link.ours; });
   return true;
 }
 
@@ -56,7 +56,7 @@ Instant LeadershipTransfer::ends_at() const {
 Remainder LeadershipTransfer::remainder_without(ServerId server) const {
   std::set<ServerId> staying;
   if (!state_.orders.leaves()) staying.insert(state_.options.self);
-  links_.for_each([&](const LearnerLink& link) {
+  links_.for_each([&](const LearnerHandle& link) {
     if (link.counts && link.is_serving() && !link.leaves) staying.insert(link.server);
   });
   staying.erase(server);
@@ -67,7 +67,7 @@ Remainder LeadershipTransfer::remainder_without(ServerId server) const {
   return rest;
 }
 
-bool LeadershipTransfer::take_leave(LearnerLink& link, const quorum::QuorumPacket& packet) {
+bool LeadershipTransfer::take_leave(LearnerHandle& link, const quorum::QuorumPacket& packet) {
   const auto request = jute::decoded<quorum::LeaveRequest>(packet.data.view());
   if (!request || !link.is_serving()) return false;
   link.leaves = request->leaves;

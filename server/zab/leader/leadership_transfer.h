@@ -55,7 +55,7 @@ class LeadershipTransfer {
   Remainder remainder_without(ServerId server) const;
   // A learner is about to be stopped, or is not any more; it is told what would be left. False: it says what
   // no learner says.
-  [[nodiscard]] bool take_leave(LearnerLink& link, const quorum::QuorumPacket& packet);
+  [[nodiscard]] bool take_leave(LearnerHandle& link, const quorum::QuorumPacket& packet);
 
  private:
   std::optional<ServerId> choose() const;

@@ -104,27 +104,27 @@ class Leading {
 
  private:
   // The epoch
-  [[nodiscard]] bool join(LearnerLink& link, const quorum::QuorumPacket& packet, bool observer);
-  [[nodiscard]] bool take_ack_epoch(LearnerLink& link, const quorum::QuorumPacket& packet);
+  [[nodiscard]] bool join(LearnerHandle& link, const quorum::QuorumPacket& packet, bool observer);
+  [[nodiscard]] bool take_ack_epoch(LearnerHandle& link, const quorum::QuorumPacket& packet);
   // Its initial history
   void begin_synchronization();
-  void synchronize(LearnerLink& link);
+  void synchronize(LearnerHandle& link);
   void number_first_config();
-  void took_history(LearnerLink& link);
+  void took_history(LearnerHandle& link);
   void use_epoch();
-  void activate(LearnerLink& link);
-  void activate_or_prove(LearnerLink& link);
+  void activate(LearnerHandle& link);
+  void activate_or_prove(LearnerHandle& link);
   void activate_proven();
   // Rule "next epoch in place"
   void renew();
   bool can_renew() const;
   void begin_next_epoch();
   // Packets of learners
-  [[nodiscard]] bool accept(LearnerLink& link, const quorum::QuorumPacket& packet);
-  [[nodiscard]] bool acknowledged(LearnerLink& link, Zxid zxid);
-  void pass_on(const LearnerLink& link, const quorum::QuorumPacket& packet);
-  void close(LearnerLink& link, std::string reason = {});
-  void forget(const LearnerLink& gone);
+  [[nodiscard]] bool accept(LearnerHandle& link, const quorum::QuorumPacket& packet);
+  [[nodiscard]] bool acknowledged(LearnerHandle& link, Zxid zxid);
+  void pass_on(const LearnerHandle& link, const quorum::QuorumPacket& packet);
+  void close(LearnerHandle& link, std::string reason = {});
+  void forget(const LearnerHandle& gone);
   // Time
   void look_for_quorum();
   void await_departures();

@@ -10,7 +10,7 @@
 
 namespace paddock::zab {
 
-FromLearner passed_on(const LearnerLink& link, const quorum::QuorumPacket& packet) {
+FromLearner passed_on(const LearnerHandle& link, const quorum::QuorumPacket& packet) {
   return FromLearner{link.id,
                      link.server,
                      static_cast<PacketType>(packet.type),
@@ -20,7 +20,7 @@ FromLearner passed_on(const LearnerLink& link, const quorum::QuorumPacket& packe
                      link.ours};
 }
 
-LearnerLink& Learners::add(LinkId id) {
+LearnerHandle& Learners::add(LinkId id) {
   const auto [place, added] = links_.try_emplace(id);
   PADDOCK_CHECK(added, "link {} came up twice", id.value);
   place->second.id = id;
@@ -28,42 +28,42 @@ LearnerLink& Learners::add(LinkId id) {
   return place->second;
 }
 
-LearnerLink* Learners::find(LinkId id) {
+LearnerHandle* Learners::find(LinkId id) {
   const auto found = links_.find(id);
   return found == links_.end() ? nullptr : &found->second;
 }
 
-LearnerLink* Learners::of_server(ServerId server) {
+LearnerHandle* Learners::of_server(ServerId server) {
   for (auto& [id, link] : links_) {
-    if (link.stage != LearnerLink::Stage::arrived && link.server == server) return &link;
+    if (link.stage != LearnerHandle::Stage::arrived && link.server == server) return &link;
   }
   return nullptr;
 }
 
-void Learners::lost(LearnerLink& link) {
+void Learners::lost(LearnerHandle& link) {
   if (link.sync) link.sync->end();
   gone_(link);
   links_.erase(LinkId{link.id});
 }
 
-void Learners::close(LearnerLink& link, std::string reason) {
+void Learners::close(LearnerHandle& link, std::string reason) {
   state_.out.close(link.id, std::move(reason));
   lost(link);
 }
 
 void Learners::close_all() {
-  close_if([](const LearnerLink&) { return true; });
+  close_if([](const LearnerHandle&) { return true; });
 }
 
-void Learners::close_if(const std::function<bool(const LearnerLink&)>& condemned) {
-  std::vector<LearnerLink*> found;
+void Learners::close_if(const std::function<bool(const LearnerHandle&)>& condemned) {
+  std::vector<LearnerHandle*> found;
   for (auto& [id, link] : links_) {
     if (condemned(link)) found.push_back(&link);
   }
-  for (LearnerLink* link : found) close(*link);
+  for (LearnerHandle* link : found) close(*link);
 }
 
-void Learners::broadcast(LearnerLink& link, Zxid zxid, const Bytes& packet) {
+void Learners::broadcast(LearnerHandle& link, Zxid zxid, const Bytes& packet) {
   if (link.is_active()) return state_.out.send(link.id, packet);
   link.queue.push_back({zxid, packet});
   link.queued_bytes += packet.size();
@@ -71,16 +71,16 @@ void Learners::broadcast(LearnerLink& link, Zxid zxid, const Bytes& packet) {
 }
 
 void Learners::answer(LinkId id, PacketType type, Zxid zxid, const Bytes& data) {
-  LearnerLink* link = find(id);
+  LearnerHandle* link = find(id);
   if (!link || !link->is_serving()) return;
   const bool null = type == PacketType::sync;
   const Bytes packet = encode_packet(type, zxid, null ? quorum::Buffer() : quorum::Buffer(data.view()));
   broadcast(*link, Zxid{INT64_MAX}, packet);
 }
 
-void Learners::send_word(LearnerLink& link, PacketType type, Zxid zxid) {
+void Learners::send_word(LearnerHandle& link, PacketType type, Zxid zxid) {
   // Before its ACK of NEWLEADER nothing of what it has sent can be counted (backing.h).
-  const bool counts_answers = link.stage >= LearnerLink::Stage::held || link.renewing;
+  const bool counts_answers = link.stage >= LearnerHandle::Stage::held || link.renewing;
   if (!link.heeds_backing || !state_.backing.last() || !counts_answers)
     return send(link, encode_packet(type, zxid));
   const int64_t age_ms = (state_.now.ns - state_.backing.last()->ns) / 1'000'000 + 1;
@@ -89,7 +89,7 @@ void Learners::send_word(LearnerLink& link, PacketType type, Zxid zxid) {
   send(link, encode_packet(type, zxid, quorum::Buffer(word)));
 }
 
-void Learners::ping(LearnerLink& link, Zxid zxid) {
+void Learners::ping(LearnerHandle& link, Zxid zxid) {
   send_word(link, PacketType::ping, zxid);
   if (!link.is_active()) return;
   ++link.pings_sent;
@@ -98,20 +98,20 @@ void Learners::ping(LearnerLink& link, Zxid zxid) {
 
 bool Learners::all_heed_backing() const {
   return state_.backing.is_heeded() && std::ranges::all_of(links_, [](const auto& entry) {
-           const LearnerLink& link = entry.second;
-           return link.stage == LearnerLink::Stage::arrived || link.heeds_backing;
+           const LearnerHandle& link = entry.second;
+           return link.stage == LearnerHandle::Stage::arrived || link.heeds_backing;
          });
 }
 
-void Learners::activate(LearnerLink& link) {
-  link.stage = LearnerLink::Stage::active;
+void Learners::activate(LearnerHandle& link) {
+  link.stage = LearnerHandle::Stage::active;
   link.renewing = false;
   send_word(link, PacketType::up_to_date, Zxid{-1});
   flush(link);
 }
 
-void Learners::flush(LearnerLink& link) {
-  for (LearnerLink::Queued& queued : link.queue) state_.out.send(link.id, std::move(queued.packet));
+void Learners::flush(LearnerHandle& link) {
+  for (LearnerHandle::Queued& queued : link.queue) state_.out.send(link.id, std::move(queued.packet));
   link.queue = {};
   link.queued_bytes = 0;
 }
@@ -136,7 +136,7 @@ std::vector<LinkId> Learners::of_ours() const {
 void Learners::drop_overfull() {
   if (!std::exchange(overfull_, false)) return;
   const size_t limit = state_.options.learner_queue_bytes;
-  close_if([limit](const LearnerLink& link) { return link.queued_bytes > limit; });
+  close_if([limit](const LearnerHandle& link) { return link.queued_bytes > limit; });
 }
 
 }  // namespace paddock::zab

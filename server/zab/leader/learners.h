@@ -29,7 +29,7 @@
 
 namespace paddock::zab {
 
-struct LearnerLink {
+struct LearnerHandle {
   enum class Stage {
     arrived,    // nothing is known of it
     joined,     // FOLLOWERINFO is here; the epoch is not fixed
@@ -97,33 +97,33 @@ struct LearnerLink {
 };
 
 // A learner's packet, for the replica.
-FromLearner passed_on(const LearnerLink& link, const quorum::QuorumPacket& packet);
+FromLearner passed_on(const LearnerHandle& link, const quorum::QuorumPacket& packet);
 
 class Learners {
  public:
   // `gone` is told of each link that ends, from whichever side: what came by it counts no more.
-  Learners(EngineState& state, std::function<void(const LearnerLink&)> gone)
+  Learners(EngineState& state, std::function<void(const LearnerHandle&)> gone)
       : state_(state), gone_(std::move(gone)) {}
 
-  LearnerLink& add(LinkId id);
-  LearnerLink* find(LinkId id);
-  LearnerLink* of_server(ServerId server);
+  LearnerHandle& add(LinkId id);
+  LearnerHandle* find(LinkId id);
+  LearnerHandle* of_server(ServerId server);
   // The host says that it is gone.
-  void lost(LearnerLink& link);
-  void close(LearnerLink& link, std::string reason = {});
+  void lost(LearnerHandle& link);
+  void close(LearnerHandle& link, std::string reason = {});
   void close_all();
 
-  void send(LearnerLink& link, Bytes packet) { state_.out.send(link.id, std::move(packet)); }
+  void send(LearnerHandle& link, Bytes packet) { state_.out.send(link.id, std::move(packet)); }
   // A leader's. Counted from UPTODATE on.
-  void ping(LearnerLink& link, Zxid zxid);
+  void ping(LearnerHandle& link, Zxid zxid);
   // Whether every server that learns from this one, as far as they have said who they are, heeds the backing.
   bool all_heed_backing() const;
   // PROPOSAL, COMMIT and INFORM: now, or behind UPTODATE. May mark the link as overfull; see drop_overfull().
-  void broadcast(LearnerLink& link, Zxid zxid, const Bytes& packet);
+  void broadcast(LearnerHandle& link, Zxid zxid, const Bytes& packet);
   // REVALIDATE's answer or SYNC. While it renews, behind all of the sync; before it serves, nothing.
   void answer(LinkId id, quorum::PacketType type, Zxid zxid, const Bytes& data);
   // UPTODATE, and behind it the queue.
-  void activate(LearnerLink& link);
+  void activate(LearnerHandle& link);
   // Links whose queue grew beyond the limit are closed. Not while links are walked.
   void drop_overfull();
 
@@ -139,16 +139,16 @@ class Learners {
   // Links of Paddock servers that serve.
   std::vector<LinkId> of_ours() const;
   // Closes every link of which `condemned` says so.
-  void close_if(const std::function<bool(const LearnerLink&)>& condemned);
+  void close_if(const std::function<bool(const LearnerHandle&)>& condemned);
 
  private:
   // With what it may know of the leader's backing.
-  void send_word(LearnerLink& link, quorum::PacketType type, Zxid zxid);
-  void flush(LearnerLink& link);
+  void send_word(LearnerHandle& link, quorum::PacketType type, Zxid zxid);
+  void flush(LearnerHandle& link);
 
   EngineState& state_;
-  const std::function<void(const LearnerLink&)> gone_;
-  std::map<LinkId, LearnerLink> links_;
+  const std::function<void(const LearnerHandle&)> gone_;
+  std::map<LinkId, LearnerHandle> links_;
   bool overfull_ = false;
 };
 

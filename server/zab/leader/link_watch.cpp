@@ -2,8 +2,8 @@
 
 namespace paddock::zab {
 
-bool LinkWatch::condemns(const LearnerLink& link) const {
-  using Stage = LearnerLink::Stage;
+bool LinkWatch::condemns(const LearnerHandle& link) const {
+  using Stage = LearnerHandle::Stage;
   switch (link.stage) {
     case Stage::joined:
     case Stage::promised:

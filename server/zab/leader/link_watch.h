@@ -19,10 +19,10 @@ class LinkWatch {
   Instant next() const { return next_; }
 
   // Its time is over: it said nothing, or acknowledged nothing, for too long.
-  bool condemns(const LearnerLink& link) const;
+  bool condemns(const LearnerHandle& link) const;
 
  protected:
-  bool silent_for(const LearnerLink& link, int64_t limit_ms) const {
+  bool silent_for(const LearnerHandle& link, int64_t limit_ms) const {
     return state_.now > link.heard.plus_ms(limit_ms);
   }
 

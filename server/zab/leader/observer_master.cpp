@@ -9,12 +9,12 @@
 namespace paddock::zab {
 
 using quorum::QuorumPacket;
-using Stage = LearnerLink::Stage;
+using Stage = LearnerHandle::Stage;
 
 ObserverMaster::ObserverMaster(EngineState& state, uint32_t epoch)
     : state_(state),
       epoch_(epoch),
-      links_(state, [](const LearnerLink&) {}),
+      links_(state, [](const LearnerHandle&) {}),
       watch_(state, state.now),
       sync_(state, links_, epoch, {epoch}) {
   state_.out.listen(state_.options.observer_master_port);
@@ -30,9 +30,9 @@ void ObserverMaster::leave() {
 void ObserverMaster::tick() {
   if (!watch_.due(state_.now)) return;
   watch_.schedule(state_.now);
-  links_.close_if([this](const LearnerLink& link) { return watch_.condemns(link); });
+  links_.close_if([this](const LearnerHandle& link) { return watch_.condemns(link); });
   const Bytes ping = encode_packet(PacketType::ping, state_.ledger.last_committed());
-  links_.for_each([&](LearnerLink& link) {
+  links_.for_each([&](LearnerHandle& link) {
     if (link.stage >= Stage::holding) links_.send(link, ping);
   });
 }
@@ -40,21 +40,21 @@ void ObserverMaster::tick() {
 // --- What observers say
 
 void ObserverMaster::link_down(LinkId id) {
-  if (LearnerLink* link = links_.find(id)) links_.lost(*link);
+  if (LearnerHandle* link = links_.find(id)) links_.lost(*link);
 }
 
 void ObserverMaster::refuse(LinkId id, std::string reason) {
-  if (LearnerLink* link = links_.find(id)) links_.close(*link, std::move(reason));
+  if (LearnerHandle* link = links_.find(id)) links_.close(*link, std::move(reason));
 }
 
 void ObserverMaster::receive(LinkId id, const QuorumPacket& packet) {
-  LearnerLink* link = links_.find(id);
+  LearnerHandle* link = links_.find(id);
   if (!link) return;
   link->heard = state_.now;
   if (!accept(*link, packet)) links_.close(*link);
 }
 
-bool ObserverMaster::accept(LearnerLink& link, const QuorumPacket& packet) {
+bool ObserverMaster::accept(LearnerHandle& link, const QuorumPacket& packet) {
   switch (static_cast<PacketType>(packet.type)) {
     case PacketType::observer_info:
       return join(link, packet);
@@ -81,14 +81,14 @@ bool ObserverMaster::accept(LearnerLink& link, const QuorumPacket& packet) {
 }
 
 // A server that may have forgotten a promise needs what only a leader can prove.
-bool ObserverMaster::join(LearnerLink& link, const QuorumPacket& packet) {
+bool ObserverMaster::join(LearnerHandle& link, const QuorumPacket& packet) {
   if (link.stage != Stage::arrived || Zxid{packet.zxid}.epoch() > epoch_) return false;
   const auto info = jute::decoded<quorum::LearnerInfo>(packet.data.view());
   if (!info && !packet.data.is_null()) return false;
   const ServerId server{info ? info->server_id : --nameless_};
   if (server == state_.options.self || is_recovering(server)) return false;
   if (info && info->config_version.value_or(0) > state_.configs.committed().version) return false;
-  if (LearnerLink* older = links_.of_server(server)) links_.close(*older);
+  if (LearnerHandle* older = links_.of_server(server)) links_.close(*older);
   link.server = server;
   link.observer = true;
   link.ours = info && info->protocol_version.value_or(0) >= quorum::kProtocolPaddock;
@@ -98,7 +98,7 @@ bool ObserverMaster::join(LearnerLink& link, const QuorumPacket& packet) {
   return true;
 }
 
-bool ObserverMaster::take_ack_epoch(LearnerLink& link, const QuorumPacket& packet) {
+bool ObserverMaster::take_ack_epoch(LearnerHandle& link, const QuorumPacket& packet) {
   link.position = Zxid{packet.zxid};
   if (link.stage != Stage::promising || link.position.epoch() > epoch_) return false;
   link.stage = Stage::promised;
@@ -111,21 +111,21 @@ bool ObserverMaster::take_ack_epoch(LearnerLink& link, const QuorumPacket& packe
   return true;
 }
 
-bool ObserverMaster::acknowledged(LearnerLink& link, Zxid zxid) {
+bool ObserverMaster::acknowledged(LearnerHandle& link, Zxid zxid) {
   if (zxid.counter() != 0) return false;
   if (link.stage == Stage::holding && zxid == Zxid::of(epoch_, 0)) links_.activate(link);
   return true;  // also the ACK of UPTODATE
 }
 
 void ObserverMaster::link_drained(LinkId id) {
-  if (LearnerLink* link = links_.find(id)) sync_.drained(*link);
+  if (LearnerHandle* link = links_.find(id)) sync_.drained(*link);
 }
 
 // --- Syncs
 
 bool ObserverMaster::asks_for_sync(LinkId observer) {
   syncs_.push_back(observer);
-  const LearnerLink* link = links_.find(observer);
+  const LearnerHandle* link = links_.find(observer);
   return link != nullptr && !link->ours;
 }
 
@@ -142,7 +142,7 @@ bool ObserverMaster::synced() {
 
 void ObserverMaster::committed(Zxid zxid, const Bytes& txn, std::optional<ServerId> leader) {
   Bytes packet;
-  links_.for_each([&](LearnerLink& link) {
+  links_.for_each([&](LearnerHandle& link) {
     if (!link.takes_broadcast()) return;
     if (packet.empty()) packet = encode_commit(zxid, txn, leader);
     links_.broadcast(link, zxid, packet);
@@ -152,9 +152,9 @@ void ObserverMaster::committed(Zxid zxid, const Bytes& txn, std::optional<Server
 }
 
 void ObserverMaster::synchronize_who_waited() {
-  std::vector<LearnerLink*> caught_up;
+  std::vector<LearnerHandle*> caught_up;
   ahead_ = 0;
-  links_.for_each([&](LearnerLink& link) {
+  links_.for_each([&](LearnerHandle& link) {
     if (link.stage != Stage::promised) return;
     if (is_ahead(link)) {
       ++ahead_;
@@ -162,7 +162,7 @@ void ObserverMaster::synchronize_who_waited() {
       caught_up.push_back(&link);
     }
   });
-  for (LearnerLink* link : caught_up) sync_.begin(*link, Synchronizer::Covers::everything_committed);
+  for (LearnerHandle* link : caught_up) sync_.begin(*link, Synchronizer::Covers::everything_committed);
 }
 
 }  // namespace paddock::zab

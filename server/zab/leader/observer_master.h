@@ -65,11 +65,11 @@ class ObserverMaster {
   std::vector<LinkId> learners_of_ours() const { return links_.of_ours(); }
 
  private:
-  [[nodiscard]] bool accept(LearnerLink& link, const quorum::QuorumPacket& packet);
-  [[nodiscard]] bool join(LearnerLink& link, const quorum::QuorumPacket& packet);
-  [[nodiscard]] bool take_ack_epoch(LearnerLink& link, const quorum::QuorumPacket& packet);
-  [[nodiscard]] bool acknowledged(LearnerLink& link, Zxid zxid);
-  bool is_ahead(const LearnerLink& link) const { return link.position > state_.ledger.last_committed(); }
+  [[nodiscard]] bool accept(LearnerHandle& link, const quorum::QuorumPacket& packet);
+  [[nodiscard]] bool join(LearnerHandle& link, const quorum::QuorumPacket& packet);
+  [[nodiscard]] bool take_ack_epoch(LearnerHandle& link, const quorum::QuorumPacket& packet);
+  [[nodiscard]] bool acknowledged(LearnerHandle& link, Zxid zxid);
+  bool is_ahead(const LearnerHandle& link) const { return link.position > state_.ledger.last_committed(); }
   void synchronize_who_waited();
 
   EngineState& state_;

@@ -1,7 +1,7 @@
 // SyncSender: carries out one learner's sync plan: the opening packet, a snapshot image if need be, old
 // history from the disk, then history from memory, piece by piece at the pace of the link.
 //
-// Owner: its LearnerLink.
+// Owner: its LearnerHandle.
 //
 // Invariants
 // 1. Every entry above the learner's base and up to the end of the plan is sent once, in order, as PROPOSAL

@@ -15,12 +15,12 @@ std::vector<LogEntry> Synchronizer::entries_in_memory(bool with_tail) const {
   return entries;
 }
 
-void Synchronizer::begin(LearnerLink& link, Covers covers) {
+void Synchronizer::begin(LearnerHandle& link, Covers covers) {
   std::vector<LogEntry> entries = entries_in_memory(covers == Covers::everything_logged);
   KnownLog known{state_.ledger.history().before(), {}, started_};
   for (const LogEntry& entry : entries) known.entries.push_back(entry.zxid);
   const SyncPlan plan = plan_sync(known, link.position);
-  link.stage = LearnerLink::Stage::syncing;
+  link.stage = LearnerHandle::Stage::syncing;
   link.sync = std::make_unique<SyncSender>(state_, link.id, plan, known.before, std::move(entries));
   const SyncSender::Progress progress = link.sync->begin();
   state_.syncs.begun(link.sync->sends_image());
@@ -28,34 +28,34 @@ void Synchronizer::begin(LearnerLink& link, Covers covers) {
   went_on(link, progress);
 }
 
-bool Synchronizer::is_one_too_many(const LearnerLink& link) const {
+bool Synchronizer::is_one_too_many(const LearnerHandle& link) const {
   if (!link.observer) return false;
   const bool image = link.sync->sends_image();
   size_t alike = 0;
   links_.for_each(
-      [&](const LearnerLink& other) { alike += other.sync && other.sync->sends_image() == image; });
+      [&](const LearnerHandle& other) { alike += other.sync && other.sync->sends_image() == image; });
   return alike > (image ? state_.options.snapshot_syncs : state_.options.diff_syncs);
 }
 
-void Synchronizer::turn_away(LearnerLink& link) {
+void Synchronizer::turn_away(LearnerHandle& link) {
   links_.close(link, link.sync->sends_image() ? "leader.maxConcurrentSnapSyncs are under way"
                                               : "leader.maxConcurrentDiffSyncs are under way");
 }
 
-LearnerLink* Synchronizer::link_with(const std::function<bool(const SyncSender&)>& wanted) {
-  LearnerLink* found = nullptr;
-  links_.for_each([&](LearnerLink& link) {
+LearnerHandle* Synchronizer::link_with(const std::function<bool(const SyncSender&)>& wanted) {
+  LearnerHandle* found = nullptr;
+  links_.for_each([&](LearnerHandle& link) {
     if (link.sync && wanted(*link.sync)) found = &link;
   });
   return found;
 }
 
-void Synchronizer::drained(LearnerLink& link) {
+void Synchronizer::drained(LearnerHandle& link) {
   if (link.sync) went_on(link, link.sync->drained());
 }
 
 void Synchronizer::fetched(const store::HistoryFetched& history) {
-  LearnerLink* link = link_with([&](const SyncSender& sync) { return sync.awaits_history(history.id); });
+  LearnerHandle* link = link_with([&](const SyncSender& sync) { return sync.awaits_history(history.id); });
   if (!link) return;
   const bool had_image = link->sync->sends_image();
   const SyncSender::Progress progress = link->sync->fetched(history);
@@ -65,11 +65,11 @@ void Synchronizer::fetched(const store::HistoryFetched& history) {
 }
 
 void Synchronizer::image(const store::SnapshotPiece& piece) {
-  LearnerLink* link = link_with([&](const SyncSender& sync) { return sync.awaits_image(piece.id); });
+  LearnerHandle* link = link_with([&](const SyncSender& sync) { return sync.awaits_image(piece.id); });
   if (link) went_on(*link, link->sync->image(piece));
 }
 
-void Synchronizer::went_on(LearnerLink& link, SyncSender::Progress progress) {
+void Synchronizer::went_on(LearnerHandle& link, SyncSender::Progress progress) {
   link.heard = last_progress_ = state_.now;
   switch (progress) {
     case SyncSender::Progress::going_on:
@@ -81,12 +81,12 @@ void Synchronizer::went_on(LearnerLink& link, SyncSender::Progress progress) {
   }
 }
 
-void Synchronizer::send_new_leader(LearnerLink& link) {
+void Synchronizer::send_new_leader(LearnerHandle& link) {
   // The image may be newer than the plan; what it holds must not be proposed again.
   const Zxid held = link.sync->sent();
-  std::erase_if(link.queue, [held](const LearnerLink::Queued& queued) { return queued.zxid <= held; });
+  std::erase_if(link.queue, [held](const LearnerHandle::Queued& queued) { return queued.zxid <= held; });
   link.sync.reset();
-  link.stage = LearnerLink::Stage::holding;
+  link.stage = LearnerHandle::Stage::holding;
   const Zxid epoch_start = Zxid::of(epoch_, 0);
   // The learner uses it from UPTODATE on, so not one that is only being proposed in this epoch: that comes
   // behind UPTODATE. ZooKeeper's leaders send it.

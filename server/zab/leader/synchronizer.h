@@ -34,8 +34,8 @@ class Synchronizer {
 
   // Before the epoch is in use the tail is inherited: part of what it begins with.
   enum class Covers { everything_logged, everything_committed };
-  void begin(LearnerLink& link, Covers covers);
-  void drained(LearnerLink& link);
+  void begin(LearnerHandle& link, Covers covers);
+  void drained(LearnerHandle& link);
   void fetched(const store::HistoryFetched& history);
   void image(const store::SnapshotPiece& piece);
 
@@ -43,11 +43,11 @@ class Synchronizer {
 
  private:
   std::vector<LogEntry> entries_in_memory(bool with_tail) const;
-  LearnerLink* link_with(const std::function<bool(const SyncSender&)>& wanted);
-  void went_on(LearnerLink& link, SyncSender::Progress progress);
-  bool is_one_too_many(const LearnerLink& link) const;
-  void turn_away(LearnerLink& link);
-  void send_new_leader(LearnerLink& link);
+  LearnerHandle* link_with(const std::function<bool(const SyncSender&)>& wanted);
+  void went_on(LearnerHandle& link, SyncSender::Progress progress);
+  bool is_one_too_many(const LearnerHandle& link) const;
+  void turn_away(LearnerHandle& link);
+  void send_new_leader(LearnerHandle& link);
 
   EngineState& state_;
   Learners& links_;

@@ -18,8 +18,8 @@ struct Asked {
 
   Asked() { status.serving = true; }
 
-  http::Answer ask(const std::string& method, const std::string& path, const std::string& body = "",
-                   const std::string& login = "digest a:b") {
+  http::Response ask(const std::string& method, const std::string& path, const std::string& body = "",
+                     const std::string& login = "digest a:b") {
     Sources sources;
     sources.server = [this] { return status; };
     sources.access = [this](const std::string&, const std::string&) { return access; };
@@ -28,7 +28,7 @@ struct Asked {
     HttpCommands commands("/commands", "3.9.5", sources, trace_mask);
     const http::Request request{method, {path}, login, "127.0.0.1", body};
     const auto make = commands.take(request);
-    return make ? make() : http::Answer{404, "", ""};
+    return make ? make() : http::Response{404, "", ""};
   }
 };
 

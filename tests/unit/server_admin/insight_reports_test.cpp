@@ -9,7 +9,8 @@ using namespace paddock::admin;
 
 namespace {
 
-const auto kClient = std::make_shared<const insight::Client>(insight::Client{"10.0.0.7", "digest:alice"});
+const auto kClient =
+    std::make_shared<const insight::Requester>(insight::Requester{"10.0.0.7", "digest:alice"});
 
 struct Watched {
   Sources sources;
@@ -38,7 +39,7 @@ struct Watched {
   void sample(insight::Kind kind, const std::string& path, int64_t bytes, double weight = 1) {
     samples.push_back({Instant{}, weight, kind, path, kClient, bytes, 1500});
   }
-  http::Answer ask(const http::Request& request) {
+  http::Response ask(const http::Request& request) {
     HttpCommands commands("/commands", "3.9.5", sources, trace_mask);
     return commands.take(request)();
   }
@@ -46,7 +47,7 @@ struct Watched {
     return Json::parse(
         ask({"GET", {"/commands/" + command, std::move(parameters)}, "", "127.0.0.1", ""}).body);
   }
-  http::Answer post(const std::string& command, const std::string& body) {
+  http::Response post(const std::string& command, const std::string& body) {
     return ask({"POST", {"/commands/" + command}, "digest a:b", "127.0.0.1", body});
   }
 };

@@ -81,7 +81,7 @@ TEST_CASE("who is not ready says why") {
   status.serving = false;
   status.quorum_size = 3;
   status.peer_state = "following - synchronization";
-  const http::Answer answer = health_answer("readyz", readiness(status), false);
+  const http::Response answer = health_answer("readyz", readiness(status), false);
   CHECK(answer.status == 503);
   CHECK(answer.body == "[+]quorum ok\n[-]clients failed: none is served\nreadyz check failed\n");
   status.outlook = "its history is another one";

@@ -10,7 +10,7 @@ namespace {
 constexpr int64_t kBegin = 1'700'000'000'000;
 
 // `each`: requests a second, of 2 ms.
-void pass(Hour& hour, Sample& sample, int seconds, int each) {
+void pass(Hour& hour, Measurement& sample, int seconds, int each) {
   for (int i = 0; i < seconds; ++i) {
     for (int request = 0; request < each; ++request) sample.latency_us.add(2000);
     sample.at_ms += 1000;
@@ -18,8 +18,8 @@ void pass(Hour& hour, Sample& sample, int seconds, int each) {
   }
 }
 
-Sample first_sample() {
-  Sample sample;
+Measurement first_sample() {
+  Measurement sample;
   sample.at_ms = kBegin;
   sample.role = 'l';
   return sample;
@@ -29,7 +29,7 @@ Sample first_sample() {
 
 TEST_CASE("ten seconds are a moment") {
   Hour hour;
-  Sample sample = first_sample();
+  Measurement sample = first_sample();
   hour.add(sample);
   pass(hour, sample, 9, 100);
   CHECK(hour.moments().empty());
@@ -49,7 +49,7 @@ TEST_CASE("ten seconds are a moment") {
 
 TEST_CASE("an hour is kept, and no more") {
   Hour hour;
-  Sample sample = first_sample();
+  Measurement sample = first_sample();
   hour.add(sample);
   pass(hour, sample, 4000, 0);
   CHECK(hour.moments().size() == Hour::kMoments);
@@ -58,7 +58,7 @@ TEST_CASE("an hour is kept, and no more") {
 
 TEST_CASE("counters that begin anew do no harm") {
   Hour hour;
-  Sample sample = first_sample();
+  Measurement sample = first_sample();
   hour.add(sample);
   pass(hour, sample, 10, 50);
   sample.latency_us = Summary();  // srst

@@ -11,7 +11,7 @@ TEST_CASE("the page is small, and runs nothing that is not a file of its own") {
       std::accumulate(files.begin(), files.end(), size_t{0},
                       [](size_t sum, const PageFile& file) { return sum + file.content.size(); });
   CHECK(bytes < 200'000);
-  const http::Answer answer = page_answer("index.html");
+  const http::Response answer = page_answer("index.html");
   CHECK(answer.status == 200);
   CHECK(answer.type == "text/html;charset=utf-8");
   CHECK(answer.body.starts_with("<!doctype html>"));

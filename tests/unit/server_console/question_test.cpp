@@ -20,14 +20,14 @@ http::Request request(const std::string& method, std::vector<std::pair<std::stri
   return request;
 }
 
-Question ask(const std::string& name, const http::Request& request) {
+PageQuestion ask(const std::string& name, const http::Request& request) {
   auto question = question_of(name, request);
   INFO((question ? "" : question.fault().message));
   REQUIRE(question);
   return std::move(*question);
 }
 
-Json told(const Question& question, const Replies& replies, Notebook& notebook) {
+Json told(const PageQuestion& question, const Replies& replies, Notebook& notebook) {
   return Json::parse(question.answer(replies, notebook).body);
 }
 
@@ -60,7 +60,7 @@ TEST_CASE("what is no question is refused with the reason") {
 }
 
 TEST_CASE("a change names the version that was shown") {
-  const Question set =
+  const PageQuestion set =
       ask("change", request("POST", {}, R"({"do":"set","path":"/a","version":3,"data":"AP8="})"));
   REQUIRE(set.frames.size() == 1);
   CHECK(set.frames[0].type == OpCode::set_data);
@@ -68,14 +68,14 @@ TEST_CASE("a change names the version that was shown") {
   REQUIRE(record);
   CHECK(record->version == 3);
   CHECK(record->data.view() == std::string_view("\0\xff", 2));
-  const Question create =
+  const PageQuestion create =
       ask("change", request("POST", {}, R"({"do":"create","path":"/b","mode":"sequential"})"));
   const auto created = jute::decoded<client::CreateRequest>(create.frames[0].body);
   REQUIRE(created);
   CHECK(created->data.is_null());
   CHECK(created->acl.items == std::vector<client::Acl>{{client::kPermAll, {"world", "anyone"}}});
   CHECK(created->flags == static_cast<int32_t>(client::CreateMode::persistent_sequential));
-  const Question protect = ask(
+  const PageQuestion protect = ask(
       "change", request("POST", {},
                         R"({"do":"create","path":"/b","acl":[{"perms":1,"scheme":"digest","id":"ann:x"}]})"));
   const auto protected_one = jute::decoded<client::CreateRequest>(protect.frames[0].body);
@@ -89,10 +89,10 @@ TEST_CASE("children are listed once, and again when their node has changed") {
     return ask("children", request("GET", {{"path", "/a"}, {"count", "2"}, {"match", "B"}}));
   };
   const client::GetChildren2Response response{{"c", "ab", "b", "bb"}, stat_with(4)};
-  Question question = asked();
+  PageQuestion question = asked();
   CHECK(question.frames[0].type == OpCode::exists);
   Replies replies = {{ErrorCode::ok, jute::encoded(client::StatResponse{stat_with(4)})}};
-  const std::vector<Frame> rest = question.more(replies, notebook);
+  const std::vector<RequestFrame> rest = question.more(replies, notebook);
   REQUIRE(rest.size() == 1);
   CHECK(rest[0].type == OpCode::get_children2);
   replies.push_back({ErrorCode::ok, jute::encoded(response)});
@@ -100,12 +100,12 @@ TEST_CASE("children are listed once, and again when their node has changed") {
   const Json first = told(question, replies, notebook);
   CHECK(first.dump() == R"({"total":4,"matched":3,"from":0,"names":["ab","b"]})");
 
-  Question again = asked();
+  PageQuestion again = asked();
   replies = {{ErrorCode::ok, jute::encoded(client::StatResponse{stat_with(4)})}};
   CHECK(again.more(replies, notebook).empty());
   CHECK(told(again, replies, notebook).dump() == first.dump());
 
-  Question changed = asked();
+  PageQuestion changed = asked();
   replies = {{ErrorCode::ok, jute::encoded(client::StatResponse{stat_with(5)})}};
   CHECK(changed.more(replies, notebook).size() == 1);
   replies.push_back({ErrorCode::no_auth, ""});
@@ -114,7 +114,7 @@ TEST_CASE("children are listed once, and again when their node has changed") {
 }
 
 TEST_CASE("ids of sessions are shown to administrators alone") {
-  const Question question = ask("nodes", request("POST", {}, R"({"paths":["/a"]})"));
+  const PageQuestion question = ask("nodes", request("POST", {}, R"({"paths":["/a"]})"));
   const Replies replies = {{ErrorCode::ok, jute::encoded(client::StatResponse{stat_with(0, 0x1234)})}};
   Notebook stranger;
   CHECK(told(question, replies, stranger)["nodes"][0]["session"].get<std::string>() == "client 1");

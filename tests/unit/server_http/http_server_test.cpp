@@ -53,7 +53,7 @@ struct Served {
 
 void echo(const http::Request& request, const http::Reply& reply) {
   reply([text = request.method + " " + request.target.path + " " + request.body] {
-    return http::Answer{200, "text/plain", text};
+    return http::Response{200, "text/plain", text};
   });
 }
 
@@ -125,7 +125,7 @@ TEST_CASE("a long answer that nobody reads holds up no other") {
   const std::string long_text(size_t{32} << 20, 'x');
   Served served([&](const http::Request& asked, const http::Reply& reply) {
     const bool is_long = asked.target.path == "/long";
-    reply([&long_text, is_long] { return http::Answer{200, "text/plain", is_long ? long_text : "short"}; });
+    reply([&long_text, is_long] { return http::Response{200, "text/plain", is_long ? long_text : "short"}; });
   });
   std::vector<tcp::socket> slow;
   for (int i = 0; i < 2; ++i) {
@@ -141,9 +141,9 @@ TEST_CASE("an answer comes piece by piece, in chunks or up to the end of the con
   Served served([](const http::Request& asked, const http::Reply& reply) {
     const bool breaks = asked.target.path == "/broken";
     reply([breaks] {
-      http::Answer answer{200, "text/plain", ""};
+      http::Response answer{200, "text/plain", ""};
       answer.pieces = [breaks,
-                       at = std::make_shared<int>(0)](const std::function<void(http::Piece)>& deliver) {
+                       at = std::make_shared<int>(0)](const std::function<void(http::Chunk)>& deliver) {
         ++*at;
         if (*at == 2 && breaks) return deliver({"", true, true});
         deliver({std::string(static_cast<size_t>(*at), 'x'), *at == 3});
@@ -158,7 +158,7 @@ TEST_CASE("an answer comes piece by piece, in chunks or up to the end of the con
 
 TEST_CASE("an answer that cannot be made costs nobody else anything") {
   Served served([](const http::Request&, const http::Reply& reply) {
-    reply([]() -> http::Answer { throw std::runtime_error("no room"); });
+    reply([]() -> http::Response { throw std::runtime_error("no room"); });
   });
   CHECK(served.ask(request("GET /")).starts_with("HTTP/1.1 500"));
   CHECK(served.ask(request("GET /")).ends_with("no room\n"));
@@ -175,7 +175,7 @@ TEST_CASE("a reply that comes behind the server's end is lost, and does no harm"
   boost::asio::write(socket, boost::asio::buffer(request("GET /")));
   asked.get_future().wait();
   served.server.reset();
-  late([] { return http::Answer(); });
+  late([] { return http::Response(); });
   CHECK(Served::rest_of(socket).empty());
 }
 
@@ -202,28 +202,28 @@ namespace {
 
 // Takes an upload to its end, and tells how long it was and whether it broke off.
 struct Uploading : std::enable_shared_from_this<Uploading> {
-  explicit Uploading(http::Pieces given, http::Reply answer)
+  explicit Uploading(http::Chunks given, http::Reply answer)
       : pieces(std::move(given)), reply(std::move(answer)) {}
   void go_on() {
-    pieces([self = shared_from_this()](const http::Piece& piece) {
+    pieces([self = shared_from_this()](const http::Chunk& piece) {
       self->bytes += piece.bytes.size();
       self->longest = std::max(self->longest, piece.bytes.size());
       if (!piece.last) return self->go_on();
       self->reply([self] {
-        return http::Answer{200, "", fmt::format("{} {}", self->bytes, self->longest < (1 << 20))};
+        return http::Response{200, "", fmt::format("{} {}", self->bytes, self->longest < (1 << 20))};
       });
     });
   }
-  http::Pieces pieces;
+  http::Chunks pieces;
   http::Reply reply;
   size_t bytes = 0;
   size_t longest = 0;
 };
 
 void take_upload(const http::Request& request, const http::Reply& reply) {
-  if (!request.upload) return reply([] { return http::Answer{200, "", "no upload"}; });
+  if (!request.upload) return reply([] { return http::Response{200, "", "no upload"}; });
   if (request.target.parameter("refused"))
-    return reply([] { return http::Answer{403, "text/plain", "not you"}; });
+    return reply([] { return http::Response{403, "text/plain", "not you"}; });
   std::make_shared<Uploading>(request.upload, reply)->go_on();
 }
 
@@ -242,17 +242,17 @@ TEST_CASE("an upload may be longer than any other body, and comes piece by piece
 }
 
 TEST_CASE("an upload that comes to a standstill is given up, and whoever takes it hears so") {
-  std::promise<http::Piece> last;
+  std::promise<http::Chunk> last;
   Served served(
       [&](const http::Request& request, const http::Reply&) {
-        request.upload([&last, upload = request.upload](const http::Piece&) {
-          upload([&last](const http::Piece& piece) { last.set_value(piece); });
+        request.upload([&last, upload = request.upload](const http::Chunk&) {
+          upload([&last](const http::Chunk& piece) { last.set_value(piece); });
         });
       },
       50);
   tcp::socket socket = served.connect();
   boost::asio::write(socket, boost::asio::buffer(request("POST /upload", "Content-Length: 9\r\n", "begun")));
-  const http::Piece piece = last.get_future().get();
+  const http::Chunk piece = last.get_future().get();
   CHECK(piece.broken);
   CHECK(piece.last);
 }

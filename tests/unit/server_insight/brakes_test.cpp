@@ -7,18 +7,18 @@
 namespace paddock::insight {
 namespace {
 
-const Client kLimitedOne{"10.0.0.1", "digest:alice"};
-const Client kFreeOne{"10.0.0.2", ""};
+const Requester kLimitedOne{"10.0.0.1", "digest:alice"};
+const Requester kFreeOne{"10.0.0.2", ""};
 
 struct Road {
   int64_t add(const Limit& limit) { return brakes.add(limit, "127.0.0.1", now).value(); }
   // How many of `count` may go now.
-  int go(const Client& client, std::string_view path, int count, int64_t bytes = 0) {
+  int go(const Requester& client, std::string_view path, int count, int64_t bytes = 0) {
     int gone = 0;
     for (int i = 0; i < count; ++i) gone += brakes.take(brakes.for_request(client, path), bytes, now);
     return gone;
   }
-  int go_for(int64_t ms, const Client& client, std::string_view path) {
+  int go_for(int64_t ms, const Requester& client, std::string_view path) {
     int gone = 0;
     for (; ms > 0; ms -= 10) {
       now = now.plus_ms(10);

@@ -12,14 +12,15 @@
 namespace paddock::insight {
 namespace {
 
-const auto kAlice = std::make_shared<const Client>(Client{"10.0.0.1", "digest:alice"});
-const auto kBob = std::make_shared<const Client>(Client{"10.0.0.2", ""});
+const auto kAlice = std::make_shared<const Requester>(Requester{"10.0.0.1", "digest:alice"});
+const auto kBob = std::make_shared<const Requester>(Requester{"10.0.0.2", ""});
 
 // A clock, a load, and the truth about it.
 struct Server {
   explicit Server(uint64_t seed) : load(Random(seed), now) {}
 
-  void ask(Kind kind, const std::string& path, const std::shared_ptr<const Client>& client, int64_t bytes) {
+  void ask(Kind kind, const std::string& path, const std::shared_ptr<const Requester>& client,
+           int64_t bytes) {
     requests[path] += 1;
     traffic[path] += static_cast<double>(bytes);
     if (load.skips(static_cast<size_t>(bytes))) return;

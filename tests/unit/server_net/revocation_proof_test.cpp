@@ -32,7 +32,7 @@ TEST_CASE("what is no list and no answer says nothing about a certificate") {
        {std::string(), std::string("nonsense"), std::string("\x30\x03\x02\x01\x01"), authority.pem(),
         std::string(100, '\0')}) {
     CHECK_FALSE(parse_crl(bytes));
-    CHECK(standing_by_ocsp(bob.certificate.get(), issuer, bytes).standing == Standing::unknown);
+    CHECK(standing_by_ocsp(bob.certificate.get(), issuer, bytes).standing == CertificateStatus::unknown);
   }
   CHECK(crl_urls(bob.certificate.get()).empty());
   CHECK(ocsp_urls(bob.certificate.get()).empty());
@@ -48,12 +48,13 @@ TEST_CASE("a list decides if it is the issuer's, signed by it, and of this time"
     return standing_by_crl(of.certificate.get(), issuer, parse_crl(list).get()).standing;
   };
   const std::string list = authority.revoke({&eve}, 0, 3600);
-  CHECK(standing(bob, list) == Standing::good);
-  CHECK(standing(eve, list) == Standing::revoked);
-  CHECK(standing(bob, authority.revoke({&eve}, -7200, -3600)) == Standing::unknown);
-  CHECK(standing(bob, authority.revoke({&eve}, 3600, 7200)) == Standing::unknown);
-  CHECK(standing(bob, other.revoke({}, 0, 3600)) == Standing::unknown);
-  CHECK(standing(bob, Authority().revoke({}, 0, 3600)) == Standing::unknown);  // the same name, another key
+  CHECK(standing(bob, list) == CertificateStatus::good);
+  CHECK(standing(eve, list) == CertificateStatus::revoked);
+  CHECK(standing(bob, authority.revoke({&eve}, -7200, -3600)) == CertificateStatus::unknown);
+  CHECK(standing(bob, authority.revoke({&eve}, 3600, 7200)) == CertificateStatus::unknown);
+  CHECK(standing(bob, other.revoke({}, 0, 3600)) == CertificateStatus::unknown);
+  CHECK(standing(bob, Authority().revoke({}, 0, 3600)) ==
+        CertificateStatus::unknown);  // the same name, another key
 }
 
 }  // namespace paddock::net

@@ -66,7 +66,7 @@ class World {
     txn.body = std::move(body);
     const auto who = std::make_shared<const znode::Identities>(user("ann"));
     AuthorMark mark;
-    const Client client = session == 7 ? Client{who.get(), &mark} : Client{};
+    const LocalAuthor client = session == 7 ? LocalAuthor{who.get(), &mark} : LocalAuthor{};
     state->apply(txn, recorder.before(txn, *state, client));
     remember();
     return txn.zxid();

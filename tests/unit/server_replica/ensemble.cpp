@@ -38,7 +38,7 @@ Now Member::now() const {
 void Member::step() {
   if (!replica_ || paused_) return;
   for (bool wrote = true; wrote;) {
-    Ready ready = replica_->take_ready(now());
+    HostWork ready = replica_->take_ready(now());
     for (znode::Delta& delta : ready.deltas) {
       CHECK_FALSE((disk_.staged && delta.applied > disk_.staged_zxid));
       disk_.deltas.push_back(std::move(delta));

@@ -1,7 +1,7 @@
 // Who served what a start finds, where the store does not say it.
 #include <catch2/catch.hpp>
 
-#include "server/replica/core.h"
+#include "server/replica/replica_state.h"
 
 namespace paddock::replica {
 namespace {

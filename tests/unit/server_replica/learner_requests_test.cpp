@@ -22,9 +22,9 @@ constexpr LinkId kF2{uint64_t{1} << 63 | 2};
 class Leader {
  public:
   explicit Leader(bool local_sessions = false)
-      : core_(make_options(local_sessions), std::make_unique<znode::State>(znode::Options{}), {}, Random(1),
-              {}) {
-    core_.engine.tick(now_);
+      : replica_(make_options(local_sessions), std::make_unique<znode::State>(znode::Options{}), {},
+                 Random(1), {}) {
+    replica_.engine.tick(now_);
     settle();
     REQUIRE(sequence_.is_leading());
   }
@@ -58,7 +58,7 @@ class Leader {
   void pass(int64_t ms) {
     for (; ms > 0; ms -= 500) {
       now_.monotonic = now_.monotonic.plus_ms(500);
-      core_.service->tick(now_);
+      replica_.service->tick(now_);
       settle();
     }
   }
@@ -69,9 +69,9 @@ class Leader {
     settle();
     return std::exchange(committed_, {});
   }
-  const znode::State& state() const { return *core_.state; }
+  const znode::State& state() const { return *replica_.state; }
   // How many transactions there are that nobody has committed.
-  size_t proposed() const { return core_.engine.outstanding(); }
+  size_t proposed() const { return replica_.engine.outstanding(); }
 
   bool learners_are_ours = true;
   Zxid zxid{-1};  // of all packets
@@ -86,12 +86,13 @@ class Leader {
   }
 
   void settle() {
-    for (zab::Ready ready = core_.engine.take_ready(); !ready.empty(); ready = core_.engine.take_ready()) {
+    for (zab::Ready ready = replica_.engine.take_ready(); !ready.empty();
+         ready = replica_.engine.take_ready()) {
       for (const zab::SequenceItem& item : ready.sequence) {
         if (const auto* decided = std::get_if<zab::Committed>(&item)) note(*decided);
         sequence_.work_off(item, now_);
       }
-      if (!ready.disk.empty()) core_.engine.persisted(store::seq_of(ready.disk.back()));
+      if (!ready.disk.empty()) replica_.engine.persisted(store::seq_of(ready.disk.back()));
     }
   }
   void note(const zab::Committed& decided) {
@@ -104,10 +105,10 @@ class Leader {
   }
 
   Now now_{Instant{}.plus_ms(1'000'000), WallTime{1'700'000'000'000}};
-  Core core_;
-  ReadPath reads_{core_};
-  ConnectHandshake handshake_{core_, Random(1), now_};
-  Sequence sequence_{core_, reads_, handshake_, now_};
+  ReplicaState replica_;
+  ReadPath reads_{replica_};
+  ConnectHandshake handshake_{replica_, Random(1), now_};
+  Sequence sequence_{replica_, reads_, handshake_, now_};
   std::vector<std::string> committed_;
 };
 

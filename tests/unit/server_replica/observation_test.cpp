@@ -119,7 +119,7 @@ TEST_CASE("who has all rights on the root may ask about the server, and the host
   const std::string question = jute::encoded(client::ServerQuestion{"top", "{}"});
   REQUIRE(server.replica().client_frame(
       alice.connection(), header_only(1, static_cast<int32_t>(client::kAskServer)) + question, server.now()));
-  const Ready ready = server.replica().take_ready(server.now());
+  const HostWork ready = server.replica().take_ready(server.now());
   REQUIRE(ready.operator_questions.size() == 1);
   CHECK(ready.operator_questions[0].command == "top");
   CHECK(ready.operator_questions[0].address == "127.0.0.1");

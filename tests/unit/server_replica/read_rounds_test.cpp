@@ -38,28 +38,28 @@ class FarLeader : public ClientService {
 // The rounds by themselves, and clients that read.
 struct Rounds {
   const Now now{Instant{}.plus_ms(1'000'000), WallTime{1'700'000'000'000}};
-  Core core{linearizable(), std::make_unique<znode::State>(znode::Options{}), {}, Random(1), {}};
-  ReadPath reads{core};
-  ReadRounds rounds{core, reads, Random(1)};
+  ReplicaState replica{linearizable(), std::make_unique<znode::State>(znode::Options{}), {}, Random(1), {}};
+  ReadPath reads{replica};
+  ReadRounds rounds{replica, reads, Random(1)};
   FarLeader leader;
 
   explicit Rounds(bool syncs_are_proof) {
-    core.service = &leader;
-    core.syncs_are_proof = syncs_are_proof;
+    replica.service = &leader;
+    replica.syncs_are_proof = syncs_are_proof;
   }
   void read(uint64_t client, int32_t xid) {
     const ConnectionId id{client};
-    if (core.clients.find(id) == nullptr) {
-      core.clients.add(id, "127.0.0.1", now.wall);
-      core.clients.bind(*core.clients.find(id), SessionId{static_cast<int64_t>(client)});
-      core.clients.find(id)->stage = ClientConnection::Stage::established;
+    if (replica.clients.find(id) == nullptr) {
+      replica.clients.add(id, "127.0.0.1", now.wall);
+      replica.clients.bind(*replica.clients.find(id), SessionId{static_cast<int64_t>(client)});
+      replica.clients.find(id)->stage = ClientConnection::Stage::established;
     }
-    rounds.hold(*core.clients.find(id), {Xid{xid}, OpCode::exists, now.monotonic},
+    rounds.hold(*replica.clients.find(id), {Xid{xid}, OpCode::exists, now.monotonic},
                 jute::encoded(client::PathWatchRequest{"/", false}));
   }
   size_t answered() {
     size_t bytes = 0;
-    for (const ClientOutput& output : core.clients.take_outputs(0)) bytes += output.bytes.size();
+    for (const ClientOutput& output : replica.clients.take_outputs(0)) bytes += output.bytes.size();
     static const size_t reply = 4 + 16 + jute::encoded_size(client::Stat{});
     CHECK(bytes % reply == 0);
     return bytes / reply;
@@ -109,10 +109,10 @@ TEST_CASE("what a lost leader was asked is asked of the next, once, for all that
   scene.rounds.ask(scene.now);
   scene.read(1, 2);
   scene.rounds.ask(scene.now);
-  ++scene.core.services_ended;
-  scene.core.service = nullptr;
+  ++scene.replica.services_ended;
+  scene.replica.service = nullptr;
   scene.rounds.ask(scene.now);
-  scene.core.service = &scene.leader;
+  scene.replica.service = &scene.leader;
   scene.leader.asked.clear();
   scene.rounds.ask(scene.now);
   CHECK(scene.leader.asked == Questions{OpCode::sync});
@@ -162,8 +162,9 @@ TEST_CASE(
     "a read that waits is answered just before its session's next write is applied, if that comes first") {
   Rounds scene(true);
   scene.read(1, 1);
-  ClientConnection& connection = *scene.core.clients.find(ConnectionId{1});
-  scene.core.clients.push(connection, {WaitingRequest::Kind::write, {Xid{2}, OpCode::set_data, {}}, {}, {}});
+  ClientConnection& connection = *scene.replica.clients.find(ConnectionId{1});
+  scene.replica.clients.push(connection,
+                             {WaitingRequest::Kind::write, {Xid{2}, OpCode::set_data, {}}, {}, {}});
   scene.read(1, 3);
   scene.rounds.ask(scene.now);
   const auto commits = [&](int64_t session, int32_t cxid, OpCode type) {

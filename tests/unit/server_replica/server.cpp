@@ -34,7 +34,7 @@ Client Server::client() {
 }
 
 void Server::step() {
-  Ready ready = replica_->take_ready(now_);
+  HostWork ready = replica_->take_ready(now_);
   CHECK(ready.peers.sequence.empty());
   for (store::LogWork& work : ready.peers.disk) pending_.push_back(std::move(work));
   for (znode::Delta& delta : ready.deltas) deltas_.push_back(std::move(delta));

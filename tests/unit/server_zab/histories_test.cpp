@@ -37,23 +37,23 @@ struct Voter {
 
 TEST_CASE("a history begins when every voter has said that it holds nothing") {
   Voter voter;
-  CHECK(voter.histories.part() == Part::onlooker);
+  CHECK(voter.histories.part() == ElectionRole::onlooker);
   CHECK(voter.histories.outlook() == Outlook{Kind::first_start, servers({1, 2})});
   voter.hear(1, kNothing);
   CHECK(voter.histories.outlook() == Outlook{Kind::first_start, servers({2})});
   SECTION("all of them") {
     voter.hear(2, kNothing);
-    CHECK(voter.histories.part() == Part::candidate);
+    CHECK(voter.histories.part() == ElectionRole::candidate);
     CHECK(voter.histories.outlook() == Outlook{});
   }
   SECTION("not if one has lost what it held") {
     voter.hear(2, {Holds::remains, {}, {}});
-    CHECK(voter.histories.part() == Part::onlooker);
+    CHECK(voter.histories.part() == ElectionRole::onlooker);
     CHECK(voter.histories.outlook() == Outlook{Kind::first_start, servers({2})});
   }
   SECTION("or when the operator says so") {
     voter.histories.hold({kNothing, false, true});
-    CHECK(voter.histories.part() == Part::candidate);
+    CHECK(voter.histories.part() == ElectionRole::candidate);
   }
 }
 
@@ -62,26 +62,26 @@ TEST_CASE("an epoch in which nothing was written holds up no beginning") {
   Account begun = served_by({1, 2, 3});
   begun.reached = {1, Zxid{}};
   voter.hear(1, begun);
-  CHECK(voter.histories.part() == Part::onlooker);
+  CHECK(voter.histories.part() == ElectionRole::onlooker);
   SECTION("when all have been heard") {
     voter.hear(2, kNothing);
-    CHECK(voter.histories.part() == Part::candidate);
+    CHECK(voter.histories.part() == ElectionRole::candidate);
     CHECK(voter.histories.outlook() == Outlook{});
   }
   SECTION("but what was written there does") {
     begun.reached.zxid = Zxid::of(1, 1);
     voter.hear(2, begun);
-    CHECK(voter.histories.part() == Part::onlooker);
+    CHECK(voter.histories.part() == ElectionRole::onlooker);
   }
 }
 
 TEST_CASE("a new voter supports those whose history was served without it") {
   Voter voter({kNothing, false, GENERATE(false, true)});
   voter.hear(1, GENERATE(served_by({}), served_by({1, 2})));
-  CHECK(voter.histories.part() == Part::supporter);
+  CHECK(voter.histories.part() == ElectionRole::supporter);
   SECTION("not once it hears that it was one of them: it has forgotten what it promised") {
     voter.hear(2, served_by({1, 2, 3}));
-    CHECK(voter.histories.part() == Part::onlooker);
+    CHECK(voter.histories.part() == ElectionRole::onlooker);
     CHECK(voter.histories.outlook() == Outlook{Kind::history_away, servers({1, 2})});
   }
 }
@@ -89,7 +89,7 @@ TEST_CASE("a new voter supports those whose history was served without it") {
 TEST_CASE("one that was there from the beginning remembers what it promised, and votes") {
   Voter voter({kNothing, true, false});
   voter.hear(1, served_by({1, 2, 3}));
-  CHECK(voter.histories.part() == Part::supporter);
+  CHECK(voter.histories.part() == ElectionRole::supporter);
 }
 
 TEST_CASE("a new voter chooses between two histories as little as time does") {
@@ -100,13 +100,13 @@ TEST_CASE("a new voter chooses between two histories as little as time does") {
   other.lineage.marks = {{1, 11, Zxid{}}};
   voter.hear(1, one);
   voter.hear(2, other);
-  CHECK(voter.histories.part() == Part::onlooker);
+  CHECK(voter.histories.part() == ElectionRole::onlooker);
   CHECK(voter.histories.outlook() == Outlook{Kind::two_histories, servers({1, 2})});
   SECTION("who holds one of them knows the other for another") {
     voter.histories.hold({one, true, false});
     CHECK_FALSE(voter.histories.is_other(ServerId{1}));
     CHECK(voter.histories.is_other(ServerId{2}));
-    CHECK(voter.histories.part() == Part::candidate);
+    CHECK(voter.histories.part() == ElectionRole::candidate);
     CHECK(voter.histories.outlook() == Outlook{Kind::other_history, servers({2})});
   }
 }
@@ -114,10 +114,10 @@ TEST_CASE("a new voter chooses between two histories as little as time does") {
 TEST_CASE("a copy of another voter's directory counts when all have said what they hold") {
   Voter voter({served_by({1, 2, 3}), false, false});
   voter.hear(1, served_by({1, 2, 3}));
-  CHECK(voter.histories.part() == Part::onlooker);
+  CHECK(voter.histories.part() == ElectionRole::onlooker);
   CHECK(voter.histories.outlook() == Outlook{Kind::copied, servers({2})});
   voter.hear(2, served_by({1, 2, 3}));
-  CHECK(voter.histories.part() == Part::candidate);
+  CHECK(voter.histories.part() == ElectionRole::candidate);
 }
 
 TEST_CASE(
@@ -132,7 +132,7 @@ TEST_CASE(
     Voter voter({reaching({1, 2, 3}, 4), false, false});
     voter.hear(1, reaching({1, 2, 3}, 4));
     voter.hear(2, reaching({1, 2, 3}, 5));
-    CHECK(voter.histories.part() == Part::supporter);
+    CHECK(voter.histories.part() == ElectionRole::supporter);
     CHECK(voter.histories.least_to_vote_for() == Position{1, Zxid::of(1, 5)});
     CHECK(voter.histories.outlook() == Outlook{Kind::copied, servers({2})});
   }
@@ -140,14 +140,14 @@ TEST_CASE(
     Voter voter({reaching({}, 4), true, false});
     voter.hear(1, reaching({}, 5));
     voter.hear(2, reaching({}, 4));
-    CHECK(voter.histories.part() == Part::supporter);
+    CHECK(voter.histories.part() == ElectionRole::supporter);
     voter.histories.hold({reaching({}, 5), true, false});
-    CHECK(voter.histories.part() == Part::candidate);
+    CHECK(voter.histories.part() == ElectionRole::candidate);
   }
   SECTION("who holds its own history votes as in any election") {
     Voter voter({reaching({1, 2, 3}, 4), true, false});
     voter.hear(1, reaching({1, 2, 3}, 5));
-    CHECK(voter.histories.part() == Part::candidate);
+    CHECK(voter.histories.part() == ElectionRole::candidate);
     CHECK(voter.histories.least_to_vote_for() == Position{});
   }
 }
@@ -166,28 +166,28 @@ TEST_CASE("a survivor says whose data is gone, once too few are left without the
 
 TEST_CASE("two servers that both have served one history alone wait until all have said what they hold") {
   Voter voter({kAlone, true, false});
-  CHECK(voter.histories.part() == Part::candidate);
+  CHECK(voter.histories.part() == ElectionRole::candidate);
   voter.hear(2, kAlone);
-  CHECK(voter.histories.part() == Part::onlooker);
+  CHECK(voter.histories.part() == ElectionRole::onlooker);
   CHECK(voter.histories.outlook() == Outlook{Kind::copied, servers({1})});
   voter.hear(1, GENERATE(served_by({}), Account{Holds::nothing, {}, {}}));
-  CHECK(voter.histories.part() == Part::candidate);
+  CHECK(voter.histories.part() == ElectionRole::candidate);
 }
 
 TEST_CASE("a copy of a server's own directory waits until all have said what they hold") {
   Voter voter({.account = GENERATE(false, true) ? kAlone : served_by({1, 2, 3}), .copied = true});
   voter.hear(2, kNothing);
-  CHECK(voter.histories.part() == Part::onlooker);
+  CHECK(voter.histories.part() == ElectionRole::onlooker);
   CHECK(voter.histories.outlook() == Outlook{Kind::copied, servers({1})});
   SECTION("its original may have gone on") {
     Account original = kAlone;
     original.reached = {1, Zxid::of(1, 7)};
     voter.hear(1, original);
-    CHECK(voter.histories.part() == Part::supporter);
+    CHECK(voter.histories.part() == ElectionRole::supporter);
   }
   SECTION("nothing else is left") {
     voter.hear(1, kNothing);
-    CHECK(voter.histories.part() == Part::candidate);
+    CHECK(voter.histories.part() == ElectionRole::candidate);
   }
 }
 
@@ -204,12 +204,12 @@ TEST_CASE("what a vote says of a server that tells nothing else") {
     vote.zxid = Zxid::of(1, 5);
     vote.peer_epoch = 1;
     voter.histories.hear(ServerId{1}, vote);
-    CHECK(voter.histories.part() == Part::onlooker);
+    CHECK(voter.histories.part() == ElectionRole::onlooker);
   }
   SECTION("that of a server of ZooKeeper that stood alone") {
     vote.zxid = Zxid::of(0, 5);
     voter.histories.hear(ServerId{1}, vote);
-    CHECK(voter.histories.part() == Part::supporter);
+    CHECK(voter.histories.part() == ElectionRole::supporter);
   }
 }
 

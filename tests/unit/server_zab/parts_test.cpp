@@ -149,7 +149,7 @@ TEST_CASE("a log can be cut where it has an entry, or at the end of an epoch's i
 }
 
 TEST_CASE("the answer to a PING says how far away a learner is") {
-  LearnerLink link;
+  LearnerHandle link;
   CHECK_FALSE(link.answer_ping(Instant{}));
   for (const int64_t ms : {100, 200}) {
     ++link.pings_sent;

@@ -1,5 +1,5 @@
-// Core: what the parts of a replica share: one server's mind as data. It does nothing itself; each part's own
-// header says what that part does with it.
+// ReplicaState: the data that the parts of a replica share: the tree, the engine, the clients and their
+// watches. The header of each part says how that part uses them.
 //
 // Owner: Replica. Destroyed from the bottom up, so that nothing outlives what it refers to.
 #pragma once
@@ -85,9 +85,9 @@ struct RestoreNotes {
   }
 };
 
-struct Core {
-  Core(const ReplicaOptions& given, std::unique_ptr<znode::State> loaded, const store::Recovered& recovered,
-       Random random, Instant now)
+struct ReplicaState {
+  ReplicaState(const ReplicaOptions& given, std::unique_ptr<znode::State> loaded,
+               const store::Recovered& recovered, Random random, Instant now)
       : options(given),
         state(std::move(loaded)),
         engine(with_last_servers(with_known_config(with_check(given.engine), *state), *state, recovered),
