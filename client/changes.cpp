@@ -133,10 +133,11 @@ struct ChangeStream::State : std::enable_shared_from_this<ChangeStream::State> {
 
   // This server is behind the one that the position is from.
   void catch_up() {
-    if (std::exchange(has_synced, true)) return fail(ErrorCode::bad_arguments);
+    if (std::exchange(has_synced, false)) return fail(ErrorCode::bad_arguments);
     is_asking = true;
-    client->sync(path, [self = shared_from_this()](const Outcome<Nothing>&) {
+    client->sync(path, [self = shared_from_this()](const Outcome<Nothing>& synced) {
       self->is_asking = false;
+      self->has_synced = synced.err != ErrorCode::connection_loss;  // the next server may be behind, too
       self->has_news = true;
       self->go_on();
     });
