@@ -97,6 +97,17 @@ class Backups(ServerCase):
         self.assertEqual(data_of(self.server.address), now)
         self.assertEqual(self.ask("restore", "--from", self.folder, "--at", second["zxid"], "--yes")[1], "Nothing has to be done\n")
 
+    def test_a_restore_that_was_only_shown_leaves_the_newest_backup_the_newest(self):
+        self.start()
+        self.create("/app")
+        self.taken()
+        tree = data_of(self.server.address)
+        self.create("/mistake")
+        self.assertIn("Nothing was changed", self.ask("restore", "--from", self.folder)[2])
+        self.assertIn("Restored", self.ask("restore", "--from", self.folder, "--yes")[1])
+        self.assertEqual(data_of(self.server.address), tree)
+        self.assertEqual(self.paddock("backup", "--check", self.folder)[:2], (0, "2 backups, 0 of them damaged\n"))
+
     def test_an_ensemble_that_lost_its_disks_begins_with_a_backup(self):
         ensemble = Ensemble(self.directory, [cases.options.server] * 3, dict(ADMIN))
         self.addCleanup(ensemble.kill)

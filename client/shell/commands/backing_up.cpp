@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -51,7 +52,7 @@ struct Taken {
   uint64_t new_bytes = 0;
 };
 
-// `folder`: null if nothing is to be kept. Nothing counts in it before all is there.
+// `folder`: null if nothing is to be kept. It gets the blocks; they count once the caller adds the backup.
 ExitCode take_backup(Shell& shell, AdminPort& port, const BackupFolder* folder, StoredTree& tree,
                      Taken& taken) {
   taken.backup.time_ms = clock_ms();
@@ -75,7 +76,7 @@ ExitCode take_backup(Shell& shell, AdminPort& port, const BackupFolder* folder, 
     if (!done.ok()) return tell_fault(shell, done);
   }
   taken.backup.nodes = tree.nodes();
-  return folder == nullptr ? ExitCode::ok : tell_fault(shell, folder->add(taken.backup));
+  return ExitCode::ok;
 }
 
 // --- backup
@@ -152,6 +153,7 @@ ExitCode backup(Shell& shell, const Arguments& arguments) {
   StoredTree tree(false);
   Taken taken;
   if (const ExitCode code = take_backup(shell, port, &folder, tree, taken); code != ExitCode::ok) return code;
+  if (const Status added = folder.add(taken.backup); !added.ok()) return tell_fault(shell, added);
   Json document = backup_json(taken.backup);
   document["new_bytes"] = taken.new_bytes;
   shell.out().show(fmt::format("{}: {} nodes, {}, {} of it new", named(taken.backup), taken.backup.nodes,
@@ -179,7 +181,18 @@ class RestoreFromBackup {
     }
     show(told);
     if (!is_agreed(shell_, arguments_)) return shell_.fail(ExitCode::refused, "Nothing was changed");
-    return give();
+    // Not before: the next command would take the present tree for the newest backup.
+    if (present_) {
+      if (const Status added = folder_.add(*present_); !added.ok()) return tell_fault(shell_, added);
+      shell_.complain(fmt::format("The present tree is kept as the backup of {}", named(*present_)));
+    }
+    const ExitCode code = give();
+    if (code != ExitCode::ok && present_) {
+      // By time: a new ensemble begins with low zxids again.
+      shell_.complain(fmt::format("To try the same backup again: --at \"{}.{:03}\"",
+                                  local_time_text(backup_.time_ms, kBackupTime), backup_.time_ms % 1000));
+    }
+    return code;
   }
 
  private:
@@ -228,8 +241,7 @@ class RestoreFromBackup {
       return ExitCode::ok;
     }
     has_present_ = code == ExitCode::ok;
-    if (has_present_ && writable.ok())
-      shell_.complain(fmt::format("The present tree is kept as the backup of {}", named(taken.backup)));
+    if (has_present_ && writable.ok()) present_ = std::move(taken.backup);
     return code;
   }
 
@@ -278,6 +290,7 @@ class RestoreFromBackup {
   StoredTree then_{true};
   StoredTree now_{true};
   bool has_present_ = false;
+  std::optional<Backup> present_;  // its blocks are in the folder
 };
 
 }  // namespace
