@@ -23,7 +23,7 @@ ParentCounts counts_of(const znode::Tree& tree, znode::NodeIndex node) {
 }
 
 // As whoAmI shows them, without the address.
-std::string users_of(const znode::Identities& identities) {
+[[gnu::noinline]] std::string users_of(const znode::Identities& identities) {
   std::string users;
   for (size_t i = 1; i < identities.size(); ++i) {
     if (!users.empty()) users += ',';
@@ -100,13 +100,14 @@ znode::Witness* Recorder::before(const txn::Txn& txn, const znode::State& state,
   return nullptr;
 }
 
-void Recorder::creates(const znode::HashedPath& path, znode::NodeIndex parent) {
+// Each gets its own copy of note(), without the branches and calls that its kind of change does not need.
+[[gnu::flatten]] void Recorder::creates(const znode::HashedPath& path, znode::NodeIndex parent) {
   note(path, znode::kNoNode, parent, Fate::comes_or_goes);
 }
-void Recorder::removes(const znode::HashedPath& path, znode::NodeIndex node) {
+[[gnu::flatten]] void Recorder::removes(const znode::HashedPath& path, znode::NodeIndex node) {
   note(path, node, state_->tree().parent(node), Fate::comes_or_goes);
 }
-void Recorder::changes(const znode::HashedPath& path, znode::NodeIndex node) {
+[[gnu::flatten]] void Recorder::changes(const znode::HashedPath& path, znode::NodeIndex node) {
   note(path, node, state_->tree().parent(node), Fate::stays);
 }
 
