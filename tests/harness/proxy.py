@@ -12,6 +12,7 @@ class Proxy:
         self._refusing = False
         self._losing = False
         self._skipping = 0
+        self._refuses_after_loss = False
         self._lost = threading.Event()
         threading.Thread(target=self._accept, daemon=True).start()
 
@@ -46,6 +47,7 @@ class Proxy:
                     self._skipping -= 1
                 elif replies and self._losing:
                     self._losing = False
+                    self._refusing = self._refusing or self._refuses_after_loss
                     self._lost.set()
                     break
                 sink.sendall(data)
@@ -72,9 +74,10 @@ class Proxy:
     def mend(self):
         self._refusing = False
 
-    def lose_next_reply(self, skip=0):
+    def lose_next_reply(self, skip=0, refuse=False):
         """What the server says next, or after `skip` times, gets lost, and the connection with it. The event: it has
-        happened."""
+        happened. With `refuse` no new connections until mend()."""
+        self._refuses_after_loss = refuse
         self._lost.clear()
         self._skipping = skip
         self._losing = True

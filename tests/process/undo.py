@@ -4,7 +4,9 @@
   undo.py SERVER --shell PADDOCK [--shim SO] [--nodes N] [--directory DIR] [test names]
 """
 import bisect
+import itertools
 import os
+import pty
 import random
 import subprocess
 import sys
@@ -18,6 +20,7 @@ from harness import cases
 from harness.cases import ServerCase
 from harness.ensemble import Ensemble
 from harness.jute import Writer
+from harness.proxy import Proxy
 from harness.wire import Closed, Session, create_body, path_body, read_stat, set_body
 from power_cut import Disk
 
@@ -64,7 +67,7 @@ def zxid_of(session):
     return session.call("sync", Writer().text("/").bytes())[0]
 
 
-class Asked(UndoCase):
+class OneServer(UndoCase):
     def setUp(self):
         super().setUp()
         self.server = self.make_server().start()
@@ -81,6 +84,8 @@ class Asked(UndoCase):
         session.close()
         return hex(zxid)
 
+
+class Asked(OneServer):
     def test_a_deleted_tree_is_told_and_comes_back(self):
         self.ask(text="create /app x\ncreate /app/db one\nset /app/db two\ncreate /app/db/pool 16\n"
                       "create -s /app/job- x\ncreate -s /app/job- y\ncreate /app/closed z world:anyone:cdr,ip:127.0.0.1:cdrwa\n")
@@ -159,6 +164,108 @@ class Asked(UndoCase):
         self.server.start()
         self.assertIn("The history of this server begins", self.run_paddock("get", "--at", hex(first), "/a")[2])
         self.assertEqual(len(self.ask("history", "-n", "30", "/a").splitlines()), 30)
+
+
+class Hindered(OneServer):
+    """A restore meets lost connections, other clients, and nodes that it may not see."""
+
+    def restore(self, point, path, *flags):
+        return self.run_paddock("restore", "--at", point, "--yes", *flags, path)
+
+    def kill_behind(self, replies, *words):
+        """Kills the command when it has had so many replies. False: it needs fewer."""
+        proxy = Proxy(self.server.address)
+        self.addCleanup(proxy.close)
+        lost = proxy.lose_next_reply(skip=replies, refuse=True)
+        with subprocess.Popen([cases.options.shell, "-s", proxy.address, *words], stdout=subprocess.DEVNULL,
+                              stderr=subprocess.DEVNULL) as command:
+            while not lost.wait(0.01) and command.poll() is None:
+                pass
+            command.kill()
+        return lost.is_set()
+
+    def test_a_restore_that_is_killed_anywhere_is_finished_by_the_next(self):
+        for number, flags in enumerate(([], ["--missing"])):
+            for replies in itertools.count(1):
+                root = f"/app-{number}-{replies}"
+                self.ask(text=f"create {root} x\ncreate {root}/queue x\n" + f"create -e -s {root}/queue/n x\n" * 3 +
+                         f"create {root}/fixed x\ncreate {root}/fixed/a x\nsetAcl {root}/fixed world:anyone:rd\n")
+                before, tree = self.point(), self.ask("cp", "-r", "-a", root, "json:-")
+                self.ask("deleteall", root)
+                was_killed = self.kill_behind(replies, "restore", "--at", before, "--yes", *flags, root)
+                self.ask("restore", "--at", before, "--yes", *flags, root)
+                self.assertEqual(self.ask("cp", "-r", "-a", root, "json:-"), tree)
+                self.assertEqual(self.ask("create", "-s", f"{root}/queue/n", "x"), f"Created {root}/queue/n0000000003\n")
+                if not was_killed:
+                    self.assertGreater(replies, 5)
+                    break
+
+    def test_a_queue_stays_closed_to_others_until_its_numbers_have_passed(self):
+        self.server.terminate()
+        self.server.defines["zookeeper.enforceQuota"] = "true"
+        self.server.start()
+        self.ask(text="create /app x\ncreate /app/queue x\n" + "create -e -s /app/queue/n x\n" * 3)
+        restore = f"addauth digest ann:pw\nrestore --at {self.point()} --missing --yes /app\n"
+        self.ask(text="delete /app/queue\nsetquota -N 2 /app\n")
+        self.assertIn("It is not whole", self.run_paddock(text=restore)[2])
+        self.ask("delquota", "/app")
+        self.assertEqual(self.run_paddock("create", "-s", "/app/queue/n", "x")[0], 4)
+        self.ask(text=restore)
+        self.assertEqual(self.ask("create", "-s", "/app/queue/n", "x"), "Created /app/queue/n0000000003\n")
+
+    def test_a_node_that_is_made_during_the_question_keeps_its_acl(self):
+        self.ask(text="create /app x\ncreate -e -s /app/n x\n")
+        before = self.point()
+        self.ask("delete", "/app")
+        keyboard, terminal = pty.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        with subprocess.Popen([cases.options.shell, "-s", "{}:{}".format(*self.server.address), "restore", "--at", before, "/app"],
+                              stdin=terminal, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as restore:
+            try:
+                self.assertEqual(restore.stdout.readline(), "+ /app\n")
+                self.ask("create", "/app", "new", "ip:127.0.0.1:cdrwa")
+                acl = self.ask("getAcl", "/app")
+            finally:
+                os.write(keyboard, b"yes\n")
+            said = restore.stdout.read()
+        self.assertEqual(self.ask("getAcl", "/app"), acl)
+        self.assertIn("/app has changed meanwhile", said)
+
+    def test_nothing_is_deleted_below_a_node_that_was_protected_for_a_while(self):
+        self.ask(text="create /app x\ncreate /app/db x\ncreate /app/db/pool 16\n")
+        before = self.point()
+        self.ask(text="addauth digest ann:pw\nsetAcl /app/db auth::cdrwa\nsetAcl /app/db world:anyone:cdrwa\n")
+        self.assertIn("1 nodes are left out", self.restore(before, "/app")[2])
+        self.assertEqual(self.ask("get", "/app/db/pool"), "16\n")
+
+    def test_a_step_without_permission_is_named_and_the_others_are_done(self):
+        self.ask(text="create /app x\ncreate /app/a x\ncreate /app/a/gone x\ncreate /app/b x world:anyone:ra\n")
+        before = self.point()
+        self.ask(text="delete /app/a/gone\nsetAcl /app/a world:anyone:r\nsetAcl /app/b world:anyone:cdrwa\ncreate /app/b/new x\n")
+        code, out, err = self.restore(before, "/app")
+        self.assertEqual((code, out), (4, "0 created, 0 changed, 1 deleted; 1 ACLs changed\n"))
+        self.assertRegex(err, "permission.*/app/a/gone")
+
+    def test_numbers_pass_below_a_long_path(self):
+        path = "/" + "q" * 4000
+        self.ask(text=f"create {path} x\n")
+        session = Session(self.server.address)
+        for _ in pipelined(session, (("create", create_body(f"{path}/{number}", b"")) for number in range(200))):
+            pass
+        before = hex(zxid_of(session) - 200)
+        session.close()
+        self.ask("deleteall", path)
+        self.assertEqual(self.restore(before, path)[0], 0)
+        self.assertEqual(self.ask("create", "-s", f"{path}/n", "x"), f"Created {path}/n0000000200\n")
+
+    def test_a_missing_parent_is_named_before_the_question(self):
+        self.ask(text="create /app x\ncreate /app/db x\n")
+        before = self.point()
+        self.ask("deleteall", "/app")
+        code, _, err = self.run_paddock("restore", "--at", before, "/app/db")
+        self.assertEqual(code, 1)
+        self.assertIn("The parent of /app/db is gone, too", err)
 
 
 class Crashed(UndoCase):

@@ -24,7 +24,9 @@ using Steps = std::vector<UndoStep>;
 
 constexpr size_t kStepsShown = 20;  // of each kind
 constexpr size_t kStepsAtOnce = 1000;
+constexpr size_t kDataAtOnceBytes = 4 << 20;
 constexpr int64_t kCreationsAtOnce = 500;
+constexpr size_t kCreatedPathsAtOnceBytes = 128 << 10;  // one transaction, well below jute.maxbuffer
 // So few are made up for without asking whether the node ever had sequential children.
 constexpr int64_t kFewCreations = 1000;
 constexpr int64_t kMostCreations = 20'000'000;
@@ -49,6 +51,28 @@ CreateOptions options_of(const NodeVersion& node) {
   return options;
 }
 
+// The steps from `first` on that are sent together.
+Steps piece_from(const Steps& all, size_t first) {
+  Steps piece;
+  size_t bytes = 0;
+  for (size_t i = first; i < all.size() && piece.size() < kStepsAtOnce && bytes < kDataAtOnceBytes; ++i) {
+    piece.push_back(all[i]);
+    if (all[i].then.data) bytes += all[i].then.data->size();
+  }
+  return piece;
+}
+
+// A login if there is one: an address stands for every program of its machine.
+std::vector<OwnedAcl> restorer_of(const std::vector<Identity>& identities) {
+  std::vector<OwnedAcl> addresses;
+  for (const Identity& identity : identities) {
+    if (identity.scheme == "digest" || identity.scheme == "sasl" || identity.scheme == "x509")
+      return {{0, "auth", ""}};
+    if (identity.scheme == "ip") addresses.push_back({0, identity.scheme, identity.user});
+  }
+  return addresses;
+}
+
 class Restore {
  public:
   Restore(Shell& shell, const Arguments& arguments)
@@ -62,11 +86,12 @@ class Restore {
       return ExitCode::ok;
     }
     if (!is_agreed(shell_, arguments_)) return shell_.fail(ExitCode::refused, "Nothing was changed");
-    for (const auto part :
-         {&Restore::create, &Restore::count_up, &Restore::open, &Restore::change, &Restore::remove}) {
+    std::ranges::copy_if(plan_.steps, std::back_inserter(closed_), &UndoStep::is_closed);
+    // ACLs come last: the old ones may forbid this session the other steps.
+    for (const auto part : {&Restore::create, &Restore::count_up, &Restore::set_data, &Restore::remove,
+                            &Restore::open, &Restore::set_acls}) {
       if (const ExitCode code = (this->*part)(); code != ExitCode::ok) {
-        open_all_the_same();
-        shell_.complain("It is not whole: the same command again does the rest");
+        tell_unfinished();
         return code;
       }
     }
@@ -85,8 +110,22 @@ class Restore {
     if (const ExitCode code = tree_at(shell_, point, root_, then); code != ExitCode::ok) return code;
     if (then.nodes.empty()) return shell_.refuse(ErrorCode::no_node, root_);
     if (const ExitCode code = tree_at(shell_, {}, root_, now); code != ExitCode::ok) return code;
+    if (now.nodes.empty()) {
+      if (const ExitCode code = require_parent(); code != ExitCode::ok) return code;
+    }
+    zxid_ = then.zxid;
     plan_ = plan_undo(then, now, root_, arguments_.has("--missing"));
     return drop_idle_counters();
+  }
+
+  ExitCode require_parent() {
+    PastQuery query;
+    query.paths = {std::string(parent_path(root_))};
+    PastView view;
+    if (const ExitCode code = ask_past(shell_, query, view); code != ExitCode::ok) return code;
+    if (view.nodes.empty() || view.nodes.front().presence != Presence::absent) return ExitCode::ok;
+    shell_.complain(fmt::format("The parent of {} is gone, too: restore it, or create it first", root_));
+    return shell_.refuse(ErrorCode::no_node, query.paths.front());
   }
 
   // Numbers matter only where there were sequential nodes.
@@ -135,6 +174,11 @@ class Restore {
     if (plan_.unreadable > 0)
       shell_.complain(fmt::format("{} nodes are left out: you may not read them, or not their whole ACLs",
                                   plan_.unreadable));
+    for (const std::string& path : plan_.occupied)
+      shell_.complain(fmt::format("{} is left out: an ephemeral node has that path now", path));
+    // An age means another point a minute later.
+    if (!arguments_.text(kAtFlag.name).starts_with("0x"))
+      shell_.complain(fmt::format("That point is --at {:#x}", zxid_));
   }
 
   Steps steps(UndoStep::Kind kind) const {
@@ -144,15 +188,15 @@ class Restore {
     return chosen;
   }
 
-  // Runs `start(Client&, const UndoStep&, Callback<T>)` for all, some at a time and in order. `is_fine`:
-  // errors that do no harm. The answers that were well are counted.
-  template <class T, class Start, class Fine>
-  ExitCode each(const Steps& all, std::string_view done_what, size_t& count, Start start, Fine is_fine) {
+  // Runs `start(Client&, const UndoStep&, Callback<T>)` for all, some at a time and in order, and counts
+  // those that succeed.
+  template <class T, class Start>
+  ExitCode each(const Steps& all, std::string_view done_what, size_t& count, Start start) {
     Progress progress(done_what, all.size());
-    for (size_t first = 0; first < all.size(); first += kStepsAtOnce) {
-      const size_t size = std::min(kStepsAtOnce, all.size() - first);
-      const Steps piece(all.begin() + static_cast<ptrdiff_t>(first),
-                        all.begin() + static_cast<ptrdiff_t>(first + size));
+    for (size_t first = 0; first < all.size();) {
+      const Steps piece = piece_from(all, first);
+      const size_t size = piece.size();
+      first += size;
       const auto outcomes =
           shell_.zk().call_each<T>(size, [piece, start](Client& client, size_t i, Callback<T> done) {
             start(client, piece[i], std::move(done));
@@ -160,7 +204,7 @@ class Restore {
       for (size_t i = 0; i < size; ++i) {
         if (outcomes[i]) {
           ++count;
-        } else if (!is_fine(outcomes[i].err, piece[i])) {
+        } else if (!pass_over(outcomes[i].err, piece[i].path)) {
           return shell_.refuse(outcomes[i].err, piece[i].path);
         }
       }
@@ -180,26 +224,22 @@ class Restore {
     const auto us = shell_.zk().call<std::vector<Identity>>(
         [](Client& client, Callback<std::vector<Identity>> done) { client.who_am_i(std::move(done)); });
     if (!us) return shell_.refuse(us.err, root_);
-    std::vector<OwnedAcl> ours;
-    for (const Identity& identity : us.value) {
-      if (identity.scheme == "ip") ours.push_back({kPermAll, identity.scheme, identity.user});
-    }
+    const std::vector<OwnedAcl> restorer = restorer_of(us.value);
     for (size_t i = 0; i < all.size(); ++i) {
       std::vector<OwnedAcl>& acl = all[i].then.acl;
       const bool is_parent = i + 1 < all.size() && parent_path(all[i + 1].path) == all[i].path;
       const bool is_narrow = is_parent && acl != std::vector<OwnedAcl>{OwnedAcl{}};
       if (!is_narrow && !counting.contains(all[i].path)) continue;
       closed_.push_back(all[i]);
-      for (OwnedAcl& entry : acl) entry.perms &= ~kPermCreate;
-      std::erase_if(acl, [](const OwnedAcl& entry) { return entry.perms == 0; });
-      acl.insert(acl.end(), ours.begin(), ours.end());
+      acl = closed_acl(std::move(acl), restorer);
     }
-    return each<Created>(
-        all, "created", created_,
-        [](Client& client, const UndoStep& step, Callback<Created> done) {
+    const ExitCode code = each<Created>(
+        all, "created", created_, [](Client& client, const UndoStep& step, Callback<Created> done) {
           client.create(step.path, step.then.data, options_of(step.then), std::move(done));
-        },
-        [](ErrorCode err, const UndoStep&) { return err == ErrorCode::node_exists; });
+        });
+    // A node that another client has made meanwhile keeps its own ACL.
+    std::erase_if(closed_, [this](const UndoStep& step) { return passed_over_.contains(step.path); });
+    return code;
   }
 
   // Numbers come from how many children a node has had.
@@ -215,79 +255,93 @@ class Restore {
       TxnOp create{OpCode::create, join_path(counter.path, name), "", -1, {}};
       TxnOp remove{OpCode::remove, create.path, {}, -1, {}};
       Progress progress("numbers passed", static_cast<size_t>(counter.missing));
-      for (int64_t left = counter.missing; left > 0; left -= kCreationsAtOnce) {
+      const int64_t at_once = std::clamp(static_cast<int64_t>(kCreatedPathsAtOnceBytes / create.path.size()),
+                                         int64_t{1}, kCreationsAtOnce);
+      for (int64_t left = counter.missing; left > 0; left -= at_once) {
         std::vector<TxnOp> ops;
-        for (int64_t i = std::min(left, kCreationsAtOnce); i > 0; --i)
-          ops.insert(ops.end(), {create, remove});
+        for (int64_t i = std::min(left, at_once); i > 0; --i) ops.insert(ops.end(), {create, remove});
         const auto done = shell_.zk().call<std::vector<TxnResult>>(
             [ops](Client& client, Callback<std::vector<TxnResult>> told) {
               client.multi(ops, std::move(told));
             });
+        if (!done && pass_over(done.err, counter.path)) break;
         if (!done) return shell_.refuse(done.err, counter.path);
         if (interrupt::requested()) return shell_.interrupted();
-        progress.add(static_cast<size_t>(std::min(left, kCreationsAtOnce)));
+        progress.add(static_cast<size_t>(std::min(left, at_once)));
       }
     }
     return ExitCode::ok;
   }
 
-  // Children first: who may come in finds all of it.
-  ExitCode open() {
-    std::reverse(closed_.begin(), closed_.end());
-    size_t opened = 0;
-    return each<Stat>(
-        closed_, "opened", opened,
-        [](Client& client, const UndoStep& step, Callback<Stat> done) {
-          client.set_acl(step.path, step.then.acl, -1, std::move(done));
-        },
-        [](ErrorCode err, const UndoStep&) { return err == ErrorCode::no_node; });
-  }
-
-  // Nobody else would do it.
-  void open_all_the_same() {
-    const bool is_interrupted = interrupt::requested();
-    interrupt::clear();
-    open();
-    if (is_interrupted) interrupt::request();
-  }
-
-  bool note_conflict(ErrorCode err, const UndoStep& step) {
-    if (err != ErrorCode::bad_version && err != ErrorCode::no_node && err != ErrorCode::not_empty)
-      return false;
-    shell_.complain(fmt::format("{} has changed meanwhile, and stays as it is", step.path));
-    return true;
-  }
-
-  ExitCode change() {
-    const auto is_fine = [this](ErrorCode err, const UndoStep& step) { return note_conflict(err, step); };
-    Steps data = steps(UndoStep::Kind::change);
-    Steps acls = data;
-    std::erase_if(data, [](const UndoStep& step) { return !step.sets_data; });
-    std::erase_if(acls, [](const UndoStep& step) { return !step.sets_acl; });
-    const ExitCode code = each<Stat>(
-        data, "changed", changed_,
-        [](Client& client, const UndoStep& step, Callback<Stat> done) {
-          client.set(step.path, step.then.data, step.now.stat.version, std::move(done));
-        },
-        is_fine);
-    if (code != ExitCode::ok) return code;
-    return each<Stat>(
-        acls, "changed", acls_changed_,
-        [](Client& client, const UndoStep& step, Callback<Stat> done) {
-          client.set_acl(step.path, step.then.acl, step.now.stat.aversion, std::move(done));
-        },
-        is_fine);
+  ExitCode set_data() {
+    Steps all = steps(UndoStep::Kind::change);
+    std::erase_if(all, [](const UndoStep& step) { return !step.sets_data; });
+    return each<Stat>(all, "changed", changed_,
+                      [](Client& client, const UndoStep& step, Callback<Stat> done) {
+                        client.set(step.path, step.then.data, step.now.stat.version, std::move(done));
+                      });
   }
 
   ExitCode remove() {
     Steps all = steps(UndoStep::Kind::remove);
     std::reverse(all.begin(), all.end());  // children first
-    return each<Nothing>(
-        all, "deleted", deleted_,
-        [](Client& client, const UndoStep& step, Callback<Nothing> done) {
-          client.remove(step.path, step.now.stat.version, std::move(done));
-        },
-        [this](ErrorCode err, const UndoStep& step) { return note_conflict(err, step); });
+    return each<Nothing>(all, "deleted", deleted_,
+                         [](Client& client, const UndoStep& step, Callback<Nothing> done) {
+                           client.remove(step.path, step.now.stat.version, std::move(done));
+                         });
+  }
+
+  // Children first: a client that may come in finds all of it.
+  ExitCode open() {
+    std::reverse(closed_.begin(), closed_.end());
+    size_t opened = 0;
+    const ExitCode code = each<Stat>(closed_, "opened", opened, set_old_acl);
+    if (code == ExitCode::ok) closed_.clear();
+    return code;
+  }
+
+  ExitCode set_acls() {
+    Steps all = steps(UndoStep::Kind::change);
+    std::erase_if(
+        all, [this](const UndoStep& step) { return !step.sets_acl || passed_over_.contains(step.path); });
+    return each<Stat>(all, "changed", acls_changed_, set_old_acl);
+  }
+
+  static void set_old_acl(Client& client, const UndoStep& step, Callback<Stat> done) {
+    client.set_acl(step.path, step.then.acl, step.now.stat.aversion, std::move(done));
+  }
+
+  // Names the node, if the error concerns it alone. The rest goes on then: a repetition would stop at the
+  // same node, and never open the closed ones.
+  bool pass_over(ErrorCode err, const std::string& path) {
+    switch (err) {
+      case ErrorCode::no_auth:
+        refusal_ = shell_.refuse(err, path);
+        break;
+      case ErrorCode::no_node:
+        if (passed_over_.contains(std::string(parent_path(path)))) break;
+        [[fallthrough]];
+      case ErrorCode::bad_version:
+      case ErrorCode::no_children_for_ephemerals:
+      case ErrorCode::node_exists:
+      case ErrorCode::not_empty:
+        if (!passed_over_.contains(path))
+          shell_.complain(fmt::format("{} has changed meanwhile, and stays as it is", path));
+        break;
+      default:
+        return false;
+    }
+    passed_over_.insert(path);
+    return true;
+  }
+
+  // The closed nodes stay closed: others would get low numbers there, and this user might not come in again.
+  void tell_unfinished() {
+    shell_.complain(
+        fmt::format("It is not whole: the same command again does the rest, with --at {:#x}", zxid_));
+    if (!closed_.empty())
+      shell_.complain(fmt::format("Until then only you may create children of up to {} nodes, such as {}",
+                                  closed_.size(), closed_.front().path));
   }
 
   ExitCode tell_end() {
@@ -295,14 +349,17 @@ class Restore {
         fmt::format("{} created, {} changed, {} deleted; {} ACLs changed", created_, changed_, deleted_,
                     acls_changed_),
         {{"created", created_}, {"changed", changed_}, {"deleted", deleted_}, {"acls", acls_changed_}});
-    return ExitCode::ok;
+    return refusal_;
   }
 
   Shell& shell_;
   const Arguments& arguments_;
   const std::string root_;
+  int64_t zxid_ = 0;  // the point that --at means
   UndoPlan plan_;
   Steps closed_;  // with the ACLs that they are to get
+  std::unordered_set<std::string> passed_over_;
+  ExitCode refusal_ = ExitCode::ok;  // of a step that this session may not take
   size_t created_ = 0;
   size_t changed_ = 0;
   size_t deleted_ = 0;

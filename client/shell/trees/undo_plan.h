@@ -1,8 +1,9 @@
 // UndoPlan: what has to be done for a tree to be as it was. Pure: it compares two trees.
 //
 // Invariants
-// 1. Ephemeral nodes are neither made nor deleted: they belong to a living session.
-// 2. Whoever repeats a plan that was broken off gets the rest of it.
+// 1. Sessions' own: a plan neither makes, changes nor deletes an ephemeral node.
+// 2. Repeatable: after a restore that was broken off, the next plan holds the rest of it.
+// 3. Known only: a plan leaves alone a node that either tree hides, and all below it.
 #pragma once
 
 #include <cstdint>
@@ -24,6 +25,7 @@ struct UndoStep {
   bool sets_acl = false;
   // So often its data or its ACL have been set since: that is taken back, too.
   int32_t later_changes = 0;
+  bool is_closed = false;  // change: the node still has the closed_acl() of an earlier restore
 };
 
 // New sequential nodes below `path` are to get numbers from `next` on.
@@ -36,6 +38,7 @@ struct UndoCounter {
 struct UndoPlan {
   std::vector<UndoStep> steps;  // in tree order
   std::vector<UndoCounter> counters;
+  std::vector<std::string> occupied;  // paths that an ephemeral node has taken since
   size_t unreadable = 0;  // nodes that ACLs hide, or whose ACLs are not shown whole: they stay as they are
 
   size_t count(UndoStep::Kind kind) const;
@@ -43,6 +46,10 @@ struct UndoPlan {
 
 // `missing_only`: what is there stays as it is.
 UndoPlan plan_undo(const PastTree& then, const PastTree& now, std::string_view root, bool missing_only);
+
+// The ACL of a node while a restore fills it: `acl`, but only `restorer` may create children. The next plan
+// knows an unfinished node by it. The rights in `restorer` do not matter.
+std::vector<OwnedAcl> closed_acl(std::vector<OwnedAcl> acl, const std::vector<OwnedAcl>& restorer);
 
 // "+ /app/db", "~ /app/web (changed 2 times since)", "- /app/new (created since)"
 std::string step_text(const UndoStep& step);

@@ -72,6 +72,62 @@ TEST_CASE("what cannot be made as it was is left out, and counted") {
   CHECK(plan.unreadable == 3);
 }
 
+TEST_CASE("children of a node whose past is hidden are not taken for new ones") {
+  Tree then, now;
+  then.add("/a", "").presence = Presence::hidden;
+  now.add("/a", "");
+  now.add("/a/b", "");
+  now.add("/a/b/c", "");
+  const UndoPlan plan = plan_undo(then.tree, now.tree, "/a", false);
+  CHECK(plan.steps.empty());
+  CHECK(plan.unreadable == 1);
+}
+
+TEST_CASE("a new node that is hidden stays, for it may be ephemeral") {
+  Tree then, now;
+  then.add("/a", "");
+  now.add("/a", "");
+  now.add("/a/lock", "").presence = Presence::hidden;
+  const UndoPlan plan = plan_undo(then.tree, now.tree, "/a", false);
+  CHECK(plan.steps.empty());
+  CHECK(plan.unreadable == 1);
+}
+
+TEST_CASE("nothing is planned below a node that cannot come back") {
+  Tree then, now;
+  NodeVersion& parent = then.add("/a", "old");
+  parent.creations = 5;
+  SECTION("its ACL is not shown whole") {
+    parent.acl.push_back({kPermAll, "digest", "ann:x"});
+    parent.acl_is_whole = false;
+  }
+  SECTION("a hidden node has its path") {
+    now.add("/a", "").presence = Presence::hidden;
+  }
+  SECTION("an ephemeral node has its path") {
+    now.add("/a", "new").stat.ephemeral_owner = 0x1000;
+  }
+  then.add("/a/b", "").creations = 5;
+  then.add("/a/b/c", "");
+  const UndoPlan plan = plan_undo(then.tree, now.tree, "/a", false);
+  CHECK(plan.steps.empty());
+  CHECK(plan.counters.empty());
+  CHECK(plan.unreadable + plan.occupied.size() == 1);
+}
+
+TEST_CASE("a node that a restore has left closed is opened, unless its ACL was set since") {
+  Tree then, now;
+  then.add("/queue", "");
+  NodeVersion& closed = now.add("/queue", "");
+  closed.acl = closed_acl(closed.acl, {{0, "ip", "10.0.0.1"}});
+  for (const bool missing_only : {false, true}) {
+    CHECK(texts_of(plan_undo(then.tree, now.tree, "/queue", missing_only)) ==
+          std::vector<std::string>{"~ /queue (an earlier restore has left it closed)"});
+  }
+  closed.stat.aversion = 1;
+  CHECK(plan_undo(then.tree, now.tree, "/queue", true).steps.empty());
+}
+
 TEST_CASE("a parent that is made anew goes on with its numbers") {
   Tree then, now;
   then.add("/queue", "").creations = 41;
