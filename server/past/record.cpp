@@ -60,6 +60,8 @@ char* put_stat(char* to, const Image& image, const Change& change) {
   to = put_difference(to, change.time_ms, stat.ctime);
   to = put_difference(to, change.time_ms, stat.mtime);
   to = put_difference(to, stat.version, 0);
+  const bool is_plain_leaf = (stat.cversion | stat.aversion | stat.ephemeral_owner | image.child_count) == 0;
+  if (is_plain_leaf) return std::fill_n(to, 4, '\0');
   to = put_difference(to, stat.cversion, 0);
   to = put_difference(to, stat.aversion, 0);
   to = put_difference(to, stat.ephemeral_owner, 0);
