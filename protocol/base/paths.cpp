@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <cstring>
 #include <optional>
 
 #include "protocol/base/check.h"
@@ -35,7 +36,23 @@ bool is_legal_code_point(uint32_t point) {
          point < 0xfff0;
 }
 
+// Whether all bytes lie between ' ' and '~', as in nearly every path. Requires: there are eight at least.
+bool is_printable_ascii(std::string_view text) {
+  constexpr uint64_t kEachByte = 0x0101010101010101;
+  // The lowest byte that is out of range gets its high bit set: no carry reaches it.
+  const auto outliers_at = [text](size_t at) {
+    uint64_t bytes = 0;
+    std::memcpy(&bytes, text.data() + at, sizeof bytes);
+    return (bytes - ' ' * kEachByte) | (bytes + kEachByte);
+  };
+  const size_t last = text.size() - sizeof(uint64_t);
+  uint64_t outliers = outliers_at(last);
+  for (size_t at = 0; at < last; at += sizeof(uint64_t)) outliers |= outliers_at(at);
+  return (outliers & 0x80 * kEachByte) == 0;
+}
+
 bool has_legal_characters(std::string_view path) {
+  if (path.size() >= sizeof(uint64_t) && is_printable_ascii(path)) return true;
   while (!path.empty()) {
     const std::optional<uint32_t> point = next_code_point(path);
     if (!point || !is_legal_code_point(*point)) return false;

@@ -18,6 +18,7 @@
 #include "protocol/base/bytes.h"
 #include "protocol/base/ids.h"
 #include "server/store/contract.h"
+#include "server/zab/batch.h"
 #include "server/zab/membership/membership.h"
 #include "server/zab/ready.h"
 
@@ -52,7 +53,7 @@ class Outgoing {
   // --- To the replica
   template <class Item>
   void tell(Item&& item) {
-    ready_.sequence.emplace_back(std::forward<Item>(item));
+    sequence_.emplace_back(std::forward<Item>(item));
   }
 
   // --- From the disk
@@ -70,11 +71,13 @@ class Outgoing {
   Ready take(std::vector<store::LogWork> disk, Zxid committed) {
     ready_.disk = std::move(disk);
     ready_.committed = committed;
+    ready_.sequence = take_batch(sequence_);
     return std::exchange(ready_, {});
   }
 
  private:
-  Ready ready_;
+  Ready ready_;  // but for its sequence
+  std::vector<SequenceItem> sequence_;
   uint64_t last_link_ = 0;
   uint64_t last_read_ = 0;
 };

@@ -20,9 +20,11 @@ Overlay::Overlay(const State& state) : state_(state), index_(records_) {}
 Overlay::Place Overlay::find(std::string_view path) const {
   Place place;
   place.path_ = path == "/" ? std::string_view() : path;
-  place.record_ = index_.find(place.path_);
+  const HashedPath hashed(place.path_);
+  place.hash_ = hashed.hash;
+  place.record_ = index_.find({hashed.hash, hashed.text});
   if (place.record_ == kNoRecord) {
-    place.node_ = state_.tree().find(path);
+    place.node_ = state_.tree().find(hashed);
     place.exists_ = place.node_ != kNoNode;
   } else {
     place.exists_ = records_[place.record_].exists;
@@ -153,7 +155,7 @@ Overlay::Record& Overlay::change(Place& place) {
   const bool is_new = place.record_ == kNoRecord;
   if (!is_new && records_[place.record_].zxid == zxid_) return records_[place.record_];
   if (is_new) {
-    place.record_ = add_record(place.path_);
+    place.record_ = add_record(place);
     load(place, records_[place.record_]);
   }
   Record& record = records_[place.record_];
@@ -193,14 +195,15 @@ void Overlay::set_new_ephemeral(uint32_t index, bool is_new) {
   }
 }
 
-uint32_t Overlay::add_record(std::string_view path) {
+uint32_t Overlay::add_record(const Place& place) {
   if (free_.empty()) {
     free_.push_back(static_cast<uint32_t>(records_.size()));
     records_.emplace_back();
   }
   const uint32_t index = free_.back();
   free_.pop_back();
-  records_[index].path = path;
+  records_[index].path = place.path_;
+  records_[index].hash = place.hash_;
   index_.insert(index);
   return index;
 }
@@ -226,7 +229,7 @@ void Overlay::applied(Zxid zxid) {
 
 void Overlay::reset() {
   index_.clear();
-  records_.clear();
+  records_ = std::vector<Record>();
   free_.clear();
   changes_.clear();
   new_ephemerals_.clear();

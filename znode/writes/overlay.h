@@ -16,6 +16,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "protocol/base/ids.h"
@@ -36,6 +37,7 @@ class Overlay {
    private:
     friend class Overlay;
     std::string_view path_;  // "" for the root
+    uint64_t hash_ = 0;      // of path_
     uint32_t record_ = kNoRecord;
     NodeIndex node_ = kNoNode;  // in the tree; only without a record
     bool exists_ = false;
@@ -82,7 +84,8 @@ class Overlay {
 
   struct Record {
     std::string path;
-    Zxid zxid;  // the last transaction that changed the node
+    uint64_t hash = 0;  // of the path
+    Zxid zxid;          // the last transaction that changed the node
     client::StatPersisted stat;
     int32_t child_count = 0;
     int32_t data_length = 0;
@@ -94,9 +97,9 @@ class Overlay {
     std::string own_acl;  // encoded
   };
   struct ByPath {
-    using Key = std::string_view;
-    static Key key(const Record& record) { return record.path; }
-    static size_t hash(Key key) { return HashedPath(key).hash; }
+    using Key = std::pair<uint64_t, std::string_view>;  // the hash, and the path
+    static Key key(const Record& record) { return {record.hash, record.path}; }
+    static size_t hash(const Key& key) { return key.first; }
   };
   struct Change {
     Zxid zxid;
@@ -111,13 +114,13 @@ class Overlay {
   void load(const Place& place, Record& record) const;
   void update_digest(Record& record);
   void set_new_ephemeral(uint32_t index, bool is_new);
-  uint32_t add_record(std::string_view path);
+  uint32_t add_record(const Place& place);
   void drop_record(uint32_t index);
 
   const State& state_;
-  std::deque<Record> records_;
+  std::vector<Record> records_;  // add_record() may move them
   std::vector<uint32_t> free_;
-  CellIndex<std::deque<Record>, ByPath> index_;
+  CellIndex<std::vector<Record>, ByPath> index_;
   std::deque<Change> changes_;  // in zxid order, each record once per transaction
   boost::unordered_flat_set<uint32_t> new_ephemerals_;
   uint64_t digest_ = 0;  // counts only while there are records

@@ -7,6 +7,7 @@
 
 #include "protocol/base/check.h"
 #include "server/store/contract.h"
+#include "server/zab/batch.h"
 
 namespace paddock::zab {
 
@@ -31,7 +32,7 @@ class DiskQueue {
   DiskSeq durable() const { return durable_; }
   DiskSeq asked() const { return last_; }
 
-  std::vector<store::LogWork> take() { return std::exchange(work_, {}); }
+  std::vector<store::LogWork> take() { return take_batch(work_); }
 
  private:
   DiskSeq last_;

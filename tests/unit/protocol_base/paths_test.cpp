@@ -13,6 +13,21 @@ TEST_CASE("a path is valid where ZooKeeper's PathUtils accepts it") {
   }
 }
 
+TEST_CASE("a single byte is judged alike wherever it stands in a path of any length") {
+  for (size_t size = 2; size <= 25; ++size) {
+    for (size_t at = 1; at < size; ++at) {
+      for (int byte = 0; byte <= 0xff; ++byte) {
+        if (byte == '/' || byte == '.') continue;
+        std::string path = "/" + std::string(size - 1, size % 2 == 0 ? ' ' : '~');
+        path[at] = static_cast<char>(byte);
+        if (is_valid_path(path) != (byte >= 0x20 && byte < 0x7f))
+          FAIL(byte << " at " << at << " of " << size);
+      }
+    }
+  }
+  CHECK(is_valid_path("/a/long/path/caf\xc3\xa9"));
+}
+
 TEST_CASE("a path is refused for its shape") {
   for (const char* path :
        {"", "a", "a/b", "/a/", "//", "//a", "/a//b", "/.", "/..", "/a/./b", "/a/../b", "/a/.."}) {
