@@ -75,15 +75,10 @@ class Programs:
                 *(f"-D{key}={value}" for key, value in defines), "-cp", f"{self._java}:{jars}", "Main"]
 
 
-def wires(proxy, server=None):
-    """What a program asks for while its connection goes through `proxy`, to `server`."""
-
-    def restart():
-        server.kill()
-        server.start()
-
+def wires(proxy):
+    """What a program asks for while its connection goes through `proxy`."""
     return {"cut": proxy.cut, "refuse": lambda: proxy.cut(refuse=True), "mend": proxy.mend,
-            "lose the next reply": proxy.lose_next_reply, "restart": restart}
+            "lose the next reply": proxy.lose_next_reply}
 
 
 class Stages:
@@ -167,7 +162,19 @@ class Stages:
     def test_broken_connections(self):
         server = self.standalone()
         proxy, servers = self.proxied(server.address)
-        self.run_stages(",".join(self.BROKEN), servers, address(server), wires(proxy, server))
+        # Apache ZooKeeper may neither answer nor close a connection that comes while it starts. So none comes before it serves.
+        direct = Proxy(server.address)
+        self.addCleanup(direct.close)
+
+        def restart():
+            server.kill()
+            for each in (proxy, direct):
+                each.cut(refuse=True)
+            server.start()
+            for each in (proxy, direct):
+                each.mend()
+
+        self.run_stages(",".join(self.BROKEN), servers, direct.address, {**wires(proxy), "restart": restart})
 
     def test_broken_connections_to_one_of_three(self):
         ensemble = self.three()
@@ -200,7 +207,7 @@ class Stages:
     def run_crowds(self, stages):
         server = self.standalone()
         proxy, servers = self.proxied(server.address)
-        self.run_stages(stages, servers, address(server), wires(proxy, server))
+        self.run_stages(stages, servers, address(server), wires(proxy))
 
     def test_a_server_without_a_quorum(self):
         # Without local sessions ZooKeeper serves nobody who comes then.
