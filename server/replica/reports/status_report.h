@@ -1,4 +1,4 @@
-// What the replica tells about itself, gathered from its state (server/replica/status.h).
+// The replica reports its own status (server/replica/status.h), gathered from its state.
 #pragma once
 
 #include <vector>
