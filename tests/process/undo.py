@@ -247,6 +247,23 @@ class Hindered(OneServer):
         self.assertEqual((code, out), (4, "0 created, 0 changed, 1 deleted; 1 ACLs changed\n"))
         self.assertRegex(err, "permission.*/app/a/gone")
 
+    def test_steps_that_only_the_old_acl_allows_are_done_by_one_run(self):
+        self.ask(text="create /app old\ncreate /app/queue x\ncreate /app/queue/a x\n" + "create -e -s /app/queue/n x\n" * 2)
+        before, tree = self.point(), self.ask("cp", "-r", "-a", "/app", "json:-")
+        self.ask(text="deleteall /app/queue\nset /app new\ncreate /app/new x\ncreate /app/new/a x\nsetAcl /app world:anyone:ra\n")
+        code, out, err = self.restore(before, "/app")
+        self.assertEqual((code, out), (0, "2 created, 1 changed, 2 deleted; 1 ACLs changed\n"), err)
+        self.assertNotIn("meanwhile", err)
+        self.assertEqual(self.ask("cp", "-r", "-a", "/app", "json:-"), tree)
+        self.assertEqual(self.ask("create", "-s", "/app/queue/n", "x"), "Created /app/queue/n0000000003\n")
+
+    def test_a_node_gets_its_old_acl_though_neither_acl_lets_its_data_change(self):
+        self.ask("create", "/app", "old", "world:anyone:ra")
+        before, acl = self.point(), self.ask("getAcl", "/app")
+        self.ask(text="setAcl /app world:anyone:rwa\nset /app new\nsetAcl /app world:anyone:cra\n")
+        self.assertEqual(self.restore(before, "/app")[:2], (4, "0 created, 0 changed, 0 deleted; 1 ACLs changed\n"))
+        self.assertEqual(self.ask("getAcl", "/app"), acl)
+
     def test_numbers_pass_below_a_long_path(self):
         path = "/" + "q" * 4000
         self.ask(text=f"create {path} x\n")

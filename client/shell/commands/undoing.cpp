@@ -87,18 +87,48 @@ class Restore {
     }
     if (!is_agreed(shell_, arguments_)) return shell_.fail(ExitCode::refused, "Nothing was changed");
     std::ranges::copy_if(plan_.steps, std::back_inserter(closed_), &UndoStep::is_closed);
-    // ACLs come last: the old ones may forbid this session the other steps.
-    for (const auto part : {&Restore::create, &Restore::count_up, &Restore::set_data, &Restore::remove,
-                            &Restore::open, &Restore::set_acls}) {
-      if (const ExitCode code = (this->*part)(); code != ExitCode::ok) {
-        tell_unfinished();
-        return code;
-      }
-    }
-    return tell_end();
+    // Either the present ACL or the old one may forbid a step. So a refused step gets a second try, when the
+    // old ACLs are back.
+    const ExitCode code = in_turn(
+        {&Restore::try_first, &Restore::open, &Restore::set_acls, &Restore::try_postponed, &Restore::open});
+    if (code == ExitCode::ok) return tell_end();
+    tell_unfinished();
+    return code;
   }
 
  private:
+  ExitCode in_turn(std::initializer_list<ExitCode (Restore::*)()> parts) {
+    for (const auto part : parts) {
+      if (const ExitCode code = (this->*part)(); code != ExitCode::ok) return code;
+    }
+    return ExitCode::ok;
+  }
+
+  ExitCode take_steps() {
+    return in_turn({&Restore::create, &Restore::count_up, &Restore::set_data, &Restore::remove});
+  }
+
+  ExitCode try_first() {
+    const ExitCode code = take_steps();
+    is_first_try_ = false;
+    return code;
+  }
+
+  ExitCode try_postponed() {
+    std::erase_if(plan_.steps, [this](const UndoStep& step) { return !postponed_.contains(step.path); });
+    postponed_.clear();
+    plan_.counters = std::move(postponed_counters_);
+    return take_steps();
+  }
+
+  // The error is a refusal, or may follow from one at a parent or a child.
+  bool may_pass_later(ErrorCode err, const std::string& path) const {
+    if (!is_first_try_) return false;
+    if (err == ErrorCode::no_node)
+      return postponed_.contains(path) || postponed_.contains(std::string(parent_path(path)));
+    return err == ErrorCode::no_auth || err == ErrorCode::not_empty;
+  }
+
   ExitCode look() {
     if (root_ != "/" && is_at_or_below(root_, "/zookeeper"))
       return shell_.wrong_usage("restore: /zookeeper is the servers' own");
@@ -204,6 +234,8 @@ class Restore {
       for (size_t i = 0; i < size; ++i) {
         if (outcomes[i]) {
           ++count;
+        } else if (may_pass_later(outcomes[i].err, piece[i].path)) {
+          postponed_.insert(piece[i].path);
         } else if (!pass_over(outcomes[i].err, piece[i].path)) {
           return shell_.refuse(outcomes[i].err, piece[i].path);
         }
@@ -238,7 +270,9 @@ class Restore {
           client.create(step.path, step.then.data, options_of(step.then), std::move(done));
         });
     // A node that another client has made meanwhile keeps its own ACL.
-    std::erase_if(closed_, [this](const UndoStep& step) { return passed_over_.contains(step.path); });
+    std::erase_if(closed_, [this](const UndoStep& step) {
+      return passed_over_.contains(step.path) || postponed_.contains(step.path);
+    });
     return code;
   }
 
@@ -264,6 +298,10 @@ class Restore {
             [ops](Client& client, Callback<std::vector<TxnResult>> told) {
               client.multi(ops, std::move(told));
             });
+        if (!done && may_pass_later(done.err, counter.path)) {
+          postponed_counters_.push_back(counter);
+          break;
+        }
         if (!done && pass_over(done.err, counter.path)) break;
         if (!done) return shell_.refuse(done.err, counter.path);
         if (interrupt::requested()) return shell_.interrupted();
@@ -358,6 +396,9 @@ class Restore {
   int64_t zxid_ = 0;  // the point that --at means
   UndoPlan plan_;
   Steps closed_;  // with the ACLs that they are to get
+  bool is_first_try_ = true;
+  std::unordered_set<std::string> postponed_;  // paths of steps
+  std::vector<UndoCounter> postponed_counters_;
   std::unordered_set<std::string> passed_over_;
   ExitCode refusal_ = ExitCode::ok;  // of a step that this session may not take
   size_t created_ = 0;
