@@ -5,8 +5,7 @@ add_custom_target(threaded_tests)  # of rooms that start threads: what the tsan 
 function(paddock_sanitized_test sanitizer name)
   if(NOT PADDOCK_SANITIZE)
     add_test(NAME ${sanitizer}_${name} COMMAND "${CMAKE_SOURCE_DIR}/tests/runner/sanitized" ${sanitizer} test_${name})
-    set_tests_properties(${sanitizer}_${name} PROPERTIES LABELS sanitizer TIMEOUT 1800 PROCESSORS 2
-      RESOURCE_LOCK build_${sanitizer})
+    set_tests_properties(${sanitizer}_${name} PROPERTIES LABELS sanitizer TIMEOUT 1800 PROCESSORS 2)
   endif()
 endfunction()
 
