@@ -9,7 +9,7 @@ from ctest import TOP, Ctest
 
 # What the quick tests start, besides the unit tests.
 QUICK_TARGETS = ["paddockd", "paddock", "unit_tests", "quick_programs"]
-LONG_TESTS_AT_ONCE = 4  # for each processor: most of them wait for timers and disks
+LONG_TESTS_AT_ONCE = 2  # for each processor: most of them wait for timers and disks
 
 
 def build(preset, *targets):
