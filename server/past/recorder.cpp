@@ -34,6 +34,16 @@ ParentCounts counts_of(const znode::Tree& tree, znode::NodeIndex node) {
   return users;
 }
 
+// Nothing else of a write reads the old data, so it is in no near cache. It comes while the numbers of the
+// record are written. The processor fetches the rest of long data by itself.
+// Inlined, because gcc takes a function that only prefetches for one without an effect, and drops the call.
+[[gnu::always_inline]] inline void prefetch(std::string_view data) {
+  constexpr size_t kLineBytes = 64;
+  const size_t bytes = std::min(data.size(), 4 * kLineBytes);
+  for (size_t at = 0; at < bytes; at += kLineBytes) __builtin_prefetch(data.data() + at);
+  __builtin_prefetch(data.data() + bytes);
+}
+
 bool has_failed(const txn::MultiTxn& multi) {
   return std::any_of(multi.txns.begin(), multi.txns.end(),
                      [](const txn::SubTxn& part) { return static_cast<OpCode>(part.type) == OpCode::error; });
@@ -168,6 +178,7 @@ void Recorder::note(const znode::HashedPath& path, znode::NodeIndex node, znode:
                     Fate fate) {
   const bool was_there = node != znode::kNoNode;
   const Image before = was_there ? image_of(*state_, node) : Image{};
+  prefetch(before.data.view());
   const bool has_parent = parent != znode::kNoNode && fate == Fate::comes_or_goes;
   const ParentCounts counts = has_parent ? counts_of(state_->tree(), parent) : ParentCounts{};
 
