@@ -80,7 +80,7 @@ void Security::add_to(CLI::App& app) {
       ->type_name("FILE");
 }
 
-Result<std::optional<TlsOptions>> Security::tls_options() const {
+Result<Security> Security::completed() const {
   Security wanted = *this;
   if (!configuration.empty()) {
     const auto text = contents(configuration);
@@ -89,16 +89,15 @@ Result<std::optional<TlsOptions>> Security::tls_options() const {
   } else if (const char* password = std::getenv("PADDOCK_STORE_PASSWORD")) {
     wanted.options.trusted.password = wanted.options.keys.password = password;
   }
-  const bool named = !options.trusted.location.empty() || !options.keys.location.empty();
-  if (!wanted.tls && !named) return std::optional<TlsOptions>();
+  wanted.tls = wanted.tls || !options.trusted.location.empty() || !options.keys.location.empty();
   wanted.options.verify_host = !wanted.any_host;
-  return std::optional(wanted.options);
+  return wanted;
 }
 
-Result<MakeTransport> Security::transport() const {
-  const auto found = tls_options();
-  if (!found) return found.fault();
-  return *found ? make_tls_transport(**found) : MakeTransport();
+Result<std::optional<TlsOptions>> Security::tls_options() const {
+  const auto wanted = completed();
+  if (!wanted) return wanted.fault();
+  return wanted->tls ? std::optional(wanted->options) : std::nullopt;
 }
 
 Result<MakeInitiator> Security::login() const {

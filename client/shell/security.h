@@ -28,10 +28,10 @@ struct Security {
 
   // Writes into this object while the command line is parsed.
   void add_to(CLI::App& app);
+  // With all that the configuration file and the environment add. A fault names the file.
+  Result<Security> completed() const;
   // Nothing: TCP alone. A fault names the option or the file.
   Result<std::optional<TlsOptions>> tls_options() const;
-  // Null: TCP alone.
-  Result<MakeTransport> transport() const;
   bool logs_in() const { return !user.empty() || by_ticket(); }
   bool by_ticket() const { return kerberos || !tickets.key_table.empty() || !tickets.principal.empty(); }
   // Null: no login. A fault names the option, or what is missing.

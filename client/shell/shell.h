@@ -16,12 +16,14 @@
 #include "client/shell/input/notices.h"
 #include "client/shell/input/words.h"
 #include "client/shell/output/output.h"
+#include "client/tls_options.h"
 
 namespace paddock::client::shell {
 
 struct ShellOptions {
   std::string servers = "127.0.0.1:2181";
   ConnectionOptions connection;
+  TlsOptions tls;  // for an admin port with TLS, also where the client port has none
 };
 
 class Shell {

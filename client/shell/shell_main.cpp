@@ -87,15 +87,20 @@ void accept_output_behind(std::vector<std::string>& arguments, size_t command) {
 
 // Nothing, or the exit code.
 std::optional<int> secure(CommandLine& line) {
-  auto transport = line.security.transport();
+  const auto refuse = [](const Fault& fault) {
+    std::cerr << fault.message << std::endl;
+    return static_cast<int>(ExitCode::usage);
+  };
+  const auto wanted = line.security.completed();
+  if (!wanted) return refuse(wanted.fault());
+  auto transport = wanted->tls ? make_tls_transport(wanted->options) : MakeTransport();
+  if (!transport) return refuse(transport.fault());
   auto login = line.security.login();
-  if (transport && login) {
-    line.shell.connection.transport = std::move(*transport);
-    line.shell.connection.login = std::move(*login);
-    return std::nullopt;
-  }
-  std::cerr << (transport ? login.fault() : transport.fault()).message << std::endl;
-  return static_cast<int>(ExitCode::usage);
+  if (!login) return refuse(login.fault());
+  line.shell.tls = wanted->options;
+  line.shell.connection.transport = std::move(*transport);
+  line.shell.connection.login = std::move(*login);
+  return std::nullopt;
 }
 
 Format format_named(const std::string& name) {

@@ -15,6 +15,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.cases import ServerCase
 from harness.ensemble import Ensemble
+from harness.keys import Keys
 from harness.servers import free_port
 from harness.tree import read_tree
 from harness.wire import Closed, Session, create_body, path_body, set_body
@@ -41,9 +42,9 @@ class Backups(ServerCase):
         super().setUp()
         self.folder = self.directory / "backups"
 
-    def start(self):
+    def start(self, settings=None):
         self.port = free_port()
-        self.server = self.make_server(ADMIN | {"admin.serverPort": self.port}).start()
+        self.server = self.make_server(ADMIN | {"admin.serverPort": self.port} | (settings or {})).start()
         self.session = Session(self.server.address)
         return self.server
 
@@ -170,6 +171,42 @@ class Backups(ServerCase):
         self.assertEqual(self.taken("--keep", "30")["nodes"], 5)
         self.assertEqual(len(list(listed.iterdir())), 1)
         self.assertEqual(self.paddock("backup", "--check", self.folder)[0], 0)
+
+    def start_with_tls(self, settings):
+        keys = Keys(self.directory / "keys")
+        keys.issue("server", "/CN=server", hosts="IP:127.0.0.1")
+        keys.issue("operator", "/CN=operator")
+        self.start({"admin.forceHttps": "true", **keys.quorum_settings("server"), **settings})
+        return keys
+
+    def test_a_backup_goes_and_comes_back_over_tls(self):
+        keys = self.start_with_tls({"admin.needClientAuth": "true", "admin.commandURL": "/zk"})
+        for number in range(10):
+            self.create(f"/n{number}", os.urandom(500_000))
+        tree = data_of(self.server.address)
+        admin = ("--admin", f"https://127.0.0.1:{self.port}/zk")
+        code, _, err = self.paddock("--ca", keys.ca, "backup", self.folder, *admin)
+        self.assertEqual(code, 3)
+        self.assertIn("--cert FILE", err)
+        shown = ("--ca", keys.ca, "--cert", keys.store("operator"))
+        code, _, err = self.paddock(*shown, "backup", self.folder, *admin)
+        self.assertEqual(code, 0, err)
+        self.create("/mistake")
+        code, _, err = self.paddock(*shown, "restore", "--from", self.folder, "--yes", *admin)
+        self.assertEqual(code, 0, err)
+        self.assertEqual(data_of(self.server.address), tree)
+
+    def test_no_backup_comes_from_a_server_that_does_not_prove_its_name(self):
+        keys = self.start_with_tls({})
+        strangers = Keys(self.directory / "strangers", "Another CA")
+        for trusted, address, reason in ((strangers, "https://127.0.0.1", "its certificate is refused"),
+                                         (keys, "https://localhost", "hostname mismatch"),
+                                         (keys, "127.0.0.1", "write --admin https://127.0.0.1")):
+            code, out, err = self.paddock("--ca", trusted.ca, "backup", self.folder, "--admin", f"{address}:{self.port}")
+            self.assertEqual((code, out), (3, ""), err)
+            self.assertIn(reason, err)
+        code, _, err = self.paddock("--ca", keys.ca, "--any-host", "backup", self.folder, "--admin", f"https://localhost:{self.port}")
+        self.assertEqual(code, 0, err)
 
     def test_what_goes_wrong_has_an_exit_code(self):
         self.start()

@@ -1,7 +1,9 @@
 #include "client/shell/backups/admin_port.h"
 
-#include <boost/asio/ip/tcp.hpp>
-#include <boost/beast/http.hpp>
+#include <boost/beast/http/buffer_body.hpp>
+#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/read.hpp>
+#include <boost/beast/http/string_body.hpp>
 #include <chrono>
 #include <cstdlib>
 #include <utility>
@@ -16,7 +18,6 @@ namespace {
 
 namespace http = boost::beast::http;
 
-constexpr uint16_t kAdminPort = 8080;
 constexpr std::chrono::seconds kAnswerPatience{60};
 // A large tree takes a while, and until it is there the ensemble serves nobody: to give up would change
 // nothing.
@@ -27,25 +28,22 @@ std::string_view view_of(boost::beast::string_view text) {
   return {text.data(), text.size()};
 }
 
-template <class Body>
-http::request<Body> request_for(http::verb method, const char* command, const std::string& host,
-                                const std::string& authorization) {
-  http::request<Body> request(method, std::string("/commands/") + command, 11);
-  request.set(http::field::host, host);
-  request.set(http::field::authorization, authorization);
-  return request;
-}
-
 }  // namespace
 
 ExitCode AdminPort::begin(const Arguments& arguments) {
-  const bool is_given = arguments.has(kAdminFlag.name);
-  const auto parsed =
-      parse_connect_string(is_given ? arguments.text(kAdminFlag.name) : shell_.options().servers);
-  if (!parsed) return shell_.wrong_usage(parsed.fault().message);
-  addresses_ = parsed->hosts;
-  if (!is_given) {
-    for (HostPort& address : addresses_) address.port = kAdminPort;
+  if (arguments.has(kAdminFlag.name)) {
+    const auto given = parse_admin_address(arguments.text(kAdminFlag.name));
+    if (!given) return shell_.wrong_usage("--admin: " + given.fault().message);
+    address_ = *given;
+  } else {
+    const auto servers = parse_connect_string(shell_.options().servers);
+    if (!servers) return shell_.wrong_usage(servers.fault().message);
+    for (const HostPort& server : servers->hosts) address_.hosts.push_back({server.host, kAdminPort});
+  }
+  if (address_.is_secure) {
+    const auto made = make_tls_context(shell_.options().tls);
+    if (!made) return shell_.wrong_usage(made.fault().message);
+    tls_ = *made;
   }
   // Without a login a client has the rights of its address.
   authorization_ = "ip";
@@ -53,38 +51,38 @@ ExitCode AdminPort::begin(const Arguments& arguments) {
   const char* const password = std::getenv("PADDOCK_PASSWORD");
   if (password == nullptr) return shell_.wrong_usage("--digest: $PADDOCK_PASSWORD is not set");
   authorization_ = fmt::format("digest {}:{}", arguments.text(kDigestFlag.name), password);
+  if (authorization_.find_first_of("\r\n") != std::string::npos)
+    return shell_.wrong_usage("--digest: the user or $PADDOCK_PASSWORD holds the end of a line");
   return ExitCode::ok;
-}
-
-template <class Start>
-AdminPort::Error AdminPort::wait(std::chrono::seconds patience, Start start) {
-  Error met;
-  stream_.expires_after(patience);
-  start([&met](const Error& error, const auto&...) { met = error; });
-  io_.restart();
-  io_.run();
-  return met;
 }
 
 ExitCode AdminPort::connect() {
   std::string why;
-  for (const HostPort& address : addresses_) {
-    stream_.close();
+  stream_.set_patience(kAnswerPatience);
+  for (const HostPort& host : address_.hosts) {
     buffer_.clear();
-    name_ = to_string(address);
-    Error error;
-    boost::asio::ip::tcp::resolver resolver(io_);
-    const auto found = resolver.resolve(address.host, std::to_string(address.port), error);
-    if (!error)
-      error = wait(kAnswerPatience, [&](auto done) { stream_.async_connect(found, std::move(done)); });
-    if (!error) return ExitCode::ok;
-    why += fmt::format("{}{}: {}", why.empty() ? "" : "; ", name_, error.message());
+    name_ = to_string(host);
+    const Status connected = stream_.connect(host, tls_, shell_.options().tls.verify_host);
+    if (connected.ok()) return ExitCode::ok;
+    why += fmt::format("{}{}: {}", why.empty() ? "" : "; ", name_, connected.fault().message);
   }
   return shell_.fail(ExitCode::unreachable, "No admin port answers (--admin HOST:PORT): " + why);
 }
 
-ExitCode AdminPort::lost(const Error& error) {
-  return shell_.fail(ExitCode::unreachable, fmt::format("{}: {}", name_, error.message()));
+AdminPort::Error AdminPort::send_head(std::string_view method, std::string_view command, uint64_t bytes) {
+  const std::string length = bytes > 0 ? fmt::format("Content-Length: {}\r\n", bytes) : "";
+  return stream_.write(fmt::format("{} {}/{} HTTP/1.1\r\nHost: {}\r\nAuthorization: {}\r\n{}\r\n", method,
+                                   address_.commands, command, name_, authorization_, length));
+}
+
+ExitCode AdminPort::lost(const Error& error, bool has_answered) {
+  std::string why = fmt::format("{}: {}", name_, error.message());
+  if (!has_answered && error != boost::asio::error::timed_out) {
+    why += tls_
+               ? "; if the server wants a certificate (admin.needClientAuth), --cert FILE shows one"
+               : fmt::format("; if the server wants TLS (admin.forceHttps), write --admin https://{}", name_);
+  }
+  return shell_.fail(ExitCode::unreachable, why);
 }
 
 // {"command":"snapshot","error":"..."}
@@ -104,16 +102,11 @@ ExitCode AdminPort::refused(unsigned status, const std::string& body) {
 
 ExitCode AdminPort::fetch_snapshot(int64_t& zxid, const TakePiece& take) {
   if (const ExitCode code = connect(); code != ExitCode::ok) return code;
-  const auto request = request_for<http::empty_body>(http::verb::get, "snapshot", name_, authorization_);
-  Error error =
-      wait(kAnswerPatience, [&](auto done) { http::async_write(stream_, request, std::move(done)); });
+  Error error = send_head("GET", "snapshot", 0);
   http::response_parser<http::buffer_body> parser;
   parser.body_limit(boost::none);
-  if (!error) {
-    error = wait(kAnswerPatience,
-                 [&](auto done) { http::async_read_header(stream_, buffer_, parser, std::move(done)); });
-  }
-  if (error) return lost(error);
+  if (!error) http::read_header(stream_, buffer_, parser, error);
+  if (error) return lost(error, false);
   const auto& answer = parser.get();
   const bool is_snapshot = answer.result() == http::status::ok &&
                            view_of(answer[http::field::content_type]) == "application/octet-stream";
@@ -124,9 +117,8 @@ ExitCode AdminPort::fetch_snapshot(int64_t& zxid, const TakePiece& take) {
     auto& body = parser.get().body();
     body.data = piece.data();
     body.size = piece.size();
-    error = wait(kAnswerPatience,
-                 [&](auto done) { http::async_read(stream_, buffer_, parser, std::move(done)); });
-    if (error && error != http::error::need_buffer) return lost(error);
+    http::read(stream_, buffer_, parser, error);
+    if (error && error != http::error::need_buffer) return lost(error, true);
     const std::string_view come(piece.data(), piece.size() - body.size);
     if (interrupt::requested()) return shell_.interrupted();
     if (!is_snapshot) {
@@ -140,30 +132,21 @@ ExitCode AdminPort::fetch_snapshot(int64_t& zxid, const TakePiece& take) {
 
 ExitCode AdminPort::restore(uint64_t bytes, const NextPiece& next, int64_t& zxid) {
   if (const ExitCode code = connect(); code != ExitCode::ok) return code;
-  auto request = request_for<http::buffer_body>(http::verb::post, "restore", name_, authorization_);
-  request.content_length(bytes);
-  request.body().more = true;
-  http::request_serializer<http::buffer_body> serializer(request);
+  Error error = send_head("POST", "restore", bytes);
   std::string piece;
-  Error error = wait(kAnswerPatience,
-                     [&](auto done) { http::async_write_header(stream_, serializer, std::move(done)); });
   for (uint64_t sent = 0; !error && sent < bytes;) {
     // A request that breaks off changes nothing.
     if (interrupt::requested()) return shell_.interrupted();
     if (const ExitCode code = next(piece); code != ExitCode::ok) return code;
     sent += piece.size();
-    request.body().data = piece.data();
-    request.body().size = piece.size();
-    request.body().more = sent < bytes;
-    error =
-        wait(kAnswerPatience, [&](auto done) { http::async_write(stream_, serializer, std::move(done)); });
-    if (error == http::error::need_buffer) error = {};
+    error = stream_.write(piece);
   }
   // A server that refuses the request may not read it to its end.
   http::response<http::string_body> answer;
-  const Error unread =
-      wait(kRestorePatience, [&](auto done) { http::async_read(stream_, buffer_, answer, std::move(done)); });
-  if (unread) return lost(error ? error : unread);
+  Error unread;
+  stream_.set_patience(kRestorePatience);
+  http::read(stream_, buffer_, answer, unread);
+  if (unread) return lost(error ? error : unread, true);
   const Json told = Json::parse(answer.body(), nullptr, false);
   const bool is_done = answer.result() == http::status::ok && told.is_object() && told.contains("last_zxid");
   if (!is_done) return refused(answer.result_int(), answer.body());

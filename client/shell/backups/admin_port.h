@@ -3,17 +3,14 @@
 // Failure: each function complains to the shell and returns the exit code.
 #pragma once
 
-#include <boost/asio/io_context.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
-#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
-#include <vector>
 
-#include "client/connect_string.h"
+#include "client/shell/backups/admin_address.h"
+#include "client/shell/backups/admin_stream.h"
 #include "client/shell/shell.h"
 
 namespace paddock::client::shell {
@@ -38,22 +35,22 @@ class AdminPort {
   bool is_out_of_service() const { return is_out_of_service_; }
 
  private:
-  using Error = boost::system::error_code;
+  using Error = AdminStream::Error;
 
-  // Runs one asynchronous operation to its end: `start(handler)`.
-  template <class Start>
-  Error wait(std::chrono::seconds patience, Start start);
   ExitCode connect();
-  ExitCode lost(const Error& error);
+  // The head of a request. `bytes`: of the body that follows.
+  Error send_head(std::string_view method, std::string_view command, uint64_t bytes);
+  // `has_answered`: the server has shown that it speaks as this side does, with TLS or without it.
+  ExitCode lost(const Error& error, bool has_answered);
   ExitCode refused(unsigned status, const std::string& body);
 
   Shell& shell_;
-  std::vector<HostPort> addresses_;
+  AdminAddress address_;
+  TlsContext tls_;  // null: plain HTTP
   std::string authorization_;
   std::string name_;  // of who is asked
   bool is_out_of_service_ = false;
-  boost::asio::io_context io_;
-  boost::beast::tcp_stream stream_{io_};
+  AdminStream stream_;
   boost::beast::flat_buffer buffer_;
 };
 

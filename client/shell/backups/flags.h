@@ -6,7 +6,8 @@
 namespace paddock::client::shell {
 
 inline constexpr FlagSpec kFromFlag{"--from", "DIR", "the whole tree as a backup has it (backup)"};
-inline constexpr FlagSpec kAdminFlag{"--admin", "HOST:PORT",
-                                     "the server's admin port; otherwise 8080 on the hosts of --server"};
+inline constexpr FlagSpec kAdminFlag{
+    "--admin", "HOST:PORT",
+    "the admin port, with https:// in front for TLS; otherwise 8080 on the hosts of --server"};
 
 }  // namespace paddock::client::shell

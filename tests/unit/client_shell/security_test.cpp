@@ -29,8 +29,8 @@ TEST_CASE("a configuration that does not ask for TLS leaves it off, and hosts co
   read_client_configuration("zookeeper.sasl.client=false", security);
   CHECK_FALSE(security.tls);
   CHECK_FALSE(security.any_host);
-  REQUIRE(security.transport());
-  CHECK_FALSE(*security.transport());
+  REQUIRE(security.completed());
+  CHECK_FALSE(security.completed()->tls);
 }
 
 TEST_CASE("the file with a password goes along, to be read when the store is") {
