@@ -23,6 +23,10 @@ enum class PastTask : int32_t {
   // oldest first.
   // The answer's `zxid` is the point that it reaches to, where the next question goes on.
   onward = 5,
+  // Which children each of `paths` had; `names` are whole paths, parent by parent. The answer tells of as
+  // many of the first paths as fit with all their children, and has a node without data for each. If not even
+  // the first one fits it has none: `children` tells of that one in pages.
+  families = 6,
 };
 
 // The point that is asked for is the end of the transaction `at_zxid`. With 0 it is the last one of `at_ms`,
@@ -83,7 +87,7 @@ struct PastAnswer {
   int64_t zxid = 0;         // the point that was asked for; with onward the one that is reached
   int64_t oldest_zxid = 0;  // the history tells of everything behind this transaction,
   int64_t oldest_ms = 0;    // which had happened by this time
-  Vector<PastNode> nodes;   // of the first paths, as many as fit; at least one. Not of changes and moves
+  Vector<PastNode> nodes;   // of the first paths, as many as fit; at least one, but see PastTask
   Vector<Text> names;       // sorted
   Vector<PastChange> changes;
   bool more = false;    // names or changes go on: ask again, behind the last one; with onward behind `zxid`

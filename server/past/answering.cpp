@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <deque>
-#include <map>
+#include <set>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -41,6 +41,13 @@ class Answering {
   }
 
  private:
+  using Names = std::set<std::string>;
+  // Each node has its own children: its ACLs decide whether they are told.
+  struct Followed {
+    Trace trace;
+    Names children;
+  };
+
   Result<PastReach> find_point() {
     const Span span = timeline_.span();
     answer_.oldest_zxid = span.after.value;
@@ -59,14 +66,13 @@ class Answering {
   void begin() {
     for (size_t i = 0; i < question_.paths.size(); ++i) {
       const std::string& path = question_.paths[i];
-      traces_.emplace_back(question_.present[i], reader_);
-      by_path_.emplace(path, &traces_.back());
+      Followed& node = nodes_.emplace_back(Followed{Trace(question_.present[i], reader_), {}});
+      by_path_.emplace(path, &node);
       keys_.push_back(key_of(path));
+      const bool is_hidden = question_.task == PastTask::names && !node.trace.is_visible();
+      if (i < question_.children.size() && !is_hidden)
+        node.children.insert(question_.children[i].begin(), question_.children[i].end());
     }
-    if (question_.task == PastTask::children || question_.task == PastTask::names) {
-      for (const std::string& name : question_.children) children_[name] = true;
-    }
-    if (question_.task == PastTask::names && !traces_.front().is_visible()) children_.clear();
   }
 
   // Whether the way leads through all of the history, and not only back to the point.
@@ -88,27 +94,33 @@ class Answering {
   bool take(const Record& record) {
     if (const auto own = by_path_.find(record.path); own != by_path_.end()) {
       if (tells_changes()) {
-        if (!take_change(record, *own->second)) return false;
+        if (!take_change(record, own->second->trace)) return false;
       } else {
-        own->second->step_back(record.before);
+        own->second->trace.step_back(record.before);
       }
     }
     if (record.path.size() < 2 || record.path.front() != '/') return true;
     const auto parent = by_path_.find(parent_path(record.path));
     if (parent == by_path_.end()) return true;
     take_child(record, *parent->second);
-    if (record.parent) parent->second->step_back(*record.parent);
+    if (record.parent) parent->second->trace.step_back(*record.parent);
     return true;
   }
 
   // The oldest record behind the point decides whether there was such a child.
-  void take_child(const Record& record, const Trace& parent) {
-    if (question_.task == PastTask::children) {
-      children_[std::string(last_component(record.path))] = record.before.has_value();
-    } else if (question_.task == PastTask::names && parent.presence() == Presence::present) {
-      children_[std::string(last_component(record.path))] = true;
-    } else if (question_.task == PastTask::moves && parent.presence() == Presence::present) {
-      children_[std::string(record.path)] = true;
+  void take_child(const Record& record, Followed& parent) {
+    const std::string_view name = last_component(record.path);
+    const bool may_list = parent.trace.presence() == Presence::present;
+    if (question_.task == PastTask::children || question_.task == PastTask::families) {
+      if (record.before) {
+        parent.children.emplace(name);
+      } else {
+        parent.children.erase(std::string(name));
+      }
+    } else if (question_.task == PastTask::names && may_list) {
+      parent.children.emplace(name);
+    } else if (question_.task == PastTask::moves && may_list) {
+      moved_.emplace(record.path);
     }
   }
 
@@ -168,10 +180,14 @@ class Answering {
 
   void finish() {
     if (tells_changes()) return finish_changes();
-    if (question_.task != PastTask::nodes) finish_names();
-    if (question_.task == PastTask::moves) return;
-    for (const Trace& trace : traces_) {
-      client::PastNode node = show(trace, SIZE_MAX);
+    if (question_.task == PastTask::families) return finish_families();
+    if (question_.task == PastTask::moves) return finish_names(moved_);
+    const Followed& first = nodes_.front();
+    const bool has_names = question_.task == PastTask::names || (question_.task == PastTask::children &&
+                                                                 first.trace.presence() == Presence::present);
+    if (has_names) finish_names(first.children);
+    for (const Followed& followed : nodes_) {
+      client::PastNode node = show(followed.trace, SIZE_MAX);
       const size_t size = jute::encoded_size(node);
       if (!answer_.nodes.empty() && bytes_ + size > kAnswerBytes) return;
       bytes_ += size;
@@ -189,16 +205,29 @@ class Answering {
     answer_.more = left_from_ || question_.stretch->has_more;
   }
 
-  void finish_names() {
-    if (question_.task == PastTask::children && traces_.front().presence() != Presence::present) return;
-    for (auto child = children_.upper_bound(question_.after); child != children_.end(); ++child) {
-      if (!child->second) continue;
+  void finish_names(const Names& names) {
+    for (auto name = names.upper_bound(question_.after); name != names.end(); ++name) {
       if (bytes_ > kAnswerBytes) {
         answer_.more = true;
         return;
       }
-      answer_.names.items.emplace_back(child->first);
-      bytes_ += 4 + child->first.size();
+      answer_.names.items.emplace_back(*name);
+      bytes_ += 4 + name->size();
+    }
+  }
+
+  void finish_families() {
+    for (size_t i = 0; i < nodes_.size(); ++i) {
+      const std::string& path = question_.paths[i];
+      auto& [trace, children] = nodes_[i];
+      if (trace.presence() != Presence::present) children.clear();
+      client::PastNode node = show(trace, 0);
+      bytes_ += jute::encoded_size(node);
+      for (const std::string& name : children) bytes_ += 4 + path.size() + 1 + name.size();
+      if (bytes_ > kAnswerBytes) return;
+      answer_.nodes.items.push_back(std::move(node));
+      for (const std::string& name : children)
+        answer_.names.items.emplace_back(child_paths_.emplace_back((path == "/" ? "" : path) + "/" + name));
     }
   }
 
@@ -211,10 +240,11 @@ class Answering {
   const Question& question_;
   const Viewer reader_;
   Zxid point_;
-  std::deque<Trace> traces_;  // of each path
-  std::unordered_map<std::string_view, Trace*> by_path_;
+  std::deque<Followed> nodes_;  // of each path
+  std::unordered_map<std::string_view, Followed*> by_path_;
   std::vector<uint64_t> keys_;
-  std::map<std::string, bool> children_;  // whether there was one
+  Names moved_;                          // whole paths
+  std::deque<std::string> child_paths_;  // the answer has views into them
   client::PastAnswer answer_;
   size_t bytes_ = 0;
   // A change, and what it has views into.

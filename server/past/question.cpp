@@ -3,6 +3,24 @@
 #include "server/past/image.h"
 
 namespace paddock::past {
+namespace {
+
+// The server answers no other client while it copies them: some milliseconds.
+constexpr size_t kMostPresentNames = 50'000;
+
+std::vector<std::string> present_children(const znode::State& state, std::string_view path) {
+  const znode::Tree& tree = state.tree();
+  const znode::NodeIndex node = tree.find(path);
+  std::vector<std::string> names;
+  if (node == znode::kNoNode) return names;
+  names.reserve(static_cast<size_t>(tree.child_count(node)));
+  for (znode::NodeIndex child = tree.first_child(node); child != znode::kNoNode;
+       child = tree.next_sibling(child))
+    names.emplace_back(tree.name(child));
+  return names;
+}
+
+}  // namespace
 
 std::optional<NodeCopy> present_node(const znode::State& state, std::string_view path, size_t data_bytes) {
   const znode::NodeIndex node = state.tree().find(path);
@@ -17,16 +35,21 @@ std::optional<NodeCopy> present_node(const znode::State& state, std::string_view
   return copy;
 }
 
-std::vector<std::string> present_children(const znode::State& state, std::string_view path) {
-  const znode::Tree& tree = state.tree();
-  const znode::NodeIndex node = tree.find(path);
-  std::vector<std::string> names;
-  if (node == znode::kNoNode) return names;
-  names.reserve(static_cast<size_t>(tree.child_count(node)));
-  for (znode::NodeIndex child = tree.first_child(node); child != znode::kNoNode;
-       child = tree.next_sibling(child))
-    names.emplace_back(tree.name(child));
-  return names;
+void add_present_children(Question& question, const znode::State& state) {
+  using client::PastTask;
+  if (question.task == PastTask::children || question.task == PastTask::names)
+    question.children.push_back(present_children(state, question.paths.front()));
+  if (question.task != PastTask::families) return;
+  size_t names = 0;
+  for (size_t i = 0; i < question.paths.size(); ++i) {
+    if (question.present[i]) names += static_cast<size_t>(question.present[i]->child_count);
+    if (i > 0 && names > kMostPresentNames) {
+      question.paths.resize(i);
+      question.present.resize(i);
+      return;
+    }
+    question.children.push_back(present_children(state, question.paths[i]));
+  }
 }
 
 void add_present_nodes(Question& question, const znode::State& state) {

@@ -28,7 +28,6 @@ struct NodeCopy {
 
 // With the first `data_bytes` of the data. Nothing: there is no such node.
 std::optional<NodeCopy> present_node(const znode::State& state, std::string_view path, size_t data_bytes);
-std::vector<std::string> present_children(const znode::State& state, std::string_view path);
 
 // The part of the history that one answer to PastTask::onward covers. A first look finds it, and the nodes
 // that it names. Then the replica copies these, and a second look tells how they have changed.
@@ -52,10 +51,14 @@ struct Question {
   Zxid now;                                      // the present is that behind this transaction
   std::vector<std::string> paths;                // at least one
   std::vector<std::optional<NodeCopy>> present;  // of each path
-  std::vector<std::string> children;             // of the first path, where they are asked for
+  std::vector<std::vector<std::string>> children;  // of the first paths, where they are asked for
   std::shared_ptr<const Piece> rest;             // of the recorder
   std::optional<Stretch> stretch = std::nullopt;
 };
+
+// Copies the names of the children that the task needs. With PastTask::families the question loses the paths
+// whose children would keep the server busy for too long; the first one always stays.
+void add_present_children(Question& question, const znode::State& state);
 
 // Copies the nodes that a stretch names. If they hold too much the stretch becomes shorter, by whole
 // transactions; one is always left.

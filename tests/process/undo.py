@@ -5,6 +5,7 @@
 """
 import bisect
 import itertools
+import json
 import os
 import pty
 import random
@@ -124,6 +125,33 @@ class Asked(OneServer):
             self.assertEqual(self.ask(text=f"{for_ann}get --at {open_then} /secret\n"), "open for a moment\n")
             self.assertIn("Changes are left out", self.run_paddock("history", "/secret")[2])
             self.run_paddock(text=for_ann + "delete /secret\n")  # and the same again
+
+    def test_a_difference_is_told_that_lies_far_into_long_data(self):
+        session = Session(self.server.address)
+        values = ["x" * 900_000 + f"-{number}" for number in range(8)]
+        session.call("create", create_body("/long", b""))
+        for _ in pipelined(session, (("setData", set_body("/long", value.encode())) for value in values)):
+            pass
+        session.close()
+        self.assertRegex(self.ask("history", "-r", "-n", "1", "/"), r'set /long \.\.\."x+-6" -> \.\.\."x+-7" by')
+        told = [json.loads(line)["after"]["data"] for line in self.ask("-o", "json", "history", "/long").splitlines()]
+        self.assertTrue(told == [*reversed(values), ""], "JSON has the whole data of every version")
+
+    def test_a_tree_takes_a_few_questions_for_each_level_and_not_one_for_each_parent(self):
+        session = Session(self.server.address)
+        paths = ["/topics"] + [f"/topics/{topic}{below}" for topic in range(300) for below in ("", "/0", "/0/state")]
+        # No answer has room for this family together with others.
+        paths += ["/topics/7/" + letter * 900_000 for letter in "abcde"]
+        for _ in pipelined(session, (("create", create_body(path, b"")) for path in paths)):
+            pass
+        before = hex(zxid_of(session))
+        session.close()
+        listed = self.ask("ls", "-R", "/topics")
+        self.ask("deleteall", "/topics")
+        received = int(self.server.srvr("Received"))
+        told = self.ask("ls", "-R", "--at", before, "/topics")
+        self.assertTrue(sorted(told.splitlines()) == sorted(listed.splitlines()), "the same paths")
+        self.assertLess(int(self.server.srvr("Received")) - received, 100)
 
     def test_what_cannot_be_told_is_refused_with_the_reason(self):
         self.ask("create", "/a", "x")

@@ -1,6 +1,8 @@
 #include "client/shell/commands/versions.h"
 
 #include <algorithm>
+#include <limits>
+#include <map>
 #include <unordered_set>
 #include <utility>
 
@@ -17,7 +19,7 @@ constexpr int64_t kChangesShown = 100;
 // So much equal text is shown around a difference.
 constexpr size_t kContext = 16;
 constexpr size_t kTextShown = 200;
-// The differences need so much of a node's data, and of all nodes that are asked for together.
+// The search for the newest changes takes so much of a node's data, and of all nodes of one question.
 constexpr size_t kDataBytes = 64 << 10;
 constexpr size_t kAllDataBytes = 4 << 20;
 
@@ -139,10 +141,9 @@ ExitCode known_paths(Shell& shell, const std::string& root, std::vector<std::str
   paths = present_paths(shell, root);
   std::unordered_set<std::string> known(paths.begin(), paths.end());
   for (size_t first = 0; first < paths.size();) {
-    const auto begin = paths.begin() + static_cast<ptrdiff_t>(first);
     PastQuery query;
     query.task = PastTask::moves;
-    query.paths.assign(begin, begin + static_cast<ptrdiff_t>(paths_at_once(paths, first)));
+    query.paths = paths_at_once(paths, first);
     first += query.paths.size();
     bool has_more = true;
     while (has_more) {
@@ -178,6 +179,39 @@ ExitCode read_changes(Shell& shell, const std::vector<std::string>& paths, size_
     if (!changes.empty()) query.before_zxid = changes.back().zxid;
     if (interrupt::requested()) return shell.interrupted();
   } while (view.more && changes.size() < most);
+  return ExitCode::ok;
+}
+
+bool is_cut(const NodeVersion& version) {
+  return version.data && std::ssize(*version.data) < version.stat.data_length;
+}
+
+// read_changes() gets only the beginning of long data, and the difference may lie behind it.
+ExitCode complete_data(Shell& shell, std::vector<NodeChange>& changes) {
+  std::map<std::string, std::map<int64_t, NodeChange*>> cut;  // by path and zxid
+  for (NodeChange& change : changes) {
+    if (is_cut(change.before) || is_cut(change.after)) cut[change.path][change.zxid] = &change;
+  }
+  for (auto& [path, left] : cut) {
+    PastQuery query;
+    query.task = PastTask::changes;
+    query.paths = {path};
+    query.data_bytes = std::numeric_limits<int32_t>::max();
+    while (!left.empty()) {
+      if (interrupt::requested()) return shell.interrupted();
+      const int64_t newest = left.rbegin()->first;
+      query.before_zxid = newest + 1;
+      PastView view;
+      if (const ExitCode code = ask_past(shell, query, view); code != ExitCode::ok) return code;
+      for (NodeChange& whole : view.changes) {
+        if (const auto found = left.extract(whole.zxid)) *found.mapped() = std::move(whole);
+      }
+      // An ACL has hidden the change meanwhile, or the history has dropped it.
+      if (left.erase(newest) > 0)
+        shell.complain(
+            fmt::format("{} at {}: only the beginning of the data is known", path, hex_text(newest)));
+    }
+  }
   return ExitCode::ok;
 }
 
@@ -225,16 +259,16 @@ ExitCode tell_history(Shell& shell, const Arguments& arguments) {
   }
   std::vector<NodeChange> changes;
   bool hidden = false;
-  for (size_t first = 0, count = 0; first < paths.size(); first += count) {
-    count = paths_at_once(paths, first);
-    const auto begin = paths.begin() + static_cast<ptrdiff_t>(first);
-    const std::vector<std::string> some(begin, begin + static_cast<ptrdiff_t>(count));
+  for (size_t first = 0; first < paths.size();) {
+    const std::vector<std::string> some = paths_at_once(paths, first);
+    first += some.size();
     if (const ExitCode code = read_changes(shell, some, *most, changes, hidden); code != ExitCode::ok)
       return code;
   }
   std::stable_sort(changes.begin(), changes.end(),
                    [](const NodeChange& a, const NodeChange& b) { return a.zxid > b.zxid; });
   if (changes.size() > *most) changes.resize(*most);
+  if (const ExitCode code = complete_data(shell, changes); code != ExitCode::ok) return code;
   for (const NodeChange& change : changes) show_change(shell, change);
   if (hidden)
     shell.complain("Changes are left out: the ACLs since then do not let you read the node of that time");

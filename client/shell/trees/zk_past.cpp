@@ -42,10 +42,9 @@ ExitCode refuse_reach(Shell& shell, const PastView& view) {
 ExitCode read_level(Shell& shell, const PastPoint& point, const std::vector<std::string>& paths,
                     std::vector<PastFound>& found) {
   for (size_t first = 0; first < paths.size();) {
-    const auto begin = paths.begin() + static_cast<ptrdiff_t>(first);
     PastQuery query;
     query.at = point;
-    query.paths.assign(begin, begin + static_cast<ptrdiff_t>(paths_at_once(paths, first)));
+    query.paths = paths_at_once(paths, first);
     PastView view;
     if (const ExitCode code = ask_past(shell, std::move(query), view); code != ExitCode::ok) return code;
     if (view.nodes.empty()) return shell.refuse(ErrorCode::marshalling_error, paths[first]);
@@ -58,6 +57,33 @@ ExitCode read_level(Shell& shell, const PastPoint& point, const std::vector<std:
   return ExitCode::ok;
 }
 
+// The paths of the children that these nodes had. Each question costs the server a walk back to the point,
+// so one question names many parents.
+ExitCode list_level(Shell& shell, const PastPoint& point, const std::vector<std::string>& parents,
+                    std::vector<std::string>& found) {
+  bool knows_families = true;
+  for (size_t first = 0; first < parents.size();) {
+    if (interrupt::requested()) return shell.interrupted();
+    if (knows_families) {
+      PastQuery query;
+      query.task = PastTask::families;
+      query.at = point;
+      query.paths = paths_at_once(parents, first);
+      const Outcome<PastView> view = try_past(shell, std::move(query));
+      knows_families = view.err != ErrorCode::bad_arguments;  // an earlier version does not
+      found.insert(found.end(), view.value.names.begin(), view.value.names.end());
+      first += view.value.nodes.size();
+      if (!view.value.nodes.empty()) continue;
+    }
+    // This question has pages for a large family, and says why if there is no answer.
+    const std::string& parent = parents[first++];
+    Children children;
+    if (const ExitCode code = children_at(shell, point, parent, children); code != ExitCode::ok) return code;
+    for (const std::string& name : children.names) found.push_back(join_path(parent, name));
+  }
+  return ExitCode::ok;
+}
+
 }  // namespace
 
 int64_t clock_ms() {
@@ -65,12 +91,12 @@ int64_t clock_ms() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(since_1970).count();
 }
 
-size_t paths_at_once(const std::vector<std::string>& paths, size_t first) {
+std::vector<std::string> paths_at_once(const std::vector<std::string>& paths, size_t first) {
+  std::vector<std::string> some;
   size_t bytes = 0;
-  size_t count = 0;
-  for (; first + count < paths.size() && count < kMostPastPaths && bytes < kPathBytes; ++count)
-    bytes += 4 + paths[first + count].size();
-  return count;
+  for (size_t i = first; i < paths.size() && some.size() < kMostPastPaths && bytes < kPathBytes; ++i)
+    bytes += 4 + some.emplace_back(paths[i]).size();
+  return some;
 }
 
 Outcome<PastView> try_past(Shell& shell, PastQuery query) {
@@ -147,14 +173,13 @@ ExitCode tree_at(Shell& shell, const PastPoint& point, const std::string& root, 
   while (!level.empty()) {
     const size_t known = tree.nodes.size();
     if (const ExitCode code = read_level(shell, fixed, level, tree.nodes); code != ExitCode::ok) return code;
-    level.clear();
+    std::vector<std::string> parents;
     for (size_t i = known; i < tree.nodes.size(); ++i) {
       const auto& [path, node] = tree.nodes[i];
-      if (node.presence != Presence::present || node.stat.num_children == 0) continue;
-      Children children;
-      if (const ExitCode code = children_at(shell, fixed, path, children); code != ExitCode::ok) return code;
-      for (const std::string& name : children.names) level.push_back(join_path(path, name));
+      if (node.presence == Presence::present && node.stat.num_children > 0) parents.push_back(path);
     }
+    level.clear();
+    if (const ExitCode code = list_level(shell, fixed, parents, level); code != ExitCode::ok) return code;
   }
   std::sort(tree.nodes.begin(), tree.nodes.end(),
             [](const PastFound& a, const PastFound& b) { return tree_less(a.path, b.path); });

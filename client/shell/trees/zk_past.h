@@ -20,8 +20,8 @@ inline constexpr FlagSpec kAtFlag{
 ExitCode ask_past(Shell& shell, PastQuery query, PastView& view);
 // The same, without a word about what goes wrong.
 Outcome<PastView> try_past(Shell& shell, PastQuery query);
-// How many of the paths from `first` on go into one request.
-size_t paths_at_once(const std::vector<std::string>& paths, size_t first);
+// The paths from `first` on, as many as go into one request.
+std::vector<std::string> paths_at_once(const std::vector<std::string>& paths, size_t first);
 
 // Now, since 1970.
 int64_t clock_ms();

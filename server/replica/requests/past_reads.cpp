@@ -47,7 +47,7 @@ void PastReads::ask(ClientConnection& connection, const Asked& asked, std::strin
 }
 
 ErrorCode PastReads::begin(const client::PastRequest& request, past::Question& question) const {
-  const bool is_known = request.task >= 0 && request.task <= static_cast<int32_t>(PastTask::onward);
+  const bool is_known = request.task >= 0 && request.task <= static_cast<int32_t>(PastTask::families);
   const size_t paths = request.paths.size();
   if (!is_known || paths == 0 || paths > client::kMostPastPaths || request.data_bytes < 0 ||
       request.at_zxid < 0 || request.at_ms < 0 || request.before_zxid < 0) {
@@ -81,8 +81,7 @@ ErrorCode PastReads::begin(const client::PastRequest& request, past::Question& q
     question.present.push_back(past::present_node(*replica_.state, path, data_bytes));
     if (const auto& node = question.present.back(); node && node->data) bytes += node->data->size();
   }
-  if (question.task == PastTask::children || question.task == PastTask::names)
-    question.children = past::present_children(*replica_.state, question.paths.front());
+  past::add_present_children(question, *replica_.state);
   return ErrorCode::ok;
 }
 

@@ -24,6 +24,21 @@ void check_told(World& world, const std::string& path, Zxid at) {
   CHECK(node.answer.nodes.items[0].stat == expected->second.stat);
 }
 
+void check_families(World& world, Zxid at) {
+  const std::vector<std::string> parents = {"/", "/n0", "/n1", "/n2", "/n3"};
+  std::vector<std::string> expected;
+  for (const std::string& parent : parents) {
+    const auto node = world.past.at(at).find(parent);
+    if (node == world.past.at(at).end()) continue;
+    for (const std::string& name : node->second.children)
+      expected.push_back((parent == "/" ? "" : parent) + "/" + name);
+  }
+  const Told told = world.ask(world.question(PastTask::families, parents, at, user("ann")));
+  CAPTURE(at.value);
+  CHECK(told.answer.nodes.size() == parents.size());
+  CHECK(told.names() == expected);
+}
+
 // One step of somebody who creates, changes and deletes below /a, and whose sessions end.
 void step(World& world, Random& random) {
   const auto& now = world.past.rbegin()->second;
@@ -57,6 +72,7 @@ TEST_CASE("every node is told as it was behind every transaction, stat for stat"
     const std::string top = "/n" + std::to_string(random.below(4));
     check_told(world, random.one_in(2) ? top : top + "/n" + std::to_string(random.below(4)), at);
     if (random.one_in(10)) check_told(world, "/", at);
+    if (random.one_in(5)) check_families(world, at);
   }
 }
 
@@ -156,6 +172,55 @@ TEST_CASE("the children of a node are told to who may read it since then") {
     if (task == PastTask::children) CHECK(told.presence() == Presence::hidden);
     CHECK(told.names().empty());
     CHECK(world.ask(task, "/a", with_child, user("ann")).names() == std::vector<std::string>{"b"});
+  }
+}
+
+TEST_CASE("the right to list one node tells no child of another node in the same question") {
+  World world;
+  for (const char* path : {"/open", "/open/a", "/closed"}) world.create(path, "");
+  world.set_acl("/closed", only("ann"));
+  const Zxid at = world.create("/closed/secret", "");
+  world.remove("/closed/secret");
+  const auto told = [&](PastTask task, const char* who) {
+    return world.ask(world.question(task, {"/open", "/closed"}, at, user(who))).names();
+  };
+  using Names = std::vector<std::string>;
+  CHECK(told(PastTask::children, "eve") == Names{"a"});
+  CHECK(told(PastTask::names, "eve") == Names{"a"});
+  CHECK(told(PastTask::families, "eve") == Names{"/open/a"});
+  CHECK(told(PastTask::families, "ann") == Names{"/open/a", "/closed/secret"});
+}
+
+TEST_CASE("an answer holds whole families, and none behind one that does not fit") {
+  World world;
+  for (const char* path : {"/small", "/small/a", "/large", "/last", "/last/b"}) world.create(path, "");
+  for (const char letter : {'a', 'b', 'c', 'd', 'e'})
+    world.create("/large/" + std::string(900'000, letter), "");
+  const Told first =
+      world.ask(world.question(PastTask::families, {"/small", "/large", "/last"}, {}, user("ann")));
+  CHECK(first.answer.nodes.size() == 1);
+  CHECK(first.names() == std::vector<std::string>{"/small/a"});
+  const Told second = world.ask(world.question(PastTask::families, {"/large", "/last"}, {}, user("ann")));
+  CHECK(second.answer.nodes.empty());
+  CHECK(second.answer.names.empty());
+}
+
+TEST_CASE("a question about families copies a bounded number of names, but those of its first node always") {
+  World world;
+  for (const char* path : {"/small", "/small/a", "/large"}) world.create(path, "");
+  std::vector<std::string> creations(50'001);
+  txn::MultiTxn multi;
+  for (size_t i = 0; i < creations.size(); ++i) {
+    const std::string path = "/large/" + std::to_string(i);
+    creations[i] = txn::encode_body(txn::CreateTxn{path, "", kOpen, false, -1});
+    multi.txns.items.push_back({static_cast<int32_t>(client::OpCode::create), creations[i]});
+  }
+  world.commit(client::OpCode::multi, multi);
+  for (const std::vector<std::string>& paths :
+       {std::vector<std::string>{"/small", "/large"}, std::vector<std::string>{"/large", "/small"}}) {
+    const Question question = world.question(PastTask::families, paths, {}, user("ann"));
+    CHECK(question.paths == std::vector<std::string>{paths.front()});
+    CHECK(question.children.size() == 1);
   }
 }
 

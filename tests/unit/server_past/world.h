@@ -100,8 +100,8 @@ class World {
     question.data_bytes = 1000;
     question.rest = recorder.rest();
     for (const std::string& path : paths) question.present.push_back(present_node(*state, path, SIZE_MAX));
-    question.children = present_children(*state, paths.front());
     question.paths = std::move(paths);
+    add_present_children(question, *state);
     return question;
   }
   Timeline timeline(const Question& question) {
