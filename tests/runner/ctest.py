@@ -8,6 +8,7 @@ import os
 import re
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
@@ -38,17 +39,29 @@ def named(names):
 
 
 class Ctest:
-    def __init__(self, jobs=None):
+    def __init__(self, jobs=None, build=BUILD):
+        self.build = build
         self.jobs = jobs or os.cpu_count()
         self.seconds = {}  # of each test that ran
         self.failed = {}  # name -> how
         self.skipped = []
         self.tried_again = []
+        self.cut_off = []
 
-    def run(self, choice):
-        """True if all passed; `choice`: arguments of ctest."""
-        failed = self._run_once([*choice, "--parallel", str(self.jobs)])
+    def run(self, choice, deadline=None):
+        """True if none failed. `choice`: arguments of ctest. `deadline`: seconds since 1970, and still ahead.
+
+        At the deadline ctest ends the tests that run. Such a test has no verdict, unless it has found something out by then.
+        """
+        # ctest takes whole seconds, and its timer may be early by a little.
+        stop = ["--stop-time", time.strftime("%H:%M:%S", time.localtime(deadline + 2))] if deadline else []
+        failed = self._run_once([*choice, "--parallel", str(self.jobs), *stop])
+        is_late = deadline and time.time() >= deadline
         for name, (status, output) in failed.items():
+            if is_late and status == "Timeout" and ran_out_of_patience(status, output):
+                self.cut_off.append(name)
+                del self.seconds[name]
+                continue
             if os.environ.get("CI") and ran_out_of_patience(status, output):
                 print(f"{name} ran out of patience: once more, alone", flush=True)
                 self.tried_again.append(name)
@@ -60,7 +73,7 @@ class Ctest:
 
     def _run_once(self, arguments):
         """{name: (how it failed, what it said)}; what a failed test said is shown."""
-        command = ["ctest", "--test-dir", str(BUILD), "--output-on-failure", "--no-tests=error", *arguments]
+        command = ["ctest", "--test-dir", str(self.build), "--output-on-failure", "--no-tests=error", *arguments]
         process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")
         failed, current = {}, None
         for line in process.stdout:
@@ -77,6 +90,7 @@ class Ctest:
                     current = failed[name] = [status, []]
             elif current:
                 current[1].append(line)
+        process.stdout.close()
         if process.wait() != 0 and not failed:
             failed["ctest"] = [f"ended with {process.returncode}", []]
         return {name: (status, "".join(said)) for name, (status, said) in failed.items()}
@@ -88,6 +102,8 @@ class Ctest:
             print(f"\nskipped, for what they need is not here: {' '.join(self.skipped)}")
         if self.tried_again:
             print(f"\nran out of patience once: {' '.join(self.tried_again)}")
+        if self.cut_off:
+            print(f"\nwithout a verdict, for the time was over: {' '.join(self.cut_off)}")
         for name, status in self.failed.items():
             print(f"\nFAILED: {name} ({status})")
         if not self.failed:

@@ -7,15 +7,17 @@ The order follows from the commit, so that a failure is met again in a fresh clo
 import argparse
 import hashlib
 import re
+import subprocess
 import sys
 import time
 
 from change import changed_files, git
-from ctest import Ctest, named, tests
-from run import build
+from ctest import TOP, Ctest, named, tests
 
 ALWAYS = "new_files_tidy"  # at once over if there are no new files
 AT_ONCE = 6  # tests that ctest gets together: it runs as many side by side as there are processors
+LEAST_S = 30  # with less time left nothing more begins
+TIMED_OUT = 124  # the exit code of timeout(1)
 # Changed files and the tests that they put at risk, besides the tests whose own program has changed.
 TOUCHES = [
     (r"client/shell|client/tools|docs/shell\.md", r"shell_"),
@@ -60,28 +62,39 @@ def due(known, changed, tree):
     return sorted(names, key=lambda name: (name != ALWAYS, not is_touched(name, known[name][0], changed), rank(name)))
 
 
+def builds_until(deadline):
+    """Builds the programs of the long tests. False: on a slow machine the time is over first."""
+    left_s = deadline - time.time()
+    if left_s < LEAST_S:
+        return False
+    built = subprocess.run(["timeout", f"{left_s:.0f}", TOP / "scripts/build", "release"], check=False)
+    if built.returncode != TIMED_OUT:
+        built.check_returncode()
+    return built.returncode == 0
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--minutes", type=float, required=True)
     parser.add_argument("--list", action="store_true", help="only say what would run")
     options = parser.parse_args()
-    deadline = time.monotonic() + options.minutes * 60
-    if not options.list and options.minutes > 0:  # on a slow machine the quick tests have taken all the time
-        build("release")
+    deadline = time.time() + options.minutes * 60
     tree = git("rev-parse", "HEAD^{tree}")
-    names = due(tests(), changed_files(), tree)
+    order = due(tests(), changed_files(), tree)
     print(f"the long tests that are due for {tree[:10] or 'a tree without git'}, as far as the time reaches:\n  " +
-          "\n  ".join(names), flush=True)
+          "\n  ".join(order), flush=True)
     if options.list:
         return 0
     run = Ctest()
-    names.remove(ALWAYS)
     run.run(named([ALWAYS]))
-    while names and time.monotonic() < deadline:
-        now, names = names[:AT_ONCE], names[AT_ONCE:]
-        run.run(named(now))
-    if names:
-        print(f"\nnot reached: {' '.join(names)}")
+    names = [name for name in order if name != ALWAYS]
+    is_built = builds_until(deadline)
+    while is_built and names and time.time() + LEAST_S < deadline:
+        run.run(named(names[:AT_ONCE]), deadline)
+        names = names[AT_ONCE:]
+    left = [name for name in order if name not in run.seconds]
+    if left:
+        print(f"\nnot reached: {' '.join(left)}")
     run.print_summary()
     return 1 if run.failed else 0
 

@@ -1,9 +1,14 @@
 #!/usr/bin/python3
 """What may be tried again, and what is due."""
+import contextlib
+import io
+import tempfile
+import time
 import unittest
+from pathlib import Path
 
 from change import git
-from ctest import RESULT, ran_out_of_patience
+from ctest import RESULT, Ctest, ran_out_of_patience
 from lint import source_with
 from share import due
 
@@ -40,6 +45,23 @@ class Patience(unittest.TestCase):
         self.assertFalse(ran_out_of_patience("Exception: SegFault", TOO_LATE))
         self.assertFalse(ran_out_of_patience("Timeout", "log.cpp:7: CHECK failed: zxid > last"))
         self.assertFalse(ran_out_of_patience("Timeout", "ERROR: AddressSanitizer: heap-use-after-free"))
+
+
+class Deadline(unittest.TestCase):
+    def run_until_soon(self, script):
+        with tempfile.TemporaryDirectory() as build, contextlib.redirect_stdout(io.StringIO()):
+            Path(build, "CTestTestfile.cmake").write_text(f'add_test(endless sh -c "{script}; exec tail -f /dev/null")\n')
+            run = Ctest(build=build)
+            run.run([], time.time() + 4)
+        return run
+
+    def test_a_test_that_runs_at_the_deadline_ends_without_a_verdict(self):
+        run = self.run_until_soon("true")
+        self.assertEqual((run.failed, run.cut_off, run.seconds), ({}, ["endless"], {}))
+
+    def test_the_deadline_hides_nothing_that_a_test_has_found_out(self):
+        run = self.run_until_soon("echo LOST: /a")
+        self.assertEqual((run.failed, run.cut_off), ({"endless": "Timeout"}, []))
 
 
 KNOWN = {
