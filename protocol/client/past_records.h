@@ -87,8 +87,8 @@ struct PastAnswer {
   int64_t zxid = 0;         // the point that was asked for; with onward the one that is reached
   int64_t oldest_zxid = 0;  // the history tells of everything behind this transaction,
   int64_t oldest_ms = 0;    // which had happened by this time
-  Vector<PastNode> nodes;   // of the first paths, as many as fit; at least one, but see PastTask
-  Vector<Text> names;       // sorted
+  Vector<PastNode> nodes;   // of the first paths, as many as fit. Not of changes and moves
+  Vector<Text> names;       // sorted; with families, for each parent by itself
   Vector<PastChange> changes;
   bool more = false;    // names or changes go on: ask again, behind the last one; with onward behind `zxid`
   bool hidden = false;  // changes that ACLs hide were left out

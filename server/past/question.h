@@ -48,11 +48,11 @@ struct Question {
   size_t data_bytes = 0;
   std::shared_ptr<const znode::Identities> who;
 
-  Zxid now;                                      // the present is that behind this transaction
-  std::vector<std::string> paths;                // at least one
-  std::vector<std::optional<NodeCopy>> present;  // of each path
+  Zxid now;                                        // the present is that behind this transaction
+  std::vector<std::string> paths;                  // at least one
+  std::vector<std::optional<NodeCopy>> present;    // of each path
   std::vector<std::vector<std::string>> children;  // of the first paths, where they are asked for
-  std::shared_ptr<const Piece> rest;             // of the recorder
+  std::shared_ptr<const Piece> rest;               // of the recorder
   std::optional<Stretch> stretch = std::nullopt;
 };
 

@@ -59,6 +59,7 @@ ExitCode AdminPort::begin(const Arguments& arguments) {
 ExitCode AdminPort::connect() {
   std::string why;
   stream_.set_patience(kAnswerPatience);
+  buffer_.reserve(kPieceBytes);  // or Beast reads 512 bytes at a time
   for (const HostPort& host : address_.hosts) {
     buffer_.clear();
     name_ = to_string(host);
