@@ -22,14 +22,9 @@ def main(arguments, marker):
     if not arguments:
         build("release", *QUICK_TARGETS)
         choice = ["-L", "quick"]
-    elif arguments == ["--all"]:
-        build("release")
-        build("asan", "unit_tests", "fuzzers")
-        build("tsan", "threaded_tests")
-        choice = []
     else:
         build("release")
-        choice = arguments
+        choice = [] if arguments == ["--all"] else arguments
     print(f"built in {(time.monotonic() - started) / 60:.1f} minutes", flush=True)
     run = Ctest(LONG_TESTS_AT_ONCE * os.cpu_count() if arguments == ["--all"] else None)
     passed = run.run(choice)

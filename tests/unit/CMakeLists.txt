@@ -1,11 +1,23 @@
 add_custom_target(unit_tests)      # all of them, and nothing else: what the asan preset builds
 add_custom_target(threaded_tests)  # of rooms that start threads: what the tsan preset builds
 
+# A run of all tests builds with the sanitizers while the other tests wait for timers and disks, and gives way to them.
+function(paddock_sanitized_build sanitizer)
+  if(NOT PADDOCK_SANITIZE)
+    add_test(NAME ${sanitizer}_build WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}"
+      COMMAND nice -n 19 flock build/${sanitizer}.lock scripts/build ${sanitizer} --target ${ARGN})
+    set_tests_properties(${sanitizer}_build PROPERTIES LABELS "sanitizer;setup" TIMEOUT 14400 RESOURCE_LOCK sanitized_build)
+  endif()
+endfunction()
+paddock_sanitized_build(asan unit_tests fuzzers)
+paddock_sanitized_build(tsan threaded_tests)
+
 # The same program under a sanitizer, built when it is run: `scripts/test` builds only what it needs.
 function(paddock_sanitized_test sanitizer name)
   if(NOT PADDOCK_SANITIZE)
     add_test(NAME ${sanitizer}_${name} COMMAND "${CMAKE_SOURCE_DIR}/tests/runner/sanitized" ${sanitizer} test_${name})
-    set_tests_properties(${sanitizer}_${name} PROPERTIES LABELS sanitizer TIMEOUT 1800 PROCESSORS 2)
+    set_tests_properties(${sanitizer}_${name} PROPERTIES LABELS sanitizer TIMEOUT 1800 PROCESSORS 2
+      DEPENDS ${sanitizer}_build)
   endif()
 endfunction()
 
