@@ -82,6 +82,7 @@ void no_changes(const Arguments& arguments) {
   Session s(arguments.servers);
   step("a server that keeps no history says so, and the session goes on");
   expect_error(ErrorCode::unimplemented, Followed(s, "/", 1).next());
+  s.wait_connections(2);  // Apache ZooKeeper closes the connection of a request that it does not know
   expect(s.is_there("/"), "the session goes on");
 }
 
