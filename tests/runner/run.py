@@ -12,18 +12,18 @@ QUICK_TARGETS = ["paddockd", "paddock", "unit_tests", "quick_programs"]
 LONG_TESTS_AT_ONCE = 2  # for each processor: most of them wait for timers and disks
 
 
-def build(preset, *targets):
-    subprocess.run([TOP / "scripts/build", preset, *(["--target", *targets] if targets else [])], check=True)
+def build(*targets):
+    subprocess.run([TOP / "scripts/build", "release", *(["--target", *targets] if targets else [])], check=True)
 
 
 def main(arguments, marker):
     """`marker`: a file that is older than all that is compiled now."""
     started = time.monotonic()
     if not arguments:
-        build("release", *QUICK_TARGETS)
+        build(*QUICK_TARGETS)
         choice = ["-L", "quick"]
     else:
-        build("release")
+        build()
         choice = [] if arguments == ["--all"] else arguments
     print(f"built in {(time.monotonic() - started) / 60:.1f} minutes", flush=True)
     run = Ctest(LONG_TESTS_AT_ONCE * os.cpu_count() if arguments == ["--all"] else None)
