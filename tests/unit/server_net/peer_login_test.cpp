@@ -97,7 +97,7 @@ TEST_CASE("SASL: whoever speaks first, each of two servers hears the other, with
   two.until([&] { return !two.server(3 - first).heard.empty(); });
   two.send(3 - first);
   two.until_heard();
-  CHECK(two.one.remarks + two.two.remarks == "");
+  CHECK(two.one.complaints + two.two.complaints == "");
 }
 
 TEST_CASE("SASL: servers that are one step of a change apart hear each other") {

@@ -23,7 +23,7 @@ Security speaking(Loop& loop, bool dials, bool accepts_plain) {
   return secured(loop, options);
 }
 
-// Servers 1 and 2, which know each other, each election_with what it is told of TLS.
+// Servers 1 and 2, which know each other, each with what it is told of TLS.
 struct TwoSecure : Loop {
   TwoSecure(const Issued& first, const Issued& second) {
     begin(secured(*this, first), secured(*this, second));
@@ -62,11 +62,11 @@ TEST_CASE("TLS: whoever speaks first, each of two servers hears the other, on on
   two.until([&] { return two.server(first).heard == std::vector<Heard>{{second, second, 1}}; });
   CHECK(two.server(first).events == fmt::format("up {};", second));
   CHECK(two.server(second).events == fmt::format("up {};", first));
-  CHECK(two.server(1).remarks + two.server(2).remarks == "");
+  CHECK(two.server(1).complaints + two.server(2).complaints == "");
 }
 
-// plain, portUnification, sslQuorum election_with portUnification, sslQuorum: each step of the way
-// understands the one before it.
+// plain, portUnification, sslQuorum with portUnification, sslQuorum: each step of the way understands the one
+// before it.
 TEST_CASE("TLS: servers that are one step of a change apart hear each other") {
   TwoSecure two;
   const int step = GENERATE(1, 2, 3);
@@ -113,20 +113,19 @@ TEST_CASE("TLS: a server whose certificate is for another host is nobody, whoeve
   CHECK(two.two->events == "");
 }
 
-TEST_CASE(
-    "TLS: who dials election_with a certificate that is refused learns why once, and dials ever more "
-    "seldom") {
+TEST_CASE("TLS: who dials with a certificate that is refused learns why once, and dials ever more seldom") {
   TwoSecure two(peer_keys().here, peer_keys().forged);
   const std::string& events = two.two->events;
   const auto began = steady_clock::now();
   two.until([&] {
     if (!events.ends_with("up 1;")) two.send(2);
-    return steady_clock::now() - began > std::chrono::milliseconds(600);
+    return std::count(events.begin(), events.end(), 'd') == 3;
   });
+  CHECK(steady_clock::now() - began >=
+        std::chrono::milliseconds(100 + 200));  // the rests between three dials
   CHECK_THAT(two.two->remarks, Contains("server 1 cannot be reached: ") && Contains("alert") &&
                                    Contains("see ssl.quorum.keyStore here"));
   CHECK(std::count(two.two->remarks.begin(), two.two->remarks.end(), ';') == 2);
-  CHECK(std::count(events.begin(), events.end(), 'u') <= 3);  // now, 100 ms and 300 ms later
   CHECK(two.one->heard.empty());
 }
 
