@@ -1,5 +1,7 @@
 #include "tests/disks/faulty_env.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <atomic>
 
@@ -443,6 +445,15 @@ std::vector<uint64_t> FaultyEnv::unsynced() const {
     }
   }
   return {numbers.begin(), numbers.end()};
+}
+
+size_t FaultyEnv::fingerprint() const {
+  std::lock_guard guard(disk_->mutex);
+  const std::hash<std::string> hash;
+  std::string listing;
+  for (const std::string& directory : disk_->directories) listing += directory + "/\n";
+  for (const auto& [path, inode] : disk_->now) listing += fmt::format("{} {}\n", path, hash(inode->now));
+  return hash(listing);
 }
 
 std::string FaultyEnv::content(const std::string& path) const {

@@ -81,6 +81,8 @@ class FaultyEnv : public Env {
   std::unique_ptr<FaultyEnv> after_crash(const Fate& fate) const;
   // The numbers of the operations that are not durable now.
   std::vector<uint64_t> unsynced() const;
+  // A hash of all names and bytes that a reader finds now.
+  size_t fingerprint() const;
 
   // For tests that look at or damage bytes. Requires: the file exists.
   std::string content(const std::string& path) const;

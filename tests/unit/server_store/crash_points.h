@@ -2,6 +2,10 @@
 // unsynced operation alone lost or alone kept, random subsets of sectors, torn sectors.
 #pragma once
 
+#include <set>
+#include <string>
+#include <utility>
+
 #include "tests/disks/faulty_env.h"
 
 namespace paddock::store {
@@ -27,5 +31,18 @@ size_t for_each_crash(const FaultyEnv& env, Check check) {
   for (uint64_t seed = 0; seed < 8; ++seed) visit(Fate::torn(seed));
   return states;
 }
+
+// Most cuts leave a disk that another cut has left already, and a whole store takes long to open.
+class CheckedDisks {
+ public:
+  // False if this disk has come up with the same `expected`: all else that the check depends on.
+  bool is_new(const FaultyEnv& crashed, std::string expected) {
+    return seen_.emplace(crashed.fingerprint(), std::move(expected)).second;
+  }
+  size_t size() const { return seen_.size(); }
+
+ private:
+  std::set<std::pair<size_t, std::string>> seen_;
+};
 
 }  // namespace paddock::store

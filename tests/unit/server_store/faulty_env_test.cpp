@@ -29,4 +29,21 @@ TEST_CASE("a directory that is moved away leaves nothing to a new one of its nam
   }
 }
 
+TEST_CASE("two disks have the same fingerprint only if their names and bytes are the same") {
+  FaultyEnv env;
+  std::set<size_t> fingerprints{env.fingerprint()};
+  const auto is_new = [&] { return fingerprints.insert(env.fingerprint()).second; };
+  REQUIRE(env.make_directories("/data").ok());
+  CHECK(is_new());
+  make(env, "/data/a");
+  CHECK(is_new());
+  env.overwrite("/data/a", "x");
+  CHECK(is_new());
+  env.overwrite("/data/a", "y");
+  CHECK(is_new());
+  REQUIRE(env.rename("/data/a", "/data/b").ok());
+  CHECK(is_new());
+  CHECK(env.after_crash(Fate::keep_all())->fingerprint() == env.fingerprint());
+}
+
 }  // namespace paddock::store

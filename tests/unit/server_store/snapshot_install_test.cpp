@@ -148,6 +148,7 @@ TEST_CASE("a power cut at any operation leaves the old base or the new one, whol
     INFO(driver.fault());
     REQUIRE(played);
   }
+  CheckedDisks checked;
   for (uint64_t cut = 1; cut <= whole.operations() + 5; ++cut) {
     FaultyEnv env;
     env.cut_power_at(cut);
@@ -156,6 +157,7 @@ TEST_CASE("a power cut at any operation leaves the old base or the new one, whol
     before.close();
     INFO("cut at " << cut << " of " << whole.operations());
     for_each_crash(env, [&](FaultyEnv& crashed) {
+      if (!checked.is_new(crashed, std::to_string(before.acknowledged.value))) return;
       StoreDriver driver(crashed, small_options());
       expect_open(driver);
       const int64_t found = driver.state->last_applied().value;
@@ -170,6 +172,7 @@ TEST_CASE("a power cut at any operation leaves the old base or the new one, whol
       REQUIRE(again.state->checksum() == history.after(found + 2));
     });
   }
+  CHECK(checked.size() > whole.operations());
 }
 
 }  // namespace

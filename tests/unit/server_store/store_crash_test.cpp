@@ -48,6 +48,7 @@ TEST_CASE(
     std::optional<Epochs> promised;
     REQUIRE(play(driver, promised));
   }
+  CheckedDisks checked;
   for (uint64_t cut = 1; cut <= whole.operations(); cut += 1 + cut / 100) {
     FaultyEnv env;
     env.cut_power_at(cut);
@@ -56,8 +57,13 @@ TEST_CASE(
     play(driver, promised);
     driver.close();
     INFO("cut at " << cut << " of " << whole.operations());
-    for_each_crash(env, [&](FaultyEnv& crashed) { check_recovery(crashed, driver, promised, history); });
+    const std::string expected = fmt::format("{} {} {}", driver.promised().value, driver.submitted(),
+                                             promised ? promised->accepted : 0);
+    for_each_crash(env, [&](FaultyEnv& crashed) {
+      if (checked.is_new(crashed, expected)) check_recovery(crashed, driver, promised, history);
+    });
   }
+  CHECK(checked.size() > whole.operations());
 }
 
 TEST_CASE("every operation of the store that fails is a fault that names a file") {
