@@ -4,7 +4,6 @@
   rejoined.py SERVER [--apache apache-3.9.5] [--directory DIR] [test names]         SERVER: a paddockd
 """
 import re
-import time
 
 import mixed
 from harness.wire import Session, create_body
@@ -82,7 +81,7 @@ class Rejoined(MixedCase):
             ensemble[follower].pause()
         for number in range(5):
             session.submit("create", create_body(f"/tail-{number}"))
-        self.wait_logged(ensemble[3], b"/tail-4")
+        ensemble.wait_for("the tail in the leader's log", lambda: has_logged(ensemble[3], b"/tail-4"))
         ensemble.kill()
         ensemble.start(1, 2)
         for number in range(writes):
@@ -90,16 +89,6 @@ class Rejoined(MixedCase):
         tree = self.come_back(ensemble, expected)
         self.assertIn("/committed", tree)
         self.assertEqual([path for path in tree if path.startswith("/tail")], [])
-
-    def wait_logged(self, member, text):
-        """Its log has it."""
-        def found():
-            files = member.settings["dataDir"].rglob("*")
-            return any(text in file.read_bytes() for file in files if file.is_file() and "log" in file.name + file.parent.name)
-        deadline = time.monotonic() + 2
-        while not found():
-            self.assertLess(time.monotonic(), deadline, f"{text} in the log of {member}")
-            time.sleep(0.02)
 
     def come_back(self, ensemble, expected):
         before = {member.number: len(log_of(member)) for member in ensemble}
@@ -122,6 +111,11 @@ class Rejoined(MixedCase):
 def in_order(ways, said):
     found = {at.start(): way for way, words in ways.items() for at in re.finditer(words, said)}
     return [found[at] for at in sorted(found)]
+
+
+def has_logged(member, text):
+    files = member.settings["dataDir"].rglob("*")
+    return any(text in file.read_bytes() for file in files if file.is_file() and "log" in file.name + file.parent.name)
 
 
 def log_of(member):
