@@ -133,7 +133,8 @@ class Followed(ServerCase):
         resident_mib = int(Path(f"/proc/{follower.process.pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGESIZE") >> 20
         self.assertLess(resident_mib, 80)
         follower.thread.start()
-        self.wait_for("the last change", lambda: follower.changes and follower.versions()[KEYS[0]][-1] == 40000, PATIENCE_S)
+        self.wait_for("the last change", lambda: follower.changes and follower.changes[-1]["after"]["stat"]["version"] == 40000,
+                      PATIENCE_S)
         said = follower.end()
         self.assertIn("is not known here: the history of this server begins then", said)
         versions = follower.versions()[KEYS[0]]
