@@ -22,6 +22,7 @@ from harness import cases
 from harness.cases import ServerCase
 from harness.dynamic import DynamicEnsemble
 from harness.ensemble import Ensemble
+from harness.java import SHORT_RUN, compile_java
 from harness.keys import PASSWORD, Keys
 from harness.proxy import Proxy
 from harness.servers import apache_classpath, free_port
@@ -62,16 +63,13 @@ class Programs:
     def java(self, *defines):
         jars = apache_classpath(cases.options.jars)
         if self._java is None:
-            if shutil.which("javac") is None:
-                raise RuntimeError("javac is missing: scripts/install-dependencies test")
             classes = self.directory / "classes"
-            flags = ["-Xlint:all,-classfile,-path,-processing,-try", "-Werror", "-cp", jars]
             sources = sorted((SOURCES / "java").glob("*.java"))
-            build("the Java program", ["javac", *flags, "-d", classes, *sources])
+            compile_java(sources, jars, classes, "-Xlint:all,-classfile,-path,-processing,-try", "-Werror")
             self._java = classes
         quiet = [f"-Dlog4j.configuration=file:{SOURCES / 'java' / 'log4j.properties'}",
                  "-Dorg.slf4j.simpleLogger.showDateTime=true"]
-        return ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", *quiet,
+        return ["java", "-Xmx256m", *SHORT_RUN, *quiet,
                 *(f"-D{key}={value}" for key, value in defines), "-cp", f"{self._java}:{jars}", "Main"]
 
 

@@ -16,6 +16,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.cases import ServerCase
+from harness.java import SHORT_RUN
 from harness.jute import Writer
 from harness.keys import PASSWORD, Keys, run
 from harness.servers import APACHE, apache_classpath, free_port
@@ -260,7 +261,7 @@ class EnsembleName(ServerCase):
 
 
 def zkcli(address, command, *defines):
-    done = subprocess.run(["java", "-Dzookeeper.root.logger=OFF", *defines, "-cp", apache_classpath(),
+    done = subprocess.run(["java", *SHORT_RUN, "-Dzookeeper.root.logger=OFF", *defines, "-cp", apache_classpath(),
                            "org.apache.zookeeper.ZooKeeperMain", "-server", f"{address[0]}:{address[1]}",
                            *command.split()], capture_output=True, text=True, timeout=300)
     return done.stdout + done.stderr

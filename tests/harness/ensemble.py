@@ -2,6 +2,7 @@
 import time
 from pathlib import Path
 
+from .java import SHORT_RUN
 from .servers import APACHE, Server, free_port
 from .tree import digests, read_tree
 from .wire import Closed
@@ -9,9 +10,7 @@ from .wire import Closed
 FIRST_PORT, LAST_PORT = 25000, 25299
 # A server that is silent for syncLimit ticks is lost: 3 s, because the machine may be busy.
 SETTINGS = {"tickTime": 200, "initLimit": 50, "syncLimit": 15, "minSessionTimeout": 400, "maxSessionTimeout": 60000}
-# PerfDisableSharedMem: a JVM otherwise stops as long as a busy disk takes for a page of its counters.
-JVM_FLAGS = ("-Xmx256m", "-XX:+PerfDisableSharedMem", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
-             f"-Dlog4j.configuration=file:{Path(__file__).with_name('log4j.properties')}",
+JVM_FLAGS = ("-Xmx256m", *SHORT_RUN, f"-Dlog4j.configuration=file:{Path(__file__).with_name('log4j.properties')}",
              "-Dorg.slf4j.simpleLogger.showDateTime=true", "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss,SSS")
 
 

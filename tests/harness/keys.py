@@ -5,6 +5,8 @@ import subprocess
 import time
 from pathlib import Path
 
+from .java import jdk_tool
+
 PASSWORD = "changeit"
 
 
@@ -43,11 +45,11 @@ class Keys:
     def keytool(self, name, kind, type_name):
         """The same in a store of Java's, and a trust store beside it."""
         self.store(name, kind).unlink(missing_ok=True)
-        run("keytool", "-importkeystore", "-srckeystore", self.pkcs12(name, "bundle"), "-srcstorepass", PASSWORD,
+        run(*jdk_tool("keytool"), "-importkeystore", "-srckeystore", self.pkcs12(name, "bundle"), "-srcstorepass", PASSWORD,
             "-destkeystore", self.store(name, kind), "-deststoretype", type_name, "-deststorepass", PASSWORD, "-noprompt")
         trust = self.store(f"{name}-trust", kind)
         trust.unlink(missing_ok=True)
-        run("keytool", "-importcert", "-noprompt", "-alias", "ca", "-file", self.ca, "-storetype", type_name, "-keystore",
+        run(*jdk_tool("keytool"), "-importcert", "-noprompt", "-alias", "ca", "-file", self.ca, "-storetype", type_name, "-keystore",
             trust, "-storepass", PASSWORD)
         return self.store(name, kind), trust
 

@@ -9,6 +9,7 @@ import subprocess
 import time
 from pathlib import Path
 
+from .java import SHORT_RUN
 from .wire import four_letter
 
 APACHE = "apache"  # Debian's; "apache-3.9.5": what scripts/fetch-peer zookeeper 3.9.5 has fetched
@@ -42,7 +43,7 @@ class Server:
     """One standalone server: 'apache', 'apache-VERSION' or the path of a paddockd. Owns its process, not its directory."""
 
     def __init__(self, program, directory, port, settings=None, defines=None, environment=None,
-                 jvm_flags=("-Xmx1g",), wrapper=()):
+                 jvm_flags=("-Xmx1g", *SHORT_RUN), wrapper=()):
         self.program = str(program) if is_apache(program) else str(Path(program).resolve())
         self.directory = Path(directory)
         self.port = port

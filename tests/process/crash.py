@@ -46,8 +46,7 @@ class Crashes:
         if self.disk and options.mutant:
             self.disk.mode("F")
         self.server = Server(options.server, directory / "server", free_port(), SETTINGS,
-                             defines=None if options.server == "apache" else SMALL_LOG, environment=environment,
-                             jvm_flags=("-Xmx256m", "-XX:TieredStopAtLevel=1"))
+                             defines=None if options.server == "apache" else SMALL_LOG, environment=environment)
         self.workers = [Worker(number, options.seed) for number in range(WORKERS)]
 
     def run(self):

@@ -11,6 +11,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.cases import ServerCase
 from harness.ensemble import FIRST_PORT, LAST_PORT, Ensemble
+from harness.java import SHORT_RUN
 from harness.servers import apache_classpath
 from harness.wire import Closed, Session, create_body, path_body, set_body
 
@@ -64,7 +65,7 @@ class ReadOnly(ServerCase):
 
     def test_the_shell_of_zookeeper_reads(self):
         self.leave_alone()
-        done = subprocess.run(["java", "-Dzookeeper.root.logger=OFF", "-cp", apache_classpath(),
+        done = subprocess.run(["java", *SHORT_RUN, "-Dzookeeper.root.logger=OFF", "-cp", apache_classpath(),
                                "org.apache.zookeeper.ZooKeeperMain", "-r", "-server",
                                f"127.0.0.1:{self.alone.port}", "get", "/a"], capture_output=True, text=True, timeout=120)
         self.assertIn("data\n", done.stdout)

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Recipes and services beside Curator's on the same znodes: curator.py SERVER --agent PROGRAM --sharing-agent PROGRAM
 [--curator VERSION]."""
+import functools
 import subprocess
 import sys
 import threading
@@ -10,6 +11,7 @@ from pathlib import Path
 import recipes
 from recipes import cases
 from harness.agent import Agent
+from harness.java import SHORT_RUN, compile_java
 
 HERE = Path(__file__).resolve().parent
 PROGRAM = HERE / "CuratorAgent.java"
@@ -22,8 +24,11 @@ def fetch(version):
     return done.stdout.strip()
 
 
+@functools.cache
 def command():
-    return ["java", "-cp", f"{cases.options.jars}/*", str(PROGRAM)]
+    jars, classes = ":".join(map(str, sorted(Path(cases.options.jars).glob("*.jar")))), cases.options.directory.resolve() / "classes"
+    compile_java([PROGRAM], jars, classes, "-proc:none")
+    return ["java", *SHORT_RUN, "-cp", f"{classes}:{jars}", PROGRAM.stem]
 
 
 class Case(recipes.Case):
