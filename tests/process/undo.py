@@ -102,6 +102,7 @@ class Asked(OneServer):
         self.assertEqual([line.split()[3] for line in changes], ["deleted", "set", "created"])
         self.assertIn('set /app/db "one" -> "two" by session 0x', changes[1])
         self.assertIn(" of 127.0.0.1", changes[1])
+        self.assertEqual(self.run_paddock("history", "-n", "0", "/app/db"), (0, "", ""))
         self.assertIn("/app/job-0000000002", self.ask("history", "-r", "/app"))
 
         code, out, err = self.run_paddock("restore", "--at", before, "/app")

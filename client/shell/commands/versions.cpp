@@ -253,6 +253,7 @@ ExitCode tell_history(Shell& shell, const Arguments& arguments) {
   if (const ExitCode code = shell.ensure_session(); code != ExitCode::ok) return code;
   const auto most = arguments.count_of(kChangesFlag.name, kChangesShown);
   if (!most) return shell.wrong_usage(most.fault().message);
+  if (*most == 0) return ExitCode::ok;
   std::vector<std::string> paths = {arguments.at(0)};
   if (arguments.has(kBelowFlag.name)) {
     if (const ExitCode code = known_paths(shell, arguments.at(0), paths); code != ExitCode::ok) return code;
