@@ -61,7 +61,7 @@ class Exercise:
         """`seen` is true on that server once its sync was answered."""
         self.sync(number)
         if number == self.leader and self.ensemble[number].is_apache:
-            self.ensemble.wait_for(what, seen, 5)
+            self.ensemble.wait_for(what, seen)
         else:
             self.case.assertTrue(seen(), f"{what}, behind a sync through {self.ensemble[number]}, led by {self.leader}")
 
