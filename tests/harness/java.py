@@ -1,4 +1,4 @@
-"""Java programs of tests. They live for seconds, so a JVM's own compilers would cost more than they save."""
+"""Java programs of tests. They live for seconds, so a JVM's optimising compiler would cost more than it saves."""
 import shutil
 import subprocess
 

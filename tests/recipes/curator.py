@@ -26,7 +26,8 @@ def fetch(version):
 
 @functools.cache
 def command():
-    jars, classes = ":".join(map(str, sorted(Path(cases.options.jars).glob("*.jar")))), cases.options.directory.resolve() / "classes"
+    jars = ":".join(map(str, sorted(Path(cases.options.jars).glob("*.jar"))))
+    classes = cases.options.directory.resolve() / "classes"
     compile_java([PROGRAM], jars, classes, "-proc:none")
     return ["java", *SHORT_RUN, "-cp", f"{classes}:{jars}", PROGRAM.stem]
 
