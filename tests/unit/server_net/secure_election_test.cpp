@@ -119,10 +119,10 @@ TEST_CASE("TLS: who dials with a certificate that is refused learns why once, an
   const auto began = steady_clock::now();
   two.until([&] {
     if (!events.ends_with("up 1;")) two.send(2);
-    return std::count(events.begin(), events.end(), 'd') == 3;
+    return std::count(events.begin(), events.end(), 'd') == 4;
   });
-  const auto rests_between_three_dials = std::chrono::milliseconds(100 + 200);
-  CHECK(steady_clock::now() - began >= rests_between_three_dials);
+  const auto rests_between_four_dials = std::chrono::milliseconds(100 + 200 + 400);
+  CHECK(steady_clock::now() - began >= rests_between_four_dials);
   CHECK_THAT(two.two->remarks, Contains("server 1 cannot be reached: ") && Contains("alert") &&
                                    Contains("see ssl.quorum.keyStore here"));
   CHECK(std::count(two.two->remarks.begin(), two.two->remarks.end(), ';') == 2);
