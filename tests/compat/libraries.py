@@ -22,7 +22,7 @@ from harness import cases
 from harness.cases import ServerCase
 from harness.dynamic import DynamicEnsemble
 from harness.ensemble import Ensemble
-from harness.java import SHORT_RUN, compile_java
+from harness.java import SHORT_RUN, jdk_tool
 from harness.keys import PASSWORD, Keys
 from harness.proxy import Proxy
 from harness.servers import apache_classpath, free_port
@@ -64,8 +64,9 @@ class Programs:
         jars = apache_classpath(cases.options.jars)
         if self._java is None:
             classes = self.directory / "classes"
+            flags = ["-Xlint:all,-classfile,-path,-processing,-try", "-Werror", "-cp", jars]
             sources = sorted((SOURCES / "java").glob("*.java"))
-            compile_java(sources, jars, classes, "-Xlint:all,-classfile,-path,-processing,-try", "-Werror")
+            build("the Java program", [*jdk_tool("javac"), *flags, "-d", classes, *sources])
             self._java = classes
         quiet = [f"-Dlog4j.configuration=file:{SOURCES / 'java' / 'log4j.properties'}",
                  "-Dorg.slf4j.simpleLogger.showDateTime=true"]

@@ -1,6 +1,5 @@
 """Java programs of tests. They live for seconds, so a JVM's optimising compiler would cost more than it saves."""
 import shutil
-import subprocess
 
 # PerfDisableSharedMem: a JVM otherwise stops as long as a busy disk takes for a page of its counters.
 SHORT_RUN = ("-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=5", "-XX:+UseSerialGC", "-XX:+PerfDisableSharedMem")
@@ -11,11 +10,3 @@ def jdk_tool(name):
     if shutil.which(name) is None:
         raise RuntimeError(f"{name} is missing: scripts/install-dependencies test")
     return [name, *(f"-J{flag}" for flag in SHORT_RUN)]
-
-
-def compile_java(sources, classpath, classes, *flags):
-    """Puts the classes of `sources` into the folder `classes`."""
-    done = subprocess.run([*jdk_tool("javac"), *flags, "-cp", classpath, "-d", classes, *sources], capture_output=True, text=True,
-                          check=False)
-    if done.returncode:
-        raise AssertionError(f"the Java program does not compile:\n{done.stdout}{done.stderr}")

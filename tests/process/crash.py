@@ -16,6 +16,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness.commit import seed_of_commit
+from harness.java import SHORT_RUN
 from harness.servers import Server, free_port
 from harness.wire import Session
 
@@ -46,7 +47,8 @@ class Crashes:
         if self.disk and options.mutant:
             self.disk.mode("F")
         self.server = Server(options.server, directory / "server", free_port(), SETTINGS,
-                             defines=None if options.server == "apache" else SMALL_LOG, environment=environment)
+                             defines=None if options.server == "apache" else SMALL_LOG, environment=environment,
+                             jvm_flags=("-Xmx256m", *SHORT_RUN))
         self.workers = [Worker(number, options.seed) for number in range(WORKERS)]
 
     def run(self):

@@ -11,7 +11,7 @@ from pathlib import Path
 import recipes
 from recipes import cases
 from harness.agent import Agent
-from harness.java import SHORT_RUN, compile_java
+from harness.java import SHORT_RUN, jdk_tool
 
 HERE = Path(__file__).resolve().parent
 PROGRAM = HERE / "CuratorAgent.java"
@@ -28,7 +28,7 @@ def fetch(version):
 def command():
     jars = ":".join(map(str, sorted(Path(cases.options.jars).glob("*.jar"))))
     classes = cases.options.directory.resolve() / "classes"
-    compile_java([PROGRAM], jars, classes, "-proc:none")
+    subprocess.run([*jdk_tool("javac"), "-proc:none", "-cp", jars, "-d", classes, PROGRAM], check=True)
     return ["java", *SHORT_RUN, "-cp", f"{classes}:{jars}", PROGRAM.stem]
 
 
