@@ -15,11 +15,13 @@ MNTR_EQUAL = "server_state znode_count ephemerals_count num_alive_connections".s
 ENVI_KEYS = "zookeeper.version host.name os.name os.arch os.version user.name user.home user.dir".split()
 CONF_EQUAL = ("tickTime", "maxClientCnxns", "minSessionTimeout", "maxSessionTimeout", "secureClientPort",
               "clientPortListenBacklog", "serverId")
+DAY_AND_MONTH = r"\b(Mon|Tue|Wed|Thu|Fri|Sat|Sun) (Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)\b"  # as in Java's Date.toString
 
 
 def shape(text):
-    """The text without what differs by nature: numbers, addresses, the version."""
+    """The text without what differs by nature: numbers, addresses, dates, the version."""
     text = re.sub(r"(?m)^Zookeeper version: .*$", "Zookeeper version: V", text)
+    text = re.sub(DAY_AND_MONTH, "DAY MONTH", text)
     text = re.sub(r"0x[0-9a-f]+", "0xN", text)
     text = re.sub(r"/127\.0\.0\.1:\d+\[\d+\]", "/A[N]", text)
     text = re.sub(r"(lop|sid)=\w+", r"\1=W", text)
