@@ -19,9 +19,11 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
-from harness.servers import APACHE, apache_classpath
+from harness.servers import APACHE, apache_classpath, free_ports_in_a_row
 
-PORT_OFFSET = int(os.environ.get("PADDOCK_KAZOO_PORTS", 25400))
+FIRST_PORT = int(os.environ.get("PADDOCK_KAZOO_PORTS", 29600))
+PORTS = (FIRST_PORT, FIRST_PORT + 199)
+PORTS_PER_SERVER = 10  # kazoo's harness counts them off from the first
 PASSED_AT_LEAST = 469  # all of kazoo 2.8.0 that is not excluded or skipped: a suite that skips itself must not look like success
 MODULES = {"kazoo.tests": "python3-kazoo", "pytest": "python3-pytest", "mock": "python3-mock",
            "objgraph": "python3-objgraph", "eventlet": "python3-eventlet", "gevent": "python3-gevent",
@@ -34,8 +36,9 @@ SUITE_MAY_TAKE_S = int(os.environ.get("PADDOCK_KAZOO_LIMIT_S", 540))  # ctest's 
 
 
 def environment(server, servers, directory, all_tests, kazoo):
+    first_port = free_ports_in_a_row(PORTS_PER_SERVER * servers, *PORTS)
     env = dict(os.environ, ZOOKEEPER_CLASSPATH=apache_classpath(), ZOOKEEPER_CLUSTER_SIZE=str(servers),
-               ZOOKEEPER_VERSION=DEBIAN_S if server == APACHE else OURS, ZOOKEEPER_PORT_OFFSET=str(PORT_OFFSET),
+               ZOOKEEPER_VERSION=DEBIAN_S if server == APACHE else OURS, ZOOKEEPER_PORT_OFFSET=str(first_port),
                TMPDIR=str(directory),
                PYTHONPATH=":".join(map(str, [HERE, *kazoo])), PYTHONDONTWRITEBYTECODE="1")
     env.pop("JAVA_HOME", None)

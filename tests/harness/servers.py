@@ -224,6 +224,14 @@ def free_port(*ports):
     raise RuntimeError(f"no free port in {first}-{last}")
 
 
+def free_ports_in_a_row(count, first, last):
+    """The first of `count` neighbouring ports between `first` and `last`. They are claimed as free_port claims one."""
+    for start in range(first, last - count + 2, count):
+        if all(port not in _claims and _claim(port) for port in range(start, start + count)):
+            return start
+    raise RuntimeError(f"no {count} free ports in a row in {first}-{last}")
+
+
 def _claim(port):
     claim = socket.socket(socket.AF_UNIX)
     try:
