@@ -10,6 +10,9 @@
 using namespace paddock;
 using namespace paddock::net;
 
+// Tests wait this out. A busy machine must not pause as long between a connect and its hello.
+constexpr int64_t kTimeForHelloMs = 1000;
+
 TEST_CASE("frames come whole, however they were cut on the way") {
   ServerFixture fixture;
   auto client = fixture.connect_with_session();
@@ -199,7 +202,7 @@ TEST_CASE("per-address and total limits close the surplus right after accept") {
 
 TEST_CASE("whoever has no session in time is closed, others are not") {
   ClientServerOptions options;
-  options.sessionless_timeout_ms = 50;
+  options.sessionless_timeout_ms = kTimeForHelloMs;
   ServerFixture fixture(options);
   auto silent = fixture.connect();
   auto member = fixture.connect_with_session();
@@ -322,7 +325,7 @@ TEST_CASE("output is flushed before a close that was asked for, and nothing is a
 
 TEST_CASE("a client that never takes its last answer is given up") {
   ClientServerOptions options;
-  options.sessionless_timeout_ms = 50;
+  options.sessionless_timeout_ms = kTimeForHelloMs;
   ServerFixture fixture(options);
   auto client = fixture.connect_with_session();
   fixture.server->send(ConnectionId{1}, std::string(32 << 20, 'l'), true);

@@ -201,11 +201,22 @@ TEST_CASE("PeerHandshake: who is dialled and does not speak TLS is told of with 
   CHECK_THAT(ends.dialled.fault(), Contains("wrong version number; see sslQuorum of both"));
 }
 
-TEST_CASE("PeerHandshake: who says nothing, or only begins, is given up in time, and nobody waits for it") {
+TEST_CASE("PeerHandshake: a peer that says nothing, or only begins, is given up in time") {
   Ends ends;
   auto hasty = shows(peer_keys().here);
-  hasty.handshake_timeout_ms = 300;
+  hasty.handshake_timeout_ms = 50;
+  if (GENERATE(false, true)) ends.write(ends.near, std::string(1, kFirstByteOfTls));
   ends.accept_from(secured(ends, hasty));
+  ends.until([&] { return ends.accepted.is_known(); });
+  CHECK(ends.accepted.fault() ==
+        "the TLS handshake was not done within the 50 ms of ssl.quorum.handshakeDetectionTimeoutMillis");
+}
+
+TEST_CASE("PeerHandshake: a peer that says nothing, or only begins, holds up no other handshake") {
+  Ends ends;
+  auto patient = shows(peer_keys().here);
+  patient.handshake_timeout_ms = 3'600'000;
+  const auto waiting = ends.accept_from(secured(ends, patient));
   if (GENERATE(false, true)) ends.write(ends.near, std::string(1, kFirstByteOfTls));
 
   Outcome dialled;
@@ -216,11 +227,9 @@ TEST_CASE("PeerHandshake: who says nothing, or only begins, is given up in time,
   std::make_shared<PeerHandshake>(Stream(std::move(far)), security)->start_accepted(accepted.note());
   std::make_shared<PeerHandshake>(Stream(std::move(near)), security)->start_dialled(kHere, dialled.note());
   ends.until([&] { return dialled.is_known() && accepted.is_known(); });
+  CHECK(accepted.fault() + dialled.fault() == "");
   CHECK(!ends.accepted.is_known());
-
-  ends.until([&] { return ends.accepted.is_known(); });
-  CHECK(ends.accepted.fault() ==
-        "the TLS handshake was not done within the 300 ms of ssl.quorum.handshakeDetectionTimeoutMillis");
+  waiting->cancel();
 }
 
 TEST_CASE("PeerHandshake: who leaves before it has said anything is a fault") {
