@@ -14,7 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.cases import ServerCase
 from harness.dynamic import DynamicEnsemble
-from harness.java import SHORT_RUN
+from harness.java import SHORT_RUN, WITH_LOG
 from harness.jute import Writer
 from harness.servers import APACHE, Server, free_port, is_apache
 from harness.wire import OPEN_ACL, OPS, Session, create_body, path_body, set_body
@@ -22,8 +22,7 @@ from harness.wire import OPEN_ACL, OPS, Session, create_body, path_body, set_bod
 PORTS = tuple(map(int, os.environ.get("PADDOCK_TEST_PORTS", "25500-25999").split("-")))
 AUDITED = {"audit.enable": "true"}
 FILE = "zookeeper_audit.log"
-LOG4J = Path(__file__).resolve().parents[1] / "harness" / "log4j.properties"
-JVM_FLAGS = ("-Xmx1g", *SHORT_RUN, f"-Dlog4j.configuration=file:{LOG4J}")  # of 3.8.0; 3.9 writes to stderr by itself
+JVM_FLAGS = ("-Xmx1g", *SHORT_RUN, WITH_LOG)
 LINE = re.compile(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3} (INFO|ERROR) o\.a\.z\.a\.Slf4jAuditLogger: (.*)")
 DELETION = "ephemeralZNodeDeletionOnSessionCloseOrExpire"
 XID_AUTH = -4

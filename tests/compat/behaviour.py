@@ -12,7 +12,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.cases import ServerCase
-from harness.java import SHORT_RUN
+from harness.java import SHORT_RUN, WITH_LOG
 from harness.jute import Reader, Writer
 from harness.wire import (NO_PASSWORD, OPEN_ACL, OPS, PING_XID, Closed, Session, Wire, connect_request, create_body,
                           four_letter, path_body, read_stat, set_body)
@@ -301,9 +301,7 @@ class Throttling(ServerCase):
 
 class Quotas(ServerCase):
     def test_what_goes_over_a_soft_limit_is_done_and_logged(self):
-        log4j = Path(__file__).resolve().parents[1] / "harness" / "log4j.properties"
-        server = self.make_server({"enforceQuota": "true"},
-                                  jvm_flags=("-Xmx1g", *SHORT_RUN, f"-Dlog4j.configuration=file:{log4j}")).start()
+        server = self.make_server({"enforceQuota": "true"}, jvm_flags=("-Xmx1g", *SHORT_RUN, WITH_LOG)).start()
         session = Session(server.address)
         for path, data in (("/q", b""), ("/zookeeper/quota/q", b""),
                            ("/zookeeper/quota/q/zookeeper_limits", b"count=2,bytes=5"),

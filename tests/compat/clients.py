@@ -17,6 +17,7 @@ HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 from harness import cases
 from harness.cases import ServerCase
+from harness.java import SHORT_RUN
 
 ZKCLI = "/usr/share/zookeeper/bin/zkCli.sh"
 CLI_MT = "/usr/lib/zookeeper/bin/cli_mt"
@@ -82,7 +83,7 @@ class Tours(ServerCase):
         server = self.make_server().start()
         script = "".join(command + "\n" for command, _ in ZKCLI_TOUR)
         done = subprocess.run([ZKCLI, "-server", f"127.0.0.1:{server.port}"], input=script, capture_output=True,
-                              text=True, timeout=60, cwd=self.directory)
+                              text=True, timeout=60, cwd=self.directory, env={**os.environ, "CLIENT_JVMFLAGS": " ".join(SHORT_RUN)})
         outputs = {"stdout": done.stdout, "stderr": done.stderr}
         position = dict.fromkeys(outputs, 0)
         for command, expected in ZKCLI_TOUR:

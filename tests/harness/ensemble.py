@@ -2,7 +2,7 @@
 import time
 from pathlib import Path
 
-from .java import SHORT_RUN
+from .java import SHORT_RUN, WITH_LOG
 from .servers import APACHE, Server, free_port
 from .tree import digests, read_tree
 from .wire import Closed
@@ -10,7 +10,7 @@ from .wire import Closed
 FIRST_PORT, LAST_PORT = 25000, 25299
 # A server that is silent for syncLimit ticks is lost: 3 s, because the machine may be busy.
 SETTINGS = {"tickTime": 200, "initLimit": 50, "syncLimit": 15, "minSessionTimeout": 400, "maxSessionTimeout": 60000}
-JVM_FLAGS = ("-Xmx256m", *SHORT_RUN, f"-Dlog4j.configuration=file:{Path(__file__).with_name('log4j.properties')}",
+JVM_FLAGS = ("-Xmx256m", *SHORT_RUN, WITH_LOG,
              "-Dorg.slf4j.simpleLogger.showDateTime=true", "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss,SSS")
 
 

@@ -10,6 +10,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 from shell_case import PATIENCE_S, ShellCase, cases, main  # noqa: E402
+from harness.java import SHORT_RUN  # noqa: E402
 
 ZKCLI = "/usr/share/zookeeper/bin/zkCli.sh"
 
@@ -115,7 +116,8 @@ def comparable(text):
 
 class ZkCli(ShellCase):
     def zkcli(self, *words, text=""):
-        environment = {**self.environment, "JAVA_HOME": os.environ.get("JAVA_HOME", ""), "CLIENT_JVMFLAGS": "-Xmx128m"}
+        environment = {**self.environment, "JAVA_HOME": os.environ.get("JAVA_HOME", ""),
+                       "CLIENT_JVMFLAGS": " ".join(("-Xmx128m", *SHORT_RUN))}
         return subprocess.run([ZKCLI, "-server", self.address, *words], input=text, text=True, timeout=PATIENCE_S * 3,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=environment, cwd=self.directory)
 
