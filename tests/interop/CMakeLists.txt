@@ -45,11 +45,13 @@ paddock_oracle_test(oracle_${newer} $<TARGET_FILE:paddockd> apache-${newer})
 # What may differ from release to release: the roles, and the ways in.
 paddock_interop_test(together_${newer} together --apache apache-${newer} Together)
 paddock_interop_test(rejoined_${newer} rejoined --apache apache-${newer})
-paddock_interop_test(migrating_${newer} migrating --apache apache-${newer})
+paddock_interop_test(migrating_${newer} migrating --apache apache-${newer} InPlace OneServer)
+paddock_interop_test(migrating_to_new_machines_${newer} migrating --apache apache-${newer} OnNewMachines)
 paddock_interop_test(killed_${newer} killed --apache apache-${newer} --rounds 4)
 paddock_interop_test(reconfig_${newer} reconfig --apache apache-${newer})
 paddock_interop_test(quorum_tls_${newer} quorum_tls --apache apache-${newer})
 paddock_interop_test(observer_master_${newer} observer_master --apache apache-${newer}
   ObserverMaster.test_observers_of_both_kinds_follow_followers_of_both_kinds)
-set_tests_properties(interop_together_${newer} interop_rejoined_${newer} interop_migrating_${newer} interop_killed_${newer}
-  interop_reconfig_${newer} interop_quorum_tls_${newer} interop_oracle_${newer} interop_observer_master_${newer} PROPERTIES FIXTURES_REQUIRED zookeeper_${newer})
+set_tests_properties(interop_together_${newer} interop_rejoined_${newer} interop_migrating_${newer}
+  interop_migrating_to_new_machines_${newer} interop_killed_${newer} interop_reconfig_${newer} interop_quorum_tls_${newer}
+  interop_oracle_${newer} interop_observer_master_${newer} PROPERTIES FIXTURES_REQUIRED zookeeper_${newer})
