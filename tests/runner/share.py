@@ -26,6 +26,7 @@ TOUCHES = [
     (r"server/store|server/inspect", r"kill|power_cut|faults|java_data|rot_|shell_files"),
     (r"server/zab|server/replica", r"ensemble_|reconfig_|chaos|partition|interop_"),
     (r"server/net|protocol/certs|protocol/sasl", r"security|revocation|quorum_|tickets|hardening"),
+    (r"server/(http|admin|console)", r"admin_|console_|backups"),
     (r"protocol/|znode/", r"differential|java_log_replay|fuzz_new_inputs"),
     (r"conf/|scripts/(bin|cmake|package)|Dockerfile", r"packages_"),
     (r"server/config|conf/", r"documented_keys|configuration"),
