@@ -4,10 +4,12 @@
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
-#include <boost/asio/write.hpp>
 #include <boost/beast/core/detect_ssl.hpp>
+#include <boost/beast/http/read.hpp>
+#include <boost/beast/http/write.hpp>
 #include <chrono>
 #include <exception>
+#include <sstream>
 
 #include "protocol/base/text.h"
 #include "server/http/own_names.h"
@@ -55,16 +57,16 @@ std::string text_of(beast::string_view text) {
 
 HttpSession::HttpSession(asio::ip::tcp::socket socket, std::shared_ptr<const HttpService> service,
                          HttpTraffic& traffic)
-    : plain_(std::move(socket)),
+    : stream_(std::move(socket)),
       service_(std::move(service)),
       traffic_(traffic),
       place_(traffic.sessions.insert(traffic.sessions.end(), this)),
-      reply_timer_(plain_.get_executor()),
+      reply_timer_(stream_.get_executor()),
       buffer_(HttpServer::kMostHeaderBytes + HttpServer::kMostBodyBytes) {
   Error gone;
-  const auto local = plain_.socket().local_endpoint(gone);
+  const auto local = stream_.socket().local_endpoint(gone);
   over_loopback_ = !gone && net::unmapped(local.address()).is_loopback();
-  const auto remote = plain_.socket().remote_endpoint(gone);
+  const auto remote = stream_.socket().remote_endpoint(gone);
   if (!gone) address_ = net::address_text(remote.address());
 }
 
@@ -74,14 +76,14 @@ HttpSession::~HttpSession() {
 }
 
 void HttpSession::have_patience() {
-  lowest().expires_after(std::chrono::milliseconds(service_->port.idle_ms));
+  stream_.expires_after(std::chrono::milliseconds(service_->port.idle_ms));
 }
 
 void HttpSession::start() {
   if (!service_->tls) return read();
   if (!service_->port.plain) return secure();
   have_patience();
-  beast::async_detect_ssl(plain_, buffer_, [self = shared_from_this()](const Error& error, bool is_tls) {
+  beast::async_detect_ssl(stream_, buffer_, [self = shared_from_this()](const Error& error, bool is_tls) {
     if (error) return;
     is_tls ? self->secure() : self->read();
   });
@@ -90,13 +92,11 @@ void HttpSession::start() {
 void HttpSession::secure() {
   SSL* const tls = SSL_new(service_->tls->current().get());
   if (tls == nullptr) return close();
-  secured_.emplace(std::move(plain_), tls);
   have_patience();
-  secured_->async_handshake(asio::ssl::stream_base::server, buffer_.data(),
-                            [self = shared_from_this()](const Error& error, size_t used) {
-                              self->buffer_.consume(used);
-                              if (!error) self->read();
-                            });
+  stream_.secure(tls, buffer_.data(), [self = shared_from_this()](const Error& error, size_t used) {
+    self->buffer_.consume(used);
+    if (!error) self->read();
+  });
 }
 
 void HttpSession::read() {
@@ -105,11 +105,9 @@ void HttpSession::read() {
   parser_->header_limit(HttpServer::kMostHeaderBytes);
   parser_->body_limit(boost::none);
   have_patience();
-  with_stream([&](auto& stream) {
-    beast::http::async_read_header(
-        stream, buffer_, *parser_,
-        [self = shared_from_this()](const Error& error, size_t) { self->take_header(error); });
-  });
+  beast::http::async_read_header(
+      stream_, buffer_, *parser_,
+      [self = shared_from_this()](const Error& error, size_t) { self->take_header(error); });
 }
 
 void HttpSession::take_header(const Error& error) {
@@ -125,10 +123,8 @@ void HttpSession::take_header(const Error& error) {
   if (parser_->content_length().value_or(0) > HttpServer::kMostBodyBytes)
     return take(beast::http::error::body_limit);
   parser_->body_limit(HttpServer::kMostBodyBytes);
-  with_stream([&](auto& stream) {
-    beast::http::async_read(stream, buffer_, *parser_,
-                            [self = shared_from_this()](const Error& error, size_t) { self->take(error); });
-  });
+  beast::http::async_read(stream_, buffer_, *parser_,
+                          [self = shared_from_this()](const Error& error, size_t) { self->take(error); });
 }
 
 void HttpSession::take(const Error& error) {
@@ -156,7 +152,7 @@ void HttpSession::take_request(Chunks upload) {
   Request request{text_of(message.method_string()), std::move(*target),
                   text_of(message[field::authorization]), address_of(message), std::move(message.body())};
   phase_ = Phase::asking;
-  lowest().expires_never();
+  stream_.expires_never();
   request.upload = std::move(upload);
   request.accept = text_of(message[field::accept]);
   request.host = text_of(message[field::host]);
@@ -187,21 +183,15 @@ Chunks HttpSession::upload_of_this() {
 
 void HttpSession::read_piece(std::function<void(Chunk)> deliver) {
   const auto hand_over = [self = shared_from_this(), deliver = std::move(deliver)](const Error& error) {
-    self->lowest().expires_never();
+    self->stream_.expires_never();
     if (error) return deliver({"", true, true});
     deliver({std::exchange(self->parser_->get().body(), {}), self->parser_->is_done()});
   };
   if (parser_->is_done()) return hand_over({});
+  if (std::exchange(awaits_go_ahead_, false)) return send("HTTP/1.1 100 Continue\r\n\r\n", "", hand_over);
   have_patience();
-  with_stream([&](auto& stream) {
-    if (std::exchange(awaits_go_ahead_, false)) {
-      static constexpr std::string_view kGoAhead = "HTTP/1.1 100 Continue\r\n\r\n";
-      return asio::async_write(stream, asio::buffer(kGoAhead),
+  beast::http::async_read_some(stream_, buffer_, *parser_,
                                [hand_over](const Error& error, size_t) { hand_over(error); });
-    }
-    beast::http::async_read_some(stream, buffer_, *parser_,
-                                 [hand_over](const Error& error, size_t) { hand_over(error); });
-  });
 }
 
 std::optional<Response> HttpSession::refusal() const {
@@ -248,34 +238,29 @@ void HttpSession::answer(Response given) {
   for (const auto& [name, value] : given.headers) response_.set(name, value);
   if (!given.type.empty()) response_.set(field::content_type, given.type);
   // As Jetty tells browsers wherever there may be TLS.
-  if (secured_) response_.set(field::strict_transport_security, "max-age=86400; includeSubDomains");
+  if (stream_.is_secured())
+    response_.set(field::strict_transport_security, "max-age=86400; includeSubDomains");
   // Nobody waits for the rest of an upload that is refused.
   response_.keep_alive(asked.keep_alive() && parser_->is_done());
   pieces_ = asked.method() == verb::head ? nullptr : std::move(given.pieces);
   if (pieces_ && asked.version() < 11) response_.keep_alive(false);  // its end is that of the connection
   if (pieces_ && asked.version() >= 11) response_.chunked(true);
   if (!pieces_) response_.content_length(given.body.size());
-  if (asked.method() != verb::head && !pieces_) response_.body() = std::move(given.body);
-  owed_bytes_ = response_.body().size();
+  std::string body = asked.method() == verb::head || pieces_ ? std::string() : std::move(given.body);
+  owed_bytes_ = body.size();
   traffic_.pending_bytes += owed_bytes_;
-  serializer_.emplace(response_);
   phase_ = Phase::writing;
-  pieces_ ? write_header() : write();
-}
-
-void HttpSession::write_header() {
-  have_patience();
-  with_stream([&](auto& stream) {
-    beast::http::async_write_header(stream, *serializer_,
-                                    [self = shared_from_this()](const Error& error, size_t) {
-                                      if (!error) self->ask_for_piece();
-                                    });
+  std::ostringstream head;
+  head << response_.base();
+  send(std::move(head).str(), std::move(body), [self = shared_from_this()](const Error& error) {
+    if (error) return;
+    self->pieces_ ? self->ask_for_piece() : self->written();
   });
 }
 
 void HttpSession::ask_for_piece() {
   const uint64_t turn = ++turn_;
-  lowest().expires_never();
+  stream_.expires_never();
   reply_timer_.expires_after(std::chrono::milliseconds(HttpServer::kReplyMs));
   reply_timer_.async_wait([self = shared_from_this(), turn](const Error& stopped) {
     if (!stopped && self->turn_ == turn) self->close();
@@ -294,69 +279,73 @@ void HttpSession::write_piece(Chunk piece) {
   ++turn_;
   reply_timer_.cancel();
   if (piece.broken) return close();
-  chunk_.clear();
+  std::string size_line;
   if (response_.chunked()) {
-    if (!piece.bytes.empty()) chunk_ = fmt::format("{:x}\r\n{}\r\n", piece.bytes.size(), piece.bytes);
-    if (piece.last) chunk_ += "0\r\n\r\n";
-  } else {
-    chunk_ = std::move(piece.bytes);
+    if (!piece.bytes.empty()) {
+      size_line = fmt::format("{:x}\r\n", piece.bytes.size());
+      piece.bytes += "\r\n";
+    }
+    if (piece.last) piece.bytes += "0\r\n\r\n";
   }
-  have_patience();
-  with_stream([&](auto& stream) {
-    asio::async_write(stream, asio::buffer(chunk_),
-                      [self = shared_from_this(), last = piece.last](const Error& error, size_t) {
-                        if (error) return;
-                        last ? self->written() : self->ask_for_piece();
-                      });
-  });
+  send(std::move(size_line), std::move(piece.bytes),
+       [self = shared_from_this(), last = piece.last](const Error& error) {
+         if (error) return;
+         last ? self->written() : self->ask_for_piece();
+       });
 }
 
-// Piece by piece: each that is taken gives the next one its time.
-void HttpSession::write() {
+void HttpSession::send(std::string head, std::string body, std::function<void(const Error&)> then) {
+  outgoing_head_ = std::move(head);
+  outgoing_body_ = std::move(body);
+  send_from(0, std::move(then));
+}
+
+// A client may read slowly: each part that it takes renews the deadline.
+void HttpSession::send_from(size_t sent, std::function<void(const Error&)> then) {
+  const size_t sent_of_head = std::min(sent, outgoing_head_.size());
   have_patience();
-  with_stream([&](auto& stream) {
-    beast::http::async_write_some(stream, *serializer_,
-                                  [self = shared_from_this()](const Error& error, size_t) {
-                                    if (error) return;
-                                    self->serializer_->is_done() ? self->written() : self->write();
-                                  });
-  });
+  stream_.write_some(
+      {asio::buffer(outgoing_head_) + sent_of_head, asio::buffer(outgoing_body_) + (sent - sent_of_head)},
+      [self = shared_from_this(), sent, then = std::move(then)](const Error& error, size_t more) mutable {
+        if (!error && sent + more < self->outgoing_head_.size() + self->outgoing_body_.size())
+          return self->send_from(sent + more, std::move(then));
+        std::string().swap(self->outgoing_body_);  // an idle connection keeps no memory of a long answer
+        then(error);
+      });
 }
 
 void HttpSession::written() {
   traffic_.pending_bytes -= std::exchange(owed_bytes_, 0);
   const bool goes_on = response_.keep_alive();
-  serializer_.reset();
   response_ = {};
   pieces_ = nullptr;
   goes_on ? read() : finish();
 }
 
 void HttpSession::finish() {
-  if (!secured_) return say_goodbye();
+  if (!stream_.is_secured()) return say_goodbye();
   have_patience();
-  secured_->async_shutdown([self = shared_from_this()](const Error&) { self->say_goodbye(); });
+  stream_.end_tls([self = shared_from_this()](const Error&, size_t) { self->say_goodbye(); });
 }
 
 // A socket that is closed with something unread in it is reset, and the answer is lost with it.
 void HttpSession::say_goodbye() {
-  Error ignored;
-  lowest().socket().shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
+  stream_.end_sending();
   phase_ = Phase::leaving;
-  lowest().expires_after(kFarewell);
+  stream_.expires_after(kFarewell);
   read_on();
 }
 
 void HttpSession::read_on() {
   buffer_.clear();
-  lowest().async_read_some(buffer_.prepare(4096), [self = shared_from_this()](const Error& error, size_t) {
+  stream_.read_some(buffer_.prepare(4096), [self = shared_from_this()](const Error& error, size_t) {
     if (!error) self->read_on();
   });
 }
 
 void HttpSession::close() {
   phase_ = Phase::leaving;
-  lowest().close();
+  stream_.close();
 }
 
 }  // namespace paddock::http

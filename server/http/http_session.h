@@ -4,11 +4,12 @@
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/ssl/stream.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <boost/beast/core/buffers_range.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
-#include <boost/beast/http.hpp>
+#include <boost/beast/http/empty_body.hpp>
+#include <boost/beast/http/message.hpp>
+#include <boost/beast/http/parser.hpp>
 #include <cstdint>
 #include <functional>
 #include <list>
@@ -18,6 +19,7 @@
 #include <string>
 
 #include "server/http/http_server.h"
+#include "server/http/http_stream.h"
 #include "server/net/tls/tls_context.h"
 
 namespace paddock::http {
@@ -79,17 +81,9 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
   void close();
 
  private:
-  using Plain = boost::beast::tcp_stream;
-  using Secured = boost::asio::ssl::stream<Plain>;
   using Error = boost::system::error_code;
   enum class Phase { reading, asking, writing, leaving };
 
-  template <class Use>
-  void with_stream(Use use) {
-    if (secured_) return use(*secured_);
-    use(plain_);
-  }
-  Plain& lowest() { return secured_ ? secured_->next_layer() : plain_; }
   void have_patience();
   void secure();
   void read();
@@ -103,8 +97,9 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
   std::optional<Response> refusal() const;
   Reply reply_to_this();
   void answer(Response answer);
-  void write();
-  void write_header();
+  // Sends `head`, then `body`, and calls `then` when the client has taken both or is lost.
+  void send(std::string head, std::string body, std::function<void(const Error&)> then);
+  void send_from(size_t sent, std::function<void(const Error&)> then);
   void ask_for_piece();
   void write_piece(Chunk piece);
   void written();
@@ -112,18 +107,17 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
   void say_goodbye();
   void read_on();
 
-  Plain plain_;
-  std::optional<Secured> secured_;
+  HttpStream stream_;
   const std::shared_ptr<const HttpService> service_;
   HttpTraffic& traffic_;
   const std::list<HttpSession*>::iterator place_;
   boost::asio::steady_timer reply_timer_;
   boost::beast::flat_buffer buffer_;
   std::optional<boost::beast::http::request_parser<GatheredBody>> parser_;
-  boost::beast::http::response<boost::beast::http::string_body> response_;
-  std::optional<boost::beast::http::response_serializer<boost::beast::http::string_body>> serializer_;
-  Chunks pieces_;                 // of the answer at hand, if it is a long one
-  std::string chunk_;             // that is being written
+  boost::beast::http::response<boost::beast::http::empty_body> response_;
+  Chunks pieces_;  // of the answer at hand, if it is a long one
+  std::string outgoing_head_;
+  std::string outgoing_body_;
   bool awaits_go_ahead_ = false;  // the client sends its body when it is told to
   Phase phase_ = Phase::reading;
   uint64_t turn_ = 0;  // which request is at hand

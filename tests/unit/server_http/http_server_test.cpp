@@ -137,6 +137,17 @@ TEST_CASE("a long answer that nobody reads holds up no other") {
   CHECK(Served::rest_of(slow.front()).size() > long_text.size());
 }
 
+TEST_CASE("an answer that takes many writes arrives whole and in order") {
+  std::string numbers;
+  for (int i = 0; numbers.size() < (size_t{16} << 20); ++i) numbers += std::to_string(i) + " ";
+  Served served([&](const http::Request&, const http::Reply& reply) {
+    reply([&numbers] { return http::Response{200, "text/plain", numbers}; });
+  });
+  const std::string answer = served.ask(request("GET /"));
+  const bool is_whole = answer.substr(answer.find("\r\n\r\n") + 4) == numbers;  // too long to be printed
+  CHECK(is_whole);
+}
+
 TEST_CASE("an answer comes piece by piece, in chunks or up to the end of the connection") {
   Served served([](const http::Request& asked, const http::Reply& reply) {
     const bool breaks = asked.target.path == "/broken";
