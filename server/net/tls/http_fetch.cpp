@@ -2,11 +2,14 @@
 
 #include <fmt/core.h>
 
+#include <boost/asio/connect.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <boost/asio/write.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
-#include <boost/beast/http.hpp>
+#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/read.hpp>
+#include <boost/beast/http/string_body.hpp>
 #include <chrono>
 #include <optional>
 #include <utility>
@@ -36,21 +39,32 @@ std::string redirected(const HttpAddress& from, std::string_view location) {
   return host + from.target.substr(0, folder + 1) + std::string(location);
 }
 
+// `post`: as for HttpFetch::start.
+std::string request_for(const HttpAddress& address, const std::string& post) {
+  const std::string of_body =
+      post.empty()
+          ? ""
+          : fmt::format("Content-Type: application/ocsp-request\r\nContent-Length: {}\r\n", post.size());
+  return fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\nConnection: close\r\n{}\r\n{}",
+                     post.empty() ? "GET" : "POST", address.target, address.host_and_port(), of_body, post);
+}
+
 class Fetch : public HttpFetch, public std::enable_shared_from_this<Fetch> {
  public:
-  Fetch(asio::io_context& io, std::string url, Done done)
+  Fetch(asio::io_context& io, std::string url, std::string post, Done done)
       : url_(std::move(url)),
+        post_(std::move(post)),
         done_(std::move(done)),
         deadline_(io),
         resolver_(io.get_executor()),
-        stream_(io) {}
+        socket_(io) {}
 
-  void begin(const std::string& post) {
+  void begin() {
     deadline_.expires_after(std::chrono::milliseconds(kLimitMs));
     deadline_.async_wait([self = shared_from_this()](const error_code& stopped) {
       if (!stopped) self->end(make_fault("{}: no answer within {} ms", self->url_, kLimitMs));
     });
-    asio::post(stream_.get_executor(), [self = shared_from_this(), post] { self->ask(post); });
+    asio::post(socket_.get_executor(), [self = shared_from_this()] { self->ask(); });
   }
 
   void cancel() override {
@@ -59,12 +73,12 @@ class Fetch : public HttpFetch, public std::enable_shared_from_this<Fetch> {
   }
 
  private:
-  void ask(const std::string& post) {
+  void ask() {
     if (!done_) return;
     const Result<HttpAddress> address = parse_http_url(url_);
     if (!address) return end(address.fault());
     address_ = *address;
-    make_request(post);
+    request_ = request_for(address_, post_);
     buffer_.clear();
     parser_.emplace();
     parser_->body_limit(kMostBytes);
@@ -74,30 +88,19 @@ class Fetch : public HttpFetch, public std::enable_shared_from_this<Fetch> {
                       });
   }
 
-  void make_request(const std::string& post) {
-    request_ = {};
-    request_.version(11);
-    request_.method(post.empty() ? http::verb::get : http::verb::post);
-    request_.target(address_.target);
-    request_.set(http::field::host, address_.host_and_port());
-    request_.set(http::field::connection, "close");
-    if (!post.empty()) request_.set(http::field::content_type, "application/ocsp-request");
-    request_.body() = post;
-    request_.prepare_payload();
-  }
-
   void connect(const errands::Resolver::Endpoints& found) {
-    stream_.async_connect(found, [self = shared_from_this()](const error_code& error, const auto&) {
+    asio::async_connect(socket_, found, [self = shared_from_this()](const error_code& error, const auto&) {
       if (!self->failed(error)) self->write();
     });
   }
   void write() {
-    http::async_write(stream_, request_, [self = shared_from_this()](const error_code& error, size_t) {
-      if (!self->failed(error)) self->read();
-    });
+    asio::async_write(socket_, asio::buffer(request_),
+                      [self = shared_from_this()](const error_code& error, size_t) {
+                        if (!self->failed(error)) self->read();
+                      });
   }
   void read() {
-    http::async_read(stream_, buffer_, *parser_,
+    http::async_read(socket_, buffer_, *parser_,
                      [self = shared_from_this()](const error_code& error, size_t) {
                        if (!self->failed(error)) self->take();
                      });
@@ -112,13 +115,13 @@ class Fetch : public HttpFetch, public std::enable_shared_from_this<Fetch> {
   // The first two make a GET of what was posted, and an OCSP responder could not answer that.
   void follow(unsigned status) {
     const auto location = parser_->get()[http::field::location];
-    const bool repeats = request_.method() == http::verb::get || status == 307 || status == 308;
+    const bool repeats = post_.empty() || status == 307 || status == 308;
     if (location.empty() || !repeats) return end(make_fault("{}: status {}", url_, status));
     if (++redirects_ > kMostRedirects)
       return end(make_fault("{}: it is the end of too many redirects", url_));
     url_ = redirected(address_, {location.data(), location.size()});
-    stream_.close();
-    ask(std::string(request_.body()));
+    hang_up();
+    ask();
   }
 
   bool failed(const error_code& error) {
@@ -134,18 +137,23 @@ class Fetch : public HttpFetch, public std::enable_shared_from_this<Fetch> {
   void stop() {
     deadline_.cancel();
     resolver_.cancel();
-    stream_.close();
+    hang_up();
+  }
+  void hang_up() {
+    error_code ignored;
+    socket_.close(ignored);
   }
 
   std::string url_;  // where it is now
+  const std::string post_;
   HttpAddress address_;
   int redirects_ = 0;
   Done done_;
   asio::steady_timer deadline_;
   errands::Resolver resolver_;
-  boost::beast::tcp_stream stream_;
+  asio::ip::tcp::socket socket_;
   boost::beast::flat_buffer buffer_;
-  http::request<http::string_body> request_;
+  std::string request_;
   std::optional<http::response_parser<http::string_body>> parser_;
 };
 
@@ -181,8 +189,8 @@ Result<HttpAddress> parse_http_url(std::string_view url) {
 
 std::shared_ptr<HttpFetch> HttpFetch::start(asio::io_context& io, const std::string& url,
                                             const std::string& post, Done done) {
-  const auto fetch = std::make_shared<Fetch>(io, url, std::move(done));
-  fetch->begin(post);
+  const auto fetch = std::make_shared<Fetch>(io, url, post, std::move(done));
+  fetch->begin();
   return fetch;
 }
 
