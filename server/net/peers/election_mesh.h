@@ -42,6 +42,7 @@ struct ElectionMeshOptions {
   bool listen_on_all = false;         // quorumListenOnAllIPs
   int64_t connect_timeout_ms = 5000;  // also for what was sent and is not taken
   int64_t hello_timeout_ms = 10000;
+  int64_t first_rest_ms = 100;  // between two dials that led to no connection; later rests are longer
   size_t max_half_open = 64;  // connections without a hello; the oldest gives way
   size_t max_strangers = 64;  // peers that nobody configured
   bool keep_alive = false;

@@ -16,7 +16,6 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
 
-constexpr int64_t kMinRestMs = 100;
 constexpr int64_t kMaxRestMs = 3000;
 constexpr auto kYoung = std::chrono::seconds(1);
 
@@ -42,7 +41,7 @@ bool is_answer(const error_code& error) {
 }  // namespace
 
 ElectionPeer::ElectionPeer(asio::io_context& io, ServerId id, ElectionPeerOwner& owner)
-    : io_(io), id_(id), owner_(&owner), rest_timer_(io) {}
+    : io_(io), id_(id), owner_(&owner), first_rest_ms_(owner.options().first_rest_ms), rest_timer_(io) {}
 
 // A message may wait for a place to go to.
 void ElectionPeer::set_addresses(std::vector<PeerAddress> addresses) {
@@ -127,7 +126,7 @@ void ElectionPeer::introduced(Stream stream, std::string_view received) {
 // A message waits, and the next attempt with it.
 void ElectionPeer::rest() {
   resting_ = true;
-  rest_ms_ = std::clamp(rest_ms_ * 2, kMinRestMs, kMaxRestMs);
+  rest_ms_ = std::max(std::min(rest_ms_ * 2, kMaxRestMs), first_rest_ms_);
   rest_timer_.expires_after(std::chrono::milliseconds(rest_ms_));
   rest_timer_.async_wait([self = shared_from_this()](const error_code& stopped) {
     if (stopped || self->owner_ == nullptr) return;

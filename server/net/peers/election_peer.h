@@ -80,6 +80,7 @@ class ElectionPeer : public std::enable_shared_from_this<ElectionPeer> {
   boost::asio::io_context& io_;
   const ServerId id_;
   ElectionPeerOwner* owner_;  // null behind leave()
+  const int64_t first_rest_ms_;
   std::vector<PeerAddress> addresses_;
   std::shared_ptr<ElectionConnection> connection_;
   Clock::time_point connected_at_;

@@ -29,6 +29,14 @@ struct Heard {
   bool operator==(const Heard&) const = default;
 };
 
+// For tests that expect no remark. The smaller id dials again if the call back takes longer than its rest. It
+// hangs up once the call has come, and the other server remarks on that.
+inline ElectionMeshOptions dialling_once() {
+  ElectionMeshOptions options;
+  options.first_rest_ms = 3'600'000;
+  return options;
+}
+
 // One server's mesh, with a handler that writes down what it hears.
 class MeshServer : public ElectionHandler {
  public:
@@ -58,19 +66,13 @@ class MeshServer : public ElectionHandler {
   }
   void on_peer_up(ServerId peer) override { events += fmt::format("up {};", peer.value); }
   void on_peer_down(ServerId peer) override { events += fmt::format("down {};", peer.value); }
-  void on_election_remark(std::string_view text) override {
-    remarks += fmt::format("{};", text);
-    if (text.find("it left before it said") == std::string_view::npos) complaints += fmt::format("{};", text);
-  }
+  void on_election_remark(std::string_view text) override { remarks += fmt::format("{};", text); }
   void on_batch_end() override { ++batches; }
 
   std::optional<ElectionMesh> mesh;
   std::vector<Heard> heard;
   std::string events;
   std::string remarks;
-  // The remarks that a slow machine cannot cause. The smaller id dials again if the call back takes long, and
-  // hangs up without a word once the call has come.
-  std::string complaints;
   int batches = 0;
 
  private:

@@ -36,8 +36,8 @@ Logins at(int step, const std::string& password = "secret") {
 }
 
 template <class Options>
-Options with(const Logins& logins, const std::shared_ptr<PeerSecurity>& security = nullptr) {
-  Options options;
+Options with(const Logins& logins, const std::shared_ptr<PeerSecurity>& security = nullptr,
+             Options options = {}) {
   options.logins = logins;
   options.security = security;
   return options;
@@ -45,8 +45,9 @@ Options with(const Logins& logins, const std::shared_ptr<PeerSecurity>& security
 
 // Servers 1 and 2, which know each other.
 struct Two : Loop {
-  Two(const Logins& first, const Logins& second, const std::shared_ptr<PeerSecurity>& security = nullptr)
-      : one(*this, 1, with<ElectionMeshOptions>(first, security)),
+  Two(const Logins& first, const Logins& second, const std::shared_ptr<PeerSecurity>& security = nullptr,
+      const ElectionMeshOptions& of_first = {})
+      : one(*this, 1, with(first, security, of_first)),
         two(*this, 2, with<ElectionMeshOptions>(second, security)) {
     for (auto* const each : {&one, &two}) each->settle_port();
     const std::map<ServerId, std::vector<PeerAddress>> all = {{ServerId{1}, one.address()},
@@ -91,13 +92,14 @@ struct Channel : Loop {
 TEST_CASE("SASL: whoever speaks first, each of two servers hears the other, with TLS or without") {
   Loop of_keys;
   const bool secure = GENERATE(false, true);
-  Two two(at(demanding), at(demanding), secure ? secured(of_keys, peer_keys().here) : nullptr);
+  Two two(at(demanding), at(demanding), secure ? secured(of_keys, peer_keys().here) : nullptr,
+          dialling_once());
   const int first = GENERATE(1, 2);
   two.send(first);
   two.until([&] { return !two.server(3 - first).heard.empty(); });
   two.send(3 - first);
   two.until_heard();
-  CHECK(two.one.complaints + two.two.complaints == "");
+  CHECK(two.one.remarks + two.two.remarks == "");
 }
 
 TEST_CASE("SASL: servers that are one step of a change apart hear each other") {

@@ -10,8 +10,7 @@ using Catch::Matchers::Contains;
 using Security = std::shared_ptr<PeerSecurity>;
 using std::chrono::steady_clock;
 
-ElectionMeshOptions election_with(const Security& security) {
-  ElectionMeshOptions options;
+ElectionMeshOptions election_with(const Security& security, ElectionMeshOptions options = {}) {
   options.security = security;
   return options;
 }
@@ -30,8 +29,8 @@ struct TwoSecure : Loop {
   }
   TwoSecure() = default;
 
-  void begin(const Security& first, const Security& second) {
-    one.emplace(*this, 1, election_with(first));
+  void begin(const Security& first, const Security& second, const ElectionMeshOptions& of_first = {}) {
+    one.emplace(*this, 1, election_with(first, of_first));
     two.emplace(*this, 2, election_with(second));
     for (auto* const each : {&*one, &*two}) each->settle_port();
     const std::map<ServerId, std::vector<PeerAddress>> all = {{ServerId{1}, one->address()},
@@ -53,7 +52,8 @@ struct TwoSecure : Loop {
 };
 
 TEST_CASE("TLS: whoever speaks first, each of two servers hears the other, on one connection") {
-  TwoSecure two(peer_keys().here, peer_keys().here);
+  TwoSecure two;
+  two.begin(secured(two, peer_keys().here), secured(two, peer_keys().here), dialling_once());
   const int first = GENERATE(1, 2);
   const int second = 3 - first;
   two.send(first);
@@ -62,7 +62,7 @@ TEST_CASE("TLS: whoever speaks first, each of two servers hears the other, on on
   two.until([&] { return two.server(first).heard == std::vector<Heard>{{second, second, 1}}; });
   CHECK(two.server(first).events == fmt::format("up {};", second));
   CHECK(two.server(second).events == fmt::format("up {};", first));
-  CHECK(two.server(1).complaints + two.server(2).complaints == "");
+  CHECK(two.server(1).remarks + two.server(2).remarks == "");
 }
 
 // plain, portUnification, sslQuorum with portUnification, sslQuorum: each step of the way understands the one
