@@ -11,6 +11,7 @@
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
+#include <functional>
 #include <future>
 #include <string>
 #include <thread>
@@ -67,6 +68,10 @@ class BlockingClient {
   const ClientPtr& client() const { return zk_; }
 
  private:
+  // Takes no lambda's type, so that Asio's co_spawn is compiled once for each result and not for each call.
+  template <class Awaitable>
+  typename Awaitable::value_type wait_for(const std::function<Awaitable()>& start);
+
   boost::asio::io_context io_;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_ =
       boost::asio::make_work_guard(io_);
@@ -76,12 +81,17 @@ class BlockingClient {
 
 template <class Start>
 auto BlockingClient::run(Start start) {
-  using Result = typename decltype(start())::value_type;
+  return wait_for<decltype(start())>(std::ref(start));
+}
+
+template <class Awaitable>
+typename Awaitable::value_type BlockingClient::wait_for(const std::function<Awaitable()>& start) {
+  using Result = typename Awaitable::value_type;
   if (std::this_thread::get_id() == thread_.get_id()) return Result{ErrorCode::invalid_callback, {}};
   std::promise<Result> promise;
   auto outcome = promise.get_future();
   // Called there, because what is made before the first wait belongs on the client's thread too.
-  boost::asio::post(io_, [&] {
+  const std::function<void()> spawn = [&] {
     boost::asio::co_spawn(io_, start(), [&promise](const std::exception_ptr& thrown, Result result) {
       if (thrown) {
         promise.set_exception(thrown);
@@ -89,7 +99,8 @@ auto BlockingClient::run(Start start) {
         promise.set_value(std::move(result));
       }
     });
-  });
+  };
+  boost::asio::post(io_, spawn);
   return outcome.get();
 }
 

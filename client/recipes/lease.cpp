@@ -15,7 +15,8 @@ namespace paddock::recipes {
 namespace {
 
 using client::NodeData;
-using nlohmann::json;
+// The kind that the other recipes use: a second kind would have its parser compiled, too.
+using Json = nlohmann::ordered_json;
 using Term = LeaseTerm;
 
 constexpr int64_t kVersion = 1;
@@ -92,7 +93,7 @@ Async<Outcome<NodeData>> read_holder(ClientPtr zk, std::string path, Limits limi
 
 std::optional<LeaseRecord> parse_lease(std::string_view data) {
   if (json_excess(data)) return std::nullopt;
-  const json record = json::parse(data, nullptr, false);
+  const Json record = Json::parse(data, nullptr, false);
   if (!record.is_object()) return std::nullopt;
   const auto version = record.find("version"), holder = record.find("holder"), end = record.find("end");
   if (version == record.end() || !version->is_number_integer()) return std::nullopt;
@@ -109,7 +110,7 @@ std::optional<LeaseRecord> parse_lease(std::string_view data) {
 }
 
 std::string format_lease(const LeaseRecord& record) {
-  const std::string holder = json(record.holder).dump(-1, ' ', true, json::error_handler_t::replace);
+  const std::string holder = Json(record.holder).dump(-1, ' ', true, Json::error_handler_t::replace);
   return fmt::format(R"({{"version": {}, "holder": {}, "end": "{}"}})", record.version, holder,
                      format_time(record.end));
 }

@@ -24,6 +24,14 @@ function(paddock_large_units)
   set_target_properties(${ARGN} PROPERTIES UNITY_BUILD_BATCH_SIZE ${files})
 endfunction()
 
+# Moves files, named from the current folder, to the end of a target's sources.
+function(paddock_compile_last target)
+  list(TRANSFORM ARGN PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/" OUTPUT_VARIABLE last)
+  get_target_property(sources ${target} SOURCES)
+  list(REMOVE_ITEM sources ${last})
+  set_property(TARGET ${target} PROPERTY SOURCES ${sources} ${last})
+endfunction()
+
 function(paddock_target_name room result)
   string(REPLACE "/" "_" name "${room}")
   if(TARGET ${name})
