@@ -44,11 +44,12 @@ class Rejoined(MixedCase):
         self.assertIn(ways, (["snap", "diff"], ["snap", "snap"]))
 
     def test_apache_with_an_empty_disk_under_load(self):
-        self.assertEqual(self.with_an_empty_disk("ppa"), ["snap"])
+        """A JVM on a busy machine has needed 11 s for the snapshot. Past initLimit it would come again, for a diff."""
+        self.assertEqual(self.with_an_empty_disk("ppa", {"initLimit": 300}), ["snap"])
 
-    def with_an_empty_disk(self, layout):
+    def with_an_empty_disk(self, layout, settings=None):
         """Its snapshot is written while the leader goes on; no digest differs behind it."""
-        ensemble = self.make_mixed(layout)
+        ensemble = self.make_mixed(layout, settings)
         ensemble.kill(3)
         ensemble.wait_leader((1, 2))
         ensemble.wait_serving(1, 2)

@@ -277,7 +277,7 @@ class Watching(ShellCase):
         self.assertEqual(watcher.returncode, 0)
 
     def test_who_watches_learns_that_events_may_be_missing(self):
-        watcher = self.watch("watch", "/", "-n", "1")
+        watcher = self.watch("-t", str(PATIENCE_S), "--timeout", "60000", "watch", "/", "-n", "1")  # a JVM may be slow to come back
         self.server.kill()
         self.assertIn("The connection is lost", watcher.stderr.readline())
         self.server.start()
