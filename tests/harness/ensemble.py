@@ -102,13 +102,15 @@ class Ensemble:
     # --- Waiting, always with a deadline
 
     def wait_for(self, what, happened, seconds=60):
+        # A JVM that has just started pays dearly for each answer, and logs it.
+        pause_s = 0.1 if any(member.is_apache for member in self) else 0.01
         deadline = time.monotonic() + seconds
         while time.monotonic() < deadline:
             result = happened()
             if result:
                 return result
             self.complain_of_the_dead()
-            time.sleep(0.01)
+            time.sleep(pause_s)
         raise TimeoutError(f"{what}: not within {seconds} s\n{self.describe()}")
 
     def wait_serving(self, *numbers, seconds=120):
