@@ -47,7 +47,9 @@ struct Request {
   std::string authorization;  // empty: there is none
   std::string address;        // who asks, without the port
   std::string body;
-  Chunks upload = {};  // instead of `body`, on HttpPort::upload_paths; null: there is none
+  // Instead of `body`, on HttpPort::upload_paths; null: there is none. Requires: no reply while a piece is
+  // due.
+  Chunks upload = {};
   // These tell a browser's page from a program (page_guard.h). Empty: there is none.
   std::string accept = {};
   std::string host = {};

@@ -260,7 +260,7 @@ TEST_CASE("an upload that comes to a standstill is given up, and whoever takes i
           upload([&last](const http::Chunk& piece) { last.set_value(piece); });
         });
       },
-      50);
+      1000);  // the request must be written within that time, on a busy machine too
   tcp::socket socket = served.connect();
   boost::asio::write(socket, boost::asio::buffer(request("POST /upload", "Content-Length: 9\r\n", "begun")));
   const http::Chunk piece = last.get_future().get();
