@@ -110,8 +110,6 @@ class OnOneDisk(ServerCase):
             self.assertEqual(found[path], node, path)
         self.assertEqual(digest_mismatches(address), 0)
 
-
-class JavaData(OnOneDisk):
     def export(self, source, target):
         """An Apache ZooKeeper server on what a Paddock server left."""
         config = source.directory / "zoo.cfg"
@@ -122,6 +120,8 @@ class JavaData(OnOneDisk):
         server = self.server(APACHE, f"apache-on-{target.name}", dataDir=target)
         return server
 
+
+class ThereAndBack(OnOneDisk):
     def fill_and_close(self, server):
         session = Administrator(server.address)
         fill(session, "/first")
@@ -177,6 +177,8 @@ class JavaData(OnOneDisk):
         self.take_over(java)
         self.assertTrue((self.directory / "log" / "version-2.imported").exists())
 
+
+class JavaData(OnOneDisk):
     def test_snapshots_taken_under_load_are_taken_over(self):
         java = self.server(APACHE)
         java.defines["zookeeper.snapCount"] = "100"
