@@ -41,6 +41,8 @@ def environment(server, servers, directory, all_tests, kazoo):
                ZOOKEEPER_VERSION=DEBIAN_S if server == APACHE else OURS, ZOOKEEPER_PORT_OFFSET=str(first_port),
                TMPDIR=str(directory),
                PYTHONPATH=":".join(map(str, [HERE, *kazoo])), PYTHONDONTWRITEBYTECODE="1")
+    # The suite leaves clients behind that log until the very end. Python aborts if one of them then holds the lock of a buffer.
+    env["PYTHONUNBUFFERED"] = "1"
     env.pop("JAVA_HOME", None)
     if all_tests:
         env["KAZOO_EXCLUDES_NOTHING"] = "1"

@@ -1,5 +1,6 @@
 """Test programs that take the server to test: PROGRAM SERVER [--directory DIR] [--shim SO] [unittest arguments]."""
 import argparse
+import io
 import shutil
 import sys
 import time
@@ -69,6 +70,8 @@ class Told(unittest.TextTestResult):
 
 
 def run():
+    # kazoo's threads may log until the very end. Python aborts if one of them then holds the lock of a buffer.
+    sys.stderr = io.TextIOWrapper(io.FileIO(sys.stderr.fileno(), "w", closefd=False), errors="backslashreplace", write_through=True)
     unittest.main(module="__main__", argv=[sys.argv[0], "-v", *options.rest], warnings="ignore",
                   testRunner=unittest.TextTestRunner(verbosity=2, resultclass=Told, warnings="ignore"))
 
