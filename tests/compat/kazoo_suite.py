@@ -21,7 +21,7 @@ HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 from harness.servers import APACHE, apache_classpath, free_ports_in_a_row
 
-FIRST_PORT = int(os.environ.get("PADDOCK_KAZOO_PORTS", 29600))
+FIRST_PORT = int(os.environ.get("PADDOCK_KAZOO_PORTS", 27600))  # a range of its own: single ports of others would break its rows
 PORTS = (FIRST_PORT, FIRST_PORT + 199)
 PORTS_PER_SERVER = 10  # kazoo's harness counts them off from the first
 PASSED_AT_LEAST = 469  # all of kazoo 2.8.0 that is not excluded or skipped: a suite that skips itself must not look like success
