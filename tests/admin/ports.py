@@ -136,6 +136,11 @@ class Tls(ServerCase):
         with self.assertRaises((OSError, urllib.error.URLError)):
             self.fetch("http")
 
+    def test_a_client_that_never_shakes_hands_is_hung_up_on(self):
+        self.make_server(self.settings | {"admin.forceHttps": "true", "admin.idleTimeout": 200}).start()
+        with socket.create_connection(("127.0.0.1", self.port), timeout=20) as silent:
+            self.assertEqual(silent.recv(1), b"")
+
     def test_a_certificate_is_asked_back(self):
         self.make_server(self.settings | {"admin.forceHttps": "true", "admin.needClientAuth": "true"}).start()
         self.assertIn('"error" : null', self.fetch("https", "operator")[0])
