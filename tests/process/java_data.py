@@ -12,6 +12,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.cases import ServerCase
 from harness.ensemble import Ensemble
+from harness.java import WITH_LOG
 from harness.jute import Writer
 from harness.servers import APACHE, Server, free_port
 from harness.wire import Session, create_body, four_letter, path_body, read_stat, set_body
@@ -231,10 +232,7 @@ class BackToJava(OnOneDisk):
         self.apache = cases.options.apache
 
     def assert_refuses(self, java):
-        log = self.directory / "log4j.properties"  # 3.8.0 says nothing without; 3.9 does not look at it
-        log.write_text("log4j.rootLogger=INFO, C\nlog4j.appender.C=org.apache.log4j.ConsoleAppender\n"
-                       "log4j.appender.C.layout=org.apache.log4j.SimpleLayout\n")
-        java.defines["log4j.configuration"] = f"file:{log}"
+        java.jvm_flags.append(WITH_LOG)
         for trusts in ("false", "true"):
             java.defines["zookeeper.snapshot.trust.empty"] = trusts
             java.start(wait=False)
