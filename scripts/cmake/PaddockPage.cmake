@@ -24,6 +24,9 @@ function(paddock_page target folder)
   add_custom_command(OUTPUT "${source}"
     COMMAND "${CMAKE_COMMAND}" "-DFOLDER=${CMAKE_SOURCE_DIR}/${folder}" "-DOUTPUT=${source}" -P "${PADDOCK_PAGE_SCRIPT}"
     DEPENDS ${files} "${PADDOCK_PAGE_SCRIPT}" VERBATIM)
+  # As a step of the library alone, the command would wait for all that the library links, and so would the units of paddockd.
+  add_custom_target(${target}_page DEPENDS "${source}")
+  add_dependencies(${target} ${target}_page)
   target_sources(${target} PRIVATE "${source}")
   set_source_files_properties("${source}" PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endfunction()
