@@ -217,11 +217,7 @@ class Restore(ServerCase):
                 shutil.rmtree(self.directory / "s2", ignore_errors=True)
                 shutil.rmtree(self.directory / "s3", ignore_errors=True)
                 ensemble = self.ensemble(kinds)
-                if (early := ensemble.wait_leader()) != 3:  # elected before 3 was heard
-                    ensemble.kill(early)
-                    ensemble.wait_leader()
-                    ensemble.start()
-                self.assertEqual(ensemble.wait_leader(), 3)  # histories are equal, so the largest id wins
+                ensemble.make_lead(3)
                 client = self.client(*ensemble)
                 self.plant(client)
                 tree = lasting(ensemble[2].address)

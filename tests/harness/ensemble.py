@@ -5,7 +5,7 @@ from pathlib import Path
 from .java import SHORT_RUN, WITH_LOG
 from .servers import APACHE, Server, free_port
 from .tree import digests, read_tree
-from .wire import Closed
+from .wire import Closed, Session, create_body
 
 FIRST_PORT, LAST_PORT = 25000, 25299
 # A server that is silent for syncLimit ticks is lost: 3 s, because the machine may be busy.
@@ -99,6 +99,25 @@ class Ensemble:
             settings["dataDir"] = old.directory / f"data{generation}"
         self.members[number] = Member(number, kind, old.directory, settings, old.defines, old.wrapper)
 
+    def make_lead(self, number):
+        """Elects that server, of three: it comes first by its history or, when histories are equal, by its number."""
+        leader = self.wait_leader()
+        if leader == number:
+            return
+        third = 6 - leader - number
+        if number > third:
+            self.wait_equal()  # which leaves transactions behind that a quorum has
+            self.wait_for("equal histories", lambda: len({member.srvr("Zxid") for member in self}) == 1)
+            self.kill(leader)
+        else:
+            self.kill(third)
+            write(self[leader], "/only-two-have-this")
+            self.wait_equal()
+            self.kill(leader)
+            self.start(third, wait=False)
+        assert self.wait_leader() == number, f"server {number} does not lead\n{self.describe()}"
+        self.start()
+
     # --- Waiting, always with a deadline
 
     def wait_for(self, what, happened, seconds=60):
@@ -162,6 +181,16 @@ class Ensemble:
         return tree
 
 
+def write(member, path, data=b""):
+    """Creates that node, unless it is there, in a session of its own."""
+    session = Session(member.address)
+    _, err, _ = session.call("create", create_body(path, data))
+    session.submit("closeSession")
+    session.wire.readable(1.0)  # no longer: of a session that has ended no ping wakes a server (see Session.reply)
+    session.close()
+    assert err in (0, -110), f"{path} through {member}: {err}"
+
+
 def _last_common_digest(histories):
     """True if the newest zxid that all know has one digest; nothing is said while they have none in common."""
     if any(not history for history in histories):
@@ -185,4 +214,4 @@ def _differences(trees):
     return "\n".join(lines[:20])
 
 
-__all__ = ["APACHE", "Ensemble", "Member"]
+__all__ = ["APACHE", "Ensemble", "Member", "write"]

@@ -19,7 +19,7 @@ class LocalSessions(MixedCase):
         settings = {"localSessionsEnabled": "true", "localSessionsUpgradingEnabled": upgrading}
         ensemble = self.make_mixed("pap", settings, defines=DEFINES)
         for leader in (3, 2):
-            self.make_lead(ensemble, leader)
+            ensemble.make_lead(leader)
             for member in ensemble:
                 with self.subTest(f"{member}, led by {ensemble[leader]}"):
                     prove(member, f"/led-by-{leader}-{member.number}")

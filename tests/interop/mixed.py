@@ -14,7 +14,6 @@ from harness.cases import ServerCase
 from harness.ensemble import Ensemble
 from harness.servers import APACHE, apache_classpath
 from harness.tree import digests
-from harness.wire import Session, create_body
 
 import java_log
 from evidence import Evidence
@@ -73,25 +72,6 @@ class MixedCase(ServerCase):
         self.addCleanup(self.ensemble.kill)
         return self.ensemble.start()
 
-    def make_lead(self, ensemble, number):
-        """Elects that server, of three: it comes first by its history or, when histories are equal, by its number."""
-        leader = ensemble.wait_leader()
-        if leader == number:
-            return
-        third = 6 - leader - number
-        if number > third:
-            ensemble.wait_equal()  # which leaves transactions behind that a quorum has
-            ensemble.wait_for("equal histories", lambda: len({member.srvr("Zxid") for member in ensemble}) == 1)
-            ensemble.kill(leader)
-        else:
-            ensemble.kill(third)
-            write(ensemble[leader], "/only-two-have-this")
-            ensemble.wait_equal()
-            ensemble.kill(leader)
-            ensemble.start(third, wait=False)
-        self.assertEqual(ensemble.wait_leader(), number)
-        ensemble.start()
-
     def check_agreement(self, ensemble, tree=None):
         """Equal trees (`tree`, if that was seen already) and digests; and no server has ever seen a digest that differs from its
         own or called anything an error, but for what Apache ZooKeeper does by itself (java_log.py)."""
@@ -101,15 +81,6 @@ class MixedCase(ServerCase):
             self.assertEqual(java_log.differing_digests(member, ensemble), [], member)
             self.assertEqual(java_log.errors(member, ensemble), [], member)
         return tree
-
-
-def write(member, path, data=b""):
-    session = Session(member.address)
-    _, err, _ = session.call("create", create_body(path, data))
-    session.submit("closeSession")
-    session.wire.readable(1.0)  # no longer: of a session that has ended no ping wakes a server (see Session.reply)
-    session.close()
-    assert err in (0, -110), f"{path} through {member}: {err}"
 
 
 def main():

@@ -5,9 +5,10 @@
 """
 import mixed
 from exercise import DEFINES, Exercise
+from harness.ensemble import write
 from harness.masters import MasterEnsemble
 from harness.wire import Session, create_body, path_body, set_body
-from mixed import PATIENCE, MixedCase, write
+from mixed import PATIENCE, MixedCase
 
 PORTS = (29300, 29399)
 LONG_MS = 60000  # nobody pings these sessions while the ensemble is busy

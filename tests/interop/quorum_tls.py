@@ -4,10 +4,10 @@
   quorum_tls.py SERVER [--apache apache-3.9.5] [--directory DIR] [test names]         SERVER: a paddockd
 """
 import mixed
-from harness.ensemble import Ensemble
+from harness.ensemble import Ensemble, write
 from harness.keys import Keys
 from harness.wire import Session, create_body
-from mixed import MixedCase, write
+from mixed import MixedCase
 
 PORTS = (28900, 28999)
 WRITES = 150  # a digest is kept every 128 transactions
@@ -26,7 +26,7 @@ class QuorumTls(MixedCase):
 
     def led_by_each(self, ensemble):
         for leader in (3, 2):
-            self.make_lead(ensemble, leader)
+            ensemble.make_lead(leader)
             for member in ensemble:
                 write(member, f"/led-by-{leader}-through-{member.number}", b"x" * 40000)
             session = Session(ensemble[1].address)

@@ -43,7 +43,7 @@ class Reconfigured(mixed.MixedCase):
     def run_through(self, layout, joiner):
         """A fourth server joins; the leader is removed, and comes back as an observer."""
         ensemble = self.make(layout)
-        self.make_lead(ensemble, 3)
+        ensemble.make_lead(3)
         client = self.client_of(ensemble, 1, 2)
         client.create("/before")
         fourth = ensemble.add(cases.options.server if joiner == "p" else cases.options.apache)

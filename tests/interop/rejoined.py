@@ -6,8 +6,9 @@
 import re
 
 import mixed
+from harness.ensemble import write
 from harness.wire import Session, create_body
-from mixed import MixedCase, write
+from mixed import MixedCase
 
 from process.history import Load
 
@@ -74,7 +75,7 @@ class Rejoined(MixedCase):
     def with_a_tail(self, layout, expected, writes):
         """The leader, 3, has logged what nobody else has; the others have gone on without it."""
         ensemble = self.make_mixed(layout)
-        self.make_lead(ensemble, 3)
+        ensemble.make_lead(3)
         write(ensemble[1], "/committed")
         ensemble.wait_equal()
         session = Session(ensemble[3].address, 20000)

@@ -12,7 +12,7 @@ class Together(MixedCase):
     def led_by_each(self, layout):
         ensemble = self.make_mixed(layout, defines=DEFINES)
         for leader in (3, 2, 1):
-            self.make_lead(ensemble, leader)
+            ensemble.make_lead(leader)
             Exercise(self, ensemble, f"led-by-{leader}").run()
             self.check_agreement(ensemble)
 

@@ -6,7 +6,8 @@
 import time
 
 import mixed
-from mixed import MixedCase, write
+from harness.ensemble import write
+from mixed import MixedCase
 
 # Server 1 has more weight than both others; whoever is without it is without a quorum.
 WEIGHTS = {"group.1": "1:2:3", "weight.1": 3, "weight.2": 1, "weight.3": 1}
