@@ -87,6 +87,7 @@ void rearms(const Arguments& arguments) {
   ok(inner.zk.children("/", true));
   ask("cut");
   inner.wait_connections(2);
+  inner.expect_quiet();  // a watch that reaches the server after both changes tells only of the deletion
   other.set(kRoot + "/tree", "again");
   other.remove(kRoot + "/tree");
   inner.record.expect_next("data_changed /tree");
