@@ -71,8 +71,9 @@ class Backups(ServerCase):
 
     def test_only_what_is_new_takes_space_and_every_backup_comes_back(self):
         self.start()
+        # Chance decides the size of each changed block, up to 1 MiB. A third of this tree is more than all of them together.
         for number in range(3000):
-            self.create(f"/n{number:04}", os.urandom(500))
+            self.create(f"/n{number:04}", os.urandom(5000))
         first, tree = self.taken(), data_of(self.server.address)
         self.assertEqual(first["new_bytes"], first["bytes"])
         self.session.call("setData", set_body("/n1500", b"changed"))
