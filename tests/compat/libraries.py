@@ -143,6 +143,12 @@ class Stages:
         self.addCleanup(ensemble.kill)
         return ensemble.start()
 
+    def two_of(self, ensemble):
+        """The servers of a program's first and second session: a follower and the leader.
+        With Apache ZooKeeper both are followers. Its leader answers a sync before it has applied what a follower has told."""
+        first, other = ensemble.followers()
+        return ensemble[first], ensemble[other if self.is_apache else ensemble.wait_leader()]
+
     def proxied(self, target):
         proxy = Proxy(target)
         self.addCleanup(proxy.close)
@@ -153,10 +159,7 @@ class Stages:
         self.run_stages(",".join(self.PLAIN), address(self.standalone()))
 
     def test_three_servers(self):
-        ensemble = self.three()
-        # The program's sessions are on a follower and, where it has a second, on the leader.
-        self.run_stages(",".join(self.PLAIN), address(ensemble[ensemble.followers()[0]]),
-                        address(ensemble[ensemble.wait_leader()]))
+        self.run_stages(",".join(self.PLAIN), *map(address, self.two_of(self.three())))
 
     def test_broken_connections(self):
         server = self.standalone()
@@ -195,8 +198,9 @@ class Stages:
         self.run_stages("moves", servers, servers, {
             "kill the server of": kill_server_of, "revive": lambda: ensemble.start(*killed),
             "the other servers than that of": others_than})
-        proxy, servers = self.proxied(ensemble[ensemble.followers()[0]].address)
-        self.run_stages(",".join(self.ENDING), servers, address(ensemble[ensemble.wait_leader()]), wires(proxy))
+        first, second = self.two_of(ensemble.start())
+        proxy, servers = self.proxied(first.address)
+        self.run_stages(",".join(self.ENDING), servers, address(second), wires(proxy))
 
     def test_more_than_jute_maxbuffer(self):
         if self.is_apache:
