@@ -1,6 +1,7 @@
 // One thread, real sockets on loopback: whoever waits for something runs the loop until it has happened.
 #pragma once
 
+#include <algorithm>
 #include <boost/asio.hpp>
 #include <catch2/catch.hpp>
 #include <chrono>
@@ -18,7 +19,7 @@ class Loop {
   void until(const std::function<bool()>& happened) {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
     while (!happened()) {
-      if (std::chrono::steady_clock::now() > deadline) FAIL("waited for 10 s");
+      if (std::chrono::steady_clock::now() > deadline) FAIL("waited for 10 s; log: " << log);
       io.restart();  // it stops when it has nothing to do
       io.run_one_for(std::chrono::milliseconds(5));
     }
@@ -57,21 +58,32 @@ class Loop {
       return bytes.empty() || (error && error != boost::asio::error::would_block);
     });
   }
-  // Exactly `count` bytes, or all up to the end if there are fewer.
-  std::string read(Tcp::socket& socket, size_t count) {
+  // Exactly `count` bytes, or all up to the end if there are fewer. Each piece has its own 10 s: on a busy
+  // machine a sanitizer needs longer for megabytes. `read_some`: size_t(char*, size_t, error_code&).
+  template <typename ReadSome>
+  std::string read_pieces(size_t count, ReadSome read_some) {
     std::string bytes;
-    until([&] {
-      std::string more(std::min<size_t>(count - bytes.size(), 1 << 20), '\0');
-      boost::system::error_code error;
-      more.resize(socket.read_some(boost::asio::buffer(more), error));
-      bytes += more;
-      return bytes.size() == count || (error && error != boost::asio::error::would_block);
-    });
+    std::string piece(std::min<size_t>(count, 64 << 10), '\0');
+    for (bool has_ended = false; bytes.size() < count && !has_ended;) {
+      until([&] {
+        boost::system::error_code error;
+        const size_t taken = read_some(piece.data(), std::min(piece.size(), count - bytes.size()), error);
+        bytes.append(piece, 0, taken);
+        has_ended = error && error != boost::asio::error::would_block;
+        return taken > 0 || has_ended;
+      });
+    }
     return bytes;
+  }
+  std::string read(Tcp::socket& socket, size_t count) {
+    return read_pieces(count, [&](char* into, size_t size, boost::system::error_code& error) {
+      return socket.read_some(boost::asio::buffer(into, size), error);
+    });
   }
   bool ended(Tcp::socket& socket) { return read(socket, 1).empty(); }
 
   boost::asio::io_context io;
+  std::string log;  // shown when a wait fails
 };
 
 }  // namespace paddock::net

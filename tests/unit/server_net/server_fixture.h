@@ -1,19 +1,16 @@
 // A ClientServer on loopback with a handler that writes down what it hears, and clients with real sockets.
-// All in one thread: whoever waits for something runs the loop until it has happened.
 #pragma once
 
 #include "server/net/clients/client_server.h"
 
 #include <fmt/core.h>
-#include <algorithm>
 #include <boost/asio.hpp>
 #include <catch2/catch.hpp>
-#include <chrono>
-#include <functional>
 #include <map>
 #include <set>
 #include <string>
 
+#include "loop.h"
 #include "protocol/jute/endian.h"
 
 namespace paddock::net {
@@ -24,30 +21,14 @@ inline std::string framed(std::string_view body) {
   return frame += body;
 }
 
-class ServerFixture : public ClientHandler {
+class ServerFixture : public Loop, public ClientHandler {
  public:
-  using Tcp = boost::asio::ip::tcp;
-
   explicit ServerFixture(ClientServerOptions options = {}) {
     options.address = options.address.empty() ? "127.0.0.1" : options.address;
     options.port = 0;
     server.emplace(io, options, *this);
     auto listening = server->listen();
     if (!listening) FAIL(listening.fault().message);
-  }
-
-  // Runs the loop until `happened`, for at most 10 s.
-  void until(const std::function<bool()>& happened) {
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
-    while (!happened()) {
-      if (std::chrono::steady_clock::now() > deadline) FAIL("waited for 10 s; log: " << log);
-      io.run_one_for(std::chrono::milliseconds(5));
-    }
-  }
-  // Runs the loop until nothing is ready any more.
-  void settle() {
-    while (io.poll() > 0) {
-    }
   }
 
   Tcp::socket connect(const char* address = "127.0.0.1") {
@@ -70,18 +51,6 @@ class ServerFixture : public ClientHandler {
       REQUIRE((!error || error == boost::asio::error::would_block));
       return bytes.empty();
     });
-  }
-  // Exactly `count` bytes, or all up to the end if there are fewer.
-  std::string read(Tcp::socket& socket, size_t count) {
-    std::string bytes;
-    until([&] {
-      std::string more(std::min<size_t>(count - bytes.size(), 1 << 20), '\0');
-      boost::system::error_code error;
-      more.resize(socket.read_some(boost::asio::buffer(more), error));
-      bytes += more;
-      return bytes.size() == count || (error && error != boost::asio::error::would_block);
-    });
-    return bytes;
   }
   std::string read_to_end(Tcp::socket& socket) { return read(socket, 100 << 20); }
 
@@ -115,9 +84,7 @@ class ServerFixture : public ClientHandler {
       server->send(connection, std::move(bytes), false);
   }
 
-  boost::asio::io_context io;
   std::optional<ClientServer> server;
-  std::string log;
   std::vector<std::string> frames;
   std::vector<std::string> words;
   std::vector<std::string> remarks;

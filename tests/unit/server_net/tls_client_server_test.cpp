@@ -59,15 +59,9 @@ class TlsClient {
   }
   // Exactly `count` bytes, or all up to the end if there are fewer.
   std::string read(size_t count) {
-    std::string bytes;
-    fixture_.until([&] {
-      std::string more(count - bytes.size(), '\0');
-      boost::system::error_code error;
-      more.resize(tls_->read_some(more.data(), more.size(), error));
-      bytes += more;
-      return bytes.size() == count || (error && error != boost::asio::error::would_block);
+    return fixture_.read_pieces(count, [&](char* into, size_t size, boost::system::error_code& error) {
+      return tls_->read_some(into, size, error);
     });
-    return bytes;
   }
   std::string say_hello() {
     write(framed("hello"));
