@@ -1,5 +1,6 @@
 #include "server/config/session_secrets.h"
 
+#include <unistd.h>
 #include <catch2/catch.hpp>
 #include <filesystem>
 #include <fstream>
@@ -46,7 +47,8 @@ TEST_CASE("session secrets: a weak line is named by its number, and not shown") 
 }
 
 TEST_CASE("session secrets: a file that everybody can read holds none") {
-  const std::filesystem::path path = std::filesystem::temp_directory_path() / "paddock-session-secrets";
+  const std::filesystem::path path =
+      std::filesystem::temp_directory_path() / ("paddock-session-secrets-" + std::to_string(::getpid()));
   std::ofstream(path) << kOne;
   using std::filesystem::perms;
   std::filesystem::permissions(path, perms::owner_read | perms::group_read | perms::others_read);

@@ -1,5 +1,6 @@
 #include "server/past/page_writer.h"
 
+#include <unistd.h>
 #include <catch2/catch.hpp>
 #include <filesystem>
 
@@ -59,7 +60,9 @@ TEST_CASE("what is appended follows what was there, though some writes fail") {
 }
 
 TEST_CASE("a real file takes it past the page cache, or, where that cannot be, as any other") {
-  const std::string path = (std::filesystem::temp_directory_path() / "paddock-page-writer").string();
+  const std::string path =
+      (std::filesystem::temp_directory_path() / ("paddock-page-writer-" + std::to_string(::getpid())))
+          .string();
   std::filesystem::remove(path);
   auto file = *store::posix_env().open(path, store::Env::Open::create);
   Random random(1);
