@@ -13,6 +13,9 @@ set_source_files_properties("${CMAKE_SOURCE_DIR}/tests/records/samples.cpp" PROP
 # Certificates made for a test.
 paddock_room(tests/certs LINKS protocol/base protocol/certs)
 
+# Directories that a test has for itself.
+paddock_room(tests/files)
+
 # Names that hang.
 paddock_room(tests/names LINKS protocol/base ${CMAKE_DL_LIBS})
 

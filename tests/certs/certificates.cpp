@@ -5,9 +5,7 @@
 #include <openssl/sha.h>
 #include <openssl/x509v3.h>
 
-#include <unistd.h>
 #include <catch2/catch.hpp>
-#include <fstream>
 
 #include "protocol/certs/legacy_context.h"
 #include "protocol/jute/endian.h"
@@ -174,24 +172,6 @@ std::string Authority::revoke(const std::vector<const Issued*>& revoked, long fr
   const std::string bytes(reinterpret_cast<char*>(der), static_cast<size_t>(size));
   OPENSSL_free(der);
   return bytes;
-}
-
-KeyDirectory::KeyDirectory() {
-  std::string pattern = (std::filesystem::temp_directory_path() / "paddock-keys-XXXXXX").string();
-  REQUIRE(mkdtemp(pattern.data()) != nullptr);
-  path_ = pattern;
-}
-
-KeyDirectory::~KeyDirectory() {
-  std::error_code ignored;
-  std::filesystem::remove_all(path_, ignored);
-}
-
-// By a rename, as those who renew certificates do: nobody reads half a file.
-std::string KeyDirectory::write(const std::string& name, std::string_view bytes) const {
-  std::ofstream(path_ / "new", std::ios::binary) << bytes;
-  std::filesystem::rename(path_ / "new", path_ / name);
-  return (path_ / name).string();
 }
 
 std::string der_of(const X509* certificate) {

@@ -1,7 +1,6 @@
-// An authority that issues certificates for a test, and files of them in a directory that goes with it.
+// An authority that issues certificates for a test, and the key stores that hold them.
 #pragma once
 
-#include <filesystem>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -35,16 +34,6 @@ class Authority {
 
  private:
   Issued own_;
-};
-
-class KeyDirectory {
- public:
-  KeyDirectory();
-  ~KeyDirectory();
-  std::string write(const std::string& name, std::string_view bytes) const;  // its path
-
- private:
-  std::filesystem::path path_;
 };
 
 std::string der_of(const X509* certificate);

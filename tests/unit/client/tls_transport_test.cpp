@@ -10,12 +10,13 @@
 
 #include "protocol/certs/context_keys.h"
 #include "tests/certs/certificates.h"
+#include "tests/files/temporary_directory.h"
 
 using namespace paddock;
 using namespace paddock::client;
 using paddock::tests::Authority;
 using paddock::tests::Issued;
-using paddock::tests::KeyDirectory;
+using paddock::tests::TemporaryDirectory;
 
 namespace {
 
@@ -32,7 +33,7 @@ struct Files {
   Issued by_address = authority.issue({{"CN", "server"}}, "IP:127.0.0.1");
   Issued by_name = authority.issue({{"CN", "server"}}, "DNS:localhost");
   Issued client = authority.issue({{"CN", "bob"}});
-  KeyDirectory directory;
+  TemporaryDirectory directory;
   std::string trusted = directory.write("trusted.pem", authority.pem());
 };
 

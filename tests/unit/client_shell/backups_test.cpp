@@ -8,6 +8,7 @@
 #include "client/shell/backups/block_cutter.h"
 #include "client/shell/backups/stored_tree.h"
 #include "protocol/base/random.h"
+#include "tests/files/temporary_directory.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -93,32 +94,18 @@ TEST_CASE("the newest backup that is not behind a point is chosen") {
   CHECK(backup_at({"notes.txt"}, {}).empty());
 }
 
-class Folder {
- public:
-  Folder() {
-    char name[] = "/tmp/paddock-backups-XXXXXX";
-    REQUIRE(::mkdtemp(name) != nullptr);
-    path = name;
-  }
-  ~Folder() { fs::remove_all(path); }
-  Folder(const Folder&) = delete;
-  Folder& operator=(const Folder&) = delete;
-
-  size_t files_in(const char* part) const {
-    size_t count = 0;
-    for (const auto& entry : fs::recursive_directory_iterator(path + part))
-      count += entry.is_regular_file() ? 1 : 0;
-    return count;
-  }
-  std::string path;
-};
+size_t files_in(const std::string& folder) {
+  size_t count = 0;
+  for (const auto& entry : fs::recursive_directory_iterator(folder)) count += entry.is_regular_file() ? 1 : 0;
+  return count;
+}
 
 TEST_CASE("backups share blocks, rotten ones are named and mended, and useless ones go") {
-  const Folder folder;
-  BackupFolder backups(folder.path);
+  const tests::TemporaryDirectory folder;
+  BackupFolder backups(folder.path());
   CHECK_FALSE(backups.names().ok());
   REQUIRE(backups.begin_writing().ok());
-  CHECK_FALSE(BackupFolder(folder.path).begin_writing().ok());
+  CHECK_FALSE(BackupFolder(folder.path()).begin_writing().ok());
   Backup first{1000, 1, 1, {}}, second{90'000'000, 2, 1, {}};
   CHECK(*backups.put("shared", first));
   CHECK(*backups.put("old", first));
@@ -129,7 +116,7 @@ TEST_CASE("backups share blocks, rotten ones are named and mended, and useless o
   CHECK(*backups.read(first.name()) == first);
 
   const std::string& shared = first.blocks[0].name;
-  const std::string file = folder.path + "/blocks/" + shared.substr(0, 2) + "/" + shared;
+  const std::string file = folder.path() + "/blocks/" + shared.substr(0, 2) + "/" + shared;
   std::ofstream(file) << "Shared";
   const auto rotten = backups.read(first.blocks[0]);
   REQUIRE_FALSE(rotten.ok());
@@ -140,10 +127,10 @@ TEST_CASE("backups share blocks, rotten ones are named and mended, and useless o
 
   REQUIRE(backups.remove(first.name()).ok());
   REQUIRE(backups.sweep().ok());
-  CHECK(folder.files_in("/blocks") == 1);
-  std::ofstream(folder.path + "/backups/" + second.name()) << "?";
+  CHECK(files_in(folder.at("blocks")) == 1);
+  std::ofstream(folder.path() + "/backups/" + second.name()) << "?";
   CHECK_FALSE(backups.sweep().ok());
-  CHECK(folder.files_in("/blocks") == 1);
+  CHECK(files_in(folder.at("blocks")) == 1);
 }
 
 // --- Snapshots

@@ -1,13 +1,12 @@
 #include "client/shell/trees/directory_tree.h"
 
-#include <unistd.h>
-
 #include <catch2/catch.hpp>
 #include <filesystem>
 #include <fstream>
 
 #include "client/shell/trees/json_tree.h"
 #include "client/shell/trees/place.h"
+#include "tests/files/temporary_directory.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -22,9 +21,7 @@ const std::vector<TreeNode> kTree = {{"", "root", false, {}},          {"/.hidde
 // A shell without a server, in a folder of its own.
 class Trees {
  public:
-  Trees() { std::filesystem::create_directories(folder_); }
-  ~Trees() { std::filesystem::remove_all(folder_); }
-  std::string at(const std::string& name) const { return (folder_ / name).string(); }
+  std::string at(const std::string& name) const { return folder_.at(name); }
   static ExitCode put_all(TreeSink& sink, const std::vector<TreeNode>& nodes) {
     for (const TreeNode& node : nodes) {
       if (const ExitCode code = sink.put(node); code != ExitCode::ok) return code;
@@ -41,8 +38,7 @@ class Trees {
   }
 
  private:
-  const std::filesystem::path folder_ =
-      std::filesystem::temp_directory_path() / fmt::format("paddock-trees-{}", ::getpid());
+  const tests::TemporaryDirectory folder_;
   Output out_{Format::plain, false, [](std::string_view) {}};
   Notices notices_;
 

@@ -4,6 +4,7 @@
 
 #include "protocol/certs/java_key_store.h"
 #include "tests/certs/certificates.h"
+#include "tests/files/temporary_directory.h"
 
 using namespace paddock;
 using namespace paddock::certs;
@@ -53,7 +54,7 @@ TEST_CASE("a PKCS12 store of OpenSSL 1.1 or an old keytool is read, and its key 
 }
 
 TEST_CASE("a password that is in a file is its first line") {
-  const KeyDirectory directory;
+  const TemporaryDirectory directory;
   const Authority authority;
   const std::string store =
       directory.write("s.p12", pkcs12_of(authority.issue({{"CN", "x"}}), authority, "pw"));
@@ -93,7 +94,7 @@ TEST_CASE("a key without its certificate is refused") {
 }
 
 TEST_CASE("whoever has a store of a format that is not read is told how to convert it") {
-  const KeyDirectory directory;
+  const TemporaryDirectory directory;
   const std::string message = fault_of(read_key("\xce\xce\xce\xce rest", "pw"));
   CHECK(message.find("keytool -importkeystore") != std::string::npos);
   CHECK(message.find("-srcstoretype JCEKS") != std::string::npos);

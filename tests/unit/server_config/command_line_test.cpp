@@ -3,30 +3,14 @@
 #include <fmt/core.h>
 #include <catch2/catch.hpp>
 
-#include <unistd.h>
-#include <filesystem>
-#include <fstream>
+#include "tests/files/temporary_directory.h"
 
 using namespace paddock;
 using namespace paddock::config;
 
 namespace {
 
-class Directory {
- public:
-  Directory() : path_(std::filesystem::temp_directory_path() / fmt::format("paddock_config_{}", getpid())) {
-    std::filesystem::create_directories(path_);
-  }
-  ~Directory() { std::filesystem::remove_all(path_); }
-  std::string write(const std::string& name, std::string_view text) const {
-    std::ofstream(path_ / name, std::ios::binary) << text;
-    return path_ / name;
-  }
-  std::string path() const { return path_; }
-
- private:
-  std::filesystem::path path_;
-};
+using tests::TemporaryDirectory;
 
 Config loaded(std::vector<std::string> arguments, std::string jvm_flags = "") {
   auto config = load_config(CommandLine{std::move(arguments), std::move(jvm_flags)});
@@ -80,7 +64,7 @@ TEST_CASE("the command line's -D wins over SERVER_JVMFLAGS, other flags of a JVM
 }
 
 TEST_CASE("an ensemble needs a myid that is one of its servers") {
-  const Directory directory;
+  const TemporaryDirectory directory;
   const std::string file = directory.write(
       "zoo.cfg",
       fmt::format("dataDir={}\ninitLimit=1\nsyncLimit=1\nserver.1=a:1:2;2181\nserver.2=b:1:2;h:2182;k:2282",
@@ -100,7 +84,7 @@ TEST_CASE("an ensemble needs a myid that is one of its servers") {
 }
 
 TEST_CASE("a standalone server needs no myid and takes the port of its only server line") {
-  const Directory directory;
+  const TemporaryDirectory directory;
   const Config config =
       loaded({directory.write("zoo.cfg", fmt::format("dataDir={}\nserver.5=a:1:2;2199", directory.path()))});
   CHECK(config.is_standalone());
@@ -110,7 +94,7 @@ TEST_CASE("a standalone server needs no myid and takes the port of its only serv
 }
 
 TEST_CASE("a server that the only server line does not mean hears that it stands alone") {
-  const Directory directory;
+  const TemporaryDirectory directory;
   const std::string file =
       directory.write("zoo.cfg", fmt::format("dataDir={}\nserver.1=a:1:2;2199", directory.path()));
   directory.write("myid", "1\n");
@@ -124,7 +108,7 @@ TEST_CASE("a server that the only server line does not mean hears that it stands
 }
 
 TEST_CASE("the ensemble may stand in a file of its own, whose name carries the version") {
-  const Directory directory;
+  const TemporaryDirectory directory;
   const std::string dynamic =
       directory.write("zoo.cfg.dynamic.100000003", "server.1=a:1:2;2181\nserver.2=b:1:2;2181\n");
   const std::string file = directory.write(

@@ -1,13 +1,12 @@
 #include "server/config/dynamic_files.h"
 
-#include <unistd.h>
-
 #include <catch2/catch.hpp>
 #include <filesystem>
 
 #include "server/config/atomic_file.h"
 #include "server/config/config.h"
 #include "server/zab/membership/membership_lines.h"
+#include "tests/files/temporary_directory.h"
 
 using namespace paddock;
 using namespace paddock::config;
@@ -25,19 +24,13 @@ zab::Membership three() {
 
 // A directory of its own, with a zoo.cfg.
 struct Files {
-  std::filesystem::path directory =
-      std::filesystem::temp_directory_path() / ("paddock-dynamic-" + std::to_string(getpid()));
-  std::string zoo_cfg = (directory / "zoo.cfg").string();
+  tests::TemporaryDirectory directory;
+  std::string zoo_cfg;
 
-  explicit Files(const std::string& text) {
-    std::filesystem::remove_all(directory);
-    std::filesystem::create_directories(directory);
-    REQUIRE(write_atomically(zoo_cfg, text).ok());
-  }
-  ~Files() { std::filesystem::remove_all(directory); }
+  explicit Files(const std::string& text) : zoo_cfg(directory.write("zoo.cfg", text)) {}
 
-  std::string read(const std::string& name) const { return read_file((directory / name).string()).value(); }
-  bool has(const std::string& name) const { return std::filesystem::exists(directory / name); }
+  std::string read(const std::string& name) const { return read_file(directory.at(name)).value(); }
+  bool has(const std::string& name) const { return std::filesystem::exists(directory.at(name)); }
 };
 
 constexpr const char* kStatic =

@@ -1,11 +1,10 @@
 #include "server/config/jaas.h"
 
-#include <unistd.h>
-
 #include <catch2/catch.hpp>
 #include <filesystem>
-#include <fstream>
 #include <string>
+
+#include "tests/files/temporary_directory.h"
 
 using namespace paddock;
 using namespace paddock::config;
@@ -83,9 +82,8 @@ TEST_CASE("JAAS: lines end as editors end them") {
 }
 
 TEST_CASE("JAAS: an empty file holds no section, a missing one is named") {
-  const std::string path =
-      std::filesystem::temp_directory_path() / ("jaas_test." + std::to_string(::getpid()));
-  std::ofstream(path).flush();
+  const tests::TemporaryDirectory directory;
+  const std::string path = directory.write("jaas.conf", "");
   const auto sections = load_jaas(path);
   std::filesystem::remove(path);
   REQUIRE(sections);

@@ -1,12 +1,9 @@
 #include "server/config/java_env.h"
 
-#include <unistd.h>
-
 #include <catch2/catch.hpp>
-#include <filesystem>
-#include <fstream>
 
 #include "server/config/config.h"
+#include "tests/files/temporary_directory.h"
 
 using namespace paddock::config;
 
@@ -56,18 +53,14 @@ TEST_CASE("what only a shell could tell is left out and remarked, if it matters"
 }
 
 TEST_CASE("JVMFLAGS and java.env beside zoo.cfg count as for zkServer.sh") {
-  const auto folder =
-      std::filesystem::temp_directory_path() / ("paddock-java-env-" + std::to_string(getpid()));
-  std::filesystem::create_directories(folder);
-  std::ofstream(folder / "zoo.cfg") << "dataDir=/d\nclientPort=1\n";
+  const tests::TemporaryDirectory folder;
+  const std::string zoo_cfg = folder.write("zoo.cfg", "dataDir=/d\nclientPort=1\n");
   const auto property = [&](const std::string& name) {
-    const auto config =
-        load_config({{folder / "zoo.cfg"}, "-Dzookeeper.maxCnxns=1", "-Dzookeeper.maxCnxns=2"});
+    const auto config = load_config({{zoo_cfg}, "-Dzookeeper.maxCnxns=1", "-Dzookeeper.maxCnxns=2"});
     return config ? config->property(name).value_or("none") : config.fault().message;
   };
   CHECK(property("maxCnxns") == "2");
-  std::ofstream(folder / "java.env") << "JVMFLAGS=\"$JVMFLAGS -Dzookeeper.maxCnxns=3 -Djute.maxbuffer=9\"\n";
+  folder.write("java.env", "JVMFLAGS=\"$JVMFLAGS -Dzookeeper.maxCnxns=3 -Djute.maxbuffer=9\"\n");
   CHECK(property("maxCnxns") == "3");
   CHECK(property("jute.maxbuffer") == "9");
-  std::filesystem::remove_all(folder);
 }

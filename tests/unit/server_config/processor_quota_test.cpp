@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "../server_store/temporary_directory.h"
+#include "tests/files/temporary_directory.h"
 
 namespace paddock::config {
 namespace {
@@ -22,7 +22,7 @@ class Groups {
   }
 
  private:
-  const store::TemporaryDirectory directory_;
+  const tests::TemporaryDirectory directory_;
 };
 
 }  // namespace

@@ -1,9 +1,10 @@
 #include "server/config/session_secrets.h"
 
-#include <unistd.h>
 #include <catch2/catch.hpp>
 #include <filesystem>
 #include <fstream>
+
+#include "tests/files/temporary_directory.h"
 
 using namespace paddock;
 using namespace paddock::config;
@@ -47,19 +48,18 @@ TEST_CASE("session secrets: a weak line is named by its number, and not shown") 
 }
 
 TEST_CASE("session secrets: a file that everybody can read holds none") {
-  const std::filesystem::path path =
-      std::filesystem::temp_directory_path() / ("paddock-session-secrets-" + std::to_string(::getpid()));
-  std::ofstream(path) << kOne;
+  const tests::TemporaryDirectory directory;
+  const std::string path = directory.write("secrets", kOne);
   using std::filesystem::perms;
   std::filesystem::permissions(path, perms::owner_read | perms::group_read | perms::others_read);
-  const auto open = load_session_secrets(path.string());
+  const auto open = load_session_secrets(path);
   REQUIRE_FALSE(open);
-  CHECK(open.fault().message == path.string() + " can be read by everybody: chmod o= it");
+  CHECK(open.fault().message == path + " can be read by everybody: chmod o= it");
   std::filesystem::permissions(path, perms::owner_read | perms::group_read);
-  CHECK(load_session_secrets(path.string()));
+  CHECK(load_session_secrets(path));
   std::filesystem::permissions(path, perms::owner_all);
   std::ofstream(path) << "short";
-  CHECK(load_session_secrets(path.string()).fault().message.starts_with(path.string() + ": line 1: "));
+  CHECK(load_session_secrets(path).fault().message.starts_with(path + ": line 1: "));
   std::filesystem::remove(path);
-  CHECK_FALSE(load_session_secrets(path.string()));
+  CHECK_FALSE(load_session_secrets(path));
 }

@@ -3,23 +3,23 @@
 #include <catch2/catch.hpp>
 #include <filesystem>
 
-#include "../server_store/temporary_directory.h"
 #include "../server_store/tree_history.h"
 #include "../server_store/wal_history_script.h"
 #include "server/inspect/overlay_env.h"
 #include "server/store/directory/base.h"
 #include "server/store/log/wal.h"
 #include "server/store/log/wal_segment.h"
+#include "tests/files/temporary_directory.h"
 #include "tests/records/samples.h"
 
 namespace paddock::inspect {
 namespace {
 
-using store::content_of;
-using store::write_file;
+using tests::content_of;
+using tests::write_file;
 
 namespace fs = std::filesystem;
-using store::TemporaryDirectory;
+using tests::TemporaryDirectory;
 using Kind = LogNote::Kind;
 
 constexpr store::WalOptions kOptions{.segment_bytes = 4096, .sync = true, .stamp = 77};

@@ -2,17 +2,17 @@
 
 #include <catch2/catch.hpp>
 
-#include "../server_store/temporary_directory.h"
 #include "protocol/base/random.h"
+#include "tests/files/temporary_directory.h"
 
 namespace paddock::inspect {
 namespace {
 
-using store::content_of;
-using store::write_file;
+using tests::content_of;
+using tests::write_file;
 
 using store::Env;
-using store::TemporaryDirectory;
+using tests::TemporaryDirectory;
 
 std::string all_of(store::File& file) {
   return *file.read_at(0, 1 << 20);

@@ -3,17 +3,17 @@
 #include <catch2/catch.hpp>
 #include <filesystem>
 
-#include "../server_store/temporary_directory.h"
 #include "server/inspect/overlay_env.h"
 #include "server/store/directory/epoch_file.h"
+#include "tests/files/temporary_directory.h"
 
 namespace paddock::inspect {
 namespace {
 
-using store::write_file;
+using tests::write_file;
 
 namespace fs = std::filesystem;
-using store::TemporaryDirectory;
+using tests::TemporaryDirectory;
 
 }  // namespace
 

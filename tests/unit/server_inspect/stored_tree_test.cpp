@@ -6,21 +6,21 @@
 #include <filesystem>
 #include <fstream>
 
-#include "../server_store/temporary_directory.h"
 #include "../server_store/tree_history.h"
 #include "server/store/checkpoint/checkpoint.h"
 #include "server/store/directory/base.h"
 #include "server/store/log/wal.h"
 #include "server/store/snapshot/snapshot_file.h"
+#include "tests/files/temporary_directory.h"
 #include "tests/records/samples.h"
 
 namespace paddock::inspect {
 namespace {
 
-using store::write_file;
+using tests::write_file;
 
 namespace fs = std::filesystem;
-using store::TemporaryDirectory;
+using tests::TemporaryDirectory;
 
 std::string recorded_snapshot() {
   return tests::sample_named(tests::load_samples("disk.txt"), "snapshot file snapshot.10").bytes;

@@ -9,12 +9,13 @@
 #include "loop.h"
 #include "server/net/peers/peer_security.h"
 #include "tests/certs/certificates.h"
+#include "tests/files/temporary_directory.h"
 
 namespace paddock::net {
 
 using tests::Authority;
 using tests::Issued;
-using tests::KeyDirectory;
+using tests::TemporaryDirectory;
 
 // Authorities are costly enough to be made once.
 struct PeerKeys {
@@ -24,7 +25,7 @@ struct PeerKeys {
   Issued localhost = authority.issue({{"CN", "by-name"}}, "DNS:localhost");
   Issued elsewhere = authority.issue({{"CN", "elsewhere"}}, "DNS:zk9.example.com,IP:10.9.8.7");
   Issued forged = stranger.issue({{"CN", "forged"}}, "IP:127.0.0.1");
-  KeyDirectory directory;
+  TemporaryDirectory directory;
 };
 
 inline const PeerKeys& peer_keys() {

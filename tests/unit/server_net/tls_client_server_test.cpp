@@ -5,12 +5,13 @@
 #include "server/net/tls/tls_session.h"
 #include "server_fixture.h"
 #include "tests/certs/certificates.h"
+#include "tests/files/temporary_directory.h"
 
 using namespace paddock;
 using namespace paddock::net;
 using paddock::tests::Authority;
 using paddock::tests::Issued;
-using paddock::tests::KeyDirectory;
+using paddock::tests::TemporaryDirectory;
 
 namespace {
 
@@ -100,7 +101,7 @@ struct TlsWorld {
     return TlsClient(*fixture, fixture->server->secure_port(), own, newest);
   }
 
-  KeyDirectory directory;
+  TemporaryDirectory directory;
   std::optional<ServerFixture> fixture;
 };
 

@@ -4,6 +4,7 @@
 
 #include "server/net/tls/certificate_ends.h"
 #include "tests/certs/certificates.h"
+#include "tests/files/temporary_directory.h"
 
 using namespace paddock::net;
 using namespace paddock::tests;
@@ -17,7 +18,7 @@ std::string fault_of(const auto& result) {
 }  // namespace
 
 TEST_CASE("faults of a context name the setting") {
-  const KeyDirectory directory;
+  const TemporaryDirectory directory;
   const Authority authority;
   TlsOptions options;
   CHECK(fault_of(TlsContext::load(options)).starts_with("ssl.keyStore.location: it is not set"));
@@ -34,7 +35,7 @@ TEST_CASE("faults of a context name the setting") {
 }
 
 TEST_CASE("of certificates with one subject that counts which ends last") {
-  const KeyDirectory directory;
+  const TemporaryDirectory directory;
   const Authority authority;
   const Authority renewed;
   TlsOptions options;

@@ -1,11 +1,10 @@
 #include "server/past/page_writer.h"
 
-#include <unistd.h>
 #include <catch2/catch.hpp>
-#include <filesystem>
 
 #include "protocol/base/random.h"
 #include "tests/disks/faulty_env.h"
+#include "tests/files/temporary_directory.h"
 
 namespace paddock::past {
 namespace {
@@ -60,11 +59,8 @@ TEST_CASE("what is appended follows what was there, though some writes fail") {
 }
 
 TEST_CASE("a real file takes it past the page cache, or, where that cannot be, as any other") {
-  const std::string path =
-      (std::filesystem::temp_directory_path() / ("paddock-page-writer-" + std::to_string(::getpid())))
-          .string();
-  std::filesystem::remove(path);
-  auto file = *store::posix_env().open(path, store::Env::Open::create);
+  const tests::TemporaryDirectory directory;
+  auto file = *store::posix_env().open(directory.at("pages"), store::Env::Open::create);
   Random random(1);
   PageWriter writer;
   writer.begin();
@@ -75,7 +71,6 @@ TEST_CASE("a real file takes it past the page cache, or, where that cannot be, a
     REQUIRE(writer.write(*file).ok());
   }
   check_file(*file->read_at(0, 4 << 20), expected);
-  std::filesystem::remove(path);
 }
 
 }  // namespace

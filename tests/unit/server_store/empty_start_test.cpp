@@ -3,13 +3,13 @@
 #include <catch2/catch.hpp>
 #include <fstream>
 
-#include "temporary_directory.h"
+#include "tests/files/temporary_directory.h"
 
 namespace paddock::store {
 namespace {
 
 struct Place {
-  TemporaryDirectory root;
+  tests::TemporaryDirectory root;
   EmptyStart start{root.path() + "/data", root.path() + "/log", root.path() + "/data/paddock", true, false};
   bool initialized = false;
 

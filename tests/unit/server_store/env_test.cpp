@@ -4,7 +4,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "temporary_directory.h"
+#include "tests/files/temporary_directory.h"
 
 namespace paddock::store {
 namespace {
@@ -16,7 +16,7 @@ uint32_t mode_of(const std::string& path) {
 }
 
 TEST_CASE("files are 0600, directories 0700, made with their parents") {
-  const TemporaryDirectory directory;
+  const tests::TemporaryDirectory directory;
   Env& env = posix_env();
   const std::string deep = directory.path() + "/a/b/c";
   REQUIRE(env.make_directories(deep).ok());
@@ -29,7 +29,7 @@ TEST_CASE("files are 0600, directories 0700, made with their parents") {
 }
 
 TEST_CASE("a file keeps what is written where it is written") {
-  const TemporaryDirectory directory;
+  const tests::TemporaryDirectory directory;
   Env& env = posix_env();
   auto file = env.open(directory.path() + "/file", Env::Open::create);
   REQUIRE(file.ok());
@@ -46,7 +46,7 @@ TEST_CASE("a file keeps what is written where it is written") {
 }
 
 TEST_CASE("names are listed sorted, renamed and removed") {
-  const TemporaryDirectory directory;
+  const tests::TemporaryDirectory directory;
   Env& env = posix_env();
   const std::string at = directory.path();
   REQUIRE(env.open(at + "/b", Env::Open::create).ok());
@@ -61,7 +61,7 @@ TEST_CASE("names are listed sorted, renamed and removed") {
 }
 
 TEST_CASE("a lock is exclusive while it is held") {
-  const TemporaryDirectory directory;
+  const tests::TemporaryDirectory directory;
   Env& env = posix_env();
   auto held = env.lock(directory.path() + "/LOCK");
   REQUIRE(held.ok());

@@ -3,13 +3,13 @@
 #include <catch2/catch.hpp>
 
 #include "server/store/directory/epoch_file.h"
-#include "temporary_directory.h"
+#include "tests/files/temporary_directory.h"
 
 namespace paddock::store {
 namespace {
 
 struct Server {
-  TemporaryDirectory root;
+  tests::TemporaryDirectory root;
   Env& env = posix_env();
 
   Server() { REQUIRE(write_epochs(env, root.path(), {}).ok()); }

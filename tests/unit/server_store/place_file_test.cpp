@@ -4,8 +4,8 @@
 #include <filesystem>
 
 #include "server/store/store_opening.h"
-#include "temporary_directory.h"
 #include "tests/disks/faulty_env.h"
+#include "tests/files/temporary_directory.h"
 
 namespace paddock::store {
 namespace {
@@ -45,7 +45,7 @@ bool starts_as_copy(const std::string& data_dir, bool ensemble) {
 }  // namespace
 
 TEST_CASE("a directory that was moved knows its place, one that was copied does not") {
-  const TemporaryDirectory root;
+  const tests::TemporaryDirectory root;
   const std::string original = root.path() + "/original", moved = root.path() + "/moved";
   std::filesystem::create_directory(original);
   CHECK_FALSE(is_a_copy(original));
@@ -60,7 +60,7 @@ TEST_CASE("a directory that was moved knows its place, one that was copied does 
 }
 
 TEST_CASE("a copy is told from its original until its server has entered an epoch, or has stood alone") {
-  const TemporaryDirectory root;
+  const tests::TemporaryDirectory root;
   const std::string original = root.path() + "/original", copy = root.path() + "/copy";
   CHECK_FALSE(starts_as_copy(original, false));
   copy_later(original + "/paddock", copy + "/paddock");

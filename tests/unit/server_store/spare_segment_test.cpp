@@ -4,7 +4,6 @@
 
 #include "server/store/log/wal.h"
 #include "server/store/log/wal_segment.h"
-#include "temporary_directory.h"
 #include "tests/disks/faulty_env.h"
 
 namespace paddock::store {

@@ -5,8 +5,8 @@
 
 #include "server/store/directory/epoch_file.h"
 #include "store_driver.h"
-#include "temporary_directory.h"
 #include "tests/disks/faulty_env.h"
+#include "tests/files/temporary_directory.h"
 
 namespace paddock::store {
 namespace {
@@ -309,7 +309,7 @@ TEST_CASE("forceSync=no: a log that lost its end behind the checkpoint begins an
 }
 
 TEST_CASE("the real disk holds what the simulated one holds") {
-  const TemporaryDirectory directory;
+  const tests::TemporaryDirectory directory;
   StoreOptions options;
   options.data_dir = directory.path();
   options.wal.segment_bytes = 1 << 20;
