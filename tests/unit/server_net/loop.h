@@ -51,15 +51,30 @@ class Loop {
     socket.non_blocking(true);
     return socket;
   }
-  void write(Tcp::socket& socket, std::string_view bytes) {
-    until([&] {
-      boost::system::error_code error;
-      bytes.remove_prefix(socket.write_some(boost::asio::buffer(bytes), error));
-      return bytes.empty() || (error && error != boost::asio::error::would_block);
+
+  // Each piece of a write or a read has its own 10 s: a sanitizer on a busy machine is slow with megabytes.
+  // Returns false if the connection ended before the last byte.
+  // `write_some`: size_t(string_view, error_code&).
+  template <typename WriteSome>
+  bool write_pieces(std::string_view bytes, WriteSome write_some) {
+    for (bool has_ended = false; !bytes.empty() && !has_ended;) {
+      until([&] {
+        boost::system::error_code error;
+        const size_t taken = write_some(bytes, error);
+        bytes.remove_prefix(taken);
+        has_ended = error && error != boost::asio::error::would_block;
+        return taken > 0 || has_ended;
+      });
+    }
+    return bytes.empty();
+  }
+  bool write(Tcp::socket& socket, std::string_view bytes) {
+    return write_pieces(bytes, [&](std::string_view rest, boost::system::error_code& error) {
+      return socket.write_some(boost::asio::buffer(rest), error);
     });
   }
-  // Exactly `count` bytes, or all up to the end if there are fewer. Each piece has its own 10 s: on a busy
-  // machine a sanitizer needs longer for megabytes. `read_some`: size_t(char*, size_t, error_code&).
+  // Exactly `count` bytes, or all up to the end if there are fewer.
+  // `read_some`: size_t(char*, size_t, error_code&).
   template <typename ReadSome>
   std::string read_pieces(size_t count, ReadSome read_some) {
     std::string bytes;

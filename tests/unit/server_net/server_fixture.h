@@ -44,14 +44,7 @@ class ServerFixture : public Loop, public ClientHandler {
     CHECK(read(socket, framed("hello").size()) == framed("hello"));
     return socket;
   }
-  void write(Tcp::socket& socket, std::string_view bytes) {
-    until([&] {
-      boost::system::error_code error;
-      bytes.remove_prefix(socket.write_some(boost::asio::buffer(bytes), error));
-      REQUIRE((!error || error == boost::asio::error::would_block));
-      return bytes.empty();
-    });
-  }
+  void write(Tcp::socket& socket, std::string_view bytes) { REQUIRE(Loop::write(socket, bytes)); }
   std::string read_to_end(Tcp::socket& socket) { return read(socket, 100 << 20); }
 
   // --- ClientHandler: frames are echoed at the end of their batch.

@@ -52,10 +52,8 @@ class TlsClient {
   }
 
   void write(std::string_view bytes) {
-    fixture_.until([&] {
-      boost::system::error_code error;
-      bytes.remove_prefix(tls_->write_some(bytes, error));
-      return bytes.empty() || (error && error != boost::asio::error::would_block);
+    fixture_.write_pieces(bytes, [&](std::string_view rest, boost::system::error_code& error) {
+      return tls_->write_some(rest, error);
     });
   }
   // Exactly `count` bytes, or all up to the end if there are fewer.
