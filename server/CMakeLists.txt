@@ -4,6 +4,7 @@ paddock_headers(server/store env.h LINKS protocol/base)
 paddock_headers(server/store little_endian.h)
 paddock_headers(server/replica status.h LINKS protocol/base)
 paddock_headers(server/replica audit_record.h LINKS protocol/base)
+paddock_headers(server/replica front_end.h LINKS protocol/base protocol/membership protocol/txn znode server/replica/audit_record)
 
 paddock_room(server/logging LINKS protocol/base)
 target_link_libraries(server_logging PRIVATE spdlog::spdlog)
@@ -13,6 +14,7 @@ paddock_room(server/history LINKS protocol/base protocol/jute protocol/client pr
   server/store/env server/store/little_endian snappy)
 paddock_room(server/replica LINKS protocol/base protocol/jute protocol/client protocol/quorum protocol/sasl
   protocol/txn znode server/insight server/history server/zab server/store/contract)
+paddock_room(server/etcd LINKS protocol/base protocol/etcd znode server/replica/front_end OpenSSL::Crypto)
 paddock_room(server/store LINKS protocol/base protocol/jute protocol/client protocol/quorum protocol/txn znode
   leveldb::leveldb ZLIB::ZLIB)
 # In a larger unit the compiler does not inline the hash, which then takes seven times as long.
@@ -36,6 +38,8 @@ paddock_room(server/net PCH paddock_pch_asio
   paddock_asio paddock_url)
 
 paddock_room(server/http PCH paddock_pch_asio LINKS protocol/base server/net paddock_asio paddock_url)
+
+paddock_room(server/grpc PCH paddock_pch_asio LINKS protocol/base protocol/etcd server/net nghttp2 paddock_asio)
 
 paddock_room(server/system LINKS protocol/base server/config server/logging)
 # The build time in the version changes whenever CMake runs, so that file is a unit of its own.
