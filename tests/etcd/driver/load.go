@@ -1,0 +1,228 @@
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"math/rand"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+var (
+	connections = flag.Int("connections", 30, "put, get, fanout: connections, spread over the servers")
+	inFlight    = flag.Int("inflight", 16, "put, get: concurrent calls on each connection")
+	valueBytes  = flag.Int("size", 100, "bytes of a value")
+	keyCount    = flag.Int("keys", 10000, "put, get, fill, list: the number of keys")
+	warmup      = flag.Duration("warmup", time.Second, "put, get: load before the measurement")
+	duration    = flag.Duration("duration", 5*time.Second, "put, get, fanout: length of the measurement")
+	pageSize    = flag.Int64("page", 500, "list: keys in a page")
+	watchers    = flag.Int("watchers", 1000, "fanout: watchers of the key")
+	serverPids  = flag.String("pids", "", "the processes of the servers, whose CPU time is reported")
+	leaderPid   = flag.Int("leader-pid", 0, "failover: the process to kill")
+)
+
+const loadPrefix = "/bench/"
+
+func loadKey(number int) string {
+	return fmt.Sprintf("%s%09d", loadPrefix, number)
+}
+
+// loadValue is random, so that no server gains from compression.
+func loadValue() string {
+	value := make([]byte, *valueBytes)
+	for i := range value {
+		value[i] = byte(rand.Intn(256))
+	}
+	return string(value)
+}
+
+// serverCPU returns the user and system time of all servers together.
+func serverCPU() time.Duration {
+	const tick = 10 * time.Millisecond // USER_HZ
+	var total time.Duration
+	for pid := range strings.FieldsFuncSeq(*serverPids, func(c rune) bool { return c == ',' }) {
+		stat := string(must(os.ReadFile("/proc/" + pid + "/stat")))
+		fields := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])
+		total += time.Duration(must(strconv.Atoi(fields[11]))+must(strconv.Atoi(fields[12]))) * tick
+	}
+	return total
+}
+
+func reportLatencies(latencies []time.Duration, elapsed, cpu time.Duration) {
+	require(len(latencies) > 0, "nothing completed within %v", elapsed)
+	slices.Sort(latencies)
+	count := len(latencies)
+	report(map[string]any{
+		"count":  count,
+		"per_s":  float64(count) / elapsed.Seconds(),
+		"p50_ms": latencies[count/2].Seconds() * 1e3,
+		"p99_ms": latencies[count*99/100].Seconds() * 1e3,
+		"cpu_us": cpu.Seconds() * 1e6 / float64(count),
+	})
+}
+
+// measureCalls keeps a fixed number of calls in flight, and counts those that end after the warm-up.
+func measureCalls(call func(client *clientv3.Client, key, value string)) {
+	clients := make([]*clientv3.Client, *connections)
+	for number := range clients {
+		clients[number] = connect(number)
+		must(clients[number].Get(context.Background(), loadPrefix))
+	}
+	from := time.Now().Add(*warmup)
+	until := from.Add(*duration)
+	latencies := make([][]time.Duration, *connections**inFlight)
+	var group sync.WaitGroup
+	for worker := range latencies {
+		group.Go(func() {
+			for began := time.Now(); began.Before(until); began = time.Now() {
+				call(clients[worker%len(clients)], loadKey(rand.Intn(*keyCount)), loadValues[rand.Intn(len(loadValues))])
+				if ended := time.Now(); ended.After(from) && ended.Before(until) {
+					latencies[worker] = append(latencies[worker], ended.Sub(began))
+				}
+			}
+		})
+	}
+	time.Sleep(time.Until(from))
+	before := serverCPU()
+	time.Sleep(time.Until(until))
+	cpu := serverCPU() - before
+	group.Wait()
+	reportLatencies(slices.Concat(latencies...), *duration, cpu)
+}
+
+// loadValues are made in advance: the client shares the processors with the servers.
+var loadValues [1024]string
+
+func measurePuts() {
+	for i := range loadValues {
+		loadValues[i] = loadValue()
+	}
+	measureCalls(func(client *clientv3.Client, key, value string) { must(client.Put(context.Background(), key, value)) })
+}
+
+func measureGets() {
+	fill()
+	var options []clientv3.OpOption
+	if *serializable {
+		options = append(options, clientv3.WithSerializable())
+	}
+	measureCalls(func(client *clientv3.Client, key, _ string) {
+		if len(must(client.Get(context.Background(), key, options...)).Kvs) != 1 {
+			fail("%s is missing", key)
+		}
+	})
+}
+
+func fill() {
+	const writers = 8
+	batch := max(1, min(100, 1_000_000/(*valueBytes+100)))
+	client := connect(0)
+	var group sync.WaitGroup
+	for writer := range writers {
+		group.Go(func() {
+			for first := writer * batch; first < *keyCount; first += writers * batch {
+				var puts []clientv3.Op
+				for number := first; number < min(first+batch, *keyCount); number++ {
+					puts = append(puts, clientv3.OpPut(loadKey(number), loadValue()))
+				}
+				must(client.Txn(context.Background()).Then(puts...).Commit())
+			}
+		})
+	}
+	group.Wait()
+}
+
+// measureList reads all keys as Kubernetes does: in pages, at the revision of the first page.
+func measureList() {
+	const passes = 3
+	client := connect(0)
+	began, before := time.Now(), serverCPU()
+	for range passes {
+		from, revision, listed := loadPrefix, int64(0), 0
+		for more := true; more; {
+			page := must(client.Get(context.Background(), from, clientv3.WithRange(clientv3.GetPrefixRangeEnd(loadPrefix)),
+				clientv3.WithLimit(*pageSize), clientv3.WithRev(revision)))
+			require(page.Count == int64(*keyCount-listed), "after %d of %d keys, count is %d", listed, *keyCount, page.Count)
+			if revision == 0 {
+				revision = page.Header.Revision
+			}
+			listed += len(page.Kvs)
+			from, more = string(page.Kvs[len(page.Kvs)-1].Key)+"\x00", page.More
+		}
+	}
+	report(map[string]any{"ms": time.Since(began).Seconds() * 1e3 / passes, "cpu_ms": (serverCPU() - before).Seconds() * 1e3 / passes})
+}
+
+// measureFanout puts one key again as soon as all watchers have seen the previous put.
+// The latency of an event is the time from the call of Put to its arrival at a watcher.
+func measureFanout() {
+	const key = "/fanout"
+	ctx := context.Background()
+	clients := make([]*clientv3.Client, *connections)
+	for number := range clients {
+		clients[number] = connect(number)
+	}
+	arrivals := make(chan time.Time, *watchers)
+	for number := range *watchers {
+		responses := clients[number%len(clients)].Watch(ctx, key, clientv3.WithCreatedNotify())
+		require((<-responses).Created, "watcher %d was not created", number)
+		go func() {
+			for response := range responses {
+				check(response.Err())
+				for range response.Events {
+					arrivals <- time.Now()
+				}
+			}
+		}()
+	}
+	var latencies []time.Duration
+	began, before := time.Now(), serverCPU()
+	for time.Since(began) < *duration {
+		sent := time.Now()
+		must(clients[0].Put(ctx, key, loadValue()))
+		for range *watchers {
+			latencies = append(latencies, (<-arrivals).Sub(sent))
+		}
+	}
+	reportLatencies(latencies, time.Since(began), serverCPU()-before)
+}
+
+// measureFailover needs the followers as endpoints. It starts a new put every few milliseconds, because etcd lets a put that
+// was forwarded to a dead leader wait for its timeout.
+func measureFailover() {
+	const key, interval = "/failover", 5 * time.Millisecond
+	require(*leaderPid > 0, "failover needs --leader-pid")
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	clients := make([]*clientv3.Client, len(servers()))
+	for number := range clients {
+		clients[number] = connect(number)
+		must(clients[number].Put(ctx, key, ""))
+	}
+	check(syscall.Kill(*leaderPid, syscall.SIGKILL))
+	killed := time.Now()
+	acknowledged := make(chan struct{})
+	for attempt := 0; ; attempt++ {
+		select {
+		case <-acknowledged:
+			report(map[string]any{"ms": time.Since(killed).Seconds() * 1e3})
+			return
+		case <-ctx.Done():
+			fail("no put succeeded within a minute")
+		case <-time.After(interval):
+			go func() {
+				if _, err := clients[attempt%len(clients)].Put(ctx, key, ""); err == nil {
+					acknowledged <- struct{}{}
+				}
+			}()
+		}
+	}
+}

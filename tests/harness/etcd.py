@@ -1,0 +1,243 @@
+"""Clusters that serve the etcd API, Paddock's and real etcd's, and the outside programs that use them.
+
+Both kinds of cluster have the same methods, so that a test can be proved against etcd. etcd_gateway.py has the client.
+"""
+import contextlib
+import fcntl
+import functools
+import json
+import os
+import shutil
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+from .ensemble import Ensemble
+from .etcd_gateway import EtcdError, Gateway
+from .servers import free_port
+
+TOP = Path(__file__).resolve().parents[2]
+ETCD = "etcd"  # in place of the path of a paddockd: the reference server
+ETCD_VERSION = "3.7.4"
+PORTS = (29600, 29999)
+SKIPPED = 77
+DRIVER_BUILD_S = 300
+
+
+def skip(reason):
+    print(f"skipped: {reason}", flush=True)
+    sys.exit(SKIPPED)
+
+
+@contextlib.contextmanager
+def _locked_cache(name):
+    """Yields the cache directory. Tests that run at the same time build each program once."""
+    cache = Path(os.environ.get("PADDOCK_CACHE", Path.home() / ".cache/paddock"))
+    cache.mkdir(parents=True, exist_ok=True)
+    with open(cache / f"{name}.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield cache
+
+
+@functools.cache
+def fetch(peer, version):
+    """Returns the directory of a peer of scripts/fetch-peer, or skips the test program."""
+    with _locked_cache(peer):
+        done = subprocess.run([TOP / "scripts/fetch-peer", peer, version], stdout=subprocess.PIPE, text=True, check=False)
+    if done.returncode == SKIPPED:
+        skip(f"this test needs {peer} {version}")
+    done.check_returncode()
+    return Path(done.stdout.strip())
+
+
+def etcd_program(name):
+    """Returns the path of etcd, etcdctl or etcdutl."""
+    return fetch("etcd", ETCD_VERSION) / name
+
+
+@functools.cache
+def driver():
+    """Builds the Go client in tests/etcd/driver if it has changed, and returns its path."""
+    etcd_program("etcd")  # has downloaded and compiled the libraries
+    if not shutil.which("go"):
+        skip("this test needs Go")
+    source = TOP / "tests/etcd/driver"
+    with _locked_cache("etcd-driver") as cache:
+        program = cache / "etcd-driver"
+        try:
+            if subprocess.run(["go", "mod", "download"], cwd=source, timeout=DRIVER_BUILD_S, check=False).returncode != 0:
+                skip("the Go modules of etcd's client cannot be downloaded")
+            subprocess.run(["go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", program, "."], cwd=source,
+                           env=os.environ | {"CGO_ENABLED": "0"}, timeout=DRIVER_BUILD_S, check=True)
+        except subprocess.TimeoutExpired:
+            skip(f"etcd's Go client was not built within {DRIVER_BUILD_S} s")
+    return program
+
+
+def run(*command, stdin="", timeout=300, **options):
+    """Returns the output of a command that must succeed."""
+    done = subprocess.run(list(map(str, command)), input=stdin, capture_output=True, text=True, timeout=timeout, check=False,
+                          **options)
+    assert done.returncode == 0, f"{' '.join(map(str, command))} exited with {done.returncode}:\n{done.stdout}{done.stderr}"
+    return done.stdout
+
+
+def end_process(process):
+    process.kill()
+    process.wait()
+
+
+class _EtcdPorts:
+    """What both kinds of cluster offer. Servers are numbered from 1, and `etcd_addresses` maps the numbers to (host, port)."""
+
+    def endpoints(self, *numbers, scheme=""):
+        """Returns the comma-separated endpoints of these servers, or of all."""
+        addresses = [self.etcd_addresses[number] for number in numbers or self.etcd_addresses]
+        return ",".join(f"{scheme}{host}:{port}" for host, port in addresses)
+
+    def gateway(self, number=1, **options):
+        return Gateway(self.etcd_addresses[number], **options)
+
+    def etcdctl(self, *arguments, stdin=""):
+        return run(etcd_program("etcdctl"), "--endpoints", self.endpoints(), "--dial-timeout=60s", "--command-timeout=60s",
+                   *arguments, stdin=stdin)
+
+    def others(self, number):
+        return [other for other in self.etcd_addresses if other != number]
+
+    def wait_etcd(self, *numbers):
+        """Waits until these servers, or all, answer a linearizable read."""
+        for number in numbers or self.etcd_addresses:
+            self.wait_for(f"the etcd port of server {number}", functools.partial(self._answers, number), 120)
+        return self
+
+    def _answers(self, number):
+        try:
+            self.gateway(number, timeout=10).range("ready")
+        except EtcdError as error:
+            return error.message == "etcdserver: user name is empty"
+        except OSError:
+            return False
+        return True
+
+    def kill_leader(self):
+        """Returns the number of the killed server, once the others have elected a new leader."""
+        leader = self.wait_leader()
+        self.kill(leader)
+        self.wait_leader()
+        return leader
+
+
+class EtcdEnsemble(_EtcdPorts, Ensemble):
+    """An Ensemble whose servers have an etcd port. `with_port`: their numbers, if only some have one."""
+
+    def __init__(self, directory, kinds, settings=None, with_port=None, **options):
+        super().__init__(directory, kinds, settings, **{"ports": PORTS, **options})
+        self.etcd_addresses = {}
+        for number in with_port or self.members:
+            self.open_port(number)
+
+    def open_port(self, number):
+        """Takes effect at the next start of that server."""
+        self[number].settings["paddock.etcd.port"] = port = free_port(*PORTS)
+        self.etcd_addresses[number] = (self[number].address[0], port)
+
+
+class _EtcdMember:
+    def __init__(self, command, directory):
+        self.command = command
+        self.log_path = directory / "server.log"
+        self.process = None
+        directory.mkdir(parents=True, exist_ok=True)
+
+    @property
+    def pid(self):
+        return self.process.pid
+
+    @property
+    def is_running(self):
+        return self.process is not None and self.process.poll() is None
+
+    def start(self):
+        with open(self.log_path, "ab") as log:
+            self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def kill(self):
+        if self.process is not None:
+            end_process(self.process)
+
+    def log_tail(self, lines=10):
+        return "\n".join(self.log_path.read_text(errors="replace").splitlines()[-lines:])
+
+
+class EtcdCluster(_EtcdPorts):
+    """Real etcd. `flags` are added to each server's command. `hosts` are as for Ensemble."""
+
+    def __init__(self, directory, count=1, flags=(), hosts=None):
+        hosts = dict(enumerate(hosts or [("127.0.0.1", ())] * count, 1))
+        self.etcd_addresses = {number: (host, free_port(*PORTS)) for number, (host, _) in hosts.items()}
+        peers = {number: f"http://{host}:{free_port(*PORTS)}" for number, (host, _) in hosts.items()}
+        self.members = {}
+        for number, (_, wrapper) in hosts.items():
+            own, url = Path(directory) / f"etcd{number}", self.endpoints(number, scheme="http://")
+            self.members[number] = _EtcdMember([
+                *wrapper, etcd_program("etcd"), f"--name={number}", f"--data-dir={own / 'data'}", "--log-level=warn",
+                f"--listen-client-urls={url}", f"--advertise-client-urls={url}", f"--listen-peer-urls={peers[number]}",
+                f"--initial-advertise-peer-urls={peers[number]}",
+                "--initial-cluster=" + ",".join(f"{name}={peer}" for name, peer in peers.items()), *flags], own)
+
+    def __getitem__(self, number):
+        return self.members[number]
+
+    def __iter__(self):
+        return iter(self.members.values())
+
+    def start(self, *numbers, wait=True):
+        for number in numbers or self.members:
+            if not self[number].is_running:
+                self[number].start()
+        return self.wait_etcd(*numbers) if wait else self
+
+    def kill(self, *numbers):
+        for number in numbers or self.members:
+            self[number].kill()
+
+    def wait_for(self, what, happened, seconds=60):
+        deadline = time.monotonic() + seconds
+        while not (result := happened()):
+            if time.monotonic() > deadline:
+                raise TimeoutError(f"{what}: not within {seconds} s\n" + "\n".join(member.log_tail() for member in self))
+            time.sleep(0.05)
+        return result
+
+    def wait_leader(self, among=None):
+        def find():
+            for number in among or self.members:
+                with contextlib.suppress(OSError, EtcdError):
+                    status = self.gateway(number).call("maintenance/status")
+                    if status.get("leader") == status["header"]["member_id"]:
+                        return number
+            return None
+        return self.wait_for("a leader", find)
+
+
+def make_cluster(program, directory, count=3, settings=None, hosts=None):
+    """Returns a cluster that is not started yet. `program` is a paddockd, to which `settings` apply, or ETCD."""
+    if str(program) == ETCD:
+        return EtcdCluster(directory, count, hosts=hosts)
+    return EtcdEnsemble(directory, [program] * count, settings, hosts=hosts)
+
+
+def start_cluster(case, program, count=3, name="cluster", **options):
+    """Starts a cluster in the directory of a ServerCase, which kills it at its end."""
+    cluster = make_cluster(program, case.directory / name, count, **options)
+    case.addCleanup(cluster.kill)
+    return cluster.start().wait_etcd()
+
+
+def grpc_bridge(case, endpoint):
+    """Returns a Gateway whose calls reach `endpoint` as gRPC, through etcd's own gateway code."""
+    process = subprocess.Popen([driver(), "bridge", "--endpoints", endpoint], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    case.addCleanup(end_process, process)
+    return Gateway(("127.0.0.1", json.loads(process.stdout.readline())["port"]))
