@@ -4,7 +4,8 @@ paddock_headers(server/store env.h LINKS protocol/base)
 paddock_headers(server/store little_endian.h)
 paddock_headers(server/replica status.h LINKS protocol/base)
 paddock_headers(server/replica audit_record.h LINKS protocol/base)
-paddock_headers(server/replica front_end.h LINKS protocol/base protocol/membership protocol/txn znode server/replica/audit_record)
+paddock_headers(server/replica front_end.h LINKS protocol/base protocol/membership protocol/txn znode server/insight
+  server/replica/audit_record)
 
 paddock_room(server/logging LINKS protocol/base)
 target_link_libraries(server_logging PRIVATE spdlog::spdlog)

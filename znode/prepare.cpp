@@ -203,6 +203,35 @@ Prepared Preparer::prepare(const WriteRequest& request, Zxid zxid, WallTime now)
   return prepared;
 }
 
+ErrorCode Preparer::prepare_reserved(const ReservedWrite& write, std::span<const ReservedChange> changes,
+                                     std::string& txn) {
+  constexpr size_t kBytesPerChange = 64;  // beyond the path and the data
+  WriteRequest request;
+  request.session = write.session;
+  request.cxid = write.cxid;
+  std::vector<QuotaExcess> none;
+  Preparation preparation{impl_->state, impl_->overlay, impl_->scratch.acl, request,
+                          kNobody,      write.zxid,     write.now,          none};
+  size_t bytes = txn::kHeaderBytes + txn::kDigestBytes + sizeof(int32_t);
+  for (const ReservedChange& change : changes)
+    bytes += change.path.size() + change.data.size() + kBytesPerChange;
+  if (changes.empty() || !txn_fits(bytes, preparation.options())) return ErrorCode::bad_arguments;
+
+  txn.reserve(bytes);
+  jute::Writer writer(txn);
+  const bool is_multi = changes.size() > 1;
+  impl_->overlay.begin(write.zxid, is_multi);
+  write_header(preparation, is_multi ? OpCode::multi : reserved_txn_type(changes.front()), writer);
+  if (const ErrorCode err = prepare_reserved_changes(preparation, changes, writer); err != ErrorCode::ok) {
+    if (is_multi) impl_->overlay.revoke();
+    txn.clear();
+    return err;
+  }
+  impl_->outstanding.push_back(write.zxid);
+  impl_->write_digest(writer);
+  return ErrorCode::ok;
+}
+
 void Preparer::applied(Zxid zxid) {
   while (!impl_->outstanding.empty() && impl_->outstanding.front() <= zxid) impl_->outstanding.pop_front();
   impl_->overlay.applied(zxid);

@@ -13,6 +13,7 @@
 #pragma once
 
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,6 +24,7 @@
 #include "protocol/client/opcode.h"
 #include "znode/acls/acl.h"
 #include "znode/quotas/quota_excess.h"
+#include "znode/reserved.h"
 #include "znode/state.h"
 
 namespace paddock::znode {
@@ -54,6 +56,14 @@ struct Prepared {
   // closes the connection instead of a reply.
 };
 
+// The header of a transaction in the reserved subtree.
+struct ReservedWrite {
+  SessionId session;
+  Xid cxid;
+  Zxid zxid;
+  WallTime now;
+};
+
 class Preparer {
  public:
   // `state` must outlive the preparer.
@@ -66,6 +76,11 @@ class Preparer {
   // createSession (body: int timeout) and closeSession (no body).
   // Requires: zxid is above every zxid prepared before.
   Prepared prepare(const WriteRequest& request, Zxid zxid, WallTime now);
+
+  // Encodes changes of the reserved subtree into `txn`. ACLs, quotas and limits on nodes do not apply. On an
+  // error nothing has changed, `txn` is empty, and the zxid may be used again.
+  ErrorCode prepare_reserved(const ReservedWrite& write, std::span<const ReservedChange> changes,
+                             std::string& txn);
 
   // The transaction of `zxid` was applied: its records go. Called in zxid order.
   void applied(Zxid zxid);

@@ -20,14 +20,14 @@ ErrorCode exists(Reading& reading, const client::PathWatchRequest& request) {
     reading.watches.add(WatchTable::data, WatchMode::standard, request.path.view(),
                         reading.request.connection);
   }
-  if (err == ErrorCode::ok) jute::encode(reading.body, reading.state.tree().stat(node));
+  if (err == ErrorCode::ok) jute::encode(reading.body, reading.state.visible_stat(node));
   return err;
 }
 
 ErrorCode read_children2(Reading& reading, const client::PathWatchRequest& request) {
   if (const ErrorCode err = read_children(reading, request); err != ErrorCode::ok) return err;
   const Tree& tree = reading.state.tree();
-  jute::encode(reading.body, tree.stat(tree.find(request.path.view())));
+  jute::encode(reading.body, reading.state.visible_stat(tree.find(request.path.view())));
   return ErrorCode::ok;
 }
 
@@ -45,7 +45,7 @@ ErrorCode read_acl(Reading& reading, const client::PathRecord& request) {
     mask_digests(masked, storage);
     jute::encode(reading.body, masked);
   }
-  jute::encode(reading.body, tree.stat(node));
+  jute::encode(reading.body, reading.state.visible_stat(node));
   return ErrorCode::ok;
 }
 
@@ -57,6 +57,8 @@ ErrorCode count_descendants(Reading& reading, const client::PathRecord& request)
   int32_t total = -1;  // all below it, not the node itself
   if (node == kRoot) {
     total += static_cast<int32_t>(tree.node_count());
+    if (const NodeIndex hidden = reading.state.hidden_child(node); hidden != kNoNode)
+      total -= static_cast<int32_t>(reading.state.acls().references(tree.acl(hidden)));
   } else {
     for_each_below(tree, node, [&](NodeIndex) { ++total; });
   }
@@ -122,7 +124,7 @@ ErrorCode read_data(Reading& reading, const client::PathWatchRequest& request) {
                         reading.request.connection);
   }
   reading.body.write_buffer(reading.state.tree().data(node));
-  jute::encode(reading.body, reading.state.tree().stat(node));
+  jute::encode(reading.body, reading.state.visible_stat(node));
   return ErrorCode::ok;
 }
 
@@ -136,7 +138,7 @@ ErrorCode read_children(Reading& reading, const client::PathWatchRequest& reques
   }
   ChildLists none;
   ChildLists& lists = reading.request.lists != nullptr ? *reading.request.lists : none;
-  lists.append(reading.state.tree(), node, reading.body);
+  lists.append(reading.state.tree(), node, reading.body, reading.state.hidden_child(node));
   return ErrorCode::ok;
 }
 

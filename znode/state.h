@@ -27,6 +27,7 @@
 #include "znode/acls/acl.h"
 #include "znode/checkpoint/delta.h"
 #include "znode/options.h"
+#include "znode/reserved.h"
 #include "znode/tree.h"
 #include "znode/watches/watches.h"
 
@@ -72,6 +73,16 @@ class State {
   const Tree& tree() const;
   const AclTable& acls() const;
   StateChecksum checksum() const;
+  // The child of `node` that clients do not see (reserved.h), or kNoNode.
+  NodeIndex hidden_child(NodeIndex node) const {
+    return node == kRoot ? find_reserved_root(tree(), acls()) : kNoNode;
+  }
+  // Tree::stat() without the hidden child.
+  client::Stat visible_stat(NodeIndex node) const {
+    client::Stat stat = tree().stat(node);
+    if (hidden_child(node) != kNoNode) --stat.num_children;
+    return stat;
+  }
 
   // Sessions as replicated: (id, timeout of the createSession transaction).
   bool has_session(SessionId session) const;

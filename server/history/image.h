@@ -9,7 +9,8 @@ namespace paddock::history {
 // Views into the state, valid until the node changes.
 inline Image image_of(const znode::State& state, znode::NodeIndex node) {
   const znode::NodeContent content = state.tree().content(node);
-  return {content.data, content.stat, content.child_count,
+  return {content.data, content.stat,
+          content.child_count - (state.hidden_child(node) != znode::kNoNode ? 1 : 0),
           content.acl == znode::kOpenAcl ? std::string_view() : state.acls().encoded(content.acl)};
 }
 

@@ -16,11 +16,12 @@ std::vector<std::string> present_children(const znode::State& state, std::string
   const znode::Tree& tree = state.tree();
   const znode::NodeIndex node = tree.find(path);
   std::vector<std::string> names;
-  if (node == znode::kNoNode) return names;
+  if (node == znode::kNoNode || znode::is_reserved_path(path)) return names;
+  const znode::NodeIndex hidden = state.hidden_child(node);
   names.reserve(static_cast<size_t>(tree.child_count(node)));
   for (znode::NodeIndex child = tree.first_child(node); child != znode::kNoNode;
        child = tree.next_sibling(child)) {
-    if (tree.name(child) > after) names.emplace_back(tree.name(child));
+    if (child != hidden && tree.name(child) > after) names.emplace_back(tree.name(child));
   }
   return names;
 }
@@ -36,7 +37,7 @@ NodeCopy copy_of(const Image& image, size_t data_bytes) {
 
 std::optional<NodeCopy> present_node(const znode::State& state, std::string_view path, size_t data_bytes) {
   const znode::NodeIndex node = state.tree().find(path);
-  if (node == znode::kNoNode) return std::nullopt;
+  if (node == znode::kNoNode || znode::is_reserved_path(path)) return std::nullopt;
   return copy_of(image_of(state, node), data_bytes);
 }
 

@@ -21,8 +21,9 @@ constexpr size_t kLeastRecordBytes = 32;  // of nearly all records
 // Replaying the log after a crash recovers all of a record except the client's address and user.
 constexpr int64_t kFlushMs = 5000;
 
-ParentCounts counts_of(const znode::Tree& tree, znode::NodeIndex node) {
-  const znode::ChildCounts counts = tree.child_counts(node);
+ParentCounts counts_of(const znode::State& state, znode::NodeIndex node) {
+  znode::ChildCounts counts = state.tree().child_counts(node);
+  if (state.hidden_child(node) != znode::kNoNode) --counts.child_count;
   return {counts.cversion, counts.pzxid, counts.child_count};
 }
 
@@ -255,11 +256,12 @@ void Recorder::find_and_record(std::string_view text, Effect effect) {
 // The parts are passed separately: assembling a Record would take as long as writing it.
 void Recorder::record(const znode::HashedPath& path, znode::NodeIndex node, znode::NodeIndex parent,
                       Effect effect) {
+  if (znode::is_reserved_path(path.text)) return;
   const bool existed = node != znode::kNoNode;
   const Image before = existed ? image_of(*state_, node) : Image{};
   prefetch(before.data.view());
   const bool has_parent = parent != znode::kNoNode && effect == Effect::create_or_delete;
-  const ParentCounts counts = has_parent ? counts_of(state_->tree(), parent) : ParentCounts{};
+  const ParentCounts counts = has_parent ? counts_of(*state_, parent) : ParentCounts{};
 
   Change change{Zxid{header_->zxid}, time_ms_, {SessionId{header_->session_id}, {}, {}}, path.text};
   const uint32_t author = number_of(change.author);

@@ -6,6 +6,7 @@
 // 1. A transaction is recorded when it is applied, never when it is proposed.
 // 2. A transaction has at most one record for each path, however often it names the path.
 // 3. The batches meet the invariants of batch.h.
+// 4. The reserved subtree is not recorded, so that deleted etcd keys do not stay on the disk.
 #pragma once
 
 #include <cstdint>

@@ -36,7 +36,10 @@ Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Repli
       engine_timer_(io),
       departure_timer_(io),
       brake_timer_(io),
-      admin_({io, settings_, replica, store, clients_, peers_.get(), history, start, [this] { step(); }}) {
+      admin_({io, settings_, replica, store, clients_, peers_.get(), history, start, [this] { step(); },
+              [this](std::vector<admin::Metric>& metrics) {
+                for (const auto& port : ports_) port->add_metrics(metrics);
+              }}) {
   if (peers_ && settings.replica.engine.reconfig_enabled)
     reconfiguration_.emplace(io, settings_, clients_, *peers_);
   if (peers_ && !settings_.peers->oracle_path.empty()) {
@@ -50,6 +53,9 @@ Status Host::start() {
     if (auto started = listen_patiently([this] { return peers_->start(); }); !started) return started;
   }
   if (auto listening = listen_patiently([this] { return clients_.listen(); }); !listening) return listening;
+  for (const auto& port : ports_) {
+    if (auto started = port->start(); !started) return started;
+  }
   if (reconfiguration_) reconfiguration_->start();
   if (oracle_) oracle_->start();
   admin_.start();
@@ -135,6 +141,7 @@ void Host::drain() {
   logging::info("draining", {{"connections", clients_.size()}});
   drain_deadline_ = now().monotonic.plus_ms(kDrainMs);
   clients_.stop_accepting();
+  for (const auto& port : ports_) port->drain();
   replica_.drain(now());
   step();
 }
@@ -149,6 +156,7 @@ void Host::adjust(const Settings& wanted) {
   settings_.replica.min_session_timeout_ms = wanted.replica.min_session_timeout_ms;
   settings_.replica.max_session_timeout_ms = wanted.replica.max_session_timeout_ms;
   settings_.replica.limits = wanted.replica.limits;
+  for (const auto& port : ports_) port->adjust(wanted);
   admin_.settings_changed();
   step();
 }
@@ -209,10 +217,16 @@ void Host::step() {
     if (admin_.take(output)) continue;
     clients_.send(output.connection, std::move(output.bytes), output.close, output.event_bytes);
   }
+  for (const auto& port : ports_) port->flush();
   for (const store::HistoryRead& read : ready.peers.history_reads) store_.read_history(read);
   for (const store::SnapshotRead& read : ready.peers.snapshot_reads) store_.read_snapshot(read);
   admin_.take(ready);
-  if (replica_.wants_turn()) boost::asio::post(io_, [this] { step(); });
+  if (replica_.wants_turn() && !std::exchange(turn_posted_, true)) {
+    boost::asio::post(io_, [this] {
+      turn_posted_ = false;
+      step();
+    });
+  }
   clients_.resume_throttled();
   arm_departures();
   if (replica_.is_braking()) arm_brakes();
@@ -256,7 +270,8 @@ void Host::note_memory() {
 
 void Host::end_if_drained() {
   if (!drain_deadline_) return;
-  const bool done = replica_.idle() && clients_.output_bytes() == 0;
+  const bool done = replica_.idle() && clients_.output_bytes() == 0 &&
+                    std::ranges::all_of(ports_, [](const auto& port) { return port->is_idle(); });
   if (!done && now().monotonic < *drain_deadline_) return;
   if (!done) logging::warn("drain_given_up", {{"after_ms", kDrainMs}});
   io_.stop();

@@ -25,6 +25,7 @@
 #include "server/main/ensemble/oracle_file.h"
 #include "server/main/ensemble/peers.h"
 #include "server/main/ensemble/reconfiguration.h"
+#include "server/main/front_end_port.h"
 #include "server/net/clients/client_server.h"
 #include "server/replica/replica.h"
 #include "server/store/store.h"
@@ -114,8 +115,10 @@ class Host : public net::ClientHandler {
   int asked_ = 0;          // by clients since the last append
   int lone_appends_ = 0;   // log writes in a row with at most one client request in between
   bool trimmed_ = false;
+  bool turn_posted_ = false;
   Instant memory_noted_;
   std::optional<Instant> drain_deadline_;
+  std::vector<std::unique_ptr<FrontEndPort>> ports_;
   AdminService admin_;  // last, so that its threads stop first
 };
 

@@ -7,6 +7,7 @@
 #include "server/replica/clients/connect_handshake.h"
 #include "server/replica/clients/maintenance.h"
 #include "server/replica/clients/operator_questions.h"
+#include "server/replica/front_ends/front_ends.h"
 #include "server/replica/limits/brake_queue.h"
 #include "server/replica/limits/request_throttle.h"
 #include "server/replica/replica_state.h"
@@ -63,7 +64,8 @@ struct Replica::Impl {
   OperatorQuestions operator_questions{replica, reads};
   LoadQuestions load_questions{replica};
   RestoreRun restore;
-  std::optional<ReadRounds> read_rounds;
+  ReadRounds read_rounds;
+  FrontEnds front_ends;
   const Instant started;
   bool draining = false;
   bool hands_over = false;  // and is not done before it has
@@ -78,9 +80,12 @@ struct Replica::Impl {
         brakes(replica, requests, throttle),
         sequence(replica, reads, handshake, now),
         restore(replica, random),
+        read_rounds(replica, reads, random),
+        front_ends(replica, brakes.brakes(), random),
         started(now.monotonic) {
     replica.maintenance = &maintenance;
-    if (options.linearizable_reads) replica.read_rounds = &read_rounds.emplace(replica, reads, random);
+    replica.read_rounds = &read_rounds;
+    replica.front_ends = &front_ends;
     replica.past_reads = &past_reads;
     replica.operator_questions = &operator_questions;
     replica.load_questions = &load_questions;
@@ -113,6 +118,7 @@ struct Replica::Impl {
     replica.observation.tick(now);
     if (!draining) sequence.tick(now);
     if (!draining) maintenance.tick(now.monotonic);
+    front_ends.tick(now);
   }
 
   // How long ago it was certain last that nobody else led (server/zab/leader/backing.h). That is learned anew
@@ -129,11 +135,14 @@ struct Replica::Impl {
     do {
       work_off(now, configs, all);
     } while (!sequence.is_pausing() && (throttle.let_go(now) || restore.work(now)));
+    front_ends.work(now);
+    work_off(now, configs, all);
     return all;
   }
 
   zab::Ready next_ready(Now now) {
-    if (read_rounds) read_rounds->ask(now);
+    front_ends.flush(now);
+    read_rounds.ask(now);
     return replica.engine.take_ready();
   }
 
@@ -144,6 +153,7 @@ struct Replica::Impl {
         // Let go of one by one: a recovered tail may be as large as everything else in memory.
         const zab::SequenceItem taken = std::exchange(item, {});
         sequence.work_off(taken, now);
+        front_ends.follow(taken, now);
         if (const auto* changed = std::get_if<zab::MembershipChanged>(&taken)) configs.push_back(*changed);
       }
       append(all, std::move(ready));
@@ -164,7 +174,7 @@ struct Replica::Impl {
 
   bool nothing_outstanding() const {
     return (!serving() || replica.service->idle()) && replica.engine.outstanding() == 0 &&
-           throttle.held() == 0 && !brakes.is_holding() && !restore.busy();
+           throttle.held() == 0 && !brakes.is_holding() && !restore.busy() && front_ends.is_idle();
   }
 };
 
@@ -175,6 +185,10 @@ Replica::Replica(const ReplicaOptions& options, std::unique_ptr<znode::State> st
 }
 
 Replica::~Replica() = default;
+
+void Replica::attach(FrontEndId id, FrontEnd& front_end) {
+  impl_->front_ends.attach(id, front_end);
+}
 
 void Replica::client_connected(ConnectionId connection, std::string_view address, Now now) {
   impl_->replica.clients.add(connection, address, now.wall);
@@ -273,7 +287,7 @@ bool Replica::restore(std::unique_ptr<znode::State> snapshot, Zxid newest) {
   return true;
 }
 bool Replica::wants_turn() const {
-  return impl_->restore.wants_turn();
+  return impl_->restore.wants_turn() || impl_->front_ends.has_work();
 }
 
 HostWork Replica::take_ready(Now now) {

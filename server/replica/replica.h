@@ -23,13 +23,14 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/random.h"
 #include "protocol/base/time.h"
+#include "server/history/query.h"
+#include "server/history/recorder.h"
 #include "server/insight/brakes.h"
 #include "server/insight/load.h"
 #include "server/insight/slow_requests.h"
-#include "server/history/query.h"
-#include "server/history/recorder.h"
 #include "server/replica/audit_record.h"
 #include "server/replica/clients/access_options.h"
+#include "server/replica/front_end.h"
 #include "server/replica/limits/client_limits.h"
 #include "server/replica/limits/connection_throttle.h"
 #include "server/replica/limits/large_answers.h"
@@ -146,6 +147,9 @@ class Replica {
   Replica(const Replica&) = delete;
   Replica& operator=(const Replica&) = delete;
 
+  // Adds another protocol (front_end.h). The replica does not call `front_end` from its destructor.
+  void attach(FrontEndId id, FrontEnd& front_end);
+
   // --- In: clients
   // `address`: textual peer address without port; becomes the connection's first identity.
   void client_connected(ConnectionId connection, std::string_view address, Now now);
@@ -190,7 +194,7 @@ class Replica {
   // The tree of the whole ensemble is to become that of `snapshot`, and all sessions end (restore_step.h).
   // `newest`: the highest zxid that it names. HostWork::restored says when. False: another one is under way.
   [[nodiscard]] bool restore(std::unique_ptr<znode::State> snapshot, Zxid newest);
-  // A restore wants take_ready() to be called again, whatever else comes in.
+  // A restore or a front end wants take_ready() to be called again, whatever else comes in.
   bool wants_turn() const;
 
   // --- Out. Call once per drained batch of inputs.

@@ -61,6 +61,7 @@ inline zab::EngineOptions with_last_servers(zab::EngineOptions options, const zn
   return options;
 }
 
+class FrontEnds;
 class LoadQuestions;
 class Maintenance;
 class OperatorQuestions;
@@ -156,7 +157,8 @@ struct ReplicaState {
   RestoreNotes restore;
   ClientService* service = nullptr;    // of the role at hand; null: nobody is served
   Maintenance* maintenance = nullptr;  // null: nobody can ask for it
-  ReadRounds* read_rounds = nullptr;   // null: reads are answered at once
+  ReadRounds* read_rounds = nullptr;   // never null once the replica is there
+  FrontEnds* front_ends = nullptr;     // likewise
   bool syncs_are_proof = false;        // of the role at hand (zab::Serving)
   PastReads* past_reads = nullptr;     // never null once the replica is there, nor is the next one
   OperatorQuestions* operator_questions = nullptr;

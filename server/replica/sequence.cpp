@@ -85,7 +85,7 @@ void Sequence::take(const zab::Serving& begin, Now now) {
   replica_.state->advance_to(begin.epoch_start);
   replica_.state->caught_up();
   replica_.syncs_are_proof = begin.syncs_are_proof;
-  if (replica_.read_rounds != nullptr && !begin.syncs_are_proof)
+  if (replica_.options.linearizable_reads && !begin.syncs_are_proof)
     replica_.remarks.push_back(ReadsByTransactions{replica_.engine.leader()});
   if (replica_.recorder) replica_.recorder->begin(replica_.state->last_applied(), now.wall);
   if (begin.role != zab::Role::leading) {
@@ -205,7 +205,8 @@ void Sequence::take(const zab::FromLearner& packet, Now now) {
 }
 
 void Sequence::take(const zab::SyncPoint& point, Now now) {
-  commits_.synced(leader_.synced(point.id, now), now.monotonic);
+  const WritePipeline::Sync sync = leader_.synced(point.id, now);
+  commits_.synced(sync.connection, sync.answer, now);
 }
 
 void Sequence::take(const zab::FromLeader& packet, Now now) {
@@ -214,7 +215,7 @@ void Sequence::take(const zab::FromLeader& packet, Now now) {
   if (packet.type == PacketType::revalidate) return session_resumed(packet.data);
   if (packet.type == PacketType::leave && replica_.maintenance)
     replica_.maintenance->leader_said(packet.data);
-  if (packet.type == PacketType::sync) commits_.synced(learner_.synced(), now.monotonic);
+  if (packet.type == PacketType::sync) commits_.synced(learner_.synced(), packet.data.view(), now);
 }
 
 void Sequence::session_resumed(const Bytes& answer) {

@@ -6,6 +6,7 @@
 
 #include "protocol/jute/codec.h"
 #include "znode/acls/acl_scheme.h"
+#include "znode/reserved.h"
 #include "znode/writes/txn_size.h"
 
 namespace paddock::znode {
@@ -75,9 +76,11 @@ class Repetitions {
 }  // namespace
 
 bool allows(const AclView& acl, int32_t wanted_perms, const Identities& who, const Options& options) {
-  if (options.skip_acl || acl.empty()) return true;
+  if (acl.empty()) return true;
   const client::Acl& first = acl.items.front();
   if ((first.perms & wanted_perms) != 0 && is_anyone(first.id)) return true;
+  if (is_reserved_acl(acl)) return false;
+  if (options.skip_acl) return true;
   for (const Identity& identity : who) {
     if (identity.scheme == "super") return true;
   }

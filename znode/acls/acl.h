@@ -40,7 +40,8 @@ std::optional<Identities> authenticate(const client::AuthPacket& packet, const I
 // ZooKeeper that is one more user of this name.
 bool is_wrong_super_user(const Identities& proved, const Options& options);
 
-// 12.4, in its order: skip_acl, empty list, super, then entry by entry.
+// 12.4, in its order: skip_acl, empty list, super, then entry by entry. The reserved ACL (reserved.h)
+// denies everything.
 bool allows(const AclView& acl, int32_t wanted_perms, const Identities& who, const Options& options);
 
 // 12.5. The list as it is to be stored, or the code to refuse with (INVALIDACL; MARSHALLINGERROR for a null
@@ -71,6 +72,8 @@ class AclTable {
   const AclView& list(AclId id) const;
   // The list in jute form; equal lists have equal bytes.
   std::string_view encoded(AclId id) const;
+  // Requires: id is referenced.
+  size_t references(AclId id) const;
   size_t size() const { return by_bytes_.size(); }
 
  private:

@@ -74,6 +74,10 @@ void AclTable::release(AclId id) {
   free_.push_back(id);
 }
 
+size_t AclTable::references(AclId id) const {
+  return entries_[id].list->references;
+}
+
 const AclView& AclTable::list(AclId id) const {
   return entries_[id].list->view;
 }

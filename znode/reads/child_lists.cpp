@@ -10,18 +10,18 @@ constexpr int32_t kManyChildren = 1000;
 constexpr size_t kMaxLists = 16;
 constexpr size_t kMaxBytes = 32 << 20;
 
-void encode(const Tree& tree, NodeIndex node, jute::Writer& body) {
-  body.write_int(tree.child_count(node));
+void encode(const Tree& tree, NodeIndex node, jute::Writer& body, NodeIndex hidden) {
+  body.write_int(tree.child_count(node) - (hidden != kNoNode ? 1 : 0));
   for (NodeIndex child = tree.first_child(node); child != kNoNode; child = tree.next_sibling(child)) {
-    body.write_buffer(tree.name(child));
+    if (child != hidden) body.write_buffer(tree.name(child));
   }
 }
 
 }  // namespace
 
-void ChildLists::append(const Tree& tree, NodeIndex node, jute::Writer& body) {
+void ChildLists::append(const Tree& tree, NodeIndex node, jute::Writer& body, NodeIndex hidden) {
   const int32_t count = tree.child_count(node);
-  if (count < kManyChildren) return encode(tree, node, body);
+  if (count < kManyChildren) return encode(tree, node, body, hidden);
   const client::StatPersisted stat = tree.persisted(node);
   const Version version{node, stat.czxid, stat.pzxid, stat.cversion, count};
   List* list = find(node);
@@ -29,7 +29,7 @@ void ChildLists::append(const Tree& tree, NodeIndex node, jute::Writer& body) {
     list->used = ++looks_;
     if (!list->encoded.empty()) return body.write_raw(list->encoded);
     const size_t begin = body.out().size();
-    encode(tree, node, body);
+    encode(tree, node, body, hidden);
     return keep(*list, std::string_view(body.out()).substr(begin));
   }
   if (list == nullptr) {
@@ -38,7 +38,7 @@ void ChildLists::append(const Tree& tree, NodeIndex node, jute::Writer& body) {
   }
   bytes_ -= list->encoded.size();
   *list = {version, ++looks_, {}};
-  encode(tree, node, body);
+  encode(tree, node, body, hidden);
 }
 
 void ChildLists::clear() {

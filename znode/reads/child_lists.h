@@ -16,8 +16,8 @@ namespace paddock::znode {
 
 class ChildLists {
  public:
-  // Appends the count and the names of `node`'s children.
-  void append(const Tree& tree, NodeIndex node, jute::Writer& body);
+  // Appends the count and the names of `node`'s children, except `hidden`.
+  void append(const Tree& tree, NodeIndex node, jute::Writer& body, NodeIndex hidden = kNoNode);
   // The tree is another one.
   void clear();
   size_t bytes() const { return bytes_; }  // kept

@@ -55,6 +55,12 @@ int64_t Overlay::data_length(const Place& place) const {
   return static_cast<int64_t>(state_.tree().data(place.node_).size());
 }
 
+// Only the reserved ACL stops a super user.
+bool Overlay::is_reserved(const Place& place) const {
+  static const Identities super_user = {{"super", ""}};
+  return !allows(place, client::kPermAll, super_user);
+}
+
 bool Overlay::allows(const Place& place, int32_t perms, const Identities& who) const {
   const Tree& tree = state_.tree();
   NodeIndex node = place.node_;

@@ -60,6 +60,7 @@ class Overlay {
   // By the list that the node was created with or that the tree has: a setACL counts when it is applied, as
   // with ZooKeeper.
   bool allows(const Place& place, int32_t perms, const Identities& who) const;
+  bool is_reserved(const Place& place) const;
 
   // The paths of a session's ephemerals.
   std::vector<std::string> ephemerals_of(int64_t session) const;

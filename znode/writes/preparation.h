@@ -62,7 +62,20 @@ bool prepare_close_session(Preparation& preparation, jute::Writer& txn);
 ErrorCode prepare_multi(Preparation& preparation, const std::vector<client::MultiOp>& ops, jute::Writer& txn,
                         ErrorCode& failure);
 
+// Changes of the reserved subtree: the record of one, or a multi. A single change that fails has done
+// nothing; the caller revokes a multi.
+ErrorCode prepare_reserved_changes(Preparation& preparation, std::span<const ReservedChange> changes,
+                                   jute::Writer& txn);
+client::OpCode reserved_txn_type(const ReservedChange& change);
+
 // What the parts above share.
+
+// These note a change in the overlay. `parent_cversion`: the parent's new one.
+void note_create(Preparation& preparation, Overlay::Place& parent, Overlay::Place& node,
+                 int32_t parent_cversion, int64_t owner, const jute::Buffer& data, const AclView& acl);
+void note_delete(Preparation& preparation, Overlay::Place& parent, Overlay::Place& node);
+// Returns the node's new version.
+int32_t note_set_data(Preparation& preparation, Overlay::Place& node, const jute::Buffer& data);
 
 // The digits that a sequential node's name ends in: "%010d".
 std::string sequence_suffix(int32_t parent_cversion);

@@ -20,6 +20,14 @@ std::string_view parent_key(std::string_view path) {
   return path.substr(0, path.rfind('/'));
 }
 
+// Where setData, setACL and check begin: the session, then the path.
+ErrorCode target_error(const Preparation& preparation, const jute::Text& path) {
+  if (const ErrorCode err = preparation.session_error(); err != ErrorCode::ok) return err;
+  return !path.is_null() && is_valid_path(path.view()) ? ErrorCode::ok : ErrorCode::bad_arguments;
+}
+
+}  // namespace
+
 void note_delete(Preparation& preparation, Overlay::Place& parent, Overlay::Place& node) {
   Overlay& overlay = preparation.overlay;
   client::StatPersisted above = overlay.stat(parent);
@@ -29,13 +37,14 @@ void note_delete(Preparation& preparation, Overlay::Place& parent, Overlay::Plac
   overlay.remove(node);
 }
 
-// Where setData, setACL and check begin: the session, then the path.
-ErrorCode target_error(const Preparation& preparation, const jute::Text& path) {
-  if (const ErrorCode err = preparation.session_error(); err != ErrorCode::ok) return err;
-  return !path.is_null() && is_valid_path(path.view()) ? ErrorCode::ok : ErrorCode::bad_arguments;
+int32_t note_set_data(Preparation& preparation, Overlay::Place& node, const jute::Buffer& data) {
+  client::StatPersisted stat = preparation.overlay.stat(node);
+  stat.version = next_version(stat.version);
+  stat.mtime = preparation.now.ms;
+  stat.mzxid = preparation.zxid.value;
+  preparation.overlay.set_data(node, stat, data);
+  return stat.version;
 }
-
-}  // namespace
 
 ErrorCode prepare_delete(Preparation& preparation, const client::DeleteRequest& request, jute::Writer& txn) {
   if (const ErrorCode err = preparation.session_error(); err != ErrorCode::ok) return err;
@@ -48,6 +57,7 @@ ErrorCode prepare_delete(Preparation& preparation, const client::DeleteRequest& 
   if (!overlay.allows(parent, client::kPermDelete, preparation.who)) return ErrorCode::no_auth;
   Overlay::Place node = overlay.find(path);
   if (!node.exists()) return ErrorCode::no_node;
+  if (path == kReservedRoot && overlay.is_reserved(node)) return ErrorCode::no_auth;
   if (!is_expected(overlay.stat(node).version, request.version)) return ErrorCode::bad_version;
   if (overlay.child_count(node) > 0) return ErrorCode::not_empty;
   note_delete(preparation, parent, node);
@@ -80,13 +90,9 @@ ErrorCode prepare_set_data(Preparation& preparation, const client::SetDataReques
   const int64_t growth = static_cast<int64_t>(request.data.size()) - overlay.data_length(node);
   const ErrorCode quota = quota_error(preparation, request.path.view(), growth, 0);
   if (quota != ErrorCode::ok) return quota;
-  client::StatPersisted stat = overlay.stat(node);
-  if (!is_expected(stat.version, request.version)) return ErrorCode::bad_version;
-  stat.version = next_version(stat.version);
-  stat.mtime = preparation.now.ms;
-  stat.mzxid = preparation.zxid.value;
-  overlay.set_data(node, stat, request.data);
-  jute::encode(txn, txn::SetDataTxn{request.path, request.data, stat.version});
+  if (!is_expected(overlay.stat(node).version, request.version)) return ErrorCode::bad_version;
+  jute::encode(txn,
+               txn::SetDataTxn{request.path, request.data, note_set_data(preparation, node, request.data)});
   return ErrorCode::ok;
 }
 

@@ -78,8 +78,10 @@ client::StatPersisted new_stat(const Preparation& preparation, int64_t owner) {
   return stat;
 }
 
-void note_changes(Preparation& preparation, const CreateOrder& order, Overlay::Place& parent,
-                  Overlay::Place& node, int32_t parent_cversion, const AclView& acl) {
+}  // namespace
+
+void note_create(Preparation& preparation, Overlay::Place& parent, Overlay::Place& node,
+                 int32_t parent_cversion, int64_t owner, const jute::Buffer& data, const AclView& acl) {
   Overlay& overlay = preparation.overlay;
   client::StatPersisted above = overlay.stat(parent);
   if (parent_cversion > above.cversion) {  // else it has wrapped, and whoever applies this keeps the old one
@@ -88,10 +90,8 @@ void note_changes(Preparation& preparation, const CreateOrder& order, Overlay::P
   }
   overlay.set_stat(parent, above);
   overlay.add_child_count(parent, 1);
-  overlay.create(node, new_stat(preparation, owner_of(preparation, order)), order.data, acl);
+  overlay.create(node, new_stat(preparation, owner), data, acl);
 }
-
-}  // namespace
 
 std::string sequence_suffix(int32_t parent_cversion) {
   return fmt::format("{:010d}", parent_cversion);
@@ -130,7 +130,8 @@ ErrorCode prepare_create(Preparation& preparation, const CreateOrder& order, jut
     return ErrorCode::quota_exceeded;
   }
 
-  note_changes(preparation, order, parent, node, next_version(parent_cversion), acl);
+  note_create(preparation, parent, node, next_version(parent_cversion), owner_of(preparation, order),
+              order.data, acl);
   write_record(order, path, next_version(parent_cversion), acl, txn);
   return ErrorCode::ok;
 }

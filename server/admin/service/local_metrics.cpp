@@ -102,6 +102,7 @@ std::vector<admin::Metric> LocalServer::extra_metrics() const {
     metrics.push_back(gauge("paddock_history_limit", static_cast<int64_t>(history.limit)));
     metrics.push_back(counter("paddock_history_dropped", history.dropped));
   }
+  parts_.add_front_end_metrics(metrics);
   if (parts_.peers == nullptr) return metrics;
   for (admin::Metric& metric : telemetry_.roles().metrics(now().monotonic))
     metrics.push_back(std::move(metric));

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "server/admin/metrics.h"
 #include "server/config/settings/settings.h"
 #include "server/history/history_store.h"
 #include "server/net/clients/client_server.h"
@@ -42,6 +43,7 @@ struct ServerParts {
   StartRecord start;
   // Makes the host carry out the work that the replica has been given.
   std::function<void()> step;
+  std::function<void(std::vector<admin::Metric>&)> add_front_end_metrics;
 };
 
 }  // namespace paddock

@@ -35,6 +35,7 @@ class AuditTrail {
   // The role ended: what becomes of the rest is not for this server to know.
   void forget() { asked_.clear(); }
 
+  void add(AuditRecord record) { records_.push_back(std::move(record)); }
   std::vector<AuditRecord> take() { return std::exchange(records_, {}); }
 
  private:

@@ -76,6 +76,23 @@ uint64_t Observation::note_write(ClientConnection& connection, const Asked& aske
                     known(connection), now);
 }
 
+void Observation::front_end_request(const RequestInfo& request, std::string (*path_of)(std::string_view),
+                                    Instant now) {
+  const bool is_event = request.kind == insight::Kind::event;
+  const int64_t waited_us = is_event ? 0 : (now.ns - request.received.ns) / 1000;
+  if (const auto bytes = static_cast<size_t>(request.bytes); !load_.skips(bytes))
+    load_.answered(load_.note(request.kind, bytes, path_of(request.key), request.client, now), 0, waited_us);
+  if (waited_us * 1000 < kSlowNs) return;
+  insight::SlowRequest slow;
+  slow.answered.ms = now.ms() + wall_ahead_ms_;
+  slow.times_us = only(WritePhase::quorum, waited_us);
+  slow.operation = request.operation;
+  slow.path = path_of(request.key).substr(0, insight::Load::kMostPathBytes);
+  slow.client = request.client;
+  slow.bytes = request.bytes;
+  slow_.note(std::move(slow));
+}
+
 void Observation::worked(ClientConnection& connection, int64_t spent_ns) {
   share_out(spent_ns);
   if (spent_ns >= kSlowNs) note_long_turn(connection, spent_ns);

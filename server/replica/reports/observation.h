@@ -13,6 +13,7 @@
 #include "server/insight/slow_requests.h"
 #include "server/insight/write_times.h"
 #include "server/replica/clients/client_connection.h"
+#include "server/replica/front_end.h"
 
 namespace paddock::replica {
 
@@ -54,6 +55,8 @@ class Observation {
   void event(ClientConnection& connection, std::string_view path, size_t bytes) {
     if (!load_.skips(bytes)) load_.note(insight::Kind::event, bytes, path, known(connection), now_);
   }
+  // A finished request of a front end. `path_of` turns its key into the path that operators see.
+  void front_end_request(const RequestInfo& request, std::string (*path_of)(std::string_view), Instant now);
   // All that was read of a connection at a time has taken the loop so long. `received`: requests of all
   // clients so far. False: nobody need know whose it is.
   bool wants_turn(int64_t spent_ns, int64_t received) {

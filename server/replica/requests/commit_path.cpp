@@ -7,6 +7,8 @@
 #include "protocol/base/check.h"
 #include "protocol/client/freshness.h"
 #include "protocol/txn/txn.h"
+#include "server/replica/front_ends/front_end_wire.h"
+#include "server/replica/front_ends/front_ends.h"
 #include "server/replica/requests/read_rounds.h"
 
 namespace paddock::replica {
@@ -23,11 +25,13 @@ bool CommitPath::committed(const zab::Committed& decided, Now now) {
   PADDOCK_CHECK(txn.ok(), "transaction {:#x} was committed and cannot be read: {}", decided.zxid.value,
                 txn.fault().message);
   if (replica_.audit) replica_.audit->before(*txn, *replica_.state);
-  if (replica_.read_rounds != nullptr) replica_.read_rounds->before(txn->header, now.monotonic);
+  if (replica_.options.linearizable_reads) replica_.read_rounds->before(txn->header, now.monotonic);
+  if (replica_.front_ends != nullptr) replica_.front_ends->before(*txn, now);
   znode::Witness* const witness = replica_.recorder ? record(*txn) : nullptr;
   replica_.state->apply(*txn, replica_.watches, replica_.notifier, result_, witness);
   replica_.deltas.applied(decided.txn.size());
   replica_.last_write_ms = txn->header.time_ms;
+  if (replica_.front_ends != nullptr) replica_.front_ends->applied(*txn, now);
   if (result_.digest_mismatch && distrust(decided.zxid, now)) return false;
   const ConnectionId asked_by = replica_.service ? replica_.service->applied(txn->header) : ConnectionId{};
   if (txn->header.type == static_cast<int32_t>(OpCode::close_session)) {
@@ -103,8 +107,9 @@ void CommitPath::answer(ClientConnection& connection, std::string_view txn, Inst
 }
 
 // A leader that is not ours may confirm a sync before the writes in front of it.
-void CommitPath::synced(ConnectionId asked_by, Instant now) {
-  if (asked_by == kReadRound) return replica_.read_rounds->answered(now);
+void CommitPath::synced(ConnectionId asked_by, std::string_view data, Now now) {
+  if (asked_by == kReadRound) return replica_.read_rounds->answered(now.monotonic);
+  if (asked_by == kFrontEndSync) return replica_.front_ends->synced(data, now);
   ClientConnection* connection = replica_.clients.find(asked_by);
   if (!connection || connection->stage == Stage::closing) return;
   auto& waiting = connection->waiting;
@@ -114,7 +119,7 @@ void CommitPath::synced(ConnectionId asked_by, Instant now) {
   sync->kind = Kind::synced;
   if (replica_.syncs_are_proof && sync->body == client::proof_question()) sync->body = client::proof_answer();
   --connection->syncs;
-  reads_.serve_waiting(*connection, now);
+  reads_.serve_waiting(*connection, now.monotonic);
 }
 
 }  // namespace paddock::replica

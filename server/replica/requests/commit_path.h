@@ -21,7 +21,7 @@ class CommitPath {
   // False: the state is not the leader's any more, and nobody is to hear of it.
   [[nodiscard]] bool committed(const zab::Committed& decided, Now now);
   // The oldest sync of this connection is confirmed. None: nobody waits.
-  void synced(ConnectionId asked_by, Instant now);
+  void synced(ConnectionId asked_by, std::string_view data, Now now);
 
  private:
   // Null: the history needs none.

@@ -61,7 +61,7 @@ void ReadRounds::hold(ClientConnection& connection, const Asked& asked, std::str
 }
 
 void ReadRounds::ask(Now now) {
-  if (replica_.service == nullptr) return;
+  if (replica_.service == nullptr || replica_.service->is_read_only()) return;
   if (std::exchange(service_, replica_.services_ended) != replica_.services_ended) {
     under_way_.clear();
     asked_ = over_;

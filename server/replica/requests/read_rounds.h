@@ -5,7 +5,7 @@
 // The question is a sync where the leader is known to ask a quorum for its answer (zab::Serving), and
 // otherwise a transaction that changes nothing.
 //
-// Owner: Replica; without the setting there is none.
+// Owner: Replica. Front ends use the rounds whatever the setting is.
 //
 // Invariants
 // 1. What a read waits for was asked for behind its arrival.
@@ -39,6 +39,9 @@ class ReadRounds {
   static bool concerns(client::OpCode type);
   // Requires: concerns(asked.type).
   void hold(ClientConnection& connection, const Asked& asked, std::string_view body);
+  // Returns the number of a round that starts after this call.
+  uint64_t want() { return wanted_ = asked_ + 1; }
+  uint64_t last_done() const { return over_; }
   // At the end of each batch.
   void ask(Now now);
   // The oldest question has come back.

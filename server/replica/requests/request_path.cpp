@@ -111,7 +111,7 @@ ErrorCode RequestPath::check_session(const ClientConnection& connection, Now now
 }
 
 void RequestPath::read(ClientConnection& connection, const Asked& asked, std::string_view body, Now now) {
-  if (replica_.read_rounds != nullptr && ReadRounds::concerns(asked.type)) {
+  if (replica_.options.linearizable_reads && ReadRounds::concerns(asked.type)) {
     return replica_.read_rounds->hold(connection, asked, body);
   }
   if (connection.waiting.empty()) {

@@ -8,6 +8,8 @@
 #include "protocol/client/records.h"
 #include "protocol/jute/codec.h"
 #include "protocol/quorum/records.h"
+#include "server/replica/front_ends/front_end_wire.h"
+#include "server/replica/front_ends/front_ends.h"
 #include "server/replica/sessions/session_ids.h"
 #include "znode/writes/txn_size.h"
 
@@ -37,6 +39,29 @@ znode::ReconfigAnswer answer_to_reconfig(const zab::Engine& engine, std::string_
   return {ErrorCode::ok, std::move(text)};
 }
 
+class ReservedProposer final : public Proposer {
+ public:
+  ReservedProposer(znode::Preparer& preparer, const znode::ReservedWrite& write)
+      : preparer_(preparer), write_(write) {}
+
+  Zxid zxid() const override { return write_.zxid; }
+  ErrorCode propose(std::span<const znode::ReservedChange> changes) override {
+    PADDOCK_CHECK(txn_.empty(), "a front end proposes twice for one request");
+    return preparer_.prepare_reserved(write_, changes, txn_);
+  }
+  std::string take_txn(ErrorCode refusal) {
+    if (!txn_.empty()) return std::move(txn_);
+    const txn::TxnHeader header{write_.session.value, write_.cxid.value, write_.zxid.value, write_.now.ms,
+                                static_cast<int32_t>(OpCode::error)};
+    return txn::encode_txn({header, txn::ErrorTxn{static_cast<int32_t>(refusal)}, std::nullopt});
+  }
+
+ private:
+  znode::Preparer& preparer_;
+  const znode::ReservedWrite write_;
+  std::string txn_;
+};
+
 }  // namespace
 
 void WritePipeline::submit(const Submission& submission, Now now) {
@@ -45,7 +70,7 @@ void WritePipeline::submit(const Submission& submission, Now now) {
     return restore(now);
   }
   note_session(submission, now);
-  if (may_propose()) return propose(submission, now.wall);
+  if (may_propose()) return propose(submission, now);
   held_.push_back({submission, std::string(submission.body)});
 }
 
@@ -65,7 +90,7 @@ void WritePipeline::resume(Now now) {
     held_.pop_front();
     held.submission.body = held.body;
     if (sessions_ended_) judge_anew(held.submission, now);
-    propose(held.submission, now.wall);
+    propose(held.submission, now);
   }
   if (held_.empty()) sessions_ended_ = false;
 }
@@ -92,9 +117,12 @@ void WritePipeline::judge_anew(Submission& submission, Now now) {
     submission.session_check = ErrorCode::session_expired;
 }
 
-void WritePipeline::propose(const Submission& submission, WallTime now) {
+void WritePipeline::propose(const Submission& submission, Now now) {
+  if (submission.type == kFrontEndRequest) return plan(submission, now);
   if (submission.type == OpCode::sync) {
     syncs_.push_back({++last_sync_, submission.connection, submission.from});
+    if (is_front_end_session(submission.session))
+      syncs_.back().answer = front_ends_->answer(submission.body, now);
     return engine_.request_sync(last_sync_, awaits_writes(submission));
   }
   znode::ReconfigAnswer answer;
@@ -111,9 +139,18 @@ void WritePipeline::propose(const Submission& submission, WallTime now) {
     answer = answer_to_reconfig(engine_, submission.body, zxid);
     request.reconfig = &answer;
   }
-  znode::Prepared prepared = preparer_.prepare(request, zxid, now);
+  znode::Prepared prepared = preparer_.prepare(request, zxid, now.wall);
   for (znode::QuotaExcess& excess : prepared.excesses) remarks_.emplace_back(std::move(excess));
   hand_to_engine({zxid, submission.connection, submission.session}, std::move(prepared.txn));
+}
+
+// A learner forwards any opcode that one of its clients sends, so the session decides who asked.
+void WritePipeline::plan(const Submission& submission, Now now) {
+  ReservedProposer proposer(preparer_, {submission.session, submission.cxid, engine_.next_zxid(), now.wall});
+  const ErrorCode outcome = is_front_end_session(submission.session)
+                                ? front_ends_->plan(submission.body, proposer, now)
+                                : ErrorCode::unimplemented;
+  hand_to_engine({proposer.zxid(), {}, submission.session}, proposer.take_txn(outcome));
 }
 
 // Ending the process costs one election. Logging the transaction would stop the ensemble.
@@ -136,7 +173,7 @@ ConnectionId WritePipeline::applied(Zxid zxid) {
 
 WritePipeline::Sync WritePipeline::synced(uint64_t id) {
   PADDOCK_CHECK(!syncs_.empty() && syncs_.front().id == id, "sync {} was confirmed out of order", id);
-  const Sync sync = syncs_.front();
+  Sync sync = std::move(syncs_.front());
   syncs_.pop_front();
   return sync;
 }

@@ -27,14 +27,17 @@
 
 namespace paddock::replica {
 
+class FrontEnds;
+
 class WritePipeline {
  public:
-  // All must outlive the pipeline.
+  // All must outlive the pipeline. `front_ends` is set before the first submission.
   WritePipeline(zab::Engine& engine, SessionTracker& sessions, const znode::State& state,
-                std::vector<Remark>& remarks)
+                std::vector<Remark>& remarks, FrontEnds* const& front_ends)
       : engine_(engine),
         sessions_(sessions),
         remarks_(remarks),
+        front_ends_(front_ends),
         state_(state),
         preparer_(state),
         restore_(engine, sessions, state) {}
@@ -55,6 +58,7 @@ class WritePipeline {
     uint64_t id = 0;
     ConnectionId connection;
     SessionOwner from;
+    std::string answer = {};  // to the question of a front end
   };
   Sync synced(uint64_t id);
 
@@ -78,12 +82,14 @@ class WritePipeline {
   void note_session(const Submission& submission, Now now);
   void restore(Now now);
   void judge_anew(Submission& submission, Now now);
-  void propose(const Submission& submission, WallTime now);
+  void propose(const Submission& submission, Now now);
+  void plan(const Submission& submission, Now now);
   void hand_to_engine(const Origin& origin, std::string txn);
 
   zab::Engine& engine_;
   SessionTracker& sessions_;
   std::vector<Remark>& remarks_;
+  FrontEnds* const& front_ends_;
   const znode::State& state_;
   znode::Preparer preparer_;
   std::deque<Origin> in_flight_;

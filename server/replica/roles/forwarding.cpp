@@ -5,6 +5,7 @@
 
 #include "protocol/jute/codec.h"
 #include "protocol/quorum/records.h"
+#include "server/replica/front_ends/front_end_wire.h"
 #include "server/replica/restore/restore_step.h"
 
 namespace paddock::replica {
@@ -35,7 +36,7 @@ Forwarding::Request Forwarding::forward(const Submission& submission) {
   Bytes data(request_data(submission));
   if (submission.type == OpCode::sync) {
     syncs_.push_back(submission.connection);
-  } else if (submission.type != kRestoreStep) {
+  } else if (submission.type != kRestoreStep && submission.type != kFrontEndRequest) {
     writes_.push_back({submission.session, submission.cxid, submission.type, submission.connection, data,
                        submission.identities});
   }

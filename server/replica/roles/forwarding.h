@@ -6,6 +6,7 @@
 //    to come back. It is known by session and cxid; what does not match came from another server.
 // 2. Syncs come back in their own order, as SYNC packets.
 // 3. Steps of a restore are no writes here: what comes of them is known by their session (restore_run.h).
+//    The same holds for the requests of front ends (front_end_link.h).
 #pragma once
 
 #include <cstddef>

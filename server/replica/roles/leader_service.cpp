@@ -14,7 +14,7 @@ LeaderService::LeaderService(ReplicaState& replica)
     : replica_(replica),
       sessions_(replica.options.tick_ms),
       ended_(int64_t{2} * replica.options.engine.sync_limit_ticks * replica.options.engine.tick_ms),
-      writes_(replica.engine, sessions_, *replica.state, replica.remarks),
+      writes_(replica.engine, sessions_, *replica.state, replica.remarks, replica.front_ends),
       learners_(replica.engine, sessions_, writes_, ended_, replica.options),
       expiry_(sessions_, writes_, replica.options.tick_ms),
       reaper_(replica.options.container_check_interval_ms, replica.options.container_max_per_minute) {}
@@ -58,13 +58,13 @@ void LeaderService::reap(Now now) {
   reaper_.looked(now.monotonic, paths.size());
 }
 
-ConnectionId LeaderService::synced(uint64_t id, Now now) {
-  const WritePipeline::Sync sync = writes_.synced(id);
-  if (sync.from == kOwnClients) return sync.connection;
+WritePipeline::Sync LeaderService::synced(uint64_t id, Now now) {
+  WritePipeline::Sync sync = writes_.synced(id);
+  if (sync.from == kOwnClients) return sync;
   if (sync.from == SessionOwner{}) {
     for (const SessionId session : expiry_.confirmed(now)) replica_.note_expired(session);
   } else {
-    learners_.synced(sync.from, now);
+    learners_.synced(sync.from, std::move(sync.answer), now);
   }
   return {};
 }

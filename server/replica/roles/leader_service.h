@@ -28,8 +28,8 @@ class LeaderService : public ClientService {
     return learners_.behind(observer, now);
   }
   void from_learner(const zab::FromLearner& packet, Now now) { learners_.take(packet, now); }
-  // Returns the connection of our own that waits for this sync; none if it is not one of ours.
-  ConnectionId synced(uint64_t id, Now now);
+  // Returns the sync if this server asked for it, and otherwise one without a connection.
+  WritePipeline::Sync synced(uint64_t id, Now now);
 
   const SessionTracker& sessions() const { return sessions_; }
 

@@ -137,9 +137,10 @@ std::optional<int64_t> LearnerRequests::behind(ServerId observer, Instant now) c
   return is_overdue ? proposals_between(heard.has, engine_.last_proposed()) : heard.behind;
 }
 
-void LearnerRequests::synced(SessionOwner learner, Now now) {
+void LearnerRequests::synced(SessionOwner learner, std::string answer, Now now) {
   const LinkId link{learner.value};
-  engine_.send_to_learner(link, PacketType::sync, Zxid{}, Bytes());
+  engine_.send_to_learner(link, PacketType::sync, Zxid{},
+                          answer.empty() ? Bytes() : Bytes(std::move(answer)));
   const auto order = orders_.find(link);
   if (order == orders_.end() || --order->second.syncs > 0) return;
   std::deque<Order::Held> behind = std::move(order->second.behind);

@@ -42,7 +42,7 @@ class LearnerRequests {
 
   void take(const zab::FromLearner& packet, Now now);
   // The point of a sync that came from there was reached. It may be gone.
-  void synced(SessionOwner learner, Now now);
+  void synced(SessionOwner learner, std::string answer, Now now);
   // Proposals that an observer was not known to have when it last answered a PING; while it owes an answer
   // they grow. Nothing: it has not answered yet.
   std::optional<int64_t> behind(ServerId observer, Instant now) const;

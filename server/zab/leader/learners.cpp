@@ -100,7 +100,7 @@ void Learners::broadcast(LearnerHandle& link, Zxid zxid, const Bytes& packet) {
 void Learners::answer(LinkId id, PacketType type, Zxid zxid, const Bytes& data) {
   LearnerHandle* link = find(id);
   if (!link || !link->is_serving()) return;
-  const bool null = type == PacketType::sync;
+  const bool null = type == PacketType::sync && data.empty();
   const Bytes packet = encode_packet(type, zxid, null ? quorum::Buffer() : quorum::Buffer(data.view()));
   broadcast(*link, Zxid{INT64_MAX}, packet);
 }
