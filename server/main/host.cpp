@@ -28,6 +28,7 @@ Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Repli
       store_(store),
       audit_(audit),
       history_(history),
+      io_threads_(io, settings.io_threads, std::chrono::microseconds(settings.idle_poll_us)),
       clients_(io, settings.clients, *this),
       peers_(settings.peers
                  ? std::make_unique<Peers>(io, *settings.peers, replica.engine(), clock_, [this] { step(); })

@@ -27,6 +27,7 @@
 #include "server/main/ensemble/reconfiguration.h"
 #include "server/main/front_end_port.h"
 #include "server/net/clients/client_server.h"
+#include "server/net/threads/io_threads.h"
 #include "server/replica/replica.h"
 #include "server/store/store.h"
 #include "server/system/clock.h"
@@ -97,6 +98,7 @@ class Host : public net::ClientHandler {
   AuditLog* const audit_;
   history::HistoryStore* const history_;
   BatchClock clock_;
+  net::IoThreads io_threads_;  // before its users
   net::ClientServer clients_;
   const std::unique_ptr<Peers> peers_;              // null: standalone
   std::optional<Reconfiguration> reconfiguration_;  // if it may be reconfigured

@@ -1,12 +1,13 @@
 // Stream: a socket that does not block, plain or with TLS over it. Readiness is awaited, reading and writing
 // are done by hand. A plain one costs one comparison a call more than the socket itself.
 //
-// Owner: a connection. Loop thread. Handlers that are pending keep their own objects alive.
+// Owner: a connection. Threads: that of its io_context. Pending handlers keep their own objects alive.
 #pragma once
 
 #include <poll.h>
 
 #include <boost/asio/buffer.hpp>
+#include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
 #include <memory>
@@ -14,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/net/detached_stream.h"
 #include "server/net/tls/tls_context.h"
 #include "server/net/tls/tls_session.h"
 
@@ -24,6 +26,10 @@ class Stream {
   using Error = boost::system::error_code;
 
   explicit Stream(boost::asio::ip::tcp::socket socket) : socket_(std::move(socket)) {}
+  // Attaches a connection to `io`. Call it on the thread of `io`.
+  Stream(boost::asio::io_context& io, DetachedStream detached);
+  // Takes the connection out of its io_context and leaves this stream closed. Pending waits are cancelled.
+  DetachedStream detach();
 
   boost::asio::ip::tcp::socket& socket() { return socket_; }
   auto get_executor() { return socket_.get_executor(); }
@@ -31,6 +37,8 @@ class Stream {
   void secure(const TlsContext& context, TlsSession::Side side) {
     tls_ = std::make_unique<TlsSession>(context.get(), socket_.native_handle(), side);
   }
+  // Undoes secure(). Requires: the handshake has not begun.
+  void stay_plain() { tls_.reset(); }
   // Null while it is plain.
   const TlsSession* tls() const { return tls_.get(); }
 

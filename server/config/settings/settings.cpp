@@ -11,6 +11,7 @@
 #include "server/config/settings/numbers.h"
 #include "server/config/settings/shown_settings.h"
 #include "server/config/settings/tls_settings.h"
+#include "server/system/processors.h"
 #include "server/system/start_patience.h"
 #include "znode/writes/txn_size.h"
 
@@ -273,6 +274,8 @@ Result<Settings> settings_of(const config::Config& config) {
   settings.server_id = config.server_id;
   settings.slow_sync_ms = numbers.get("fsync.warningthresholdms", settings.slow_sync_ms, 0, kIntMax);
   settings.idle_poll_us = idle_poll_us(numbers);
+  settings.io_threads = static_cast<size_t>(
+      numbers.get("paddock.ioThreads", default_io_threads(available_processors()), 0, kMaxIoThreads));
   HistorySettings& history = settings.history;
   history.hours = numbers.get("paddock.history.hours", history.hours, 0, 1'000'000);
   history.max_bytes = numbers.get("paddock.history.maxBytes", history.max_bytes, 1 << 20, int64_t{1} << 50);

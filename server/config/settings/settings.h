@@ -49,6 +49,7 @@ struct Settings {
   bool quorum = false;
   int64_t slow_sync_ms = 1000;        // a write that takes the disk longer is told in the log
   int64_t idle_poll_us = 0;           // what the loop looks for work before it sleeps
+  size_t io_threads = 0;              // 0: the loop does all socket work
   bool confined = false;              // once it serves the kernel does for it only what a server needs
   std::optional<PeerSettings> peers;  // in a quorum
   AdminSettings admin;

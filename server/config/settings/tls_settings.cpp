@@ -83,6 +83,7 @@ Result<net::TlsOptions> tls_options(const config::Config& config, const std::str
   options.ciphers = split_list(reader.text("ciphersuites"));
   if (quorum) options.reload = config.flag("sslQuorumReloadCertFiles", true);
   if (clients) options.reload = config.flag("client.certReload", true);
+  if (clients) options.resumption = config.flag("paddock.tlsResumption", true);
   using Revocation = net::TlsOptions::Revocation;
   if (reader.flag("crl", false)) options.revocation = Revocation::by_crl;
   if (reader.flag("ocsp", false)) options.revocation = Revocation::by_ocsp;

@@ -9,6 +9,7 @@
 #include "protocol/certs/context_keys.h"
 #include "protocol/certs/java_trust.h"
 #include "server/net/tls/certificate_ends.h"
+#include "server/net/tls/session_tickets.h"
 #include "server/net/tls/subject_name.h"
 
 namespace paddock::net {
@@ -78,8 +79,7 @@ Status set_ciphers(SSL_CTX* context, const TlsOptions& options) {
   return ok_status();
 }
 
-// A session that is resumed would be believed by what an earlier trust store said, so none is. Buffers of
-// idle connections are given back.
+// Sessions are resumed only through enable_session_tickets(). Buffers of idle connections are given back.
 void set_habits(SSL_CTX* context) {
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET | SSL_OP_NO_COMPRESSION |
                                    SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_IGNORE_UNEXPECTED_EOF);
@@ -96,6 +96,9 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::load(const TlsOptions& opt
   certs::SslContextPtr context(SSL_CTX_new(TLS_method()));
   PADDOCK_CHECK(context, "OpenSSL gave no context: {}", certs::take_openssl_reason());
   set_habits(context.get());
+  TlsSession::enable_alpn(context.get());
+  if (options.resumption && options.revocation == TlsOptions::Revocation::ignored)
+    enable_session_tickets(context.get());
   if (!options.strict) certs::allow_keys_as_java(context.get());
   set_peer_certificate(context.get(), options.peer_certificate);
   for (const auto step : {set_key, set_trust, set_protocols, set_ciphers}) {

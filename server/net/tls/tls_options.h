@@ -25,6 +25,8 @@ struct TlsOptions {
   bool strict = false;
   std::vector<std::string> ciphers;  // by their standard names; empty: OpenSSL's choice
   bool reload = true;                // look for changed files every few seconds
+  // Clients may resume sessions (session_tickets.h). Ignored if revocation is checked, which needs the chain.
+  bool resumption = false;
   // What revokes certificates is asked for, and what cannot be told is refused. OCSP falls back to lists.
   enum class Revocation { ignored, by_crl, by_ocsp };  // neither ssl.crl nor ssl.ocsp; the first; the second
   Revocation revocation = Revocation::ignored;

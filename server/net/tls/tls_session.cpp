@@ -27,6 +27,22 @@ int clamp(size_t size) {
   return static_cast<int>(std::min<size_t>(size, std::numeric_limits<int>::max()));
 }
 
+// ERR_clear_error() takes as long as the encryption of a small record, even if there is nothing to clear.
+void forget_errors() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
+  errno = 0;
+}
+
+int select_protocol(SSL* ssl, const unsigned char** chosen, unsigned char* length,
+                    const unsigned char* offered, unsigned offered_length, void*) {
+  const auto* const own = static_cast<const std::string*>(SSL_get_app_data(ssl));
+  if (own == nullptr || offered_length == 0) return SSL_TLSEXT_ERR_NOACK;
+  const int outcome = SSL_select_next_proto(const_cast<unsigned char**>(chosen), length,
+                                            reinterpret_cast<const unsigned char*>(own->data()),
+                                            static_cast<unsigned>(own->size()), offered, offered_length);
+  return outcome == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
+}
+
 }  // namespace
 
 TlsSession::TlsSession(SSL_CTX* context, int socket, Side side) : ssl_(SSL_new(context)) {
@@ -38,6 +54,24 @@ TlsSession::TlsSession(SSL_CTX* context, int socket, Side side) : ssl_(SSL_new(c
     SSL_set_connect_state(ssl_.get());
     if (side == Side::verifying_client) SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER, nullptr);
   }
+}
+
+void TlsSession::enable_alpn(SSL_CTX* context) {
+  SSL_CTX_set_alpn_select_cb(context, select_protocol, nullptr);
+}
+
+void TlsSession::offer_protocols(const std::vector<std::string>& protocols) {
+  if (protocols.empty()) return;
+  protocols_ = std::make_unique<std::string>();
+  for (const std::string& name : protocols) *protocols_ += static_cast<char>(name.size()) + name;
+  SSL_set_app_data(ssl_.get(), protocols_.get());
+}
+
+std::string TlsSession::protocol() const {
+  const unsigned char* name = nullptr;
+  unsigned length = 0;
+  SSL_get0_alpn_selected(ssl_.get(), &name, &length);
+  return length == 0 ? std::string() : std::string(reinterpret_cast<const char*>(name), length);
 }
 
 void TlsSession::shake_hands(boost::system::error_code& error) {
@@ -54,10 +88,21 @@ void TlsSession::shake_hands(boost::system::error_code& error) {
 
 size_t TlsSession::read_some(char* to, size_t space, boost::system::error_code& error) {
   size_t count = 0;
+  error = {};
   read_awaits_ = Awaits::nothing;
+  // With empty buffers OpenSSL asks the socket for a whole record of the largest size. If it gets much less,
+  // the socket is empty, and the system call that would confirm it is saved.
+  constexpr uint64_t kShortRead = 4096;
+  BIO* const socket = SSL_get_rbio(ssl_.get());
+  const bool began_empty = is_secured() && SSL_has_pending(ssl_.get()) == 0;
+  const uint64_t read_before = BIO_number_read(socket);
   while (count < space) {
-    ERR_clear_error();
-    errno = 0;
+    if (count > 0 && began_empty && BIO_number_read(socket) - read_before < kShortRead &&
+        SSL_has_pending(ssl_.get()) == 0) {
+      read_awaits_ = Awaits::input;
+      break;
+    }
+    forget_errors();
     const int result = SSL_read(ssl_.get(), to + count, clamp(space - count));
     if (result > 0) {
       count += static_cast<size_t>(result);
@@ -79,8 +124,7 @@ size_t TlsSession::write_some(std::string_view bytes, boost::system::error_code&
   size_t count = 0;
   write_awaits_ = Awaits::output;
   while (count < bytes.size()) {
-    ERR_clear_error();
-    errno = 0;
+    forget_errors();
     const int result = SSL_write(ssl_.get(), bytes.data() + count, clamp(bytes.size() - count));
     if (result <= 0) {
       blocked(result, write_awaits_, error);

@@ -3,7 +3,7 @@
 // OpenSSL works on the socket itself: Asio's ssl::stream loses what it has encrypted when a socket that does
 // not block takes only a part of it, and its asynchronous reads would hold a buffer for each idle connection.
 //
-// Owner: a Stream, which keeps the socket open for as long. Loop thread.
+// Owner: a Stream, which keeps the socket open for as long. Threads: one at a time.
 #pragma once
 
 #include <boost/system/error_code.hpp>
@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "protocol/certs/openssl_handles.h"
 
@@ -28,6 +29,13 @@ class TlsSession {
 
   TlsSession(SSL_CTX* context, int socket, Side side);
 
+  // Lets the server's sessions of `context` choose among the protocols of offer_protocols().
+  static void enable_alpn(SSL_CTX* context);
+  // The server's ALPN protocols, in order of preference. Call it before the handshake.
+  void offer_protocols(const std::vector<std::string>& protocols);
+  // The protocol that ALPN chose; empty if there is none.
+  std::string protocol() const;
+
   // Reading and writing do it, too. would_block: not done yet.
   void shake_hands(boost::system::error_code& error);
   // As many bytes as there are, up to `space`. would_block: none now.
@@ -40,6 +48,8 @@ class TlsSession {
   Awaits read_awaits() const { return read_awaits_; }
   Awaits write_awaits() const { return write_awaits_; }
 
+  bool is_server() const { return SSL_is_server(ssl_.get()) == 1; }
+  bool is_resumed() const { return SSL_session_reused(ssl_.get()) == 1; }
   bool is_secured() const { return SSL_is_init_finished(ssl_.get()) == 1; }
   // Null if the peer has not shown one. Whoever shows one has been verified.
   certs::CertificatePtr peer_certificate() const;
@@ -57,6 +67,7 @@ class TlsSession {
   bool blocked(int result, Awaits& awaits, boost::system::error_code& error);
 
   certs::SslPtr ssl_;
+  std::unique_ptr<std::string> protocols_;  // in ALPN's encoding; `ssl_` points to it
   Awaits read_awaits_ = Awaits::input;
   Awaits write_awaits_ = Awaits::output;
   bool broken_ = false;

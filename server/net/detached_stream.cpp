@@ -1,0 +1,95 @@
+#include "server/net/detached_stream.h"
+
+#include <poll.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <array>
+#include <boost/asio/error.hpp>
+#include <cerrno>
+#include <utility>
+
+namespace paddock::net {
+namespace {
+
+// Turns the result of recv() or send() into a count and an error.
+size_t transferred(ssize_t result, DetachedStream::Error& error) {
+  if (result > 0) {
+    error = {};
+    return static_cast<size_t>(result);
+  }
+  if (result == 0) {
+    error = boost::asio::error::eof;
+  } else {
+    error.assign(errno, boost::asio::error::get_system_category());
+  }
+  return 0;
+}
+
+}  // namespace
+
+DetachedStream::DetachedStream(int descriptor, bool is_v6, std::unique_ptr<TlsSession> tls)
+    : descriptor_(descriptor), is_v6_(is_v6), tls_(std::move(tls)) {}
+
+DetachedStream::DetachedStream(DetachedStream&& other) noexcept
+    : descriptor_(std::exchange(other.descriptor_, -1)), is_v6_(other.is_v6_), tls_(std::move(other.tls_)) {}
+
+DetachedStream& DetachedStream::operator=(DetachedStream&& other) noexcept {
+  if (this == &other) return *this;
+  close();
+  descriptor_ = std::exchange(other.descriptor_, -1);
+  is_v6_ = other.is_v6_;
+  tls_ = std::move(other.tls_);
+  return *this;
+}
+
+void DetachedStream::secure(SSL_CTX* context, TlsSession::Side side) {
+  tls_ = std::make_unique<TlsSession>(context, descriptor_, side);
+}
+
+size_t DetachedStream::read_some(std::span<char> space, Error& error) {
+  if (tls_) return tls_->read_some(space.data(), space.size(), error);
+  return transferred(::recv(descriptor_, space.data(), space.size(), 0), error);
+}
+
+size_t DetachedStream::write_some(std::string_view bytes, Error& error) {
+  error = {};
+  if (bytes.empty()) return 0;
+  if (tls_) return tls_->write_some(bytes, error);
+  return transferred(::send(descriptor_, bytes.data(), bytes.size(), MSG_NOSIGNAL), error);
+}
+
+std::string DetachedStream::peek(Error& error) const {
+  std::string first(4, '\0');
+  first.resize(transferred(::recv(descriptor_, first.data(), first.size(), MSG_PEEK), error));
+  return first;
+}
+
+bool DetachedStream::is_hung_up() const {
+  pollfd look{descriptor_, POLLRDHUP, 0};
+  return ::poll(&look, 1, 0) > 0;
+}
+
+bool DetachedStream::has_input() const {
+  if (tls_ && tls_->read_awaits() == TlsSession::Awaits::nothing) return true;
+  int available = 0;
+  return ::ioctl(descriptor_, FIONREAD, &available) == 0 && available > 0;
+}
+
+void DetachedStream::close_gently() {
+  if (!is_open()) return;
+  if (tls_) tls_->say_goodbye();
+  std::array<char, 4096> unread;
+  for (int i = 0; i < 64 && ::recv(descriptor_, unread.data(), unread.size(), 0) > 0;) ++i;
+  ::shutdown(descriptor_, SHUT_RDWR);
+  close();
+}
+
+// The TLS session goes first, because the number of the descriptor may be reused at once.
+void DetachedStream::close() {
+  tls_.reset();
+  if (is_open()) ::close(std::exchange(descriptor_, -1));
+}
+
+}  // namespace paddock::net

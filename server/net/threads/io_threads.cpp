@@ -1,0 +1,98 @@
+#include "server/net/threads/io_threads.h"
+
+#include <fmt/core.h>
+#include <pthread.h>
+#include <sys/prctl.h>
+
+#include <algorithm>
+#include <boost/asio/post.hpp>
+#include <ctime>
+#include <utility>
+
+#include "server/net/polling_loop.h"
+
+namespace paddock::net {
+namespace {
+
+std::chrono::nanoseconds total_cpu_time(const std::vector<std::unique_ptr<IoThread>>& threads) {
+  std::chrono::nanoseconds total{};
+  for (const auto& thread : threads) total += thread->cpu_time();
+  return total;
+}
+
+}  // namespace
+
+IoThread::IoThread(const std::string& name, std::chrono::microseconds idle_poll)
+    : thread_([this, name, idle_poll] {
+        ::prctl(PR_SET_NAME, name.c_str());
+        run_polling(io_, idle_poll);
+      }) {}
+
+IoThread::~IoThread() {
+  stop();
+}
+
+void IoThread::run_when_idle(std::function<void()> task) {
+  idle_tasks_.push_back(std::move(task));
+  if (idle_tasks_.size() == 1) boost::asio::post(io_, [this] { run_idle_task(); });
+}
+
+// Asio looks at the sockets before it runs a handler that another handler has posted.
+void IoThread::run_idle_task() {
+  const std::function<void()> task = std::move(idle_tasks_.front());
+  idle_tasks_.pop_front();
+  if (!idle_tasks_.empty()) boost::asio::post(io_, [this] { run_idle_task(); });
+  task();
+}
+
+std::chrono::nanoseconds IoThread::cpu_time() {
+  clockid_t clock{};
+  timespec used{};
+  if (::pthread_getcpuclockid(thread_.native_handle(), &clock) == 0) ::clock_gettime(clock, &used);
+  return std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
+}
+
+void IoThread::stop() {
+  if (!thread_.joinable()) return;
+  boost::asio::post(io_, [this] { io_.stop(); });
+  thread_.join();
+}
+
+IoThreads::IoThreads(boost::asio::io_context& loop, size_t count, std::chrono::microseconds idle_poll)
+    : loop_(loop) {
+  for (size_t i = 0; i < count; ++i)
+    threads_.push_back(std::make_unique<IoThread>(fmt::format("paddock-io-{}", i), idle_poll));
+}
+
+IoThreads::~IoThreads() {
+  stop();
+}
+
+boost::asio::io_context& IoThreads::next() {
+  return threads_.empty() ? loop_ : at(connections_++ % threads_.size());
+}
+
+IoThread& IoThreads::next_for_handshake() {
+  const size_t index = handshakes_++ % std::max<size_t>(threads_.size(), 1);
+  if (index == handshake_threads_.size()) {
+    handshake_threads_.push_back(
+        std::make_unique<IoThread>(fmt::format("paddock-tls-{}", index), std::chrono::microseconds(0)));
+  }
+  return *handshake_threads_[index];
+}
+
+std::chrono::nanoseconds IoThreads::io_cpu_time() const {
+  return total_cpu_time(threads_);
+}
+
+std::chrono::nanoseconds IoThreads::handshake_cpu_time() const {
+  return total_cpu_time(handshake_threads_);
+}
+
+void IoThreads::stop() {
+  lifetime_.reset();
+  for (const auto& thread : handshake_threads_) thread->stop();
+  for (const auto& thread : threads_) thread->stop();
+}
+
+}  // namespace paddock::net
