@@ -39,6 +39,7 @@ struct Client::Impl : std::enable_shared_from_this<Client::Impl> {
 
   static LinkOptions link_options(const ClientOptions& options) {
     LinkOptions link{options.session, options.connect_timeout_ms, options.renew_sessions, options.transport};
+    link.unreachable_ms = options.unreachable_ms;
     link.session.expires_locally |= options.renew_sessions;
     return link;
   }

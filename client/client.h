@@ -155,6 +155,9 @@ struct ClientOptions {
   // unless CreateOptions::acl or `acl_provider` gives one. Empty: world:anyone with all permissions.
   std::vector<OwnedAcl> default_acl = {};
   AclProvider acl_provider = nullptr;
+  // If the server's host acknowledges nothing for this long, the client looks for a server that answers and
+  // moves there. 0: it waits two thirds of the session timeout, as ZooKeeper's clients do.
+  int32_t unreachable_ms = 500;
 };
 
 class ChangeStream;

@@ -34,6 +34,7 @@ class HostCycle {
   void succeeded();
   // This one is next, if it is in the list.
   void prefer(const HostPort& host);
+  const std::vector<HostPort>& all() const { return hosts_; }
   size_t size() const { return hosts_.size(); }
   // All of them, since one was of use.
   bool have_failed() const { return failed_cycles_ > 0; }

@@ -38,7 +38,9 @@ Link::Link(boost::asio::any_io_executor executor, std::vector<HostPort> hosts, c
       transport_(make_transport(executor_, options_)),
       pause_(executor_),
       ticker_(executor_),
-      errands_(executor_) {}
+      errands_(executor_) {
+  if (options_.unreachable_ms > 0) transport_->set_unreachable_ms(options_.unreachable_ms);
+}
 
 Link::~Link() {
   if (borrowed_.valid()) borrowed_.wait();
@@ -54,6 +56,7 @@ void Link::stop() {
   stopped_ = true;
   handler_ = nullptr;
   transport_->close();
+  probe_.reset();
   errands_.close();
   if (scout_) scout_->stop();
   pause_.cancel();
@@ -187,6 +190,7 @@ void Link::lost(std::string_view reason) {
   if (scout_) scout_->stop();
   under_way_ = attempting_ = writing_ = false;
   waiting_step_.reset();
+  probe_.reset();
   transport_->close();
   session_.disconnected(clock_now());
   tell_events();
@@ -265,16 +269,25 @@ void Link::tick() {
   if (!stopped_ && !has_ended()) arm();
 }
 
-// Who has found none of them within such a time gives each more: the network may be slow.
 bool Link::is_server_gone(Now now) {
-  const bool is_patient = attempting_ && hosts_.have_failed();
-  return under_way_ && !is_patient && transport_->is_gone(now);
+  if (!under_way_ || options_.unreachable_ms <= 0 || !transport_->is_gone(now)) {
+    probe_.reset();
+    return false;
+  }
+  // An attempt has no request in flight. Once all servers have failed, each gets more time: the network may
+  // be slow.
+  if (attempting_) return !hosts_.have_failed();
+  if (!probe_) {
+    const auto new_transport = [this] { return make_transport(executor_, options_); };
+    probe_.emplace(new_transport, host_, options_.unreachable_ms, now.monotonic);
+  }
+  return probe_->should_leave(hosts_.all(), now.monotonic);
 }
 
 void Link::arm() {
   Instant next = session_.next_tick();
   if (attempting_) next = std::min(next, deadline_);
-  looks_often_ = session_.outstanding() > 0;
+  looks_often_ = session_.outstanding() > 0 || probe_.has_value();
   if (looks_often_) next = std::min(next, clock_now().monotonic.plus_ms(kLook_ms));
   ticker_.expires_at(time_point_of(next));
   ticker_.async_wait([self = shared_from_this()](Error err) {

@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "client/failover_probe.h"
 #include "client/host_cycle.h"
 #include "client/scout.h"
 #include "client/session/session.h"
@@ -30,6 +31,7 @@ struct LinkOptions {
   int32_t connect_timeout_ms = 5000;  // as in ClientOptions
   bool renew_sessions = false;        // an expired session is followed by a new one
   MakeTransport transport = nullptr;  // TCP when not given
+  int32_t unreachable_ms = 500;       // as in ClientOptions
 };
 
 class Link : public std::enable_shared_from_this<Link> {
@@ -115,6 +117,7 @@ class Link : public std::enable_shared_from_this<Link> {
   boost::asio::steady_timer pause_;
   boost::asio::steady_timer ticker_;
   std::shared_ptr<Scout> scout_;  // once there is work for it
+  std::optional<FailoverProbe> probe_;  // while the server's host is silent
   // Logins
   std::optional<LoginStep> waiting_step_;   // for host_
   std::set<std::string> logins_under_way_;  // with these hosts; "": one that is not self-contained

@@ -18,6 +18,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <random>
 #include <string>
 #include <utility>
@@ -42,7 +43,7 @@ class StreamTransport : public Transport, public std::enable_shared_from_this<St
 
   void open(const HostPort& server, Listener listener) override {
     listener_ = std::make_shared<const Listener>(std::move(listener));
-    silence_.start();
+    silence_.emplace(unreachable_ms_);
     stream_ = make_stream(executor_, server);
     Error not_numeric;
     const auto address = boost::asio::ip::make_address(server.host, not_numeric);
@@ -88,9 +89,12 @@ class StreamTransport : public Transport, public std::enable_shared_from_this<St
       return false;
     const uint32_t heard_ms = std::min(info.tcpi_last_ack_recv, info.tcpi_last_data_recv);
     const int64_t silent_ms =
-        silence_.look({info.tcpi_unacked > 0, heard_ms, info.tcpi_rtt / 1000}, now.monotonic);
-    return silent_ms >= kAcknowledgedMs || (info.tcpi_probes >= 2 && heard_ms >= kTwoProbesMs);
+        silence_->look({info.tcpi_unacked > 0, heard_ms, info.tcpi_rtt / 1000}, now.monotonic);
+    return silent_ms >= unreachable_ms_ ||
+           (info.tcpi_probes >= 2 && heard_ms >= std::max(kTwoProbesMs, unreachable_ms_));
   }
+
+  void set_unreachable_ms(int64_t limit_ms) override { unreachable_ms_ = limit_ms; }
 
  protected:
   using Tcp = boost::asio::ip::tcp;
@@ -106,9 +110,10 @@ class StreamTransport : public Transport, public std::enable_shared_from_this<St
   virtual std::string reason_of(Error err) const = 0;
 
  private:
-  static constexpr int64_t kAcknowledgedMs = 500;  // something that was sent
   // While nothing is said the kernels ask each other once a second; one question may get lost.
-  static constexpr uint32_t kTwoProbesMs = 2100;
+  static constexpr int64_t kTwoProbesMs = 2100;
+  // The most that Linux allows: the client decides when to leave, not the kernel.
+  static constexpr int kMaxProbes = 127;
 
   // The kernels alone hear of it.
   void ask_when_idle() {
@@ -118,6 +123,7 @@ class StreamTransport : public Transport, public std::enable_shared_from_this<St
     socket.set_option(boost::asio::socket_base::keep_alive(true), ignored);
     socket.set_option(integer<IPPROTO_TCP, TCP_KEEPIDLE>(1), ignored);
     socket.set_option(integer<IPPROTO_TCP, TCP_KEEPINTVL>(1), ignored);
+    socket.set_option(integer<IPPROTO_TCP, TCP_KEEPCNT>(kMaxProbes), ignored);
   }
 
   // A handler that is void once the connection is closed; until it is called, the stream is kept.
@@ -175,7 +181,8 @@ class StreamTransport : public Transport, public std::enable_shared_from_this<St
   boost::asio::steady_timer patience_;
   AddressOrder order_;
   std::shared_ptr<Stream> stream_;
-  PeerSilence silence_{kAcknowledgedMs};
+  int64_t unreachable_ms_ = 500;
+  std::optional<PeerSilence> silence_;
   std::array<char, 64 << 10> input_;
 };
 

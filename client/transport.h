@@ -37,6 +37,8 @@ class Transport {
   // a server that is only busy does. To be asked every PeerSilence::kLookMs at least; who cannot tell says
   // no.
   virtual bool is_gone(Now) { return false; }
+  // Sets the time after which is_gone() reports a silent host. Called before open(), with a positive value.
+  virtual void set_unreachable_ms(int64_t) {}
 };
 
 using MakeTransport = std::function<std::shared_ptr<Transport>(const boost::asio::any_io_executor&)>;

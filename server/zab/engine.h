@@ -62,7 +62,10 @@ struct EngineOptions {
   int32_t beat_ms = 100;
   int64_t usual_beat_ms() const { return std::clamp<int64_t>(tick_ms / 2, 1, beat_ms); }
   // A leader whose machine has not been heard of for so long is left by those who agree on it (unheard.h).
+  // 0: never before syncLimit.
   int32_t silence_ms = 500;
+  // A leader that sends nothing is replaced within this time, under the same conditions. 0: likewise.
+  int32_t stall_ms = 1500;
   size_t history_count = 500;             // committed transactions kept in memory for DIFF (commitLogCount)
   size_t max_txn_bytes = INT32_MAX;       // that a learner with the same settings accepts
   // A learner holds this much of a DIFF in memory before it applies the committed part (sync_receiver.h).

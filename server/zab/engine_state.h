@@ -19,6 +19,7 @@
 #include "server/zab/host_orders.h"
 #include "server/zab/leader/backing.h"
 #include "server/zab/leader/sync_counts.h"
+#include "server/zab/learner/leader_stall.h"
 #include "server/zab/learner/master_rota.h"
 #include "server/zab/link_failures.h"
 #include "server/zab/membership/configs.h"
@@ -49,6 +50,7 @@ struct EngineState {
   MasterRota masters;
   Backing backing;
   LinkFailures link_failures{limits.init_ms};
+  StallLimit stall_limit{limits};
   // --- Between the engine and its host
   HostOrders orders;
   SyncCounts syncs;

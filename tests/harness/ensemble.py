@@ -10,6 +10,7 @@ from .wire import Closed, Session, create_body
 FIRST_PORT, LAST_PORT = 25000, 25299
 # A server that is silent for syncLimit ticks is lost: 3 s, because the machine may be busy.
 SETTINGS = {"tickTime": 200, "initLimit": 50, "syncLimit": 15, "minSessionTimeout": 400, "maxSessionTimeout": 60000}
+STALL_KEY = "paddock.leaderStallMs"
 JVM_FLAGS = ("-Xmx256m", *SHORT_RUN, WITH_LOG,
              "-Dorg.slf4j.simpleLogger.showDateTime=true", "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss,SSS")
 
@@ -22,6 +23,13 @@ class Member(Server):
                          wrapper=wrapper)
         self.address = (settings["clientPortAddress"], settings["clientPort"])
         self.number = number
+
+    def command(self):
+        # On a busy machine a leader may stall at any time. A test of the stall detector names the limit itself.
+        command = super().command()
+        if not self.is_apache and STALL_KEY not in self.settings and STALL_KEY not in self.defines:
+            command.insert(-1, f"-D{STALL_KEY}=0")
+        return command
 
     def start(self, wait=False, stderr=None):
         data = Path(self.settings["dataDir"])

@@ -78,6 +78,7 @@ if(TARGET paddockd)
   # Ten times the time a node that 5,000,000 of them may take: other tests run beside it.
   paddock_process_test(restart "${process}/restart.py" ${server} --nodes 300000 --seconds 3)
   set_tests_properties(names elections restart PROPERTIES SKIP_RETURN_CODE 77)
+  paddock_process_test(stalled_leader "${process}/stalled_leader.py" ${server})
   paddock_process_test(observer_master "${process}/observer_master.py" ${server})
   paddock_process_test(read_only "${process}/read_only.py" ${server})
   foreach(part Local Upgraded)

@@ -16,7 +16,7 @@ import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from harness.ensemble import Ensemble
+from harness.ensemble import STALL_KEY, Ensemble
 
 from history import Load
 from partition import enter_namespaces
@@ -34,7 +34,7 @@ class Chaos:
         shutil.rmtree(directory, ignore_errors=True)
         self.network = Machines(options.servers) if options.machines else None
         hosts = self.network and self.network.places(options.servers)
-        self.ensemble = Ensemble(directory, [options.server] * options.servers, hosts=hosts)
+        self.ensemble = Ensemble(directory, [options.server] * options.servers, {STALL_KEY: 1500}, hosts=hosts)
         self.paused = set()
         self.vanished = set()
         self.disks = {}

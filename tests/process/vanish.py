@@ -19,7 +19,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.cases import ServerCase
-from harness.ensemble import Ensemble
+from harness.ensemble import STALL_KEY, Ensemble
 from harness.wire import Closed, Session, create_body, path_body
 from history import Load
 from partition import Network, enter_namespaces, host, sh
@@ -75,10 +75,10 @@ class Vanished(ServerCase):
     def setUpClass(cls):
         cls.network = machines()
 
-    def make_ensemble(self, kinds=None):
+    def make_ensemble(self, kinds=None, settings=None):
         self.addCleanup(self.network.heal)
         kinds = kinds or [cases.options.server] * COUNT
-        ensemble = Ensemble(self.directory, kinds, SETTINGS, hosts=self.network.places(len(kinds)))
+        ensemble = Ensemble(self.directory, kinds, {**SETTINGS, **(settings or {})}, hosts=self.network.places(len(kinds)))
         self.addCleanup(ensemble.kill)
         ensemble.start()
         leader = ensemble.wait_leader()
@@ -96,8 +96,8 @@ class Vanished(ServerCase):
         ensemble.wait_serving()
         ensemble.wait_equal()
 
-    def test_a_paused_leader_is_waited_for(self):
-        """Its machine acknowledges: it is busy, not gone."""
+    def test_a_paused_leader_is_not_taken_for_unreachable(self):
+        """Its host acknowledges, and the stall detector is off."""
         ensemble, leader, others = self.make_ensemble()
         epoch = int(others[0].srvr("Zxid"), 16) >> 32
         ensemble[leader].pause()
@@ -107,6 +107,19 @@ class Vanished(ServerCase):
             ensemble[leader].resume()
         session = write_somewhere(others, "/still")
         self.assertEqual(session.last_zxid >> 32, epoch)
+        self.assertEqual(ensemble.wait_leader(), leader)
+
+    def test_a_network_pause_below_the_limit_causes_no_election(self):
+        """TCP sends nothing from about 3.1 s to 6.3 s after the first loss, so the leader is silent beyond the limit."""
+        ensemble, leader, others = self.make_ensemble(settings={"paddock.unreachableMs": 5500, "syncLimit": 30})
+        epoch = int(others[0].srvr("Zxid"), 16) >> 32
+        began = time.monotonic()
+        self.network.vanish(leader)
+        time.sleep(3.6)  # the length of the fault
+        self.network.come_back(leader)
+        if time.monotonic() - began > 5.4:
+            self.skipTest("a busy machine has made the pause too long")
+        self.assertEqual(write_somewhere(others, "/after").last_zxid >> 32, epoch)
         self.assertEqual(ensemble.wait_leader(), leader)
 
     def test_a_busy_machine_keeps_its_leader(self):
@@ -127,7 +140,7 @@ class Vanished(ServerCase):
     def check_holders(self, cut, paused=False):
         """A client that reaches the leader alone asks it all the time. Another one gets the lock when that one has heard
         nothing for long enough to know that it is lost."""
-        ensemble, leader, others = self.make_ensemble()
+        ensemble, leader, others = self.make_ensemble(settings=None if cut else {STALL_KEY: 1500})
         holder = Session(ensemble[leader].address, TIMEOUT_MS)
         self.assertEqual(holder.call("create", create_body("/lock", flags=EPHEMERAL))[1], 0)
         heard = [0.0]
@@ -143,7 +156,9 @@ class Vanished(ServerCase):
                     return
         thread = threading.Thread(target=hold, daemon=True)
         thread.start()
-        self.network_cut(cut, leader, others)
+        self.wait_for("the holder gets responses", lambda: heard[0] > 0)
+        if cut:
+            self.network_cut(cut, leader, others)
         if paused:
             ensemble[leader].pause()
             self.addCleanup(ensemble[leader].resume)
@@ -178,6 +193,9 @@ class Vanished(ServerCase):
 
     def test_a_lock_has_one_holder_when_the_leader_was_paused(self):
         self.check_holders("both ways", paused=True)
+
+    def test_a_lock_has_one_holder_when_a_frozen_leader_is_replaced(self):
+        self.check_holders(None, paused=True)
 
     def test_where_apache_is_needed_sync_limit_stays(self):
         ensemble, leader, others = self.make_ensemble([cases.options.server, "apache", cases.options.server])
@@ -240,6 +258,15 @@ class Client(ServerCase):
         took = self.ask(times=2)  # the first one is told that its connection is lost
         print(f"{took * 1000:.0f} ms ", end="", flush=True)
         self.assertLess(took, EARLY_S)
+
+    def test_a_write_outlasts_a_pause_of_the_client_s_own_network(self):
+        """No server answers, so the client keeps its connection."""
+        self.network.vanish(CLIENTS)
+        self.shell.stdin.write("create /during\nls /\n")
+        self.shell.stdin.flush()
+        time.sleep(1)  # the length of the fault
+        self.network.come_back(CLIENTS)
+        self.assertIn("Created /during", self.shell.stdout.readline())
 
     def test_an_idle_one(self):
         gone = self.server()

@@ -78,6 +78,7 @@ replica::ReplicaOptions Server::options() const {
   options.engine.init_limit_ticks = knobs.init_limit_ticks;
   options.engine.sync_limit_ticks = knobs.sync_limit_ticks;
   options.engine.silence_ms = knobs.silence_ms;
+  options.engine.stall_ms = 3 * knobs.silence_ms;
   options.engine.history_count = knobs.history_count;
   options.engine.snapshot_syncs = options.engine.diff_syncs = knobs.most_syncs;
   options.engine.last_counter = knobs.last_counter;

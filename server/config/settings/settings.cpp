@@ -129,6 +129,8 @@ replica::ReplicaOptions replica_options(const config::Config& config, Numbers& n
   if (config.init_limit_ticks > 0) options.engine.init_limit_ticks = config.init_limit_ticks;
   options.engine.connect_limit_ticks = numbers.get_int("connectToLearnerMasterLimit", 0, 0);
   if (config.sync_limit_ticks > 0) options.engine.sync_limit_ticks = config.sync_limit_ticks;
+  options.engine.silence_ms = numbers.get_int("paddock.unreachableMs", options.engine.silence_ms, 0);
+  options.engine.stall_ms = numbers.get_int("paddock.leaderStallMs", options.engine.stall_ms, 0);
   options.engine.history_count =
       static_cast<size_t>(std::max<int64_t>(500, numbers.get_int("commitLogCount", 500, 0)));
   // Of an epoch. Lower in tests: 2^32 transactions take a day.

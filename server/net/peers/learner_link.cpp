@@ -18,8 +18,6 @@ namespace asio = boost::asio;
 using boost::system::error_code;
 
 constexpr size_t kLinkReadBytes = 128 << 10;
-// Both sides send something ten times a second, so what is late shows soon.
-constexpr int64_t kAcknowledgedMs = 250;
 // How long a closed link may take to send what it owes.
 constexpr auto kClosing = std::chrono::seconds(2);
 
@@ -31,7 +29,6 @@ LearnerLink::LearnerLink(Stream stream, LinkId id, bool opened_here, LearnerLink
       opened_here_(opened_here),
       owner_(&owner),
       input_(owner.options().max_buffer),
-      silence_(kAcknowledgedMs),
       closing_timer_(stream_.get_executor()) {
   if (opened_here_) input_.accept_expanded_txns();
 }
@@ -165,7 +162,8 @@ int64_t LearnerLink::silent_ms(Instant now) {
   socklen_t size = sizeof info;
   if (getsockopt(stream_.socket().native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return 0;
   const uint32_t heard_ms = std::min(info.tcpi_last_ack_recv, info.tcpi_last_data_recv);
-  return silence_.look({info.tcpi_unacked > 0, heard_ms, info.tcpi_rtt / 1000}, now);
+  return silence_.update({info.tcpi_unacked > 0, heard_ms, info.tcpi_last_data_sent, info.tcpi_rtt / 1000},
+                         now);
 }
 
 // --- The end

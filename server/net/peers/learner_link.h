@@ -17,10 +17,10 @@
 
 #include "protocol/base/bytes.h"
 #include "protocol/base/ids.h"
-#include "protocol/base/peer_silence.h"
 #include "protocol/base/result.h"
 #include "protocol/quorum/packet_splitter.h"
 #include "protocol/quorum/snapshot_stream.h"
+#include "server/net/peers/host_silence.h"
 #include "server/net/peers/output_queue.h"
 #include "server/net/stream.h"
 
@@ -58,7 +58,7 @@ class LearnerLink : public std::enable_shared_from_this<LearnerLink> {
   void leave();
   // Stops or resumes reading. A read that is already awaited still takes place.
   void pause(bool paused);
-  // For how long the peer's machine has given no sign; see PeerSilence.
+  // For how long the peer's machine has given no sign; see HostSilence.
   int64_t silent_ms(Instant now);
 
  private:
@@ -80,7 +80,7 @@ class LearnerLink : public std::enable_shared_from_this<LearnerLink> {
   quorum::PacketSplitter input_;
   std::optional<quorum::SnapshotScanner> snapshot_;  // while the stream behind a SNAP passes
   OutputQueue output_;
-  PeerSilence silence_;
+  HostSilence silence_;
   boost::asio::steady_timer closing_timer_;
   size_t largest_packet_ = 0;  // since the output was last empty
   bool read_armed_ = false;

@@ -101,7 +101,7 @@ class LearnerLinks {
   void close(LinkId link);
   // Stops or resumes reading the links that connect() has opened, so that a sync does not outrun the disk.
   void pause_leader(bool paused);
-  // Of each link that is up: for how many ms its peer's machine has given no sign; see PeerSilence.
+  // Of each link that is up: for how many ms its peer's machine has given no sign; see HostSilence.
   std::vector<std::pair<LinkId, int64_t>> silences(Instant now);
   // "/10.0.0.1:41000"; empty if unknown.
   std::string remote(LinkId link) const;

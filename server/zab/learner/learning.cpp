@@ -95,6 +95,7 @@ void Learning::tick() {
   if (over_) return;
   if (observers_) observers_->tick();
   if (stage_ != Stage::connecting) beat();
+  if (stage_ == Stage::serving) unheard_.watch_for_stall();
   if (state_.now > deadline() || unheard_.by_quorum()) {
     over_ = true;
   } else if (stage_ == Stage::connecting && !link_open_ && state_.now >= retry_at_) {
@@ -468,6 +469,9 @@ std::string Learning::why_over() const {
   if (!reason_.empty()) return reason_;
   if (has_failed_ && link_open_) return "it sent an unexpected packet";
   if (has_failed_) return link_error_.empty() ? "its connection was closed" : link_error_;
+  if (unheard_.by_quorum() && unheard_.is_stalled())
+    return fmt::format("it was silent for {} ms, and a quorum agrees (paddock.leaderStallMs)",
+                       state_.now.ms() - heard_.ms());
   if (unheard_.by_quorum()) return "its host is unreachable for a quorum";
   if (state_.now <= deadline()) return "this server has left it";
   if (stage_ == Stage::connecting) return "it accepted no connection within initLimit";
@@ -476,6 +480,7 @@ std::string Learning::why_over() const {
 }
 
 void Learning::leave() {
+  unheard_.leave();
   count_failure();
   end_mastering();
   // That it may vote again is on its way to the disk, and the next vote waits for that.

@@ -13,18 +13,30 @@ void Unheard::take(ServerId from, const quorum::Notification& said) {
   if (is_deaf && from != leader_ && said.zxid != kNoVote) others_[from] = state_.now;
 }
 
+void Unheard::watch_for_stall() {
+  timer_.advance(state_.now);
+  if (timer_.silent_ms() < state_.stall_limit.base_ms()) return;
+  state_.stall_limit.note_stall(state_.now);
+  stalled_ = timer_.silent_ms() >= state_.stall_limit.current_ms(state_.now);
+}
+
+// A leader that wakes up may close the link before this server has learned that the others have left.
+void Unheard::leave() {
+  if (allowed_ && is_stalled()) state_.stall_limit.note_election(state_.now);
+}
+
 bool Unheard::by_quorum() const {
   if (!matters()) return false;
   std::set<ServerId> deaf{state_.options.self};
   for (const auto& [server, at] : others_) {
-    if (state_.now <= at.plus_ms(2 * state_.limits.silence_ms)) deaf.insert(server);
+    if (state_.now <= at.plus_ms(2 * state_.limits.notice_ms)) deaf.insert(server);
   }
   return state_.configs.is_quorum(deaf);
 }
 
 bool Unheard::is_to_be_said() {
   if (!matters() || (say_at_ && state_.now < *say_at_)) return false;
-  say_at_ = state_.now.plus_ms(state_.limits.silence_ms / 2);
+  say_at_ = state_.now.plus_ms(state_.limits.notice_ms / 2);
   return true;
 }
 

@@ -93,6 +93,7 @@ Ensemble::Ensemble(const ReplicaOptions& options, int voters, int observers) : o
   options_.engine.tick_ms = 1000;
   options_.engine.init_limit_ticks = 10;
   options_.engine.sync_limit_ticks = 3;
+  options_.engine.stall_ms = 0;  // the tests choose when a paused leader is replaced
   options_.engine.membership = membership_of(voters, observers);
   for (const auto& [id, member] : options_.engine.membership.members) {
     members_[id] = std::make_unique<Member>(*this, id);

@@ -4,6 +4,7 @@
 #include "ensemble.h"
 #include "lone_engine.h"
 #include "protocol/jute/codec.h"
+#include "server/zab/learner/leader_stall.h"
 
 namespace paddock::zab::test {
 namespace {
@@ -91,6 +92,14 @@ struct BackedLeader : LoneEngine {
   }
   bool serves(int64_t server) { return sent(link(server)).find("UPTODATE") != std::string::npos; }
 };
+
+// Server 3 leads, and syncLimit is 10 s.
+void start_converged(Ensemble& ensemble) {
+  ensemble.options.tick_ms = 2000;
+  ensemble.start_all();
+  REQUIRE(ensemble.run_until([&] { return ensemble.leader() == 3 && ensemble.all_converged(); }, 2000));
+  ensemble.run_for(500);
+}
 
 }  // namespace
 
@@ -217,6 +226,93 @@ TEST_CASE("when a leader's machine vanishes the others go on long before syncLim
   CHECK(three.engine(1).role() == Role::following);
   three.tell_silence(2, kGoneMs);
   CHECK(three.run_until([&] { return three.leader() == 2 && three.converged({1, 2}); }, 300));
+}
+
+TEST_CASE("a frozen leader is replaced within the stall limit, and follows when it wakes up") {
+  Ensemble three(3);
+  start_converged(three);
+  three.pause(3);
+  three.run_for(1100);
+  CHECK(three.engine(1).leader() == ServerId{3});
+  CHECK(three.run_until([&] { return three.leader() == 2 && three.converged({1, 2}); }, 400));
+  CHECK_THAT(three.engine(1).election_reason(), Catch::Contains("paddock.leaderStallMs"));
+  three.resume(3);
+  CHECK(three.run_until([&] { return three.leader() == 2 && three.all_converged(); }, 1000));
+}
+
+TEST_CASE("an observer leaves a frozen leader with the voters") {
+  Ensemble four(3, 1);
+  start_converged(four);
+  four.pause(3);
+  CHECK(four.run_until([&] { return four.leader() == 2 && four.converged({1, 2, 4}); }, 2000));
+}
+
+TEST_CASE("syncLimit applies to a frozen leader if the stall detector is off or unsafe") {
+  Ensemble three(3);
+  SECTION("the limit is 0") {
+    three.options.stall_ms = 0;
+  }
+  SECTION("followers may have observers") {
+    three.options.observer_master_port = 2191;
+  }
+  start_converged(three);
+  three.pause(3);
+  three.run_for(9500);
+  CHECK(three.engine(1).leader() == ServerId{3});
+  CHECK(three.engine(2).leader() == ServerId{3});
+}
+
+TEST_CASE("one follower that does not hear the leader causes no election") {
+  Ensemble three(3);
+  start_converged(three);
+  three.stall(1, 3);
+  three.run_for(9000);
+  for (const int64_t id : {1, 2, 3}) CHECK(three.engine(id).leader() == ServerId{3});
+}
+
+TEST_CASE("a follower does not count its own pause as the leader's silence") {
+  Ensemble three(3);
+  start_converged(three);
+  for (const int64_t id : {1, 2, 3}) three.pause(id);
+  three.pass(5000);
+  three.resume(1);
+  three.resume(2);
+  three.run_for(800);
+  three.resume(3);
+  three.run_for(3000);
+  CHECK(three.leader() == 3);
+  CHECK(three.engine(3).epochs().current == 1);
+}
+
+TEST_CASE("an ensemble whose leaders keep stalling stops electing, and recovers its limit later") {
+  Ensemble three(3);
+  start_converged(three);
+  const auto stall_leader = [&] {
+    const int64_t leader = three.leader();
+    three.pause(leader);
+    three.run_for(2000);
+    three.resume(leader);
+    three.run_for(1000);
+    REQUIRE(three.all_converged());
+    return three.leader() != leader;
+  };
+  for (int round = 0; round < StallLimit::kPromptElections; ++round) CHECK(stall_leader());
+  // This takes longer than the limit needs to recover on a healthy ensemble.
+  int elections = 0;
+  for (int round = 0; round < 50; ++round) elections += stall_leader() ? 1 : 0;
+  CHECK(elections <= 1);
+  three.run_for(2 * StallLimit::kRecoveryMs);
+  CHECK(stall_leader());
+}
+
+TEST_CASE("the limit for an unreachable host is a setting") {
+  Ensemble three(3);
+  three.options.silence_ms = GENERATE(0, 1000);
+  start_converged(three);
+  three.tell_silence(3, 999);
+  CHECK(three.engine(3).role() == Role::leading);
+  three.tell_silence(3, 1000);
+  CHECK((three.engine(3).role() == Role::leading) == (three.options.silence_ms == 0));
 }
 
 TEST_CASE("a server that does not hear its leader is told that the others have another one") {
