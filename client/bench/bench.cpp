@@ -133,6 +133,7 @@ class Bench {
     const CpuTime cpu_before = own_cpu();
     const int64_t start_ns = clock_ns();
     if (auto ran = driver_.run(load_, after_s(options_.duration_s)); !ran) return ran;
+    report_.began_s = static_cast<double>(start_ns) / 1e9;
     report_.seconds = static_cast<double>(clock_ns() - start_ns) / 1e9;
     report_.own_user_cpu_s = own_cpu().user_s - cpu_before.user_s;
     report_.own_system_cpu_s = own_cpu().system_s - cpu_before.system_s;

@@ -81,6 +81,7 @@ nlohmann::ordered_json to_json(const Report& report) {
   json["nodes_per_s"] = report.nodes_per_s;
   json["warmup_ops_per_s"] = report.warmup_ops_per_s;
   json["warm"] = report.warm;
+  json["began_s"] = report.began_s;
   json["seconds"] = report.seconds;
   json["count"] = report.latency.count();
   json["ops_per_s"] = report.ops_per_s();

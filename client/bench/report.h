@@ -15,6 +15,7 @@ struct Report {
   BenchOptions options;
   std::vector<double> warmup_ops_per_s;  // one per 5 s window
   bool warm = true;                      // the last two windows differed by less than 5 %
+  double began_s = 0;  // of the measurement, on CLOCK_MONOTONIC: other tools can align their samples with it
   double seconds = 0;
   Histogram latency;
   uint64_t errors = 0;

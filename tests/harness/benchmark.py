@@ -1,4 +1,4 @@
-"""What both forms of scripts/bench-vs-zookeeper measure, of one server or of several."""
+"""What all forms of scripts/bench-vs-zookeeper measure, of one server or of several."""
 import datetime
 import json
 import os
@@ -9,8 +9,9 @@ import time
 from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
-PADDOCK = TOP / "build/bin/paddock"
-PADDOCKD = TOP / "build/bin/paddockd"
+BIN = Path(os.environ.get("PADDOCK_BENCH_BIN", TOP / "build/bin")).resolve()
+PADDOCK = BIN / "paddock"
+PADDOCKD = BIN / "paddockd"
 JVM_FLAGS = ["-Xms2g", "-Xmx2g", "-XX:+UseG1GC"]
 STRACE_S = 4
 _TICKS_PER_S = os.sysconf("SC_CLK_TCK")
@@ -20,9 +21,10 @@ def connect_string(servers):
     return ",".join(f"127.0.0.1:{server.port}" for server in servers)
 
 
-def bench(servers, ops, duration, *extra, connections=20, inflight=16, warmup=60):
-    """The report of `paddock bench`, as it writes it."""
-    command = [PADDOCK, "bench", "-s", connect_string(servers), "--connections", str(connections), "--inflight",
+def bench(servers, ops, duration, *extra, connections=20, inflight=16, warmup=60, authority=None):
+    """The report of `paddock bench`, as it writes it. With the certificate of an `authority` it uses TLS."""
+    tls = ("--ca", authority) if authority else ()
+    command = [PADDOCK, *tls, "bench", "-s", connect_string(servers), "--connections", str(connections), "--inflight",
                str(inflight), "--size", "100", "--ops", ops, "--duration", str(duration), "--warmup", str(warmup),
                "--json", "-", *extra]
     done = subprocess.run(command, capture_output=True, text=True)
