@@ -27,6 +27,7 @@ constexpr double kTimesTheMedian = 5;
 constexpr double kDiskWarning = 0.1;
 constexpr double kDiskCritical = 0.03;
 constexpr int64_t kAmpleDiskBytes = int64_t{16} << 30;  // enough, however large the disk is
+constexpr double kEtcdQuotaWarning = 0.8;
 constexpr int64_t kDaySeconds = 86400;
 constexpr int64_t kCertificateWarningSeconds = 30 * kDaySeconds;
 
@@ -129,6 +130,26 @@ void check_history(const ServerReport& report, const ServerFindings& out) {
                                           : "Free disk space or enlarge the disk to keep more.");
 }
 
+void check_etcd(const ServerReport& report, const ServerFindings& out) {
+  if (!report.etcd) return;
+  const auto& [size, quota, has_alarm, problem] = *report.etcd;
+  const double share = quota > 0 ? static_cast<double>(size) / static_cast<double>(quota) : 0;
+  if (has_alarm) {
+    out.add(Condition::etcd_space, Severity::critical, "etcd alarm NOSPACE",
+            "refuses etcd writes because the alarm NOSPACE is active",
+            "Compact the keyspace or raise its quota, then run `etcdctl alarm disarm`.");
+  } else if (share >= kEtcdQuotaWarning) {
+    out.add(Condition::etcd_space, Severity::warning,
+            fmt::format("{:.0f} % of the etcd quota used", share * 100),
+            fmt::format("uses {:.0f} % of its etcd quota", share * 100),
+            "Compact the keyspace, enable automatic compaction, or raise the quota.");
+  }
+  if (!problem.empty()) {
+    out.add(Condition::etcd_unavailable, Severity::warning, "etcd API unavailable",
+            "refuses etcd requests: " + problem, "ZooKeeper clients are not affected. See docs/etcd.md.");
+  }
+}
+
 void check_one(const ServerReport& report, const ServerFindings& out) {
   if (report.source != Source::server) return;
   check_service(report, out);
@@ -136,6 +157,7 @@ void check_one(const ServerReport& report, const ServerFindings& out) {
   check_certificate(report, out);
   check_load(report, out);
   check_history(report, out);
+  check_etcd(report, out);
 }
 
 template <class Value>
@@ -361,8 +383,8 @@ std::string_view name_of(Condition condition) {
        "voters_missing", "unreachable",        "not_serving",     "read_only",          "drained",
        "two_leaders",    "standalone",         "low_disk",        "certificate_expiry", "older_epoch",
        "lagging",        "node_count_differs", "version_differs", "request_backlog",    "high_latency",
-       "slow_response",  "dedicated_leader",   "short_history"});
-  static_assert(kNames.size() == static_cast<size_t>(Condition::short_history) + 1);
+       "slow_response",  "dedicated_leader",   "short_history",   "etcd_space",         "etcd_unavailable"});
+  static_assert(kNames.size() == static_cast<size_t>(Condition::etcd_unavailable) + 1);
   return kNames.at(static_cast<size_t>(condition));
 }
 

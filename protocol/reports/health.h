@@ -44,6 +44,8 @@ enum class Condition : uint8_t {
   slow_response,
   dedicated_leader,
   short_history,
+  etcd_space,
+  etcd_unavailable,
 };
 
 struct Finding {

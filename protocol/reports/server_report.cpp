@@ -56,6 +56,10 @@ void parse_more(std::string_view text, ServerReport& report) {
                           text_of(text, "Certificate store: ")};
   if (const auto reach = count_of(text, "History reach ms: "))
     report.history = {*reach, text_of(text, "History limit: ")};
+  if (const auto size = count_of(text, "Etcd size: ")) {
+    report.etcd = {*size, count_of(text, "Etcd quota: ").value_or(0),
+                   value_of(text, "Etcd alarm: ") == "NOSPACE", text_of(text, "Etcd problem: ")};
+  }
   std::string members = text_of(text, "Members: ");
   std::ranges::replace(members, ' ', '\n');
   if (auto membership = zab::parse_membership(members); membership && !membership->members.empty())
@@ -117,6 +121,12 @@ std::string more_of_srvr_text(const ServerReport& report) {
   if (report.history) {
     line("History reach ms", report.history->reach_ms);
     line("History limit", report.history->limit);
+  }
+  if (report.etcd) {
+    line("Etcd size", report.etcd->size_bytes);
+    line("Etcd quota", report.etcd->quota_bytes);
+    if (report.etcd->has_space_alarm) line("Etcd alarm", "NOSPACE");
+    if (!report.etcd->problem.empty()) line("Etcd problem", report.etcd->problem);
   }
   if (report.membership) {
     std::string members = report.membership->to_text();

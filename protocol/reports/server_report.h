@@ -27,6 +27,13 @@ struct ServerReport {
     int64_t reach_ms = 0;  // how far back the change history is complete
     std::string limit;     // what limits it: "none", "age", "size", "disk" or "gap"
   };
+  // The etcd API of a server that has a port for it.
+  struct Etcd {
+    int64_t size_bytes = 0;  // of all kept versions, as the quota counts them
+    int64_t quota_bytes = 0;
+    bool has_space_alarm = false;
+    std::string problem;  // why it refuses requests although the server has a leader; empty: it does not
+  };
 
   std::string server;  // the name by which an operator knows it
   Source source = Source::server;
@@ -64,6 +71,7 @@ struct ServerReport {
   std::optional<std::vector<int64_t>> learners;  // of a leader: the servers that are synchronized with it
   std::optional<Certificate> certificate;        // the one that expires first
   std::optional<History> history;
+  std::optional<Etcd> etcd;
   std::optional<zab::Membership> membership;
 
   bool is_serving() const { return source == Source::leader || (source == Source::server && error.empty()); }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "protocol/base/result.h"
+#include "protocol/reports/server_report.h"
 #include "server/admin/metrics.h"
 #include "server/config/settings/settings.h"
 
@@ -29,6 +30,8 @@ class FrontEndPort {
   virtual void adjust(const Settings& /*settings*/) {}
   // The metrics appear in mntr, `monitor` and the Prometheus output.
   virtual void add_metrics(std::vector<admin::Metric>& metrics) const = 0;
+  // Adds what `paddock health` and the console judge.
+  virtual void describe(reports::ServerReport& /*report*/) const {}
 };
 
 }  // namespace paddock

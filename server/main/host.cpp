@@ -40,6 +40,9 @@ Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Repli
       admin_({io, settings_, replica, store, clients_, peers_.get(), history, start, [this] { step(); },
               [this](std::vector<admin::Metric>& metrics) {
                 for (const auto& port : ports_) port->add_metrics(metrics);
+              },
+              [this](reports::ServerReport& report) {
+                for (const auto& port : ports_) port->describe(report);
               }}) {
   if (peers_ && settings.replica.engine.reconfig_enabled)
     reconfiguration_.emplace(io, settings_, clients_, *peers_);

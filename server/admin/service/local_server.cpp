@@ -98,6 +98,7 @@ reports::ServerReport LocalServer::report() const {
     report.history = {kept.begins_ms > 0 ? std::max<int64_t>(time.wall.ms - kept.begins_ms, 0) : 0,
                       std::string(client::name_of(kept.limit))};
   }
+  parts_.describe_front_ends(report);
   if (!parts_.settings.quorum) return report;
   const zab::Engine& engine = parts_.replica.engine();
   report.membership = engine.configs().committed();

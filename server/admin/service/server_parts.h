@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "protocol/reports/server_report.h"
 #include "server/admin/metrics.h"
 #include "server/config/settings/settings.h"
 #include "server/history/history_store.h"
@@ -44,6 +45,7 @@ struct ServerParts {
   // Makes the host carry out the work that the replica has been given.
   std::function<void()> step;
   std::function<void(std::vector<admin::Metric>&)> add_front_end_metrics;
+  std::function<void(reports::ServerReport&)> describe_front_ends;
 };
 
 }  // namespace paddock

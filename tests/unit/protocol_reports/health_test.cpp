@@ -155,4 +155,19 @@ TEST_CASE("the leader's list of learners decides about servers that cannot be as
   CHECK(ensemble.notes(3) == Notes{"not connected to the leader"});
 }
 
+TEST_CASE("health reports a nearly full etcd keyspace, its alarm, and an unavailable etcd API") {
+  Ensemble ensemble(3);
+  const auto report = [&](const ServerReport::Etcd& etcd) {
+    ServerReport sent;
+    sent.etcd = etcd;
+    ensemble[2].etcd = parse_srvr("", more_of_srvr_text(sent)).etcd;
+    return ensemble.notes(2);
+  };
+  CHECK(report({79, 100, false, ""}).empty());
+  CHECK(report({85, 100, false, ""}) == Notes{"85 % of the etcd quota used"});
+  CHECK(report({10, 100, false, "the leader is too old"}) == Notes{"etcd API unavailable"});
+  CHECK(report({10, 100, true, ""}) == Notes{"etcd alarm NOSPACE"});
+  CHECK(worst_of(ensemble.findings()) == Severity::critical);
+}
+
 }  // namespace paddock::reports
