@@ -106,6 +106,16 @@ class _EtcdPorts:
     def others(self, number):
         return [other for other in self.etcd_addresses if other != number]
 
+    def wait_for(self, what, happened, seconds=60, pause_s=0.05):
+        """Returns the first true result of `happened`."""
+        deadline = time.monotonic() + seconds
+        while not (result := happened()):
+            self.complain_of_the_dead()
+            if time.monotonic() > deadline:
+                raise TimeoutError(f"{what}: not within {seconds} s\n{self.describe()}")
+            time.sleep(pause_s)
+        return result
+
     def wait_etcd(self, *numbers):
         """Waits until these servers, or all, answer a linearizable read."""
         for number in numbers or self.etcd_addresses:
@@ -203,23 +213,21 @@ class EtcdCluster(_EtcdPorts):
         for number in numbers or self.members:
             self[number].kill()
 
-    def wait_for(self, what, happened, seconds=60):
-        deadline = time.monotonic() + seconds
-        while not (result := happened()):
-            if time.monotonic() > deadline:
-                raise TimeoutError(f"{what}: not within {seconds} s\n" + "\n".join(member.log_tail() for member in self))
-            time.sleep(0.05)
-        return result
+    def complain_of_the_dead(self):
+        for member in self:
+            assert member.is_running or member.process is None or member.process.returncode < 0, member.log_tail()
+
+    def describe(self):
+        return "\n".join(f"--- etcd {number}\n{member.log_tail()}" for number, member in self.members.items())
 
     def wait_leader(self, among=None):
         def find():
             for number in among or self.members:
-                with contextlib.suppress(OSError, EtcdError):
-                    status = self.gateway(number).call("maintenance/status")
-                    if status.get("leader") == status["header"]["member_id"]:
+                with contextlib.suppress(OSError):  # unlike Status, the metrics need no token
+                    if b"\netcd_server_is_leader 1" in self.gateway(number).http("GET", "/metrics")[1]:
                         return number
             return None
-        return self.wait_for("a leader", find)
+        return self.wait_for("a leader", find, pause_s=0.2)
 
 
 def make_cluster(program, directory, count=3, settings=None, hosts=None):

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"strconv"
 	"strings"
 	"sync"
@@ -21,7 +22,7 @@ import (
 // recipes prints one line for each check that passes. The lines do not depend on timing, so two servers must print the same.
 // All keys are below /recipes/.
 func recipes() {
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
 	defer cancel()
 	for _, recipe := range []func(context.Context) string{
 		mutexIsExclusive,
@@ -43,7 +44,7 @@ func newSession(number int, options ...concurrency.SessionOption) *concurrency.S
 
 func waitForKeys(ctx context.Context, client *clientv3.Client, prefix string, count int64) {
 	for must(client.Get(ctx, prefix, clientv3.WithPrefix(), clientv3.WithCountOnly())).Count != count {
-		time.Sleep(10 * time.Millisecond)
+		time.Sleep(50 * time.Millisecond)
 	}
 }
 
@@ -121,16 +122,18 @@ func mutexExcludesLockService(ctx context.Context) string {
 
 	service := v3lockpb.NewLockClient(second.Client().ActiveConnection())
 	request := &v3lockpb.LockRequest{Name: []byte(name), Lease: int64(second.Lease())}
-	impatient, giveUp := context.WithCancel(ctx)
-	abandoned := make(chan error)
-	go func() {
-		_, err := service.Lock(impatient, request)
-		abandoned <- err
-	}()
-	waitForKeys(ctx, first.Client(), name+"/", 2)
-	giveUp()
-	require(<-abandoned != nil, "the Lock service granted a held lock")
-	waitForKeys(ctx, first.Client(), name+"/", 1)
+	if *user == "" { // with authentication, etcd lacks the permission to delete the key of a cancelled call
+		impatient, giveUp := context.WithCancel(ctx)
+		abandoned := make(chan error)
+		go func() {
+			_, err := service.Lock(impatient, request)
+			abandoned <- err
+		}()
+		waitForKeys(ctx, first.Client(), name+"/", 2)
+		giveUp()
+		require(<-abandoned != nil, "the Lock service granted a held lock")
+		waitForKeys(ctx, first.Client(), name+"/", 1)
+	}
 
 	granted := make(chan *v3lockpb.LockResponse)
 	go func() { granted <- must(service.Lock(ctx, request)) }()
@@ -223,8 +226,7 @@ func putLargeValues(ctx context.Context, client *clientv3.Client, prefix string)
 // smallMessages returns a client that accepts less than the large values together.
 func smallMessages() *clientv3.Client {
 	client := connect(1)
-	pooled := pb.NewWatchClient(client.ActiveConnection())
-	client.Watcher = clientv3.NewWatchFromWatchClient(limitedWatchClient{pooled}, client)
+	client.Watcher = clientv3.NewWatchFromWatchClient(limitedWatchClient{pb.NewWatchClient(client.ActiveConnection())}, client)
 	return client
 }
 
@@ -256,7 +258,7 @@ func rangeStreamEqualsRange(ctx context.Context) string {
 	client := connect(2)
 	putLargeValues(ctx, client, prefix)
 	request := &pb.RangeRequest{Key: []byte(prefix), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(prefix)), Limit: largeKeys - 1}
-	stream := must(pb.NewKVClient(client.ActiveConnection()).RangeStream(ctx, request))
+	stream := must(pb.NewKVClient(client.ActiveConnection()).RangeStream(ctx, request, grpc.MaxCallRecvMsgSize(math.MaxInt32)))
 	var keys []string
 	var last *pb.RangeResponse
 	for {

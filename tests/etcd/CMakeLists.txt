@@ -1,0 +1,38 @@
+# The etcd API with etcd's real clients (docs/internals/testing.md). By hand: tests/etcd/basics.py SERVER, where SERVER is a
+# program or `etcd`.
+if(NOT PADDOCK_PYTHON OR PADDOCK_SANITIZE OR NOT TARGET paddockd)
+  return()
+endif()
+
+# A test fetches its peers itself, and is skipped without them. With a ctest fixture, a build that the deadline of a CI run
+# cuts off would fail the tests that wait for it.
+function(paddock_etcd_test name script)
+  paddock_directory_test(etcd_${name} "${CMAKE_CURRENT_SOURCE_DIR}/${script}" $<TARGET_FILE:paddockd> ${ARGN})
+  set_tests_properties(etcd_${name} PROPERTIES LABELS etcd SKIP_RETURN_CODE 77)
+endfunction()
+
+# The first of these builds etcd, which occupies two processors for minutes.
+function(paddock_etcd_go_test name)
+  paddock_etcd_test(${name} ${ARGN})
+  set_tests_properties(etcd_${name} PROPERTIES PROCESSORS 2 TIMEOUT 1560 ENVIRONMENT PADDOCK_TEST_LIMIT_S=1500)
+endfunction()
+
+paddock_etcd_test(basics basics.py)
+paddock_quick(etcd_basics)
+
+paddock_etcd_go_test(differential_json differential.py Json)
+paddock_etcd_go_test(differential_grpc differential.py Grpc)
+paddock_etcd_go_test(go_clients go_clients.py)
+paddock_etcd_go_test(linearizable_killed linearizable.py Killed)
+paddock_etcd_go_test(linearizable_partitioned linearizable.py Partitioned)
+paddock_etcd_go_test(kubernetes_imported kube_apiserver.py --shell $<TARGET_FILE:paddock> Imported)
+paddock_etcd_test(kubernetes kube_apiserver.py Serving)
+set_tests_properties(etcd_kubernetes PROPERTIES PROCESSORS 2)
+paddock_etcd_test(patroni patroni_cluster.py)
+paddock_etcd_test(jetcd libraries.py Java)
+paddock_etcd_test(aetcd libraries.py Python)
+paddock_etcd_test(mixed_zookeeper mixed.py)
+
+# tests/process builds this earlier version.
+paddock_etcd_test(mixed_earlier mixed.py --commit 2b80b7a)
+set_tests_properties(etcd_mixed_earlier PROPERTIES LABELS "etcd;versions" FIXTURES_REQUIRED earlier_paddock)
