@@ -4,13 +4,13 @@ paddock_headers(server/store env.h LINKS protocol/base)
 paddock_headers(server/store little_endian.h)
 paddock_headers(server/replica status.h LINKS protocol/base)
 paddock_headers(server/replica audit_record.h LINKS protocol/base)
+paddock_room(server/insight LINKS protocol/base)
 paddock_headers(server/replica front_end.h LINKS protocol/base protocol/membership protocol/txn znode server/insight
   server/replica/audit_record)
 
 paddock_room(server/logging LINKS protocol/base)
 target_link_libraries(server_logging PRIVATE spdlog::spdlog)
 paddock_room(server/zab LINKS protocol/base protocol/jute protocol/membership protocol/quorum protocol/txn server/store/contract)
-paddock_room(server/insight LINKS protocol/base)
 paddock_room(server/history LINKS protocol/base protocol/jute protocol/client protocol/txn znode server/store/contract
   server/store/env server/store/little_endian snappy)
 paddock_room(server/replica LINKS protocol/base protocol/jute protocol/client protocol/quorum protocol/sasl

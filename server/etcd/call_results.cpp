@@ -1,0 +1,176 @@
+// The part of Calls that makes the responses, from the applied state.
+#include <algorithm>
+
+#include "protocol/etcd/codec.h"
+#include "server/etcd/audit.h"
+#include "server/etcd/calls.h"
+#include "server/etcd/cluster.h"
+
+namespace paddock::etcd {
+namespace {
+
+// What a response may do at once. The rest takes turns with other long responses.
+constexpr int64_t kFirstSliceUnits = 512;
+
+LeaseLeasesResponse list_leases(const LeaseTable& table, const ResponseHeader& header) {
+  std::vector<std::pair<int64_t, int64_t>> by_deadline;
+  by_deadline.reserve(table.all().size());
+  for (const auto& [id, lease] : table.all()) by_deadline.emplace_back(lease.deadline_ms, id);
+  std::sort(by_deadline.begin(), by_deadline.end());
+  LeaseLeasesResponse response{header};
+  for (const auto& [deadline, id] : by_deadline) response.leases.push_back({id});
+  return response;
+}
+
+AlarmResponse list_alarms(const Header& stored, AlarmType type, const ResponseHeader& header) {
+  AlarmResponse response{header};
+  for (const AlarmMember& raised : stored.alarms) {
+    if (type == AlarmType::none || raised.alarm == type) response.alarms.push_back(raised);
+  }
+  return response;
+}
+
+}  // namespace
+
+void Calls::answer_read(Call& call) {
+  const Store& store = host_.store();
+  if (const auto* probe = std::get_if<ProbeRequest>(&call.request)) {
+    return end(call, {call.done ? Error::ok : probe_error(host_, *probe)});
+  }
+  if (const Error error = check_permissions(call, call.request); error != Error::ok)
+    return end(call, {error});
+  switch (call.method) {
+    case Method::lease_leases:
+      return reply(call, encode(list_leases(store.leases(), host_.response_header())));
+    case Method::member_list:
+      return reply(call, encode(member_list(host_)));
+    case Method::status:
+      return reply(call, encode(server_status(host_)));
+    case Method::alarm:
+      return reply(call, encode(list_alarms(store.header(), std::get<AlarmRequest>(call.request).alarm,
+                                            host_.response_header())));
+    case Method::defragment:
+      return reply(call, encode(HeaderResponse{host_.response_header()}));
+    default:
+      return respond(call, store.revision());
+  }
+}
+
+void Calls::answer_write(Call& call, bool has_changed, int64_t base) {
+  using Result = replica::AuditRecord::Result;
+  const Store& store = host_.store();
+  if (!store.is_ready()) {
+    audit(call, Result::invoked);
+    return end(call, {Error::timeout_connection_lost});
+  }
+  // The leader has raised the alarm instead of making the change.
+  if (store.header().has_alarm(AlarmType::no_space) && adds_data(call.request)) {
+    audit(call, Result::failure);
+    return end(call, {Error::no_space});
+  }
+  audit(call, Result::success, base);
+  if (const auto* grant = std::get_if<LeaseGrantRequest>(&call.request)) {
+    return reply(call, encode(LeaseGrantResponse{host_.response_header(), grant->id, grant->ttl}));
+  }
+  if (const auto* alarm = std::get_if<AlarmRequest>(&call.request)) {
+    AlarmResponse response{host_.response_header()};
+    if (has_changed || (alarm->action == AlarmAction::activate && store.header().has_alarm(alarm->alarm))) {
+      response.alarms.push_back({alarm->member_id, alarm->alarm});
+    }
+    return reply(call, encode(response));
+  }
+  const auto* compaction = std::get_if<CompactionRequest>(&call.request);
+  if (compaction != nullptr && compaction->physical) {
+    call.stage = Stage::sweeping;
+    return sweeping_.push_back(call.id);
+  }
+  if (compaction != nullptr || call.method == Method::lease_revoke) {
+    return reply(call, encode(HeaderResponse{host_.response_header()}));
+  }
+  respond(call, base);
+}
+
+void Calls::check_sweeping() {
+  const Store& store = host_.store();
+  if (!store.is_ready()) return;
+  const int64_t compact_revision = store.header().compact_revision;
+  const bool is_done = store.index().sweep_state(compact_revision) == Index::SweepState::done;
+  for (const CallId id : std::exchange(sweeping_, {})) {
+    Call* call = find(id);
+    if (call == nullptr) continue;
+    if (is_done || store.index().log_floor() > end_of(std::get<CompactionRequest>(call->request).revision)) {
+      reply(*call, encode(HeaderResponse{host_.response_header()}));
+    } else {
+      sweeping_.push_back(id);
+    }
+  }
+}
+
+void Calls::answer_time_to_live(Call& call, int64_t remaining_ms) {
+  if (const Error error = check_permissions(call, call.request); error != Error::ok)
+    return end(call, {error});
+  const Store& store = host_.store();
+  const auto& request = std::get<LeaseTimeToLiveRequest>(call.request);
+  LeaseTimeToLiveResponse response{host_.response_header(), request.id, -1};
+  if (const Lease* lease = store.leases().find(request.id); lease != nullptr && remaining_ms >= 0) {
+    response.ttl = remaining_ms / 1000;
+    response.granted_ttl = lease->record.ttl_s;
+    if (request.keys) response.keys = store.index().keys_of_lease(request.id, store.position());
+    std::sort(response.keys.begin(), response.keys.end());
+  }
+  reply(call, encode(response));
+}
+
+void Calls::respond(Call& call, int64_t base) {
+  const Store& store = host_.store();
+  const ResponseHeader header = host_.response_header();
+  const bool is_stream = call.method == Method::range_stream;
+  if (!is_stream) {
+    if (auto response = quick_response(call.request, store.index(), header))
+      return reply(call, std::move(*response));
+  }
+  call.response = std::make_unique<Response>(store.index(), header, base, store.header().compact_revision);
+  if (const Error error = call.response->begin(call.request, is_stream); error != Error::ok)
+    return end(call, {error});
+  if (call.done) return reply(call, call.response->whole());
+  Budget budget(kFirstSliceUnits);
+  continue_response(call, budget);
+}
+
+void Calls::continue_response(Call& call, Budget& budget) {
+  Response& response = *call.response;
+  if (!response.is_intact()) {
+    if (response.reads_history() && !call.is_write) return end(call, {Error::compacted});
+    return end(call,
+               {Error::timeout, call.is_write ? "etcdserver: the request was applied, but its revision was "
+                                                "compacted while the response was being sent"
+                                              : "etcdserver: the revision was compacted while the response "
+                                                "was being sent"});
+  }
+  budget.spend();
+  switch (response.send(host_.outbox(), call.id, budget)) {
+    case Response::Progress::more:
+      call.stage = Stage::responding;
+      return responding_.push_back(call.id);
+    case Response::Progress::blocked:
+      call.stage = Stage::blocked;
+      return blocked_[call.id.connection].push_back(call.id);
+    case Response::Progress::done:
+      release(call, false, response.size());
+  }
+}
+
+void Calls::audit(const Call& call, replica::AuditRecord::Result result, int64_t base) {
+  replica::FrontEndHost& replica = host_.replica();
+  if (!call.is_write || !replica.is_audited()) return;
+  replica::AuditRecord about;
+  if (!call.identity.user.empty()) about.user = "etcd:" + call.identity.user;
+  if (call.caller) about.address = call.caller->address;
+  about.result = result;
+  for (replica::AuditRecord& record :
+       audit_records(call.request, about, host_.store().index(), end_of(base))) {
+    replica.audit(std::move(record));
+  }
+}
+
+}  // namespace paddock::etcd

@@ -1,0 +1,98 @@
+#include "server/etcd/cluster.h"
+
+#include <fmt/format.h>
+
+#include "protocol/base/host_port.h"
+#include "server/etcd/planner.h"
+#include "server/etcd/stream_host.h"
+
+namespace paddock::etcd {
+namespace {
+
+Member describe_member(ExtensionHost& host, ServerId id) {
+  Member member{.id = member_id_of(id), .name = fmt::format("paddock-{}", id.value)};
+  const auto& urls = host.store().header().client_urls;
+  if (id == host.replica().server().self) {
+    if (!host.options().client_url.empty()) member.client_urls = {host.options().client_url};
+  } else if (const auto url = urls.find(id.value); url != urls.end()) {
+    member.client_urls = {url->second};
+  }
+  return member;
+}
+
+}  // namespace
+
+MemberListResponse member_list(ExtensionHost& host) {
+  MemberListResponse response{host.response_header()};
+  response.header.revision = 0;
+  for (const auto& [id, server] : host.replica().membership().members) {
+    Member& member = response.members.emplace_back(describe_member(host, id));
+    member.is_learner = server.observer;
+    for (const zab::Address& address : server.quorum) {
+      member.peer_urls.push_back("tcp://" + join_host_port(address.host, address.port));
+    }
+  }
+  if (response.members.empty())
+    response.members.push_back(describe_member(host, host.replica().server().self));
+  return response;
+}
+
+StatusResponse server_status(ExtensionHost& host) {
+  const replica::ServerState& server = host.replica().server();
+  const Store& store = host.store();
+  StatusResponse status{host.response_header(), std::string(kServerVersion)};
+  status.storage_version = kClusterVersion;
+  status.db_size = status.db_size_in_use = store.size_bytes();
+  status.db_size_quota = host.options().quota_bytes;
+  status.leader = server.has_leader ? member_id_of(server.leader) : 0;
+  status.raft_term = status.header.raft_term;
+  status.raft_index = status.raft_applied_index =
+      static_cast<uint64_t>(host.replica().state().last_applied().value);
+  status.is_learner = host.replica().membership().is_observer(server.self);
+  if (!server.has_leader) status.errors.emplace_back(text_of(Error::no_leader));
+  if (has_foreign_leader(server)) status.errors.push_back(unsupported_leader().message);
+  if (!store.problem().empty()) status.errors.push_back(store.problem());
+  for (const AlarmMember& raised : store.header().alarms) {
+    status.errors.push_back(fmt::format("memberID:{} alarm:{}", raised.member_id,
+                                        raised.alarm == AlarmType::no_space ? "NOSPACE" : "CORRUPT"));
+  }
+  return status;
+}
+
+Error probe_error(ExtensionHost& host, const ProbeRequest& probe) {
+  const Header& header = host.store().header();
+  if (!probe.ignore_no_space && header.has_alarm(AlarmType::no_space)) return Error::no_space;
+  if (!probe.ignore_corrupt && header.has_alarm(AlarmType::corrupt)) return Error::corrupt;
+  if (probe.serializable) return Error::ok;
+  const replica::ServerState& server = host.replica().server();
+  if (!server.has_leader) return Error::no_leader;
+  return server.is_drained ? Error::stopped : Error::ok;
+}
+
+std::string_view unimplemented_text(Method method) {
+  switch (method) {
+    case Method::member_add:
+    case Method::member_remove:
+    case Method::member_update:
+    case Method::member_promote:
+      return "Paddock does not change its members through the etcd API; use `paddock reconfig`";
+    case Method::hash:
+    case Method::hash_kv:
+      return "Paddock compares the data of its servers continuously; use `paddock health` to see the result";
+    case Method::snapshot:
+      return "Paddock does not write etcd's snapshot format; use `paddock backup`, which includes the etcd "
+             "keys";
+    case Method::move_leader:
+      return "Paddock does not transfer leadership through the etcd API; use `paddock drain` on the leader";
+    case Method::downgrade:
+      return "Paddock needs no downgrade procedure; use `paddock drain` and restart each server with the "
+             "earlier "
+             "version";
+    default:
+      return method >= Method::auth_enable && method <= Method::resign
+                 ? "Paddock does not implement this method"
+                 : "";
+  }
+}
+
+}  // namespace paddock::etcd

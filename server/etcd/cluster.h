@@ -1,0 +1,19 @@
+// The responses that describe the ensemble, and the answers to the methods that Paddock does not have.
+#pragma once
+
+#include <string_view>
+
+#include "server/etcd/extension.h"
+
+namespace paddock::etcd {
+
+MemberListResponse member_list(ExtensionHost& host);
+// Also while the store is not ready.
+StatusResponse server_status(ExtensionHost& host);
+// Why this server is unhealthy, as far as its own state tells.
+Error probe_error(ExtensionHost& host, const ProbeRequest& probe);
+
+// What to use instead of a method that is not implemented. Empty for the service's own methods.
+std::string_view unimplemented_text(Method method);
+
+}  // namespace paddock::etcd

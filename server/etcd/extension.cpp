@@ -1,0 +1,9 @@
+#include "server/etcd/extension.h"
+
+namespace paddock::etcd {
+
+Extensions make_extensions(ExtensionHost& /*host*/) {
+  return {};
+}
+
+}  // namespace paddock::etcd

@@ -1,0 +1,359 @@
+#include "server/etcd/index.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "protocol/etcd/codec.h"
+
+namespace paddock::etcd {
+namespace {
+
+// Removing a smaller value would cost more than it frees.
+constexpr uint32_t kStripThreshold = 256;
+// Bounds the changes without garbage that one call of collect_garbage() passes over.
+constexpr int kMaxChangesScanned = 8192;
+
+int64_t cost_of(const Version& version) {
+  return version.size + Index::kVersionOverhead;
+}
+
+bool leaves_garbage(const Change& change) {
+  return change.deletion || change.key->at(change.position) != nullptr;
+}
+
+// A version that began in the same revision is itself an event of that revision.
+bool needs_strip(const Version* ended) {
+  return ended != nullptr && ended->size - ended->key_size > kStripThreshold &&
+         revision_of(ended->begin) < revision_of(ended->end);
+}
+
+}  // namespace
+
+// --- Reads
+
+const Version* Index::get(std::string_view name, Position at) const {
+  const Key* key = keys_.find(name);
+  return key == nullptr ? nullptr : key->at(at);
+}
+
+bool Index::has_any(const KeyRange& range, Position at) const {
+  return !for_each(range, at, [](const Version&) { return false; });
+}
+
+std::vector<std::string_view> Index::keys_of_lease(int64_t lease, Position at) const {
+  std::vector<std::string_view> names;
+  if (const auto found = leased_.find(lease); found != leased_.end()) {
+    for (const Key* key : found->second) {
+      if (key->newest().begin < at) names.push_back(key->name());
+    }
+  }
+  // The versions that planned changes have ended.
+  const auto add_ended = [&](const Key& key, Position position) {
+    const Version* ended = key.at(position);
+    if (ended != nullptr && ended->begin < at && ended->decoded().lease == lease) names.push_back(key.name());
+  };
+  for (auto change = log_from(at); change != log_.end(); ++change) {
+    if (!change->deletion) {
+      add_ended(*change->key, change->position);
+      continue;
+    }
+    for (const Key* key : change->deletion->keys) add_ended(*key, change->position);
+  }
+  return names;
+}
+
+// Most callers look for a recent change, so the search begins at the end.
+Index::Log::const_iterator Index::log_from(Position position) const {
+  auto high = log_.end();
+  auto low = high;
+  for (ptrdiff_t step = 1; low != log_.begin(); step *= 4) {
+    low -= std::min(step, low - log_.begin());
+    if (low->position < position) break;
+    high = low;
+  }
+  return std::partition_point(low, high, [&](const Change& change) { return change.position < position; });
+}
+
+int64_t Index::size_bytes(int64_t compact_revision) const {
+  const Position kept = end_of(compact_revision);
+  // The leader asks for each put, and the sweep has usually come close to `kept`.
+  auto first = log_.begin();
+  if (first != log_.end() && first->position < kept) ++first;
+  if (first != log_.end() && first->position < kept) first = log_from(kept);
+  return live_bytes_ + (first == log_.end() ? 0 : history_bytes_ - first->history_before);
+}
+
+// --- Changes
+
+void Index::leave_lease(Key& key) {
+  if (key.lease == 0) return;
+  const auto found = leased_.find(key.lease);
+  if (found == leased_.end()) return;
+  found->second.erase(&key);
+  if (found->second.empty()) leased_.erase(found);
+}
+
+void Index::end_version(Key& key, Position position) {
+  Version& version = key.newest();
+  version.end = position;
+  live_bytes_ -= cost_of(version);
+  history_bytes_ += cost_of(version);
+  leave_lease(key);
+}
+
+void Index::revive(Key& key) {
+  Version& version = key.newest();
+  version.end = kNever;
+  live_bytes_ += cost_of(version);
+  key.lease = version.decoded().lease;
+  if (key.lease != 0) leased_[key.lease].insert(&key);
+}
+
+void Index::put(Position position, std::string_view data, const KeyValue& kv, Key* key) {
+  const Version version{position, kNever, data.data(), static_cast<uint32_t>(data.size()),
+                        static_cast<uint32_t>(kv.key.size())};
+  const int64_t history_before = history_bytes_;
+  if (key == nullptr) {
+    key = &keys_.insert(std::make_unique<Key>(version));
+  } else {
+    if (key->newest().is_live()) {
+      end_version(*key, position);
+    } else {
+      KeyTree::note_change(*key->leaf, 1, position);
+    }
+    key->push(version);
+  }
+  key->lease = kv.lease;
+  if (kv.lease != 0) leased_[kv.lease].insert(key);
+  live_bytes_ += cost_of(version);
+  log_.push_back({position, key, nullptr, history_before});
+}
+
+void Index::erase(Position position, const Tombstone& tombstone) {
+  auto deletion = std::make_unique<Deletion>();
+  std::vector<Key*>& keys = deletion->keys;
+  const int64_t history_before = history_bytes_;
+  history_bytes_ += kVersionOverhead;
+
+  // Neighbours share a leaf, so its ancestors are updated once for all of them.
+  KeyLeaf* leaf = nullptr;
+  int64_t deleted = 0;
+  const auto erase_key = [&](Key& key) {
+    if (key.leaf != leaf) {
+      if (leaf != nullptr) KeyTree::note_change(*leaf, -deleted, position);
+      leaf = key.leaf;
+      deleted = 0;
+    }
+    ++deleted;
+    end_version(key, position);
+  };
+  if (tombstone.lease == 0) {
+    keys_.for_each(tombstone.range, position, false, [&](Key& key) {
+      if (!key.newest().is_live()) return true;
+      keys.push_back(&key);
+      erase_key(key);
+      return true;
+    });
+  } else if (const auto found = leased_.find(tombstone.lease); found != leased_.end()) {
+    std::vector<std::pair<std::string_view, Key*>> named;
+    named.reserve(found->second.size());
+    for (Key* key : found->second) named.emplace_back(key->name(), key);
+    leased_.erase(found);
+    std::sort(named.begin(), named.end());
+    keys.reserve(named.size());
+    for (const auto& [name, key] : named) {
+      keys.push_back(key);
+      erase_key(*key);
+    }
+  }
+  if (leaf != nullptr) KeyTree::note_change(*leaf, -deleted, position);
+  log_.push_back({position, nullptr, std::move(deletion), history_before});
+}
+
+bool Index::add(Position position, std::string_view data) {
+  if (!planned_.empty()) {
+    const Change& change = log_[log_.size() - planned_.size()];
+    if (change.position != position || planned_.front() != data) return false;
+    if (!change.deletion) change.key->put_at(position)->data = data.data();
+    planned_.pop_front();
+    return true;
+  }
+  if (position < log_floor_ || (!log_.empty() && position <= log_.back().position)) return false;
+  if (const std::optional<KeyValue> kv = decode_put(data)) {
+    put(position, data, *kv, keys_.find(kv->key));
+    return true;
+  }
+  const std::optional<Tombstone> tombstone = decode_tombstone(data);
+  if (tombstone) erase(position, *tombstone);
+  return tombstone.has_value();
+}
+
+std::string_view Index::plan_put(Position position, const KeyValue& kv, Key* existing) {
+  std::string& data = planned_.emplace_back();
+  encode(kv, data);
+  put(position, data, kv, existing);
+  return data;
+}
+
+std::string_view Index::plan_deletion(Position position, const Tombstone& tombstone) {
+  erase(position, tombstone);
+  return planned_.emplace_back(encode_tombstone(tombstone));
+}
+
+void Index::roll_back(Position position) {
+  for (; !planned_.empty() && log_.back().position >= position; planned_.pop_back(), log_.pop_back()) {
+    const Change& change = log_.back();
+    history_bytes_ = change.history_before;
+    if (change.deletion) {
+      for (Key* key : change.deletion->keys) {
+        revive(*key);
+        KeyTree::note_change(*key->leaf, 1, 0);
+      }
+      continue;
+    }
+    Key& key = *change.key;
+    live_bytes_ -= cost_of(key.newest());
+    leave_lease(key);
+    if (!key.has_older()) {
+      keys_.erase(key);
+      continue;
+    }
+    key.pop_newest();
+    if (key.newest().end == change.position) {
+      revive(key);
+    } else {
+      KeyTree::note_change(*key.leaf, -1, 0);
+    }
+  }
+}
+
+// --- The sweep
+
+void Index::drop_log_before(Position position) {
+  while (!log_.empty() && log_.front().position < position) {
+    log_floor_ = std::max(log_floor_, log_.front().position + 1);
+    log_.pop_front();
+  }
+}
+
+bool Index::remove(Position position, std::string_view data) {
+  const std::optional<KeyValue> kv = decode_put(data);
+  if (!kv) {
+    const auto change = log_from(position);
+    if (change == log_.end() || change->position != position || !change->deletion) return false;
+    if (change->deletion->swept != change->deletion->keys.size()) return false;
+    drop_log_before(position + 1);
+    return true;
+  }
+  Key* key = keys_.find(kv->key);
+  if (key == nullptr || key->oldest().begin != position) return false;
+  // During a rebuild the change that ended the version may not be loaded yet. It then looks live, and the
+  // sweep has passed the whole log.
+  const Position end = key->oldest().end;
+  if (!planned_.empty() && end >= log_[log_.size() - planned_.size()].position) return false;
+  drop_log_before(end);
+  if (end == kNever) {
+    live_bytes_ -= cost_of(key->newest());
+    leave_lease(*key);
+  } else {
+    swept_ = std::max(swept_, end);
+    if (log_.empty() || log_.front().position != end) return false;
+    if (Deletion* deletion = log_.front().deletion.get()) {
+      if (deletion->swept == deletion->keys.size() || deletion->keys[deletion->swept] != key) return false;
+      ++deletion->swept;
+    }
+  }
+  if (key->has_older()) {
+    key->pop_oldest();
+  } else {
+    keys_.erase(*key);
+  }
+  return true;
+}
+
+bool Index::rebind(Position position, std::string_view data) {
+  const std::optional<KeyValue> kv = decode_put(data);
+  Key* key = kv ? keys_.find(kv->key) : nullptr;
+  Version* version = key != nullptr ? key->put_at(position) : nullptr;
+  if (version == nullptr) return false;
+  if (version->is_live()) {  // as in remove()
+    live_bytes_ += static_cast<int64_t>(data.size()) - version->size;
+  } else {
+    swept_ = std::max(swept_, version->end);
+  }
+  version->data = data.data();
+  version->size = static_cast<uint32_t>(data.size());
+  return true;
+}
+
+void Index::distrust_below(int64_t compact_revision) {
+  if (compact_revision == 0) return;
+  log_floor_ = std::max(log_floor_, position_of(compact_revision));
+  swept_ = std::max(swept_, end_of(compact_revision) - 1);
+}
+
+template <class Visit>
+void Index::for_each_unstripped(int64_t revision, Visit visit) const {
+  auto change = log_from(std::max(stripped_.change, position_of(revision)));
+  for (; change != log_.end() && change->position < end_of(revision); ++change) {
+    const Position position = change->position;
+    const size_t items = change->deletion ? change->deletion->keys.size() : 1;
+    for (size_t item = position == stripped_.change ? stripped_.item : 0; item < items; ++item) {
+      const Key* key = change->deletion ? change->deletion->keys[item] : change->key;
+      if (!visit(Cursor{position, item}, key->at(position))) return;
+    }
+  }
+}
+
+Index::SweepState Index::sweep_state(int64_t compact_revision) const {
+  if (log_.empty()) return SweepState::done;
+  if (log_.front().position < position_of(compact_revision)) {
+    return leaves_garbage(log_.front()) ? SweepState::has_garbage : SweepState::needs_trim;
+  }
+  if (stripped_.change >= end_of(compact_revision)) return SweepState::done;
+  SweepState state = SweepState::needs_trim;
+  for_each_unstripped(compact_revision, [&](Cursor, const Version* ended) {
+    if (needs_strip(ended)) state = SweepState::has_garbage;
+    return false;
+  });
+  return state;
+}
+
+void Index::trim(int64_t compact_revision, Budget& budget) {
+  for (; !log_.empty() && log_.front().position < position_of(compact_revision); budget.spend()) {
+    if (budget.is_spent() || leaves_garbage(log_.front())) return;
+    drop_log_before(log_.front().position + 1);
+  }
+  Cursor reached{end_of(compact_revision), 0};
+  for_each_unstripped(compact_revision, [&](Cursor cursor, const Version* ended) {
+    const bool passes = !budget.is_spent() && !needs_strip(ended);
+    if (!passes) reached = cursor;
+    budget.spend();
+    return passes;
+  });
+  stripped_ = reached;
+}
+
+void Index::collect_garbage(int64_t compact_revision,
+                            const std::function<bool(Position, const Version*)>& visit) const {
+  int scanned = 0;
+  for (const Change& change : log_) {
+    if (change.position >= position_of(compact_revision)) break;
+    if (++scanned > kMaxChangesScanned) return;
+    if (!change.deletion) {
+      const Version* ended = change.key->at(change.position);
+      if (ended != nullptr && !visit(ended->begin, nullptr)) return;
+      continue;
+    }
+    const std::vector<Key*>& keys = change.deletion->keys;
+    for (size_t i = change.deletion->swept; i < keys.size(); ++i) {
+      if (!visit(keys[i]->at(change.position)->begin, nullptr)) return;
+    }
+    if (!visit(change.position, nullptr)) return;
+  }
+  for_each_unstripped(compact_revision, [&](Cursor, const Version* ended) {
+    return ++scanned <= kMaxChangesScanned && (!needs_strip(ended) || visit(ended->begin, ended));
+  });
+}
+
+}  // namespace paddock::etcd

@@ -1,0 +1,138 @@
+// Index: etcd's multi-version keyspace, derived from the log nodes. It has the keys in order, the changes
+// in the order of their positions, and the keys of each lease.
+//
+// On the leader it also holds the changes that are planned but not yet applied. They lie above all applied
+// changes, so a read at an applied revision does not see them, and the planner needs no second structure.
+//
+// Owner: Store. The data of a log node must stay valid until remove() or rebind() has been called for it.
+//
+// Invariants
+// 1. Changes are added in the order of their positions.
+// 2. Nodes are removed in the order of collect_garbage(): for each change, first the versions that it ended,
+//    and then the change itself if it is a tombstone. In any other order a rebuild revives deleted keys.
+// 3. A pointer to a key stays valid while a read at an intact position can see the key.
+#pragma once
+
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <boost/unordered/unordered_flat_set.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "server/etcd/budget.h"
+#include "server/etcd/key_tree.h"
+#include "server/etcd/layout.h"
+
+namespace paddock::etcd {
+
+struct Deletion {
+  std::vector<Key*> keys;  // in key order
+  size_t swept = 0;        // so many of the first keys are no longer valid
+};
+
+// A put, which has `key`, or a tombstone, which has `deletion`.
+struct Change {
+  Position position = 0;
+  Key* key = nullptr;
+  std::unique_ptr<Deletion> deletion;
+  int64_t history_before = 0;  // the bytes that all earlier changes have turned into history
+};
+
+class Index {
+ public:
+  using Log = std::deque<Change>;
+  // What a version costs in memory beyond its encoded KeyValue. The quota counts it.
+  static constexpr int64_t kVersionOverhead = 240;
+
+  // --- Reads
+  const KeyTree& keys() const { return keys_; }
+  // Null if a read at `at` does not see the key.
+  const Version* get(std::string_view name, Position at) const;
+  // Calls visit(const Version&) in key order until it returns false. Returns false if it was stopped.
+  template <class Visit>
+  bool for_each(const KeyRange& range, Position at, Visit visit) const {
+    return keys_.for_each(range, at, false, [&](const Key& key) {
+      const Version* version = key.at(at);
+      return version == nullptr || visit(*version);
+    });
+  }
+  bool has_any(const KeyRange& range, Position at) const;
+  // In no order. Requires: `at` is above all applied changes.
+  std::vector<std::string_view> keys_of_lease(int64_t lease, Position at) const;
+  // With the planned changes.
+  bool has_keys(int64_t lease) const { return leased_.contains(lease); }
+
+  // The changes that are not yet swept, with the planned ones.
+  const Log& log() const { return log_; }
+  // The first change at or above `position`.
+  Log::const_iterator log_from(Position position) const;
+  // Whether the sweep has left every version that a read at `at` sees.
+  bool is_intact(Position at) const { return at > swept_; }
+  // The log has every change from this position on.
+  Position log_floor() const { return log_floor_; }
+  // The size of the live versions and of the history above the compaction revision, with the planned changes.
+  int64_t size_bytes(int64_t compact_revision) const;
+
+  // --- Applied changes. Each returns false if the data is malformed or the call breaks an invariant, and the
+  // index must then be rebuilt.
+  // A log node was created. If the change is the oldest planned one, it is now applied.
+  [[nodiscard]] bool add(Position position, std::string_view data);
+  // A log node is about to be deleted.
+  [[nodiscard]] bool remove(Position position, std::string_view data);
+  // The sweep removes the value of a version, which `data` replaces.
+  [[nodiscard]] bool rebind(Position position, std::string_view data);
+  // After a rebuild: the history below `compact_revision` may be incomplete.
+  void distrust_below(int64_t compact_revision);
+
+  // --- Planned changes. Both return the data of the log node.
+  // `existing`: what keys().find() returns for the key.
+  std::string_view plan_put(Position position, const KeyValue& kv, Key* existing);
+  std::string_view plan_deletion(Position position, const Tombstone& tombstone);
+  // Takes back the planned changes from `position` on.
+  void roll_back(Position position);
+
+  // --- The sweep
+  enum class SweepState : uint8_t { done, needs_trim, has_garbage };
+  SweepState sweep_state(int64_t compact_revision) const;
+  // Passes over the changes that leave nothing to collect.
+  void trim(int64_t compact_revision, Budget& budget);
+  // Reports the next log nodes to delete, in order, until `visit` returns false. Watchers still need the keys
+  // of the changes at the compaction revision, so the large versions that these ended only lose their values;
+  // `strip` is then that version.
+  void collect_garbage(int64_t compact_revision,
+                       const std::function<bool(Position node, const Version* strip)>& visit) const;
+
+ private:
+  // One of the versions that a change has ended.
+  struct Cursor {
+    Position change = 0;
+    size_t item = 0;
+  };
+
+  void put(Position position, std::string_view data, const KeyValue& kv, Key* key);
+  void erase(Position position, const Tombstone& tombstone);
+  void end_version(Key& key, Position position);
+  void revive(Key& key);
+  void leave_lease(Key& key);
+  void drop_log_before(Position position);
+  // Calls visit(cursor, version or null) for the changes of the revision, from `stripped_` on.
+  template <class Visit>
+  void for_each_unstripped(int64_t revision, Visit visit) const;
+
+  KeyTree keys_;
+  Log log_;
+  std::deque<std::string> planned_;  // the data of the last changes of the log
+  boost::unordered_flat_map<int64_t, boost::unordered_flat_set<Key*>> leased_;  // live keys only
+  Position log_floor_ = 0;
+  Position swept_ = 0;  // the highest end of a version that was removed or stripped
+  Cursor stripped_;
+  int64_t live_bytes_ = 0;
+  int64_t history_bytes_ = 0;  // only its differences to Change::history_before have a meaning
+};
+
+}  // namespace paddock::etcd

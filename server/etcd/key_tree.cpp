@@ -1,0 +1,189 @@
+#include "server/etcd/key_tree.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace paddock::etcd {
+namespace {
+
+ptrdiff_t slot_in_parent(const KeyNode& node) {
+  const auto& children = node.parent->children;
+  return std::find_if(children.begin(), children.end(),
+                      [&](const auto& child) { return child.get() == &node; }) -
+         children.begin();
+}
+
+// Appends the keys of `from`, beginning with number `first`, to `to`.
+void move_keys(KeyLeaf& from, size_t first, KeyLeaf& to) {
+  for (size_t i = first; i < from.size; ++i) {
+    if (from.keys[i]->newest().is_live()) {
+      --from.live;
+      ++to.live;
+    }
+    from.keys[i]->leaf = &to;
+    to.keys[to.size++] = std::move(from.keys[i]);
+  }
+  from.size = first;
+  to.changed = std::max(to.changed, from.changed);
+}
+
+}  // namespace
+
+size_t KeyLeaf::rank(std::string_view name) const {
+  const auto* found = std::partition_point(keys.data(), keys.data() + size,
+                                           [&](const auto& key) { return key->name() < name; });
+  return static_cast<size_t>(found - keys.data());
+}
+
+size_t KeyBranch::child_for(std::string_view name) const {
+  const auto found = std::partition_point(separators.begin(), separators.end(),
+                                          [&](std::string_view separator) { return separator <= name; });
+  return static_cast<size_t>(found - separators.begin());
+}
+
+KeyLeaf& KeyTree::leaf_for(std::string_view name) const {
+  KeyNode* node = root_.get();
+  while (!node->is_leaf) {
+    const auto* branch = static_cast<KeyBranch*>(node);
+    node = branch->children[branch->child_for(name)].get();
+  }
+  return *static_cast<KeyLeaf*>(node);
+}
+
+Key* KeyTree::find(std::string_view name) const {
+  const KeyLeaf& leaf = leaf_for(name);
+  const size_t rank = leaf.rank(name);
+  return rank < leaf.size && leaf.keys[rank]->name() == name ? leaf.keys[rank].get() : nullptr;
+}
+
+void KeyTree::note_change(KeyLeaf& leaf, int64_t count, Position position) {
+  for (KeyNode* node = &leaf; node != nullptr; node = node->parent) {
+    node->live += count;
+    node->changed = std::max(node->changed, position);
+  }
+}
+
+Key& KeyTree::insert(std::unique_ptr<Key> key) {
+  Key& added = *key;
+  KeyLeaf& leaf = leaf_for(added.name());
+  auto* const slot = leaf.keys.data() + leaf.rank(added.name());
+  std::move_backward(slot, leaf.keys.data() + leaf.size, leaf.keys.data() + leaf.size + 1);
+  *slot = std::move(key);
+  added.leaf = &leaf;
+  note_change(leaf, 1, added.newest().begin);
+  if (++leaf.size == KeyNode::kFanOut) split(leaf);
+  return added;
+}
+
+void KeyTree::split(KeyLeaf& leaf) {
+  auto right = std::make_unique<KeyLeaf>();
+  move_keys(leaf, leaf.size / 2, *right);
+  // The shortest separator, because a key can be a megabyte long.
+  const std::string_view low = leaf.keys[leaf.size - 1]->name();
+  const std::string_view high = right->keys[0]->name();
+  std::string separator(high.begin(),
+                        std::mismatch(low.begin(), low.end(), high.begin(), high.end()).second + 1);
+  add_sibling(leaf, std::move(separator), std::move(right));
+}
+
+void KeyTree::split(KeyBranch& branch) {
+  const size_t half = branch.children.size() / 2;
+  auto right = std::make_unique<KeyBranch>();
+  for (size_t i = half; i < branch.children.size(); ++i) {
+    branch.children[i]->parent = right.get();
+    right->live += branch.children[i]->live;
+    right->children.push_back(std::move(branch.children[i]));
+    if (i > half) right->separators.push_back(std::move(branch.separators[i - 1]));
+  }
+  right->changed = branch.changed;
+  branch.live -= right->live;
+  std::string separator = std::move(branch.separators[half - 1]);
+  branch.children.resize(half);
+  branch.separators.resize(half - 1);
+  add_sibling(branch, std::move(separator), std::move(right));
+}
+
+void KeyTree::add_sibling(KeyNode& left, std::string separator, std::unique_ptr<KeyNode> right) {
+  if (left.parent == nullptr) {
+    auto root = std::make_unique<KeyBranch>();
+    root->live = left.live + right->live;
+    root->changed = left.changed;
+    left.parent = root.get();
+    root->children.push_back(std::move(root_));
+    root_ = std::move(root);
+  }
+  KeyBranch& parent = *left.parent;
+  const ptrdiff_t slot = slot_in_parent(left);
+  right->parent = &parent;
+  parent.children.insert(parent.children.begin() + slot + 1, std::move(right));
+  parent.separators.insert(parent.separators.begin() + slot, std::move(separator));
+  if (parent.children.size() == KeyNode::kFanOut) split(parent);
+}
+
+void KeyTree::erase(Key& key) {
+  KeyLeaf& leaf = *key.leaf;
+  if (key.newest().is_live()) note_change(leaf, -1, 0);
+  auto* const end = leaf.keys.data() + leaf.size;
+  auto* const slot =
+      std::find_if(leaf.keys.data(), end, [&](const auto& held) { return held.get() == &key; });
+  slot->reset();
+  std::move(slot + 1, end, slot);
+  --leaf.size;
+  if (leaf.parent == nullptr) return;
+  if (leaf.size == 0) return remove_node(leaf);
+  if (leaf.size < KeyNode::kFanOut / 4) merge_with_sibling(leaf);
+}
+
+// Branches are not merged. They are few, and go when they are empty.
+void KeyTree::merge_with_sibling(KeyLeaf& leaf) {
+  const auto& children = leaf.parent->children;
+  if (children.size() < 2) return;
+  const size_t slot = std::max<size_t>(static_cast<size_t>(slot_in_parent(leaf)), 1);
+  auto& left = static_cast<KeyLeaf&>(*children[slot - 1]);
+  auto& right = static_cast<KeyLeaf&>(*children[slot]);
+  if (left.size + right.size > KeyNode::kFanOut * 3 / 4) return;
+  move_keys(right, 0, left);
+  remove_node(right);
+}
+
+// The range of an empty node goes to its left neighbour, if it has one.
+void KeyTree::remove_node(KeyNode& node) {
+  KeyBranch& parent = *node.parent;
+  if (parent.children.size() == 1) return remove_node(parent);  // never the root, which has two children
+  const ptrdiff_t slot = slot_in_parent(node);
+  parent.separators.erase(parent.separators.begin() + std::max<ptrdiff_t>(slot - 1, 0));
+  parent.children.erase(parent.children.begin() + slot);
+  while (!root_->is_leaf && static_cast<KeyBranch&>(*root_).children.size() == 1) {
+    std::unique_ptr<KeyNode> child = std::move(static_cast<KeyBranch&>(*root_).children.front());
+    child->parent = nullptr;
+    root_ = std::move(child);
+  }
+}
+
+std::optional<std::string_view> KeyTree::count(const KeyRange& range, Position at, Budget& budget,
+                                               int64_t& count) const {
+  if (range.is_single()) {
+    const Key* key = find(range.key);
+    if (key != nullptr && key->at(at) != nullptr) ++count;
+    return std::nullopt;
+  }
+  const auto count_whole = [&](const KeyNode& node, bool is_within) {
+    if (node.changed >= at || (!is_within && node.live != 0)) return false;
+    count += node.live;
+    return true;
+  };
+  std::optional<std::string_view> rest;
+  auto count_key = [&](const Key& key) {
+    if (budget.is_spent()) {
+      rest = key.name();
+      return false;
+    }
+    budget.spend();
+    if (key.at(at) != nullptr) ++count;
+    return true;
+  };
+  if (!range.is_empty()) walk(*root_, range, true, !range.is_open(), false, count_whole, count_key);
+  return rest;
+}
+
+}  // namespace paddock::etcd

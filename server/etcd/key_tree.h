@@ -1,0 +1,126 @@
+// KeyTree: a B+ tree that owns the keys of the index, in byte order. Each node counts its live keys, so
+// counting a range does not scan it, and a scan skips subtrees whose keys are all deleted.
+//
+// Invariants
+// 1. A node's `live` is the number of keys below it whose newest version is live.
+// 2. No key below a node was created or deleted at a position above its `changed`. So `live` is also right
+//    for a read at any later position.
+// 3. Only the root may be empty.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "server/etcd/budget.h"
+#include "server/etcd/key.h"
+#include "server/etcd/key_range.h"
+
+namespace paddock::etcd {
+
+struct KeyBranch;
+
+struct KeyNode {
+  static constexpr size_t kFanOut = 64;
+
+  explicit KeyNode(bool leaf) : is_leaf(leaf) {}
+  virtual ~KeyNode() = default;
+
+  const bool is_leaf;
+  KeyBranch* parent = nullptr;
+  int64_t live = 0;
+  Position changed = 0;
+};
+
+struct KeyLeaf : KeyNode {
+  KeyLeaf() : KeyNode(true) {}
+  // The number of keys below `name`.
+  size_t rank(std::string_view name) const;
+
+  size_t size = 0;
+  std::array<std::unique_ptr<Key>, kFanOut> keys;
+};
+
+struct KeyBranch : KeyNode {
+  KeyBranch() : KeyNode(false) {}
+  size_t child_for(std::string_view name) const;
+
+  std::vector<std::unique_ptr<KeyNode>> children;
+  std::vector<std::string> separators;  // the keys of child i + 1 are at least separator i
+};
+
+class KeyTree {
+ public:
+  KeyTree() : root_(std::make_unique<KeyLeaf>()) {}
+
+  Key* find(std::string_view name) const;
+  // Requires: the key is live, and its name is new.
+  Key& insert(std::unique_ptr<Key> key);
+  void erase(Key& key);
+  // `count` keys of the leaf were created (above 0) or deleted (below 0) at `position`.
+  static void note_change(KeyLeaf& leaf, int64_t count, Position position);
+
+  int64_t live() const { return root_->live; }
+
+  // Calls visit(Key&) for the keys of the range that a read at `at` may see, and for some that it does not
+  // see, until it returns false. Returns false if it was stopped. `visit` must not insert or erase.
+  template <class Visit>
+  bool for_each(const KeyRange& range, Position at, bool descending, Visit visit) const {
+    if (range.is_single()) {
+      Key* key = find(range.key);
+      return key == nullptr || visit(*key);
+    }
+    const auto is_dead = [at](const KeyNode& node, bool) { return node.live == 0 && node.changed < at; };
+    return range.is_empty() || walk(*root_, range, true, !range.is_open(), descending, is_dead, visit);
+  }
+
+  // Adds the keys that a read at `at` sees to `count`. If the budget ends first, returns the first key that
+  // it has not counted.
+  std::optional<std::string_view> count(const KeyRange& range, Position at, Budget& budget,
+                                        int64_t& count) const;
+
+ private:
+  // The node may hold keys below the range if `cut_low`, and above it if `cut_high`.
+  // skip(node, lies within the range) returns true if the node needs no visit.
+  template <class Skip, class Visit>
+  static bool walk(const KeyNode& node, const KeyRange& range, bool cut_low, bool cut_high, bool descending,
+                   const Skip& skip, Visit& visit) {
+    if (skip(node, !cut_low && !cut_high)) return true;
+    if (node.is_leaf) {
+      const auto& leaf = static_cast<const KeyLeaf&>(node);
+      const size_t low = cut_low ? leaf.rank(range.key) : 0;
+      const size_t high = cut_high ? leaf.rank(range.end) : leaf.size;
+      for (size_t i = low; i < high; ++i) {
+        if (!visit(*leaf.keys[descending ? high - 1 - (i - low) : i])) return false;
+      }
+      return true;
+    }
+    const auto& branch = static_cast<const KeyBranch&>(node);
+    const size_t low = cut_low ? branch.child_for(range.key) : 0;
+    const size_t high = cut_high ? branch.child_for(range.end) : branch.children.size() - 1;
+    for (size_t step = low; step <= high; ++step) {
+      const size_t i = descending ? high - (step - low) : step;
+      const KeyNode& child = *branch.children[i];
+      if (!walk(child, range, cut_low && i == low, cut_high && i == high, descending, skip, visit)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  KeyLeaf& leaf_for(std::string_view name) const;
+  void split(KeyLeaf& leaf);
+  void split(KeyBranch& branch);
+  void add_sibling(KeyNode& left, std::string separator, std::unique_ptr<KeyNode> right);
+  void merge_with_sibling(KeyLeaf& leaf);
+  void remove_node(KeyNode& node);
+
+  std::unique_ptr<KeyNode> root_;
+};
+
+}  // namespace paddock::etcd

@@ -1,0 +1,37 @@
+// The settings of the etcd service. The leader's quota and auto-compaction apply to the whole ensemble, so
+// all servers should have the same values.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+namespace paddock::etcd {
+
+struct ServiceOptions {
+  // Whether this server has an etcd port. A server without one still does a leader's work when it leads.
+  bool enabled = false;
+  std::string client_url;  // of this server, for MemberList: "http://host:2379"
+
+  int64_t quota_bytes = int64_t{2} << 30;  // 0: no quota
+  size_t max_request_bytes = size_t{1536} << 10;
+  size_t max_txn_ops = 128;
+  size_t max_pending_bytes = size_t{256} << 20;  // of all unanswered requests; and again of all watchers
+
+  // The history that auto-compaction keeps. 0 turns a rule off. With both, a revision is kept if either
+  // rule keeps it.
+  int64_t auto_compaction_ms = 0;
+  int64_t auto_compaction_revisions = 0;
+
+  int64_t progress_interval_ms = 600'000;
+  int64_t request_timeout_ms = 7'000;
+  int64_t no_leader_grace_ms = 3'000;  // for open streams with `hasleader`
+
+  int64_t token_ttl_ms = 300'000;
+  int bcrypt_cost = 10;
+  // Returns that many bytes from a cryptographic generator. Only authentication needs it.
+  std::function<std::string(size_t)> secure_random;
+};
+
+}  // namespace paddock::etcd

@@ -1,0 +1,388 @@
+#include "server/etcd/planner.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+
+#include "protocol/etcd/codec.h"
+#include "server/etcd/evaluate.h"
+
+namespace paddock::etcd {
+namespace {
+
+// One transaction of the sweep takes about a millisecond to apply.
+constexpr size_t kMaxSweepChanges = 1000;
+constexpr size_t kMaxSweepBytes = size_t{256} << 10;
+constexpr size_t kSweepChangeBytes = 80;
+// These bound the header.
+constexpr size_t kMaxAlarms = 512;
+constexpr size_t kMaxClientUrlBytes = 1024;
+
+}  // namespace
+
+// --- The planned state
+
+bool Planner::resume() {
+  if (is_active_) return true;
+  const znode::State& state = host_.replica().state();
+  if (!store_.is_ready() || state.last_applied() < last_proposed_) return false;
+  is_active_ = true;
+  header_ = store_.header();
+  revision_ = store_.revision();
+  bucket_ = -1;
+  leases_.clear();
+  lease_order_.clear();
+  missing_folders_.clear();
+  const Paths& paths = store_.paths();
+  for (const std::string* folder : {&paths.generation(), &paths.log(), &paths.leases(), &paths.auth()}) {
+    if (state.tree().find(*folder) == znode::kNoNode) missing_folders_.push_back(*folder);
+  }
+  for (const auto& extension : extensions_) extension->plan_reset();
+  return true;
+}
+
+void Planner::stop() {
+  store_.index().roll_back(0);
+  is_active_ = false;
+  last_proposed_ = last_sweep_ = {};
+}
+
+void Planner::applied(Zxid zxid) {
+  for (; !lease_order_.empty() && lease_order_.front().first <= zxid; lease_order_.pop_front()) {
+    const auto found = leases_.find(lease_order_.front().second);
+    if (found != leases_.end() && found->second.zxid <= zxid) leases_.erase(found);
+  }
+}
+
+int64_t Planner::ttl_of(int64_t lease) const {
+  if (const auto planned = leases_.find(lease); planned != leases_.end()) return planned->second.ttl_s;
+  const Lease* applied = store_.leases().find(lease);
+  return applied == nullptr ? 0 : applied->record.ttl_s;
+}
+
+bool Planner::has_leases() const {
+  const auto exists = [this](const auto& entry) { return has_lease(entry.first); };
+  const LeaseTable::Map& applied = store_.leases().all();
+  return std::any_of(leases_.begin(), leases_.end(), exists) ||
+         std::any_of(applied.begin(), applied.end(), exists);
+}
+
+void Planner::note_lease(int64_t id, int64_t ttl_s) {
+  leases_[id] = {ttl_s, last_proposed_};
+  lease_order_.emplace_back(last_proposed_, id);
+}
+
+// --- One transaction
+
+ErrorCode Planner::plan(std::string_view request, replica::Proposer& proposer) {
+  const std::optional<Proposal> proposal = decode_proposal(request);
+  if (!proposal) return refusal_for(Error::malformed_request);
+  if (!store_.problem().empty()) return refusal_for(Error::corrupt);
+  if (!resume() || (!store_.has_root() && proposal->operation != Operation::announce))
+    return kRefusalNotReady;
+  proposer_ = &proposer;
+  next_ = end_of(revision_);
+  const std::optional<Error> error = plan_operation(*proposal);
+  if (error != Error::ok) store_.index().roll_back(end_of(revision_));
+  proposer_ = nullptr;
+  changes_.clear();
+  kept_.clear();
+  return error ? refusal_for(*error) : ErrorCode::unimplemented;
+}
+
+void Planner::add(Kind kind, std::string path, std::string_view data) {
+  changes_.push_back({kind, keep(std::move(path)), data});
+}
+
+void Planner::add_change(std::string_view data) {
+  if (next_ == end_of(revision_) && bucket_of(next_) != bucket_) {
+    std::string bucket = store_.paths().bucket(bucket_of(next_));
+    if (host_.replica().state().tree().find(bucket) == znode::kNoNode) add(Kind::create, std::move(bucket));
+  }
+  add(Kind::create, store_.paths().change(next_++), data);
+}
+
+Error Planner::propose(std::span<const znode::ReservedChange> changes, const Header* header) {
+  changes_.assign(changes.begin(), changes.end());
+  return propose_added(header);
+}
+
+Error Planner::propose_added(const Header* header) {
+  if (changes_.empty() && header == nullptr) return Error::ok;
+  for (auto folder = missing_folders_.rbegin(); folder != missing_folders_.rend(); ++folder) {
+    changes_.insert(changes_.begin(), {Kind::create, *folder});
+  }
+  if (header != nullptr) {
+    const Kind kind = store_.has_root() ? Kind::set_data : Kind::create;
+    changes_.insert(changes_.begin(), {kind, znode::kReservedRoot, keep(encode_header(*header))});
+  }
+  const Zxid zxid = proposer_->zxid();
+  const ErrorCode code = proposer_->propose(changes_);
+  changes_.clear();
+  if (code != ErrorCode::ok)
+    return code == ErrorCode::bad_arguments ? Error::request_too_large : Error::corrupt;
+
+  last_proposed_ = zxid;
+  missing_folders_.clear();
+  if (next_ != end_of(revision_)) {
+    bucket_ = bucket_of(end_of(revision_));
+    ++revision_;
+  }
+  if (header == nullptr) return Error::ok;
+  // The store loads the subtree again after such a change.
+  if (!store_.has_root() || header->generation != header_.generation ||
+      header->revision_floor != header_.revision_floor) {
+    is_active_ = false;
+  }
+  header_ = *header;
+  return Error::ok;
+}
+
+// Nothing for an operation of a later version.
+std::optional<Error> Planner::plan_operation(const Proposal& proposal) {
+  if (const std::optional<Method> method = method_of(proposal.operation))
+    return plan_client(*method, proposal);
+  const auto first_number = [&] {
+    const std::vector<int64_t> numbers = decode_numbers(proposal.body);
+    return numbers.empty() ? 0 : numbers.front();
+  };
+  switch (proposal.operation) {
+    case Operation::announce:
+      return announce(proposal.body);
+    case Operation::renew:
+      return renew(decode_numbers(proposal.body));
+    case Operation::expire:
+      return expire(first_number());
+    case Operation::sweep:
+      return sweep();
+    case Operation::auto_compact:
+      return compact(first_number());
+    case Operation::record_clock: {
+      Header header = header_;
+      header.lease_clock_ms = store_.leases().lease_clock_ms();
+      return propose_added(&header);
+    }
+    default:
+      break;
+  }
+  for (const auto& extension : extensions_) {
+    const auto operation = static_cast<uint8_t>(proposal.operation);
+    if (const auto error = extension->plan(operation, proposal.identity, proposal.body, *this)) return error;
+  }
+  return std::nullopt;
+}
+
+Error Planner::plan_client(Method method, const Proposal& proposal) {
+  Request request;
+  if (decode_request(method, proposal.body, request) != Error::ok) return Error::malformed_request;
+  for (const auto& extension : extensions_) {
+    if (const Error error = extension->check(proposal.identity, method, request, this); error != Error::ok) {
+      return error;
+    }
+  }
+  if (method == Method::alarm) return alarm(std::get<AlarmRequest>(request));
+  if (header_.has_alarm(AlarmType::corrupt)) return Error::corrupt;
+  if (revision_ >= kMaxRevision) return Error::no_space;
+  if (adds_data(request)) {
+    const replica::ServerState& server = host_.replica().server();
+    if (header_.has_alarm(AlarmType::no_space) || server.is_short_of_memory) return Error::no_space;
+    const int64_t quota = host_.options().quota_bytes;
+    // The request's transaction raises the alarm. Its sender finds the alarm, and reports the error.
+    if (quota > 0 && store_.size_bytes() + static_cast<int64_t>(proposal.body.size()) > quota) {
+      return alarm({AlarmAction::activate, member_id_of(server.self), AlarmType::no_space});
+    }
+  }
+  Error error = Error::ok;
+  if (const auto* put_request = std::get_if<PutRequest>(&request)) error = put(*put_request);
+  if (const auto* deletion = std::get_if<DeleteRangeRequest>(&request)) error = delete_range(*deletion);
+  if (const auto* txn_request = std::get_if<TxnRequest>(&request)) error = txn(*txn_request);
+  if (const auto* compaction = std::get_if<CompactionRequest>(&request)) return compact(compaction->revision);
+  if (const auto* lease = std::get_if<LeaseGrantRequest>(&request)) return grant(*lease);
+  if (const auto* lease = std::get_if<LeaseStatus>(&request)) return revoke(lease->id);
+  return error == Error::ok ? propose_added() : error;
+}
+
+// --- Keys
+
+Error Planner::put(const PutRequest& put) {
+  if (put.key.empty()) return Error::malformed_request;
+  if (put.lease != 0 && !has_lease(put.lease)) return Error::lease_not_found;
+  if ((next_ & kMaxSub) == kMaxSub) return Error::request_too_large;
+  Index& index = store_.index();
+  Key* key = index.keys().find(put.key);
+  KeyValue kv{put.key, revision_ + 1, revision_ + 1, 1, put.value, put.lease};
+  if (key != nullptr && key->newest().is_live()) {
+    const KeyValue previous = key->newest().decoded();
+    kv.create_revision = previous.create_revision;
+    kv.version = previous.version + 1;
+    if (put.ignore_value) kv.value = previous.value;
+    if (put.ignore_lease) kv.lease = previous.lease;
+  } else if (put.ignore_value || put.ignore_lease) {
+    return Error::key_not_found;
+  }
+  add_change(index.plan_put(next_, kv, key));
+  return Error::ok;
+}
+
+Error Planner::delete_range(const DeleteRangeRequest& deletion) {
+  if (deletion.key.empty()) return Error::malformed_request;
+  if ((next_ & kMaxSub) == kMaxSub) return Error::request_too_large;
+  const KeyRange range{deletion.key, deletion.range_end};
+  if (store_.index().has_any(range, next_)) add_change(store_.index().plan_deletion(next_, {range}));
+  return Error::ok;
+}
+
+Error Planner::txn(const TxnRequest& txn) {
+  return for_each_executed(txn, store_.index(), end_of(revision_), [this](const RequestOp& op) {
+    if (const auto* request = std::get_if<PutRequest>(&op.request)) return put(*request);
+    if (const auto* request = std::get_if<DeleteRangeRequest>(&op.request)) return delete_range(*request);
+    const auto* range = std::get_if<RangeRequest>(&op.request);
+    if (range == nullptr) return Error::key_not_found;
+    return check_read_revision(range->revision, revision_, header_.compact_revision);
+  });
+}
+
+Error Planner::compact(int64_t revision) {
+  if (revision == 0 && header_.compact_revision == 0) return Error::ok;  // as in etcd
+  if (revision <= header_.compact_revision) return Error::compacted;
+  if (revision > revision_) return Error::future_revision;
+  Header header = header_;
+  header.compact_revision = revision;
+  return propose_added(&header);
+}
+
+Error Planner::sweep() {
+  const znode::State& state = host_.replica().state();
+  if (state.last_applied() < last_sweep_) return Error::not_leader;
+  const Paths& paths = store_.paths();
+  const int64_t compact_revision = store_.header().compact_revision;
+  const size_t max_bytes = std::min(kMaxSweepBytes, host_.replica().max_request_bytes() / 2);
+  std::map<int64_t, int32_t> removed;  // by bucket
+  size_t bytes = 0;
+  store_.index().collect_garbage(compact_revision, [&](Position node, const Version* strip) {
+    const size_t size = 2 * kSweepChangeBytes + (strip != nullptr ? strip->key_size : 0);  // with its bucket
+    if (!changes_.empty() && (changes_.size() == kMaxSweepChanges || bytes + size > max_bytes)) return false;
+    bytes += size;
+    if (strip == nullptr) {
+      add(Kind::remove, paths.change(node));
+      ++removed[bucket_of(node)];
+      return true;
+    }
+    KeyValue kv = strip->decoded();
+    kv.value = {};
+    add(Kind::set_data, paths.change(node), keep(encode(kv)));
+    return true;
+  });
+  // New changes go to the bucket of the compaction revision or to a later one.
+  for (const auto& [bucket, count] : removed) {
+    std::string path = paths.bucket(bucket);
+    const bool is_emptied = state.tree().child_count(state.tree().find(path)) == count;
+    if (is_emptied && bucket < bucket_of(position_of(compact_revision))) add(Kind::remove, std::move(path));
+  }
+  last_sweep_ = proposer_->zxid();
+  return propose_added();
+}
+
+// --- The header
+
+Error Planner::alarm(const AlarmRequest& request) {
+  if (request.alarm != AlarmType::no_space && request.alarm != AlarmType::corrupt) return Error::ok;
+  Header header = header_;
+  const size_t cleared = std::erase_if(header.alarms, [&](const AlarmMember& raised) {
+    return raised.member_id == request.member_id && raised.alarm == request.alarm;
+  });
+  const bool activates = request.action == AlarmAction::activate;
+  if (activates == (cleared > 0)) return Error::ok;
+  if (activates) header.alarms.push_back({request.member_id, request.alarm});
+  return header.alarms.size() > kMaxAlarms ? Error::too_many_requests : propose_added(&header);
+}
+
+Error Planner::announce(std::string_view body) {
+  Member member;
+  if (body.size() > kMaxClientUrlBytes || decode(body, member) != Error::ok) return Error::malformed_request;
+  Header header = header_;
+  while (header.cluster_id == 0) header.cluster_id = random_.next();
+  const auto id = static_cast<int64_t>(member.id);
+  if (member.client_urls.empty()) {
+    header.client_urls.erase(id);
+  } else {
+    header.client_urls[id] = member.client_urls.front();
+  }
+  const bool is_known = header.cluster_id == header_.cluster_id && header.client_urls == header_.client_urls;
+  return is_known ? Error::ok : propose_added(&header);
+}
+
+// --- Leases
+
+void Planner::add_lease_record(Kind kind, int64_t id, int64_t ttl_s) {
+  const LeaseRecord record{ttl_s, store_.leases().lease_clock_ms() + ttl_s * 1000 + 1};
+  add(kind, store_.paths().lease(id), keep(encode_lease(record)));
+}
+
+Error Planner::grant(const LeaseGrantRequest& request) {
+  if (request.id == 0 || request.ttl < kMinLeaseTtlS || request.ttl > kMaxLeaseTtlS)
+    return Error::malformed_request;
+  if (has_lease(request.id)) return Error::lease_exists;
+  add_lease_record(Kind::create, request.id, request.ttl);
+  const Error error = propose_added();
+  if (error == Error::ok) note_lease(request.id, request.ttl);
+  return error;
+}
+
+Error Planner::revoke(int64_t id) {
+  if (!has_lease(id)) return Error::lease_not_found;
+  if (store_.index().has_keys(id)) add_change(store_.index().plan_deletion(next_, {.lease = id}));
+  add(Kind::remove, store_.paths().lease(id));
+  const Error error = propose_added();
+  if (error == Error::ok) note_lease(id, 0);
+  return error;
+}
+
+// The lease may have been renewed since it was found overdue, or revoked and granted again.
+Error Planner::expire(int64_t id) {
+  const LeaseTable& leases = store_.leases();
+  const Lease* lease = leases.find(id);
+  if (lease == nullptr || leases_.contains(id) || lease->deadline_ms > leases.now_ms()) return Error::ok;
+  const Error error = revoke(id);
+  if (error == Error::ok) ++leases_expired_;
+  return error;
+}
+
+Error Planner::renew(std::span<const int64_t> ids) {
+  std::vector<int64_t> distinct(ids.begin(), ids.end());
+  std::sort(distinct.begin(), distinct.end());
+  distinct.erase(std::unique(distinct.begin(), distinct.end()), distinct.end());
+  for (const int64_t id : distinct) {
+    const int64_t ttl_s = ttl_of(id);
+    if (ttl_s == 0) continue;
+    store_.leases().renew(id);
+    add_lease_record(Kind::set_data, id, ttl_s);
+  }
+  return propose_added();
+}
+
+std::string Planner::answer(std::string_view question) {
+  std::vector<int64_t> numbers = decode_numbers(question);
+  if (numbers.empty() || !resume()) return {};
+  const bool renews = numbers.front() == static_cast<int64_t>(Question::renew);
+  if (!renews && numbers.front() != static_cast<int64_t>(Question::remaining)) return {};
+  LeaseTable& leases = store_.leases();
+  const std::span<int64_t> ids = std::span(numbers).subspan(1);
+  for (int64_t& number : ids) {
+    const int64_t id = number;
+    const Lease planned{{ttl_of(id)}};
+    const int64_t ttl_ms = planned.record.ttl_s * 1000;
+    if (renews) {
+      if (ttl_ms != 0 && !planned.is_long()) leases.renew(id);
+      number = planned.is_long() ? kRenewalNeedsWrite : planned.record.ttl_s;
+    } else if (ttl_ms == 0) {
+      number = -1;
+    } else {
+      const int64_t left_ms = leases_.contains(id) ? ttl_ms : leases.find(id)->deadline_ms - leases.now_ms();
+      number = std::clamp<int64_t>(left_ms, 0, ttl_ms - 1);
+    }
+  }
+  return encode_numbers(ids);
+}
+
+}  // namespace paddock::etcd

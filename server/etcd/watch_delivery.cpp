@@ -1,0 +1,184 @@
+// The part of Watches that turns the log into responses.
+#include <algorithm>
+#include <utility>
+
+#include "protocol/etcd/codec.h"
+#include "server/etcd/watches.h"
+
+namespace paddock::etcd {
+namespace {
+
+// A response ends with the revision that reaches this size. A larger revision is a LargeRevision.
+constexpr size_t kEventBatchBytes = size_t{256} << 10;
+constexpr int64_t kUnitsPerEvent = 2;
+// What a fragment needs besides its events.
+constexpr size_t kFragmentHeadBytes = 64;
+
+void spend_on_event(Budget& budget, size_t bytes) {
+  budget.spend(kUnitsPerEvent);
+  budget.spend_bytes(bytes);
+}
+
+}  // namespace
+
+// A watcher goes on below the compaction revision until the sweep reaches it. At that revision the sweep
+// leaves the events, but not their prev_kv.
+bool Watches::is_swept(Position position) const {
+  const Store& store = host_.store();
+  if (revision_of(position) >= store.header().compact_revision) return false;
+  return position < store.index().log_floor() || !store.index().is_intact(position_of(revision_of(position)));
+}
+
+std::string Watches::head_of(const Watcher& watcher, int64_t revision, bool is_fragment) const {
+  WatchResponse response{.header = host_.response_header(), .watch_id = watcher.id, .fragment = is_fragment};
+  response.header.revision = revision;
+  return encode(response);
+}
+
+void Watches::catch_up(Watcher& watcher, Position next) {
+  watcher.next = next;
+  watcher.is_behind = next < watcher.until;
+  if (watcher.is_behind) watcher.stream->behind.push_back(watcher.id);
+}
+
+void Watches::deliver(Watcher& watcher, Budget& budget) {
+  if (is_swept(watcher.next)) return cancel(watcher, host_.store().header().compact_revision);
+  if (!batch_ || batch_->from != watcher.next || batch_->until != watcher.until ||
+      batch_->filter != watcher.filter) {
+    read_batch(watcher, budget);
+  }
+  WatchStream& stream = *watcher.stream;
+  if (batch_->count > 0) {
+    host_.outbox().send(stream.call, head_of(watcher, batch_->revision, false), batch_->events);
+    host_.observe(stream.call, watcher.filter.key, insight::Kind::event, batch_->events.size());
+    events_sent_ += batch_->count;
+    watcher.had_events = true;
+  }
+  if (!batch_->is_before_large) return catch_up(watcher, batch_->next);
+  watcher.next = batch_->next;
+  const int64_t revision = revision_of(watcher.next);
+  stream.large = LargeRevision{
+      watcher.id, revision, {watcher.next}, host_.store().index().is_intact(position_of(revision))};
+}
+
+void Watches::read_batch(const Watcher& watcher, Budget& budget) {
+  Batch& batch = batch_.emplace();
+  batch.filter = watcher.filter;
+  batch.from = watcher.next;
+  batch.until = watcher.until;
+  // A fragment may be smaller than a batch.
+  const size_t limit = std::min(kEventBatchBytes, host_.options().max_request_bytes / 2);
+  std::string events;
+  EventCursor cursor{watcher.next};
+  // Where the current revision began.
+  size_t size_before = 0;
+  int64_t count_before = 0;
+  int64_t revision_before = 0;
+  for_each_event(host_.store().index(), watcher.filter, cursor, watcher.until, budget,
+                 [&](const Event& event) {
+                   const size_t size = event_size(event);
+                   if (event.kv.mod_revision != batch.revision) {
+                     if (batch.count > 0 && events.size() + size > limit) return false;
+                     size_before = events.size();
+                     count_before = batch.count;
+                     revision_before = std::exchange(batch.revision, event.kv.mod_revision);
+                     batch.next = cursor.position;
+                   } else if (events.size() - size_before + size > limit) {
+                     batch.is_before_large = true;
+                     return false;
+                   }
+                   append_event(events, event);
+                   ++batch.count;
+                   spend_on_event(budget, size);
+                   return true;
+                 });
+  if (batch.is_before_large) {
+    events.resize(size_before);
+    batch.count = count_before;
+    batch.revision = revision_before;
+  } else {
+    batch.next = cursor.position;
+  }
+  batch.events = Bytes(std::move(events));
+}
+
+bool Watches::continue_large(WatchStream& stream, Budget& budget) {
+  LargeRevision& large = *stream.large;
+  Watcher& watcher = stream.watchers.at(large.watcher);
+  const bool lost_prev_kv = watcher.filter.prev_kv_from <= watcher.next && large.was_intact &&
+                            !host_.store().index().is_intact(position_of(large.revision));
+  if (lost_prev_kv || is_swept(watcher.next)) {
+    // The client opens a new stream after this status, and asks for the revision again.
+    if (large.has_begun) {
+      end(stream, {Error::timeout, "etcdserver: a revision was compacted while its events were being sent"});
+      return false;
+    }
+    stream.large.reset();
+    catch_up(watcher, watcher.next);
+    return true;
+  }
+  if (watcher.fragment) {
+    continue_fragments(watcher, large, budget);
+  } else {
+    continue_message(watcher, large, budget);
+  }
+  if (large.cursor.position < end_of(large.revision)) return true;
+  host_.observe(stream.call, watcher.filter.key, insight::Kind::event, large.size);
+  watcher.had_events = true;
+  catch_up(watcher, end_of(large.revision));
+  stream.large.reset();
+  return true;
+}
+
+void Watches::continue_fragments(Watcher& watcher, LargeRevision& large, Budget& budget) {
+  const Position until = end_of(large.revision);
+  bool is_full = false;
+  for_each_event(host_.store().index(), watcher.filter, large.cursor, until, budget, [&](const Event& event) {
+    const size_t size = event_size(event);
+    is_full = !large.events.empty() &&
+              large.events.size() + size + kFragmentHeadBytes > host_.options().max_request_bytes;
+    if (is_full || budget.is_spent()) return false;
+    append_event(large.events, event);
+    ++events_sent_;
+    spend_on_event(budget, size);
+    return true;
+  });
+  if (!is_full && large.cursor.position < until) return;
+  large.has_begun = true;
+  large.size += large.events.size();
+  host_.outbox().send(watcher.stream->call, head_of(watcher, large.revision, is_full),
+                      Bytes(std::exchange(large.events, {})));
+}
+
+void Watches::continue_message(Watcher& watcher, LargeRevision& large, Budget& budget) {
+  const Index& index = host_.store().index();
+  const Position until = end_of(large.revision);
+  if (!large.is_measured) {
+    for_each_event(index, watcher.filter, large.cursor, until, budget, [&](const Event& event) {
+      if (budget.is_spent()) return false;
+      large.size += event_size(event);
+      budget.spend(kUnitsPerEvent);
+      return true;
+    });
+    large.is_measured = large.cursor.position == until;
+    if (large.is_measured) large.cursor = {watcher.next};
+    return;
+  }
+  std::string part = large.has_begun ? std::string() : head_of(watcher, large.revision, false);
+  const size_t message_size = part.size() + large.size;
+  for_each_event(index, watcher.filter, large.cursor, until, budget, [&](const Event& event) {
+    if (budget.is_spent() || part.size() >= kEventBatchBytes) return false;
+    const size_t before = part.size();
+    append_event(part, event);
+    ++events_sent_;
+    spend_on_event(budget, part.size() - before);
+    return true;
+  });
+  if (!std::exchange(large.has_begun, true)) {
+    host_.outbox().begin_message(watcher.stream->call, message_size, std::move(part));
+  } else if (!part.empty()) {
+    host_.outbox().continue_message(watcher.stream->call, std::move(part));
+  }
+}
+
+}  // namespace paddock::etcd

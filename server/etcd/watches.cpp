@@ -1,0 +1,329 @@
+// The streams, their requests and their turns. watch_delivery.cpp sends the events.
+#include "server/etcd/watches.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "protocol/etcd/codec.h"
+
+namespace paddock::etcd {
+namespace {
+
+constexpr size_t kMaxQueuedWatchBytes = size_t{64} << 10;  // of a stream's requests, before it is paused
+constexpr size_t kWatchRequestOverhead = 64;
+constexpr int64_t kUnitsPerWatchResponse = 10;
+constexpr int kResponsesPerTurn = 16;
+constexpr int64_t kWholeStream = -1;  // as a watch id
+
+size_t memory_of(const Watcher& watcher) {
+  return sizeof(Watcher) + 2 * watcher.filter.key.size() + watcher.filter.range_end.size() + 128;
+}
+
+}  // namespace
+
+// --- Streams
+
+void Watches::open(CallId call) {
+  WatchStream& stream = streams_[call];
+  stream.call = call;
+  stream.next_progress = host_.now().monotonic.plus_ms(host_.options().progress_interval_ms);
+  next_progress_ = std::min(next_progress_, stream.next_progress);
+}
+
+void Watches::message(CallId call, std::string bytes) {
+  const auto found = streams_.find(call);
+  if (found == streams_.end()) return;
+  WatchStream& stream = found->second;
+  stream.request_bytes += bytes.size() + kWatchRequestOverhead;
+  stream.requests.push_back(std::move(bytes));
+  if (stream.request_bytes > kMaxQueuedWatchBytes && !std::exchange(stream.is_paused, true)) {
+    host_.outbox().pause(call);
+  }
+  // At once if possible, so that a watcher gets the writes that arrive after its request.
+  if (stream.requests.size() == 1 && !stream.large && host_.can_serve() && host_.outbox().room(call) > 0 &&
+      !take_request(stream)) {
+    return;
+  }
+  enqueue(stream);
+}
+
+void Watches::close(CallId call) {
+  const auto found = streams_.find(call);
+  if (found == streams_.end()) return;
+  for (auto& [id, watcher] : found->second.watchers) {
+    watchers_.remove(watcher);
+    watcher_bytes_ -= memory_of(watcher);
+  }
+  if (found->second.state == WatchStream::State::blocked) {
+    std::vector<CallId>& blocked = blocked_[call.connection];
+    std::erase(blocked, call);
+    if (blocked.empty()) blocked_.erase(call.connection);
+  }
+  streams_.erase(found);
+}
+
+void Watches::end(WatchStream& stream, Outcome outcome) {
+  const CallId call = stream.call;
+  close(call);
+  host_.finish(call, std::move(outcome));
+}
+
+void Watches::drained(uint64_t connection) {
+  const auto blocked = blocked_.extract(connection);
+  if (!blocked) return;
+  for (const CallId call : blocked.mapped()) {
+    streams_.at(call).state = WatchStream::State::queued;
+    queue_.push_back(call);
+  }
+}
+
+void Watches::enqueue(WatchStream& stream) {
+  if (stream.state != WatchStream::State::idle) return;
+  stream.state = WatchStream::State::queued;
+  queue_.push_back(stream.call);
+}
+
+void Watches::work(Budget& budget) {
+  if (!has_work()) return;
+  while (!queue_.empty() && !budget.is_spent()) {
+    const auto found = streams_.find(queue_.front());
+    queue_.pop_front();
+    if (found == streams_.end()) continue;
+    WatchStream& stream = found->second;
+    if (!serve(stream, budget) || stream.state == WatchStream::State::blocked) continue;
+    stream.state = WatchStream::State::idle;
+    if (stream.large || !stream.requests.empty() || !stream.behind.empty() || stream.wants_progress) {
+      enqueue(stream);
+    }
+  }
+  batch_.reset();
+}
+
+bool Watches::serve(WatchStream& stream, Budget& budget) {
+  for (int turn = 0; turn < kResponsesPerTurn && !budget.is_spent(); ++turn) {
+    if (!stream.large && stream.requests.empty() && stream.behind.empty() && !stream.wants_progress) break;
+    if (host_.outbox().room(stream.call) == 0) {
+      stream.state = WatchStream::State::blocked;
+      blocked_[stream.call.connection].push_back(stream.call);
+      break;
+    }
+    if (stream.large) {
+      if (!continue_large(stream, budget)) return false;
+    } else if (!stream.requests.empty()) {
+      if (!take_request(stream)) return false;
+    } else if (!stream.behind.empty()) {
+      Watcher& watcher = stream.watchers.at(stream.behind.front());
+      stream.behind.pop_front();
+      deliver(watcher, budget);
+    }
+    // Under a steady load this is the only moment at which no watcher is behind.
+    if (stream.wants_progress && !stream.large && stream.behind.empty()) answer_progress(stream);
+    budget.spend(kUnitsPerWatchResponse);
+  }
+  return true;
+}
+
+// --- Requests
+
+void Watches::respond(const WatchStream& stream, WatchResponse response) {
+  response.header = host_.response_header();
+  host_.outbox().send(stream.call, encode(response));
+}
+
+bool Watches::take_request(WatchStream& stream) {
+  WatchRequest request;
+  const Error error = decode(stream.requests.front(), request);
+  stream.request_bytes -= stream.requests.front().size() + kWatchRequestOverhead;
+  stream.requests.pop_front();
+  if (error != Error::ok) {
+    end(stream, {error});
+    return false;
+  }
+  if (stream.requests.empty() && std::exchange(stream.is_paused, false)) host_.outbox().resume(stream.call);
+
+  if (auto* creation = std::get_if<WatchCreateRequest>(&request.request))
+    create(stream, std::move(*creation));
+  if (const auto* cancellation = std::get_if<WatchCancelRequest>(&request.request)) {
+    const auto found = stream.watchers.find(cancellation->watch_id);
+    if (found == stream.watchers.end()) return true;
+    if (found->second.is_behind) std::erase(stream.behind, found->first);
+    cancel(found->second, 0);
+  }
+  if (std::holds_alternative<WatchProgressRequest>(request.request)) {
+    stream.wants_progress = true;
+    if (stream.behind.empty()) answer_progress(stream);
+  }
+  return true;
+}
+
+// Empty if the watcher may be created.
+std::string Watches::why_refused(const WatchStream& stream, const WatchCreateRequest& request) {
+  if (request.start_revision < 0) return std::string(text_of(Error::compacted));
+  const Error error = host_.authorize(stream.call, RangeRequest{request.key, request.range_end});
+  if (error != Error::ok) return rpc_text_of(error);
+  if (KeyRange{request.key, request.range_end}.is_empty()) return "mvcc: watcher range is empty";
+  if (request.watch_id != 0 && stream.watchers.contains(request.watch_id)) {
+    return "mvcc: duplicate watch ID provided on the WatchStream";
+  }
+  return watcher_bytes_ > host_.options().max_pending_bytes ? rpc_text_of(Error::too_many_requests) : "";
+}
+
+void Watches::create(WatchStream& stream, WatchCreateRequest request) {
+  if (request.key.empty()) request.key = kZeroByte;
+  host_.observe(stream.call, request.key, insight::Kind::read, request.key.size() + request.range_end.size());
+  if (std::string reason = why_refused(stream, request); !reason.empty()) {
+    return respond(
+        stream,
+        {.watch_id = kWholeStream, .created = true, .canceled = true, .cancel_reason = std::move(reason)});
+  }
+  int64_t id = request.watch_id;
+  if (id == 0) {
+    while (stream.watchers.contains(stream.next_id)) ++stream.next_id;
+    id = stream.next_id++;
+  }
+  const Store& store = host_.store();
+  const int64_t compact_revision = store.header().compact_revision;
+  const auto has_filter = [&](WatchFilter filter) {
+    return std::find(request.filters.begin(), request.filters.end(), filter) != request.filters.end();
+  };
+  Watcher& watcher = stream.watchers[id];
+  watcher.stream = &stream;
+  watcher.id = id;
+  watcher.filter = {std::move(request.key), std::move(request.range_end), has_filter(WatchFilter::no_put),
+                    has_filter(WatchFilter::no_delete), request.prev_kv ? 0 : kNever};
+  if (request.prev_kv && request.start_revision == compact_revision) {
+    watcher.filter.prev_kv_from = end_of(compact_revision);
+  }
+  watcher.start_revision = request.start_revision;
+  watcher.fragment = request.fragment;
+  watcher.progress_notify = request.progress_notify;
+  watcher.next = request.start_revision == 0
+                     ? store.position()
+                     : position_of(std::min(request.start_revision, kMaxRevision + 1));
+  watchers_.add(watcher);
+  watcher_bytes_ += memory_of(watcher);
+  respond(stream, {.watch_id = id, .created = true});
+
+  if (watcher.next < position_of(compact_revision)) return cancel(watcher, compact_revision);
+  fall_behind(watcher, watcher.next, store.position());
+}
+
+// Requires: the watcher is not in its stream's queue.
+void Watches::cancel(Watcher& watcher, int64_t compact_revision) {
+  WatchStream& stream = *watcher.stream;
+  const int64_t id = watcher.id;
+  if (compact_revision != 0) ++watchers_compacted_;
+  respond(stream, {.watch_id = id, .canceled = true, .compact_revision = compact_revision});
+  watchers_.remove(watcher);
+  watcher_bytes_ -= memory_of(watcher);
+  stream.watchers.erase(id);
+}
+
+// --- Progress
+
+// A client resumes after the revision of a notification, so it must not be below a watcher's start.
+void Watches::answer_progress(WatchStream& stream) {
+  stream.wants_progress = false;
+  const auto starts_later = [&](const auto& entry) {
+    return entry.second.start_revision > host_.store().revision();
+  };
+  if (stream.watchers.empty() || std::any_of(stream.watchers.begin(), stream.watchers.end(), starts_later))
+    return;
+  respond(stream, {.watch_id = kWholeStream});
+}
+
+void Watches::notify_progress(WatchStream& stream) {
+  for (auto& [id, watcher] : stream.watchers) {
+    if (std::exchange(watcher.had_events, false) || !watcher.progress_notify || watcher.is_behind) continue;
+    if (watcher.next > host_.store().position() || stream.large || host_.outbox().room(stream.call) == 0)
+      continue;
+    respond(stream, {.watch_id = id});
+  }
+}
+
+void Watches::tick() {
+  const Instant now = host_.now().monotonic;
+  if (!host_.can_serve()) {
+    std::erase_if(queue_, [this](CallId call) { return !streams_.contains(call); });
+    return;
+  }
+  if (now < next_progress_) return;
+  next_progress_ = Instant{INT64_MAX};
+  for (auto& [call, stream] : streams_) {
+    if (stream.next_progress <= now) {
+      stream.next_progress = now.plus_ms(host_.options().progress_interval_ms);
+      notify_progress(stream);
+    }
+    next_progress_ = std::min(next_progress_, stream.next_progress);
+  }
+}
+
+// --- The store
+
+// The watcher may have events in [from, until).
+void Watches::fall_behind(Watcher& watcher, Position from, Position until) {
+  if (until <= watcher.next) return;
+  watcher.until = until;
+  if (std::exchange(watcher.is_behind, true)) return;
+  watcher.next = std::max(watcher.next, from);
+  watcher.stream->behind.push_back(watcher.id);
+  enqueue(*watcher.stream);
+}
+
+void Watches::key_changed(const Change& change) {
+  if (watchers_.size() == 0) return;
+  const auto notify = [&](Watcher& watcher) {
+    if (change.deletion ? watcher.filter.no_delete : watcher.filter.no_put) return;
+    fall_behind(watcher, change.position, change.position + 1);
+  };
+  if (!change.deletion) return watchers_.for_each_of(change.key->name(), notify);
+  const std::vector<Key*>& keys = change.deletion->keys;
+  if (keys.size() <= 8) {
+    for (const Key* key : keys) watchers_.for_each_of(key->name(), notify);
+    return;
+  }
+  watchers_.for_each([&](Watcher& watcher) {
+    const KeyRange range = watcher.filter.range();
+    const auto first = std::partition_point(keys.begin(), keys.end(),
+                                            [&](const Key* key) { return key->name() < range.key; });
+    if (first != keys.end() && range.contains((*first)->name())) notify(watcher);
+  });
+}
+
+void Watches::unloading() {
+  unloaded_revision_ = host_.store().revision();
+  std::vector<WatchStream*> interrupted;
+  for (auto& [call, stream] : streams_) {
+    if (stream.large && stream.large->has_begun) interrupted.push_back(&stream);
+    if (stream.large) stream.behind.push_back(stream.large->watcher);
+    stream.large.reset();
+  }
+  for (WatchStream* stream : interrupted) end(*stream, {Error::leader_changed});
+  watchers_.for_each([&](Watcher& watcher) {
+    if (!watcher.is_behind) watcher.next = std::max(watcher.next, end_of(unloaded_revision_));
+  });
+}
+
+void Watches::loaded() {
+  const Store& store = host_.store();
+  for (auto& [call, stream] : streams_) {
+    // Only a restore that has not raised the revision moves it back. The watchers' history is then gone.
+    if (store.revision() < unloaded_revision_) {
+      stream.behind.clear();
+      while (!stream.watchers.empty()) cancel(stream.watchers.begin()->second, store.revision());
+    }
+    for (auto& [id, watcher] : stream.watchers) fall_behind(watcher, watcher.next, store.position());
+  }
+}
+
+void Watches::add_to(ServiceStats& stats) const {
+  stats.events_sent = events_sent_;
+  stats.watchers_compacted = watchers_compacted_;
+  stats.watch_streams = static_cast<int64_t>(streams_.size());
+  stats.watchers = static_cast<int64_t>(watchers_.size());
+  for (const auto& [call, stream] : streams_) {
+    stats.slow_watchers += static_cast<int64_t>(stream.behind.size()) + (stream.large ? 1 : 0);
+  }
+}
+
+}  // namespace paddock::etcd
