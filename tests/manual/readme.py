@@ -8,6 +8,7 @@ import re
 import shutil
 import subprocess
 import sys
+import urllib.request
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -21,6 +22,7 @@ PORTS = (22100, 22199)
 README_PORT = 2191
 ENSEMBLE, KAZOO, SHELL = "Run an ensemble of three", "Use an existing ZooKeeper client", "Use the shell"
 CPP, STOP = "Take a lock and elect a leader in C++", "Stop the ensemble"
+ETCD = "Use an etcd client"
 END_OF_COMMAND = "--- exit code"
 # A server's pid, role, zxid and number of connections differ from run to run.
 SERVER_STATE = re.compile(r"\d+ (leader|follower) 0x[0-9a-f]+ \d+$")
@@ -45,7 +47,7 @@ class ReadmeCase(cases.ServerCase):
         (self.directory / "build").mkdir()
         for name in ("bin", "cmake_install.cmake"):
             (self.directory / "build" / name).symlink_to(cases.options.build.resolve() / name)
-        self.port = free_ports_in_a_row(3, *PORTS)
+        self.port = free_ports_in_a_row(6, *PORTS)
         self.environment = {name: value for name, value in os.environ.items() if not name.startswith("PADDOCK")}
         # Port 8080 is shared with the rest of the machine.
         self.environment["SERVER_JVMFLAGS"] = "-Dzookeeper.admin.enableServer=false"
@@ -75,7 +77,19 @@ class ReadmeCase(cases.ServerCase):
 class Examples(ReadmeCase):
     def test_every_transcript_belongs_to_an_example_that_is_replayed(self):
         shown = {block.heading for block in code_blocks(README) if block.language == "console"}
-        self.assertEqual(shown, {ENSEMBLE, KAZOO, SHELL, CPP, STOP})
+        self.assertEqual(shown, {ENSEMBLE, KAZOO, SHELL, CPP, STOP, ETCD})
+
+    def test_the_etcd_example_is_the_one_that_the_etcd_tests_replay(self):
+        [shown] = [block.text for block in code_blocks(README) if block.heading == ETCD]
+        self.assertIn(shown, [block.text for block in code_blocks(TOP / "docs/etcd.md")])
+
+    def test_the_ensemble_script_opens_the_etcd_ports(self):
+        port = self.port + 3
+        self.environment |= {"PADDOCK_PORT": str(self.port), "PADDOCK_ETCD_PORT": str(port)}
+        self.assertIn("clients:", self.bash("scripts/ensemble start"))
+        for each in range(port, port + 3):
+            with urllib.request.urlopen(f"http://127.0.0.1:{each}/version", timeout=60) as response:
+                self.assertIn(b"etcdserver", response.read())
 
     def test_the_ensemble_kazoo_and_shell_examples_print_what_the_readme_shows(self):
         output = self.replay(ENSEMBLE, KAZOO, SHELL, STOP)
