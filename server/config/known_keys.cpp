@@ -181,6 +181,7 @@ constexpr auto kKeys = std::to_array<KnownKey>({
     {"paddock.history.maxBytes", kPropertyNumber},
     {"paddock.idlePollUs", kPropertyNumber},
     {"paddock.ioThreads", kPropertyNumber},
+    {"paddock.ioThreadsMinConnections", kPropertyNumber},
     {"paddock.lastCounter", kPropertyNumber},
     {"paddock.leaderStallMs", kPropertyNumber},
     {"paddock.linearizableReads", kFlag},

@@ -29,7 +29,7 @@ Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Repli
       audit_(audit),
       history_(history),
       io_threads_(io, settings.io_threads, std::chrono::microseconds(settings.idle_poll_us)),
-      clients_(io, settings.clients, *this),
+      clients_(io_threads_, settings.clients, *this),
       peers_(settings.peers
                  ? std::make_unique<Peers>(io, *settings.peers, replica.engine(), clock_, [this] { step(); })
                  : nullptr),
@@ -113,6 +113,7 @@ void Host::arm_departures() {
 }
 
 void Host::let_clients_go() {
+  if (clients_.is_parting()) return;  // or more clients would go than were asked for
   for (const replica::Departure& departure : replica_.departures(now())) {
     if (clients_.part(departure.connection, departure.is_cut_short)) replica_.departed(departure);
   }
@@ -219,8 +220,10 @@ void Host::step() {
   if (audit_ != nullptr) audit_->write(std::move(ready.audit), now().wall);
   for (replica::ClientOutput& output : ready.clients) {
     if (admin_.take(output)) continue;
-    clients_.send(output.connection, std::move(output.bytes), output.close, output.event_bytes);
+    clients_.send(output.connection, std::move(output.bytes), output.close, output.event_bytes,
+                  output.valid_ms);
   }
+  clients_.flush();
   for (const auto& port : ports_) port->flush();
   for (const store::HistoryRead& read : ready.peers.history_reads) store_.read_history(read);
   for (const store::SnapshotRead& read : ready.peers.snapshot_reads) store_.read_snapshot(read);

@@ -74,6 +74,9 @@ class Host : public net::ClientHandler {
   std::optional<std::string> on_word(ConnectionId connection, std::string_view received) override;
   void on_worked(ConnectionId connection, std::chrono::nanoseconds spent) override;
   void on_taken_late(ConnectionId connection, std::chrono::milliseconds waited) override;
+  void on_parted(ConnectionId connection, bool whatever_comes) override {
+    replica_.departed({connection, whatever_comes});
+  }
   void on_batch_end() override;
 
  private:

@@ -85,6 +85,7 @@ struct ClientOutput {
   std::string bytes;  // whole frames, lengths included
   bool close = false;
   size_t event_bytes = 0;  // of `bytes`: what the client has not asked for
+  int32_t valid_ms = 0;    // the bytes must not be written later than this after take_ready(); 0: no limit
 };
 
 // A client whose connection is to be closed, unless it has just said something.

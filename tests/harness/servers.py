@@ -69,9 +69,15 @@ class Server:
     def pid(self):
         return self.process.pid
 
+    def io_thread_defines(self):
+        """PADDOCK_TEST_IO_THREADS=N gives the server N I/O threads and moves every connection to them."""
+        count = os.environ.get("PADDOCK_TEST_IO_THREADS")
+        wanted = {"paddock.ioThreads": count, "paddock.ioThreadsMinConnections": "0"} if count else {}
+        return {key: value for key, value in wanted.items() if key not in self.settings}
+
     def command(self):
         # With the system calls that are left to a strict server: whatever a test makes it do must be among them.
-        own = {} if self.is_apache else {"paddock.seccomp": "true"}
+        own = {} if self.is_apache else {"paddock.seccomp": "true"} | self.io_thread_defines()
         defines = [f"-D{key}={value}" for key, value in (own | self.defines).items()]
         config = str(self.directory / "zoo.cfg")
         if self.is_apache:

@@ -46,6 +46,27 @@ void add_refused(const net::ClientServerCounters& counters, std::vector<admin::M
   }
 }
 
+void add_threads(const net::ClientServer& clients, std::vector<admin::Metric>& to) {
+  const net::ThreadUsage usage = clients.thread_usage();
+  const net::ClientServerCounters counters = clients.counters();
+  to.push_back(gauge("paddock_io_threads", usage.io_threads));
+  to.push_back(gauge("paddock_io_thread_connections", usage.connections));
+  to.push_back(counter("paddock_io_thread_late_closes_total", counters.late_closes));
+  const std::initializer_list<std::pair<const char*, std::chrono::nanoseconds>> times = {
+      {"loop", usage.loop_cpu}, {"io", usage.io_cpu}, {"tls", usage.handshake_cpu}};
+  for (const auto& [thread, time] : times) {
+    to.push_back({"paddock_thread_cpu_seconds_total", std::chrono::duration<double>(time).count(),
+                  Kind::counter, admin::label("thread", thread)});
+  }
+  const std::initializer_list<std::pair<const char*, uint64_t>> handshakes = {
+      {"full", counters.handshakes_completed - counters.handshakes_resumed},
+      {"resumed", counters.handshakes_resumed}};
+  for (const auto& [kind, count] : handshakes) {
+    to.push_back({"paddock_tls_handshakes_total", static_cast<int64_t>(count), Kind::counter,
+                  admin::label("kind", kind)});
+  }
+}
+
 void add_certificates(const std::vector<net::CertificateEnd>& ends, std::vector<admin::Metric>& to) {
   constexpr double kDay = 86400;
   for (const net::CertificateEnd& end : ends) {
@@ -134,6 +155,7 @@ std::vector<admin::Metric> LocalServer::details() const {
        Kind::counter},
   };
   add_refused(parts_.clients.counters(), details);
+  add_threads(parts_.clients, details);
   for (size_t part = 0; part < insight::kParts; ++part) {
     details.push_back({"paddock_slow_requests_total", parts_.replica.slow_requests().counts()[part],
                        Kind::counter, admin::label("part", insight::kPartNames[part])});

@@ -201,6 +201,9 @@ net::ClientServerOptions client_options(const config::Config& config, Numbers& n
   options.sessionless_timeout_ms =
       numbers.get_int("nio.sessionlessCnxnTimeout", options.sessionless_timeout_ms, 1);
   options.keep_alive = config.flag("clientTcpKeepAlive", false);
+  options.io_threads_min_connections =
+      static_cast<size_t>(numbers.get("paddock.ioThreadsMinConnections",
+                                      static_cast<int64_t>(options.io_threads_min_connections), 0, kIntMax));
   options.secure_address = config.secure_client_port_address;
   options.secure_port = config.secure_client_port;
   options.unified = config.client_port >= 0 && config.flag("client.portUnification", false);

@@ -37,8 +37,12 @@ constexpr auto kNamePatience = std::chrono::seconds(30);
 }  // namespace
 
 struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> {
-  Impl(asio::io_context& io, const ClientServerOptions& options, ClientHandler& handler)
+  // Without `threads` it has its own.
+  Impl(asio::io_context& io, IoThreads* threads, const ClientServerOptions& options, ClientHandler& handler)
       : io_(io),
+        own_threads_(threads == nullptr ? std::make_unique<IoThreads>(io) : nullptr),
+        threads_(threads == nullptr ? *own_threads_ : *threads),
+        poller_(std::make_shared<Poller>(io, [this] { end_round(); })),
         options_(options),
         handler_(handler),
         listener_(io, [this] { tell_exhausted(); }),
@@ -54,7 +58,9 @@ struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> 
         client_remarks_([this](std::string_view text) { handler_.on_client_remark(text); }),
         address_pace_(options.max_connects_per_second),
         shares_(std::chrono::microseconds(options.work_quantum_us)),
-        scratch_(FrameLimit(options.max_frame).widest()) {}
+        scratch_(FrameLimit(options.max_frame).widest()) {
+    for (size_t i = 0; i < threads_.size(); ++i) channels_.push_back(WireChannel::open(io, threads_.at(i)));
+  }
 
   // --- ConnectionOwner
   const ClientServerOptions& options() const override { return options_; }
@@ -62,28 +68,29 @@ struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> 
   jute::FrameSplitter& scratch() override { return scratch_; }
   ClientServerCounters& counters() override { return counters_; }
   const WorkShares& shares() const override { return shares_; }
+  Poller& poller() override { return *poller_; }
+  WireChannel* channel_to_move_to() override;
   void schedule_batch() override;
   void park(std::shared_ptr<Connection> connection) override { parked_.push_back(std::move(connection)); }
   void await_service(std::shared_ptr<Connection> connection) override;
   void may_resume() override;
+  void output_taken() override { accepting_ ? may_resume() : schedule_batch(); }
   void close_after_batch(std::shared_ptr<Connection> connection) override {
     dropping_.push_back(std::move(connection));
   }
   void closing_slowly(ConnectionId connection) override { sessionless_->add(connection); }
   bool handshake_begins(const Connection& connection) override;
-  void handshake_done(const Connection& connection) override {
-    handshakes_.erase(connection.id());
-    tls_->note_indulgence(*connection.tls(), connection.address());
-  }
+  HandshakeHandle run_handshake(DetachedStream stream,
+                                std::function<void(Result<DetachedStream>)> done) override;
+  void handshake_done(const Connection& connection, bool resumed) override;
   void handshake_failed(const Connection& connection, std::string_view why) override;
-  const TlsContext& tls() override { return tls_->current(); }
-  Revocations* revocations() override { return tls_->revocations(); }
+  TlsContexts& tls() override { return *tls_; }
   void frame_refused(const Connection& connection, int32_t length, std::string_view begun) override;
   void large_frame_refused(const Connection& connection, int32_t length, std::string_view begun) override;
   void other_protocol_met(const Connection& connection, std::string_view first) override;
   void no_tls_met(const Connection& connection, std::string_view first) override;
   void await_type(ConnectionId connection) override { undecided_->add(connection); }
-  void left(const Connection& connection) override;
+  void left(std::shared_ptr<Connection> connection) override;
 
   Status listen();
   Status open(Listener& listener, const char* setting, const std::string& address, int32_t port,
@@ -99,12 +106,17 @@ struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> 
   void expire_undecided(ConnectionId id);
   void expire_unserved(ConnectionId id);
   void remark(std::string_view text);
+  void end_round();
   void end_batch();
   void resume_parked();
   void let_in();
   void shut();
 
   asio::io_context& io_;
+  const std::unique_ptr<IoThreads> own_threads_;
+  IoThreads& threads_;
+  const std::shared_ptr<Poller> poller_;
+  std::vector<std::shared_ptr<WireChannel>> channels_;  // one for each I/O thread
   ClientServerOptions options_;  // the address moves
   ClientHandler& handler_;
   Listener listener_;
@@ -115,11 +127,14 @@ struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> 
   const std::shared_ptr<DeadlineQueue> undecided_;
   const std::shared_ptr<DeadlineQueue> unserved_;
   std::unordered_set<ConnectionId> handshakes_;
+  const std::shared_ptr<void> queue_token_ = std::make_shared<char>();  // see HandshakeOptions
   RemarkPace pace_;
   ClientRemarks client_remarks_;
   AddressPace address_pace_;
   bool shut_ = false;
+  bool accepting_ = true;
   bool batch_scheduled_ = false;
+  bool batch_posted_ = false;
   uint64_t last_id_ = 0;
   WorkShares shares_;
   jute::FrameSplitter scratch_;
@@ -134,7 +149,7 @@ struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> 
   BacklogWatch backlogs_{handler_};
   std::map<ConnectionId, std::shared_ptr<Connection>> lobby_;  // who awaits a service
   std::vector<std::shared_ptr<Connection>> dropping_;
-  std::vector<ConnectionId> left_;  // not yet told to the handler
+  std::vector<std::shared_ptr<Connection>> left_;  // not yet told to the handler
 };
 
 // --- Listening and admission
@@ -144,6 +159,7 @@ Status ClientServer::Impl::listen() {
     tls_ = std::make_shared<TlsContexts>(io_, *options_.tls,
                                          [this](std::string_view text) { handler_.on_client_remark(text); });
     if (auto opened = tls_->open(); !opened) return opened;
+    threads_.start_handshake_threads();
   }
   if (auto opened = open_plain(); !opened) return opened;
   return open(secure_listener_, "secureClientPortAddress", options_.secure_address, options_.secure_port,
@@ -191,20 +207,25 @@ void ClientServer::Impl::admit(tcp::socket socket, Connection::Language language
     ++counters_.rejected;
     return;
   }
-  socket.non_blocking(true, error);
   socket.set_option(tcp::no_delay(true), error);
   if (options_.keep_alive) socket.set_option(asio::socket_base::keep_alive(true), error);
 
   const ConnectionId id{++last_id_};
   Address& peers = per_address_[address];
   ++peers.connections;
-  auto connection = std::make_shared<Connection>(std::move(socket), id, std::move(address),
-                                                 endpoint_text(peer), peers.share, language, *this);
+  auto connection =
+      std::make_shared<Connection>(id, std::move(address), endpoint_text(peer), peers.share, language, *this);
   connections_.emplace(id, connection);
   sessionless_->add(id);
   handler_.on_connect(id, connection->address());
   schedule_batch();
-  connection->start();
+  connection->start(Stream(std::move(socket)).detach());
+}
+
+WireChannel* ClientServer::Impl::channel_to_move_to() {
+  if (channels_.empty() || !accepting_ || connections_.size() < options_.io_threads_min_connections)
+    return nullptr;
+  return std::ranges::min_element(channels_, {}, [](const auto& channel) { return channel->size(); })->get();
 }
 
 bool ClientServer::Impl::has_room_for(const std::string& address) {
@@ -250,6 +271,10 @@ void ClientServer::Impl::no_tls_met(const Connection& connection, std::string_vi
 void ClientServer::Impl::expire_sessionless(ConnectionId id) {
   const auto found = connections_.find(id);
   if (found == connections_.end() || found->second->has_session()) return;
+  // The client may have waited for a handshake thread all this time. The handshake has its own, shorter limit.
+  const int64_t handshake_ms = options_.handshake_timeout_ms;
+  if (found->second->is_negotiating() && handshake_ms > 0 && handshake_ms <= options_.sessionless_timeout_ms)
+    return sessionless_->add(id);
   ++counters_.sessionless_expired;
   const auto connection = found->second;
   connection->leave();
@@ -258,17 +283,35 @@ void ClientServer::Impl::expire_sessionless(ConnectionId id) {
 // --- TLS
 
 bool ClientServer::Impl::handshake_begins(const Connection& connection) {
-  if (options_.max_handshakes >= 0 && handshakes_.size() >= static_cast<size_t>(options_.max_handshakes)) {
+  // Handshakes that wait for their thread cost nothing yet, like connections in the listen backlog.
+  const auto queued = static_cast<size_t>(queue_token_.use_count() - 1);
+  const size_t begun = handshakes_.size() - std::min(queued, handshakes_.size());
+  if (options_.max_handshakes >= 0 && begun >= static_cast<size_t>(options_.max_handshakes)) {
     ++counters_.handshakes_exceeded;
     client_remarks_.tell(ClientRemarks::Reason::too_many_handshakes,
                          fmt::format("{} is rejected: {} TLS handshakes are under way, and "
                                      "netty.server.outstandingHandshake.limit={}",
-                                     connection.address(), handshakes_.size(), options_.max_handshakes));
+                                     connection.address(), begun, options_.max_handshakes));
     return false;
   }
   handshakes_.insert(connection.id());
   unsecured_->add(connection.id());
   return true;
+}
+
+HandshakeHandle ClientServer::Impl::run_handshake(DetachedStream stream,
+                                                  std::function<void(Result<DetachedStream>)> done) {
+  stream.secure(tls_->current().get(), TlsSession::Side::server);
+  HandshakeOptions options;
+  options.timeout = std::chrono::milliseconds(options_.handshake_timeout_ms);
+  options.queue_token = queue_token_;
+  return start_handshake(threads_, std::move(stream), std::move(options), std::move(done));
+}
+
+void ClientServer::Impl::handshake_done(const Connection& connection, bool resumed) {
+  handshakes_.erase(connection.id());
+  ++counters_.handshakes_completed;
+  if (resumed) ++counters_.handshakes_resumed;
 }
 
 void ClientServer::Impl::handshake_failed(const Connection& connection, std::string_view why) {
@@ -333,9 +376,17 @@ void ClientServer::Impl::remark(std::string_view text) {
 void ClientServer::Impl::schedule_batch() {
   if (batch_scheduled_) return;
   batch_scheduled_ = true;
+  if (poller_->is_dispatching()) return;
+  batch_posted_ = true;
   asio::post(io_, [self = shared_from_this()] {
+    self->batch_posted_ = false;
     if (!self->shut_) self->end_batch();
   });
+}
+
+// Not posted, because Asio would look at its descriptors once more before the responses leave.
+void ClientServer::Impl::end_round() {
+  if (batch_scheduled_ && !batch_posted_) end_batch();
 }
 
 void ClientServer::Impl::end_batch() {
@@ -343,7 +394,7 @@ void ClientServer::Impl::end_batch() {
   let_in();
   resume_parked();
   backlogs_.poll(parked_);
-  for (const ConnectionId id : std::exchange(left_, {})) handler_.on_disconnect(id);
+  for (const auto& connection : std::exchange(left_, {})) handler_.on_disconnect(connection->id());
   batch_scheduled_ = false;
   handler_.on_batch_end();
   for (const auto& connection : std::exchange(dropping_, {})) connection->close_after_flush();
@@ -381,13 +432,14 @@ void ClientServer::Impl::may_resume() {
     schedule_batch();
 }
 
-void ClientServer::Impl::left(const Connection& connection) {
-  const auto count = per_address_.find(connection.address());
+// The connection may be in the middle of a call, so it lives until the end of the batch.
+void ClientServer::Impl::left(std::shared_ptr<Connection> connection) {
+  const auto count = per_address_.find(connection->address());
   if (--count->second.connections == 0) per_address_.erase(count);
-  left_.push_back(connection.id());
-  lobby_.erase(connection.id());
-  handshakes_.erase(connection.id());
-  connections_.erase(connection.id());
+  lobby_.erase(connection->id());
+  handshakes_.erase(connection->id());
+  connections_.erase(connection->id());
+  left_.push_back(std::move(connection));
   schedule_batch();
 }
 
@@ -406,12 +458,18 @@ void ClientServer::Impl::shut() {
   lobby_.clear();
   dropping_.clear();
   for (const auto& [id, connection] : std::exchange(connections_, {})) connection->finish();
+  poller_->close();
+  for (const auto& channel : channels_) channel->close();
+  if (own_threads_) own_threads_->stop();
 }
 
 // --- The public face
 
+ClientServer::ClientServer(IoThreads& threads, const ClientServerOptions& options, ClientHandler& handler)
+    : impl_(std::make_shared<Impl>(threads.loop(), &threads, options, handler)) {}
+
 ClientServer::ClientServer(asio::io_context& io, const ClientServerOptions& options, ClientHandler& handler)
-    : impl_(std::make_shared<Impl>(io, options, handler)) {}
+    : impl_(std::make_shared<Impl>(io, nullptr, options, handler)) {}
 
 ClientServer::~ClientServer() {
   impl_->shut();
@@ -429,12 +487,17 @@ uint16_t ClientServer::port() const {
   return impl_->listener_.port();
 }
 
-void ClientServer::send(ConnectionId connection, std::string bytes, bool close, size_t event_bytes) {
+void ClientServer::send(ConnectionId connection, std::string bytes, bool close, size_t event_bytes,
+                        int32_t valid_ms) {
   const auto found = impl_->connections_.find(connection);
   if (found == impl_->connections_.end()) return;
-  const auto keep = found->second;  // it may leave meanwhile
-  if (event_bytes > 0 && !keep->may_owe(event_bytes)) return impl_->give_up(*keep);
-  keep->send(std::move(bytes), close);
+  Connection& receiver = *found->second;
+  if (event_bytes > 0 && !receiver.may_owe(event_bytes)) return impl_->give_up(receiver);
+  receiver.send(std::move(bytes), close, valid_ms);
+}
+
+void ClientServer::flush() {
+  for (const auto& channel : impl_->channels_) channel->flush();
 }
 
 bool ClientServer::part(ConnectionId connection, bool whatever_comes) {
@@ -442,6 +505,10 @@ bool ClientServer::part(ConnectionId connection, bool whatever_comes) {
   if (found == impl_->connections_.end()) return true;
   const auto keep = found->second;
   return keep->part(whatever_comes);
+}
+
+bool ClientServer::is_parting() const {
+  return std::ranges::any_of(impl_->channels_, [](const auto& channel) { return channel->partings() > 0; });
 }
 
 void ClientServer::close(ConnectionId connection) {
@@ -469,6 +536,8 @@ void ClientServer::adjust(const ClientServerOptions& options) {
 void ClientServer::stop_accepting() {
   impl_->listener_.close();
   impl_->secure_listener_.close();
+  impl_->accepting_ = false;
+  for (const auto& [id, connection] : impl_->connections_) connection->confirm_output();
 }
 
 void ClientServer::resume_throttled() {
@@ -494,7 +563,16 @@ size_t ClientServer::output_bytes() const {
 }
 
 ClientServerCounters ClientServer::counters() const {
-  return impl_->counters_;
+  ClientServerCounters counters = impl_->counters_;
+  for (const auto& channel : impl_->channels_) counters.late_closes += channel->late_closes();
+  return counters;
+}
+
+ThreadUsage ClientServer::thread_usage() const {
+  const IoThreads& threads = impl_->threads_;
+  ThreadUsage usage{threads.size(), 0, IoThreads::loop_cpu_time(), threads.io_cpu_time(), threads.handshake_cpu_time()};
+  for (const auto& channel : impl_->channels_) usage.connections += channel->size();
+  return usage;
 }
 
 size_t ClientServer::handshakes() const {

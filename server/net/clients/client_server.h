@@ -1,15 +1,15 @@
 // Client connections: listening sockets, frames, limits, four-letter words. Knows sockets, not what is said
 // on them: every frame goes to the handler, every answer comes back as bytes.
 //
-// Threads: everything runs on the one io_context thread that the caller runs.
+// Threads: all methods and all calls to the handler run on the loop thread. TLS handshakes run on the handshake
+// threads, and the sockets of established connections may move to I/O threads (wires/wire_channel.h).
 //
 // Invariants
 // 1. No memory is taken on the word of a length before a session is established; later at most one
 //    frame's (frame_limit.h).
 // 2. A connection whose output is not taken, or that the handler throttles, is not read. So answers are
 //    bounded by what was read; events are by max_event_bytes.
-// 3. At most one read and one write is pending per connection; output that a socket takes at once is
-//    not copied.
+// 3. The handler sees the same order of frames and outputs on whichever thread a socket is served.
 // 4. An address that has worked for its quantum is not read before it is due again (work_shares.h).
 // 5. For each on_connect() there is one on_disconnect(), and nothing about that connection behind it.
 #pragma once
@@ -34,6 +34,8 @@ class io_context;
 
 namespace paddock::net {
 
+class IoThreads;
+
 inline constexpr int64_t kServicePatienceMs = 250;
 inline constexpr std::chrono::milliseconds kLate{100};
 
@@ -57,6 +59,9 @@ struct ClientServerOptions {
   size_t max_event_bytes = 0;  // one that owes more than this of what nobody asked for is closed; 0: no limit
   int64_t work_quantum_us = 2000;  // of an address, a batch (work_shares.h)
   bool keep_alive = false;         // zookeeper.clientTcpKeepAlive
+  // With fewer connections than this, none moves to an I/O thread: the two hand-overs would add more latency
+  // than the loop saves.
+  size_t io_threads_min_connections = 16;
 };
 
 class ClientHandler {
@@ -85,6 +90,8 @@ class ClientHandler {
   virtual void on_worked(ConnectionId, std::chrono::nanoseconds) {}
   // Its answers have waited so long for the socket to take them, which is kLate at least.
   virtual void on_taken_late(ConnectionId, std::chrono::milliseconds) {}
+  // A connection on an I/O thread was closed as ClientServer::part() asked. on_disconnect() follows.
+  virtual void on_parted(ConnectionId, bool /*whatever_comes*/) {}
   // Whether a rate limit delays requests of this connection. It may then stay throttled for minutes.
   virtual bool is_rate_limited(ConnectionId) { return false; }
   // Called ten times a second for such a connection, whose input is read ahead and delivered later. `heard`:
@@ -110,16 +117,29 @@ struct ClientServerCounters {
   uint64_t other_protocol = 0;       // on a port of ZooKeeper's own
   uint64_t out_of_descriptors = 0;   // looks at the port without one left
   uint64_t sessionless_expired = 0;  // no session in time
+  uint64_t handshakes_completed = 0;
+  uint64_t handshakes_resumed = 0;  // of the completed ones
   uint64_t handshakes_failed = 0;
   uint64_t handshakes_exceeded = 0;      // over max_handshakes
   uint64_t large_requests_rejected = 0;  // the handler had no room
   uint64_t bytes_received = 0;
   uint64_t bytes_sent = 0;
+  uint64_t late_closes = 0;  // an I/O thread got to their output too late
+};
+
+struct ThreadUsage {
+  size_t io_threads = 0;
+  size_t connections = 0;  // on the I/O threads
+  std::chrono::nanoseconds loop_cpu{};
+  std::chrono::nanoseconds io_cpu{};
+  std::chrono::nanoseconds handshake_cpu{};
 };
 
 class ClientServer {
  public:
-  // The handler outlives the server.
+  // The threads and the handler outlive the server.
+  ClientServer(IoThreads& threads, const ClientServerOptions& options, ClientHandler& handler);
+  // Without I/O threads, and with a handshake thread of its own.
   ClientServer(boost::asio::io_context& io, const ClientServerOptions& options, ClientHandler& handler);
   // Closes everything without telling the handler.
   ~ClientServer();
@@ -136,10 +156,17 @@ class ClientServer {
   // Queues bytes; `close` once they are flushed. Unknown connections are ignored. The first bytes without
   // `close` are the accepted session: a connection that has sent its connect request is not read before, and
   // the session-less timeout ends here. `event_bytes`: as many of them come without having been asked for.
-  void send(ConnectionId connection, std::string bytes, bool close, size_t event_bytes = 0);
+  // An I/O thread that cannot write the bytes within `valid_ms` closes the connection instead; 0: no limit.
+  void send(ConnectionId connection, std::string bytes, bool close, size_t event_bytes = 0,
+            int32_t valid_ms = 0);
+  // Hands the output of send() to the I/O threads now, instead of after the handlers that are ready.
+  void flush();
   // Closes it so that the client reads all that it was sent, and not at all while something of the client's
-  // is unread, unless `whatever_comes`. False: it stays.
+  // is unread, unless `whatever_comes`. False: it stays, or its I/O thread has yet to decide, and the
+  // handler's on_parted() may follow.
   [[nodiscard]] bool part(ConnectionId connection, bool whatever_comes);
+  // Whether an I/O thread has yet to decide on a call of part().
+  bool is_parting() const;
   // Drops output that is still queued.
   void close(ConnectionId connection);
   // The limits of `options` from now on, for whoever comes: max_per_address, max_total,
@@ -151,9 +178,11 @@ class ClientServer {
   void resume_throttled();
   std::vector<ConnectionInfo> connections() const;
   size_t size() const;
-  // Output that no socket has taken yet, of all connections.
+  // Output that no socket has taken yet, of all connections. Until stop_accepting() it leaves out a few
+  // kilobytes per connection that are on their way to an I/O thread.
   size_t output_bytes() const;
   ClientServerCounters counters() const;
+  ThreadUsage thread_usage() const;
   size_t handshakes() const;                             // under way
   std::vector<CertificateEnd> certificate_ends() const;  // none without TLS
   // As if the time to look for changed certificates had come.

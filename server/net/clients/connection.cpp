@@ -1,13 +1,12 @@
 #include "server/net/clients/connection.h"
 
 #include <algorithm>
-#include <boost/asio/buffer.hpp>
+#include <boost/asio/error.hpp>
 #include <cstring>
 #include <utility>
 
 #include "protocol/jute/endian.h"
 #include "server/net/clients/frame_limit.h"
-#include "server/net/farewell.h"
 #include "server/net/tls/subject_name.h"
 
 namespace paddock::net {
@@ -19,6 +18,7 @@ using boost::system::error_code;
 constexpr size_t kReadBytes = 64 << 10;        // into the buffer of all
 constexpr size_t kReadBehindBegun = 16 << 10;  // into a connection's own
 constexpr size_t kChargedBytes = 64 << 10;
+constexpr size_t kMaxExtraWindow = 1 << 20;  // per call of read_ahead()
 // A connect request has 45 bytes; nobody who has not said hello makes us hold more than this.
 constexpr int32_t kFirstFrameLimit = 4096;
 // Four bytes and the argument of stmk.
@@ -26,139 +26,107 @@ constexpr size_t kWordBytes = 12;
 
 }  // namespace
 
-Connection::Connection(asio::ip::tcp::socket socket, ConnectionId id, std::string address, std::string remote,
+Connection::Connection(ConnectionId id, std::string address, std::string remote,
                        std::shared_ptr<WorkShare> share, Language language, ConnectionOwner& owner)
-    : stream_(std::move(socket)),
+    : owner_(owner),
       id_(id),
-      address_(std::move(address)),
-      remote_(std::move(remote)),
       share_(std::move(share)),
-      owner_(owner),
-      language_(language) {}
+      language_(language),
+      socket_(owner.poller(), *this),
+      relay_(*this),
+      address_(std::move(address)),
+      remote_(std::move(remote)) {}
 
-void Connection::start() {
+void Connection::start(DetachedStream stream) {
+  if (!socket_.attach(std::move(stream))) return lose();
   if (language_ == Language::tls && !begin_tls()) return leave();
   arm_read();
 }
 
 // --- TLS
 
-// The first bytes, up to four, which stay to be read; empty: the other side is gone. Nothing: none are there.
-std::optional<std::string> Connection::peek() {
-  std::string first(4, '\0');
+// Looks at the first bytes without reading them. Returns true if they are to be read as plain bytes.
+bool Connection::find_language() {
   error_code error;
-  first.resize(stream_.socket().receive(asio::buffer(first), asio::socket_base::message_peek, error));
-  if (error == asio::error::would_block || error == asio::error::interrupted) return std::nullopt;
-  return first;
-}
-
-// False: nothing to read yet, or the connection is gone.
-bool Connection::listen_to_first_byte() {
-  const auto first = peek();
-  if (!first) return arm_read(), false;
-  language_ = Language::plain;
-  if (!first->starts_with(kFirstByteOfTls)) return true;
-  heard_tls_ = true;
-  if (begin_tls()) return true;
-  leave();
-  return false;
-}
-
-// OpenSSL would say of anything else that it has a wrong version number. False as above.
-bool Connection::begins_with_tls() {
-  const auto first = peek();
-  if (!first) return arm_read(), false;
-  heard_tls_ = first->empty() || first->starts_with(kFirstByteOfTls);
-  if (heard_tls_) return true;
-  owner_.no_tls_met(*this, *first);
-  finish();
+  const std::string first = socket_.stream().peek(error);
+  if (error == asio::error::would_block) return socket_.await_new_input(), false;
+  const bool is_tls = first.starts_with(kFirstByteOfTls);
+  if (language_ == Language::either) {
+    if (!is_tls) return language_ = Language::plain, true;
+    if (!begin_tls()) return leave(), false;
+  }
+  if (first.empty()) return fail_handshake("closed"), false;
+  if (!is_tls) {
+    owner_.no_tls_met(*this, first);
+    finish();
+    return false;
+  }
+  phase_ = Phase::negotiating;
+  handshake_ = std::make_unique<HandshakeHandle>(
+      owner_.run_handshake(socket_.detach(), [weak = weak_from_this()](Result<DetachedStream> stream) {
+        if (const auto self = weak.lock()) self->negotiated(std::move(stream));
+      }));
   return false;
 }
 
 bool Connection::begin_tls() {
   language_ = Language::tls;
   phase_ = Phase::securing;
-  if (!owner_.handshake_begins(*this)) return false;
-  stream_.secure(owner_.tls(), TlsSession::Side::server);
-  return true;
+  return owner_.handshake_begins(*this);
 }
 
-// What the client says behind its handshake stays where it is until it is known who says it.
-void Connection::secure_and_verify() {
-  error_code error;
-  stream_.shake_hands(error);
-  if (error == asio::error::would_block || error == asio::error::interrupted) return arm_read();
-  if (error) {
-    note_handshake(error);
-    return finish();
-  }
+// What the client sends after its handshake stays unread until its identity is verified.
+void Connection::negotiated(Result<DetachedStream> stream) {
+  handshake_.reset();
+  if (!stream) return fail_handshake(stream.fault().message);
   phase_ = Phase::verifying;
-  owner_.revocations()->check(stream_.tls()->verified_chain(),
-                              [self = shared_from_this()](const Status& status) { self->verified(status); });
+  verify_client(owner_.tls(), std::move(*stream), address_,
+                [weak = weak_from_this()](Result<DetachedStream> checked) {
+                  if (const auto self = weak.lock()) self->verified(std::move(checked));
+                });
 }
 
-void Connection::verified(const Status& status) {
+void Connection::verified(Result<DetachedStream> stream) {
   if (phase_ != Phase::verifying) return;
-  if (!status) owner_.handshake_failed(*this, status.fault().message);
-  if (!status || !note_handshake({})) return finish();
-  owner_.schedule_batch();
+  if (!stream) return fail_handshake(stream.fault().message);
+  if (!socket_.attach(std::move(*stream))) return lose();
+  const TlsSession& tls = *socket_.stream().tls();
+  owner_.handshake_done(*this, tls.is_resumed());
+  phase_ = Phase::silent;
+  if (const certs::CertificatePtr certificate = tls.peer_certificate())
+    owner_.handler().on_certificate(id_, subject_name(certificate.get()));
   arm_read();
 }
 
-// After each look at the socket while securing. False: the connection has to go.
-bool Connection::note_handshake(const error_code& error) {
-  if (!stream_.tls()->is_secured()) {
-    const bool over = error && error != asio::error::would_block;
-    if (over) owner_.handshake_failed(*this, stream_.tls()->reason());
-    return !over;
-  }
-  const certs::CertificatePtr certificate = stream_.tls()->peer_certificate();
-  if (const std::string fault = handshake_fault(certificate.get()); !fault.empty()) {
-    owner_.handshake_failed(*this, fault);
-    return false;
-  }
-  owner_.handshake_done(*this);
-  phase_ = Phase::silent;
-  if (certificate) owner_.handler().on_certificate(id_, subject_name(certificate.get()));
-  return true;
-}
-
-std::string Connection::handshake_fault(const X509* certificate) const {
-  if (certificate == nullptr || !owner_.options().tls->check_client_address) return {};
-  if (X509_check_ip_asc(const_cast<X509*>(certificate), address_.c_str(), 0) == 1) return {};
-  return "its certificate is not for its address";
+void Connection::fail_handshake(std::string_view why) {
+  owner_.handshake_failed(*this, why);
+  finish();
 }
 
 // --- In
 
-// Readiness is awaited and the read done by hand: a pending read would need a buffer of its own, and most
-// connections are idle most of the time.
 void Connection::arm_read() {
-  if (read_armed_ || parked_ || !is_read()) return;
-  read_armed_ = true;
-  stream_.wait_readable([self = shared_from_this()](const error_code&) {
-    self->read_armed_ = false;
-    self->on_readable();
-  });
+  if (!parked_ && is_read()) wire_->want_input();
 }
 
+// A parked connection asks for this only in await_service().
 void Connection::on_readable() {
+  if (!parked_) return read();
+  if (phase_ == Phase::silent && socket_.stream().is_hung_up()) leave();
+}
+
+void Connection::read() {
   if (!is_read()) return;
   if (!owner_.shares().may_work(*share_)) {
     unread_ = true;
     return park();
   }
   Turn turn(owner_.shares(), *share_);
-  if (language_ == Language::either && !listen_to_first_byte()) return;
-  if (phase_ == Phase::securing && !heard_tls_ && !begins_with_tls()) return;
-  if (phase_ == Phase::securing && owner_.revocations()) return secure_and_verify();
+  if ((language_ == Language::either || phase_ == Phase::securing) && !find_language()) return;
   jute::FrameSplitter& input = begun_ ? *begun_ : owner_.scratch();
-  const auto space = input.space(begun_ ? kReadBehindBegun : kReadBytes);
   error_code error;
-  const size_t count = stream_.read_some(asio::buffer(space.data(), space.size()), error);
-  if (phase_ == Phase::securing && !note_handshake(error)) return finish();
-  if (error == asio::error::would_block || error == asio::error::interrupted) return arm_read();
-  if (error) return lose();
+  const size_t count = wire_->read_some(input.space(begun_ ? kReadBehindBegun : kReadBytes), error);
+  if (count == 0) return error == asio::error::would_block ? arm_read() : lose();
   owner_.counters().bytes_received += count;
   owner_.schedule_batch();
   input.commit(count);
@@ -168,20 +136,23 @@ void Connection::on_readable() {
 
 // An error or the end of the stream is met again when the backlog has been delivered.
 bool Connection::read_ahead(size_t max_bytes) {
-  for (size_t total = 0; stream_.has_input();) {
+  size_t total = 0;
+  while (wire_->has_input()) {
     if (total >= max_bytes) return false;
     if (!begun_)
       begun_ = std::make_unique<jute::FrameSplitter>(FrameLimit(owner_.options().max_frame).widest());
-    const auto space = begun_->space(kReadBytes);
     error_code error;
-    const size_t count = stream_.read_some(asio::buffer(space.data(), space.size()), error);
-    if (error || count == 0) break;
+    const size_t count = wire_->read_some(begun_->space(kReadBytes), error);
+    if (count == 0) break;
     begun_->commit(count);
     owner_.counters().bytes_received += count;
     total += count;
     heard_ = true;
     unread_ = false;
   }
+  // An I/O thread has probably stopped at the end of its window.
+  if (total >= kInputWindow / 2 && total < max_bytes)
+    relay_.widen_window(std::min(max_bytes - total, kMaxExtraWindow));
   return true;
 }
 
@@ -297,14 +268,12 @@ void Connection::park() {
 void Connection::await_service() {
   parked_ = true;
   owner_.await_service(shared_from_this());
-  stream_.wait_readable([self = shared_from_this()](const error_code&) {
-    if (self->phase_ == Phase::silent && self->parked_ && self->stream_.is_hung_up()) self->leave();
-  });
+  socket_.want_input();
 }
 
 void Connection::let_in() {
   if (!is_read()) return;
-  if (stream_.is_hung_up()) return leave();
+  if (socket_.stream().is_hung_up()) return leave();
   let_in_ = true;
   resume();
 }
@@ -321,38 +290,39 @@ void Connection::resume() {
   parked_ = false;
   if (!is_read()) return;
   // Not by way of the loop: those that have whole frames would take every round before it.
-  if (std::exchange(unread_, false) || !begun_) return on_readable();
+  if (std::exchange(unread_, false) || !begun_) return read();
   Turn turn(owner_.shares(), *share_);
   deliver(*begun_, turn);
 }
 
 // --- Out
 
-void Connection::send(std::string bytes, bool close) {
+void Connection::send(std::string&& bytes, bool close, int32_t valid_ms) {
   if (phase_ == Phase::closing || phase_ == Phase::gone) return;
+  // Without TLS in place there is no way to say anything.
+  if (phase_ < Phase::silent) return close ? finish() : void();
   if (!close && (phase_ == Phase::silent || phase_ == Phase::handshaking)) {
     phase_ = Phase::established;
     owner_.may_resume();
   }
+  if (!close && wire_ == &socket_) move_to_thread();
   // Large answers are copied for long; of small ones the clock would cost more.
   std::optional<Turn> turn;
   if (bytes.size() >= kChargedBytes) turn.emplace(owner_.shares(), *share_);
-  if (output_bytes() > 0) {
-    output_ += bytes;
-  } else if (const auto count = write_now(bytes)) {
-    output_ = std::move(bytes);
-    written_ = *count;
-  } else {
-    return lose();
-  }
-  if (output_bytes() > 0 && !owes_since_) owes_since_ = std::chrono::steady_clock::now();
-  if (close) return close_after_flush();
-  if (output_bytes() > 0) {
-    arm_write();
-  } else {
-    output_ = {};
-    written_ = 0;
-  }
+  owner_.counters().bytes_sent += bytes.size();
+  if (!wire_->send(std::move(bytes), valid_ms)) return lose();
+  note_blocking();
+  if (close) close_after_flush();
+}
+
+// No output is queued at this point, and input that was read stays here, so the move keeps the order of both.
+void Connection::move_to_thread() {
+  if (phase_ != Phase::established || socket_.is_blocked()) return;
+  WireChannel* const channel = owner_.channel_to_move_to();
+  if (channel == nullptr) return;
+  relay_.attach(*channel, socket_.detach());
+  wire_ = &relay_;
+  arm_read();
 }
 
 // A large answer on its way is no reason to go, nor are events that come as fast as they are taken.
@@ -363,76 +333,44 @@ bool Connection::may_owe(size_t event_bytes) {
   return limit == 0 || std::min(event_bytes_, output_bytes()) <= limit;
 }
 
-// Who is always a little behind would otherwise keep all that it ever took.
-void Connection::forget_written() {
-  if (written_ < std::max(kReadBytes, output_.size() / 2)) return;
-  output_.erase(0, written_);
-  written_ = 0;
-}
-
-std::optional<size_t> Connection::write_now(std::string_view bytes) {
-  error_code error;
-  const size_t count = stream_.write_some(asio::buffer(bytes), error);
-  owner_.counters().bytes_sent += count;
-  if (!error || error == asio::error::would_block || error == asio::error::interrupted) return count;
-  return std::nullopt;
-}
-
-void Connection::arm_write() {
-  if (write_armed_) return;
-  write_armed_ = true;
-  stream_.wait_writable([self = shared_from_this()](const error_code&) {
-    self->write_armed_ = false;
-    self->on_writable();
-  });
-}
-
-void Connection::on_writable() {
-  if (phase_ == Phase::gone) return;
-  const auto count = write_now(std::string_view(output_).substr(written_));
-  if (!count) return lose();
-  written_ += *count;
-  if (output_bytes() > 0) {
-    forget_written();
-    return arm_write();
-  }
-  output_ = {};
-  written_ = 0;
-  tell_if_late();
+void Connection::on_written() {
+  note_blocking();
+  if (output_bytes() > 0) return;
   if (phase_ == Phase::closing) return finish();
-  owner_.may_resume();
+  owner_.output_taken();
 }
 
-void Connection::tell_if_late() {
-  if (!owes_since_) return;
-  const auto waited = std::chrono::steady_clock::now() - *std::exchange(owes_since_, std::nullopt);
-  if (waited >= kLate)
-    owner_.handler().on_taken_late(id_, std::chrono::duration_cast<std::chrono::milliseconds>(waited));
+void Connection::note_blocking() {
+  if (wire_->is_blocked() == blocked_since_.has_value()) return;
+  const auto now = std::chrono::steady_clock::now();
+  const auto since = std::exchange(blocked_since_, std::nullopt);
+  if (!since) {
+    blocked_since_ = now;
+  } else if (now - *since >= kLate) {
+    owner_.handler().on_taken_late(id_, std::chrono::duration_cast<std::chrono::milliseconds>(now - *since));
+  }
 }
 
 void Connection::close_after_flush() {
   if (phase_ == Phase::gone) return;
   phase_ = Phase::closing;
+  wire_->confirm_output();
   if (output_bytes() == 0) return finish();
   owner_.closing_slowly(id_);
-  arm_write();
-}
-
-void Connection::finish() {
-  stream_.end_gently();
-  leave();
 }
 
 // What it says from now on is not carried out.
 bool Connection::part(bool whatever_comes) {
   if (phase_ == Phase::gone) return true;
-  if (phase_ != Phase::established || output_bytes() > 0) return false;
-  if (!whatever_comes && (begun_ || stream_.has_input())) return false;
-  error_code ignored;
-  stream_.socket().cancel(ignored);
-  Farewell::to(std::move(stream_));
+  if (phase_ != Phase::established || (begun_ && !whatever_comes)) return false;
+  if (wire_->part(whatever_comes) != Wire::Parting::done) return false;
   leave();
   return true;
+}
+
+void Connection::on_parted(bool whatever_comes) {
+  owner_.handler().on_parted(id_, whatever_comes);
+  leave();
 }
 
 void Connection::lose() {
@@ -440,20 +378,28 @@ void Connection::lose() {
   leave();
 }
 
+void Connection::finish() {
+  leave(Wire::Ending::gently);
+}
+
 void Connection::leave() {
+  leave(Wire::Ending::abruptly);
+}
+
+void Connection::leave(Wire::Ending ending) {
   if (phase_ == Phase::gone) return;
   phase_ = Phase::gone;
-  stream_.close();
-  output_ = {};
-  written_ = 0;
-  owner_.left(*this);
+  if (handshake_) handshake_->cancel();
+  wire_->close(ending);
+  owner_.left(shared_from_this());
 }
 
 ConnectionInfo Connection::info() const {
   // Who waits for a turn is about to be read.
   const bool reads = phase_ == Phase::established && !(parked_ && must_wait());
   const bool writes = phase_ != Phase::closing && output_bytes() > 0;
-  return ConnectionInfo{id_, remote_, (reads ? 1 : 0) + (writes ? 4 : 0), output_bytes(), tls() != nullptr};
+  return ConnectionInfo{id_, remote_, (reads ? 1 : 0) + (writes ? 4 : 0), output_bytes(),
+                        language_ == Language::tls};
 }
 
 }  // namespace paddock::net

@@ -1,15 +1,18 @@
-// Connection: one client's socket. Cuts what arrives into frames for the handler and writes what it is given.
+// Connection: one client of the ZooKeeper port. It cuts the input of its Wire into frames for the handler,
+// and passes the handler's output to the wire.
 //
-// Owner: its server and the operations that are pending on it; after leave() it touches nobody any more.
+// Owner: its server, until the end of the batch in which it leaves. Threads: the loop thread.
 //
-// With TLS a connection begins `securing`, until the handshake is done. Then, or at once, it is `silent`. Its
-// first bytes are a four-letter word (then it is `closing`) or a connect request. That stays where it is
-// while the handler awaits a service; then the connection is `handshaking`: not read until it is answered.
-// The first bytes sent make it `established`. What sent bytes that nobody accepts is `dropping` until the end
-// of the batch, then `closing`.
+// With TLS a connection is `securing` until its first bytes arrive, `negotiating` while a handshake thread
+// has its socket, and `verifying` while revocation is checked. Then, or at once, it is `silent`. Its first
+// bytes are a four-letter word (then it is `closing`) or a connect request. That request waits while the
+// handler awaits a service; then the connection is `handshaking` and is not read until it is answered. The
+// first bytes sent make it `established`. A connection that sent invalid bytes is `dropping` until the end of
+// the batch, then `closing`.
+//
+// Only an established connection moves to an I/O thread, and it never moves back.
 #pragma once
 
-#include <boost/asio/ip/tcp.hpp>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -20,7 +23,9 @@
 #include "protocol/jute/frame_splitter.h"
 #include "server/net/clients/client_server.h"
 #include "server/net/clients/work_shares.h"
-#include "server/net/stream.h"
+#include "server/net/tls/tls_accept.h"
+#include "server/net/wires/socket_wire.h"
+#include "server/net/wires/wire_channel.h"
 
 namespace paddock::net {
 
@@ -37,24 +42,30 @@ class ConnectionOwner {
   virtual jute::FrameSplitter& scratch() = 0;
   virtual ClientServerCounters& counters() = 0;
   virtual const WorkShares& shares() const = 0;
+  virtual Poller& poller() = 0;
+  // The I/O thread to which an established connection should move now; null: it stays on the loop.
+  virtual WireChannel* channel_to_move_to() = 0;
   // Something happened: on_batch_end() is due.
   virtual void schedule_batch() = 0;
   // Not read any more until resume(); the owner asks wants_to_resume() at its own pace.
   virtual void park(std::shared_ptr<Connection> connection) = 0;
   // Its connect request is there, and the handler awaits a service: let_in(), soon.
   virtual void await_service(std::shared_ptr<Connection> connection) = 0;
-  // Its output was taken or its session accepted: a parked connection may go on.
+  // Its session was accepted: a parked connection may go on.
   virtual void may_resume() = 0;
+  // Its socket has taken all output that was waiting.
+  virtual void output_taken() = 0;
   // To be closed when the handler has had its chance to send last words: behind on_batch_end().
   virtual void close_after_batch(std::shared_ptr<Connection> connection) = 0;
   // Closing, but its output is not taken: not to be waited for longer than for a session.
   virtual void closing_slowly(ConnectionId connection) = 0;
   // TLS: a handshake begins (false: there are too many, the connection has to go), and came to its end.
   virtual bool handshake_begins(const Connection& connection) = 0;
-  virtual void handshake_done(const Connection& connection) = 0;
+  virtual HandshakeHandle run_handshake(DetachedStream stream,
+                                        std::function<void(Result<DetachedStream>)> done) = 0;
+  virtual void handshake_done(const Connection& connection, bool resumed) = 0;
   virtual void handshake_failed(const Connection& connection, std::string_view why) = 0;
-  virtual const TlsContext& tls() = 0;
-  virtual Revocations* revocations() = 0;  // null: nobody is asked
+  virtual TlsContexts& tls() = 0;
   // A frame of that length is not read; `begun`: what is there of it.
   virtual void frame_refused(const Connection& connection, int32_t length, std::string_view begun) = 0;
   // Likewise, because the handler has no room for it.
@@ -65,19 +76,22 @@ class ConnectionOwner {
   // A frame has begun that may be too long: asks for refuse_undecided() in a moment.
   virtual void await_type(ConnectionId connection) = 0;
   // The last call about a connection.
-  virtual void left(const Connection& connection) = 0;
+  virtual void left(std::shared_ptr<Connection> connection) = 0;
 };
 
-class Connection : public std::enable_shared_from_this<Connection> {
+class Connection final : public std::enable_shared_from_this<Connection>, private WireListener {
  public:
   // What speaks there: the protocol itself, TLS, or whichever the first byte tells.
-  enum class Language { plain, tls, either };
+  enum class Language : uint8_t { plain, tls, either };
 
-  Connection(boost::asio::ip::tcp::socket socket, ConnectionId id, std::string address, std::string remote,
-             std::shared_ptr<WorkShare> share, Language language, ConnectionOwner& owner);
+  Connection(ConnectionId id, std::string address, std::string remote, std::shared_ptr<WorkShare> share,
+             Language language, ConnectionOwner& owner);
 
-  void start();
-  void send(std::string bytes, bool close);
+  void start(DetachedStream stream);
+  // See ClientServer::send().
+  void send(std::string&& bytes, bool close, int32_t valid_ms = 0);
+  // From now on output_bytes() also counts the few kilobytes that are on their way to an I/O thread.
+  void confirm_output() { wire_->confirm_output(); }
   // Counts events that are about to be sent. False: it has not taken those before them.
   [[nodiscard]] bool may_owe(size_t event_bytes);
   // Closes at once and tells the owner: after an error, or because the peer is gone.
@@ -105,28 +119,40 @@ class Connection : public std::enable_shared_from_this<Connection> {
   ConnectionId id() const { return id_; }
   const std::string& address() const { return address_; }
   bool is_securing() const { return phase_ == Phase::securing || phase_ == Phase::verifying; }
-  // Null while it is plain.
-  const TlsSession* tls() const { return stream_.tls(); }
+  bool is_negotiating() const { return phase_ == Phase::negotiating; }
   bool has_session() const { return phase_ == Phase::established; }
-  size_t output_bytes() const { return output_.size() - written_; }
-  size_t input_bytes() const { return begun_ ? begun_->pending().size() : 0; }  // read, not delivered
+  size_t output_bytes() const { return wire_->unsent(); }
+  // Read and not delivered, or about to be read ahead.
+  size_t input_bytes() const { return (begun_ ? begun_->pending().size() : 0) + relay_.extra_window(); }
   bool is_parked() const { return parked_ && has_session(); }
   ConnectionInfo info() const;
 
  private:
-  // Verifying: the handshake is done, and whether its certificate is revoked is being asked.
-  enum class Phase { securing, verifying, silent, handshaking, established, dropping, closing, gone };
+  enum class Phase : uint8_t {
+    securing,
+    negotiating,
+    verifying,
+    silent,
+    handshaking,
+    established,
+    dropping,
+    closing,
+    gone
+  };
+
+  // --- WireListener
+  void on_readable() override;
+  void on_written() override;
+  void on_lost() override { lose(); }
+  void on_parted(bool whatever_comes) override;
 
   void arm_read();
-  void on_readable();
-  std::optional<std::string> peek();
-  bool listen_to_first_byte();
-  bool begins_with_tls();
+  void read();
+  bool find_language();
   bool begin_tls();
-  void secure_and_verify();
-  void verified(const Status& status);
-  bool note_handshake(const boost::system::error_code& error);
-  std::string handshake_fault(const X509* certificate) const;
+  void negotiated(Result<DetachedStream> stream);
+  void verified(Result<DetachedStream> stream);
+  void fail_handshake(std::string_view why);
   void deliver(jute::FrameSplitter& input, Turn& turn);
   bool deliver_first(jute::FrameSplitter& input);
   bool deliver_frames(jute::FrameSplitter& input, Turn& turn);
@@ -137,40 +163,36 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Admission admission_of(std::string_view begun);
   void keep_rest(jute::FrameSplitter& input);
   bool must_wait() const;
-  void arm_write();
-  void on_writable();
-  void forget_written();
-  void tell_if_late();
-  // Bytes taken by the socket now; nothing if it broke.
-  std::optional<size_t> write_now(std::string_view bytes);
+  void move_to_thread();
+  void note_blocking();
   bool is_read() const;
   // The other side, or the network, has ended it.
   void lose();
   void drop();
 
-  Stream stream_;
-  const ConnectionId id_;
-  const std::string address_;
-  const std::string remote_;
-  const std::shared_ptr<WorkShare> share_;
-  ConnectionOwner& owner_;
+  void leave(Wire::Ending ending);
 
+  // What every request needs comes first, so that it shares cache lines.
+  ConnectionOwner& owner_;
+  const ConnectionId id_;
+  const std::shared_ptr<WorkShare> share_;
+  std::unique_ptr<jute::FrameSplitter> begun_;  // what the scratch buffer could not keep
+  Wire* wire_ = &socket_;                       // `socket_`, and `relay_` after the move
   Language language_;
   Phase phase_ = Phase::silent;
-  bool heard_tls_ = false;
   bool let_in_ = false;      // has awaited a service long enough
   bool undecided_ = false;   // the frame that has begun may be too long
   bool word_asked_ = false;  // the first bytes are known to be no word
   bool heard_ = false;
-  bool read_armed_ = false;
   bool parked_ = false;
   bool unread_ = false;  // parked when there was something to read
-  bool write_armed_ = false;
-  std::unique_ptr<jute::FrameSplitter> begun_;  // what the scratch buffer could not keep
-  std::string output_;
-  size_t written_ = 0;                                               // of output_
-  size_t event_bytes_ = 0;                                           // sent since output_ was last empty
-  std::optional<std::chrono::steady_clock::time_point> owes_since_;  // output_ is not empty
+  std::optional<std::chrono::steady_clock::time_point> blocked_since_;
+  SocketWire socket_;
+  RelayWire relay_;
+  size_t event_bytes_ = 0;  // sent since all output was last taken
+  const std::string address_;
+  const std::string remote_;
+  std::unique_ptr<HandshakeHandle> handshake_;  // while negotiating
 };
 
 }  // namespace paddock::net

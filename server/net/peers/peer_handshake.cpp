@@ -1,6 +1,5 @@
 #include "server/net/peers/peer_handshake.h"
 
-#include <boost/asio/post.hpp>
 #include <chrono>
 #include <utility>
 
@@ -27,8 +26,7 @@ void PeerHandshake::start_dialled(std::vector<PeerAddress> addresses, Done done)
   PADDOCK_CHECK(!addresses.empty(), "a handshake with a server that was dialled nowhere");
   dialled_ = std::move(addresses);
   start(std::move(done));
-  stream_.secure(security_->context(), TlsSession::Side::verifying_client);
-  asio::post(stream_.get_executor(), [self = shared_from_this()] { self->go_on(); });
+  negotiate(TlsSession::Side::verifying_client);
 }
 
 void PeerHandshake::start_accepted(Done done) {
@@ -61,24 +59,26 @@ void PeerHandshake::listen_to_first_byte() {
   stream_.socket().receive(asio::buffer(&first, 1), asio::socket_base::message_peek, error);
   if (must_wait(error)) return await_first_byte();
   if (error) return finish(make_fault("it left before it said anything"));
-  if (first == kFirstByteOfTls) {
-    stream_.secure(security_->context(), TlsSession::Side::server);
-    return go_on();
-  }
+  if (first == kFirstByteOfTls) return negotiate(TlsSession::Side::server);
   if (security_->options().accepts_plain) return finish(ok_status());
   finish(make_fault("it does not speak TLS; see sslQuorum of both, and portUnification here"));
 }
 
-void PeerHandshake::await_more() {
-  stream_.wait_readable([self = shared_from_this()](const error_code&) { self->go_on(); });
+// The pending deadline keeps this object alive, and is the only time limit.
+void PeerHandshake::negotiate(TlsSession::Side side) {
+  stream_.secure(security_->context(), side);
+  HandshakeOptions options;
+  options.timeout = {};
+  handshake_ = start_handshake(security_->threads(), stream_.detach(), std::move(options),
+                               [weak = weak_from_this()](Result<DetachedStream> stream) {
+                                 if (const auto self = weak.lock()) self->negotiated(std::move(stream));
+                               });
 }
 
-void PeerHandshake::go_on() {
-  if (!done_) return;
-  error_code error;
-  stream_.shake_hands(error);
-  if (must_wait(error)) return await_more();
-  if (error) return finish(make_fault("the TLS handshake failed: {}", with_advice(stream_.reason(error))));
+void PeerHandshake::negotiated(Result<DetachedStream> stream) {
+  if (!stream) return finish(make_fault("the TLS handshake failed: {}", with_advice(stream.fault().message)));
+  stream_ = Stream(security_->threads().loop(), std::move(*stream));
+  if (stream_.tls() == nullptr) return finish(make_fault("the kernel has no memory to watch the socket"));
   if (!security_->revocations()) return verify();
   security_->revocations()->check(stream_.tls()->verified_chain(),
                                   [self = shared_from_this()](Status status) {
@@ -98,6 +98,7 @@ void PeerHandshake::finish(Status status) {
   const Done done = std::exchange(done_, nullptr);
   if (!done) return;
   deadline_.cancel();
+  handshake_.cancel();
   if (!status) stream_.end_gently();  // the alert is to arrive that tells the peer why
   done(std::move(status), std::move(stream_));
 }
@@ -105,6 +106,7 @@ void PeerHandshake::finish(Status status) {
 void PeerHandshake::cancel() {
   done_ = nullptr;
   deadline_.cancel();
+  handshake_.cancel();
   stream_.close();
 }
 

@@ -1,7 +1,8 @@
 // PeerHandshake: TLS on a connection between two servers, before anything else is said there, and whether the
 // server that was dialled is the one that was meant.
 //
-// Owner: whoever started it and the operations that are pending. Loop thread.
+// Owner: whoever started it and the operations that are pending. Loop thread; the cryptography runs on
+// the handshake thread of PeerSecurity.
 //
 // Invariants
 // 1. It ends within the time that PeerSecurity gives it, whatever the peer does; meanwhile nobody waits for
@@ -19,6 +20,7 @@
 #include "server/net/peers/peer_address.h"
 #include "server/net/peers/peer_security.h"
 #include "server/net/stream.h"
+#include "server/net/tls/tls_accept.h"
 
 namespace paddock::net {
 
@@ -40,14 +42,15 @@ class PeerHandshake : public std::enable_shared_from_this<PeerHandshake> {
   void start(Done done);
   void await_first_byte();
   void listen_to_first_byte();
-  void await_more();
-  void go_on();
+  void negotiate(TlsSession::Side side);
+  void negotiated(Result<DetachedStream> stream);
   void verify();
   void finish(Status status);
 
   Stream stream_;
   const std::shared_ptr<PeerSecurity> security_;
   boost::asio::steady_timer deadline_;
+  HandshakeHandle handshake_;
   Done done_;
   std::vector<PeerAddress> dialled_;  // empty: it has dialled us
 };

@@ -23,7 +23,8 @@ PeerSecurity::PeerSecurity(boost::asio::io_context& io, const PeerSecurityOption
                            std::function<void(std::string_view)> remark)
     : options_(options),
       contexts_(std::make_shared<TlsContexts>(io, options.tls, std::move(remark))),
-      members_(std::make_shared<MemberHosts>(io)) {}
+      members_(std::make_shared<MemberHosts>(io)),
+      threads_(io) {}
 
 PeerSecurity::~PeerSecurity() {
   contexts_->close();
@@ -31,6 +32,7 @@ PeerSecurity::~PeerSecurity() {
 }
 
 Status PeerSecurity::open() {
+  threads_.start_handshake_threads();
   return contexts_->open();
 }
 

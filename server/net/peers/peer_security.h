@@ -21,6 +21,7 @@
 #include "server/net/peers/member_hosts.h"
 #include "server/net/peers/peer_address.h"
 #include "server/net/peers/peer_proof.h"
+#include "server/net/threads/io_threads.h"
 #include "server/net/tls/tls_context.h"
 #include "server/net/tls/tls_options.h"
 
@@ -49,6 +50,8 @@ class PeerSecurity {
   const PeerSecurityOptions& options() const { return options_; }
   // What a connection begins with now. Requires: open().
   const TlsContext& context() const { return contexts_->current(); }
+  // A handshake thread that clients do not use, so that they cannot delay an election.
+  IoThreads& threads() { return threads_; }
   // Of whose certificate it verified. Null: nobody is asked. Requires: open().
   Revocations* revocations() const { return contexts_->revocations(); }
   // Of a handshake that is done, with whoever speaks from `address`.
@@ -72,6 +75,7 @@ class PeerSecurity {
   const PeerSecurityOptions options_;
   const std::shared_ptr<TlsContexts> contexts_;
   const std::shared_ptr<MemberHosts> members_;
+  IoThreads threads_;
 };
 
 }  // namespace paddock::net

@@ -14,6 +14,12 @@
 namespace paddock::net {
 namespace {
 
+std::chrono::nanoseconds read_cpu_clock(clockid_t clock) {
+  timespec used{};
+  ::clock_gettime(clock, &used);
+  return std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
+}
+
 std::chrono::nanoseconds total_cpu_time(const std::vector<std::unique_ptr<IoThread>>& threads) {
   std::chrono::nanoseconds total{};
   for (const auto& thread : threads) total += thread->cpu_time();
@@ -47,9 +53,8 @@ void IoThread::run_idle_task() {
 
 std::chrono::nanoseconds IoThread::cpu_time() {
   clockid_t clock{};
-  timespec used{};
-  if (::pthread_getcpuclockid(thread_.native_handle(), &clock) == 0) ::clock_gettime(clock, &used);
-  return std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
+  if (::pthread_getcpuclockid(thread_.native_handle(), &clock) != 0) return {};
+  return read_cpu_clock(clock);
 }
 
 void IoThread::stop() {
@@ -72,13 +77,20 @@ boost::asio::io_context& IoThreads::next() {
   return threads_.empty() ? loop_ : at(connections_++ % threads_.size());
 }
 
-IoThread& IoThreads::next_for_handshake() {
-  const size_t index = handshakes_++ % std::max<size_t>(threads_.size(), 1);
-  if (index == handshake_threads_.size()) {
+void IoThreads::start_handshake_threads() {
+  for (size_t i = handshake_threads_.size(); i < std::max<size_t>(threads_.size(), 1); ++i) {
     handshake_threads_.push_back(
-        std::make_unique<IoThread>(fmt::format("paddock-tls-{}", index), std::chrono::microseconds(0)));
+        std::make_unique<IoThread>(fmt::format("paddock-tls-{}", i), std::chrono::microseconds(0)));
   }
-  return *handshake_threads_[index];
+}
+
+IoThread& IoThreads::next_for_handshake() {
+  start_handshake_threads();
+  return *handshake_threads_[handshakes_++ % handshake_threads_.size()];
+}
+
+std::chrono::nanoseconds IoThreads::loop_cpu_time() {
+  return read_cpu_clock(CLOCK_THREAD_CPUTIME_ID);
 }
 
 std::chrono::nanoseconds IoThreads::io_cpu_time() const {

@@ -16,6 +16,7 @@
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <cstddef>
 #include <deque>
@@ -49,6 +50,7 @@ class IoThread {
 
   boost::asio::io_context io_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{io_.get_executor()};
+  boost::asio::steady_timer reactor_{io_};  // makes Asio open its descriptors now instead of on first use
   std::deque<std::function<void()>> idle_tasks_;
   std::thread thread_;
 };
@@ -68,12 +70,15 @@ class IoThreads {
   boost::asio::io_context& at(size_t index) const { return threads_[index]->io(); }
   // The context for a new connection, round robin. Without I/O threads it is the loop's.
   boost::asio::io_context& next();
-  // The thread for a new handshake, round robin. There are max(1, size()) of them, named paddock-tls-0 and so
-  // on. Each starts when it is first needed.
+  // Starts max(1, size()) handshake threads, named paddock-tls-0 and so on. Idempotent. Call it when a TLS
+  // port opens: later the process may have no descriptors left for them.
+  void start_handshake_threads();
+  // The thread for a new handshake, round robin. Starts the handshake threads if necessary.
   IoThread& next_for_handshake();
   // Expires in stop(). A handler that was posted to the loop checks it before it uses this object.
   std::weak_ptr<void> lifetime() const { return lifetime_; }
 
+  static std::chrono::nanoseconds loop_cpu_time();
   // The sum over the threads of each kind. Requires: stop() has not been called.
   std::chrono::nanoseconds io_cpu_time() const;
   std::chrono::nanoseconds handshake_cpu_time() const;

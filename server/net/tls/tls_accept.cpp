@@ -39,6 +39,7 @@ class ThreadedHandshake : public std::enable_shared_from_this<ThreadedHandshake>
     const bool is_server = tls.is_server();
     if (is_server) tls.offer_protocols(options_.protocols);
     stream_.emplace(thread_.io(), std::move(arriving_));
+    if (stream_->tls() == nullptr) return fail("the kernel has no memory to watch the socket");
     arm_deadline();
     if (is_server) return look_at_first_byte();
     step();
@@ -82,7 +83,6 @@ class ThreadedHandshake : public std::enable_shared_from_this<ThreadedHandshake>
       stream_->stay_plain();
       return finish(stream_->detach());
     }
-    if (options_.is_urgent) return step();
     ++stage_;
     thread_.run_when_idle([self = shared_from_this()] { self->begin(); });
   }
@@ -97,6 +97,7 @@ class ThreadedHandshake : public std::enable_shared_from_this<ThreadedHandshake>
 
   void step() {
     if (!caller_) return;
+    options_.queue_token.reset();
     error_code error;
     stream_->shake_hands(error);
     if (must_wait(error))
@@ -107,6 +108,7 @@ class ThreadedHandshake : public std::enable_shared_from_this<ThreadedHandshake>
 
   void finish(Result<DetachedStream> result) {
     deadline_.cancel();
+    options_.queue_token.reset();
     asio::post(loop_, [caller = std::move(caller_), result = std::move(result)]() mutable {
       const StreamHandler done = std::exchange(caller->done, nullptr);
       if (done && !caller->threads_alive.expired()) done(std::move(result));
@@ -115,7 +117,7 @@ class ThreadedHandshake : public std::enable_shared_from_this<ThreadedHandshake>
 
   IoThread& thread_;
   asio::io_context& loop_;
-  const HandshakeOptions options_;
+  HandshakeOptions options_;
   std::shared_ptr<HandshakeCaller> caller_;  // null once the handshake has ended
   DetachedStream arriving_;
   std::optional<Stream> stream_;

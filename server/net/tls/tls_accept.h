@@ -36,8 +36,8 @@ struct HandshakeOptions {
   std::vector<std::string> protocols;
   // A client whose first byte is not TLS is accepted as a plain connection instead of being rejected.
   bool accepts_plain = false;
-  // The handshake does not queue behind others. For the few connections between servers.
-  bool is_urgent = false;
+  // Held until the thread begins the handshake. Its use_count() tells the caller how many are queued.
+  std::shared_ptr<void> queue_token;
 };
 
 // Refers to a handshake in progress. It must not be used after the IoThreads have stopped.

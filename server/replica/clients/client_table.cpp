@@ -1,5 +1,6 @@
 #include "server/replica/clients/client_table.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "protocol/base/check.h"
@@ -9,6 +10,12 @@ namespace paddock::replica {
 using Stage = ClientConnection::Stage;
 
 namespace {
+
+// The time until is_too_long(), but at least the margin between three tenths and one third of the timeout.
+int32_t output_valid_ms(int64_t backed_ms, int32_t timeout_ms) {
+  if (timeout_ms <= 0) return 0;
+  return static_cast<int32_t>(std::max<int64_t>(int64_t{timeout_ms} * 3 / 10 - backed_ms, timeout_ms / 30 + 1));
+}
 
 // A client gives a silent server up after two thirds of its timeout. What is told within three tenths leaves
 // it without a session before another leader can end that, though clocks differ by some percent.
@@ -144,8 +151,9 @@ std::vector<ClientOutput> ClientTable::take_outputs(int64_t backed_ms) {
       connection->output.clear();
     }
     connection->last_output_size = connection->output.size();
-    outputs.push_back(
-        {id, std::exchange(connection->output, {}), close, std::exchange(connection->event_bytes, 0)});
+    outputs.push_back({id, std::exchange(connection->output, {}), close,
+                       std::exchange(connection->event_bytes, 0),
+                       output_valid_ms(backed_ms, connection->timeout_ms)});
     connection->due = false;
     if (close) forget(id);
   }

@@ -1,0 +1,133 @@
+#include "server/net/wires/socket_wire.h"
+
+#include <sys/epoll.h>
+
+#include <algorithm>
+#include <boost/asio/error.hpp>
+#include <utility>
+
+#include "server/net/farewell.h"
+
+namespace paddock::net {
+namespace {
+
+constexpr size_t kWrittenBytesKept = 64 << 10;
+constexpr uint32_t kEndEvents = EPOLLRDHUP | EPOLLHUP | EPOLLERR;
+
+}  // namespace
+
+bool SocketWire::attach(DetachedStream stream) {
+  if (!poller_.add(stream.descriptor(), *this)) return false;
+  stream_ = std::move(stream);
+  // The kernel knows nothing of what OpenSSL has buffered.
+  may_have_input_ = stream_.tls() != nullptr;
+  hung_up_ = false;
+  called_again_ = false;
+  return true;
+}
+
+DetachedStream SocketWire::detach() {
+  poller_.remove(stream_.descriptor());
+  wants_input_ = false;
+  may_have_input_ = false;
+  return std::move(stream_);
+}
+
+void SocketWire::on_ready(uint32_t events) {
+  if (events == 0) called_again_ = false;
+  if ((events & kEndEvents) != 0) hung_up_ = true;
+  if ((events & (EPOLLIN | kEndEvents)) != 0) may_have_input_ = true;
+  // TLS may have to write before it can read, and the other way round.
+  const TlsSession* const tls = stream_.tls();
+  if (tls != nullptr && tls->read_awaits() == TlsSession::Awaits::output) may_have_input_ = true;
+  if (is_blocked() && ((events & (EPOLLOUT | kEndEvents)) != 0 || tls != nullptr)) flush();
+  if (may_have_input_ && std::exchange(wants_input_, false)) listener_.on_readable();
+}
+
+size_t SocketWire::read_some(std::span<char> space, Error& error) {
+  if (!may_have_input_) {
+    error = boost::asio::error::would_block;
+    return 0;
+  }
+  const size_t count = stream_.read_some(space, error);
+  if (error) {
+    may_have_input_ = error != boost::asio::error::would_block;
+  } else if (!hung_up_) {
+    const TlsSession* const tls = stream_.tls();
+    may_have_input_ =
+        tls != nullptr ? tls->read_awaits() == TlsSession::Awaits::nothing : count == space.size();
+  }
+  return count;
+}
+
+void SocketWire::want_input() {
+  if (!stream_.is_open()) return;
+  wants_input_ = true;
+  if (may_have_input_ && !std::exchange(called_again_, true)) poller_.call_again(stream_.descriptor());
+}
+
+bool SocketWire::has_input() {
+  if (!stream_.is_open() || !stream_.has_input()) return false;
+  may_have_input_ = true;
+  if (wants_input_) want_input();
+  return true;
+}
+
+bool SocketWire::write_now(std::string_view& bytes) {
+  Error error;
+  bytes.remove_prefix(stream_.write_some(bytes, error));
+  return !error || error == boost::asio::error::would_block;
+}
+
+bool SocketWire::write(std::string_view bytes) {
+  if (!is_blocked() && !write_now(bytes)) return false;
+  if (!bytes.empty()) output_ += bytes;
+  return true;
+}
+
+bool SocketWire::send(std::string&& bytes, int32_t) {
+  if (is_blocked()) return write(bytes);
+  std::string_view rest = bytes;
+  if (!write_now(rest)) return false;
+  if (rest.empty()) return true;
+  written_ = bytes.size() - rest.size();
+  output_ = std::move(bytes);
+  return true;
+}
+
+void SocketWire::flush() {
+  std::string_view rest = std::string_view(output_).substr(written_);
+  if (!write_now(rest)) return listener_.on_lost();
+  if (rest.size() == unsent()) return;
+  written_ = output_.size() - rest.size();
+  if (rest.empty()) {
+    drop_output();
+  } else if (written_ >= std::max(kWrittenBytesKept, output_.size() / 2)) {
+    // A client that is always a little behind would otherwise keep all that it has ever read.
+    output_.erase(0, std::exchange(written_, 0));
+  }
+  listener_.on_written();
+}
+
+void SocketWire::drop_output() {
+  std::string().swap(output_);
+  written_ = 0;
+}
+
+Wire::Parting SocketWire::part(bool whatever_comes) {
+  if (!stream_.is_open() || is_blocked() || (!whatever_comes && has_input())) return Parting::refused;
+  Farewell::to(Stream(poller_.io(), detach()));
+  return Parting::done;
+}
+
+void SocketWire::close(Ending ending) {
+  if (!stream_.is_open()) return;
+  poller_.forget(stream_.descriptor());
+  wants_input_ = false;
+  may_have_input_ = false;
+  drop_output();
+  if (ending == Ending::gently) stream_.close_gently();
+  stream_.close();
+}
+
+}  // namespace paddock::net

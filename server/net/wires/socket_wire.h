@@ -1,0 +1,64 @@
+// SocketWire: a Wire that reads and writes its socket directly. It runs on the event loop or an I/O thread.
+//
+// Invariants
+// 1. A request costs one system call to read and one to answer. A read that does not fill its buffer has
+//    emptied the socket, so no further read is tried until the Poller reports new input.
+// 2. Output that the socket takes at once is not copied, and an idle wire holds no buffer.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "server/net/detached_stream.h"
+#include "server/net/wires/poller.h"
+#include "server/net/wires/wire.h"
+
+namespace paddock::net {
+
+class SocketWire final : public Wire, private Poller::Target {
+ public:
+  // The wire is closed until attach(). `poller` must outlive the time for which it is open.
+  SocketWire(Poller& poller, WireListener& listener) : poller_(poller), listener_(listener) {}
+  ~SocketWire() { close(Ending::abruptly); }
+
+  // Returns false, and closes `stream`, if the poller cannot take it. Requires: the wire is closed.
+  [[nodiscard]] bool attach(DetachedStream stream);
+  // Leaves the wire closed. Requires: it is open, and unsent() is 0.
+  DetachedStream detach();
+  const DetachedStream& stream() const { return stream_; }
+  // Like want_input(), for a caller who has peeked at the socket and found it empty.
+  void await_new_input() {
+    may_have_input_ = false;
+    wants_input_ = true;
+  }
+  // Like send(), for bytes that belong to the caller.
+  [[nodiscard]] bool write(std::string_view bytes);
+
+  size_t read_some(std::span<char> space, Error& error) override;
+  void want_input() override;
+  bool has_input() override;
+  bool send(std::string&& bytes, int32_t valid_ms) override;
+  size_t unsent() const override { return output_.size() - written_; }
+  bool is_blocked() const override { return !output_.empty(); }
+  Parting part(bool whatever_comes) override;
+  void close(Ending ending) override;
+
+ private:
+  void on_ready(uint32_t events) override;
+  // Removes what the socket takes from `bytes`. Returns false if the connection is broken.
+  bool write_now(std::string_view& bytes);
+  void flush();
+  void drop_output();
+
+  Poller& poller_;
+  WireListener& listener_;
+  DetachedStream stream_;
+  bool wants_input_ = false;
+  bool may_have_input_ = false;  // false: the poller will report any input
+  bool hung_up_ = false;         // the end of the input is there, and is not reported again
+  bool called_again_ = false;
+  size_t written_ = 0;  // of output_
+  std::string output_;
+};
+
+}  // namespace paddock::net
