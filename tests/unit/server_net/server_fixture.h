@@ -12,6 +12,7 @@
 
 #include "loop.h"
 #include "protocol/jute/endian.h"
+#include "server/net/threads/io_threads.h"
 
 namespace paddock::net {
 
@@ -23,10 +24,10 @@ inline std::string framed(std::string_view body) {
 
 class ServerFixture : public Loop, public ClientHandler {
  public:
-  explicit ServerFixture(ClientServerOptions options = {}) {
+  explicit ServerFixture(ClientServerOptions options = {}, size_t io_threads = 0) : threads(io, io_threads) {
     options.address = options.address.empty() ? "127.0.0.1" : options.address;
     options.port = 0;
-    server.emplace(io, options, *this);
+    server.emplace(threads, options, *this);
     auto listening = server->listen();
     if (!listening) FAIL(listening.fault().message);
   }
@@ -77,6 +78,7 @@ class ServerFixture : public Loop, public ClientHandler {
       server->send(connection, std::move(bytes), false);
   }
 
+  IoThreads threads;
   std::optional<ClientServer> server;
   std::vector<std::string> frames;
   std::vector<std::string> words;

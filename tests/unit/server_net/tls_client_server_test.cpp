@@ -1,7 +1,10 @@
 #include <catch2/catch.hpp>
 #include <csignal>
+#include <future>
+#include <list>
 
 #include "server/net/clients/client_server.h"
+#include "server/net/tls/tls_accept.h"
 #include "server/net/tls/tls_session.h"
 #include "server_fixture.h"
 #include "tests/certs/certificates.h"
@@ -38,9 +41,12 @@ const Files& files() {
 // A client by hand: OpenSSL over a socket that does not block, driven by the fixture's loop.
 class TlsClient {
  public:
-  TlsClient(ServerFixture& fixture, uint16_t port, const Issued* own, int newest = TLS1_3_VERSION)
+  TlsClient(ServerFixture& fixture, uint16_t port, const Issued* own, int newest = TLS1_3_VERSION,
+            std::string_view alpn = {})
       : fixture_(fixture), context_(SSL_CTX_new(TLS_client_method())), socket_(fixture.io) {
     SSL_CTX_set_max_proto_version(context_.get(), newest);
+    SSL_CTX_set_alpn_protos(context_.get(), reinterpret_cast<const unsigned char*>(alpn.data()),
+                            static_cast<unsigned>(alpn.size()));
     if (own != nullptr) {
       SSL_CTX_use_certificate(context_.get(), own->certificate.get());
       SSL_CTX_use_PrivateKey(context_.get(), own->key.get());
@@ -51,6 +57,11 @@ class TlsClient {
     tls_.emplace(context_.get(), socket_.native_handle(), TlsSession::Side::client);
   }
 
+  // Sends the next flight of the handshake, if there is one.
+  void shake_hands() {
+    boost::system::error_code ignored;
+    tls_->shake_hands(ignored);
+  }
   void write(std::string_view bytes) {
     fixture_.write_pieces(bytes, [&](std::string_view rest, boost::system::error_code& error) {
       return tls_->write_some(rest, error);
@@ -83,23 +94,26 @@ class TlsClient {
 };
 
 struct TlsWorld {
-  explicit TlsWorld(PeerCertificate wanted = PeerCertificate::demanded, ClientServerOptions given = {}) {
+  explicit TlsWorld(PeerCertificate wanted = PeerCertificate::demanded, ClientServerOptions given = {},
+                    size_t io_threads = 0) {
     TlsOptions tls;
     tls.keys.location = directory.write("server.pem", files().authority.issue({{"CN", "server"}}).pem());
     tls.keys.password_file = directory.write("password", "of no use to PEM\n");
     tls.trusted.location = directory.write("trusted.pem", files().authority.pem());
     tls.peer_certificate = wanted;
     if (given.tls) tls.check_client_address = given.tls->check_client_address;
-    given.tls = tls;
+    given.tls = options = tls;
     given.secure_address = "127.0.0.1";
     given.secure_port = 0;
-    fixture.emplace(given);
+    given.io_threads_min_connections = 0;
+    fixture.emplace(given, io_threads);
   }
   TlsClient client(const Issued* own = &files().client, int newest = TLS1_3_VERSION) {
     return TlsClient(*fixture, fixture->server->secure_port(), own, newest);
   }
 
   TemporaryDirectory directory;
+  TlsOptions options;
   std::optional<ServerFixture> fixture;
 };
 
@@ -279,4 +293,69 @@ TEST_CASE("TLS: files that cannot be used are told once, and the certificates be
   TlsClient client = world.client();
   CHECK(client.say_hello() == kEcho);
   CHECK(client.server_name() == "server");
+}
+
+TEST_CASE("TLS: an I/O thread takes over the session with the bytes that it has buffered") {
+  TlsWorld world(PeerCertificate::demanded, {}, 3);
+  TlsClient client = world.client(&files().client, GENERATE(TLS1_2_VERSION, TLS1_3_VERSION));
+  const std::string stream = kEcho + framed(std::string(700'000, 'x')) + framed("last");
+  client.write(stream);
+  CHECK((client.read(stream.size()) == stream));
+  CHECK(world.fixture->server->thread_usage().connections == 1);
+}
+
+TEST_CASE("TLS: clients that wait for the handshake thread delay nobody, and run into no limit") {
+  ClientServerOptions options;
+  options.max_handshakes = 2;
+  TlsWorld world(PeerCertificate::demanded, options);
+  ServerFixture& fixture = *world.fixture;
+  TlsClient bystander = world.client();
+  REQUIRE(bystander.say_hello() == kEcho);
+
+  std::promise<void> stall;
+  boost::asio::post(fixture.threads.next_for_handshake().io(), [over = stall.get_future()] { over.wait(); });
+  std::list<TlsClient> crowd;
+  while (crowd.size() < 5) {
+    crowd.emplace_back(fixture, fixture.server->secure_port(), &files().client).shake_hands();
+    fixture.until([&] { return fixture.server->handshakes() == crowd.size(); });
+    CHECK(bystander.say_hello() == kEcho);
+  }
+  CHECK(fixture.server->counters().handshakes_completed == 1);
+  fixture.server->close(ConnectionId{2});
+  stall.set_value();
+  CHECK(crowd.front().say_hello().empty());
+  crowd.pop_front();
+  for (TlsClient& client : crowd) CHECK(client.say_hello() == kEcho);
+  CHECK(fixture.server->counters().handshakes_exceeded == 0);
+}
+
+TEST_CASE("accept_tls: the target thread gets the stream with the client's name and protocol") {
+  TlsWorld world(PeerCertificate::demanded, {}, GENERATE(0, 1));
+  ServerFixture& fixture = *world.fixture;
+  const auto contexts = std::make_shared<TlsContexts>(fixture.io, world.options, [](std::string_view) {});
+  REQUIRE(contexts->open());
+  Tcp::acceptor acceptor = fixture.listen();
+  const auto accept = [&](const Issued& own, std::string_view alpn) {
+    TlsClient client(fixture, acceptor.local_endpoint().port(), &own, TLS1_3_VERSION, alpn);
+    HandshakeOptions options;
+    options.protocols = {"h2", "http/1.1"};
+    const auto outcome = std::make_shared<std::promise<std::string>>();
+    std::future<std::string> text = outcome->get_future();
+    boost::asio::io_context& target = fixture.threads.next();
+    accept_tls(fixture.threads, contexts, fixture.accept(acceptor), options, target,
+               [outcome, &target](Result<AcceptedStream> accepted) {
+                 if (!target.get_executor().running_in_this_thread()) return outcome->set_value("wrong thread");
+                 if (!accepted) return outcome->set_value(accepted.fault().message);
+                 outcome->set_value(accepted->subject + ";" + accepted->common_name + ";" + accepted->protocol);
+               });
+    fixture.until([&] {
+      client.shake_hands();
+      return text.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+    });
+    return text.get();
+  };
+  CHECK(accept(files().client, "\x08http/1.1\x02h2") == "CN=bob,O=Clients;bob;h2");
+  CHECK(accept(files().client, "\x08http/1.1") == "CN=bob,O=Clients;bob;http/1.1");
+  CHECK(accept(files().client, "\x03ftp") == "CN=bob,O=Clients;bob;");
+  CHECK(accept(files().forged, "").starts_with("certificate verify failed"));
 }
