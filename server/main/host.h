@@ -62,6 +62,7 @@ class Host : public net::ClientHandler {
   void on_connect(ConnectionId connection, std::string_view address) override;
   void on_certificate(ConnectionId connection, const std::string& subject) override;
   void on_client_remark(std::string_view text) override;
+  void prefetch(ConnectionId connection) override { replica_.prefetch_client(connection); }
   bool has_room(int32_t length) override;
   bool on_frame(ConnectionId connection, std::string_view frame) override;
   void on_disconnect(ConnectionId connection) override;

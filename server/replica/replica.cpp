@@ -217,6 +217,10 @@ void Replica::client_disconnected(ConnectionId connection, Now now) {
   impl_->replica.clients.drop(connection);
 }
 
+void Replica::prefetch_client(ConnectionId connection) const {
+  impl_->replica.clients.prefetch(connection);
+}
+
 void Replica::client_worked(ConnectionId connection, int64_t spent_ns) {
   Observation& observation = impl_->replica.observation;
   if (!observation.wants_turn(spent_ns, impl_->replica.counters.received)) return;

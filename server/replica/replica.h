@@ -161,6 +161,8 @@ class Replica {
   // out through take_ready()).
   [[nodiscard]] bool client_frame(ConnectionId connection, std::string_view frame, Now now);
   void client_disconnected(ConnectionId connection, Now now);
+  // A frame of the connection is about to follow. It only warms the processor's cache.
+  void prefetch_client(ConnectionId connection) const;
   // All that was read of it at a time has kept the loop for so long.
   void client_worked(ConnectionId connection, int64_t spent_ns);
   // It has taken what it was sent only after so long.

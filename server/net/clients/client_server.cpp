@@ -10,6 +10,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "protocol/base/id_cache.h"
 #include "server/net/clients/address_pace.h"
 #include "server/net/clients/backlog_watch.h"
 #include "server/net/clients/client_remarks.h"
@@ -140,6 +141,7 @@ struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> 
   jute::FrameSplitter scratch_;
   ClientServerCounters counters_;
   std::unordered_map<ConnectionId, std::shared_ptr<Connection>> connections_;
+  IdCache<ConnectionId, Connection> recent_;
   struct Address {
     int32_t connections = 0;
     std::shared_ptr<WorkShare> share = std::make_shared<WorkShare>();
@@ -438,6 +440,7 @@ void ClientServer::Impl::left(std::shared_ptr<Connection> connection) {
   if (--count->second.connections == 0) per_address_.erase(count);
   lobby_.erase(connection->id());
   handshakes_.erase(connection->id());
+  recent_.erase(connection->id());
   connections_.erase(connection->id());
   left_.push_back(std::move(connection));
   schedule_batch();
@@ -489,11 +492,14 @@ uint16_t ClientServer::port() const {
 
 void ClientServer::send(ConnectionId connection, std::string bytes, bool close, size_t event_bytes,
                         int32_t valid_ms) {
-  const auto found = impl_->connections_.find(connection);
-  if (found == impl_->connections_.end()) return;
-  Connection& receiver = *found->second;
-  if (event_bytes > 0 && !receiver.may_owe(event_bytes)) return impl_->give_up(receiver);
-  receiver.send(std::move(bytes), close, valid_ms);
+  Connection* receiver = impl_->recent_.find(connection);
+  if (receiver == nullptr) {
+    const auto found = impl_->connections_.find(connection);
+    if (found == impl_->connections_.end()) return;
+    receiver = impl_->recent_.insert(connection, found->second.get(), impl_->connections_.size());
+  }
+  if (event_bytes > 0 && !receiver->may_owe(event_bytes)) return impl_->give_up(*receiver);
+  receiver->send(std::move(bytes), close, valid_ms);
 }
 
 void ClientServer::flush() {

@@ -71,6 +71,8 @@ class ClientHandler {
   virtual void on_connect(ConnectionId connection, std::string_view address) = 0;
   // It has proved by TLS that it is `subject`; before its first frame. Not called without a certificate.
   virtual void on_certificate(ConnectionId connection, const std::string& subject) = 0;
+  // The connection is about to be read: a chance to load its state into the processor's cache.
+  virtual void prefetch(ConnectionId) {}
   // A frame of more than `large_request` has begun, or is there. False: drop the connection.
   virtual bool has_room(int32_t length) = 0;
   // False: drop the connection; what was queued for it still goes out.

@@ -5,6 +5,7 @@
 #include <cstring>
 #include <utility>
 
+#include "protocol/base/id_cache.h"
 #include "protocol/jute/endian.h"
 #include "server/net/clients/frame_limit.h"
 #include "server/net/tls/subject_name.h"
@@ -107,6 +108,11 @@ void Connection::fail_handshake(std::string_view why) {
 
 void Connection::arm_read() {
   if (!parked_ && is_read()) wire_->want_input();
+}
+
+void Connection::prefetch() {
+  prefetch_object(this);
+  owner_.handler().prefetch(id_);
 }
 
 // A parked connection asks for this only in await_service().

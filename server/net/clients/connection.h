@@ -141,6 +141,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   };
 
   // --- WireListener
+  void prefetch() override;
   void on_readable() override;
   void on_written() override;
   void on_lost() override { lose(); }

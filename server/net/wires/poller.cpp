@@ -74,6 +74,9 @@ void Poller::run_round() {
   dispatching_ = true;
   for (const epoll_event& event : ready) __builtin_prefetch(target_of(event.data.fd));
   for (const epoll_event& event : ready) {
+    if (Target* const target = target_of(event.data.fd)) target->prefetch();
+  }
+  for (const epoll_event& event : ready) {
     if (Target* const target = target_of(event.data.fd)) target->on_ready(event.events);
   }
   for (const int descriptor : again) {

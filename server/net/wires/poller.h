@@ -20,6 +20,8 @@ class Poller : public std::enable_shared_from_this<Poller> {
  public:
   class Target {
    public:
+    // Precedes on_ready(). See WireListener::prefetch().
+    virtual void prefetch() = 0;
     // `events`: epoll's bits, or 0 after call_again(). They are hints: the number of a descriptor may have
     // been reused since the kernel reported them.
     virtual void on_ready(uint32_t events) = 0;

@@ -44,6 +44,7 @@ class SocketWire final : public Wire, private Poller::Target {
   void close(Ending ending) override;
 
  private:
+  void prefetch() override { listener_.prefetch(); }
   void on_ready(uint32_t events) override;
   // Removes what the socket takes from `bytes`. Returns false if the connection is broken.
   bool write_now(std::string_view& bytes);

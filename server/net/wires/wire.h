@@ -18,6 +18,9 @@ namespace paddock::net {
 
 class WireListener {
  public:
+  // Announces on_readable() a few connections ahead, so that the cache misses of a round overlap. It must
+  // change nothing.
+  virtual void prefetch() {}
   // Follows want_input(), once: read_some() may have bytes or an error to return.
   virtual void on_readable() = 0;
   // unsent() or is_blocked() may have changed.

@@ -5,6 +5,7 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
+#include "protocol/base/id_cache.h"
 #include "server/net/wires/wire_worker.h"
 
 namespace paddock::net {
@@ -99,7 +100,10 @@ void WireChannel::call_again(uint32_t slot) {
 }
 
 void WireChannel::deliver(const WireBatch& batch) {
-  for (const WireMessage& message : batch.messages) __builtin_prefetch(wires_[message.slot]);
+  for (const WireMessage& message : batch.messages) prefetch_object(wires_[message.slot]);
+  for (const WireMessage& message : batch.messages) {
+    if (const RelayWire* const wire = wires_[message.slot]) wire->listener_.prefetch();
+  }
   std::string_view rest = batch.bytes;
   for (const WireMessage& message : batch.messages) {
     const std::string_view bytes = rest.substr(0, message.kind == MessageKind::input ? message.count : 0);

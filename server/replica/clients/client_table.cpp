@@ -36,17 +36,17 @@ void ClientTable::add(ConnectionId id, std::string_view address, WallTime now) {
 }
 
 ClientConnection* ClientTable::find(ConnectionId id) {
-  if (last_found_ != nullptr && last_found_->id == id) return last_found_;
+  if (ClientConnection* const recent = recent_by_id_.find(id)) return recent;
   const auto found = by_id_.find(id);
   if (found == by_id_.end()) return nullptr;
-  return last_found_ = found->second.get();
+  return recent_by_id_.insert(id, found->second.get(), by_id_.size());
 }
 
 ClientConnection* ClientTable::serving(SessionId session) {
-  if (last_serving_ != nullptr && last_serving_->session == session) return last_serving_;
+  if (ClientConnection* const recent = recent_by_session_.find(session)) return recent;
   const auto found = by_session_.find(session);
   if (found == by_session_.end()) return nullptr;
-  return last_serving_ = found->second;
+  return recent_by_session_.insert(session, found->second, by_session_.size());
 }
 
 void ClientTable::bind(ClientConnection& connection, SessionId session) {
@@ -97,7 +97,7 @@ std::string& ClientTable::output(ClientConnection& connection) {
 void ClientTable::end(ClientConnection& connection) {
   if (connection.stage == Stage::closing) return;
   connection.stage = Stage::closing;
-  if (last_serving_ == &connection) last_serving_ = nullptr;
+  recent_by_session_.erase(connection.session);
   const auto bound = by_session_.find(connection.session);
   if (bound != by_session_.end() && bound->second == &connection) by_session_.erase(bound);
   watches_.drop_connection(connection.id);
@@ -130,7 +130,7 @@ void ClientTable::drop(ConnectionId id) {
 }
 
 void ClientTable::forget(ConnectionId id) {
-  if (last_found_ != nullptr && last_found_->id == id) last_found_ = nullptr;
+  recent_by_id_.erase(id);
   by_id_.erase(id);
 }
 

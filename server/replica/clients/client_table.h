@@ -8,6 +8,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "protocol/base/id_cache.h"
 #include "server/replica/clients/client_connection.h"
 #include "server/replica/replica.h"
 
@@ -22,6 +23,7 @@ class ClientTable {
   void add(ConnectionId id, std::string_view address, WallTime now);
   // Null once it is gone.
   ClientConnection* find(ConnectionId id);
+  void prefetch(ConnectionId id) const { prefetch_object(recent_by_id_.find(id)); }
   // Null if no connection that is not closing serves it.
   ClientConnection* serving(SessionId session);
   size_t served() const { return by_session_.size(); }
@@ -67,9 +69,8 @@ class ClientTable {
   LargeRequests& large_requests_;
   std::unordered_map<ConnectionId, std::unique_ptr<ClientConnection>> by_id_;
   std::unordered_map<SessionId, ClientConnection*> by_session_;
-  // A client that sends many requests at once is looked for again and again, in each of them.
-  ClientConnection* last_found_ = nullptr;
-  ClientConnection* last_serving_ = nullptr;
+  IdCache<ConnectionId, ClientConnection> recent_by_id_;
+  IdCache<SessionId, ClientConnection> recent_by_session_;
   std::vector<ConnectionId> due_;
   size_t held_ = 0;  // the first of them: they wait for this server to be backed
 };

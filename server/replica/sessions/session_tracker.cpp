@@ -10,8 +10,13 @@ Instant SessionTracker::deadline_of(Now now, int32_t timeout_ms) const {
 }
 
 SessionTracker::Tracked* SessionTracker::find_live(SessionId session) {
-  const auto found = sessions_.find(session);
-  return found == sessions_.end() || found->second.closing ? nullptr : &found->second;
+  Tracked* tracked = recent_.find(session);
+  if (tracked == nullptr) {
+    const auto found = sessions_.find(session);
+    if (found == sessions_.end()) return nullptr;
+    tracked = recent_.insert(session, &found->second, sessions_.size());
+  }
+  return tracked->closing ? nullptr : tracked;
 }
 
 void SessionTracker::unlink(Tracked& tracked) {
@@ -48,6 +53,7 @@ void SessionTracker::forget(SessionId session) {
   const auto found = sessions_.find(session);
   if (found == sessions_.end()) return;
   unlink(found->second);
+  recent_.erase(session);
   sessions_.erase(found);
 }
 
@@ -131,6 +137,7 @@ std::vector<SessionTracker::Bucket> SessionTracker::buckets() const {
 
 void SessionTracker::clear() {
   buckets_.clear();
+  recent_.clear();
   sessions_.clear();
 }
 

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "protocol/base/error_code.h"
+#include "protocol/base/id_cache.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/time.h"
 
@@ -88,6 +89,7 @@ class SessionTracker {
   int32_t tick_ms_;
   int64_t skipped_ms_ = 0;  // deadlines count without it
   std::unordered_map<SessionId, Tracked> sessions_;
+  IdCache<SessionId, Tracked> recent_;
   std::map<Instant, Tracked*> buckets_;  // heads; null: empty, until its deadline passes
 };
 
