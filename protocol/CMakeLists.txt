@@ -18,6 +18,7 @@ paddock_room(protocol/reports LINKS protocol/base protocol/membership nlohmann_j
 paddock_room(protocol/quorum LINKS protocol/base protocol/jute protocol/client)
 paddock_room(protocol/txn LINKS protocol/base protocol/jute protocol/client)
 paddock_room(protocol/etcd LINKS protocol/base nlohmann_json::nlohmann_json)
+paddock_room(protocol/etcd_snapshot LINKS protocol/base protocol/jute OpenSSL::Crypto)
 paddock_room(protocol/certs LINKS protocol/base protocol/jute OpenSSL::SSL OpenSSL::Crypto)
 paddock_room(protocol/sasl LINKS protocol/base OpenSSL::Crypto Boost::headers)
 paddock_room(protocol/errands PCH paddock_pch_asio LINKS protocol/base paddock_asio)
