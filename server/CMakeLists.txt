@@ -15,7 +15,8 @@ paddock_room(server/history LINKS protocol/base protocol/jute protocol/client pr
   server/store/env server/store/little_endian snappy)
 paddock_room(server/replica LINKS protocol/base protocol/jute protocol/client protocol/quorum protocol/sasl
   protocol/txn znode server/insight server/history server/zab server/store/contract)
-paddock_room(server/etcd LINKS protocol/base protocol/etcd znode server/replica/front_end OpenSSL::Crypto)
+paddock_room(server/etcd LINKS protocol/base protocol/etcd protocol/etcd_snapshot znode server/replica/front_end
+  OpenSSL::Crypto crypt)
 paddock_room(server/store LINKS protocol/base protocol/jute protocol/client protocol/quorum protocol/txn znode
   leveldb::leveldb ZLIB::ZLIB)
 # In a larger unit the compiler does not inline the hash, which then takes seven times as long.
@@ -53,7 +54,7 @@ set_source_files_properties("${CMAKE_CURRENT_BINARY_DIR}/version.cpp" PROPERTIES
 paddock_room(server/config/settings PCH paddock_pch_asio
   LINKS protocol/gssapi server/config server/http server/logging server/net server/replica server/store server/system)
 paddock_room(server/admin/service PCH paddock_pch_asio
-  LINKS client_four_letter server/admin server/config/settings server/console server/http server/logging server/replica server/store server/system)
+  LINKS client_four_letter server/admin server/config/settings server/console server/etcd server/http server/logging server/replica server/store server/system)
 paddock_large_units(server_admin_service)
 
 add_subdirectory(main)

@@ -1,9 +1,23 @@
 #include "server/etcd/extension.h"
 
+#include <utility>
+
+#include "server/etcd/auth/authentication.h"
+#include "server/etcd/concurrency/contenders.h"
+#include "server/etcd/concurrency/election_observers.h"
+#include "server/etcd/transfer/importer.h"
+
 namespace paddock::etcd {
 
-Extensions make_extensions(ExtensionHost& /*host*/) {
-  return {};
+Extensions make_extensions(ExtensionHost& host) {
+  std::unique_ptr<Authentication> authentication = make_authentication(host);
+  auto importer = std::make_unique<Importer>(host, *authentication);
+  Extensions extensions;
+  extensions.push_back(std::move(authentication));
+  extensions.push_back(make_contenders(host));
+  extensions.push_back(make_election_observers(host));
+  extensions.push_back(std::move(importer));
+  return extensions;
 }
 
 }  // namespace paddock::etcd

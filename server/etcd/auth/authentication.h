@@ -1,0 +1,30 @@
+// Authentication: the service Auth, and the permission checks of all other calls.
+//
+// Owner: Service.
+//
+// Invariants
+// 1. The leader checks each write against the users and roles that it has planned, so a change of rights is
+//    ordered with the writes. The receiving server checks reads against its applied state.
+// 2. No password leaves the receiving server. At most two are hashed at once, on other threads.
+#pragma once
+
+#include <memory>
+
+#include "server/etcd/extension.h"
+#include "znode/state.h"
+
+namespace paddock::etcd {
+
+class Authentication : public Extension {
+ public:
+  // On the leader this includes the planned ones. Requires: the store is ready.
+  virtual bool has_users_or_roles() const = 0;
+};
+
+std::unique_ptr<Authentication> make_authentication(ExtensionHost& host);
+
+// Reads it from the tree, so it also works while the service is not ready. A keyspace of a later version,
+// which this one cannot read, counts as protected.
+bool is_auth_enabled(const znode::State& state);
+
+}  // namespace paddock::etcd

@@ -1,0 +1,154 @@
+#!/usr/bin/python3
+"""Authentication on the etcd port, and the other ways in which a key could be disclosed.
+
+  etcd_auth.py SERVER --shell PADDOCK [--directory DIR] [test names]
+"""
+import sys
+import urllib.error
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import etcd_cases
+from harness.etcd_cases import SUPER, SUPER_PASSWORD, EtcdCase
+from harness.etcd_gateway import EtcdError, prefix_range
+
+DENIED = "etcdserver: permission denied"
+WORDS = ("cons", "dump", "wchc", "wchp", "stat", "mntr", "conf")
+PAGES = ("metrics", "commands/top", "commands/slow_requests", "commands/events", "commands/dump", "commands/snapshot")
+
+
+class Authentication(EtcdCase):
+    def with_token(self, number, client):
+        return self.cluster.gateway(number, token=client.token)
+
+    def admin(self, page, authorization="ip"):
+        url = f"http://127.0.0.1:{self.cluster[1].settings['admin.serverPort']}/{page}"
+        try:
+            with urllib.request.urlopen(urllib.request.Request(url, headers={"Authorization": authorization})) as response:
+                return response.status, response.read()
+        except urllib.error.HTTPError as error:
+            return error.code, error.read()
+
+    def test_every_server_accepts_a_token_also_after_a_pause_an_election_and_a_restart(self):
+        self.start(3)
+        leader = self.cluster.wait_leader()
+        lagging, other = self.cluster.others(leader)
+        self.cluster[lagging].pause()
+        first = self.cluster.gateway(other)
+        first.add_user("app", "password", "app/")
+        first.enable_auth("root password")
+        app = first.login("app", "password")
+        self.cluster[lagging].resume()
+        self.with_token(lagging, app).put("app/a", "1")
+        self.cluster.kill_leader()
+        self.cluster.start().wait_etcd()
+        for number in self.cluster.members:
+            self.assertEqual(self.with_token(number, app).get("app/a"), "1")
+            self.assert_refused(DENIED, self.with_token(number, app).put, "other")
+            self.assert_refused("user name is empty", self.cluster.gateway(number).put, "app/a")
+
+    def test_a_change_of_rights_or_of_the_password_applies_at_once_on_all_servers(self):
+        clients = self.start(3)
+        clients[0].add_user("app", "password")
+        root = clients[0].enable_auth("root password")
+        apps = [client.login("app", "password") for client in clients]
+        for app in apps:
+            root.call("auth/role/grant", {"name": "app", "perm": {"permType": "READWRITE", **prefix_range("app/")}})
+            app.put("app/a")
+            root.call("auth/role/revoke", {"role": "app", **prefix_range("app/")})
+            self.assert_refused(DENIED, app.get, "app/a")
+            self.assert_refused(DENIED, app.put, "app/a")
+        root.call("auth/user/changepw", {"name": "app", "password": "new"})
+        for app in apps:
+            self.assert_refused("invalid auth token", app.get, "app/a")
+        self.assert_refused("authentication failed", clients[1].login, "app", "password")
+        self.assertEqual(clients[1].login("app", "new").call("auth/user/get", {"name": "app"})["roles"], ["app"])
+
+    def test_concurrent_changes_of_one_role_are_all_kept(self):
+        clients = self.start(3)
+        clients[0].call("auth/role/add", {"name": "wide"})
+
+        def grant(number):
+            clients[number % 3].call("auth/role/grant", {"name": "wide", "perm": {"key": b"%02d" % number}})
+
+        with ThreadPoolExecutor(12) as pool:
+            list(pool.map(grant, range(36)))
+        self.assertEqual(len(clients[2].call("auth/role/get", {"role": "wide"})["perm"]), 36)
+        self.assertEqual(clients[1].call("auth/status")["authRevision"], "38")
+
+    def test_no_call_discloses_a_key_without_permission(self):
+        client, = self.start()
+        lease = client.grant(600)
+        client.put("secret/key", "hidden", lease=lease)
+        client.add_user("app", "password", "app/")
+        client.call("auth/role/grant", {"name": "app", "perm": {"permType": "WRITE", "key": b"secret/drop"}})
+        client.enable_auth("root password")
+        app, key = client.login("app", "password"), {"key": b"secret/key"}
+        for path, request in (
+            ("kv/range", {"key": b"app/", "range_end": b"\0", "count_only": True, "serializable": True}),
+            ("kv/txn", {"compare": [{"target": "VALUE", "value": b"hidden", **key}]}),
+            ("kv/txn", {"failure": [{"request_txn": {"success": [{"request_range": key}]}}]}),
+            ("kv/put", {"key": b"secret/drop", "prev_kv": True}),
+            ("kv/deleterange", {"key": b"secret/drop", "prev_kv": True}),
+            ("kv/put", {"key": b"app/a", "lease": lease}),
+            ("lease/timetolive", {"ID": lease, "keys": True}),
+            ("lease/revoke", {"ID": lease}),
+            ("lease/leases", {}),
+            ("kv/compaction", {"revision": 2}),
+            ("election/leader", {"name": b"secret"}),
+            ("lock/lock", {"name": b"secret"}),
+            ("auth/user/list", {}),
+            ("auth/user/get", {"name": "root"}),
+            ("auth/user/grant", {"user": "app", "role": "root"}),
+        ):
+            with self.subTest(path=path, request=request):
+                self.assert_refused(DENIED, app.call, path, request)
+                self.assert_refused("user name is empty", client.call, path, request)
+        with app.stream("watch", {"create_request": key | {"start_revision": 1}}) as watch:
+            self.assertIn(DENIED, watch.next()["cancel_reason"])
+        with app.stream("election/observe", {"name": b"secret"}) as observer:
+            self.assert_refused(DENIED, observer.next)
+
+    def test_operators_need_a_login_to_see_keys_once_authentication_is_enabled(self):
+        for extra in {}, {"skipACL": "yes", "paddock.admin.trustRootAcl": "true"}:
+            client, = self.start(settings=SUPER | extra | {"4lw.commands.whitelist": "*"}, name=f"with{len(extra)}")
+            for _ in range(20):
+                client.put("classified/key", "classified value")
+            self.assertIn(b"classified", self.admin("commands/top")[1])
+            self.assertIn(b"classified value", self.admin("commands/snapshot")[1])
+            client.enable_auth("root password").put("classified/later")
+            shown = {page: self.admin(page)[1].decode(errors="replace") for page in PAGES}
+            shown |= {word: self.cluster[1].words(word) for word in WORDS}
+            shown |= {"top": self.paddock("top"), "ls": self.paddock("ls", "-R", "/")}
+            self.assertEqual([name for name, text in shown.items() if "classified" in text], [])
+            self.assertEqual(self.admin("commands/snapshot")[0], 403)
+            self.assertIn("etcd's authentication is enabled", self.paddock("backup", self.directory / "backups", code=4))
+            self.assertIn(b"classified value", self.admin("commands/snapshot", f"digest super:{SUPER_PASSWORD}")[1])
+            self.cluster.kill()
+
+    def test_the_loop_serves_other_calls_while_passwords_are_hashed(self):
+        client, = self.start(settings={"paddock.etcd.bcryptCost": 20})
+        with ThreadPoolExecutor() as pool:
+            adding = pool.submit(client.call, "auth/user/add", {"name": "slow", "password": "password"})
+            for number in range(20):
+                client.put("key", str(number))
+            self.assertFalse(adding.done())
+            self.cluster.kill()
+            self.assertRaises((OSError, EtcdError), adding.result)
+
+    def test_the_audit_log_names_logins_and_changes_but_no_password(self):
+        log = self.directory / "audit.log"
+        client, = self.start(settings={"audit.enable": "true", "paddock.audit.file": log})
+        root = client.enable_auth("classified")
+        self.assert_refused("authentication failed", client.login, "root", "classified too")
+        root.call("auth/role/add", {"name": "last"})
+        self.wait_for("the audit log", lambda: 'role "last"' in log.read_text())
+        self.assertRegex(log.read_text(), 'operation=etcdAuthenticate\tznode=user "root"\tresult=failure')
+        self.assertRegex(log.read_text(), "user=etcd:root\t.*operation=etcdRoleAdd")
+        self.assertNotIn("classified", log.read_text())
+
+
+if __name__ == "__main__":
+    etcd_cases.main()
