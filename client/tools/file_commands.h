@@ -8,6 +8,7 @@ namespace paddock::client::tools {
 shell::Command log_command();
 shell::Command snapshot_command();
 shell::Command export_command();
+shell::Command etcd_command();
 shell::Command histories_command();
 shell::Command word_command();
 

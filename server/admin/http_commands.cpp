@@ -308,7 +308,15 @@ http::AnswerMaker HttpCommands::refuse_caller(std::string_view name, const http:
   if (!view_.permits(caller, Permission::operate)) return failed(name, "Not authorized", 403);
   const bool restores = name == "restore";
   if (name != "snapshot" && !restores) return nullptr;
-  if (view_.permits(caller, restores ? Permission::restore : Permission::see_everything)) return nullptr;
+  if (view_.permits(caller, restores ? Permission::restore : Permission::see_everything)) {
+    if (view_.permits(caller, Permission::bypass_etcd_auth)) return nullptr;
+    return failed(
+        name,
+        "Not authorized: etcd's authentication is enabled, and this command covers all of its keys. Log "
+        "in as ZooKeeper's super user (superDigest), or as a user that the ACL of / names with all "
+        "permissions",
+        403);
+  }
   return failed(
       name,
       fmt::format("Not authorized: the client port would not let you {} every node. Log in as the super "

@@ -36,6 +36,8 @@ enum class Permission : uint8_t {
   operate,         // change how the server serves: all permissions on "/"
   see_everything,  // a snapshot, and protected paths, user names and session ids in diagnostics
   restore,
+  bypass_etcd_auth,  // in addition, for a snapshot and a restore, which cover etcd's keys and users
+  import_etcd,
 };
 
 class ServerView {

@@ -285,9 +285,9 @@ zab::Engine& Replica::engine() {
   return impl_->replica.engine;
 }
 
-bool Replica::restore(std::unique_ptr<znode::State> snapshot, Zxid newest) {
+bool Replica::restore(std::unique_ptr<znode::State> snapshot, Zxid newest, ReservedRootData reserved_data) {
   if (impl_->restore.busy()) return false;
-  impl_->restore.begin(std::move(snapshot), newest);
+  impl_->restore.begin(std::move(snapshot), newest, reserved_data);
   return true;
 }
 bool Replica::wants_turn() const {

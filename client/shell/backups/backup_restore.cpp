@@ -28,6 +28,7 @@ RestoreForecast further_changes(const RestoreForecast& all, const RestoreForecas
   RestoreForecast further;
   for (const auto kind : {&RestoreForecast::created, &RestoreForecast::changed, &RestoreForecast::deleted})
     std::ranges::set_difference(all.*kind, known.*kind, std::back_inserter(further.*kind), tree_less);
+  further.replaces_etcd = all.replaces_etcd && !known.replaces_etcd;
   return further;
 }
 
@@ -217,6 +218,10 @@ class RestoreFromBackup {
     show_paths('-', changes.deleted);
     shell_.complain(fmt::format("{} to create, {} to change, {} to delete", changes.created.size(),
                                 changes.changed.size(), changes.deleted.size()));
+    if (!changes.replaces_etcd) return;
+    shell_.complain(then_.etcd_hash() == 0
+                        ? "The backup has no etcd keyspace, so all etcd keys, leases and users are deleted"
+                        : "etcd's keys, leases and users are replaced too, and its history is compacted");
   }
 
   void show_paths(char mark, const std::vector<std::string>& paths) {

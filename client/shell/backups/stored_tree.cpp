@@ -45,6 +45,8 @@ Status StoredTree::finish() const {
 
 Status StoredTree::acl(const quorum::SnapshotAcl& acl) {
   if (keeps_nodes_) acls_[acl.id] = hash_of(jute::encoded(acl.acl));
+  // As in znode/reserved.h. No client can set an ACL with this scheme.
+  if (acl.acl.size() == 1 && acl.acl.items.front().id.scheme == "paddock") reserved_acls_.insert(acl.id);
   return ok_status();
 }
 
@@ -52,6 +54,10 @@ Status StoredTree::node(const quorum::SnapshotNode& node) {
   ++count_;
   const std::string_view path = node.path.view();
   if (!keeps_nodes_ || path == "/zookeeper/config") return ok_status();
+  if (reserved_acls_.contains(node.acl_id)) {
+    etcd_hash_ += hash_of(fmt::format("{} {}", path, hash_of(node.data.view())));
+    return ok_status();
+  }
   Stat stat;
   stat.ephemeral_owner = node.stat.ephemeral_owner;
   if (is_ephemeral(stat)) return ok_status();
@@ -66,6 +72,7 @@ Status StoredTree::node(const quorum::SnapshotNode& node) {
 
 RestoreForecast forecast(const StoredTree& then, const StoredTree& now) {
   RestoreForecast told;
+  told.replaces_etcd = then.etcd_hash() != now.etcd_hash();
   for (const auto& [path, node] : then.by_path()) {
     const auto present = now.by_path().find(path);
     if (present == now.by_path().end()) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include "protocol/base/result.h"
@@ -33,6 +34,9 @@ class StoredTree : private quorum::SnapshotVisitor {
     friend bool operator==(const Node&, const Node&) = default;
   };
   const std::unordered_map<std::string, Node>& by_path() const { return by_path_; }
+  // A hash of the reserved subtree, which holds etcd's keyspace and is not part of by_path(). 0: there is
+  // none.
+  size_t etcd_hash() const { return etcd_hash_; }
 
  private:
   Status session(const quorum::SessionTimeout&) override { return ok_status(); }
@@ -46,6 +50,8 @@ class StoredTree : private quorum::SnapshotVisitor {
   uint64_t count_ = 0;
   std::unordered_map<int64_t, size_t> acls_;
   std::unordered_map<std::string, Node> by_path_;
+  std::unordered_set<int64_t> reserved_acls_;
+  size_t etcd_hash_ = 0;
 };
 
 // The changes that a restore of `then` makes to `now`; each sorted.
@@ -53,7 +59,8 @@ struct RestoreForecast {
   std::vector<std::string> created;
   std::vector<std::string> changed;
   std::vector<std::string> deleted;
-  bool is_empty() const { return created.empty() && changed.empty() && deleted.empty(); }
+  bool replaces_etcd = false;
+  bool is_empty() const { return created.empty() && changed.empty() && deleted.empty() && !replaces_etcd; }
 };
 RestoreForecast forecast(const StoredTree& then, const StoredTree& now);
 

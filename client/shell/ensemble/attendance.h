@@ -47,6 +47,8 @@ class Attendance {
   Outcome<std::string> inquire(std::string_view command, const std::string& parameters);
   // Complains of an error of ask(), and says which exit code that is.
   ExitCode refuse(ErrorCode err);
+  // The connection cannot be used again.
+  bool has_ended() const { return connection_.ended(); }
   const std::string& name() const { return connection_.servers(); }
 
  private:

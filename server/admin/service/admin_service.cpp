@@ -4,6 +4,7 @@
 
 #include "protocol/errands/errands.h"
 #include "server/admin/four_letter_words.h"
+#include "server/admin/service/etcd_import_requests.h"
 #include "server/admin/service/http_endpoints.h"
 #include "server/system/clock.h"
 #include "server/system/version.h"
@@ -25,8 +26,10 @@ struct AdminService::Impl {
   void execute(const replica::AdminRequest& request) {
     const auto reply = [this, ticket = request.ticket](const admin::Report& report) { send(ticket, report); };
     if (request.ticket.query != 0) return reply(admin::report_for_peer(server, request.parameters));
-    const auto target = admin::target_of(request.parameters);
     const admin::Caller caller = caller_of(request.who);
+    if (etcd_imports && request.command == etcd_snapshot::kImportCommand)
+      return etcd_imports->take(request, caller);
+    const auto target = admin::target_of(request.parameters);
     if (target && admin::needs_all_servers(request.command, *target))
       return ask_all_servers(queries, server, request.command, *target, caller, reply);
     reply(admin::report_for_operator(server, request.command, request.parameters, caller));
@@ -49,6 +52,7 @@ struct AdminService::Impl {
   SnapshotRestore restore{parts.io, parts.replica, parts.settings.clients.max_frame,
                           store_directories(parts.settings.store), parts.step};
   LocalServer server{parts, telemetry, restore.counters()};
+  std::optional<EtcdImportRequests> etcd_imports;
   admin::FourLetterWords words{parts.settings.four_letter_whitelist, parts.settings.read_only_mode,
                                std::string(zookeeper_version()), server};
   ConsoleSessions console_sessions{parts.io, parts.replica, parts.step};
@@ -68,6 +72,11 @@ void AdminService::start() {
   self.http.emplace(self.parts.io, settings,
                     HttpEndpoints::Backends{self.server, self.words.trace_mask(), self.snapshot, self.restore,
                                             self.console_sessions, self.queries});
+}
+
+void AdminService::accept_imports(const etcd::Service& service) {
+  Impl& self = *impl_;
+  self.etcd_imports.emplace(self.parts, self.server, service, store_directories(self.parts.settings.store));
 }
 
 void AdminService::tick(Now now) {

@@ -18,6 +18,10 @@
 
 namespace paddock {
 
+namespace etcd {
+class Service;
+}
+
 class AdminService {
  public:
   explicit AdminService(ServerParts parts);
@@ -27,6 +31,8 @@ class AdminService {
 
   // Opens the HTTP ports. A port that is taken is logged and tried again, and does not stop the start.
   void start();
+  // Serves `paddock etcd import`. `service` must outlive the last call of take().
+  void accept_imports(const etcd::Service& service);
   void tick(Now now);
   // ServerParts::settings has changed.
   void settings_changed();

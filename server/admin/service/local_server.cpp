@@ -6,6 +6,7 @@
 
 #include "protocol/base/host_port.h"
 #include "protocol/base/text.h"
+#include "server/etcd/auth/authentication.h"
 #include "server/logging/logger.h"
 #include "server/replica/clients/operator_rights.h"
 #include "server/system/clock.h"
@@ -24,6 +25,11 @@ znode::Identities identities_of(const admin::Caller& caller) {
   znode::Identities who;
   for (const auto& [scheme, id] : caller.identities) who.push_back({scheme, id});
   return who;
+}
+
+// The etcd service records no keys while authentication is enabled, but it did so before.
+void hide_etcd_key(std::string& path) {
+  if (znode::is_reserved_path(path)) path = znode::kReservedRoot;
 }
 
 void log_limit_change(const std::string& change, const std::string& address) {
@@ -132,15 +138,31 @@ size_t LocalServer::some_watches(size_t first, size_t paths, replica::WatchList&
 }
 
 insight::Samples LocalServer::load(int64_t window_ms) const {
-  return parts_.replica.load(window_ms, now());
+  insight::Samples samples = parts_.replica.load(window_ms, now());
+  if (etcd::is_auth_enabled(parts_.replica.state())) {
+    for (insight::Sample& sample : samples.items) hide_etcd_key(sample.path);
+  }
+  return samples;
 }
 
 std::vector<insight::SlowRequest> LocalServer::slow_requests() const {
-  return parts_.replica.slow_requests().latest();
+  std::vector<insight::SlowRequest> requests = parts_.replica.slow_requests().latest();
+  if (etcd::is_auth_enabled(parts_.replica.state())) {
+    for (insight::SlowRequest& request : requests) hide_etcd_key(request.path);
+  }
+  return requests;
 }
 
 std::vector<logging::Event> LocalServer::events() const {
-  return logging::recent_events();
+  std::vector<logging::Event> events = logging::recent_events();
+  if (!etcd::is_auth_enabled(parts_.replica.state())) return events;
+  for (logging::Event& event : events) {
+    for (logging::Field& field : event.fields) {
+      if (field.text().find(std::string(znode::kReservedRoot) + '/') != std::string::npos)
+        field.value = std::string(replica::kHiddenName);
+    }
+  }
+  return events;
 }
 
 std::vector<insight::LimitStatus> LocalServer::limits() const {
@@ -269,14 +291,24 @@ bool LocalServer::permits(const admin::Caller& caller, admin::Permission permiss
   const znode::State& state = parts_.replica.state();
   const znode::Identities who = identities_of(caller);
   if (permission == admin::Permission::operate) return replica::has_all_rights(state, who);
+  if (permission == admin::Permission::bypass_etcd_auth) {
+    if (!etcd::is_auth_enabled(state)) return true;
+    // skipACL makes everybody an administrator of the znodes, but not of etcd's keys.
+    const bool is_super = std::ranges::any_of(who, [](const auto& one) { return one.scheme == "super"; });
+    return is_super || (!state.options().skip_acl && replica::is_administrator(state, who));
+  }
   if (caller.is_local || parts_.settings.replica.access.trusts_root_acl) return true;
   const bool is_admitted = client_port_admits(caller);
   // With skipACL every caller passes the checks below, so only the client port's own conditions remain.
   if (state.options().skip_acl) return is_admitted;
   if (replica::is_administrator(state, who)) return true;
   // A restore also deletes nodes and replaces their ACLs.
-  const int32_t needed =
-      permission == admin::Permission::restore ? client::kPermAll & ~client::kPermRead : client::kPermRead;
+  const int32_t needed = permission == admin::Permission::see_everything
+                             ? client::kPermRead
+                             : client::kPermAll & ~client::kPermRead;
+  // An import needs an empty keyspace, so it can neither read nor destroy anything in the reserved subtree.
+  if (permission == admin::Permission::import_etcd)
+    return is_admitted && replica::may_access_every_ordinary_node(state, who, needed);
   return is_admitted && replica::may_access_every_node(state, who, needed);
 }
 

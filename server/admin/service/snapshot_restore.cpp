@@ -1,15 +1,18 @@
 #include "server/admin/service/snapshot_restore.h"
 
+#include <algorithm>
 #include <boost/asio/post.hpp>
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
+#include "server/etcd/transfer/restored_header.h"
 #include "server/logging/logger.h"
 #include "server/store/java/java_snapshot_intake.h"
 #include "server/system/clock.h"
 #include "server/system/process.h"
 #include "server/system/room_left.h"
+#include "znode/reserved.h"
 
 namespace paddock {
 namespace {
@@ -22,6 +25,25 @@ int64_t size_of(const znode::State& state) {
   return state.tree().data_bytes() + kNodeBytes * static_cast<int64_t>(state.tree().node_count());
 }
 
+// etcd's values may exceed jute.maxbuffer, because they never pass the client port. Other nodes must not.
+Status check_data_sizes(const znode::State& state, size_t max_buffer) {
+  const znode::Tree& tree = state.tree();
+  const znode::NodeIndex reserved = znode::find_reserved_root(tree, state.acls());
+  for (std::vector<znode::NodeIndex> pending = {znode::kRoot}; !pending.empty();) {
+    const znode::NodeIndex node = pending.back();
+    pending.pop_back();
+    if (tree.data(node).size() > max_buffer) {
+      return make_fault("the node {:.200} has data of {} bytes, the limit is {} (jute.maxbuffer)",
+                        tree.path(node), tree.data(node).size(), max_buffer);
+    }
+    if (tree.next_sibling(node) != znode::kNoNode && node != znode::kRoot)
+      pending.push_back(tree.next_sibling(node));
+    if (tree.first_child(node) != znode::kNoNode && node != reserved)
+      pending.push_back(tree.first_child(node));
+  }
+  return ok_status();
+}
+
 }  // namespace
 
 // On the HTTP server's thread until it is done.
@@ -30,18 +52,25 @@ class SnapshotRestore::Upload : public std::enable_shared_from_this<Upload> {
   using OnRead = std::function<void(std::shared_ptr<Upload>, Status)>;
 
   Upload(http::Chunks pieces, const znode::Options& options, int32_t max_buffer, OnRead on_read)
-      : pieces_(std::move(pieces)), on_read_(std::move(on_read)), intake_(options, max_buffer) {}
+      : pieces_(std::move(pieces)),
+        on_read_(std::move(on_read)),
+        max_buffer_(static_cast<size_t>(max_buffer)),
+        intake_(options, static_cast<int32_t>(std::max(max_buffer_, options.max_txn_bytes))) {}
 
   void read_on() {
     pieces_([self = shared_from_this()](const http::Chunk& piece) { self->take(piece); });
   }
   store::JavaSnapshotIntake& intake() { return intake_; }
+  std::unique_ptr<znode::State> take_state() { return std::move(state_); }
 
  private:
   void take(const http::Chunk& piece) {
     if (piece.broken) return end(make_fault("the snapshot did not come to its end"));
     if (Status fed = intake_.feed(piece.bytes, piece.last); !fed) return end(std::move(fed));
-    if (piece.last) return end(ok_status());
+    if (piece.last) {
+      state_ = intake_.take_state();
+      return end(check_data_sizes(*state_, max_buffer_));
+    }
     if (intake_.bytes() >= look_at_) {
       look_at_ = intake_.bytes() + kBytesBetweenLooks;
       if (memory_left() < kSpareBytes)
@@ -56,7 +85,9 @@ class SnapshotRestore::Upload : public std::enable_shared_from_this<Upload> {
 
   http::Chunks pieces_;
   OnRead on_read_;
+  const size_t max_buffer_;
   store::JavaSnapshotIntake intake_;
+  std::unique_ptr<znode::State> state_;
   uint64_t look_at_ = kBytesBetweenLooks;
 };
 
@@ -102,7 +133,7 @@ Status SnapshotRestore::find_own_files() const {
 void SnapshotRestore::take(std::shared_ptr<Upload> upload, const Status& read) {
   if (!read) return tell({read.fault(), std::move(upload)});
   store::JavaSnapshotIntake& intake = upload->intake();
-  std::unique_ptr<znode::State> wanted = intake.take_state();
+  std::unique_ptr<znode::State> wanted = upload->take_state();
   if (Status room = find_room(*wanted); !room)
     return tell({room.fault(), std::shared_ptr<const znode::State>(std::move(wanted))});
   if (intake.is_fuzzy()) {
@@ -113,7 +144,7 @@ void SnapshotRestore::take(std::shared_ptr<Upload> upload, const Status& read) {
   logging::info("restore_begins", {{"nodes", wanted->tree().node_count()},
                                    {"bytes", intake.bytes()},
                                    {"newest", logging::hex(intake.newest().value)}});
-  const bool begun = replica_.restore(std::move(wanted), intake.newest());
+  const bool begun = replica_.restore(std::move(wanted), intake.newest(), etcd::restored_header);
   PADDOCK_CHECK(begun, "the replica restores two snapshots at once");
   step_();
 }

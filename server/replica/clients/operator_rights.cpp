@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "znode/reserved.h"
+
 namespace paddock::replica {
 namespace {
 
@@ -39,7 +41,14 @@ bool is_administrator(const znode::State& state, const znode::Identities& who) {
 }
 
 bool may_access_every_node(const znode::State& state, const znode::Identities& who, int32_t permissions) {
+  return znode::find_reserved_root(state.tree(), state.acls()) == znode::kNoNode &&
+         may_access_every_ordinary_node(state, who, permissions);
+}
+
+bool may_access_every_ordinary_node(const znode::State& state, const znode::Identities& who,
+                                    int32_t permissions) {
   const znode::Tree& tree = state.tree();
+  const znode::NodeIndex reserved = znode::find_reserved_root(tree, state.acls());
   const znode::NodeIndex system = tree.find("/zookeeper");
   std::unordered_set<znode::AclId> granted = {znode::kOpenAcl};
   const auto grants = [&](znode::AclId acl) {
@@ -50,11 +59,13 @@ bool may_access_every_node(const znode::State& state, const znode::Identities& w
   // Most trees have only this list besides the open one.
   if (const znode::NodeIndex config = tree.find("/zookeeper/config"); config != znode::kNoNode)
     grants(tree.acl(config));
+  if (reserved != znode::kNoNode) granted.insert(tree.acl(reserved));
   // The walk can stop as soon as every list of the tree is known to grant the permissions.
   znode::NodeIndex node = znode::kRoot;
   while (node != znode::kNoNode && granted.size() <= state.acls().size()) {
-    if (node != system && !grants(tree.acl(node))) return false;
-    const znode::NodeIndex child = node == system ? znode::kNoNode : tree.first_child(node);
+    const bool is_skipped = node == system || node == reserved;
+    if (!is_skipped && !grants(tree.acl(node))) return false;
+    const znode::NodeIndex child = is_skipped ? znode::kNoNode : tree.first_child(node);
     node = child != znode::kNoNode ? child : after_subtree(tree, node);
   }
   return true;

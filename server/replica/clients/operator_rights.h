@@ -16,8 +16,12 @@ bool has_all_rights(const znode::State& state, const znode::Identities& who);
 // The super user, or a client that an entry other than `world` grants all permissions on "/".
 bool is_administrator(const znode::State& state, const znode::Identities& who);
 
-// The ACL of every node outside /zookeeper grants all of `permissions`. This may visit the whole tree.
+// The ACL of every node outside /zookeeper grants all of `permissions`. This may visit the whole tree. Nobody
+// may access the reserved subtree.
 bool may_access_every_node(const znode::State& state, const znode::Identities& who, int32_t permissions);
+// The same without the reserved subtree.
+bool may_access_every_ordinary_node(const znode::State& state, const znode::Identities& who,
+                                    int32_t permissions);
 
 // The client connects from 127.0.0.1 or ::1.
 bool is_on_this_machine(const znode::Identities& who);

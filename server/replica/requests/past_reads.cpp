@@ -76,7 +76,8 @@ bool PastReads::may_see_authors(ConnectionId connection, const znode::Identities
   const auto [entry, is_new] = sees_authors_.try_emplace({connection.value, who.size()});
   const znode::State& state = *replica_.state;
   if (is_new)
-    entry->second = is_administrator(state, who) || may_access_every_node(state, who, client::kPermRead);
+    entry->second =
+        is_administrator(state, who) || may_access_every_ordinary_node(state, who, client::kPermRead);
   return entry->second;
 }
 

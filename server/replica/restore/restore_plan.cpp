@@ -5,6 +5,7 @@
 
 #include "protocol/base/paths.h"
 #include "znode/quotas/quota.h"
+#include "znode/reserved.h"
 #include "znode/writes/txn_size.h"
 
 namespace paddock::replica {
@@ -32,17 +33,25 @@ int32_t reachable(int32_t cversion) {
 
 }  // namespace
 
-RestorePlan::RestorePlan(const znode::State& wanted, const znode::State& live)
+RestorePlan::RestorePlan(const znode::State& wanted, const znode::State& live,
+                         std::optional<std::string> reserved_data)
     : wanted_(wanted),
       live_(live),
       tree_(wanted.tree()),
       zookeeper_(tree_.find(kZookeeper)),
       quota_(tree_.find(znode::kQuotaRoot)),
       config_(tree_.find(znode::kConfigNode)),
+      reserved_data_(std::move(reserved_data)),
+      keeps_reserved_root_(reserved_data_ && znode::find_reserved_root(live.tree(), live.acls()) != kNoNode),
       compared_at_(live.last_applied()) {}
 
 bool RestorePlan::is_given(NodeIndex node) const {
-  return node == kRoot || node == zookeeper_ || node == quota_ || node == config_;
+  return node == kRoot || node == zookeeper_ || node == quota_ || node == config_ ||
+         (keeps_reserved_root_ && is_reserved_root(node));
+}
+
+bool RestorePlan::is_reserved_root(NodeIndex node) const {
+  return node != kRoot && tree_.parent(node) == kRoot && tree_.name(node) == znode::kReservedRoot.substr(1);
 }
 
 // TTL nodes are known by an owner that looks like a session's, and a snapshot may come from a server that has
@@ -154,6 +163,10 @@ size_t RestorePlan::live_nodes() const {
 
 std::vector<RestoreChange> RestorePlan::next(size_t changes, size_t bytes) {
   bytes_ = 0;
+  if (stage_ == Stage::preserving) {
+    preserve_reserved_root();
+    stage_ = Stage::removing;
+  }
   if (stage_ == Stage::removing) {
     remove_some(changes);
     if (changes_.empty()) stage_ = Stage::making;
@@ -162,10 +175,17 @@ std::vector<RestoreChange> RestorePlan::next(size_t changes, size_t bytes) {
   return std::exchange(changes_, {});
 }
 
+void RestorePlan::preserve_reserved_root() {
+  if (!keeps_reserved_root_) return;
+  const client::StatPersisted stat = live_.tree().persisted(live_.tree().find(znode::kReservedRoot));
+  add(OpCode::set_data, stat.mtime, txn::SetDataTxn{znode::kReservedRoot, *reserved_data_, stat.version});
+}
+
 // Quotas first, or each removal would be counted.
 void RestorePlan::remove_some(size_t changes) {
   for (const std::string_view parent : {znode::kQuotaRoot, kZookeeper, std::string_view("/")})
     remove_below(parent, changes);
+  if (keeps_reserved_root_) remove_below(znode::kReservedRoot, changes);
 }
 
 // Children before their parents: whoever follows Apache ZooKeeper removes one node at a time.
@@ -180,6 +200,7 @@ void RestorePlan::remove_below(std::string_view parent, size_t changes) {
   for (NodeIndex top = tree.first_child(above); top != kNoNode; top = tree.next_sibling(top)) {
     const std::string path = tree.path(top);
     if (path == kZookeeper || path == znode::kQuotaRoot || path == znode::kConfigNode) continue;
+    if (keeps_reserved_root_ && path == znode::kReservedRoot) continue;
     for (NodeIndex node = deepest(top);;) {
       if (changes_.size() >= changes) return;
       add(OpCode::remove, 0, txn::DeleteTxn{tree.path(node)});
@@ -208,15 +229,16 @@ void RestorePlan::make_some(size_t changes, size_t bytes) {
 
 void RestorePlan::make(NodeIndex node) {
   const std::string path = tree_.path(node);
+  if (keeps_reserved_root_ && is_reserved_root(node)) return;
   if (is_given(node) && live_.tree().find(path) != kNoNode) {
     adjust(node);
     return raise_cversion(node, path);
   }
   const client::StatPersisted stat = tree_.persisted(node);
-  const jute::Buffer data = tree_.data(node);
+  const jute::Buffer data = reserved_data_ && is_reserved_root(node) ? *reserved_data_ : tree_.data(node);
   const bool fits_one_txn = fits(path.size() + data.size() + wanted_.acls().encoded(tree_.acl(node)).size());
   const bool was_set = stat.version != 0 || stat.mtime != stat.ctime || !fits_one_txn;
-  const jute::Buffer first_data = was_set ? jute::Buffer("") : data;
+  const jute::Buffer first_data = was_set && !is_reserved_root(node) ? jute::Buffer("") : data;
   const znode::AclView& acl = wanted_.acls().list(tree_.acl(node));
   // The last child brings its parent's number along; 0 leaves it.
   const int32_t parents = is_last_made(node) ? reachable(tree_.persisted(tree_.parent(node)).cversion) : 0;

@@ -3,10 +3,15 @@
 // All is as in the wanted tree but for zxids: data, ACLs, versions, times, kinds, and the numbers that
 // sequential names go on with. Left out are ephemerals, which belong to sessions, and /zookeeper/config,
 // which says who the servers are now.
+//
+// The root of the reserved subtree holds a front end's counters, which must never go back. So the caller can
+// give it other data than the wanted tree has. The plan then writes that data first and never deletes the
+// node, so that the counters also survive an interrupted restore.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,7 +31,8 @@ struct RestoreChange {
 class RestorePlan {
  public:
   // Both must outlive the plan; `wanted` stays as it is.
-  RestorePlan(const znode::State& wanted, const znode::State& live);
+  RestorePlan(const znode::State& wanted, const znode::State& live,
+              std::optional<std::string> reserved_data = std::nullopt);
 
   // Looks at up to `nodes` more of the wanted ones. `same`: they are all there, and no others. A live tree
   // that changes meanwhile is looked at again, and is different if it goes on changing.
@@ -44,10 +50,11 @@ class RestorePlan {
 
  private:
   using NodeIndex = znode::NodeIndex;
-  enum class Stage { removing, making, making_quotas, done };
+  enum class Stage { preserving, removing, making, making_quotas, done };
 
   // Both trees have it from the beginning, so it is changed, not made. Also the root.
   bool is_given(NodeIndex node) const;
+  bool is_reserved_root(NodeIndex node) const;
   bool lasts(NodeIndex node) const;
   // A create makes it.
   bool is_made(NodeIndex node) const { return lasts(node) && !is_given(node); }
@@ -60,6 +67,7 @@ class RestorePlan {
   bool is_same(NodeIndex node) const;
   size_t live_nodes() const;
 
+  void preserve_reserved_root();
   void remove_some(size_t changes);
   void remove_below(std::string_view parent, size_t changes);
   void make_some(size_t changes, size_t bytes);
@@ -74,6 +82,8 @@ class RestorePlan {
   const NodeIndex zookeeper_;
   const NodeIndex quota_;
   const NodeIndex config_;
+  const std::optional<std::string> reserved_data_;
+  const bool keeps_reserved_root_;
 
   // Size check
   NodeIndex checked_ = znode::kRoot;
@@ -84,7 +94,7 @@ class RestorePlan {
   Zxid compared_at_;
   int repeats_ = 0;
   // Changes
-  Stage stage_ = Stage::removing;
+  Stage stage_ = Stage::preserving;
   NodeIndex at_ = znode::kRoot;
   std::vector<RestoreChange> changes_;
   size_t bytes_ = 0;

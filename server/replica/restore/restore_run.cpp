@@ -27,10 +27,11 @@ RestoreRun::RestoreRun(ReplicaState& replica, Random random) : replica_(replica)
   replica_.restore.asked = replica_.restore.answered = static_cast<int32_t>(random.next() >> 34);
 }
 
-void RestoreRun::begin(std::unique_ptr<znode::State> wanted, Zxid newest) {
+void RestoreRun::begin(std::unique_ptr<znode::State> wanted, Zxid newest, ReservedRootData reserved_data) {
   PADDOCK_CHECK(!busy(), "a restore begins while another one is under way");
   wanted_ = std::move(wanted);
   newest_ = newest;
+  reserved_data_ = reserved_data;
   stage_ = Stage::waiting;
   left_in_ = Stage::idle;
   unserved_since_.reset();
@@ -83,7 +84,8 @@ void RestoreRun::go_on() {
     case Stage::comparing:
       return compare();
     case Stage::beginning:
-      plan_.emplace(*wanted_, *replica_.state);
+      plan_.emplace(*wanted_, *replica_.state,
+                    reserved_data_ != nullptr ? reserved_data_(*wanted_, *replica_.state) : std::nullopt);
       stage_ = Stage::changing;
       return change();
     case Stage::changing:

@@ -7,6 +7,7 @@
 #include "protocol/base/random.h"
 #include "protocol/jute/codec.h"
 #include "znode/quotas/quota.h"
+#include "znode/reserved.h"
 
 namespace paddock::replica {
 namespace {
@@ -130,6 +131,37 @@ TEST_CASE("any tree becomes any other one, but for ephemerals and zxids") {
     // Whoever is restored from what was restored changes nothing.
     CHECK(verdict_on(live.state(), live.state()) == RestorePlan::Verdict::same);
   }
+}
+
+TEST_CASE("the reserved root gets its new data first, and is never deleted") {
+  const bool is_wanted = GENERATE(true, false);
+  const bool is_live = GENERATE(true, false);
+  const auto reserve = [](Grove& grove, const std::string& child) {
+    for (const std::string& path : {std::string(znode::kReservedRoot), "/paddock-etcd/" + child})
+      grove.apply(OpCode::create, 5, txn::CreateTxn{path, "old", znode::reserved_acl(), false, -1});
+  };
+  Grove wanted(1);
+  Grove live(2, 2);
+  wanted.grow(20);
+  live.grow(20);
+  if (is_wanted) reserve(wanted, "saved");
+  if (is_live) reserve(live, "later");
+
+  const znode::Tree& tree = live.state().tree();
+  const auto root_data = [&] {
+    const znode::NodeIndex root = znode::find_reserved_root(tree, live.state().acls());
+    return root == znode::kNoNode ? "missing" : tree.data(root).str();
+  };
+  RestorePlan plan(wanted.state(), live.state(), "raised");
+  for (auto some = plan.next(3, 1000); !some.empty(); some = plan.next(3, 1000)) {
+    for (const RestoreChange& change : some) {
+      live.apply(change.type, change.time_ms, change.record, 77);
+      if (is_live || root_data() != "missing") REQUIRE(root_data() == "raised");
+    }
+  }
+  CHECK(root_data() == (is_wanted || is_live ? "raised" : "missing"));
+  CHECK((tree.find("/paddock-etcd/saved") != znode::kNoNode) == is_wanted);
+  CHECK(tree.find("/paddock-etcd/later") == znode::kNoNode);
 }
 
 TEST_CASE("each difference that a client can see is one") {

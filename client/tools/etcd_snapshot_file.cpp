@@ -1,0 +1,175 @@
+#include "client/tools/etcd_snapshot_file.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <unordered_map>
+#include <unordered_set>
+
+#include "client/shell/input/interrupt.h"
+#include "client/shell/output/progress.h"
+#include "protocol/etcd_snapshot/records.h"
+
+namespace paddock::client::tools {
+namespace {
+
+bool is_key_change(const etcd_snapshot::Record& record) {
+  return record.kind == etcd_snapshot::Record::put || record.kind == etcd_snapshot::Record::deletion;
+}
+
+int64_t modification_ns(const struct stat& status) {
+  return int64_t{status.st_mtim.tv_sec} * 1'000'000'000 + status.st_mtim.tv_nsec;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<EtcdSnapshotFile>> EtcdSnapshotFile::open(const std::string& path,
+                                                                 etcd_snapshot::Checksum checksum) {
+  // O_NONBLOCK: opening a named pipe would wait for a writer.
+  const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (descriptor < 0) return make_fault("Cannot open {}: {}", path, std::strerror(errno));
+  std::unique_ptr<EtcdSnapshotFile> file(new EtcdSnapshotFile(path, descriptor));
+  if (const Status verified = file->verify(checksum); !verified) return file->unusable(verified.fault());
+  return file;
+}
+
+EtcdSnapshotFile::~EtcdSnapshotFile() {
+  ::close(descriptor_);
+}
+
+Status EtcdSnapshotFile::scan(const etcd_snapshot::RecordVisitor& visit) const {
+  const auto scanned = scan_kept(visit);
+  if (const Status same = expect_unmodified(); !same) return unusable(same.fault());
+  return scanned ? ok_status() : unusable(scanned.fault());
+}
+
+Status EtcdSnapshotFile::verify(etcd_snapshot::Checksum checksum) {
+  struct stat status {};
+  if (::fstat(descriptor_, &status) != 0) return Fault{std::strerror(errno)};
+  if (S_ISDIR(status.st_mode))
+    return make_fault("it is a directory; give the file that `etcdctl snapshot save` wrote");
+  if (!S_ISREG(status.st_mode))
+    return make_fault("it is not a regular file; a snapshot is read twice, so save it to a file first");
+  modified_ns_ = modification_ns(status);
+  const auto size = etcd_snapshot::verify_snapshot(reader(), static_cast<uint64_t>(status.st_size), checksum);
+  if (!size) return size.fault();
+  database_size_ = *size;
+  Status summarized = summarize();
+  if (summarized && summary_.cutoff > 0) summarized = find_survivors();
+  const Status same = expect_unmodified();
+  return same ? summarized : same;
+}
+
+Status EtcdSnapshotFile::summarize() {
+  using etcd_snapshot::Record;
+  std::unordered_set<std::string> keys;
+  shell::Progress progress("records verified", 0);
+  summary_ = {};
+  const auto info = scan_kept([&](const Record& record) {
+    std::string_view key;
+    if (is_key_change(record)) {
+      if (record.sub >= etcd_snapshot::kMaxImportedChanges) summary_.cutoff = record.revision;
+      key = etcd_snapshot::decode_version(record.bytes.view())->key;
+      ++summary_.changes;
+    }
+    if (record.kind == Record::put) keys.emplace(key);
+    if (record.kind == Record::deletion) keys.erase(std::string(key));
+    if (record.kind == Record::lease) ++summary_.leases;
+    if (record.kind == Record::user) ++summary_.users;
+    if (record.kind == Record::role) ++summary_.roles;
+    if (const auto bytes = static_cast<int64_t>(record.bytes.size()); bytes > summary_.largest_bytes) {
+      summary_.largest_bytes = bytes;
+      summary_.largest_key = key;
+    }
+    progress.add(1);
+    return ok_status();
+  });
+  if (!info) return info.fault();
+  summary_.info = *info;
+  summary_.keys = static_cast<int64_t>(keys.size());
+  return ok_status();
+}
+
+Status EtcdSnapshotFile::find_survivors() {
+  const int64_t cutoff = summary_.cutoff;
+  std::unordered_map<std::string, std::pair<int64_t, int64_t>> live;
+  const auto scanned =
+      etcd_snapshot::scan_snapshot(reader(), database_size_, [&](const etcd_snapshot::Record& record) {
+        if (!is_key_change(record) || record.revision > cutoff) return ok_status();
+        const std::string key(etcd_snapshot::decode_version(record.bytes.view())->key);
+        live[key] = {record.revision, record.sub};
+        if (record.kind == etcd_snapshot::Record::deletion) live.erase(key);
+        return ok_status();
+      });
+  if (!scanned) return scanned.fault();
+  for (const auto& [key, position] : live) survivors_.insert(position);
+  cutoff_ = cutoff;
+  if (Status summarized = summarize(); !summarized) return summarized;
+  if (summary_.cutoff > 0) {
+    return make_fault("its revision {} writes more than {} keys, which Paddock cannot store", summary_.cutoff,
+                      etcd_snapshot::kMaxImportedChanges);
+  }
+  summary_.cutoff = cutoff;
+  return ok_status();
+}
+
+Result<etcd_snapshot::SnapshotInfo> EtcdSnapshotFile::scan_kept(
+    const etcd_snapshot::RecordVisitor& visit) const {
+  etcd_snapshot::Manifest kept;
+  int64_t revision = 0;
+  int64_t next_sub = 0;
+  auto info = etcd_snapshot::scan_snapshot(reader(), database_size_, [&](etcd_snapshot::Record record) {
+    if (is_key_change(record)) {
+      if (record.revision <= cutoff_ && !survivors_.contains({record.revision, record.sub}))
+        return ok_status();
+      if (std::exchange(revision, record.revision) != record.revision) next_sub = 0;
+      record.sub = next_sub++;
+    }
+    ++kept.records;
+    kept.bytes += static_cast<int64_t>(record.bytes.size());
+    return visit(record);
+  });
+  if (!info || cutoff_ == 0) return info;
+  // A watcher may start at the compaction revision, and the events of the cutoff itself are incomplete.
+  etcd_snapshot::Manifest& manifest = info->manifest;
+  manifest.compacted = std::max(manifest.compacted, cutoff_ + 1);
+  manifest.revision = std::max(manifest.revision, manifest.compacted);
+  manifest.records = kept.records;
+  manifest.bytes = kept.bytes;
+  return info;
+}
+
+Result<std::string> EtcdSnapshotFile::read(uint64_t offset, size_t size) const {
+  if (shell::interrupt::requested()) return make_fault("reading was interrupted");
+  std::string bytes(size, '\0');
+  for (size_t done = 0; done < size;) {
+    const ssize_t count =
+        ::pread(descriptor_, bytes.data() + done, size - done, static_cast<off_t>(offset + done));
+    if (count < 0 && errno == EINTR) continue;
+    if (count < 0)
+      return make_fault("it cannot be read at offset {}: {}", offset + done, std::strerror(errno));
+    if (count == 0) return make_fault("it was truncated while it was being read");
+    done += static_cast<size_t>(count);
+  }
+  return bytes;
+}
+
+etcd_snapshot::ReadAt EtcdSnapshotFile::reader() const {
+  return [this](uint64_t offset, size_t size) { return read(offset, size); };
+}
+
+Status EtcdSnapshotFile::expect_unmodified() const {
+  struct stat status {};
+  if (::fstat(descriptor_, &status) == 0 && modification_ns(status) == modified_ns_) return ok_status();
+  return make_fault("it was modified while it was being read");
+}
+
+Fault EtcdSnapshotFile::unusable(const Fault& cause) const {
+  return make_fault("Cannot import {}: {}", path_, cause.message);
+}
+
+}  // namespace paddock::client::tools

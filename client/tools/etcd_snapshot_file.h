@@ -1,0 +1,64 @@
+// EtcdSnapshotFile: a file from `etcdctl snapshot save` that has been verified completely.
+//
+// Threads: one. Every fault names the file. Ctrl-C ends a function with a fault.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "protocol/base/result.h"
+#include "protocol/etcd_snapshot/snapshot_reader.h"
+
+namespace paddock::client::tools {
+
+class EtcdSnapshotFile {
+ public:
+  struct Summary {
+    etcd_snapshot::SnapshotInfo info;
+    int64_t keys = 0;     // at the newest revision
+    int64_t changes = 0;  // puts and deletions that are not compacted
+    int64_t leases = 0;
+    int64_t users = 0;
+    int64_t roles = 0;
+    int64_t largest_bytes = 0;  // of a record
+    // The last revision with more changes than a server accepts, or 0. The history up to it is left out.
+    int64_t cutoff = 0;
+    std::string largest_key = {};  // empty if that record is not a change
+  };
+
+  static Result<std::unique_ptr<EtcdSnapshotFile>> open(const std::string& path,
+                                                        etcd_snapshot::Checksum checksum);
+  ~EtcdSnapshotFile();
+  EtcdSnapshotFile(const EtcdSnapshotFile&) = delete;
+  EtcdSnapshotFile& operator=(const EtcdSnapshotFile&) = delete;
+
+  const Summary& summary() const { return summary_; }
+  // Reads the records again. Fails at the end if the file has been modified since it was opened.
+  Status scan(const etcd_snapshot::RecordVisitor& visit) const;
+
+ private:
+  EtcdSnapshotFile(std::string path, int descriptor) : path_(std::move(path)), descriptor_(descriptor) {}
+
+  Status verify(etcd_snapshot::Checksum checksum);
+  Status summarize();
+  Status find_survivors();
+  // Visits the records to import.
+  Result<etcd_snapshot::SnapshotInfo> scan_kept(const etcd_snapshot::RecordVisitor& visit) const;
+  Result<std::string> read(uint64_t offset, size_t size) const;
+  etcd_snapshot::ReadAt reader() const;
+  Status expect_unmodified() const;
+  Fault unusable(const Fault& cause) const;
+
+  const std::string path_;
+  const int descriptor_;
+  int64_t modified_ns_ = 0;
+  uint64_t database_size_ = 0;
+  Summary summary_;
+  int64_t cutoff_ = 0;
+  std::set<std::pair<int64_t, int64_t>> survivors_;  // revision and position of the puts that are live there
+};
+
+}  // namespace paddock::client::tools

@@ -1,0 +1,112 @@
+#include "server/admin/service/etcd_import_requests.h"
+
+#include <algorithm>
+#include <boost/asio/post.hpp>
+#include <utility>
+
+#include "protocol/jute/codec.h"
+#include "server/etcd/transfer/importer.h"
+#include "server/logging/logger.h"
+#include "server/system/clock.h"
+#include "server/system/room_left.h"
+
+namespace paddock {
+namespace {
+
+using etcd_snapshot::ImportReply;
+using etcd_snapshot::ImportRequest;
+
+etcd::Importer& importer_of(const etcd::Service& service) {
+  etcd::Importer* importer = nullptr;
+  for (const auto& extension : service.extensions()) {
+    if (importer == nullptr) importer = dynamic_cast<etcd::Importer*>(extension.get());
+  }
+  PADDOCK_CHECK(importer != nullptr, "the etcd service has no importer");
+  return *importer;
+}
+
+}  // namespace
+
+void EtcdImportRequests::take(const replica::AdminRequest& request, const admin::Caller& caller) {
+  if (!server_.permits(caller, admin::Permission::import_etcd)) {
+    return reply(
+        request.ticket,
+        {ImportReply::denied,
+         "Not authorized: the client port would not let you change every node. Log in with --digest as "
+         "the super user or as a user with all permissions on /, or run the command on the server's own "
+         "machine"});
+  }
+  const auto fragment = jute::decoded<etcd_snapshot::ImportFragment>(request.parameters);
+  if (!fragment) return reply(request.ticket, {ImportReply::refused, "The request is malformed"});
+  if (fragment->offset == 0 && fragment->is_last)
+    return execute(request.ticket, fragment->bytes.view(), caller);
+  if (fragment->offset == 0) {
+    sender_ = request.ticket.connection;
+    fragments_.clear();
+  }
+  if (sender_ != request.ticket.connection || fragment->offset != static_cast<int64_t>(fragments_.size()))
+    return reply(request.ticket, {ImportReply::interrupted, "The connection has changed"});
+  if (fragments_.size() + fragment->bytes.size() > parts_.settings.znode.max_txn_bytes)
+    return reply(request.ticket, {ImportReply::refused, "The request exceeds jute.maxbuffer"});
+  fragments_ += fragment->bytes.view();
+  if (!fragment->is_last) return reply(request.ticket, {});
+  execute(request.ticket, std::exchange(fragments_, {}), caller);
+}
+
+void EtcdImportRequests::execute(const replica::AdminTicket& ticket, std::string_view bytes,
+                                 const admin::Caller& caller) {
+  const auto request = jute::decoded<ImportRequest>(bytes);
+  if (!request) return reply(ticket, {ImportReply::refused, "The request is malformed"});
+  const int32_t step = request->step;
+  if (step == ImportRequest::begin) {
+    logging::info("etcd_import_begins", {{"address", logging::word(caller.address)},
+                                         {"user", caller.user.empty() ? "anonymous" : caller.user},
+                                         {"records", request->manifest.records},
+                                         {"bytes", request->manifest.bytes}});
+  }
+  importer_of(service_).execute(
+      *request, [this, ticket, step, manifest = request->manifest](ImportReply result) {
+        const bool is_done = result.outcome == ImportReply::ok;
+        if (is_done && step == ImportRequest::commit)
+          logging::info("etcd_imported", {{"records", manifest.records}});
+        const Status space = is_done && step == ImportRequest::status ? find_space(manifest) : ok_status();
+        if (!space) {
+          result.outcome = ImportReply::refused;
+          result.message = space.fault().message;
+        }
+        reply(ticket, result);
+      });
+  boost::asio::post(parts_.io, parts_.step);
+}
+
+// Each record is stored in the log and in the checkpoint.
+Status EtcdImportRequests::find_space(const etcd_snapshot::Manifest& manifest) const {
+  constexpr int64_t kSpare = 64 << 20;
+  constexpr int64_t kMost = int64_t{1} << 48;
+  const int64_t size = std::clamp<int64_t>(manifest.bytes, 0, kMost) +
+                       std::clamp<int64_t>(manifest.records, 0, kMost) * etcd::Index::kVersionOverhead;
+  if (const int64_t left = memory_left(); left < size + kSpare) {
+    return make_fault("The import needs {} MiB of memory on each server, and this one has {} MiB left",
+                      (size + kSpare) >> 20, left >> 20);
+  }
+  for (const std::string& directory : directories_) {
+    if (const int64_t left = disk_left(directory); left < 2 * size + kSpare) {
+      return make_fault("The import needs up to {} MiB in {}, and {} MiB are free", (2 * size + kSpare) >> 20,
+                        directory, left >> 20);
+    }
+  }
+  return ok_status();
+}
+
+// The replica is in the middle of a batch when the etcd service completes a request.
+void EtcdImportRequests::reply(const replica::AdminTicket& ticket, ImportReply reply) {
+  constexpr int64_t kEnvelopeBytes = 256;
+  constexpr int64_t kLargestFragment = 512 << 10;
+  reply.max_fragment_bytes = std::min(parts_.settings.clients.max_frame - kEnvelopeBytes, kLargestFragment);
+  boost::asio::post(parts_.io, [this, ticket, body = jute::encoded(reply)] {
+    parts_.replica.admin_reply({ticket, ServerId{parts_.settings.server_id}, body}, now());
+    parts_.step();
+  });
+}
+
+}  // namespace paddock
