@@ -41,7 +41,7 @@ paddock_room(server/net PCH paddock_pch_asio
 
 paddock_room(server/http PCH paddock_pch_asio LINKS protocol/base server/net paddock_asio paddock_url)
 
-paddock_room(server/grpc PCH paddock_pch_asio LINKS protocol/base protocol/etcd server/net nghttp2 paddock_asio)
+paddock_room(server/grpc PCH paddock_pch_asio LINKS protocol/base protocol/etcd server/net nghttp2 ZLIB::ZLIB paddock_asio)
 
 paddock_room(server/system LINKS protocol/base server/config server/logging)
 # The build time in the version changes whenever CMake runs, so that file is a unit of its own.
@@ -52,7 +52,7 @@ set_source_files_properties("${CMAKE_CURRENT_BINARY_DIR}/version.cpp" PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON)
 
 paddock_room(server/config/settings PCH paddock_pch_asio
-  LINKS protocol/gssapi server/config server/http server/logging server/net server/replica server/store server/system)
+  LINKS protocol/gssapi server/config server/etcd server/grpc server/http server/logging server/net server/replica server/store server/system)
 paddock_room(server/admin/service PCH paddock_pch_asio
   LINKS client_four_letter server/admin server/config/settings server/console server/etcd server/http server/logging server/replica server/store server/system)
 paddock_large_units(server_admin_service)

@@ -19,6 +19,8 @@ endfunction()
 
 paddock_etcd_test(basics basics.py)
 paddock_quick(etcd_basics)
+paddock_etcd_test(port port.py)
+paddock_quick(etcd_port)
 
 paddock_etcd_go_test(differential_json differential.py Json)
 paddock_etcd_go_test(differential_grpc differential.py Grpc)

@@ -293,6 +293,9 @@ Result<Settings> settings_of(const config::Config& config) {
   auto admin = admin_settings(config);
   if (!admin) return admin.fault();
   settings.admin = std::move(*admin);
+  auto etcd = etcd_settings(config, settings.admin);
+  if (!etcd) return etcd.fault();
+  settings.etcd = std::move(*etcd);
   settings.properties = shown_properties(config);
   settings.initial_config = shown_file(config.file);
   auto access = access_options(config, speaks_tls(config), settings.ignored);

@@ -11,6 +11,7 @@
 #include "protocol/base/result.h"
 #include "server/config/config.h"
 #include "server/config/settings/admin_settings.h"
+#include "server/config/settings/etcd_settings.h"
 #include "server/logging/logger.h"
 #include "server/net/clients/client_server.h"
 #include "server/net/peers/election_mesh.h"
@@ -53,6 +54,7 @@ struct Settings {
   bool confined = false;              // once it serves the kernel does for it only what a server needs
   std::optional<PeerSettings> peers;  // in a quorum
   AdminSettings admin;
+  EtcdSettings etcd;
   HistorySettings history;
   std::optional<PathLogOptions> path_log;                       // pathStats.enabled
   std::vector<std::pair<std::string, std::string>> properties;  // as a JVM would tell them

@@ -76,6 +76,9 @@ Status check_tls_keys(const Settings& settings) {
   if (settings.clients.tls) {
     if (auto loaded = net::TlsContext::load(*settings.clients.tls); !loaded) return loaded.fault();
   }
+  if (settings.etcd.port && settings.etcd.port->tls) {
+    if (auto loaded = net::TlsContext::load(*settings.etcd.port->tls); !loaded) return loaded.fault();
+  }
   return ok_status();
 }
 
@@ -88,6 +91,11 @@ Status reserve_ports(const Settings& settings, net::PortReservation& ports) {
   }
   const net::ClientServerOptions& clients = settings.clients;
   const bool imports = is_import_pending(settings.store);
+  if (const auto& etcd = settings.etcd.port) {
+    const Status done =
+        reserve_client_port(ports, "paddock.etcd.address", etcd->address, etcd->port, imports);
+    if (!done) return make_fault("paddock.etcd.port: {}", done.fault().message);
+  }
   if (auto done = reserve_client_port(ports, "clientPortAddress", clients.address, clients.port, imports);
       !done) {
     return done;

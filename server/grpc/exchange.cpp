@@ -1,0 +1,261 @@
+#include "server/grpc/exchange.h"
+
+#include <fmt/format.h>
+
+#include <charconv>
+#include <utility>
+
+namespace paddock::grpc {
+namespace {
+
+// Up to eight digits and a unit. Rounds up, so that a timeout never becomes "none".
+int64_t grpc_timeout_ms(std::string_view text) {
+  if (text.size() < 2 || text.size() > 9) return -1;
+  uint32_t count = 0;
+  const char* const unit = &text.back();
+  if (std::from_chars(text.data(), unit, count).ptr != unit) return -1;
+  const int64_t n = std::max<int64_t>(count, 1);
+  constexpr int64_t kYearMs = int64_t{365} * 86'400'000;
+  switch (*unit) {
+    case 'H':
+      return std::min(n * 3'600'000, kYearMs);
+    case 'M':
+      return std::min(n * 60'000, kYearMs);
+    case 'S':
+      return std::min(n * 1000, kYearMs);
+    case 'm':
+      return n;
+    case 'u':
+      return (n + 999) / 1000;
+    case 'n':
+      return (n + 999'999) / 1'000'000;
+    default:
+      return -1;
+  }
+}
+
+}  // namespace
+
+void RequestHead::clear() {
+  method.clear();
+  target.clear();
+  token.clear();
+  encoding.clear();
+  is_grpc = require_leader = false;
+  timeout_ms = 0;
+  content_length = 0;
+}
+
+void RequestHead::add(std::string_view name, std::string_view value) {
+  constexpr std::string_view kMetadata = "grpc-metadata-";
+  constexpr std::string_view kBearer = "Bearer ";
+  if (name.starts_with(kMetadata)) name.remove_prefix(kMetadata.size());
+  if (name == ":path") {
+    target = value;
+  } else if (name == ":method") {
+    method = value;
+  } else if (name == "content-type") {
+    is_grpc = value == "application/grpc" || value.starts_with("application/grpc+") ||
+              value.starts_with("application/grpc;");
+  } else if (name == "grpc-timeout") {
+    timeout_ms = grpc_timeout_ms(value);
+  } else if (name == "hasleader") {
+    require_leader = value == "true";
+  } else if (name == "token" || (name == "authorization" && token.empty())) {
+    token = value.substr(value.starts_with(kBearer) ? kBearer.size() : 0);
+  } else if (name == "grpc-encoding") {
+    encoding = value;
+  } else if (name == "content-length") {
+    std::from_chars(value.data(), value.data() + value.size(), content_length);
+  }
+}
+
+etcd::CallEvent& ConnectionState::add_event(etcd::CallEvent::Kind kind, uint32_t stream) {
+  etcd::CallEvent& event = thread.events.emplace_back();
+  event.kind = kind;
+  event.call = {id, stream};
+  return event;
+}
+
+void ConnectionState::note_drained(size_t bytes) {
+  drained_bytes += bytes;
+  if (drained_bytes < etcd::kConnectionDrainStep) return;
+  add_event(etcd::CallEvent::Kind::drained, 0).connection_bytes = std::exchange(drained_bytes, 0);
+}
+
+std::unique_ptr<Exchange> Exchange::start(ConnectionState& connection, uint32_t stream,
+                                          const RequestHead& head) {
+  std::unique_ptr<Exchange> exchange;
+  if (head.method == "POST" && head.is_grpc) {
+    exchange = start_grpc(connection, stream, head);
+  } else if (const auto method =
+                 etcd::method_of_json_path(std::string_view(head.target).substr(0, head.target.find('?')))) {
+    exchange = start_gateway(connection, stream, head, *method);
+  } else {
+    exchange = start_status_page(connection, stream, head);
+  }
+  if (head.timeout_ms < 0) exchange->end(etcd::GrpcCode::internal, "malformed grpc-timeout");
+  // The token is held until the request is complete.
+  if (!head.token.empty() && !exchange->in_service_) exchange->hold_incomplete(0);
+  return exchange;
+}
+
+Exchange::Exchange(ConnectionState& connection, uint32_t stream, const RequestHead& head,
+                   std::string_view content_type)
+    : content_type_(content_type),
+      require_leader_(head.require_leader),
+      connection_(connection),
+      stream_(stream),
+      token_(head.token),
+      timeout_ms_(std::max<int64_t>(head.timeout_ms, 0)),
+      body_deadline_(connection.thread.now.plus_ms(limits().body_timeout_ms)) {
+  if (timeout_ms_ > 0) deadline_ = connection.thread.now.plus_ms(timeout_ms_);
+}
+
+Exchange::~Exchange() {
+  leave_service();
+  connection_.note_drained(unsent_credit_);
+}
+
+void Exchange::receive(std::string_view body) {
+  if (ended_) return;
+  on_body(body);
+  // A stream may be silent between its requests.
+  const bool may_be_silent = ended_ || (streams_requests_ && incomplete_bytes_ == 0);
+  body_deadline_ = may_be_silent ? kNever : connection_.thread.now.plus_ms(limits().body_timeout_ms);
+}
+
+void Exchange::end_request() {
+  body_deadline_ = kNever;
+  if (!ended_) on_body_end();
+}
+
+void Exchange::extend_body_timeout() {
+  if (body_deadline_ != kNever) body_deadline_ = connection_.thread.now.plus_ms(limits().body_timeout_ms);
+}
+
+bool Exchange::hold_incomplete(size_t bytes) {
+  if (ended_) return false;
+  bytes += token_.size();
+  ThreadState& thread = connection_.thread;
+  const bool grows = bytes > incomplete_bytes_;
+  thread.incomplete_bytes = thread.incomplete_bytes - incomplete_bytes_ + bytes;
+  connection_.request_bytes = connection_.request_bytes - incomplete_bytes_ + bytes;
+  request_bytes_ = request_bytes_ - incomplete_bytes_ + bytes;
+  incomplete_bytes_ = bytes;
+  // Small requests pass the thread's limit, so that some clients cannot lock out all others.
+  constexpr size_t kSmallRequest = 2048;
+  const bool thread_is_full =
+      thread.incomplete_bytes > limits().max_incomplete_bytes && bytes > kSmallRequest;
+  if (grows && (thread_is_full || connection_.request_bytes > limits().max_request_bytes_per_connection)) {
+    end(etcd::Error::too_many_requests);
+  }
+  return !ended_;
+}
+
+void Exchange::open(etcd::Method method, std::string message) {
+  std::string token = std::exchange(token_, {});
+  if (!hold_incomplete(0)) return;
+  request_bytes_ += message.size() + token.size();
+  connection_.request_bytes += message.size() + token.size();
+  if (connection_.request_bytes > limits().max_request_bytes_per_connection)
+    return end(etcd::Error::too_many_requests);
+
+  const etcd::Streaming streaming = etcd::info_of(method).streaming;
+  streams_requests_ = streaming == etcd::Streaming::both;
+  long_lived_ = streams_requests_ || method == etcd::Method::observe || method == etcd::Method::lock ||
+                method == etcd::Method::campaign;
+  in_service_ = true;
+  body_deadline_ = kNever;
+  etcd::CallEvent& event = connection_.add_event(etcd::CallEvent::Kind::open, stream_);
+  event.message = std::move(message);
+  event.method = method;
+  event.require_leader = require_leader_;
+  event.timeout_ms = timeout_ms_;
+  event.token = std::move(token);
+  event.caller = connection_.caller;
+  if (!event.caller->common_name.empty() && !has_trailers()) {
+    // As in etcd, a certificate identifies only gRPC clients.
+    etcd::Caller anonymous = *connection_.caller;
+    anonymous.common_name.clear();
+    event.caller = std::make_shared<const etcd::Caller>(std::move(anonymous));
+  }
+}
+
+void Exchange::send_request(std::string message) {
+  if (in_service_)
+    connection_.add_event(etcd::CallEvent::Kind::message, stream_).message = std::move(message);
+}
+
+void Exchange::half_close() {
+  if (in_service_) connection_.add_event(etcd::CallEvent::Kind::half_close, stream_);
+}
+
+void Exchange::deliver(etcd::CallOutput&& output) {
+  using Kind = etcd::CallOutput::Kind;
+  if (!in_service_) return connection_.note_drained(output.size());
+  const bool last = output.last;
+  const etcd::GrpcCode code = output.code;
+  std::string error = std::move(output.error);
+  if (last) in_service_ = false;
+  if (output.kind == Kind::message || output.kind == Kind::part) {
+    unsent_credit_ += output.size();
+    on_output(std::move(output));
+  } else if (output.kind != Kind::none) {
+    paused_ = output.kind == Kind::pause;
+  }
+  if (last) end(code, std::move(error));
+}
+
+void Exchange::take_output(size_t count, std::string& out) {
+  release(output_.take(count, out));
+}
+
+void Exchange::release(size_t credit) {
+  unsent_credit_ -= credit;
+  drained_credit_ += credit;
+  if (!in_service_ || drained_credit_ < etcd::kCallDrainStep) return connection_.note_drained(credit);
+  etcd::CallEvent& event = connection_.add_event(etcd::CallEvent::Kind::drained, stream_);
+  event.call_bytes = std::exchange(drained_credit_, 0);
+  event.connection_bytes = std::exchange(connection_.drained_bytes, 0) + credit;
+}
+
+void Exchange::expire() {
+  const Instant now = connection_.thread.now;
+  if (!wants_input()) extend_body_timeout();
+  if (now >= deadline_) return end(etcd::Error::deadline_exceeded);
+  if (now >= body_deadline_)
+    end(etcd::GrpcCode::deadline_exceeded, "the request did not arrive completely in time");
+}
+
+void Exchange::stop_if_long_lived() {
+  if (long_lived_ || !in_service_) end(etcd::Error::stopped);
+}
+
+void Exchange::end(etcd::Error error) {
+  end(etcd::code_of(error), std::string(etcd::text_of(error)));
+}
+
+void Exchange::end_too_large(size_t size) {
+  end(etcd::GrpcCode::resource_exhausted,
+      fmt::format("grpc: received message larger than max ({} vs. {})", size, limits().max_message_bytes));
+}
+
+void Exchange::end(etcd::GrpcCode code, std::string error) {
+  if (std::exchange(ended_, true)) return;
+  leave_service();
+  deadline_ = body_deadline_ = kNever;
+  paused_ = false;
+  std::string().swap(token_);
+  code_ = code;
+  error_ = std::move(error);
+  on_end();
+}
+
+void Exchange::leave_service() {
+  if (std::exchange(in_service_, false)) connection_.add_event(etcd::CallEvent::Kind::cancel, stream_);
+  connection_.request_bytes -= std::exchange(request_bytes_, 0);
+  connection_.thread.incomplete_bytes -= std::exchange(incomplete_bytes_, 0);
+}
+
+}  // namespace paddock::grpc

@@ -1,0 +1,131 @@
+#include "server/main/etcd_port.h"
+
+#include <openssl/rand.h>
+
+#include <algorithm>
+#include <boost/asio/post.hpp>
+#include <numeric>
+#include <random>
+#include <utility>
+
+#include "server/logging/logger.h"
+#include "server/system/clock.h"
+#include "server/system/processors.h"
+#include "server/system/start_patience.h"
+
+namespace paddock {
+namespace {
+
+etcd::ServiceOptions with_secure_random(etcd::ServiceOptions options) {
+  options.secure_random = [](size_t size) {
+    std::string bytes(size, '\0');
+    const int result = RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), static_cast<int>(size));
+    PADDOCK_CHECK(result == 1, "OpenSSL cannot generate random bytes");
+    return bytes;
+  };
+  return options;
+}
+
+// Not from OpenSSL, whose initialization would cost memory on a server that needs none of it.
+Random seeded_random() {
+  std::random_device device;
+  return Random(uint64_t{device()} << 32 | device());
+}
+
+}  // namespace
+
+EtcdPort::EtcdPort(net::IoThreads& threads, const EtcdSettings& settings, replica::Replica& replica,
+                   std::function<void()> step)
+    : step_(std::move(step)),
+      client_url_(settings.service.client_url),
+      service_(with_secure_random(settings.service), seeded_random()),
+      job_results_(std::make_shared<net::Mailbox<JobResult>>(
+          threads.loop(), threads.loop(), [this](std::vector<JobResult>& results) {
+            for (JobResult& result : results) service_.job_done(result.id, std::move(result.value), now());
+            step_();
+          })) {
+  replica.attach(replica::FrontEndId::etcd, service_.front_end());
+  if (!settings.port) return;
+  const auto on_events = [this](std::vector<etcd::CallEvent>& events) {
+    const Now received = now();
+    for (etcd::CallEvent& event : events) service_.on_event(std::move(event), received);
+    step_();
+  };
+  server_.emplace(threads, *settings.port, on_events, [](std::string_view text) {
+    logging::warn("etcd_client", {{"remark", text}});
+  });
+}
+
+EtcdPort::~EtcdPort() {
+  skips_jobs_ = true;
+  job_results_->close();
+  job_threads_.clear();
+}
+
+Status EtcdPort::start() {
+  if (!server_) return ok_status();
+  if (auto listening = listen_patiently([this] { return server_->listen(); }); !listening) {
+    return make_fault("paddock.etcd.port: {}", listening.fault().message);
+  }
+  logging::info("etcd_listening", {{"port", server_->port()}, {"url", client_url_}});
+  return ok_status();
+}
+
+void EtcdPort::flush() {
+  for (etcd::Job& job : service_.take_jobs()) run_in_background(std::move(job));
+  if (!server_) return;
+  server_->send(service_.outbox().outputs());
+  server_->set_draining(stopping_ || service_.is_drained());
+}
+
+void EtcdPort::run_in_background(etcd::Job job) {
+  // Logins must leave most of the processors to the other clients.
+  static const auto max_threads = static_cast<size_t>(std::clamp<int64_t>(available_processors() / 2, 1, 4));
+  const size_t index = jobs_started_++ % max_threads;
+  if (index == job_threads_.size()) {
+    job_threads_.push_back(
+        std::make_unique<net::IoThread>(fmt::format("paddock-auth-{}", index), std::chrono::microseconds(0)));
+  }
+  boost::asio::post(job_threads_[index]->io(), [this, job = std::move(job)] {
+    if (!skips_jobs_) job_results_->send({job.id, job.work()});
+  });
+}
+
+void EtcdPort::adjust(const Settings&) {
+  if (server_ && server_->tls() != nullptr) server_->tls()->look();
+}
+
+void EtcdPort::add_metrics(std::vector<admin::Metric>& metrics) const {
+  const etcd::ServiceStats stats = service_.stats();
+  if (!server_ && !stats.has_root) return;
+  constexpr auto kCounter = admin::Metric::Kind::counter;
+  metrics.push_back({"paddock_etcd_connections", static_cast<int64_t>(server_ ? server_->connections() : 0)});
+  metrics.push_back({"paddock_etcd_revision", stats.revision});
+  metrics.push_back({"paddock_etcd_compact_revision", stats.compact_revision});
+  metrics.push_back({"paddock_etcd_keys", stats.keys});
+  metrics.push_back({"paddock_etcd_db_bytes", stats.size_bytes});
+  metrics.push_back({"paddock_etcd_quota_bytes", stats.quota_bytes});
+  metrics.push_back({"paddock_etcd_nospace", int64_t{stats.no_space_alarm}});
+  metrics.push_back({"paddock_etcd_leases", stats.leases});
+  metrics.push_back({"paddock_etcd_pending_calls", stats.pending_calls});
+  metrics.push_back({"paddock_etcd_watch_streams", stats.watch_streams});
+  metrics.push_back({"paddock_etcd_watchers", stats.watchers});
+  metrics.push_back({"paddock_etcd_slow_watchers", stats.slow_watchers});
+  metrics.push_back({"paddock_etcd_events_total", stats.events_sent, kCounter});
+  metrics.push_back({"paddock_etcd_watchers_compacted_total", stats.watchers_compacted, kCounter});
+  metrics.push_back({"paddock_etcd_leases_expired_total", stats.leases_expired, kCounter});
+  for (const auto& [name, counts] : {std::pair("paddock_etcd_calls_total", &stats.calls),
+                                     std::pair("paddock_etcd_failed_calls_total", &stats.failed_calls)}) {
+    metrics.push_back({name, std::accumulate(counts->begin(), counts->end(), int64_t{0}), kCounter});
+  }
+}
+
+void EtcdPort::describe(reports::ServerReport& report) const {
+  const etcd::ServiceStats stats = service_.stats();
+  if (!server_ && !stats.has_root) return;
+  report.etcd = {stats.size_bytes, stats.quota_bytes, stats.no_space_alarm, stats.problem};
+  if (server_ && stats.problem.empty() && stats.is_leader_unsupported)
+    report.etcd->problem = "the leader does not support the etcd API";
+}
+
+}  // namespace paddock

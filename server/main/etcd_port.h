@@ -1,0 +1,56 @@
+// EtcdPort: joins the etcd service to its port, and runs the service's background jobs. The service exists on
+// every server, because any server may become the leader. The port exists only if paddock.etcd.port is set.
+//
+// Owner: Host, which destroys it before the I/O threads. Threads: the loop thread.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/etcd/service.h"
+#include "server/grpc/server.h"
+#include "server/main/front_end_port.h"
+#include "server/replica/replica.h"
+
+namespace paddock {
+
+class EtcdPort final : public FrontEndPort {
+ public:
+  EtcdPort(net::IoThreads& threads, const EtcdSettings& settings, replica::Replica& replica,
+           std::function<void()> step);
+  ~EtcdPort() override;
+
+  etcd::Service& service() { return service_; }
+
+  Status start() override;
+  void flush() override;
+  void drain() override { stopping_ = true; }
+  bool is_idle() const override { return !server_ || server_->connections() == 0; }
+  void adjust(const Settings& settings) override;
+  void add_metrics(std::vector<admin::Metric>& metrics) const override;
+  void describe(reports::ServerReport& report) const override;
+
+ private:
+  struct JobResult {
+    uint64_t id = 0;
+    std::string value;
+  };
+
+  void run_in_background(etcd::Job job);
+
+  const std::function<void()> step_;
+  const std::string client_url_;
+  etcd::Service service_;
+  std::optional<grpc::Server> server_;
+  bool stopping_ = false;
+  const std::shared_ptr<net::Mailbox<JobResult>> job_results_;
+  std::atomic<bool> skips_jobs_ = false;
+  size_t jobs_started_ = 0;
+  std::vector<std::unique_ptr<net::IoThread>> job_threads_;  // started on demand
+};
+
+}  // namespace paddock

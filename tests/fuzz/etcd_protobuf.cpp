@@ -1,0 +1,30 @@
+// A request of the etcd API as protobuf. What decodes must encode to a form that decodes to the same bytes.
+#include "protocol/etcd/codec.h"
+#include "tests/fuzz/fuzz_target.h"
+
+using namespace paddock;
+
+namespace {
+
+template <class Message>
+void check_message(std::string_view bytes) {
+  Message message;
+  if (etcd::decode(bytes, message) != etcd::Error::ok) return;
+  const std::string encoded = etcd::encode(message);
+  Message again;
+  PADDOCK_CHECK(etcd::decode(encoded, again) == etcd::Error::ok, "an encoded message does not decode");
+  PADDOCK_CHECK(etcd::encode(again) == encoded, "a message changes when it is encoded twice");
+}
+
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  const std::string_view bytes = fuzz::text_of(data, size);
+  // Between them, these contain every kind of field.
+  check_message<etcd::TxnRequest>(bytes);
+  check_message<etcd::WatchRequest>(bytes);
+  check_message<etcd::AuthUserAddRequest>(bytes);
+  check_message<etcd::AuthRoleGrantPermissionRequest>(bytes);
+  check_message<etcd::StatusResponse>(bytes);
+  return 0;
+}
