@@ -18,6 +18,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "server/system/block_cache.h"
+
 namespace paddock {
 namespace {
 
@@ -82,6 +84,8 @@ void prepare_process() {
   // glibc would raise the limit by itself after the first of them.
   mallopt(M_MMAP_THRESHOLD, 256 << 10);
   mallopt(M_TRIM_THRESHOLD, kTrimThreshold);
+  // Never destroyed, because the destructors of static objects still use it.
+  if (thread_block_cache == nullptr) thread_block_cache = new BlockCache;
 }
 
 void expect_memory(int64_t bytes) {
@@ -102,6 +106,7 @@ void expect_memory(int64_t bytes) {
 }
 
 void trim_memory() {
+  if (thread_block_cache != nullptr) thread_block_cache->clear();
   mallopt(M_TRIM_THRESHOLD, kTrimThreshold);
   malloc_trim(0);
 }

@@ -27,12 +27,12 @@ namespace paddock::zab {
 class Outgoing {
  public:
   // --- To other servers
-  void send(LinkId link, Bytes packet) { ready_.messages.emplace_back(PacketOut{link, std::move(packet)}); }
+  void send(LinkId link, Bytes packet) { messages_.emplace_back(PacketOut{link, std::move(packet)}); }
   void send_snapshot(LinkId link, const Bytes& piece) {
-    ready_.messages.emplace_back(SnapshotOut{link, piece});
+    messages_.emplace_back(SnapshotOut{link, piece});
   }
   void notify(std::vector<NotificationOut> notifications) {
-    std::move(notifications.begin(), notifications.end(), std::back_inserter(ready_.messages));
+    std::move(notifications.begin(), notifications.end(), std::back_inserter(messages_));
   }
 
   // --- Links
@@ -74,11 +74,13 @@ class Outgoing {
     ready_.disk = std::move(disk);
     ready_.committed = committed;
     ready_.sequence = take_batch(sequence_);
+    ready_.messages = take_batch(messages_);
     return std::exchange(ready_, {});
   }
 
  private:
-  Ready ready_;  // but for its sequence
+  Ready ready_;  // but for its messages and its sequence
+  std::vector<MessageOut> messages_;
   std::vector<SequenceItem> sequence_;
   uint64_t last_link_ = 0;
   uint64_t last_read_ = 0;

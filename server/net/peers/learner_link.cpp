@@ -126,8 +126,9 @@ void LearnerLink::send(const Bytes& bytes) {
   largest_packet_ = std::max(output_.empty() ? 0 : largest_packet_, bytes.size());
   output_.append(bytes);
   above_low_water_ = above_low_water_ || output_.size() > owner_->options().low_water_bytes;
-  if (output_.size() > owner_->options().max_output_bytes + largest_packet_)
-    lose("it does not take what it is sent");
+  if (output_.size() <= owner_->options().max_output_bytes + largest_packet_) return;
+  const auto self = shared_from_this();  // the owner drops a lost link
+  lose("it does not take what it is sent");
 }
 
 void LearnerLink::flush() {

@@ -377,8 +377,7 @@ void LearnerLinks::send(LinkId link, const Bytes& bytes) {
   const auto found = impl_->links_.find(link);
   if (found == impl_->links_.end() || found->second.closed) return;
   if (!std::exchange(found->second.to_flush, true)) impl_->to_flush_.push_back(link);
-  const auto keep = found->second.link;  // it may leave meanwhile
-  keep->send(bytes);
+  found->second.link->send(bytes);
 }
 
 void LearnerLinks::flush() {
