@@ -9,9 +9,6 @@
 namespace paddock::etcd {
 namespace {
 
-// What a response may do at once. The rest takes turns with other long responses.
-constexpr int64_t kFirstSliceUnits = 512;
-
 LeaseLeasesResponse list_leases(const LeaseTable& table, const ResponseHeader& header) {
   std::vector<std::pair<int64_t, int64_t>> by_deadline;
   by_deadline.reserve(table.all().size());
@@ -133,7 +130,8 @@ void Calls::respond(Call& call, int64_t base) {
   if (const Error error = call.response->begin(call.request, is_stream); error != Error::ok)
     return end(call, {error});
   if (call.done) return reply(call, call.response->whole());
-  Budget budget(kFirstSliceUnits);
+  // A small response is sent at once. The rest of a long one takes turns with the others.
+  Budget budget(host_.options().slice_units / 8);
   continue_response(call, budget);
 }
 
@@ -147,8 +145,16 @@ void Calls::continue_response(Call& call, Budget& budget) {
                                               : "etcdserver: the revision was compacted while the response "
                                                 "was being sent"});
   }
+  const size_t sorted_before = response.sort_bytes();
+  const Response::Progress progress = response.send(host_.outbox(), call.id, budget);
   budget.spend();
-  switch (response.send(host_.outbox(), call.id, budget)) {
+  sort_bytes_ += response.sort_bytes() - sorted_before;
+  // A write has happened, so its response is not given up.
+  if (progress == Response::Progress::more && !call.is_write && response.sort_bytes() > sorted_before &&
+      sort_bytes_ > host_.options().max_pending_bytes) {
+    return end(call, {Error::too_many_requests});
+  }
+  switch (progress) {
     case Response::Progress::more:
       call.stage = Stage::responding;
       return responding_.push_back(call.id);

@@ -367,6 +367,7 @@ std::unique_ptr<Call> Calls::release(Call& call, bool has_failed, size_t respons
   std::unique_ptr<Call> owned = std::move(found->second);
   calls_.erase(found);
   pending_bytes_ -= call.bytes;
+  if (call.response) sort_bytes_ -= call.response->sort_bytes();
   if (has_failed && !call.done) ++failed_[static_cast<size_t>(call.method)];
   if (streams_requests(call.method)) {
     stream_ended_(call.id);

@@ -146,6 +146,7 @@ class Calls {
   boost::unordered_flat_map<uint64_t, std::shared_ptr<const insight::Requester>>
       requesters_;  // by connection
   size_t pending_bytes_ = 0;
+  size_t sort_bytes_ = 0;  // of all responses
   uint32_t last_internal_ = 0;
   std::optional<Instant> leaderless_since_;
   bool is_woken_ = false;

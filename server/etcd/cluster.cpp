@@ -41,6 +41,11 @@ StatusResponse server_status(ExtensionHost& host) {
   const replica::ServerState& server = host.replica().server();
   const Store& store = host.store();
   StatusResponse status{host.response_header(), std::string(kServerVersion)};
+  if (!store.is_ready()) {
+    status.header.revision = current_revision(host.replica().state());
+    if (const auto stored = read_header(host.replica().state()))
+      status.header.cluster_id = stored->cluster_id;
+  }
   status.storage_version = kClusterVersion;
   status.db_size = status.db_size_in_use = store.size_bytes();
   status.db_size_quota = host.options().quota_bytes;

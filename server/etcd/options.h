@@ -17,7 +17,8 @@ struct ServiceOptions {
   int64_t quota_bytes = int64_t{2} << 30;  // 0: no quota
   size_t max_request_bytes = size_t{1536} << 10;
   size_t max_txn_ops = 128;
-  size_t max_pending_bytes = size_t{256} << 20;  // of all unanswered requests; and again of all watchers
+  // Three limits of this size: on the unanswered requests, on the watchers, and on the ranges being sorted.
+  size_t max_pending_bytes = size_t{256} << 20;
 
   // The history that auto-compaction keeps. 0 turns a rule off. With both, a revision is kept if either
   // rule keeps it.
@@ -27,6 +28,9 @@ struct ServiceOptions {
   int64_t progress_interval_ms = 600'000;
   int64_t request_timeout_ms = 7'000;
   int64_t no_leader_grace_ms = 3'000;  // for open streams with `hasleader`
+
+  // The Budget of long responses in one turn of the event loop. The other long jobs get multiples of it.
+  int64_t slice_units = 4096;
 
   int64_t token_ttl_ms = 300'000;
   int bcrypt_cost = 10;

@@ -10,8 +10,6 @@
 namespace paddock::etcd {
 namespace {
 
-// One transaction of the sweep takes about a millisecond to apply.
-constexpr size_t kMaxSweepChanges = 1000;
 constexpr size_t kMaxSweepBytes = size_t{256} << 10;
 constexpr size_t kSweepChangeBytes = 80;
 // These bound the header.
@@ -257,11 +255,13 @@ Error Planner::sweep() {
   const Paths& paths = store_.paths();
   const int64_t compact_revision = store_.header().compact_revision;
   const size_t max_bytes = std::min(kMaxSweepBytes, host_.replica().max_request_bytes() / 2);
+  // With the default, one transaction takes about a millisecond to apply.
+  const auto max_changes = static_cast<size_t>(host_.options().slice_units / 4);
   std::map<int64_t, int32_t> removed;  // by bucket
   size_t bytes = 0;
   store_.index().collect_garbage(compact_revision, [&](Position node, const Version* strip) {
     const size_t size = 2 * kSweepChangeBytes + (strip != nullptr ? strip->key_size : 0);  // with its bucket
-    if (!changes_.empty() && (changes_.size() == kMaxSweepChanges || bytes + size > max_bytes)) return false;
+    if (!changes_.empty() && (changes_.size() >= max_changes || bytes + size > max_bytes)) return false;
     bytes += size;
     if (strip == nullptr) {
       add(Kind::remove, paths.change(node));

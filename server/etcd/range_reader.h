@@ -28,6 +28,7 @@ class RangeReader {
   size_t size() const { return size_; }
   int64_t count() const { return count_; }
   bool has_more() const { return has_more_; }
+  size_t sort_bytes() const { return entries_.capacity() * sizeof(Entry); }
 
   // Appends KeyValues until `out` has at least `limit` bytes. Returns true when all are written.
   bool write(const Index& index, std::string& out, size_t limit, Budget& budget);

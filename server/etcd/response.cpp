@@ -148,7 +148,11 @@ Error Response::add(const TxnRequest& txn, const ResponseHeader* header) {
 
 bool Response::measure(Budget& budget) {
   for (; measured_ < readers_.size(); ++measured_) {
-    if (!readers_[measured_].measure(index_, budget)) return false;
+    RangeReader& reader = readers_[measured_];
+    sort_bytes_ -= reader.sort_bytes();
+    const bool is_measured = reader.measure(index_, budget);
+    sort_bytes_ += reader.sort_bytes();
+    if (!is_measured) return false;
   }
   if (measured_ > readers_.size()) return true;
   ++measured_;

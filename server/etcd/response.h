@@ -48,6 +48,8 @@ class Response {
   // The whole response at once, for a caller inside the server. Requires: it is not a stream.
   std::string whole();
   size_t size() const { return size_; }
+  // The memory of its sorted ranges.
+  size_t sort_bytes() const { return sort_bytes_; }
 
  private:
   // A response is a sequence of parts.
@@ -90,6 +92,7 @@ class Response {
   size_t written_ = 0;   // parts
   size_t size_ = 0;
   size_t sent_ = 0;
+  size_t sort_bytes_ = 0;
 };
 
 }  // namespace paddock::etcd

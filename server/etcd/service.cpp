@@ -14,11 +14,6 @@
 namespace paddock::etcd {
 namespace {
 
-// The work of one turn of the event loop, for each kind of long job.
-constexpr int64_t kResponseUnits = 4096;
-constexpr int64_t kWatchUnits = 8192;
-constexpr int64_t kStoreUnits = 16384;
-
 // Reported until a leader has created the root. It reads "paddock".
 constexpr uint64_t kProvisionalClusterId = 0x706164646f636b;
 
@@ -177,13 +172,13 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
   void work(Now now) override {
     set_time(now);
     // Watchers come before the store, which may trim the changes that they have yet to send.
-    Budget watch_budget(kWatchUnits);
+    Budget watch_budget(2 * options_.slice_units);
     watches_.work(watch_budget);
-    Budget store_budget(kStoreUnits);
+    Budget store_budget(4 * options_.slice_units);
     store_.work(store_budget);
     housekeeping_.work();
     keep_alives_.work();
-    Budget response_budget(kResponseUnits);
+    Budget response_budget(options_.slice_units);
     calls_.work(response_budget);
   }
 
@@ -220,7 +215,7 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
 
   // A follower can apply a change, a compaction and the sweep in one batch.
   void before_sweep() override {
-    Budget budget(kWatchUnits);
+    Budget budget(2 * options_.slice_units);
     watches_.work(budget);
   }
 
