@@ -265,7 +265,7 @@ void Ensemble::read(Member& member, const store::HistoryRead& wanted) {
   const std::vector<store::Append>& log = member.disk_.log;
   const auto after = std::find_if(log.begin(), log.end(),
                                   [&](const store::Append& record) { return record.zxid == wanted.after; });
-  fetched.contiguous = after != log.end() || wanted.after == member.disk_.base_zxid;
+  fetched.contiguous = !logs_purged_ && (after != log.end() || wanted.after == member.disk_.base_zxid);
   fetched.complete = fetched.contiguous;
   for (const store::Append& record : log) {
     if (fetched.contiguous && record.zxid > wanted.after && record.zxid <= wanted.last) {
@@ -312,6 +312,12 @@ void Ensemble::break_links(const Member& member) {
     if (link.learner != member.id() && link.leader != member.id()) continue;
     (link.learner == member.id() ? link.learner_end : link.leader_end) = LinkId{};
     drop(i);
+  }
+}
+
+void Ensemble::reset_links(const Member& member) {
+  for (size_t i = links_.size(); i-- > 0;) {
+    if (links_[i]->learner == member.id() || links_[i]->leader == member.id()) drop(i);
   }
 }
 

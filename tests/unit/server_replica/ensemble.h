@@ -94,6 +94,10 @@ class Ensemble {
   void wipe(Member& member) { member.disk_ = {}; }
   void pause(Member& member) { member.paused_ = true; }
   void resume(Member& member);
+  // Its links to the leader or to its learners close. Packets in flight are lost.
+  void reset_links(const Member& member);
+  // From now on no log can be read, so a learner that lags by more than the cache gets a snapshot.
+  void purge_logs() { logs_purged_ = true; }
   Now now() const { return now_; }
 
  private:
@@ -143,6 +147,7 @@ class Ensemble {
   std::deque<std::function<void()>> reads_;  // answers of disks
   uint64_t last_link_ = 0;
   uint64_t seed_ = 0;
+  bool logs_purged_ = false;
 };
 
 }  // namespace paddock::replica::testing

@@ -1,0 +1,82 @@
+// Checker: judges a finished simulation. It replays the committed requests on the Model, and compares what
+// the clients have received. A violation fails the test with "breaks <rule>".
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster.h"
+#include "model.h"
+
+namespace paddock::etcd::testing {
+
+struct UnaryCall {
+  Method method;
+  std::string request;
+  bool is_write;
+  const Exchange* exchange;
+  Instant sent;
+  int64_t seen_revision;    // in any response before it was sent
+  int64_t seen_compaction;  // likewise
+};
+
+struct WatchCall {
+  std::vector<WatchCreateRequest> watchers;  // by id
+  Exchange* exchange;
+  Node* node;
+};
+
+struct KeepAliveCall {
+  std::vector<std::pair<int64_t, Instant>> renewals;  // the lease, and when it was sent
+  Exchange* exchange;
+  Node* node;
+};
+
+struct Transaction {
+  std::string request;
+  ErrorCode code = ErrorCode::ok;
+  bool has_changes = false;
+  std::optional<Instant> committed{};
+};
+
+struct History {
+  std::map<Zxid, Transaction> planned;
+  std::deque<UnaryCall> calls;
+  std::deque<WatchCall> watches;
+  std::deque<KeepAliveCall> keep_alives;
+};
+
+void require_rule(bool holds, std::string_view rule, std::string_view detail);
+
+// Rule "rebuild": a store that is loaded from the node's tree has the applied content of its live store.
+void check_rebuild(Node& node);
+
+class Checker {
+ public:
+  explicit Checker(const History& history);
+
+  const Model& model() const { return model_; }
+  // Rules "replies", "once" and "linearizable".
+  void check_calls();
+  // Rules "events" and "progress". A watcher that is still open must have got all of its events.
+  void check_watches();
+  // Rule "expiry".
+  void check_leases();
+
+ private:
+  void check_write(const UnaryCall& call);
+  void check_read(const UnaryCall& call);
+  void check_watcher(const WatchCall& call, int64_t id);
+
+  const History& history_;
+  Model model_;
+  std::multimap<std::string, Model::Answer> answers_;  // by request
+  std::map<int64_t, Instant> expired_;
+};
+
+}  // namespace paddock::etcd::testing

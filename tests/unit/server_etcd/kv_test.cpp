@@ -1,0 +1,175 @@
+// Keys: what the simulation's model does not cover.
+#include <fmt/format.h>
+
+#include "cluster.h"
+
+namespace paddock::etcd::testing {
+namespace {
+
+RequestOp put_op(std::string_view key) {
+  return {PutRequest{key, "v"}};
+}
+
+RequestOp txn_op(std::vector<RequestOp> success, std::vector<RequestOp> failure = {}) {
+  return {TxnRequest{{}, std::move(success), std::move(failure)}};
+}
+
+size_t stored_bytes(Node& node) {
+  return static_cast<size_t>(node.state().tree().data_bytes());
+}
+
+}  // namespace
+
+TEST_CASE("invalid requests get etcd's errors and change nothing") {
+  Cluster cluster;
+  Node& node = cluster.follower();
+  const auto txn = [&](std::vector<RequestOp> ops) -> Exchange& {
+    return node.call(Method::txn, TxnRequest{{}, {}, std::move(ops)});
+  };
+  CHECK(node.call(Method::put, PutRequest{}).failed_with(Error::empty_key));
+  CHECK(node.call(Method::put, PutRequest{.key = "a", .value = "v", .ignore_value = true})
+            .failed_with(Error::value_provided));
+  CHECK(node.call(Method::put, PutRequest{"a", std::string(1600 << 10, 'x')})
+            .failed_with(Error::request_too_large));
+  CHECK(node.call(Method::range, RangeRequest{.key = "a", .sort_order = SortOrder{7}})
+            .failed_with(Error::invalid_sort_option));
+  CHECK(node.call(Method::range, RangeRequest{.key = "a", .revision = INT64_MAX})
+            .failed_with(Error::future_revision));
+  CHECK(node.call(Method::lease_grant, LeaseGrantRequest{INT64_MAX}).failed_with(Error::lease_ttl_too_large));
+  CHECK(txn({{}}).failed_with(Error::key_not_found));
+  CHECK(txn(std::vector<RequestOp>(129, {RangeRequest{"a"}})).failed_with(Error::too_many_ops));
+  CHECK(txn({txn_op(std::vector<RequestOp>(128, {RangeRequest{"a"}}))}).failed_with(Error::too_many_ops));
+  CHECK(txn({put_op("a"), put_op("a")}).failed_with(Error::duplicate_key));
+  CHECK(txn({put_op("b"), {DeleteRangeRequest{"a", "c"}}}).failed_with(Error::duplicate_key));
+  CHECK(txn({txn_op({put_op("a")}), txn_op({}, {put_op("a")})}).failed_with(Error::duplicate_key));
+  CHECK(txn({txn_op({put_op("a")}, {put_op("a")})}).response<TxnResponse>().succeeded);
+  Exchange& malformed = node.open(Method::put, "\x0a\x05");
+  cluster.run();
+  CHECK(malformed.failed_with(Error::malformed_request));
+  CHECK(node.store().revision() == 1);
+}
+
+TEST_CASE("a huge range is sent as its client reads, from one revision, and delays nobody") {
+  const bool is_stream = GENERATE(false, true);
+  Cluster cluster({.voters = 1});
+  Node& node = cluster.leader();
+  const std::string value(50'000, 'x');
+  for (int i = 0; i < 100; ++i) node.put(fmt::format("k{:03}", i), value);
+  Exchange& range =
+      node.open(is_stream ? Method::range_stream : Method::range, encode(RangeRequest{"k", "l"}));
+  range.is_stalled = true;
+  cluster.run();
+  CHECK_FALSE(range.is_over);
+  CHECK(range.unread < Outbox::kCallWindow + 2 * value.size());
+  node.call(Method::delete_range, DeleteRangeRequest{"k", "l"});
+  CHECK_FALSE(node.get("k099"));
+
+  SECTION("to the end") {
+    range.is_stalled = false;
+    cluster.run();
+    REQUIRE((range.is_over && range.code == GrpcCode::ok));
+    CHECK((range.messages.size() > 1) == is_stream);
+    RangeResponse last;
+    size_t keys = 0;
+    for (const std::string& message : range.messages) {
+      last = is_stream ? parsed<RangeStreamResponse>(message).range_response : parsed<RangeResponse>(message);
+      keys += last.kvs.size();
+    }
+    CHECK(keys == 100);
+    CHECK(last.count == 100);
+    CHECK(last.header.revision == 101);
+  }
+  SECTION("until its revision is swept") {
+    node.call(Method::compact, CompactionRequest{node.store().revision()});
+    range.is_stalled = false;
+    cluster.run();
+    CHECK(range.code == GrpcCode::unavailable);
+  }
+}
+
+TEST_CASE("sorted ranges that clients do not read take bounded memory") {
+  ClusterOptions options{.voters = 1};
+  options.service.max_pending_bytes = 100'000;
+  Cluster cluster(options);
+  Node& node = cluster.leader();
+  const std::string value(2000, 'x');
+  for (int i = 0; i < 500; ++i) node.put(fmt::format("k{:03}", i), value);
+  const std::string request =
+      encode(RangeRequest{.key = "k", .range_end = "l", .sort_target = SortTarget::mod});
+  std::vector<Exchange*> ranges;
+  while (ranges.size() < 20) {
+    ranges.push_back(&node.open(Method::range, request));
+    ranges.back()->is_stalled = true;
+    cluster.run();
+  }
+  CHECK_FALSE(ranges.front()->is_over);
+  CHECK(ranges.back()->failed_with(Error::too_many_requests));
+  CHECK(node.get("k000") == value);
+  for (Exchange* range : ranges) node.cancel(*range);
+  const Exchange& later = node.open(Method::range, request);
+  cluster.run();
+  CHECK(later.response<RangeResponse>().kvs.size() == 500);
+}
+
+TEST_CASE("the quota raises NOSPACE, and a deletion with a compaction frees the space at once") {
+  ClusterOptions options;
+  options.service.quota_bytes = 100'000;
+  Cluster cluster(options);
+  Node& node = cluster.follower();
+  const std::string value(30'000, 'x');
+  for (const char* key : {"a", "b", "c"}) node.put(key, value);
+  CHECK(node.call(Method::put, PutRequest{"d", value}).failed_with(Error::no_space));
+  const auto alarms = node.call(Method::alarm, AlarmRequest{}).response<AlarmResponse>().alarms;
+  REQUIRE(alarms.size() == 1);
+  CHECK(node.call(Method::put, PutRequest{"d"}).failed_with(Error::no_space));
+  CHECK(node.call(Method::lease_grant, LeaseGrantRequest{5}).failed_with(Error::no_space));
+  CHECK(node.call(Method::probe, ProbeRequest{}).failed_with(Error::no_space));
+  CHECK(node.get("a") == value);
+
+  const int64_t deleted = node.call(Method::delete_range, DeleteRangeRequest{"a", "z"})
+                              .response<DeleteRangeResponse>()
+                              .header.revision;
+  node.call(Method::compact, CompactionRequest{deleted, true}).response<CompactionResponse>();
+  CHECK(node.call(Method::status, Empty{}).response<StatusResponse>().db_size < 1000);
+  CHECK(stored_bytes(node) < 1000);
+  CHECK(events_of(node.watch({.key = "b", .start_revision = deleted, .prev_kv = true})) ==
+        std::vector<std::string>{"DELETE b@5"});
+
+  const AlarmRequest disarm{AlarmAction::deactivate, alarms.front().member_id, AlarmType::no_space};
+  CHECK(node.call(Method::alarm, disarm).response<AlarmResponse>().alarms.size() == 1);
+  CHECK(node.put("d", value) == 6);
+}
+
+TEST_CASE("the sweep deletes emptied buckets, and a restart keeps the revision") {
+  Cluster cluster({.voters = 1});
+  Node& node = cluster.leader();
+  for (int i = 0; i < 4200; ++i) node.open(Method::put, encode(PutRequest{"a", "v"}));
+  const int64_t last = node.call(Method::delete_range, DeleteRangeRequest{"a"})
+                           .response<DeleteRangeResponse>()
+                           .header.revision;
+  node.call(Method::compact, CompactionRequest{last});
+  const znode::Tree& tree = node.state().tree();
+  CHECK(tree.child_count(tree.find(node.store().paths().log())) == 1);
+  cluster.stop(node);
+  cluster.start(node);
+  CHECK(node.call(Method::status, Empty{}).response<StatusResponse>().header.revision == 4202);
+  cluster.serve();
+  CHECK(node.put("a", "w") == 4203);
+}
+
+TEST_CASE("auto-compaction keeps a number of revisions, or a period") {
+  ClusterOptions options;
+  const bool is_periodic = GENERATE(false, true);
+  (is_periodic ? options.service.auto_compaction_ms : options.service.auto_compaction_revisions) =
+      is_periodic ? 5000 : 2;
+  Cluster cluster(options);
+  Node& node = cluster.follower();
+  for (int i = 0; i < 3; ++i) node.put("a", "old");
+  cluster.pass(4000);
+  CHECK(node.store().header().compact_revision == (is_periodic ? 0 : 2));
+  for (int i = 0; i < 2; ++i) node.put("a", "new");
+  cluster.pass(3000);
+  CHECK(node.store().header().compact_revision == 4);
+}
+
+}  // namespace paddock::etcd::testing
