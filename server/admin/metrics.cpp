@@ -108,6 +108,10 @@ void add_later_ones(MetricList& to, const ServerStatus& status) {
   for (const auto& [name, count] : stats.answered) answered += count;
   to.add(Kind::counter, {{"op_count", answered}});
   for (const auto& [name, count] : stats.answered) to.add(Kind::counter, {{"op_count_" + name, count}});
+  to.add(Kind::counter, {{"paddock_failover_connections_held", stats.failover.connections_held},
+                         {"paddock_failover_connections_closed", stats.failover.connections_closed},
+                         {"paddock_failover_writes_answered", stats.failover.writes_answered},
+                         {"paddock_failover_writes_resubmitted", stats.failover.writes_resubmitted}});
 }
 
 // There is no cache of answers here, no watch outlives its connection, and a server that meets an error that

@@ -230,6 +230,7 @@ constexpr auto kKeys = std::to_array<KnownKey>({
     {"paddock.maxWatchesPerConnection", kPropertyNumber},
     {"paddock.seccomp", kFlag},
     {"paddock.tlsResumption", kFlag},
+    {"paddock.transparentFailover", kFlag},
     {"paddock.unreachableMs", kPropertyNumber},
     {"pathStats.delay", kPropertyNumber},
     {"pathStats.enabled", kFlag},

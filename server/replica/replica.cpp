@@ -338,6 +338,7 @@ void Replica::adjust(const ReplicaOptions& options, Now now) {
 void Replica::drain(Now now) {
   impl_->brakes.release(now);
   impl_->draining = true;
+  impl_->sequence.shut_down();
   impl_->hands_over = impl_->sequence.is_leading() && impl_->replica.membership.members.size() > 1;
   if (impl_->hands_over) impl_->replica.engine.stop_leading();
 }

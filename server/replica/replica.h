@@ -77,6 +77,9 @@ struct ReplicaOptions {
   bool upgrade_local_sessions = false;
   bool linearizable_reads = false;  // of every client (read_rounds.h); without read_only_mode
   bool standalone = true;           // session ids use server id 1, mode is "standalone"
+  // Clients stay connected when the leader fails (roles/leader_change.h).
+  bool transparent_failover = true;
+  bool keeps_clients() const { return transparent_failover && !standalone; }
 };
 
 // Bytes for a client, in order; `close` after they are flushed.

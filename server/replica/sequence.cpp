@@ -25,19 +25,20 @@ bool is_of_load(PacketType type) {
 Sequence::Sequence(ReplicaState& replica, ReadPath& reads, ConnectHandshake& handshake, Now now)
     : replica_(replica),
       handshake_(handshake),
-      commits_(replica, reads, handshake),
+      leader_change_(replica, handshake),
+      commits_(replica, reads, handshake, leader_change_),
       leader_(replica),
       learner_(replica.engine),
       readers_(replica, handshake),
-      interlude_(replica, handshake),
       last_served_(now.monotonic) {
   set_config_node(now.wall);
 }
 
 void Sequence::tick(Now now) {
   if (replica_.local_sessions) expire_local(now);
-  if (interlude_.is_too_long(now)) stop_serving();
-  if (!replica_.service && readers_.may_begin(last_served_, now)) {
+  if (leader_change_.has_timed_out(now)) stop_serving();
+  leader_change_.tick(now);
+  if (!replica_.service && !is_pausing() && readers_.may_begin(last_served_, now)) {
     replica_.state->settle_children();
     replica_.service = &readers_;
   }
@@ -48,6 +49,11 @@ void Sequence::tick(Now now) {
 
 bool Sequence::may_serve_soon(Now now) const {
   return !replica_.service && now.monotonic < last_served_.plus_ms(kElectionMs);
+}
+
+void Sequence::shut_down() {
+  shuts_down_ = true;
+  if (is_pausing()) stop_serving();
 }
 
 void Sequence::expire_local(Now now) {
@@ -91,34 +97,34 @@ void Sequence::take(const zab::Serving& begin, Now now) {
   if (begin.role != zab::Role::leading) {
     replica_.service = &learner_;
     if (replica_.maintenance) replica_.maintenance->role_began();
-    return interlude_.end(now);
+    return leader_change_.finish(begin, now);
   }
   if (!is_leading()) leader_.start(now);
   replica_.service = &leader_;
   leader_.resume_proposals(now);
   if (replica_.maintenance) replica_.maintenance->role_began();
-  if (replica_.options.leader_serves) return interlude_.end(now);
-  // They are the others' from now on.
-  interlude_.give_up();
-  replica_.clients.close_served();
+  if (!replica_.options.leader_serves) {
+    leader_change_.abort();
+    replica_.clients.close_served();
+  }
+  leader_change_.finish(begin, now);
 }
 
-// Local sessions are known to their server's role alone.
 void Sequence::take(const zab::StoppedServing& end, Now now) {
-  const bool may_pause =
-      end.for_a_moment && replica_.service && !replica_.service->is_read_only() && !replica_.local_sessions;
-  may_pause ? pause(now) : stop_serving();
+  const bool was_serving = replica_.service && !replica_.service->is_read_only();
+  const bool may_pause = end.for_a_moment || replica_.options.keeps_clients();
+  was_serving && may_pause && !shuts_down_ ? pause(end.for_a_moment, now) : stop_serving();
 }
 
-void Sequence::pause(Now now) {
-  interlude_.begin(now);
+void Sequence::pause(bool is_transfer, Now now) {
+  leader_change_.begin(is_transfer, now);
   replica_.service->stop();
   replica_.service = nullptr;
   ++replica_.services_ended;
 }
 
 void Sequence::stop_serving() {
-  interlude_.give_up();
+  leader_change_.abort();
   replica_.clients.close_served();
   if (replica_.service) replica_.service->stop();
   replica_.service = nullptr;
@@ -131,7 +137,7 @@ void Sequence::stop_serving() {
 
 void Sequence::take(const zab::StateBegin& begin, Now) {
   // What the clients know of the state and watch in it belongs to the old one.
-  if (interlude_.is_under_way()) stop_serving();
+  if (is_pausing()) stop_serving();
   replica_.deltas.suspend();
   incoming_ = std::make_unique<IncomingState>(replica_.state->options(), begin.zxid);
   incoming_bytes_ = 0;

@@ -8,7 +8,7 @@
 #include "server/replica/replica_state.h"
 #include "server/replica/requests/commit_path.h"
 #include "server/replica/roles/incoming_state.h"
-#include "server/replica/roles/interlude.h"
+#include "server/replica/roles/leader_change.h"
 #include "server/replica/roles/leader_service.h"
 #include "server/replica/roles/learner_service.h"
 #include "server/replica/roles/read_only_service.h"
@@ -27,8 +27,10 @@ class Sequence {
   const LeaderService& leader() const { return leader_; }
   bool is_leading() const { return replica_.service == &leader_; }
   bool may_serve_soon(Now now) const;
-  // Clients wait for the next leader, to whom the last one has handed over.
-  bool is_pausing() const { return interlude_.is_under_way(); }
+  // Clients stay connected and wait for the next leader.
+  bool is_pausing() const { return leader_change_.in_progress(); }
+  // The process is about to exit, so clients no longer wait for a leader.
+  void shut_down();
 
  private:
   void take(const zab::Committed& decided, Now now);
@@ -46,7 +48,7 @@ class Sequence {
   void take(const zab::MembershipUnreadable& unreadable, Now now);
   void drop_tree();
   void finish_reload(Now now);
-  void pause(Now now);
+  void pause(bool is_transfer, Now now);
   void stop_serving();
   void expire_local(Now now);
   void session_resumed(const Bytes& answer);
@@ -54,12 +56,13 @@ class Sequence {
 
   ReplicaState& replica_;
   ConnectHandshake& handshake_;
+  LeaderChange leader_change_;
   CommitPath commits_;
   LeaderService leader_;
   LearnerService learner_;
   ReadOnlyService readers_;
-  Interlude interlude_;
   Instant last_served_;
+  bool shuts_down_ = false;
   std::unique_ptr<IncomingState> incoming_;
   size_t incoming_bytes_ = 0;
   // While it is dropped or reloading, the replica's state is empty except for its zxid

@@ -15,6 +15,14 @@
 
 namespace paddock::replica {
 
+// What became of this server's clients during leader changes.
+struct FailoverStats {
+  int64_t connections_held = 0;
+  int64_t connections_closed = 0;  // of those that were held
+  int64_t writes_answered = 0;     // from the log of the old leader
+  int64_t writes_resubmitted = 0;
+};
+
 struct ServerStats {
   int64_t packets_received = 0;
   int64_t packets_sent = 0;
@@ -41,6 +49,7 @@ struct ServerStats {
   int64_t throttle_waits = 0;
   int64_t throttled_ops = 0;
   int64_t stale_dropped = 0;
+  FailoverStats failover;
   Summary read_latency_us;
   Summary update_latency_us;
   std::vector<std::pair<std::string, int64_t>> answered;      // by operation: "get_data", as metrics name it

@@ -76,8 +76,12 @@ struct Serving {
   // Apache ZooKeeper's does not; and a follower that an observer learns from does not say whose syncs it
   // passes on.
   bool syncs_are_proof = false;
+  // On a learner that is connected to the leader itself. Otherwise -1: an observer of a follower knows the
+  // leader only from the election, which may be out of date.
+  ServerId leader{-1};
 };
-// Stop serving: clients' connections are closed, what was proposed and not committed is forgotten.
+// The role has ended. A proposal that is not committed yet may still appear in the sequence before the next
+// Serving.
 struct StoppedServing {
   // Another server takes over at once, and whatever was proposed is in the sequence before this. What else
   // was asked for has not happened and never will by itself: it can be asked for again, so clients may stay.

@@ -33,8 +33,9 @@ class Elections(ServerCase):
 
     def setUp(self):
         super().setUp()
-        self.ensemble = Ensemble(self.directory, [cases.options.server] * COUNT,
-                                 {"reconfigEnabled": "true", "standaloneEnabled": "false"}, {"zookeeper.skipACL": "yes"},
+        # The disconnect tells a client of a surviving server that the election has begun.
+        settings = {"reconfigEnabled": "true", "standaloneEnabled": "false", "paddock.transparentFailover": "false"}
+        self.ensemble = Ensemble(self.directory, [cases.options.server] * COUNT, settings, {"zookeeper.skipACL": "yes"},
                                  hosts=self.network.places(COUNT))
         self.addCleanup(self.ensemble.kill)
         self.ensemble.start()

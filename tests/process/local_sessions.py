@@ -184,13 +184,15 @@ class Local(LocalSessionCase):
             lively.call("closeSession")
         self.each_role(prove)
 
-    def test_it_ends_with_its_servers_role(self):
-        follower = self.ensemble[self.ensemble.followers()[0]]
+    def test_it_ends_when_its_server_finds_no_leader(self):
+        follower, other = (self.ensemble[number] for number in self.ensemble.followers())
         observer = self.ensemble[OBSERVER]
         sessions = {member: self.session(member) for member in (follower, observer)}
+        other.kill()
         self.leader.kill()
         for session in sessions.values():
             self.wait_closed(session)
+        other.start()
         self.leader.start()
         self.ensemble.wait_serving()
         for member, session in sessions.items():

@@ -58,6 +58,7 @@ void Client::arm_think() {
 
 void Client::think() {
   const SessionState state = session_->state();
+  if (dead_ || ended_) return;
   if (world_.quiet || state != SessionState::connected || asked_.size() >= world_.knobs.in_flight) return;
   Request request = next_request();
   request.operation.floor = world_.rules->answered();
@@ -182,6 +183,10 @@ void Client::disconnect() {
   if (!connection_) return;
   world_.tell("c{} loses its connection", number_);
   drop_connection();
+}
+
+void Client::stall(Instant until) {
+  if (connection_) connection_->stall(Side::first, until);
 }
 
 void Client::die(int64_t ms) {

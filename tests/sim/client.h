@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "client/session/session.h"
@@ -26,6 +27,10 @@ class Client : public ClientEnd {
   void start();
   // The connection breaks.
   void disconnect();
+  // What it sends on its connection, including the end of the connection, arrives only after `until`.
+  void stall(Instant until);
+  // Sends its next request, if it can.
+  void think();
   // The machine stops without a word; after `ms` it is back as somebody new.
   void die(int64_t ms);
   // Ends the session properly, and begins another one.
@@ -33,6 +38,7 @@ class Client : public ClientEnd {
 
   // Its session, while somebody is there to keep it alive.
   SessionId session() const { return dead_ || ended_ ? SessionId{} : session_->id(); }
+  std::optional<ServerId> server() const { return connection_ ? std::optional(server_) : std::nullopt; }
   size_t answered() const { return answered_; }
   size_t written() const { return written_; }
 
@@ -45,7 +51,6 @@ class Client : public ClientEnd {
   Now now() const;
   void begin();
   void arm_think();
-  void think();
   Request next_request();
   bool is_super() const;
   void arm_tick();

@@ -190,6 +190,11 @@ void draw_sizes(Random& random, Knobs& knobs) {
   knobs.sync_buffer_bytes = one_of<size_t>(random, {0, 0, 500, 1 << 20});
 }
 
+void draw_failover(Random& random, Knobs& knobs) {
+  knobs.transparent_failover = !random.one_in(10);
+  knobs.migrate = one_of(random, {0, 0, 2, 12});
+}
+
 }  // namespace
 
 int64_t Delay::draw_ns(Random& random) const {
@@ -218,6 +223,7 @@ Knobs draw_knobs(Random random, int forced_voters) {
   draw_silence(random, knobs);
   draw_fresh_reads(random, knobs);
   draw_sizes(random, knobs);
+  draw_failover(random, knobs);
   return knobs;
 }
 
@@ -233,6 +239,7 @@ Coverage Knobs::coverage() const {
   if (real_log) kinds.insert("a real log");
   if (max_requests > 0) kinds.insert("requests that wait for others");
   if (local_sessions) kinds.insert("local sessions");
+  if (!transparent_failover) kinds.insert("failover as in ZooKeeper");
   if (most_syncs == 1) kinds.insert("one sync at a time");
   if (reconfigures()) kinds.insert("reconfigurations");
   if (fresh_reads > 0) kinds.insert("fresh reads");
@@ -252,7 +259,7 @@ std::string Knobs::describe() const {
       "ms: "
       "crash {} power {} terminate {} blackout {} pause {} reset {} isolate {} cut {} stall {} disk {} "
       "client {} {} depose {} hurry {} interrupt {} forget {} disk error {} full {} wipe {} rot "
-      "{}{}{}{}{}{}{}{}",
+      "{}{}{}{}{}{}{}{}{}",
       kShapes[static_cast<int>(shape)], voters, observers, weights.empty() ? "" : " with weights",
       java_peers.size(), tick_ms, init_limit_ticks, sync_limit_ticks, history_count, first_zxid.value,
       last_counter, wire.typical_us, wire.worst_us, sync.typical_us, sync.worst_us, checkpoint_ms, kept_log,
@@ -265,7 +272,7 @@ std::string Knobs::describe() const {
                      : "",
       local_sessions ? ", local sessions" : "", linearizable_reads ? ", linearizable reads" : "",
       max_requests > 0 ? fmt::format(", {} requests at a time", max_requests) : "",
-      most_syncs == 1 ? ", one sync at a time" : "",
+      most_syncs == 1 ? ", one sync at a time" : "", transparent_failover ? "" : ", failover as in ZooKeeper",
       max_packet_bytes > 0 ? fmt::format(", packets of at most {} bytes", max_packet_bytes) : "");
 }
 

@@ -88,6 +88,7 @@ struct Knobs {
   uint64_t register_every = 0;
   uint64_t fresh_reads = 0;
   bool linearizable_reads = false;  // of all clients: the servers see to it
+  bool transparent_failover = true;
   // Reconfigurations: one in so many of a client's requests; 0: none, and the configuration is fixed.
   uint64_t reconfig_every = 0;
   uint64_t config_loss = 0;  // one in so many writes of a configuration's files fails; 0: none
@@ -115,6 +116,7 @@ struct Knobs {
   int hurry = 1;                 // one follower logs quickly, the others slowly, and it loses its leader
   int interrupt = 0;             // the next server that has promised an epoch ends before it enters it
   int forget = 0;                // one of those that hold what is committed loses it, the others go away
+  int migrate = 0;               // a session moves, unnoticed by its server, while leaders fail
   int64_t fault_lasts_ms = 500;  // about: until the server restarts, the cut heals ...
   // The safety phase ends after this
   int64_t safety_ms = 10000;

@@ -31,6 +31,7 @@ Nemesis::Nemesis(World& world, std::vector<std::unique_ptr<Client>>& clients, Ra
       {"hurry one follower", several ? knobs.hurry : 0, &Nemesis::hurry_one_follower},
       {"interrupt", several ? knobs.interrupt : 0, &Nemesis::interrupt},
       {"forget commits", several ? knobs.forget : 0, &Nemesis::forget_commits},
+      {"migrate session", several && !clients.empty() ? knobs.migrate : 0, &Nemesis::migrate_session},
   };
 }
 

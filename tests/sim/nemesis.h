@@ -73,6 +73,8 @@ class Nemesis {
   void lie_in_wait(Server& server);
   std::set<ServerId> send_away_all_but(const Server& leader, const Server& follower);
   void forget_commits();
+  void migrate_session();
+  void restart_leader();
 
   World& world_;
   std::vector<std::unique_ptr<Client>>& clients_;

@@ -147,4 +147,42 @@ void Nemesis::forget_commits() {
   });
 }
 
+void Nemesis::restart_leader() {
+  Server* const leader = serving_leader();
+  if (leader == nullptr) return;
+  leader->crash(random_.one_in(2));
+  bring_back(*leader, static_cast<int64_t>(random_.below(30'000'000)));
+}
+
+// A client leaves writes behind, on its server or on the way to it, and continues on another server. The first
+// server does not notice. One or two leaders fail meanwhile, and the next one knows nothing of the move. It all
+// happens within the time that the first server holds its clients. (Rule "moved sessions"; C16 to C18.)
+void Nemesis::migrate_session() {
+  Client& client = *clients_[random_.below(clients_.size())];
+  if (!client.server()) return;
+  Server& first = world_.server(*client.server());
+  world_.tell("a session is about to move away from s{}", first.id().value);
+  const int64_t step_ns = int64_t{world_.knobs.session_timeout_ms} * 1000 *
+                          static_cast<int64_t>(20 + random_.below(40));  // ten steps: 0.2 to 0.6 timeouts
+  const Instant end{world_.scheduler.now().ns + 11 * step_ns};
+  const auto at_step = [&](int64_t step, std::function<void()> action) {
+    world_.scheduler.after_ns(step * step_ns, [this, action = std::move(action)] {
+      if (!stopped_) action();
+    });
+  };
+  if (random_.one_in(2)) {
+    cut_off(first, true, true, 10 * step_ns);
+  } else {
+    client.stall(end);
+  }
+  for (int request = 0; request < 3; ++request) client.think();
+  if (random_.one_in(2)) at_step(1, [this] { restart_leader(); });
+  at_step(3, [&client, end] {
+    client.stall(end);
+    client.disconnect();
+  });
+  at_step(6, [&client] { client.think(); });
+  at_step(8, [this] { restart_leader(); });
+}
+
 }  // namespace paddock::sim

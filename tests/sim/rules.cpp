@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "protocol/client/freshness.h"
 #include "protocol/client/records.h"
 #include "protocol/jute/codec.h"
 #include "protocol/jute/endian.h"
@@ -146,6 +147,7 @@ void Rules::note_committed(const Committed& entry) {
   const bool is_bare = entry.type == client::OpCode::close_session && entry.txn.size() == txn::kHeaderBytes;
   if (is_bare && world_.knobs.close_session_lists_paths)
     world_.coverage.insert("a session too large to list");
+  failovers_.committed(entry);
   sessions_.committed(entry);
   primaries_.committed(entry.zxid);
   acls_.committed(entry);
@@ -269,6 +271,7 @@ void Rules::stepped(Server& server) {
     seat.stay = 0;
   } else if (seat.stay == 0) {
     seat.stay = ++stays_;
+    note_failover(server);
     staleness_.begins(server.id(), server.now().monotonic);
   }
   if (replica.serving()) seat.served_epoch = engine.epochs().current;
@@ -281,6 +284,14 @@ void Rules::stepped(Server& server) {
   epochs_.leads(server.id(), epoch);
   agreement_.leads(server.id(), epoch, server.disk().asked());
   config_uses_.leads(server.id(), epoch, server.disk().asked());
+}
+
+void Rules::note_failover(Server& server) {
+  const replica::FailoverStats counts = server.replica()->status(server.now()).stats.failover;
+  if (counts.connections_held > counts.connections_closed) world_.coverage.insert("failover: a client stays");
+  if (counts.connections_closed > 0) world_.coverage.insert("failover: a client is disconnected");
+  if (counts.writes_answered > 0) world_.coverage.insert("failover: a write is answered from the log");
+  if (counts.writes_resubmitted > 0) world_.coverage.insert("failover: a write is resubmitted");
 }
 
 // Behind what the step has applied: what is in force is committed.
@@ -435,7 +446,13 @@ void Rules::client_frame(Server& server, ConnectionId connection, std::string_vi
   if (header.type == static_cast<int32_t>(client::OpCode::auth)) return;
   expiry_.heard(server.id(), leads(server), found->second, server.now().monotonic);
   if (header.xid <= 0) return;
-  if (client::kind_of(static_cast<client::OpCode>(header.type)) != client::OpKind::write) return;
+  const auto type = static_cast<client::OpCode>(header.type);
+  // The sync of a linearizable read does not wait for writes that are only proposed.
+  if (type == client::OpCode::sync && world_.knobs.transparent_failover &&
+      reader.rest() != client::proof_question())
+    failovers_.sync_received(found->second, header.xid);
+  if (client::kind_of(type) != client::OpKind::write) return;
+  if (type != client::OpCode::close_session) failovers_.write_received(found->second, header.xid);
   takeovers_.asked(seats_[server.id()].stay, found->second, header.xid);
 }
 
@@ -445,6 +462,7 @@ void Rules::look_at_replies(Server& server, SessionId session, std::string_view 
     jute::Reader reader(bytes.substr(4, size));
     client::ReplyHeader header;
     if (jute::decode(reader, header) && header.xid > 0) {
+      failovers_.responds(session, header);
       takeovers_.answers(seats_[server.id()].stay, session, header.xid, Zxid{header.zxid});
     }
     bytes.remove_prefix(std::min(bytes.size(), 4 + size));

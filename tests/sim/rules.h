@@ -17,6 +17,7 @@
 #include "tests/sim/config_observer.h"
 #include "tests/sim/epoch_checker.h"
 #include "tests/sim/expiry_checker.h"
+#include "tests/sim/failover_checker.h"
 #include "tests/sim/holder_checker.h"
 #include "tests/sim/log_checker.h"
 #include "tests/sim/mandate_checker.h"
@@ -108,6 +109,7 @@ class Rules {
   void check_leader(Server& server, quorum::PacketType type, Zxid zxid);
   void check_promise(Server& server, Sync& sync, ServerId peer, const quorum::QuorumPacket& packet);
   void check_ack(Server& server, Sync& sync, Zxid zxid);
+  void note_failover(Server& server);
   void tell_role(Server& server);
   void check_staleness(Server& server);
   void look_for_other_holder(Server& server, SessionId session);
@@ -131,6 +133,7 @@ class Rules {
   ReadmissionChecker readmissions_;
   PrimaryChecker primaries_{chronicle_};
   AclChecker acls_{chronicle_};
+  FailoverChecker failovers_{chronicle_};
   std::map<ServerId, Seat> seats_;
   std::map<std::pair<ServerId, LinkId>, Sync> syncs_;
   std::map<std::pair<ServerId, ConnectionId>, SessionId> handshaken_;  // 0: refused

@@ -90,6 +90,7 @@ replica::ReplicaOptions Server::options() const {
   options.request_throttle.max_requests = knobs.max_requests;
   options.local_sessions = options.upgrade_local_sessions = knobs.local_sessions;
   options.linearizable_reads = knobs.linearizable_reads;
+  options.transparent_failover = knobs.transparent_failover;
   options.delta_bytes = knobs.delta_bytes;
   options.standalone = knobs.servers() == 1;
   options.engine.membership = files_.membership();

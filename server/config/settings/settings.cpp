@@ -117,6 +117,7 @@ replica::ReplicaOptions replica_options(const config::Config& config, Numbers& n
   options.local_sessions = !options.standalone && config.flag("localSessionsEnabled", false);
   options.leader_serves = options.standalone || config.property("leaderServes") != "no";
   options.upgrade_local_sessions = config.flag("localSessionsUpgradingEnabled", false);
+  options.transparent_failover = config.flag("paddock.transparentFailover", true);
   options.linearizable_reads = config.flag("paddock.linearizableReads", false);
   // Stand-alone session ids begin with 1, whatever myid says.
   options.engine.self = ServerId{options.standalone ? 1 : config.server_id};

@@ -34,6 +34,7 @@ class AuditTrail {
   void decided(const txn::TxnHeader& header, const znode::ApplyResult& result);
   // The role ended: what becomes of the rest is not for this server to know.
   void forget() { asked_.clear(); }
+  void forget(SessionId session) { asked_.erase(session); }
 
   void add(AuditRecord record) { records_.push_back(std::move(record)); }
   std::vector<AuditRecord> take() { return std::exchange(records_, {}); }

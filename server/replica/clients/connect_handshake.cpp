@@ -166,6 +166,9 @@ void ConnectHandshake::session_resumed(ClientConnection& connection, bool valid)
     replica_.clients.push(connection, {WaitingRequest::Kind::unanswered, {}, {}, {}});
   }
   accept(connection);
+  connection.may_need_claim = replica_.options.keeps_clients() && !replica_.service->is_read_only() &&
+                              !replica_.is_local(connection.session);
+  connection.may_have_moved = false;
 }
 
 void ConnectHandshake::accept(ClientConnection& connection) {
@@ -186,7 +189,8 @@ void ConnectHandshake::respond(ClientConnection& connection, int32_t timeout_ms,
   response.timeout_ms = timeout_ms;
   response.session_id = session.value;
   response.password = password;
-  if (connection.told_read_only) response.read_only = replica_.service->is_read_only();
+  // A new session can be answered during a leader change, when there is no service.
+  if (connection.told_read_only) response.read_only = replica_.service && replica_.service->is_read_only();
   std::string framed;
   jute::Writer writer(framed);
   const size_t start = writer.begin_frame();

@@ -9,6 +9,7 @@
 #include "protocol/client/opcode.h"
 #include "server/replica/remark.h"
 #include "server/replica/reports/operation_times.h"
+#include "server/replica/status.h"
 
 namespace paddock::replica {
 
@@ -80,6 +81,7 @@ struct ServerCounters {
   int64_t throttle_waits = 0;  // requests that had to wait for others (request_throttle.h),
   int64_t throttled_ops = 0;   // were refused for it,
   int64_t stale_dropped = 0;   // or dropped
+  FailoverStats failover;
   OperationTimes answered;
   int64_t ensembles_unproved = 0;  // no name was to be proved,
   int64_t ensembles_right = 0;     // it was this ensemble's,

@@ -40,6 +40,7 @@ ServerStats report_counters(const ServerCounters& counters) {
   stats.throttle_waits = counters.throttle_waits;
   stats.throttled_ops = counters.throttled_ops;
   stats.stale_dropped = counters.stale_dropped;
+  stats.failover = counters.failover;
   report_answered(counters.answered, stats);
   stats.ensemble_auth_skipped = counters.ensembles_unproved;
   stats.ensemble_auth_succeeded = counters.ensembles_right;

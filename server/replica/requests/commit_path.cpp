@@ -10,6 +10,7 @@
 #include "server/replica/front_ends/front_end_wire.h"
 #include "server/replica/front_ends/front_ends.h"
 #include "server/replica/requests/read_rounds.h"
+#include "server/replica/sessions/session_claim.h"
 
 namespace paddock::replica {
 namespace {
@@ -33,12 +34,14 @@ bool CommitPath::committed(const zab::Committed& decided, Now now) {
   replica_.last_write_ms = txn->header.time_ms;
   if (replica_.front_ends != nullptr) replica_.front_ends->applied(*txn, now);
   if (result_.digest_mismatch && distrust(decided.zxid, now)) return false;
-  const ConnectionId asked_by = replica_.service ? replica_.service->applied(txn->header) : ConnectionId{};
+  const ConnectionId asked_by =
+      replica_.service ? replica_.service->applied(txn->header) : leader_change_.applied(txn->header);
   if (txn->header.type == static_cast<int32_t>(OpCode::close_session)) {
     end_session(SessionId{txn->header.session_id}, asked_by);
   }
   if (txn->header.session_id == kRestoring.value) note_restore(txn->header);
-  if (asked_by == ConnectionId{}) return true;
+  if (asked_by == ConnectionId{} || asked_by == kSessionClaim)
+    return note_origin(txn->header, asked_by == kSessionClaim), true;
   if (asked_by == kReadRound) return replica_.read_rounds->answered(now.monotonic), true;
   if (replica_.audit) replica_.audit->decided(txn->header, result_);
   ClientConnection* connection = replica_.clients.find(asked_by);
@@ -66,6 +69,15 @@ void CommitPath::end_session(SessionId session, ConnectionId asked_by) {
   if (connection && connection->id != asked_by) replica_.clients.close(*connection);
 }
 
+// Rule "moved sessions". A createSession that no connection waits for is the upgrade of a local session.
+void CommitPath::note_origin(const txn::TxnHeader& header, bool is_own_claim) {
+  ClientConnection* const connection = replica_.clients.serving(SessionId{header.session_id});
+  if (connection == nullptr || header.type == static_cast<int32_t>(OpCode::create_session)) return;
+  const bool has_left = is_own_claim ? session_moved() : is_session_claim(header) && !session_moved();
+  if (has_left && connection->stage == Stage::established) return replica_.clients.close(*connection);
+  connection->may_have_moved = has_left || !is_own_claim;
+}
+
 void CommitPath::note_restore(const txn::TxnHeader& header) {
   const auto type = static_cast<OpCode>(header.type);
   if (type == OpCode::create_session) {
@@ -83,6 +95,12 @@ bool CommitPath::session_moved() const {
                      [](const znode::OpResult& part) { return part.err == ErrorCode::session_moved; });
 }
 
+bool CommitPath::succeeded(OpCode type) const {
+  if (result_.op.err != ErrorCode::ok) return false;
+  const auto is_ok = [](const znode::OpResult& part) { return part.err == ErrorCode::ok; };
+  return type != OpCode::multi || (!result_.parts.empty() && std::ranges::all_of(result_.parts, is_ok));
+}
+
 void CommitPath::answer(ClientConnection& connection, std::string_view txn, Instant now) {
   const WaitingRequest request = replica_.clients.pop(connection);
   const Asked& asked = request.asked;
@@ -91,6 +109,8 @@ void CommitPath::answer(ClientConnection& connection, std::string_view txn, Inst
                 client::name_of(asked.type));
   if (request.kind == Kind::write) {
     if (session_moved()) return replica_.clients.close(connection);
+    // A write can fail before the leader has checked which server owns the session.
+    if (connection.may_have_moved && succeeded(asked.type)) connection.may_have_moved = false;
     if (asked.type == OpCode::create_session) {
       handshake_.session_created(connection, asked, now);
     } else {

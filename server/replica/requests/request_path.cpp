@@ -13,6 +13,7 @@
 #include "protocol/jute/reader.h"
 #include "server/replica/requests/long_reads.h"
 #include "server/replica/requests/read_rounds.h"
+#include "server/replica/sessions/session_claim.h"
 #include "znode/writes/eager_check.h"
 
 namespace paddock::replica {
@@ -126,6 +127,7 @@ void RequestPath::sync(ClientConnection& connection, const Asked& asked, std::st
   if (const ErrorCode refusal = replica_.service->refusal(asked.type, body); refusal != ErrorCode::ok) {
     return refuse(connection, asked, refusal, now);
   }
+  if (connection.may_need_claim) claim_session(replica_, connection, asked, now);
   replica_.clients.push(connection, {Kind::sync, asked, std::string(body), {}});
   replica_.service->submit(
       {connection.id, connection.session, asked.xid, asked.type, body, connection.identities}, now);
@@ -156,6 +158,8 @@ void RequestPath::write(ClientConnection& connection, const Asked& given, std::s
       return refuse(connection, asked, session_check, now);
     }
   }
+  if (connection.may_need_claim && asked.type != OpCode::close_session)
+    claim_session(replica_, connection, asked, now);
   std::string create2s = asked.type == OpCode::multi ? client::create2_marks(body) : std::string();
   replica_.clients.push(connection, {Kind::write, asked, std::move(create2s), {}});
   if (replica_.audit) replica_.audit->asked(connection, asked, body);

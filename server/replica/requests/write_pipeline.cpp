@@ -141,7 +141,11 @@ void WritePipeline::propose(const Submission& submission, Now now) {
   }
   znode::Prepared prepared = preparer_.prepare(request, zxid, now.wall);
   for (znode::QuotaExcess& excess : prepared.excesses) remarks_.emplace_back(std::move(excess));
-  hand_to_engine({zxid, submission.connection, submission.session}, std::move(prepared.txn));
+  // Without a connection, only the upgrade of a local session is a client's write.
+  const bool is_kept = keeps_requests_ && submission.from == kOwnClients &&
+                       (submission.connection != ConnectionId{} || submission.type == OpCode::create_session);
+  if (is_kept) kept_.push_back({submission, std::string(submission.body)});
+  hand_to_engine({zxid, submission.connection, submission.session, is_kept}, std::move(prepared.txn));
 }
 
 // A learner forwards any opcode that one of its clients sends, so the session decides who asked.
@@ -167,6 +171,7 @@ ConnectionId WritePipeline::applied(Zxid zxid) {
   PADDOCK_CHECK(origin.zxid == zxid, "{:#x} was applied while {:#x} is the oldest one proposed", zxid.value,
                 origin.zxid.value);
   in_flight_.pop_front();
+  if (origin.is_kept) kept_.pop_front();
   preparer_.applied(zxid);
   return origin.connection;
 }
@@ -196,8 +201,13 @@ size_t WritePipeline::adopt(SessionId session, ConnectionId connection) {
 }
 
 // Learners ask again by themselves, and what the leader wanted is for the next one to want.
-std::vector<Unfinished> WritePipeline::take_held() {
+std::vector<Unfinished> WritePipeline::take_unfinished() {
   std::vector<Unfinished> taken;
+  for (const Origin& origin : in_flight_) {
+    if (!origin.is_kept) continue;
+    taken.push_back(std::move(kept_[taken.size()]));
+    taken.back().submission.connection = origin.connection;  // adopt() may have changed it
+  }
   for (Unfinished& held : held_) {
     const Submission& submission = held.submission;
     if (submission.from == kOwnClients && submission.type != OpCode::sync) taken.push_back(std::move(held));
@@ -209,6 +219,7 @@ std::vector<Unfinished> WritePipeline::take_held() {
 void WritePipeline::reset() {
   preparer_.reset();
   in_flight_.clear();
+  kept_.clear();
   syncs_.clear();
   held_.clear();
   restore_.reset();

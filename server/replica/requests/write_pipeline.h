@@ -65,8 +65,10 @@ class WritePipeline {
   // Writes of `session` that are under way will be reported to `connection` from now on. Returns how many.
   size_t adopt(SessionId session, ConnectionId connection);
 
-  // Writes of own clients that wait for the engine, in order.
-  std::vector<Unfinished> take_held();
+  // From now on, keeps a copy of each proposed write of this server's clients until it is applied.
+  void keep_requests() { keeps_requests_ = true; }
+  // The writes of this server's clients that have not been applied, in order. To be followed by reset().
+  std::vector<Unfinished> take_unfinished();
   // The role ended: what was submitted and not applied is forgotten.
   void reset();
   // What is submitted now is proposed at once.
@@ -78,6 +80,7 @@ class WritePipeline {
     Zxid zxid;
     ConnectionId connection;
     SessionId session;
+    bool is_kept = false;  // its request is in `kept_`
   };
   void note_session(const Submission& submission, Now now);
   void restore(Now now);
@@ -93,6 +96,8 @@ class WritePipeline {
   const znode::State& state_;
   znode::Preparer preparer_;
   std::deque<Origin> in_flight_;
+  std::deque<Unfinished> kept_;
+  bool keeps_requests_ = false;
   std::deque<Sync> syncs_;
   std::deque<Unfinished> held_;
   RestoreSteps restore_;

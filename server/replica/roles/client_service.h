@@ -53,8 +53,8 @@ class ClientService {
   virtual ConnectionId applied(const txn::TxnHeader& header) = 0;
   // Writes of `session` that are under way will be reported to `connection` from now on. Returns how many.
   virtual size_t adopt(SessionId session, ConnectionId connection) = 0;
-  // The role ends and a leader has handed over: the writes of own clients that nobody has begun, in order. To
-  // be followed by stop().
+  // The role ends: the writes of this server's clients that have not been applied, in order. To be followed
+  // by stop().
   virtual std::vector<Unfinished> take_unfinished() { return {}; }
   // Nothing is under way.
   virtual bool idle() const = 0;

@@ -37,8 +37,7 @@ Forwarding::Request Forwarding::forward(const Submission& submission) {
   if (submission.type == OpCode::sync) {
     syncs_.push_back(submission.connection);
   } else if (submission.type != kRestoreStep && submission.type != kFrontEndRequest) {
-    writes_.push_back({submission.session, submission.cxid, submission.type, submission.connection, data,
-                       submission.identities});
+    writes_.push_back({submission, data});
   }
   return {std::move(data), authinfo_of(submission)};
 }
@@ -55,16 +54,9 @@ Bytes Forwarding::authinfo_of(const Submission& submission) {
   return authinfo_;
 }
 
-// The leader ends a silent session with cxid 0, which is no less an xid that a client may use.
-bool Forwarding::is_of(const Write& write, const txn::TxnHeader& header) {
-  const bool closes = header.type == static_cast<int32_t>(OpCode::close_session);
-  return write.session.value == header.session_id && write.cxid.value == header.cxid &&
-         (!closes || write.type == OpCode::close_session);
-}
-
 ConnectionId Forwarding::applied(const txn::TxnHeader& header) {
-  if (writes_.empty() || !is_of(writes_.front(), header)) return {};
-  const ConnectionId connection = writes_.front().connection;
+  if (writes_.empty() || !is_transaction_of(writes_.front().submission, header)) return {};
+  const ConnectionId connection = writes_.front().submission.connection;
   writes_.pop_front();
   return connection;
 }
@@ -79,8 +71,8 @@ ConnectionId Forwarding::synced() {
 size_t Forwarding::adopt(SessionId session, ConnectionId connection) {
   size_t adopted = 0;
   for (Write& write : writes_) {
-    if (write.session != session) continue;
-    write.connection = connection;
+    if (write.submission.session != session) continue;
+    write.submission.connection = connection;
     ++adopted;
   }
   return adopted;
@@ -90,13 +82,7 @@ std::vector<Unfinished> Forwarding::take_writes() {
   static const size_t kHeadBytes = jute::encoded_size(quorum::ForwardedHead{});
   std::vector<Unfinished> taken;
   for (Write& write : std::exchange(writes_, {})) {
-    Submission submission;
-    submission.connection = write.connection;
-    submission.session = write.session;
-    submission.cxid = write.cxid;
-    submission.type = write.type;
-    submission.identities = std::move(write.identities);
-    taken.push_back({std::move(submission), std::string(write.data.view().substr(kHeadBytes))});
+    taken.push_back({std::move(write.submission), std::string(write.data.view().substr(kHeadBytes))});
   }
   return taken;
 }

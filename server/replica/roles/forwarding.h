@@ -47,14 +47,9 @@ class Forwarding {
 
  private:
   struct Write {
-    SessionId session;
-    Xid cxid;
-    client::OpCode type = client::OpCode::error;
-    ConnectionId connection;
-    Bytes data;  // as it was sent
-    SharedIdentities identities;
+    Submission submission;  // its `body` is not valid
+    Bytes data;             // as it was sent
   };
-  static bool is_of(const Write& write, const txn::TxnHeader& header);
   Bytes authinfo_of(const Submission& submission);
 
   std::deque<Write> writes_;

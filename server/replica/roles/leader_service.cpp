@@ -17,7 +17,9 @@ LeaderService::LeaderService(ReplicaState& replica)
       writes_(replica.engine, sessions_, *replica.state, replica.remarks, replica.front_ends),
       learners_(replica.engine, sessions_, writes_, ended_, replica.options),
       expiry_(sessions_, writes_, replica.options.tick_ms),
-      reaper_(replica.options.container_check_interval_ms, replica.options.container_max_per_minute) {}
+      reaper_(replica.options.container_check_interval_ms, replica.options.container_max_per_minute) {
+  if (replica.options.keeps_clients()) writes_.keep_requests();
+}
 
 void LeaderService::start(Now now) {
   replica_.state->for_each_session([&](SessionId session, int32_t timeout_ms) {

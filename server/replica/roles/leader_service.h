@@ -42,7 +42,7 @@ class LeaderService : public ClientService {
   void submit(const Submission& submission, Now now) override { writes_.submit(submission, now); }
   ConnectionId applied(const txn::TxnHeader& header) override;
   size_t adopt(SessionId session, ConnectionId connection) override;
-  std::vector<Unfinished> take_unfinished() override { return writes_.take_held(); }
+  std::vector<Unfinished> take_unfinished() override { return writes_.take_unfinished(); }
   bool idle() const override { return writes_.idle(); }
 
  private:

@@ -27,12 +27,22 @@ int64_t proposals_between(Zxid earlier, Zxid later) {
 }  // namespace
 
 void LearnerRequests::take(const zab::FromLearner& packet, Now now) {
+  if (packet.ours) note_link(packet);
   if (read(packet, now)) return;
   engine_.refuse_learner(
       packet.link,
       fmt::format("server {} sends a packet of type {} with {} bytes that cannot be read",
                   packet.learner.value, static_cast<int32_t>(packet.type), packet.data.size()),
       now);
+}
+
+// A learner that rejoins keeps its idle clients (leader_change.h), so it also keeps their sessions. The engine
+// has closed the old link before the new one carries a packet.
+void LearnerRequests::note_link(const zab::FromLearner& packet) {
+  LinkId& link = links_[packet.learner];
+  if (link == packet.link) return;
+  if (link != LinkId{}) sessions_.transfer(owner_of(link), owner_of(packet.link));
+  link = packet.link;
 }
 
 bool LearnerRequests::read(const zab::FromLearner& packet, Now now) {

@@ -50,9 +50,11 @@ class LearnerRequests {
   void reset() {
     orders_.clear();
     heard_.clear();
+    links_.clear();
   }
 
  private:
+  void note_link(const zab::FromLearner& packet);
   // False: it cannot be read.
   [[nodiscard]] bool read(const zab::FromLearner& packet, Now now);
   [[nodiscard]] bool request(const zab::FromLearner& packet, Now now);
@@ -88,6 +90,7 @@ class LearnerRequests {
     Instant at;
   };
   std::unordered_map<ServerId, Heard> heard_;
+  std::unordered_map<ServerId, LinkId> links_;  // the last link of each Paddock learner
   // The last authinfo and what it says: requests of a learner resemble each other
   Bytes authinfo_;
   SharedIdentities identities_;

@@ -3,8 +3,8 @@
 // and own no ephemeral. One that asks for an ephemeral becomes the ensemble's before, if that is allowed:
 // nothing but its createSession tells it from a session that began there.
 //
-// Owner: ReplicaState. They end with the role in which they began: as with ZooKeeper, and a client whose
-// connection is closed goes to some other server anyway.
+// Owner: ReplicaState. They survive a leader change (roles/leader_change.h). They end when the server stops
+// serving, as in ZooKeeper: a client whose connection is closed goes to some other server anyway.
 #pragma once
 
 #include <cstdint>

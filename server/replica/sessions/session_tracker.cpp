@@ -78,6 +78,12 @@ void SessionTracker::set_owner(SessionId session, SessionOwner owner) {
   tracked->owner = owner;
 }
 
+void SessionTracker::transfer(SessionOwner from, SessionOwner to) {
+  for (auto& [session, tracked] : sessions_) {
+    if (tracked.owner == from) tracked.owner = to;
+  }
+}
+
 uint32_t SessionTracker::moves(SessionId session) const {
   const auto found = sessions_.find(session);
   return found == sessions_.end() ? 0 : found->second.moves;

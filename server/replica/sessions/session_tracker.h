@@ -43,6 +43,8 @@ class SessionTracker {
   // Until it is set anew: an owner that is gone still keeps others off. A request that the session left
   // behind on an earlier server may arrive after it, and must not be done behind later ones.
   void set_owner(SessionId session, SessionOwner owner);
+  // All sessions of one owner go to another one. Takes time in proportion to the number of all sessions.
+  void transfer(SessionOwner from, SessionOwner to);
   // How often it has gone to another owner. A request that waits meanwhile was left behind, even if the
   // session has come back.
   uint32_t moves(SessionId session) const;

@@ -279,7 +279,8 @@ void Learning::serve() {
   state_.backing.begin(backed_at_);
   state_.ledger.settle(Zxid::of(epoch_, 0));
   const bool hears_leader = master_.server == leader_;
-  state_.out.tell(Serving{role(), Zxid::of(epoch_, 0), leader_is_ours_ && hears_leader});
+  state_.out.tell(Serving{role(), Zxid::of(epoch_, 0), leader_is_ours_ && hears_leader,
+                          hears_leader ? leader_ : ServerId{-1}});
   state_.outbox.hold(state_.disk.durable(), ServingPromise{epoch_});
   const Zxid durable = state_.disk.log().durable();
   if (!observes_) {

@@ -32,7 +32,9 @@ def start(programs, directory, ledger, ports):
 
 def settings(keys, server):
     """tickTime is the grain of expiry; syncLimit outlasts a JVM that has not been given the processor."""
-    more = {"ssl.hostnameVerification": "false"} if server.is_apache else {"ssl.clientHostnameVerification": "false"}
+    # Transparent failover can take an extra zxid after a reconnect, and the comparison pairs zxids one to one.
+    ours = {"ssl.clientHostnameVerification": "false", "paddock.transparentFailover": "false"}
+    more = {"ssl.hostnameVerification": "false"} if server.is_apache else ours
     return {"tickTime": 500, "syncLimit": 30, "initLimit": 60, "minSessionTimeout": 1000,
             "serverCnxnFactory": "org.apache.zookeeper.server.NettyServerCnxnFactory",
             "ssl.keyStore.location": keys.store("server"), "ssl.trustStore.location": keys.ca,

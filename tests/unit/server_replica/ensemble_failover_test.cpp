@@ -7,7 +7,9 @@ namespace paddock::replica {
 using namespace testing;
 
 TEST_CASE("when the leader dies its followers' clients are cut, come back, and lose nothing") {
-  Ensemble ensemble;
+  ReplicaOptions as_zookeeper;
+  as_zookeeper.transparent_failover = false;
+  Ensemble ensemble(as_zookeeper);
   Member& leader = ensemble.leader();
   Client client = ensemble.follower().client();
   client.create("/e", 1);

@@ -51,7 +51,8 @@ class Leader {
     send(from, PacketType::revalidate, jute::encoded(quorum::SessionTimeout{session, 4000}), {});
   }
   void send(LinkId from, PacketType type, std::string data, std::string authinfo) {
-    sequence_.work_off(zab::FromLearner{from, ServerId{2}, type, zxid, Bytes(std::move(data)),
+    const ServerId learner{from == kF1 ? 2 : 3};
+    sequence_.work_off(zab::FromLearner{from, learner, type, zxid, Bytes(std::move(data)),
                                         Bytes(std::move(authinfo)), learners_are_ours},
                        now_);
   }

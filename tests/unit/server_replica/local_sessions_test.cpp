@@ -182,13 +182,16 @@ TEST_CASE("its server ends a local session that is silent") {
   }
 }
 
-TEST_CASE("local sessions end with the role of their server") {
+TEST_CASE("local sessions end when their server finds no leader") {
   World world(false);
   Client alice = world.ensemble.follower().client();
   Member& follower = world.ensemble.follower();
-  world.ensemble.stop(world.ensemble.leader());
-  world.ensemble.pass(100);
+  Member& leader = world.ensemble.leader();
+  world.ensemble.stop(world.ensemble.other_follower());
+  world.ensemble.stop(leader);
+  world.ensemble.pass(2'000);
   CHECK(alice.heard() == Heard{"closed"});
+  world.ensemble.start(leader);
   world.ensemble.serve();
   CHECK(follower.come(again(alice)).heard() == Heard{"refused", "closed"});
 }

@@ -31,7 +31,7 @@ struct LeftAlone {
     REQUIRE(alice.heard() == Heard{"1 ok", "2 ok"});
     for (Member* other : others) ensemble.stop(*other);
     ensemble.pass(100);
-    REQUIRE(alice.heard() == Heard{"closed"});
+    REQUIRE(alice.heard() == Heard{});
   }
 
   bool is_reading() { return alone.replica().status(ensemble.now()).read_only; }
@@ -59,6 +59,7 @@ TEST_CASE("a server that is left alone serves readers, but not before an electio
   CHECK_FALSE(world.alone.replica().serving());
   world.ensemble.pass(200);
   REQUIRE(world.alone.replica().serving());
+  CHECK(world.alice.heard() == Heard{"closed"});
   CHECK(world.is_reading());
   CHECK(world.alone.mode() == "read-only");
 }

@@ -138,7 +138,7 @@ TEST_CASE("a server that is behind does not answer before it has caught up") {
   CHECK(reader.last<client::GetDataResponse>().data.view() == (waits ? "new" : "old"));
 }
 
-TEST_CASE("a leader that was deposed without knowing it answers no read") {
+TEST_CASE("a leader that was deposed without knowing it answers no read from its old state") {
   Ensemble ensemble(linearizable());
   Member& old = ensemble.leader();
   Client reader = old.client();
@@ -155,7 +155,8 @@ TEST_CASE("a leader that was deposed without knowing it answers no read") {
   reader.get("/a");
   ensemble.resume(old);
   ensemble.serve();
-  CHECK(reader.heard() == Heard{"closed"});
+  REQUIRE(reader.heard() == Heard{"2 ok"});
+  CHECK(reader.last<client::GetDataResponse>().data.view() == "new");
 }
 
 TEST_CASE(
