@@ -156,7 +156,7 @@ TEST_CASE("ZooKeeper clients cannot see, watch or change the reserved subtree") 
   client.set("/paddock-etcd", "y");
   client.get("/paddock-etcd");
   client.children("/paddock-etcd");
-  client.send(OpCode::add_watch, jute::encoded(client::AddWatchRequest{"/", 1}));
+  client.send(OpCode::add_watch, jute::encoded(client::PathTypeRequest{"/", 1}));
   test.settle();
   CHECK(client.heard() == Heard{"1 -102", "2 -102", "3 -102", "4 -102", "5 -102", "6 ok"});
   test.at(test.ensemble.leader()).create("/secret");
