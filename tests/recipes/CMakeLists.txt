@@ -35,7 +35,8 @@ elseif(TARGET paddockd)
   paddock_recipes_tests("" $<TARGET_FILE:paddockd>)
   paddock_recipes_test(curator curator.py $<TARGET_FILE:paddockd> --agent $<TARGET_FILE:agent>
     --sharing-agent $<TARGET_FILE:sharing_agent>)
-  set_tests_properties(curator PROPERTIES SKIP_RETURN_CODE 77)  # Curator cannot be fetched
+  paddock_recipes_test(steady_holders steady_holders.py $<TARGET_FILE:paddockd> --shell $<TARGET_FILE:paddock>)
+  set_tests_properties(curator steady_holders PROPERTIES SKIP_RETURN_CODE 77)  # Curator cannot be fetched
   paddock_quick(recipes PROGRAMS agent)
 endif()
 
