@@ -1,6 +1,4 @@
 """A base for process tests that use the etcd port together with the program `paddock`. They need no outside program."""
-import base64
-import hashlib
 import os
 import subprocess
 
@@ -10,15 +8,14 @@ from .etcd_gateway import EtcdError, decode
 from .servers import free_port
 
 EVERYTHING = {"key": b"\0", "range_end": b"\0"}
-SUPER_PASSWORD = "secret"
-SUPER = {"DigestAuthenticationProvider.superDigest":
-         "super:" + base64.b64encode(hashlib.sha1(f"super:{SUPER_PASSWORD}".encode()).digest()).decode()}
+SUPER_PASSWORD = "test"  # of servers.SUPER_DIGEST
 
 
 class EtcdCase(cases.ServerCase):
     def make(self, count=1, settings=None, name="cluster"):
         """Returns an ensemble that is not started yet. Each server has an admin port."""
-        common = {"paddock.etcd.bcryptCost": 4, "admin.enableServer": "true", "admin.rateLimiterIntervalInMS": 0}
+        common = {"paddock.etcd.bcryptCost": 4, "admin.enableServer": "true", "admin.rateLimiterIntervalInMS": 0,
+                  "syncLimit": 100}  # megabytes of JSON take seconds on a busy machine
         self.cluster = EtcdEnsemble(self.directory / name, [cases.options.server] * count, common | (settings or {}))
         self.addCleanup(self.cluster.kill)
         for member in self.cluster:

@@ -11,7 +11,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import etcd_cases
-from harness.etcd_cases import SUPER, SUPER_PASSWORD, EtcdCase
+from harness.etcd_cases import SUPER_PASSWORD, EtcdCase
 from harness.etcd_gateway import EtcdError, prefix_range
 
 DENIED = "etcdserver: permission denied"
@@ -113,7 +113,7 @@ class Authentication(EtcdCase):
 
     def test_operators_need_a_login_to_see_keys_once_authentication_is_enabled(self):
         for extra in {}, {"skipACL": "yes", "paddock.admin.trustRootAcl": "true"}:
-            client, = self.start(settings=SUPER | extra | {"4lw.commands.whitelist": "*"}, name=f"with{len(extra)}")
+            client, = self.start(settings=extra | {"4lw.commands.whitelist": "*"}, name=f"with{len(extra)}")
             for _ in range(20):
                 client.put("classified/key", "classified value")
             self.assertIn(b"classified", self.admin("commands/top")[1])

@@ -36,7 +36,7 @@ Status check_data_sizes(const znode::State& state, size_t max_buffer) {
       return make_fault("the node {:.200} has data of {} bytes, the limit is {} (jute.maxbuffer)",
                         tree.path(node), tree.data(node).size(), max_buffer);
     }
-    if (tree.next_sibling(node) != znode::kNoNode && node != znode::kRoot)
+    if (node != znode::kRoot && tree.next_sibling(node) != znode::kNoNode)
       pending.push_back(tree.next_sibling(node));
     if (tree.first_child(node) != znode::kNoNode && node != reserved)
       pending.push_back(tree.first_child(node));
