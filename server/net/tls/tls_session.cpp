@@ -127,12 +127,23 @@ size_t TlsSession::write_some(std::string_view bytes, boost::system::error_code&
     forget_errors();
     const int result = SSL_write(ssl_.get(), bytes.data() + count, clamp(bytes.size() - count));
     if (result <= 0) {
-      blocked(result, write_awaits_, error);
+      if (!blocked(result, write_awaits_, error)) look_for_alert();
       break;
     }
     count += static_cast<size_t>(result);
   }
   return count;
+}
+
+// A peer that rejects our certificate sends an alert and closes. Our next write then fails with "Broken pipe",
+// and the real reason is still unread.
+void TlsSession::look_for_alert() {
+  char next = 0;
+  SSL_peek(ssl_.get(), &next, 1);
+  const unsigned long failure = ERR_peek_error();
+  if (ERR_GET_LIB(failure) == ERR_LIB_SSL && ERR_GET_REASON(failure) >= SSL_AD_REASON_OFFSET)
+    reason_ = certs::take_openssl_reason();
+  ERR_clear_error();
 }
 
 // True: to be tried again when the socket is ready. False: the connection is over.

@@ -65,6 +65,7 @@ class TlsSession {
 
  private:
   bool blocked(int result, Awaits& awaits, boost::system::error_code& error);
+  void look_for_alert();
 
   certs::SslPtr ssl_;
   std::unique_ptr<std::string> protocols_;  // in ALPN's encoding; `ssl_` points to it

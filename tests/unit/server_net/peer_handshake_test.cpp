@@ -267,7 +267,11 @@ TEST_CASE(
   Ends second;
   second.dial(caller);
   second.accept_from(server);
-  second.until_both_are_known();
+  second.until([&] {
+    first.io.restart();
+    first.settle();  // the loop of `server` and `caller`
+    return second.dialled.is_known() && second.accepted.is_known();
+  });
   CHECK(second.shown_to(second.dialled) == "the certificate of CN=renewed (from 127.0.0.1)");
   CHECK(first.pass(*first.accepted.stream, *first.dialled.stream, "still here") == "still here");
 }

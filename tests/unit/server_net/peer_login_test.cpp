@@ -45,9 +45,9 @@ Options with(const Logins& logins, const std::shared_ptr<PeerSecurity>& security
 
 // Servers 1 and 2, which know each other.
 struct Two : Loop {
-  Two(const Logins& first, const Logins& second, const std::shared_ptr<PeerSecurity>& security = nullptr,
-      const ElectionMeshOptions& of_first = {})
-      : one(*this, 1, with(first, security, of_first)),
+  Two(const Logins& first, const Logins& second, bool secure = false, const ElectionMeshOptions& of_first = {})
+      : security(secure ? secured(*this, peer_keys().here) : nullptr),
+        one(*this, 1, with(first, security, of_first)),
         two(*this, 2, with<ElectionMeshOptions>(second, security)) {
     for (auto* const each : {&one, &two}) each->settle_port();
     const std::map<ServerId, std::vector<PeerAddress>> all = {{ServerId{1}, one.address()},
@@ -60,6 +60,7 @@ struct Two : Loop {
   void until_heard() {
     until([&] { return !one.heard.empty() && !two.heard.empty(); });
   }
+  std::shared_ptr<PeerSecurity> security;
   MeshServer one;
   MeshServer two;
 };
@@ -90,10 +91,7 @@ struct Channel : Loop {
 }  // namespace
 
 TEST_CASE("SASL: whoever speaks first, each of two servers hears the other, with TLS or without") {
-  Loop of_keys;
-  const bool secure = GENERATE(false, true);
-  Two two(at(demanding), at(demanding), secure ? secured(of_keys, peer_keys().here) : nullptr,
-          dialling_once());
+  Two two(at(demanding), at(demanding), GENERATE(false, true), dialling_once());
   const int first = GENERATE(1, 2);
   two.send(first);
   two.until([&] { return !two.server(3 - first).heard.empty(); });
