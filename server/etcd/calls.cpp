@@ -62,7 +62,8 @@ bool Calls::open(CallEvent&& event) {
   for (const auto& extension : extensions_) {
     if (extension->serves(call.method)) call.extension = extension.get();
   }
-  if (call.require_leader && !host_.replica().server().has_leader) {
+  // Watchers of a leader that has died reconnect during the election, and "no leader" would be fatal to them.
+  if (call.require_leader && has_been_leaderless(host_.options().no_leader_grace_ms / 2)) {
     end(call, {Error::no_leader});
   } else if (pending_bytes_ > host_.options().max_pending_bytes) {
     end(call, {Error::too_many_requests});
@@ -294,7 +295,7 @@ void Calls::read_round_done(uint64_t round) {
 void Calls::server_changed() {
   const replica::ServerState& server = host_.replica().server();
   wake();
-  if (server.has_leader) leaderless_since_.reset();
+  note_leader();
   if (!has_foreign_leader(server)) return;
   while (!tickets_.empty()) abort(*tickets_.begin()->second, unsupported_leader());
 }
@@ -309,7 +310,20 @@ void Calls::unloading() {
 
 // --- Time
 
+void Calls::note_leader() {
+  if (host_.replica().server().has_leader) {
+    leaderless_since_.reset();
+  } else if (!leaderless_since_) {
+    leaderless_since_ = host_.now().monotonic;
+  }
+}
+
+bool Calls::has_been_leaderless(int64_t ms) const {
+  return leaderless_since_ && host_.now().monotonic >= leaderless_since_->plus_ms(ms);
+}
+
 void Calls::tick() {
+  note_leader();
   if (calls_.empty() && parked_.empty() && confirming_.empty()) return;
   expire_calls();
   retry_parked();
@@ -319,17 +333,21 @@ void Calls::tick() {
 
 void Calls::expire_calls() {
   const Instant now = host_.now().monotonic;
-  if (!host_.replica().server().has_leader && !leaderless_since_) leaderless_since_ = now;
-  const bool has_lost_leader =
-      leaderless_since_ && now >= leaderless_since_->plus_ms(host_.options().no_leader_grace_ms);
+  const bool ends_streams = has_been_leaderless(host_.options().no_leader_grace_ms);
+  const bool ends_calls = has_been_leaderless(host_.options().no_leader_grace_ms / 2);
   const bool is_broken = !host_.store().problem().empty();
   std::vector<std::pair<CallId, Outcome>> expired;
   for (const auto& [id, call] : calls_) {
     const bool is_waiting =
         call->stage == Stage::parked || call->stage == Stage::confirming || call->stage == Stage::submitted;
+    // A write that may have reached the old leader waits for its true answer.
+    if (is_waiting && ends_calls && call->require_leader &&
+        (!call->is_write || (leaderless_since_ && call->received >= *leaderless_since_))) {
+      expired.emplace_back(id, Outcome{Error::no_leader});
+    }
     if (is_waiting && now >= call->deadline) expired.emplace_back(id, Outcome{Error::timeout});
     if (is_broken && call->stage == Stage::open) expired.emplace_back(id, unavailable_store(host_.store()));
-    if (has_lost_leader && call->require_leader && call->stage == Stage::open &&
+    if (ends_streams && call->require_leader && call->stage == Stage::open &&
         info_of(call->method).streaming != Streaming::none) {
       expired.emplace_back(id, Outcome{Error::no_leader});
     }

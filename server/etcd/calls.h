@@ -118,6 +118,8 @@ class Calls {
   Error check_permissions(const Call& call, const Request& request) const;
   replica::RequestInfo info_of_call(const Call& call, std::string_view key, size_t bytes) const;
   void submit(Call& call);
+  void note_leader();
+  bool has_been_leaderless(int64_t ms) const;
   void expire_calls();
 
   // call_results.cpp

@@ -27,7 +27,9 @@ struct ServiceOptions {
 
   int64_t progress_interval_ms = 600'000;
   int64_t request_timeout_ms = 7'000;
-  int64_t no_leader_grace_ms = 3'000;  // for open streams with `hasleader`
+  // Streams with `hasleader` end after this long without a leader. Other calls with it, and new streams, fail
+  // after half as long, which is about when a member of etcd would notice that its leader is gone.
+  int64_t no_leader_grace_ms = 3'000;
 
   // The Budget of long responses in one turn of the event loop. The other long jobs get multiples of it.
   int64_t slice_units = 4096;

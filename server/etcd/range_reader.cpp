@@ -16,12 +16,6 @@ bool is_between(int64_t revision, int64_t low, int64_t high) {
   return (low == 0 || revision >= low) && (high == 0 || revision <= high);
 }
 
-KeyValue without_value(std::string_view encoded) {
-  KeyValue kv = Version{.data = encoded.data(), .size = static_cast<uint32_t>(encoded.size())}.decoded();
-  kv.value = {};
-  return kv;
-}
-
 }  // namespace
 
 RangeReader::RangeReader(const RangeRequest& request, Position at, uint32_t field)
@@ -43,6 +37,14 @@ bool RangeReader::precedes(const Entry& a, const Entry& b) const {
       request_.sort_target == SortTarget::value ? value_of(a) <=> value_of(b) : a.rank <=> b.rank;
   if (std::is_eq(order)) return a.ordinal < b.ordinal;
   return std::is_lt(order) != (request_.sort_order == SortOrder::descend);
+}
+
+KeyValue RangeReader::without_value(std::string_view encoded) const {
+  KeyValue kv = Version{.data = encoded.data(), .size = static_cast<uint32_t>(encoded.size())}.decoded();
+  kv.value = {};
+  // etcd 3.7 answers such a request from its index, which has no leases.
+  if (request_.sort_target != SortTarget::value) kv.lease = 0;
+  return kv;
 }
 
 size_t RangeReader::size_of(std::string_view encoded) const {

@@ -45,6 +45,7 @@ class RangeReader {
   bool is_sorted() const { return request_.sort_target != SortTarget::key; }
   bool passes_filters(const Version& version) const;
   bool precedes(const Entry& a, const Entry& b) const;
+  KeyValue without_value(std::string_view encoded) const;
   size_t size_of(std::string_view encoded) const;
   void append(std::string& out, std::string_view encoded) const;
   KeyRange rest(bool descending) const;

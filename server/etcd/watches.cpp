@@ -209,11 +209,14 @@ void Watches::create(WatchStream& stream, WatchCreateRequest request) {
 }
 
 // Requires: the watcher is not in its stream's queue.
-void Watches::cancel(Watcher& watcher, int64_t compact_revision) {
+void Watches::cancel(Watcher& watcher, int64_t compact_revision, std::string reason) {
   WatchStream& stream = *watcher.stream;
   const int64_t id = watcher.id;
   if (compact_revision != 0) ++watchers_compacted_;
-  respond(stream, {.watch_id = id, .canceled = true, .compact_revision = compact_revision});
+  respond(stream, {.watch_id = id,
+                   .canceled = true,
+                   .compact_revision = compact_revision,
+                   .cancel_reason = std::move(reason)});
   watchers_.remove(watcher);
   watcher_bytes_ -= memory_of(watcher);
   stream.watchers.erase(id);
@@ -292,6 +295,7 @@ void Watches::key_changed(const Change& change) {
 
 void Watches::unloading() {
   unloaded_revision_ = host_.store().revision();
+  unloaded_generation_ = host_.store().header().generation;
   std::vector<WatchStream*> interrupted;
   for (auto& [call, stream] : streams_) {
     if (stream.large && stream.large->has_begun) interrupted.push_back(&stream);
@@ -304,9 +308,22 @@ void Watches::unloading() {
   });
 }
 
+// An import can bring keys together with the permissions that protect them.
+void Watches::authorize_again(WatchStream& stream) {
+  for (auto next = stream.watchers.begin(); next != stream.watchers.end();) {
+    Watcher& watcher = (next++)->second;
+    const Error error =
+        host_.authorize(stream.call, RangeRequest{watcher.filter.key, watcher.filter.range_end});
+    if (error == Error::ok) continue;
+    std::erase(stream.behind, watcher.id);
+    cancel(watcher, 0, rpc_text_of(error));
+  }
+}
+
 void Watches::loaded() {
   const Store& store = host_.store();
   for (auto& [call, stream] : streams_) {
+    if (store.header().generation != unloaded_generation_) authorize_again(stream);
     // Only a restore that has not raised the revision moves it back. The watchers' history is then gone.
     if (store.revision() < unloaded_revision_) {
       stream.behind.clear();

@@ -99,7 +99,8 @@ class Watches {
 
   void create(WatchStream& stream, WatchCreateRequest request);
   std::string why_refused(const WatchStream& stream, const WatchCreateRequest& request);
-  void cancel(Watcher& watcher, int64_t compact_revision);
+  void cancel(Watcher& watcher, int64_t compact_revision, std::string reason = {});
+  void authorize_again(WatchStream& stream);
   bool is_swept(Position position) const;
   void deliver(Watcher& watcher, Budget& budget);
   void read_batch(const Watcher& watcher, Budget& budget);
@@ -119,6 +120,7 @@ class Watches {
   std::optional<Batch> batch_;                                 // the last one of this slice
   Instant next_progress_{INT64_MAX};                           // the earliest of any stream
   int64_t unloaded_revision_ = 0;
+  int64_t unloaded_generation_ = 0;
   int64_t events_sent_ = 0;
   int64_t watchers_compacted_ = 0;
 };

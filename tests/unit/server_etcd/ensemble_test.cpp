@@ -1,5 +1,6 @@
 // The service in an ensemble: elections, other versions, damage, and what operators see.
 #include "cluster.h"
+#include "server/etcd/auth/auth_store.h"
 
 namespace paddock::etcd::testing {
 
@@ -17,6 +18,47 @@ TEST_CASE("a write gets its true answer, whenever the leader dies") {
   CHECK(put.response<PutResponse>().header.revision == 2);
   CHECK(read.response<RangeResponse>().count == 0);
   CHECK(events_of(watch) == std::vector<std::string>{"PUT a=1@2"});
+}
+
+TEST_CASE("calls that require a leader are accepted during a short election") {
+  Cluster cluster;
+  Node& node = cluster.follower();
+  cluster.stop(cluster.leader());
+  node.member().step();
+  REQUIRE_FALSE(node.member().replica().serving());
+  const Exchange& watch = node.open(Method::watch, {}, true);
+  node.send(watch, encode(WatchRequest{WatchCreateRequest{"a"}}));
+  const Exchange& put = node.open(Method::put, encode(PutRequest{"a", "1"}), true);
+  cluster.serve();
+  cluster.pass(4000);
+  CHECK(put.response<PutResponse>().header.revision == 2);
+  CHECK_FALSE(watch.is_over);
+  CHECK(events_of(watch) == std::vector<std::string>{"PUT a=1@2"});
+}
+
+TEST_CASE("a watcher is checked again when an import enables authentication") {
+  using Kind = znode::ReservedChange::Kind;
+  Cluster cluster;
+  Node& node = cluster.follower();
+  const Exchange& watch = node.watch({"secret"});
+  Header header = node.store().header();
+  const Paths paths(++header.generation);
+  const std::vector<std::pair<std::string, std::string>> imported{
+      {paths.generation(), ""},
+      {paths.log(), ""},
+      {paths.bucket(0), ""},
+      {paths.change(position_of(2)), encode(KeyValue{"secret", 2, 2, 1, "hidden"})},
+      {paths.auth(), ""},
+      {paths.auth() + '/' + std::string(kSettingsNodeName),
+       encode_auth_settings({true, 1, std::string(32, 's')})}};
+  const std::string data = encode_header(header);
+  for (const auto& [path, content] : imported)
+    cluster.forged_changes.push_back({Kind::create, path, content});
+  cluster.forged_changes.push_back({Kind::set_data, znode::kReservedRoot, data});
+  node.call(Method::put, PutRequest{"b"});
+  REQUIRE(node.store().revision() == 2);
+  REQUIRE(watch.messages.size() == 1);
+  CHECK(parsed<WatchResponse>(watch.messages.front()).cancel_reason == rpc_text_of(Error::user_empty));
 }
 
 TEST_CASE("without a leader, calls wait, time out or fail as their clients ask") {
@@ -38,8 +80,13 @@ TEST_CASE("without a leader, calls wait, time out or fail as their clients ask")
   CHECK(node.call(Method::status, Empty{}).response<StatusResponse>().errors ==
         std::vector<std::string>{"etcdserver: no leader"});
   CHECK(node.call(Method::probe, ProbeRequest{}).failed_with(Error::no_leader));
+  CHECK_FALSE(urgent.is_over);
+  cluster.pass(1600);
   CHECK(urgent.failed_with(Error::no_leader));
-  cluster.pass(2500);
+  const Exchange& late = node.open(Method::watch, {}, true);
+  cluster.run();
+  CHECK(late.failed_with(Error::no_leader));
+  cluster.pass(900);
   CHECK_FALSE(demanding.is_over);
   cluster.pass(4000);
   CHECK(demanding.failed_with(Error::no_leader));

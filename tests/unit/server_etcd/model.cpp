@@ -90,7 +90,10 @@ RangeResponse Model::run(const RangeRequest& range) {
   });
   response.more = range.limit > 0 && response.kvs.size() > static_cast<size_t>(range.limit);
   if (response.more) response.kvs.resize(static_cast<size_t>(range.limit));
-  for (KeyValue& kv : response.kvs) kv.value = range.keys_only ? "" : kv.value;
+  for (KeyValue& kv : response.kvs) {
+    if (range.keys_only) kv.value = {};
+    if (range.keys_only && range.sort_target != SortTarget::value) kv.lease = 0;
+  }
   return response;
 }
 
