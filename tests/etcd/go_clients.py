@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """etcdctl and Go's concurrency package print the same with three servers as with real etcd.
 
-  go_clients.py SERVER [--directory DIR] [test names]      SERVER is a paddockd, or `etcd`
+  go_clients.py SERVER [--directory DIR] [test names]      SERVER is a paddockd; for GoClients, or `etcd`
 """
 import json
 import shlex
@@ -11,7 +11,16 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
-from harness.etcd import ETCD, driver, end_process, etcd_program, run, start_cluster
+from harness.etcd import (
+    ETCD,
+    EtcdEnsemble,
+    driver,
+    end_process,
+    etcd_program,
+    run,
+    start_cluster,
+)
+from harness.keys import Keys
 
 # Each entry is a command, or a command and its input.
 KEYS = [
@@ -38,7 +47,7 @@ USERS = [
 
 
 def etcdctl_command(cluster, *arguments):
-    return [etcd_program("etcdctl"), "--endpoints", cluster.endpoints(), "--dial-timeout=60s", "--command-timeout=60s", *arguments]
+    return [etcd_program("etcdctl"), "--endpoints", cluster.urls(), "--dial-timeout=60s", "--command-timeout=60s", *arguments]
 
 
 def transcript(cluster, script):
@@ -113,6 +122,34 @@ class GoClients(cases.ServerCase):
         client.enable_auth("secret")
         self.assertEqual(run(driver(), "recipes", "--endpoints", self.tested.endpoints(), "--user", "app:password", timeout=400),
                          run(driver(), "recipes", "--endpoints", self.reference.endpoints(), timeout=400))
+
+
+class Certificates(cases.ServerCase):
+    def test_the_common_name_of_a_client_certificate_is_its_user(self):
+        keys, stranger = Keys(self.directory / "keys"), Keys(self.directory / "stranger", "Another CA")
+        stranger.issue("root", "/CN=root")
+        for name in ("server", "root", "app"):
+            keys.issue(name, f"/O=Shop/CN={name}")
+        cluster = EtcdEnsemble(self.directory / "cluster", [cases.options.server] * 3).use_tls(keys, "server", "root")
+        self.addCleanup(cluster.kill)
+        cluster.start().wait_etcd()
+        client = cluster.gateway()
+        client.add_user("app", "unused", "app/")
+        client.enable_auth("secret")
+
+        def put(key, issuer, name, seconds=60):
+            certificate = [f"--cert={issuer.store(name, 'signed')}", f"--key={issuer.store(name, 'key')}"] if name else []
+            command = etcdctl_command(cluster, f"--command-timeout={seconds}s", f"--cacert={keys.ca}", *certificate, "put", key, "v")
+            done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+            return (done.stdout or done.stderr).splitlines()[-1]
+
+        self.assertEqual(put("app/key", keys, "app"), "OK")
+        self.assertEqual(put("other", keys, "app"), "Error: etcdserver: permission denied")
+        self.assertEqual(put("other", keys, "root"), "OK")
+        # etcdctl repeats a failed handshake until its timeout.
+        self.assertRegex(put("app/refused", stranger, "root", 2), "^Error")
+        self.assertRegex(put("app/refused", keys, None, 2), "^Error")
+        self.assertEqual(client.login("app", "unused").items("app/"), {"app/key": "v"})
 
 
 if __name__ == "__main__":

@@ -14,6 +14,7 @@ from harness import cases
 from harness.etcd import (
     ETCD,
     PORTS,
+    EtcdEnsemble,
     end_process,
     etcd_program,
     fetch,
@@ -51,7 +52,7 @@ class ApiServer:
         key, certificate = keys.store("apiserver", "key"), keys.store("apiserver", "signed")
         with open(self.log_path, "wb") as log:
             self.process = subprocess.Popen([
-                kubernetes_program("kube-apiserver"), f"--etcd-servers={cluster.endpoints(scheme='http://')}",
+                kubernetes_program("kube-apiserver"), f"--etcd-servers={cluster.urls()}",
                 "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", f"--secure-port={self.port}",
                 "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.0.0.0/24", f"--tls-cert-file={certificate}",
                 f"--tls-private-key-file={key}", f"--token-auth-file={directory / 'tokens.csv'}", "--authorization-mode=RBAC",
@@ -187,7 +188,7 @@ class Serving(Kubernetes):
 
 
 class Imported(Kubernetes):
-    def test_kubernetes_serves_the_same_objects_and_versions_after_an_import(self):
+    def test_kubernetes_serves_the_same_objects_and_versions_over_tls_after_an_import(self):
         paths = [f"{SHOP}/configmaps", f"{SHOP}/secrets", f"{SHOP}/events", WIDGETS, "/api/v1/namespaces",
                  "/apis/rbac.authorization.k8s.io/v1/clusterroles"]
         etcd = start_cluster(self, ETCD, 1, "etcd")
@@ -203,11 +204,15 @@ class Imported(Kubernetes):
         etcd.etcdctl("snapshot", "save", snapshot)
         etcd.kill()
 
-        ensemble = start_cluster(self, cases.options.server)
+        self.keys.issue("paddock", "/CN=paddock")
+        ensemble = EtcdEnsemble(self.directory / "ensemble", [cases.options.server] * 3).use_tls(self.keys, "paddock", "apiserver")
+        self.addCleanup(ensemble.kill)
+        ensemble.start().wait_etcd()
         run(cases.options.shell, "-s", f"127.0.0.1:{ensemble[1].port}", "etcd", "import", snapshot, "--yes")
         self.assertEqual(ensemble.gateway(2).range(event["key"])["kvs"], [event])
         self.assertIn("grantedTTL", ensemble.gateway(3).call("lease/timetolive", {"ID": event["lease"]}))
-        api = self.start_apiserver(ensemble)
+        api = self.start_apiserver(ensemble, f"--etcd-cafile={self.keys.ca}", f"--etcd-certfile={self.keys.store('apiserver', 'signed')}",
+                                   f"--etcd-keyfile={self.keys.store('apiserver', 'key')}")
         ensemble.wait_for("the custom resource", lambda: api.request("GET", WIDGETS)[0] == 200)
         for path in paths:
             self.assertEqual(api.call("GET", path)["items"], before[path], path)

@@ -91,13 +91,18 @@ def end_process(process):
 class _EtcdPorts:
     """What both kinds of cluster offer. Servers are numbered from 1, and `etcd_addresses` maps the numbers to (host, port)."""
 
+    tls_context = None  # of gateway()
+
     def endpoints(self, *numbers, scheme=""):
         """Returns the comma-separated endpoints of these servers, or of all."""
         addresses = [self.etcd_addresses[number] for number in numbers or self.etcd_addresses]
         return ",".join(f"{scheme}{host}:{port}" for host, port in addresses)
 
+    def urls(self):
+        return self.endpoints(scheme="https://" if self.tls_context else "http://")
+
     def gateway(self, number=1, **options):
-        return Gateway(self.etcd_addresses[number], **options)
+        return Gateway(self.etcd_addresses[number], **{"context": self.tls_context, **options})
 
     def etcdctl(self, *arguments, stdin=""):
         return run(etcd_program("etcdctl"), "--endpoints", self.endpoints(), "--dial-timeout=60s", "--command-timeout=60s",
@@ -152,6 +157,14 @@ class EtcdEnsemble(_EtcdPorts, Ensemble):
         """Takes effect at the next start of that server."""
         self[number].settings["paddock.etcd.port"] = port = free_port(*PORTS)
         self.etcd_addresses[number] = (self[number].address[0], port)
+
+    def use_tls(self, keys, server, client):
+        """Before the start: the etcd ports require TLS and a certificate. `server` and `client` are names in `keys`."""
+        for member in self:
+            member.settings |= {"paddock.etcd.ssl.keyStore.location": keys.store(server),
+                                "paddock.etcd.ssl.trustStore.location": keys.ca}
+        self.tls_context = keys.context(client)
+        return self
 
 
 class _EtcdMember:
