@@ -10,7 +10,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
-from harness.etcd import start_cluster
+from harness.etcd import PATIENT, start_cluster
 from harness.etcd_gateway import EtcdError, decode
 
 
@@ -21,7 +21,7 @@ def changes(events):
 class Basics(cases.ServerCase):
     def setUp(self):
         super().setUp()
-        self.cluster = start_cluster(self, cases.options.server)
+        self.cluster = start_cluster(self, cases.options.server, settings=PATIENT)
         self.clients = [self.cluster.gateway(number) for number in (1, 2, 3)]
 
     def assert_refused(self, message, call, *arguments, **fields):

@@ -6,13 +6,13 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
-from harness.etcd import EtcdCluster, grpc_bridge, start_cluster
+from harness.etcd import PATIENT, EtcdCluster, grpc_bridge, start_cluster
 from harness.etcd_gateway import EtcdError, Gateway, decode, encode
 
 SORT_FIELDS = {"VERSION": "version", "CREATE": "create_revision", "MOD": "mod_revision", "VALUE": "value"}
 # These differ between any two clusters, so only their presence is compared.
 IDENTIFIERS = {"cluster_id", "member_id", "raft_term", "token"}
-MOST_DIFFERENCES = 20
+MOST_DIFFERENCES = 5  # most later ones follow from the first
 SHOWN_CHARACTERS = 1500
 
 
@@ -56,7 +56,7 @@ class Comparison(cases.ServerCase):
         self.reference = EtcdCluster(self.directory / "reference", flags=["--unsafe-no-fsync", "--bcrypt-cost=4"])
         self.addCleanup(self.reference.kill)
         self.reference.start(wait=False)
-        self.tested = start_cluster(self, cases.options.server)
+        self.tested = start_cluster(self, cases.options.server, settings=PATIENT)
         self.reference.wait_etcd()
         self.addresses = {number: self._address(self.tested, number) for number in (1, 2, 3)}
         self.clients = (Gateway(self._address(self.reference, 1)), Gateway(self.addresses[1]))

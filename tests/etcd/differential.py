@@ -226,7 +226,8 @@ class BothTransports:
                 client.grant(LONG_TTL_S, lease)
             client.enable_auth("secret")
         as_root, as_users = self.login("root", "secret"), [self.login(user, user) for user in users]
-        requests = RandomRequests(cases.options.seed)
+        # Whether etcd permits an empty range depends on the shape of its interval tree.
+        requests = RandomRequests(cases.options.seed, empty_ranges=False)
         for _ in range(cases.options.rounds * CALLS_PER_ROUND // 2):
             if requests.chance(0.3):
                 self.same(*requests.administration(users, roles), as_root)

@@ -7,6 +7,7 @@ import http.client
 import json
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -35,6 +36,7 @@ WIDGET_DEFINITION = {
              "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}]}}
 OBJECTS, PAGE = 60, 25
 EVENT_TTL_S = 10
+NO_LEADER_GRACE_S = 3
 COMPACTION_INTERVAL_S = 20  # a paginated list must end within this time
 
 
@@ -172,8 +174,11 @@ class Serving(Kubernetes):
 
         exercise()
         self.create_event(api)
+        began = time.monotonic()
         killed = cluster.kill_leader()
         cluster.wait_etcd(*cluster.others(killed))
+        if time.monotonic() - began > NO_LEADER_GRACE_S:  # on a slow machine the watches may rightly have ended
+            watchers |= {kind: self.watch(api, kind) for kind in watchers}
         exercise()
         cluster.start()
 

@@ -11,7 +11,8 @@ COMPARED_FIELDS = {"VERSION": "version", "CREATE": "create_revision", "MOD": "mo
 class RandomRequests:
     """The caller keeps `revision` and `compacted` up to date."""
 
-    def __init__(self, seed):
+    def __init__(self, seed, empty_ranges=True):
+        self.empty_ranges = empty_ranges
         self.random = random.Random(seed)
         self.revision = 1
         self.compacted = 0
@@ -29,7 +30,8 @@ class RandomRequests:
         if not self.chance(ranges):
             return {"key": self.key()}
         key, end = sorted(self.random.choices(KEYS, k=2), reverse=self.chance(0.1))
-        return {"key": key, "range_end": b"\x00" if self.chance(0.2) else end}
+        is_open = self.chance(0.2) or (end <= key and not self.empty_ranges)
+        return {"key": key, "range_end": b"\x00" if is_open else end}
 
     def some_revision(self):
         """Often one at the border of the history."""
