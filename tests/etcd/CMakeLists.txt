@@ -36,6 +36,7 @@ paddock_etcd_test(jetcd libraries.py Java)
 paddock_etcd_test(aetcd libraries.py Python)
 paddock_etcd_test(mixed_zookeeper mixed.py)
 
-# tests/process builds this earlier version.
-paddock_etcd_test(mixed_earlier mixed.py --commit 2b80b7a)
-set_tests_properties(etcd_mixed_earlier PROPERTIES LABELS "etcd;versions" FIXTURES_REQUIRED earlier_paddock)
+# It first builds the last version without the etcd API, which takes minutes: not for a share of the tests (tests/runner/share.py).
+paddock_etcd_test(mixed_earlier mixed.py --commit 2fd0d5c)
+set_tests_properties(etcd_mixed_earlier PROPERTIES LABELS "etcd;versions" PROCESSORS 2 TIMEOUT 5460
+  ENVIRONMENT PADDOCK_TEST_LIMIT_S=5400)

@@ -56,6 +56,7 @@ class Basics(cases.ServerCase):
         self.assertEqual(self.watch(second, "app/a", start_revision=2).next()["compact_revision"], 3)
 
     def test_the_servers_describe_one_cluster(self):
+        self.cluster.wait_members()
         statuses = [decode(client.call("maintenance/status")) for client in self.clients]
         for client in self.clients:
             members = decode(client.call("cluster/member/list"))["members"]

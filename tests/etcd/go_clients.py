@@ -13,6 +13,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.etcd import (
     ETCD,
+    PATIENT,
     EtcdEnsemble,
     driver,
     end_process,
@@ -67,7 +68,7 @@ class GoClients(cases.ServerCase):
     def setUp(self):
         super().setUp()
         self.reference = start_cluster(self, ETCD, 1, "reference")
-        self.tested = start_cluster(self, cases.options.server)
+        self.tested = start_cluster(self, cases.options.server, settings=PATIENT)
 
     def assert_same(self, function):
         self.assertEqual(function(self.reference), function(self.tested))
@@ -93,6 +94,7 @@ class GoClients(cases.ServerCase):
         self.assert_same(watch)
 
     def test_etcdctl_finds_all_members_healthy(self):
+        self.tested.wait_members()
         first = [etcd_program("etcdctl"), "--endpoints", self.tested.endpoints(1), "--command-timeout=60s", "--write-out=json"]
         health = json.loads(run(*first, "endpoint", "health", "--cluster"))
         self.assertEqual({entry["endpoint"]: entry["health"] for entry in health},

@@ -10,7 +10,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
-from harness.etcd import fetch, run, start_cluster
+from harness.etcd import PATIENT, fetch, run, start_cluster
 from harness.java import SHORT_RUN, jdk_tool
 
 PEERS = {"Java": ("jetcd", "0.8.6"), "Python": ("aetcd", "1.0.0")}
@@ -33,7 +33,7 @@ class Library:
     """exercise() uses keys below app/."""
 
     def test_without_and_with_authentication(self):
-        self.cluster = start_cluster(self, cases.options.server)
+        self.cluster = start_cluster(self, cases.options.server, settings=PATIENT)
         self.exercise()
         client = self.cluster.gateway()
         client.delete("app/", prefix=True)

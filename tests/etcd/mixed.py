@@ -9,7 +9,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.ensemble import APACHE, write
-from harness.etcd import EtcdEnsemble, fetch
+from harness.etcd import PATIENT, EtcdEnsemble, fetch
 from harness.etcd_gateway import EtcdError
 from harness.wire import Session, create_body, path_body
 
@@ -24,6 +24,7 @@ class Mixed(cases.ServerCase):
     def setUp(self):
         super().setUp()
         self.ensemble = EtcdEnsemble(self.directory, [cases.options.server] * 2 + [cases.options.before], with_port=(1, 2))
+        self.ensemble[1].settings |= PATIENT
         self.addCleanup(self.ensemble.kill)
         self.client = self.ensemble.gateway(1)
 
@@ -36,10 +37,11 @@ class Mixed(cases.ServerCase):
             session.close()
 
     def elect_the_old_server(self):
-        """Its log must be no older than that of server 1."""
-        self.ensemble.kill(1, 2)
-        self.ensemble.start(3, 1)
-        self.assertEqual(self.ensemble.wait_leader(), 3)
+        def is_elected():
+            """Server 1 wins if it has logged one more transaction. It then brings server 3 up to date."""
+            self.ensemble.kill(1, 2)
+            return self.ensemble.start(3, 1).wait_leader() == 3
+        self.ensemble.wait_for("the old server as the leader", is_elected, 300)
         self.ensemble.start()
 
     def assert_writes_are_refused_and_znodes_work(self, path):
@@ -67,7 +69,6 @@ class Mixed(cases.ServerCase):
             self.assertEqual(self.call(number, "getData", path_body(RESERVED_ROOT)), NO_AUTH)
         stored = self.client.range("key/", prefix=True)["kvs"]
 
-        self.ensemble.wait_for("equal logs", lambda: len({member.srvr("Zxid") for member in self.ensemble}) == 1)
         self.elect_the_old_server()
         self.assert_writes_are_refused_and_znodes_work("/between")
         self.assertEqual(self.client.range("key/", prefix=True)["kvs"], stored)

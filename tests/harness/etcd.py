@@ -137,6 +137,12 @@ class _EtcdPorts:
             return False
         return True
 
+    def wait_members(self):
+        """Waits until every server knows the URLs of all. A server announces its URL after its start."""
+        def is_complete(number):
+            return all("clientURLs" in member for member in self.gateway(number).call("cluster/member/list")["members"])
+        self.wait_for("the URLs of all members", lambda: all(map(is_complete, self.etcd_addresses)))
+
     def kill_leader(self):
         """Returns the number of the killed server, once the others have elected a new leader."""
         leader = self.wait_leader()
