@@ -23,6 +23,7 @@ TOUCHES = [
     (r"client/shell|client/tools|docs/shell\.md", r"shell_"),
     (r"client/recipes|tests/recipes", r"recipes|sharing|guarded|curator|recipe_sim"),
     (r"client/", r"libraries_cpp|install|client_manual|client_under_|readme_cpp"),
+    (r"(server|protocol)/(etcd|grpc)|tests/etcd|tests/harness/etcd", r"etcd_"),
     (r"server/history", r"change_history|undo_|followed"),
     (r"server/store|server/inspect", r"kill|power_cut|faults|java_data|rot_|shell_files"),
     (r"server/zab|server/replica", r"ensemble_|reconfig_|chaos|partition|interop_"),
