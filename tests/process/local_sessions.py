@@ -185,14 +185,12 @@ class Local(LocalSessionCase):
         self.each_role(prove)
 
     def test_it_ends_when_its_server_finds_no_leader(self):
-        follower, other = (self.ensemble[number] for number in self.ensemble.followers())
+        follower = self.ensemble[self.ensemble.followers()[0]]
         observer = self.ensemble[OBSERVER]
         sessions = {member: self.session(member) for member in (follower, observer)}
-        other.kill()
-        self.leader.kill()
+        self.leader.kill()  # one of two voters
         for session in sessions.values():
             self.wait_closed(session)
-        other.start()
         self.leader.start()
         self.ensemble.wait_serving()
         for member, session in sessions.items():
