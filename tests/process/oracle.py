@@ -12,7 +12,7 @@ from harness.cases import ServerCase
 from harness.ensemble import Ensemble
 from harness.servers import apache_classpath, is_apache
 from harness.tree import read_tree
-from harness.wire import Session, create_body, path_body
+from harness.wire import Closed, Session, create_body, path_body
 
 PORTS = (26300, 26399)
 LONG_MS = 60000  # nobody pings these sessions while the ensemble is busy
@@ -121,6 +121,8 @@ class OwnOracle(OracleCase):
         # Each has committed what the other does not have, so both keep their own, and the oracle's choice serves.
         leader.wait_logged("event=another_history")
         self.assertIsNone(leader.mode())
+        with self.assertRaises(Closed):  # until then, the write waits for the server's next role
+            session.reply()
         self.assertNotIn("/alone", read_tree(self.ensemble[self.follower].address))
         self.ensemble.kill(self.follower)
         self.say(self.leader, "1")
