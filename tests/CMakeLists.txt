@@ -61,7 +61,7 @@ function(paddock_quick)
 endfunction()
 
 add_subdirectory(unit)
-foreach(part scenarios sim recipe_sim compat admin console interop process etcd recipes shell install manual packages fuzz)
+foreach(part scenarios sim recipe_sim compat admin console discovery interop process etcd recipes shell install manual packages fuzz)
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt")
     add_subdirectory(${part})
   endif()

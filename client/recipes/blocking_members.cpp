@@ -75,6 +75,18 @@ ServiceRegistration::ServiceRegistration(BlockingClient& zk, const std::string& 
   registration_.create(base, instance);
 }
 
+ServiceRegistration::ServiceRegistration(BlockingClient& zk, const std::string& base,
+                                         const ServiceInstance& instance,
+                                         const std::vector<HealthCheck>& checks,
+                                         std::function<void(const ServiceHealth&)> on_health)
+    : registration_(zk) {
+  registration_.create(base, instance, checks, registration_.callbacks().wrap(std::move(on_health)));
+}
+
+ServiceHealth ServiceRegistration::health() const {
+  return registration_.call(&recipes::ServiceRegistration::health);
+}
+
 bool ServiceRegistration::is_registered() const {
   return registration_.call(&recipes::ServiceRegistration::is_registered);
 }

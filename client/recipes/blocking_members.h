@@ -16,16 +16,23 @@
 
 namespace paddock::blocking {
 
+using recipes::command_check;
 using recipes::DownPolicy;
 using recipes::GroupLayout;
+using recipes::HealthCheck;
+using recipes::http_check;
+using recipes::HttpCheckOptions;
 using recipes::json_text;
 using recipes::make_service_instance;
 using recipes::PartitionOptions;
 using recipes::PassedOver;
 using recipes::PickStrategy;
 using recipes::ProviderOptions;
+using recipes::ServiceHealth;
 using recipes::ServiceInstance;
 using recipes::ServiceType;
+using recipes::tagged_payload;
+using recipes::tcp_check;
 using recipes::UriSpec;
 
 class PersistentNode {
@@ -60,7 +67,11 @@ Outcome<std::vector<std::string>> members(BlockingClient& zk, const std::string&
 class ServiceRegistration {
  public:
   ServiceRegistration(BlockingClient& zk, const std::string& base, const ServiceInstance& instance);
+  ServiceRegistration(BlockingClient& zk, const std::string& base, const ServiceInstance& instance,
+                      const std::vector<HealthCheck>& checks,
+                      std::function<void(const ServiceHealth&)> on_health = nullptr);
 
+  ServiceHealth health() const;
   bool is_registered() const;
   Outcome<Nothing> registered(const Limits& limits = {}) const;
   Outcome<Nothing> update(const ServiceInstance& instance, const Limits& limits = {});

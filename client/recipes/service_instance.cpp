@@ -184,6 +184,37 @@ std::optional<std::string> format_instance(const ServiceInstance& instance) {
   return dump(object);
 }
 
+std::optional<std::string> format_disabled_instance(const ServiceInstance& instance,
+                                                    const std::string& reason) {
+  ServiceInstance disabled = instance;
+  disabled.enabled = false;
+  std::optional<std::string> text = format_instance(disabled);
+  if (text) text->insert(text->size() - 1, ",\"disabledReason\":" + json_text(reason));
+  return text;
+}
+
+std::optional<std::string> tagged_payload(const std::vector<std::string>& tags,
+                                          const std::map<std::string, std::string>& metadata,
+                                          const std::string& payload) {
+  if (json_excess(payload)) return std::nullopt;
+  Json object = Json::parse(payload, nullptr, false);
+  if (object.is_discarded()) return std::nullopt;
+  if (tags.empty() && metadata.empty()) return dump(object);
+  if (object.is_null()) object["@class"] = "java.util.LinkedHashMap";  // Curator needs the class of a payload
+  if (!object.is_object()) return std::nullopt;
+  for (const std::string& tag : tags) {
+    Json& list = object["tags"];
+    if (!list.is_null() && !list.is_array()) return std::nullopt;
+    list.push_back(tag);
+  }
+  for (const auto& [key, value] : metadata) {
+    Json& map = object["metadata"];
+    if (!map.is_null() && !map.is_object()) return std::nullopt;
+    map[key] = value;
+  }
+  return dump(object);
+}
+
 std::string json_text(const std::string& text) {
   return dump(Json(text));
 }

@@ -5,15 +5,18 @@
 //
 // Invariants
 // 1. What format_instance() writes is, byte for byte, what Curator 5.4 writes of the same instance; only
-//    "enabled":false is added, which its serializer knows and by default leaves out.
+//    "enabled":false is added, which its serializer knows and by default leaves out. A disabled instance may
+//    also have "disabledReason", which Curator ignores.
 // 2. What is read may have further members, and may lack all but name and id.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "client/co_await_check.h"
 #include "client/recipes/uri_spec.h"
@@ -58,6 +61,15 @@ std::optional<ServiceInstance> parse_instance(std::string_view data);
 using PassedOver = std::function<void(const std::string& id, const std::string& why)>;
 // Nothing if the payload is no JSON, or none that others would read.
 std::optional<std::string> format_instance(const ServiceInstance& instance);
+
+// As format_instance() of the instance with `enabled` set to false. `reason` is shown to its consumers.
+std::optional<std::string> format_disabled_instance(const ServiceInstance& instance, const std::string& reason);
+
+// A payload with the tags and metadata that the discovery ports show (docs/discovery.md). They are added to
+// `payload`, which must then be null or an object. Returns nothing if it is not, or if it is not JSON.
+std::optional<std::string> tagged_payload(const std::vector<std::string>& tags,
+                                          const std::map<std::string, std::string>& metadata = {},
+                                          const std::string& payload = "null");
 
 // `text` as a JSON string, for a payload.
 std::string json_text(const std::string& text);

@@ -1,5 +1,7 @@
 #include "client/recipes/service_registration.h"
 
+#include <algorithm>
+
 #include "client/recipes/naming.h"
 #include "client/recipes/own_node.h"
 
@@ -14,10 +16,13 @@ bool is_node_name(const std::string& name) {
 
 }  // namespace
 
-ServiceRegistration::State::State(const boost::asio::any_io_executor& executor, ServiceInstance what)
+ServiceRegistration::State::State(const boost::asio::any_io_executor& executor, ServiceInstance what,
+                                  const std::vector<HealthCheck>& checks)
     : wake(executor), bell(executor) {
-  const bool possible =
-      is_node_name(what.name) && is_node_name(what.id) && what.type != ServiceType::sequential;
+  if (!checks.empty()) health = CheckState(checks.front()).health();
+  const bool possible = is_node_name(what.name) && is_node_name(what.id) &&
+                        what.type != ServiceType::sequential &&
+                        std::all_of(checks.begin(), checks.end(), std::mem_fn(&HealthCheck::is_valid));
   const auto text = format_instance(what);
   if (possible && text) {
     say(what);
@@ -28,7 +33,7 @@ ServiceRegistration::State::State(const boost::asio::any_io_executor& executor, 
 }
 
 void ServiceRegistration::State::say(const ServiceInstance& what) {
-  data = *format_instance(what);
+  data = health.passing ? *format_instance(what) : *format_disabled_instance(what, health.reason);
   instance = what;
   ++wanted;
   wake.notify();
@@ -43,9 +48,21 @@ void ServiceRegistration::State::tell(ErrorCode outcome, uint64_t of) {
 }
 
 ServiceRegistration::ServiceRegistration(ClientPtr zk, const std::string& base, ServiceInstance instance)
-    : state_(std::make_shared<State>(zk->executor(), std::move(instance))),
+    : ServiceRegistration(std::move(zk), base, std::move(instance), {}) {}
+
+ServiceRegistration::ServiceRegistration(ClientPtr zk, const std::string& base, ServiceInstance instance,
+                                         const std::vector<HealthCheck>& checks,
+                                         HealthMonitor::OnChange on_health)
+    : state_(std::make_shared<State>(zk->executor(), std::move(instance), checks)),
       background_(zk, [zk, path = child_path(child_path(base, state_->instance.name), state_->instance.id),
-                       state = state_](std::stop_token stop) { return keep(zk, path, state, stop); }) {}
+                       state = state_](std::stop_token stop) { return keep(zk, path, state, stop); }) {
+  if (checks.empty() || state_->gone) return;
+  monitor_.emplace(zk, checks, [state = state_, on_health = std::move(on_health)](const ServiceHealth& health) {
+    state->health = health;
+    state->say(state->instance);
+    if (on_health) on_health(health);
+  });
+}
 
 Async<void> ServiceRegistration::keep(ClientPtr zk, std::string path, StatePtr state, std::stop_token stop) {
   if (state->gone) co_return;  // what cannot be registered is not ours to take away either
@@ -115,6 +132,7 @@ Async<Outcome<Nothing>> ServiceRegistration::update(ServiceInstance instance, Li
 Async<Outcome<Nothing>> ServiceRegistration::unregister(Limits limits) {
   background_.thread().require("ServiceRegistration::unregister");
   const auto state = state_;
+  monitor_.reset();
   state->leaving = true;
   state->wake.notify();
   const auto is_gone = [state] { return state->gone; };

@@ -13,15 +13,20 @@
 //    somebody else writes in between, to disable the instance for example, stays until then.
 // 4. A dynamic instance goes with this object. A fixed or permanent one stays, for that is what they are for;
 //    unregister() takes it away.
+// 5. With health checks, the instance is enabled only while all of them pass. It is registered as disabled
+//    until then. A change of health is written as by update(). The checks end with unregister().
 //
 // Thread rule: the client's executor.
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "client/recipes/background.h"
 #include "client/recipes/bell.h"
+#include "client/recipes/health_monitor.h"
 #include "client/recipes/hold.h"
 #include "client/recipes/service_instance.h"
 
@@ -30,7 +35,17 @@ namespace paddock::recipes {
 class ServiceRegistration {
  public:
   ServiceRegistration(ClientPtr zk, const std::string& base, ServiceInstance instance);
+  // `on_health` is called after each change of health(), and may not destroy this object. If a check is not
+  // valid, registered() returns bad_arguments.
+  ServiceRegistration(ClientPtr zk, const std::string& base, ServiceInstance instance,
+                      const std::vector<HealthCheck>& checks, HealthMonitor::OnChange on_health = nullptr);
   ~ServiceRegistration() = default;
+
+  // The combined state of the checks; passing if there are none. The server may not have it yet.
+  ServiceHealth health() const {
+    background_.thread().require("ServiceRegistration::health");
+    return state_->health;
+  }
 
   // True: it was there, and ours, when last looked at.
   bool is_registered() const {
@@ -48,7 +63,8 @@ class ServiceRegistration {
 
  private:
   struct State {
-    State(const boost::asio::any_io_executor& executor, ServiceInstance what);
+    State(const boost::asio::any_io_executor& executor, ServiceInstance what,
+          const std::vector<HealthCheck>& checks);
     void say(const ServiceInstance& what);
     // What became of an attempt, which knew of so much that we have to say.
     void tell(ErrorCode outcome, uint64_t of);
@@ -56,6 +72,7 @@ class ServiceRegistration {
     client::Wakeup wake;  // of keep()
     Bell bell;
     ServiceInstance instance;
+    ServiceHealth health{true, {}};
     std::string data;
     uint64_t wanted = 0;  // counts what we have had to say
     uint64_t said = 0;    // so much of it the node has been told
@@ -72,6 +89,7 @@ class ServiceRegistration {
 
   const StatePtr state_;
   Background background_;
+  std::optional<HealthMonitor> monitor_;
 };
 
 }  // namespace paddock::recipes

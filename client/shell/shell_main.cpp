@@ -17,6 +17,7 @@
 #include "client/shell/output/errors.h"
 #include "client/shell/output/standard_output.h"
 #include "client/shell/programs/guarded_main.h"
+#include "client/shell/programs/service_main.h"
 #include "client/shell/security.h"
 
 namespace paddock::client::shell {
@@ -167,6 +168,7 @@ int run_invocation(const Invocation& invocation) {
   if (name == "bench") return run_bench(invocation, *options, *format);
   if (is_guarded_command(name))
     return guarded_main(options->servers, options->connection, invocation.command, *format);
+  if (name == "service") return service_main(options->servers, options->connection, invocation.command, *format);
   // Apache's zkCli has no option -s, so `create /a -s host:80` is unambiguous there.
   const Status placed =
       options->zkcli_paths ? ok_status() : check_server_option_placement(invocation.command);

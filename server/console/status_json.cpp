@@ -101,7 +101,8 @@ std::string setup_text(const Setup& setup) {
                   {"secure_client_port", setup.secure_client_port},
                   {"commands", setup.commands},
                   {"tree", setup.has_tree},
-                  {"host", setup.host}});
+                  {"host", setup.host},
+                  {"services", setup.services}});
 }
 
 std::string status_text(const StatusSnapshot& snapshot) {

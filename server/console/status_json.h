@@ -18,6 +18,7 @@ struct Setup {
   std::string commands;             // admin.commandURL
   bool has_tree = false;            // paddock.console.tree
   std::string host;                 // the name of this machine
+  std::string services = {};        // paddock.discovery.basePath
 };
 std::string setup_text(const Setup& setup);
 

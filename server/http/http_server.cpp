@@ -25,7 +25,8 @@ struct HttpServer::Impl {
     std::unique_ptr<net::Listener> listener;
   };
 
-  ~Impl();
+  ~Impl() { stop(); }
+  void stop();
   Status open(Port& port);
   void open_later();
   void take_in(boost::asio::ip::tcp::socket socket, const std::shared_ptr<const HttpService>& service);
@@ -35,10 +36,11 @@ struct HttpServer::Impl {
   boost::asio::io_context io{1};
   boost::asio::steady_timer pause{io};
   std::vector<Port> ports;
+  size_t max_connections = kMostConnections;
   std::thread thread;
 };
 
-HttpServer::Impl::~Impl() {
+void HttpServer::Impl::stop() {
   {
     const std::lock_guard lock(traffic.door->mutex);
     traffic.door->io = nullptr;
@@ -75,7 +77,7 @@ void HttpServer::Impl::open_later() {
 // Whoever keeps a connection for later gives way to one that asks now.
 void HttpServer::Impl::take_in(boost::asio::ip::tcp::socket socket,
                                const std::shared_ptr<const HttpService>& service) {
-  if (traffic.sessions.size() >= kMostConnections) {
+  if (traffic.sessions.size() >= max_connections) {
     const auto idle = std::find_if(traffic.sessions.begin(), traffic.sessions.end(),
                                    [](const HttpSession* session) { return session->is_idle(); });
     if (idle == traffic.sessions.end()) return;
@@ -102,6 +104,18 @@ void HttpServer::listen(const HttpPort& port, Handler handler, OnOpened on_opene
       Impl::Port{service, std::move(on_opened), std::make_unique<net::Listener>(impl_->io)});
   const Status opened = impl_->open(added);
   added.on_opened(opened ? Result<uint16_t>(added.listener->port()) : Result<uint16_t>(opened.fault()));
+}
+
+void HttpServer::set_max_connections(size_t count) {
+  impl_->max_connections = count;
+}
+
+void HttpServer::stop() {
+  impl_->stop();
+}
+
+boost::asio::io_context& HttpServer::context() {
+  return impl_->io;
 }
 
 void HttpServer::start() {

@@ -7,6 +7,7 @@
 // 1. A request is bounded in its size, and in the time until it is there; an answer in the time in which a
 //    part of it must be taken. All that is under way at a time is bounded in number and in bytes.
 // 2. Whoever is asked and does not reply in time does not keep a connection: it is told so with status 503.
+//    Request::hold() lifts this limit.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +21,10 @@
 #include "protocol/base/result.h"
 #include "server/http/messages.h"
 #include "server/net/tls/tls_options.h"
+
+namespace boost::asio {
+class io_context;
+}
 
 namespace paddock::http {
 
@@ -67,7 +72,13 @@ class HttpServer {
   HttpServer& operator=(const HttpServer&) = delete;
 
   void listen(const HttpPort& port, Handler handler, OnOpened on_opened);
+  // Instead of kMostConnections. Call it before start().
+  void set_max_connections(size_t count);
   void start();
+  // Ends the thread. After that, the owner may destroy its own timers of context().
+  void stop();
+  // For further work on the server's thread.
+  boost::asio::io_context& context();
 
  private:
   struct Impl;

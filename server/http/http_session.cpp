@@ -2,12 +2,14 @@
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <boost/beast/core/detect_ssl.hpp>
 #include <boost/beast/http/read.hpp>
 #include <boost/beast/http/write.hpp>
+#include <cerrno>
 #include <chrono>
 #include <exception>
 #include <sstream>
@@ -88,7 +90,7 @@ HttpSession::HttpSession(asio::ip::tcp::socket socket, std::shared_ptr<const Htt
 }
 
 HttpSession::~HttpSession() {
-  traffic_.pending_bytes -= owed_bytes_;
+  release_body();
   traffic_.sessions.erase(place_);
 }
 
@@ -194,7 +196,28 @@ void HttpSession::take_request(Chunks upload) {
   reply_timer_.async_wait([self = shared_from_this(), turn = turn_](const Error& stopped) {
     if (!stopped && self->turn_ == turn) self->answer(plain_text(503, "the server is too busy to answer"));
   });
+  request.hold = [this](std::function<void()> abandoned) { hold(std::move(abandoned)); };
   service_->handler(std::move(request), reply_to_this());
+}
+
+// The wait is not cancelled by the reply. It ends with the next request or with the connection.
+void HttpSession::hold(std::function<void()> abandoned) {
+  reply_timer_.expires_at(asio::steady_timer::time_point::max());
+  reply_timer_.async_wait([self = shared_from_this()](const Error&) {});
+  stream_.socket().async_wait(
+      asio::socket_base::wait_read,
+      [weak = weak_from_this(), turn = turn_, abandoned = std::move(abandoned)](const Error&) {
+        const auto self = weak.lock();
+        if (!self || self->turn_ != turn) return;
+        char next = 0;
+        const ssize_t size = ::recv(self->stream_.socket().native_handle(), &next, 1, MSG_PEEK | MSG_DONTWAIT);
+        if (size > 0) return;  // a pipelined request
+        if (size < 0 && errno == EAGAIN) return self->hold(abandoned);
+        ++self->turn_;
+        self->reply_timer_.cancel();
+        self->close();
+        abandoned();
+      });
 }
 
 // From any thread.
@@ -261,10 +284,13 @@ Reply HttpSession::reply_to_this() {
 void HttpSession::answer(Response given) {
   ++turn_;
   reply_timer_.cancel();
-  const size_t size = given.body.size();
-  const bool is_first = traffic_.pending_bytes == 0 || size <= HttpServer::kShortBytes;
-  if (!is_first && traffic_.pending_bytes + size > HttpServer::kMostPendingBytes)
+  auto body = given.shared_body ? given.shared_body : std::make_shared<const std::string>(std::move(given.body));
+  const bool is_free = traffic_.pending_bytes == 0 || body->size() <= HttpServer::kShortBytes ||
+                       traffic_.body_readers.contains(body.get());
+  if (!is_free && traffic_.pending_bytes + body->size() > HttpServer::kMostPendingBytes) {
     given = plain_text(503, "other long answers are not taken yet");
+    body = std::make_shared<const std::string>(std::move(given.body));
+  }
   const auto& asked = parser_->get();
   response_ = {};
   response_.version(asked.version());
@@ -280,14 +306,14 @@ void HttpSession::answer(Response given) {
   pieces_ = asked.method() == verb::head ? nullptr : std::move(given.pieces);
   if (pieces_ && asked.version() < 11) response_.keep_alive(false);  // its end is that of the connection
   if (pieces_ && asked.version() >= 11) response_.chunked(true);
-  if (!pieces_) response_.content_length(given.body.size());
-  std::string body = asked.method() == verb::head || pieces_ ? std::string() : std::move(given.body);
-  owed_bytes_ = body.size();
-  traffic_.pending_bytes += owed_bytes_;
+  if (!pieces_) response_.content_length(body->size());
+  if (asked.method() == verb::head || pieces_) body = std::make_shared<const std::string>();
+  owed_body_ = body;
+  if (traffic_.body_readers[body.get()]++ == 0) traffic_.pending_bytes += body->size();
   phase_ = Phase::writing;
   std::ostringstream head;
   head << response_.base();
-  send(std::move(head).str(), std::move(body), [self = shared_from_this()](const Error& error) {
+  send_shared(std::move(head).str(), std::move(body), [self = shared_from_this()](const Error& error) {
     if (error) return;
     self->pieces_ ? self->ask_for_piece() : self->written();
   });
@@ -330,6 +356,18 @@ void HttpSession::write_piece(Chunk piece) {
 }
 
 void HttpSession::send(std::string head, std::string body, std::function<void(const Error&)> then) {
+  send_shared(std::move(head), std::make_shared<const std::string>(std::move(body)), std::move(then));
+}
+
+void HttpSession::release_body() {
+  const auto body = std::exchange(owed_body_, nullptr);
+  if (!body || --traffic_.body_readers[body.get()] > 0) return;
+  traffic_.body_readers.erase(body.get());
+  traffic_.pending_bytes -= body->size();
+}
+
+void HttpSession::send_shared(std::string head, std::shared_ptr<const std::string> body,
+                              std::function<void(const Error&)> then) {
   outgoing_head_ = std::move(head);
   outgoing_body_ = std::move(body);
   send_from(0, std::move(then));
@@ -340,17 +378,17 @@ void HttpSession::send_from(size_t sent, std::function<void(const Error&)> then)
   const size_t sent_of_head = std::min(sent, outgoing_head_.size());
   have_patience();
   stream_.write_some(
-      {asio::buffer(outgoing_head_) + sent_of_head, asio::buffer(outgoing_body_) + (sent - sent_of_head)},
+      {asio::buffer(outgoing_head_) + sent_of_head, asio::buffer(*outgoing_body_) + (sent - sent_of_head)},
       [self = shared_from_this(), sent, then = std::move(then)](const Error& error, size_t more) mutable {
-        if (!error && sent + more < self->outgoing_head_.size() + self->outgoing_body_.size())
+        if (!error && sent + more < self->outgoing_head_.size() + self->outgoing_body_->size())
           return self->send_from(sent + more, std::move(then));
-        std::string().swap(self->outgoing_body_);  // an idle connection keeps no memory of a long answer
+        self->outgoing_body_ = nullptr;  // an idle connection keeps no memory of a long answer
         then(error);
       });
 }
 
 void HttpSession::written() {
-  traffic_.pending_bytes -= std::exchange(owed_bytes_, 0);
+  release_body();
   const bool goes_on = response_.keep_alive();
   response_ = {};
   pieces_ = nullptr;

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -67,6 +68,7 @@ struct HttpTraffic {
   const std::shared_ptr<Door> door = std::make_shared<Door>();
   std::list<HttpSession*> sessions;  // the oldest first
   size_t pending_bytes = 0;          // of answers that are not taken yet
+  std::map<const std::string*, size_t> body_readers;  // how many sessions send each body
 };
 
 class HttpSession : public std::enable_shared_from_this<HttpSession> {
@@ -97,10 +99,14 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
   std::optional<Response> refusal() const;
   bool has_own_host() const;
   bool is_rebound() const;
+  void hold(std::function<void()> abandoned);
   Reply reply_to_this();
   void answer(Response answer);
   // Sends `head`, then `body`, and calls `then` when the client has taken both or is lost.
   void send(std::string head, std::string body, std::function<void(const Error&)> then);
+  void send_shared(std::string head, std::shared_ptr<const std::string> body,
+                   std::function<void(const Error&)> then);
+  void release_body();
   void send_from(size_t sent, std::function<void(const Error&)> then);
   void ask_for_piece();
   void write_piece(Chunk piece);
@@ -119,11 +125,11 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
   boost::beast::http::response<boost::beast::http::empty_body> response_;
   Chunks pieces_;  // of the answer at hand, if it is a long one
   std::string outgoing_head_;
-  std::string outgoing_body_;
+  std::shared_ptr<const std::string> outgoing_body_;
   bool awaits_go_ahead_ = false;  // the client sends its body when it is told to
   Phase phase_ = Phase::reading;
   uint64_t turn_ = 0;  // which request is at hand
-  size_t owed_bytes_ = 0;
+  std::shared_ptr<const std::string> owed_body_;  // counted in HttpTraffic; null: none
   bool over_loopback_ = false;
   bool from_loopback_ = false;  // both ends have loopback addresses
   std::string address_;

@@ -28,7 +28,7 @@ class HttpStream {
   explicit HttpStream(boost::asio::ip::tcp::socket socket) : plain_(std::move(socket)) {}
 
   executor_type get_executor() { return lowest().get_executor(); }
-  const boost::asio::ip::tcp::socket& socket() { return lowest().socket(); }
+  boost::asio::ip::tcp::socket& socket() { return lowest().socket(); }
   bool is_secured() const { return secured_.has_value(); }
 
   // The deadline holds for the operations that begin after this call.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -62,6 +63,9 @@ struct Request {
   // It came over the loopback under a foreign name, as after DNS rebinding. A sidecar proxy looks the same.
   bool is_rebound = false;
   bool is_local = false;  // a program on this machine sent it, and no proxy has forwarded it
+  // For a long poll: lifts the deadline for the reply. `abandoned` is called if the client closes the
+  // connection before the reply. Both run on the server's thread. Call it only from within the handler.
+  std::function<void(std::function<void()> abandoned)> hold = {};
 };
 
 struct Response {
@@ -70,6 +74,8 @@ struct Response {
   std::string body;
   Headers headers = {};
   Chunks pieces = {};  // instead of `body`; null: there are none
+  // Instead of `body`, for a text that many clients get. It is not copied, and counts once towards the limit.
+  std::shared_ptr<const std::string> shared_body = {};
 };
 
 // Makes the text of an answer, on the HTTP server's thread: to write down a long one takes nobody else's

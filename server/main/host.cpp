@@ -5,6 +5,7 @@
 #include <chrono>
 
 #include "server/logging/logger.h"
+#include "server/main/discovery_port.h"
 #include "server/main/etcd_port.h"
 #include "server/replica/tick_pace.h"
 #include "server/system/clock.h"
@@ -48,6 +49,8 @@ Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Repli
   auto etcd = std::make_unique<EtcdPort>(io_threads_, settings.etcd, replica, [this] { step(); });
   admin_.accept_imports(etcd->service());
   ports_.push_back(std::move(etcd));
+  if (settings.discovery.is_enabled())
+    ports_.push_back(make_discovery_port(io, settings_, replica, [this] { step(); }));
   if (peers_ && settings.replica.engine.reconfig_enabled)
     reconfiguration_.emplace(io, settings_, clients_, *peers_);
   if (peers_ && !settings_.peers->oracle_path.empty()) {

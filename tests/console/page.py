@@ -19,6 +19,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from busy import Busy
 from harness import cases
 from harness.admin import AdminCase
+from harness.discovery import instance
 from harness.dynamic import DynamicEnsemble
 from harness.http import ask
 from harness.servers import free_port
@@ -329,6 +330,20 @@ class Page(AdminCase):
             thread.join()
             second.release()
 
+    def test_services_are_listed_with_their_health(self):
+        client = self.client(self.start())
+        self.open("#/services")
+        self.wait_text("No services are registered.")
+        client.create("/services/<b>web/1", instance("web", 1, payload={"tags": ["v2"], "long": "x" * 5000}), makepath=True)
+        client.create("/services/<b>web/2", instance("web", 2, enabled=False, disabledReason="status 503"))
+        client.create("/services/<b>web/3", b"broken")
+        self.open("#/services")
+        self.wait_text("degraded")
+        self.assertEqual(self.text("tbody tr").split(), ["<b>web", "degraded", "1", "1", "v2"])
+        self.click("<b>web")
+        self.wait_text("status 503")
+        self.assertIn("malformed", self.text("tbody"))
+
     def test_a_flooded_subtree_is_found_and_rate_limited(self):
         client = self.client(self.start())
         if ask(self.port, "/commands/top").json()["error"]:
@@ -417,9 +432,10 @@ class Page(AdminCase):
         client.set("/app", b"one")
         client.set("/app", b"two")
         member = client.create("/group/a__party__", b"member", ephemeral=True, makepath=True)
+        client.create("/services/web/1", instance("web", 1, enabled=False), makepath=True)
         return {"health": "", "tree": "#/tree/app", "json": "#/tree/app/" + "long-name-" * 12, "stat": "#/tree/app?show=stat",
                 "history": "#/tree/app?show=history", "group": f"#/tree{member.rsplit('/', 1)[0]}", "sessions": "#/sessions",
-                "events": "#/events", "load": "#/load", "locks": "#/locks"}
+                "events": "#/events", "load": "#/load", "locks": "#/locks", "services": "#/services", "service": "#/services?name=web"}
 
     def open_settled(self, fragment):
         self.open(fragment)

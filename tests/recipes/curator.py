@@ -11,6 +11,7 @@ from pathlib import Path
 import recipes
 from recipes import cases
 from harness.agent import Agent
+from harness.discovery import instance
 from harness.java import SHORT_RUN, jdk_tool
 
 HERE = Path(__file__).resolve().parent
@@ -216,6 +217,15 @@ class ServicesBesideCurator(Case):
         self.assertEqual(curator.ask("instances", "web")[1], ["theirs:1:DYNAMIC"])
         curator.ask("unregister", "web", "theirs")
         self.assertEqual(agent.ask("instances", "/services", "web")[1], [])
+
+    def test_curator_reads_tagged_instances_and_avoids_those_whose_checks_fail(self):
+        curator, client = self.curator(), self.kazoo()
+        tagged = {"@class": "java.util.LinkedHashMap", "tags": ["v2"], "metadata": {"zone": "b"}}
+        client.create("/services/web/well", instance("web", "well", payload=tagged), makepath=True)
+        client.create("/services/web/failing", instance("web", "failing", enabled=False, disabledReason="status 503"))
+        self.assertEqual(curator.ask("instances", "web")[1], ["failing:8080:DYNAMIC", "well:8080:DYNAMIC"])
+        curator.ask("provide", "web")
+        self.assertEqual({curator.ask("pick", "web")[1][0] for _ in range(4)}, {"well"})
 
     def test_each_provider_picks_what_the_other_has_registered(self):
         agent, curator = self.agent(), self.curator()

@@ -10,7 +10,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 from shell_case import PATIENCE_S, Server, ShellCase, cases, free_port, main  # noqa: E402
 
-PROGRAMS = ("lock", "elect", "semaphore", "holders", "bench")  # they have more to say
+PROGRAMS = ("lock", "elect", "semaphore", "holders", "service", "bench")  # they have more to say
 BINARY = bytes(range(256))
 
 

@@ -32,16 +32,18 @@ LineCompletion complete_placeholder(std::string_view placeholder, std::string_vi
   return is_choice ? words_starting_with(word, split(placeholder, '|')) : LineCompletion();
 }
 
-LineCompletion complete_own_program(const std::vector<std::string>& before, std::string_view word) {
+LineCompletion complete_own_program(const Command& command, const std::vector<std::string>& before,
+                                    std::string_view word) {
   const auto dashes = std::find(before.begin(), before.end(), "--");
   if (dashes != before.end()) return {dashes + 1 == before.end() ? "programs" : "files"};
-  return word.starts_with('-') ? LineCompletion{"help", {before.front()}} : LineCompletion();
+  if (word.starts_with('-')) return {"help", {before.front()}};
+  return before.size() == 1 ? complete_placeholder(command.parameters, word) : LineCompletion();
 }
 
 LineCompletion complete_argument(const Command& command, const Invocation& invocation,
                                  const std::string& word, const ChildLister& children) {
   const std::vector<std::string>& before = invocation.command;
-  if (command.verbatim && !command.needs_session) return complete_own_program(before, word);
+  if (command.verbatim && !command.needs_session) return complete_own_program(command, before, word);
   if (const FlagSpec* flag = find_flag(command.flags, before.back());
       flag != nullptr && !flag->value.empty()) {
     return complete_placeholder(flag->value, word);

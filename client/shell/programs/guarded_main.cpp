@@ -5,14 +5,12 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <boost/asio/ip/host_name.hpp>
-#include <cmath>
-#include <cstdlib>
 
 #include "client/shell/output/errors.h"
 #include "client/shell/output/standard_output.h"
-#include "client/shell/output/text_forms.h"
 #include "client/shell/programs/guard.h"
 #include "client/shell/programs/holders.h"
+#include "client/shell/programs/program_options.h"
 #include "protocol/base/paths.h"
 
 namespace paddock::client::shell {
@@ -67,40 +65,9 @@ Naming naming_of(const std::string& name) {
   throw CLI::ValidationError("--style", "'" + name + "' is none of kazoo, curator and bridge");
 }
 
-// CLI11 would read an empty value, as of an unset shell variable, as 0.
-double seconds_in(const char* option, const std::string& text) {
-  char* end = nullptr;
-  const double seconds = std::strtod(text.c_str(), &end);
-  if (text.empty() || *end != '\0' || std::isnan(seconds)) {
-    throw CLI::ValidationError(option, "'" + text + "' is not a number of seconds");
-  }
-  return seconds;
-}
-
-int64_t as_milliseconds(double seconds) {
-  constexpr double kCentury = 100 * 365 * 86400.0;
-  return static_cast<int64_t>(std::ceil(std::clamp(seconds, 0.0, kCentury) * 1000));
-}
-
-Credential digest_of(const std::string& login) {
-  if (login.empty() || login.starts_with(':'))
-    throw CLI::ValidationError("--digest", "the user name is empty");
-  if (login.find(':') != std::string::npos) return {"digest", login};
-  const char* password = std::getenv("PADDOCK_PASSWORD");
-  if (password == nullptr)
-    throw CLI::ValidationError("--digest", "set PADDOCK_PASSWORD, or use USER:PASSWORD");
-  return digest_credential(login, password);
-}
-
 std::string host_and_pid() {
   boost::system::error_code ignored;
   return fmt::format("{}:{}", boost::asio::ip::host_name(ignored), ::getpid());
-}
-
-template <class Take>
-CLI::Option* add_text_option(CLI::App& app, const char* name, const char* value, const char* help,
-                             Take take) {
-  return app.add_option_function<std::string>(name, take, help)->type_name(value);
 }
 
 void declare_guard_options(CLI::App& app, GuardedLine& line) {
@@ -129,13 +96,8 @@ void declare_guard_options(CLI::App& app, GuardedLine& line) {
   add_text_option(app, "--style", "STYLE",
                   "znode layout: kazoo (default), curator, or bridge for a lock that both use",
                   [&](const std::string& name) { guard.naming = naming_of(name); });
-  add_text_option(app, "--acl", "ACL",
-                  "ACL of new znodes, as for setAcl (default: auth::cdrwa with --digest, else open)",
-                  [&](const std::string& text) {
-                    auto acl = parse_acl(text);
-                    if (!acl) throw CLI::ValidationError("--acl", acl.fault().message);
-                    line.client.default_acl = std::move(acl).value();
-                  });
+  add_acl_option(app, line.client,
+                 "ACL of new znodes, as for setAcl (default: auth::cdrwa with --digest, else open)");
   auto* early = app.add_flag_callback(
       "--stop-on-suspension", [&] { guard.policy = StopPolicy::on_suspension; },
       "stop the command as soon as the connection is lost");
@@ -171,9 +133,7 @@ std::optional<int> parse_guarded_line(std::vector<std::string> words, GuardedLin
   } else {
     app.footer(kHoldersFooter);
   }
-  add_text_option(app, "--digest", "USER",
-                  "log in with the digest scheme; the password is in PADDOCK_PASSWORD",
-                  [&](const std::string& login) { line.client.credentials = {digest_of(login)}; });
+  add_digest_option(app, line.client);
   std::reverse(arguments.begin(), arguments.end());
   try {
     app.parse(std::move(arguments));

@@ -48,8 +48,9 @@ bool is_foreground_group(pid_t group) {
 // The supervisor's side.
 class SupervisorProcess {
  public:
-  SupervisorProcess(int socket, std::vector<std::string> command, int64_t kill_after_ms)
-      : socket_(socket), command_(std::move(command)), kill_after_ms_(kill_after_ms) {
+  SupervisorProcess(int socket, std::vector<std::string> command, int64_t kill_after_ms,
+                    Supervisor::Terminal terminal)
+      : socket_(socket), command_(std::move(command)), kill_after_ms_(kill_after_ms), terminal_(terminal) {
     // Signals for `paddock`, by its process group or by its name, must not end the supervisor.
     sigset_t signals;
     sigfillset(&signals);
@@ -138,7 +139,8 @@ class SupervisorProcess {
   int launch() {
     std::array<int, 2> failure{};
     if (::pipe2(failure.data(), O_CLOEXEC) != 0 || ::pipe2(tripwire_.data(), O_CLOEXEC) != 0) return errno;
-    const bool own_group = !is_foreground_group(callers_group_);
+    const bool own_group =
+        terminal_ == Supervisor::Terminal::detached || !is_foreground_group(callers_group_);
     const pid_t supervisor = ::getpid();
     const pid_t pid = ::fork();
     if (pid < 0) return errno;
@@ -175,6 +177,10 @@ class SupervisorProcess {
       ::fcntl(tripwire_[0], F_DUPFD, kLowestDescriptor);
     }
     for (const int signal : {SIGPIPE, SIGINT, SIGTERM}) std::signal(signal, SIG_DFL);
+    // A background group would be stopped when it uses the terminal. Now a write succeeds and a read fails.
+    if (terminal_ == Supervisor::Terminal::detached) {
+      for (const int signal : {SIGTTIN, SIGTTOU}) std::signal(signal, SIG_IGN);
+    }
     ::sigprocmask(SIG_SETMASK, &original_mask_, nullptr);
     std::vector<char*> arguments(command_.size() + 1, nullptr);
     std::transform(command_.begin(), command_.end(), arguments.begin(),
@@ -241,6 +247,7 @@ class SupervisorProcess {
   int socket_;  // -1 after `paddock` has exited
   std::vector<std::string> command_;
   const int64_t kill_after_ms_;
+  const Supervisor::Terminal terminal_;
   const pid_t callers_group_ = ::getpgrp();
   sigset_t original_mask_{};
   int child_exits_ = -1;
@@ -263,7 +270,7 @@ int64_t boot_clock_ms() {
 }
 
 Result<std::unique_ptr<Supervisor>> Supervisor::create(const std::vector<std::string>& command,
-                                                       int64_t kill_after_ms) {
+                                                       int64_t kill_after_ms, Terminal terminal) {
   std::array<int, 2> sockets{};
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets.data()) != 0) {
     return make_fault("cannot start the supervisor process: {}", std::strerror(errno));
@@ -272,7 +279,7 @@ Result<std::unique_ptr<Supervisor>> Supervisor::create(const std::vector<std::st
   const int error = errno;
   if (pid == 0) {
     ::close(sockets[0]);
-    SupervisorProcess(sockets[1], command, kill_after_ms).run();
+    SupervisorProcess(sockets[1], command, kill_after_ms, terminal).run();
     ::_exit(0);
   }
   ::close(sockets[1]);

@@ -3,12 +3,12 @@
 //
 // The supervisor is the command's parent and adopts its orphans, so it finds every descendant. The command
 // leads its own process group, unless `paddock` is in the foreground of a terminal: only one group can read
-// the keyboard.
+// the keyboard. `paddock service register` uses a supervisor without deadlines.
 //
 // Invariants
 // 1. The command gets SIGTERM at Deadlines::stop_ms and SIGKILL at Deadlines::kill_ms unless `paddock`
-// extends
-//    them. If `paddock` exits, it gets SIGTERM at once and SIGKILL at Deadlines::safe_ms at the latest.
+//    extends them. If `paddock` exits, it gets SIGTERM at once and SIGKILL at Deadlines::safe_ms at the
+//    latest.
 // 2. If a signal ends the command, or it exits after a signal that asks for that, `ended` is reported only
 //    after its descendants have exited too. A command that exits by itself may leave a daemon behind.
 // 3. If the supervisor is killed, the kernel kills the command and the command's own process group.
@@ -51,10 +51,15 @@ class Supervisor {
     int number = 0;
   };
 
+  // Whether the command stays in the foreground of a terminal, where it can read the keyboard and gets
+  // Ctrl-C.
+  enum class Terminal { shared, detached };
+
   // Forks the supervisor. Requires: this process has one thread and no connection to a server yet.
   // `kill_after_ms` is the longest time between SIGTERM and SIGKILL.
   static Result<std::unique_ptr<Supervisor>> create(const std::vector<std::string>& command,
-                                                    int64_t kill_after_ms);
+                                                    int64_t kill_after_ms,
+                                                    Terminal terminal = Terminal::shared);
   Supervisor(pid_t pid, int socket) : pid_(pid), socket_(socket) {}
   // Stops a command that still runs, and waits for the supervisor's exit.
   ~Supervisor();

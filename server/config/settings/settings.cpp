@@ -7,6 +7,7 @@
 
 #include "server/config/processor_quota.h"
 #include "server/config/settings/access_settings.h"
+#include "server/config/settings/discovery_settings.h"
 #include "server/config/settings/limit_settings.h"
 #include "server/config/settings/numbers.h"
 #include "server/config/settings/shown_settings.h"
@@ -297,6 +298,10 @@ Result<Settings> settings_of(const config::Config& config) {
   auto etcd = etcd_settings(config, settings.admin);
   if (!etcd) return etcd.fault();
   settings.etcd = std::move(*etcd);
+  auto discovery = discovery_settings(config);
+  if (!discovery) return discovery.fault();
+  settings.discovery = std::move(*discovery);
+  settings.admin.services_path = settings.discovery.base_path;
   settings.properties = shown_properties(config);
   settings.initial_config = shown_file(config.file);
   auto access = access_options(config, speaks_tls(config), settings.ignored);

@@ -12,6 +12,7 @@
 #include "server/config/config.h"
 #include "server/config/settings/admin_settings.h"
 #include "server/config/settings/etcd_settings.h"
+#include "server/discovery/options.h"
 #include "server/logging/logger.h"
 #include "server/net/clients/client_server.h"
 #include "server/net/peers/election_mesh.h"
@@ -56,6 +57,7 @@ struct Settings {
   AdminSettings admin;
   EtcdSettings etcd;
   HistorySettings history;
+  discovery::DiscoveryOptions discovery;
   std::optional<PathLogOptions> path_log;                       // pathStats.enabled
   std::vector<std::pair<std::string, std::string>> properties;  // as a JVM would tell them
   std::string initial_config;                                   // what zoo.cfg says; nothing secret

@@ -7,6 +7,7 @@ import * as live from './live.js';
 import {known, load} from './load.js';
 import {locks} from './locks.js';
 import {link, parse} from './route.js';
+import {services} from './services.js';
 import {sessions} from './sessions.js';
 import {tree} from './tree.js';
 
@@ -58,7 +59,8 @@ async function start() {
   const plain = setup.client_port > 0;
   setServer([...(plain ? [] : ['--tls']), '-s', `${location.hostname}:${plain ? setup.client_port : setup.secure_client_port}`]);
   if (setup.tree) {
-    Object.assign(views, {tree: ['Tree', tree], locks: ['Locks', locks], sessions: ['Sessions', sessions]});
+    Object.assign(views, {tree: ['Tree', tree], locks: ['Locks', locks], services: ['Services', services(setup.services)],
+                          sessions: ['Sessions', sessions]});
     account(document.getElementById('account'), show);
   }
   document.getElementById('skip').addEventListener('click', () => view.focus());

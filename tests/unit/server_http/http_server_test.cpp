@@ -73,6 +73,34 @@ TEST_CASE("a request is answered, and a connection takes several") {
   CHECK(both.ends_with("GET /2 "));
 }
 
+TEST_CASE("the handler of a held request learns that its client has gone") {
+  std::promise<void> held, abandoned;
+  Served served([&](const http::Request& asked, const http::Reply&) {
+    asked.hold([&] { abandoned.set_value(); });
+    held.set_value();
+  });
+  tcp::socket socket = served.connect();
+  boost::asio::write(socket, boost::asio::buffer(request("GET /")));
+  held.get_future().wait();
+  socket.close();
+  CHECK(abandoned.get_future().wait_for(std::chrono::minutes(1)) == std::future_status::ready);
+}
+
+TEST_CASE("a shared body counts once, however many clients have not taken it") {
+  const auto body = std::make_shared<const std::string>(http::HttpServer::kMostPendingBytes / 2 + 1, 'x');
+  Served served([&](const http::Request&, const http::Reply& reply) {
+    reply([&] { return http::Response{200, "text/plain", "", {}, {}, body}; });
+  });
+  std::vector<tcp::socket> sockets;
+  for (int i = 0; i < 3; ++i) {
+    tcp::socket& socket = sockets.emplace_back(served.connect());
+    boost::asio::write(socket, boost::asio::buffer(request("GET /")));
+    std::string status(12, ' ');
+    boost::asio::read(socket, boost::asio::buffer(status));
+    CHECK(status == "HTTP/1.1 200");
+  }
+}
+
 TEST_CASE("HEAD is told how long the answer is, and not the answer") {
   Served served(echo);
   const std::string answer = served.ask(request("HEAD /abc"));

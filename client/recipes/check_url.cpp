@@ -1,0 +1,106 @@
+#include "client/recipes/check_url.h"
+
+#include <algorithm>
+
+#include "protocol/base/host_port.h"
+#include "protocol/base/text.h"
+
+namespace paddock::recipes {
+namespace {
+
+bool is_visible_ascii(char c) {
+  return c > ' ' && c < '\x7f';
+}
+
+std::string request_target(std::string_view text) {
+  std::string target = text.starts_with('/') ? "" : "/";
+  for (const char c : text.substr(0, text.find('#'))) {
+    target += is_visible_ascii(c) ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
+  }
+  return target;
+}
+
+// Removes the first line from `bytes`. Returns nothing if that line is incomplete.
+std::optional<std::string_view> take_line(std::string_view& bytes) {
+  const size_t end = bytes.find('\n');
+  if (end == std::string_view::npos) return std::nullopt;
+  const std::string_view line = trim(bytes.substr(0, end));
+  bytes.remove_prefix(end + 1);
+  return line;
+}
+
+// 0 if `line` is not like "HTTP/1.1 200 OK".
+int status_in(std::string_view line) {
+  const std::vector<std::string_view> words = parts_of(line, ' ');
+  if (words.size() < 2 || !words[0].starts_with("HTTP/") || words[1].size() != 3) return 0;
+  const int64_t status = paddock::parse_number(words[1]).value_or(0);
+  return status >= 100 ? static_cast<int>(status) : 0;
+}
+
+}  // namespace
+
+Result<client::HostPort> parse_check_address(std::string_view text, std::optional<uint16_t> default_port) {
+  const auto parts = split_host_port(text);
+  if (!parts || parts->host.empty() || !std::all_of(text.begin(), text.end(), is_visible_ascii) ||
+      text.find('/') != std::string_view::npos) {
+    return make_fault("'{}' is not HOST:PORT; an IPv6 address needs brackets", text);
+  }
+  const std::optional<uint16_t> port = parts->port ? parse_port_number(*parts->port) : default_port;
+  if (port.value_or(0) == 0) return make_fault("'{}' needs a port from 1 to 65535", text);
+  return client::HostPort{std::string(parts->host), *port};
+}
+
+Result<CheckUrl> parse_check_url(std::string_view text) {
+  const size_t scheme_end = text.find("://");
+  const std::string scheme = to_lower(text.substr(0, scheme_end));
+  if (scheme_end == std::string_view::npos || (scheme != "http" && scheme != "https"))
+    return make_fault("the URL must begin with http:// or https://");
+  text.remove_prefix(scheme_end + 3);
+  CheckUrl url;
+  url.tls = scheme == "https";
+  url.authority = text.substr(0, text.find_first_of("/?#"));
+  if (url.authority.find('@') != std::string::npos)
+    return make_fault("the URL must not contain a user name; send an Authorization header instead");
+  auto server = parse_check_address(url.authority, url.tls ? 443 : 80);
+  if (!server) return server.fault();
+  url.server = std::move(*server);
+  url.target = request_target(text.substr(url.authority.size()));
+  return url;
+}
+
+Result<CheckUrl> resolve_location(const CheckUrl& from, std::string_view location) {
+  if (location.starts_with("//"))
+    return parse_check_url(fmt::format("http{}:{}", from.tls ? "s" : "", location));
+  if (location.find(':') < location.find_first_of("/?#")) return parse_check_url(location);
+  std::string prefix = from.target.substr(0, from.target.find('?'));
+  if (location.starts_with('/')) {
+    prefix.clear();
+  } else if (!location.starts_with('?')) {
+    prefix.erase(prefix.rfind('/') + 1);
+  }
+  CheckUrl url = from;
+  url.target = request_target(prefix.append(location));
+  return url;
+}
+
+Result<std::optional<ResponseHead>> parse_response_head(std::string_view bytes) {
+  const bool is_at_limit = bytes.size() >= kMaxResponseHeadBytes;
+  bytes = bytes.substr(0, kMaxResponseHeadBytes);
+  ResponseHead head;
+  while (const auto line = take_line(bytes)) {
+    if (head.status == 0) {
+      head.status = status_in(*line);
+      if (head.status == 0) return make_fault("the response is not HTTP");
+    } else if (line->empty()) {
+      if (head.status >= 200) return std::optional(std::move(head));
+      head = {};
+    } else if (constexpr std::string_view kName = "location:";
+               to_lower(line->substr(0, kName.size())) == kName) {
+      head.location = trim(line->substr(kName.size()));
+    }
+  }
+  if (is_at_limit) return make_fault("the response header has more than {} bytes", kMaxResponseHeadBytes);
+  return std::optional<ResponseHead>();
+}
+
+}  // namespace paddock::recipes

@@ -1,0 +1,190 @@
+// The HTTP and TCP checks of health_check.h.
+#include <algorithm>
+#include <cctype>
+
+#include "client/recipes/check_url.h"
+#include "client/recipes/health_check.h"
+#include "client/tcp_transport.h"
+#include "client/tls_transport.h"
+#include "protocol/base/text.h"
+
+namespace paddock::recipes {
+namespace {
+
+using client::Async;
+using client::Limits;
+
+constexpr int kMaxRedirects = 5;
+constexpr std::chrono::milliseconds kDrainTime{50};
+
+// One connection of a probe.
+class ProbeConnection {
+ public:
+  ProbeConnection(const boost::asio::any_io_executor& executor, const client::MakeTransport& make)
+      : wake_(executor), transport_(make(executor)) {}
+  ~ProbeConnection() { transport_->close(); }
+  ProbeConnection(const ProbeConnection&) = delete;
+  ProbeConnection& operator=(const ProbeConnection&) = delete;
+
+  Async<Status> open(client::HostPort server, Limits limits) {
+    // A transport gives up on a slow name lookup, which continues in the background.
+    do {
+      transport_->close();
+      failure_.reset();
+      transport_->open(server, listener());
+      while (!is_open_ && !failure_ && !limits.reached()) co_await wake_.wait(limits);
+    } while (failure_ == client::kNameLookupPending && !limits.reached());
+    if (is_open_) co_return ok_status();
+    co_return failure();
+  }
+
+  Async<Result<ResponseHead>> exchange(std::string request, Limits limits) {
+    if (!failure_) transport_->send(std::move(request));
+    for (;;) {
+      const auto head = parse_response_head(received_);
+      if (!head) co_return head.fault();
+      if (head->has_value()) {
+        co_await drain(limits);
+        co_return **head;
+      }
+      if (failure_ || limits.reached()) co_return failure();
+      co_await wake_.wait(limits);
+    }
+  }
+
+ private:
+  // Closing a socket with an unread body resets the connection, which the service would log as an error.
+  Async<void> drain(Limits limits) {
+    const auto now = client::Deadline::Clock::now();
+    const Limits shortly(std::min<std::chrono::nanoseconds>(kDrainTime, (limits.deadline.at() - now) / 2),
+                         limits.stop);
+    while (!failure_ && !shortly.reached()) co_await wake_.wait(shortly);
+  }
+
+  client::Transport::Listener listener() {
+    return {.opened =
+                [this] {
+                  is_open_ = true;
+                  wake_.notify();
+                },
+            .received =
+                [this](std::string_view bytes) {
+                  if (received_.size() < kMaxResponseHeadBytes) received_ += bytes;
+                  wake_.notify();
+                },
+            .sent = [] {},
+            .failed =
+                [this](std::string_view reason) {
+                  failure_ = reason;
+                  transport_->close();
+                  wake_.notify();
+                }};
+  }
+
+  Fault failure() const { return {failure_.value_or("timed out")}; }
+
+  client::Wakeup wake_;
+  const std::shared_ptr<client::Transport> transport_;
+  bool is_open_ = false;
+  std::string received_;
+  std::optional<std::string> failure_;
+};
+
+ServiceHealth failed_probe(std::string reason) {
+  return {false, std::move(reason)};
+}
+
+ServiceHealth passed_probe() {
+  return {true, {}};
+}
+
+Async<ServiceHealth> probe_tcp(client::HostPort server, Limits limits) {
+  const auto executor = co_await boost::asio::this_coro::executor;
+  ProbeConnection connection(executor, client::make_tcp_transport);
+  const Status opened = co_await connection.open(server, limits);
+  if (!opened) co_return failed_probe(opened.fault().message);
+  co_return passed_probe();
+}
+
+struct HttpProbe {
+  CheckUrl url;
+  std::vector<std::pair<std::string, std::string>> headers;
+  client::MakeTransport tls;
+
+  std::string request_for(const CheckUrl& at) const {
+    std::string request = fmt::format("GET {} HTTP/1.1\r\n", at.target);
+    const auto add_default = [&](std::string_view name, std::string_view value) {
+      const auto has_name = [&](const auto& header) { return to_lower(header.first) == to_lower(name); };
+      if (std::none_of(headers.begin(), headers.end(), has_name))
+        request += fmt::format("{}: {}\r\n", name, value);
+    };
+    add_default("Host", at.authority);
+    add_default("User-Agent", "Paddock health check");
+    add_default("Accept", "*/*");
+    add_default("Connection", "close");
+    for (const auto& [name, value] : headers) request += fmt::format("{}: {}\r\n", name, value);
+    return request + "\r\n";
+  }
+
+  client::MakeTransport transport_for(const CheckUrl& at) const {
+    return at.tls ? tls : client::MakeTransport(client::make_tcp_transport);
+  }
+};
+
+Async<ServiceHealth> probe_http(std::shared_ptr<const HttpProbe> probe, Limits limits) {
+  const auto executor = co_await boost::asio::this_coro::executor;
+  CheckUrl url = probe->url;
+  for (int redirects = 0; redirects <= kMaxRedirects; ++redirects) {
+    ProbeConnection connection(executor, probe->transport_for(url));
+    const Status opened = co_await connection.open(url.server, limits);
+    if (!opened) co_return failed_probe(opened.fault().message);
+    const std::string request = probe->request_for(url);
+    const Result<ResponseHead> head = co_await connection.exchange(request, limits);
+    if (!head) co_return failed_probe(head.fault().message);
+    if (head->status / 100 == 2) co_return passed_probe();
+    if (head->status / 100 != 3 || head->location.empty())
+      co_return failed_probe(fmt::format("status {}", head->status));
+    // The headers may hold credentials, and another host's response says nothing about this instance.
+    const Result<CheckUrl> next = resolve_location(url, head->location);
+    if (!next || to_lower(next->server.host) != to_lower(url.server.host) || (url.tls && !next->tls))
+      co_return failed_probe(fmt::format("status {} redirects to another host or protocol", head->status));
+    url = *next;
+  }
+  co_return failed_probe("too many redirects");
+}
+
+bool is_valid_header(std::string_view name, std::string_view value) {
+  const auto fits_name = [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_'; };
+  const auto fits_value = [](unsigned char c) { return c == '\t' || (c >= ' ' && c != 0x7f); };
+  return !name.empty() && std::all_of(name.begin(), name.end(), fits_name) &&
+         std::all_of(value.begin(), value.end(), fits_value);
+}
+
+}  // namespace
+
+Result<HealthCheck> http_check(const std::string& url, const HttpCheckOptions& options) {
+  auto parsed = parse_check_url(url);
+  if (!parsed) return parsed.fault();
+  for (const auto& [name, value] : options.headers) {
+    if (!is_valid_header(name, value)) return make_fault("the header '{}' is not valid", name);
+  }
+  // Also for http://, which may redirect to https://.
+  auto tls = client::make_tls_transport(options.tls);
+  if (!tls) return tls.fault();
+  HealthCheck check;
+  check.name = "HTTP check of " + to_string(parsed->server);
+  check.probe = [probe = std::make_shared<const HttpProbe>(HttpProbe{*parsed, options.headers, *tls})](
+                    Limits limits) { return probe_http(probe, std::move(limits)); };
+  return check;
+}
+
+Result<HealthCheck> tcp_check(const std::string& address) {
+  const auto server = parse_check_address(address);
+  if (!server) return server.fault();
+  HealthCheck check;
+  check.name = "TCP check of " + to_string(*server);
+  check.probe = [server = *server](Limits limits) { return probe_tcp(server, std::move(limits)); };
+  return check;
+}
+
+}  // namespace paddock::recipes

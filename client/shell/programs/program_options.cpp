@@ -1,0 +1,52 @@
+#include "client/shell/programs/program_options.h"
+
+#include <algorithm>
+#include <cmath>
+#include <cstdlib>
+
+#include "client/shell/output/text_forms.h"
+
+namespace paddock::client::shell {
+namespace {
+
+Credential digest_of(const std::string& login) {
+  if (login.empty() || login.starts_with(':'))
+    throw CLI::ValidationError("--digest", "the user name is empty");
+  if (login.find(':') != std::string::npos) return {"digest", login};
+  const char* password = std::getenv("PADDOCK_PASSWORD");
+  if (password == nullptr)
+    throw CLI::ValidationError("--digest", "set PADDOCK_PASSWORD, or use USER:PASSWORD");
+  return digest_credential(login, password);
+}
+
+}  // namespace
+
+double seconds_in(const char* option, const std::string& text) {
+  char* end = nullptr;
+  const double seconds = std::strtod(text.c_str(), &end);
+  if (text.empty() || *end != '\0' || std::isnan(seconds)) {
+    throw CLI::ValidationError(option, "'" + text + "' is not a number of seconds");
+  }
+  return seconds;
+}
+
+int64_t as_milliseconds(double seconds) {
+  constexpr double kCentury = 100 * 365 * 86400.0;
+  return static_cast<int64_t>(std::ceil(std::clamp(seconds, 0.0, kCentury) * 1000));
+}
+
+void add_digest_option(CLI::App& app, ClientOptions& client) {
+  add_text_option(app, "--digest", "USER",
+                  "log in with the digest scheme; the password is in PADDOCK_PASSWORD",
+                  [&client](const std::string& login) { client.credentials = {digest_of(login)}; });
+}
+
+void add_acl_option(CLI::App& app, ClientOptions& client, const char* help) {
+  add_text_option(app, "--acl", "ACL", help, [&client](const std::string& text) {
+    auto acl = parse_acl(text);
+    if (!acl) throw CLI::ValidationError("--acl", acl.fault().message);
+    client.default_acl = std::move(acl).value();
+  });
+}
+
+}  // namespace paddock::client::shell

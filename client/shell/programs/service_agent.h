@@ -1,0 +1,35 @@
+// `paddock service register`: keeps one instance registered, runs its health checks, and optionally runs the
+// service itself under a Supervisor.
+//
+// Invariants
+// 1. The command starts only after the first registration has succeeded. Later outages never stop it.
+// 2. The instance is removed before the command gets a signal to stop. If no server answers, the command is
+//    stopped after a few seconds anyway, and the instance disappears when its session expires.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "client/client.h"
+#include "client/recipes/health_check.h"
+#include "client/recipes/service_instance.h"
+
+namespace paddock::client::shell {
+
+struct ServiceAgentOptions {
+  std::string servers;  // for messages
+  int64_t connect_timeout_ms = 0;
+  std::string base;
+  recipes::ServiceInstance instance;
+  std::vector<recipes::HealthCheck> checks;
+  std::vector<std::string> command;  // empty: the service runs by itself
+  int64_t drain_ms = 0;              // between the removal and the signal
+  int64_t kill_after_ms = 10'000;
+};
+
+// Returns the exit code. Requires: this process has one thread.
+int run_service_agent(const ConnectString& servers, const ClientOptions& client,
+                      const ServiceAgentOptions& options);
+
+}  // namespace paddock::client::shell

@@ -1,0 +1,45 @@
+// ServiceRecord: what consumers of service discovery need to know about one instance. The server's discovery
+// ports and `paddock service` both read it from a znode in Curator's layout, <base>/<name>/<id>. Pure.
+//
+// Curator leaves the payload to the application. These members of a payload are understood, in any case:
+//   tags            a list of strings, or one string with commas; also inside the metadata
+//   metadata, meta  an object; without one, the payload's other scalar members are the metadata
+// Spring Cloud ZooKeeper's payload has this form.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "protocol/base/result.h"
+
+namespace paddock::services {
+
+inline constexpr std::string_view kDefaultBasePath = "/services";
+inline constexpr size_t kMaxRecordBytes = 256 << 10;
+
+// All strings are valid UTF-8.
+struct ServiceRecord {
+  std::string address;  // an IP address without brackets, or a host name; not empty
+  uint16_t port = 0;    // the TLS port if there is no other; 0 if there is neither
+  std::vector<std::string> tags;
+  std::map<std::string, std::string> metadata;
+  // False if the instance is disabled, or if Spring Cloud's `instance_status` is not UP.
+  bool healthy = true;
+  std::string reason;  // why it is not healthy
+
+  friend bool operator==(const ServiceRecord&, const ServiceRecord&) = default;
+};
+
+// The fault says why `data` is not an instance. It quotes nothing from `data`, so it may be logged.
+Result<ServiceRecord> parse_service_record(std::string_view data);
+
+// Consul's name of the state.
+inline std::string_view health_name(bool healthy) {
+  return healthy ? "passing" : "critical";
+}
+
+}  // namespace paddock::services

@@ -1,0 +1,106 @@
+// Catalog: the services that an anonymous client may see, kept up to date from the updates of a Feed. An
+// update parses one znode. A batch rebuilds the instance lists of the services that it has changed.
+//
+// An index is a zxid, and is at least 1. It has the same meaning on every server: the result has not changed
+// since that transaction. A running server knows the exact transaction. After a snapshot it knows only the
+// stats, and may report a later one.
+//
+// Owner: the discovery service. One thread. Pure.
+//
+// Invariants
+// 1. An instance is visible if it is well-formed, and it, its directory and the base are readable.
+// 2. Every visible change raises the index of its service and index_of_all(). Nothing lowers an index, except
+//    a snapshot of different data with a lower zxid.
+// 3. The indexes do not depend on how the updates are divided into batches.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "server/catalog/service.h"
+#include "server/catalog/updates.h"
+
+namespace paddock::catalog {
+
+struct SkippedInstance {
+  std::string service;
+  std::string id;
+  std::string reason;
+};
+
+struct CatalogChanges {
+  bool is_replaced = false;  // by a snapshot
+  std::vector<ServiceChange> services;
+  std::vector<SkippedInstance> skipped;  // newly malformed, or malformed for another reason
+};
+
+struct CatalogCounts {
+  size_t services = 0;
+  size_t passing = 0;
+  size_t critical = 0;
+  size_t skipped = 0;
+};
+
+class Catalog {
+ public:
+  // So many removed services keep their own index. Older ones share that of unknown services.
+  static constexpr size_t kMaxRemovedServices = 4096;
+
+  CatalogChanges apply(const UpdateBatch& batch);
+
+  // False until the first snapshot.
+  bool is_loaded() const { return is_loaded_; }
+  // By name in lower case.
+  const std::map<std::string, ServicePtr>& services() const { return services_; }
+  int64_t index_of(const std::string& key) const;
+  int64_t index_of_all() const { return index_of_all_; }
+  // Like index_of_all(), but a change of health alone does not raise it.
+  int64_t index_of_registrations() const { return index_of_registrations_; }
+  CatalogCounts counts() const { return counts_; }
+
+ private:
+  struct Directory {
+    bool is_readable = false;
+    std::map<std::string, InstancePtr> instances;
+    std::map<std::string, std::string> skipped;  // the reasons, by id
+  };
+  // Everything that shares a name in lower case.
+  struct Group {
+    std::map<std::string, Directory> directories;
+    int64_t index = 0;
+  };
+  enum class Scope { health, registration };
+
+  void begin_snapshot(const NodeUpdate& base, int64_t zxid);
+  void load(const NodeUpdate& node, CatalogChanges& changes);
+  void update(const NodeUpdate& node, CatalogChanges& changes);
+  void update_base(const NodeUpdate& node);
+  void update_directory(const std::string& key, const NodeUpdate& node);
+  void update_instance(const std::string& key, const NodeUpdate& node, CatalogChanges& changes);
+  // Null if the znode is missing, unreadable or malformed.
+  InstancePtr parse(const NodeUpdate& node, Directory& directory, CatalogChanges& changes);
+  Directory& directory_of(const std::string& key, const std::string& name);
+  void raise(const std::string& key, int64_t zxid, Scope scope);
+  void forget_removed_services();
+  ServicePtr build(const std::string& key) const;
+  void publish(CatalogChanges& changes);
+
+  bool is_loaded_ = false;
+  bool is_base_readable_ = false;
+  std::map<std::string, Group> groups_;
+  std::deque<std::string> removed_;  // keys whose last directory was removed, oldest first
+  std::set<std::string> changed_;    // keys to publish
+  std::map<std::string, ServicePtr> services_;
+  int64_t least_loaded_index_ = 1;
+  int64_t index_of_unknown_ = 1;
+  int64_t index_of_all_ = 1;
+  int64_t index_of_registrations_ = 1;
+  CatalogCounts counts_;
+};
+
+}  // namespace paddock::catalog

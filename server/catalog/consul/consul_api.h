@@ -1,0 +1,106 @@
+// ConsulApi: answers Consul's read endpoints from a Catalog, and holds blocking queries until their result
+// changes.
+//
+// A query with `stale` reads the local catalog. Any other query first waits for a linearizable read, which
+// all queries that arrive together share.
+//
+// Owner: the discovery service. One thread. Pure: the owner starts reads and timers, as take_read_request()
+// and next_deadline() say after each call.
+//
+// Invariants
+// 1. Every request gets exactly one reply, unless it is cancelled.
+// 2. At most `max_waiting` queries wait for a change. Further ones are refused with status 429.
+// 3. A body is rendered once per index, and shared by all queries with the same selection.
+// 4. A query without `stale` fails with status 500 once there has been no leader for kLeaderWaitMs.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <random>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "protocol/base/time.h"
+#include "server/catalog/catalog.h"
+#include "server/catalog/consul/documents.h"
+#include "server/catalog/consul/query.h"
+
+namespace paddock::catalog {
+
+class ConsulApi {
+ public:
+  static constexpr int64_t kLeaderWaitMs = 7000;      // Consul's rpc_hold_timeout
+  using Reply = std::function<void(http::Response)>;  // must not call back
+  using QueryId = uint64_t;
+
+  // `catalog` must outlive it. `seed`: for the jitter of waiting times.
+  ConsulApi(const Catalog& catalog, AgentInfo agent, size_t max_waiting, uint32_t seed)
+      : catalog_(catalog), agent_(std::move(agent)), max_waiting_(max_waiting), random_(seed) {}
+
+  // Returns nothing if it has replied already.
+  std::optional<QueryId> handle(std::string_view method, const http::Target& target, Reply reply,
+                                Instant now);
+  // The client has gone. An unknown id is ignored.
+  void cancel(QueryId id);
+
+  // Call it after the catalog has applied `batch`.
+  void update(const UpdateBatch& batch, const CatalogChanges& changes, Instant now);
+  // True: call Feed::start_read().
+  bool take_read_request();
+  std::optional<Instant> next_deadline() const;
+  void expire(Instant now);
+
+  size_t waiting() const { return waiting_; }
+  uint64_t refused() const { return refused_; }  // because of `max_waiting`
+
+ private:
+  struct Pending {
+    Query query;
+    Reply reply;
+    Instant wait_until;
+    Instant deadline = {};
+    bool is_waiting = false;  // for a change; otherwise for a read
+  };
+  using Queries = std::map<QueryId, Pending>;
+  struct Body {
+    int64_t index = 0;
+    std::shared_ptr<const std::string> text;
+  };
+
+  int64_t index_of(const Selection& selection) const;
+  bool has_news(const Query& query) const;
+  // Answers the query, or makes it wait for a change.
+  void proceed(QueryId id, Instant now);
+  void set_deadline(QueryId id, Pending& pending, Instant deadline);
+  void wake(const std::string& topic, bool is_forced, Instant now);
+  void answer(QueryId id, Instant now);
+  void finish(QueryId id, http::Response response);
+  http::Response response_to(const Selection& selection, Instant now);
+  std::shared_ptr<const std::string> body_of(const Selection& selection);
+
+  const Catalog& catalog_;
+  const AgentInfo agent_;
+  const size_t max_waiting_;
+  std::minstd_rand random_;
+  EnsembleInfo ensemble_;
+  Instant leader_lost_;                     // meaningful without a leader
+  std::optional<Instant> leader_deadline_;  // when waiting queries without `stale` fail
+
+  QueryId last_id_ = 0;
+  Queries queries_;
+  std::set<std::pair<Instant, QueryId>> deadlines_;
+  std::map<std::string, std::set<QueryId>> topics_;  // waiting queries by service; "" for the whole catalog
+  std::set<QueryId> next_read_;
+  std::optional<std::set<QueryId>> current_read_;
+  size_t waiting_ = 0;
+  uint64_t refused_ = 0;
+
+  std::map<Selection, Body> bodies_;
+  size_t body_bytes_ = 0;
+};
+
+}  // namespace paddock::catalog

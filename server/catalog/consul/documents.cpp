@@ -1,0 +1,280 @@
+#include "server/catalog/consul/documents.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+
+#include "protocol/base/host_port.h"
+
+namespace paddock::catalog {
+namespace {
+
+// Appends to one string. A tree of JSON values for 10,000 instances would take ten times as long.
+class JsonWriter {
+ public:
+  void open(char bracket) {
+    separate();
+    text_ += bracket;
+    needs_comma_ = false;
+  }
+  void close(char bracket) {
+    text_ += bracket;
+    needs_comma_ = true;
+  }
+  JsonWriter& key(std::string_view name) {
+    string(name);
+    text_ += ':';
+    needs_comma_ = false;
+    return *this;
+  }
+  // `json`: one value, or several members of an object.
+  void raw(std::string_view json) {
+    separate();
+    text_ += json;
+  }
+  void number(int64_t value) {
+    const fmt::format_int digits(value);
+    raw({digits.data(), digits.size()});
+  }
+  // Requires: valid UTF-8.
+  void string(std::string_view value) {
+    raw("\"");
+    for (;;) {
+      const auto special = std::find_if(value.begin(), value.end(),
+                                        [](unsigned char c) { return c < ' ' || c == '"' || c == '\\'; });
+      const auto plain = static_cast<size_t>(special - value.begin());
+      text_ += value.substr(0, plain);
+      if (special == value.end()) break;
+      fmt::format_to(std::back_inserter(text_), "\\u{:04x}", static_cast<unsigned>(*special));
+      value.remove_prefix(plain + 1);
+    }
+    text_ += '"';
+  }
+  void strings(const std::vector<std::string>& values) {
+    open('[');
+    for (const std::string& value : values) string(value);
+    close(']');
+  }
+  void object(const std::map<std::string, std::string>& members) {
+    open('{');
+    for (const auto& [name, value] : members) key(name).string(value);
+    close('}');
+  }
+  std::string take() { return std::move(text_); }
+
+ private:
+  void separate() {
+    if (needs_comma_) text_ += ',';
+    needs_comma_ = true;
+  }
+
+  std::string text_;
+  bool needs_comma_ = false;
+};
+
+constexpr std::string_view kWeights = R"({"Passing":1,"Warning":1})";
+
+// In the form of a UUID, and the same on every server: two rounds of FNV-1a.
+std::string node_id(std::string_view name) {
+  std::string id;
+  uint64_t hash = 0xcbf29ce484222325;
+  for (int round = 0; round < 2; ++round) {
+    for (const char c : name) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
+    for (int shift = 0; shift < 64; shift += 4) {
+      if (id.size() == 8 || id.size() == 13 || id.size() == 18 || id.size() == 23) id += '-';
+      id += "0123456789abcdef"[(hash >> shift) & 15];
+    }
+  }
+  return id;
+}
+
+class DocumentWriter {
+ public:
+  DocumentWriter(const Selection& selection, const Catalog& catalog, const AgentInfo& agent)
+      : selection_(selection), catalog_(catalog), agent_(agent) {}
+
+  std::string write(const EnsembleInfo& ensemble) {
+    switch (selection_.endpoint) {
+      case Endpoint::leader:
+        json_.string(ensemble.leader ? join_host_port(ensemble.leader->host, ensemble.leader->port) : "");
+        break;
+      case Endpoint::peers:
+        peers(ensemble);
+        break;
+      case Endpoint::agent_self:
+        agent_self();
+        break;
+      case Endpoint::agent_registrations:
+        json_.raw("{}");  // no instance is registered with a particular server
+        break;
+      case Endpoint::datacenters:
+        json_.strings({agent_.datacenter});
+        break;
+      case Endpoint::services:
+        service_names();
+        break;
+      case Endpoint::nodes:
+        nodes();
+        break;
+      case Endpoint::health_state:
+        checks_in_state();
+        break;
+      case Endpoint::catalog_service:
+        selected_instances(&DocumentWriter::catalog_entry);
+        break;
+      case Endpoint::health_service:
+        selected_instances(&DocumentWriter::health_entry);
+        break;
+      case Endpoint::health_checks:
+        selected_instances(&DocumentWriter::check);
+        break;
+    }
+    return json_.take();
+  }
+
+ private:
+  void peers(const EnsembleInfo& ensemble) {
+    json_.open('[');
+    for (const ServerAddress& voter : ensemble.voters) json_.string(join_host_port(voter.host, voter.port));
+    json_.close(']');
+  }
+
+  void agent_self() {
+    json_.open('{');
+    json_.key("Config").open('{');
+    json_.key("Datacenter").string(agent_.datacenter);
+    json_.key("NodeName").string(agent_.node_name);
+    json_.key("NodeID").string(node_id(agent_.node_name));
+    json_.key("Version").string(agent_.version);
+    json_.raw(R"("Revision":"paddock","Server":true)");
+    json_.close('}');
+    json_.raw(R"("Meta":{})");
+    json_.close('}');
+  }
+
+  // Consul always lists itself. The name has no instances here, so that nobody routes to a server.
+  void service_names() {
+    json_.open('{');
+    if (!catalog_.services().contains("consul")) json_.raw(R"("consul":[])");
+    for (const auto& entry : catalog_.services()) json_.key(entry.second->name).strings(entry.second->tags);
+    json_.close('}');
+  }
+
+  void nodes() {
+    std::map<std::string_view, const Instance*> oldest;
+    for (const auto& entry : catalog_.services()) {
+      for (const InstancePtr& instance : entry.second->instances) {
+        const Instance*& first = oldest[instance->record.address];
+        if (first == nullptr || instance->create_index < first->create_index) first = instance.get();
+      }
+    }
+    json_.open('[');
+    for (const auto& entry : oldest) node(*entry.second);
+    json_.close(']');
+  }
+
+  void checks_in_state() {
+    const bool is_any = selection_.name == "any";
+    json_.open('[');
+    for (const auto& entry : catalog_.services()) {
+      for (const InstancePtr& instance : entry.second->instances) {
+        if (is_any || selection_.name == services::health_name(instance->record.healthy)) check(*instance);
+      }
+    }
+    json_.close(']');
+  }
+
+  void selected_instances(void (DocumentWriter::*write_one)(const Instance&)) {
+    json_.open('[');
+    if (const auto found = catalog_.services().find(selection_.name); found != catalog_.services().end()) {
+      for (const InstancePtr& instance : found->second->instances) {
+        const bool has_tags = std::all_of(selection_.tags.begin(), selection_.tags.end(),
+                                          [&](const std::string& tag) { return instance->has_tag(tag); });
+        if (has_tags && (instance->record.healthy || !selection_.only_passing)) (this->*write_one)(*instance);
+      }
+    }
+    json_.close(']');
+  }
+
+  void close_with_indexes(int64_t created, int64_t modified) {
+    json_.key("CreateIndex").number(created);
+    json_.key("ModifyIndex").number(modified);
+    json_.close('}');
+  }
+
+  void node_members(const Instance& instance) {
+    json_.key("ID").string(node_id(instance.record.address));
+    json_.key("Node").string(instance.record.address);
+    json_.key("Address").string(instance.record.address);
+    json_.key("Datacenter").string(agent_.datacenter);
+    json_.raw(R"("TaggedAddresses":{})");
+  }
+
+  void node(const Instance& instance) {
+    json_.open('{');
+    node_members(instance);
+    json_.raw(R"("Meta":{})");
+    close_with_indexes(instance.create_index, instance.create_index);
+  }
+
+  void check(const Instance& instance) {
+    json_.open('{');
+    json_.key("Node").string(instance.record.address);
+    json_.key("CheckID").string("service:" + instance.id);
+    json_.raw(R"("Name":"Service check","Type":"session","Notes":"")");
+    json_.key("Status").string(services::health_name(instance.record.healthy));
+    json_.key("Output").string(instance.record.reason);
+    json_.key("ServiceID").string(instance.id);
+    json_.key("ServiceName").string(instance.service);
+    json_.key("ServiceTags").strings(instance.record.tags);
+    close_with_indexes(instance.create_index, instance.modify_index);
+  }
+
+  void health_entry(const Instance& instance) {
+    json_.open('{');
+    json_.key("Node");
+    node(instance);
+    json_.key("Service").open('{');
+    json_.key("ID").string(instance.id);
+    json_.key("Service").string(instance.service);
+    json_.key("Tags").strings(instance.record.tags);
+    json_.key("Address").string(instance.record.address);
+    json_.key("Port").number(instance.record.port);
+    json_.key("Meta").object(instance.record.metadata);
+    json_.key("Weights").raw(kWeights);
+    close_with_indexes(instance.create_index, instance.modify_index);
+    json_.key("Checks").open('[');
+    check(instance);
+    json_.close(']');
+    json_.close('}');
+  }
+
+  void catalog_entry(const Instance& instance) {
+    json_.open('{');
+    node_members(instance);
+    json_.raw(R"("NodeMeta":{})");
+    json_.key("ServiceID").string(instance.id);
+    json_.key("ServiceName").string(instance.service);
+    json_.key("ServiceTags").strings(instance.record.tags);
+    json_.key("ServiceAddress").string(instance.record.address);
+    json_.key("ServicePort").number(instance.record.port);
+    json_.key("ServiceMeta").object(instance.record.metadata);
+    json_.key("ServiceWeights").raw(kWeights);
+    close_with_indexes(instance.create_index, instance.modify_index);
+  }
+
+  const Selection& selection_;
+  const Catalog& catalog_;
+  const AgentInfo& agent_;
+  JsonWriter json_;
+};
+
+}  // namespace
+
+std::string render(const Selection& selection, const Catalog& catalog, const AgentInfo& agent,
+                   const EnsembleInfo& ensemble) {
+  return DocumentWriter(selection, catalog, agent).write(ensemble);
+}
+
+}  // namespace paddock::catalog

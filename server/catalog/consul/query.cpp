@@ -1,0 +1,160 @@
+#include "server/catalog/consul/query.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
+#include <tuple>
+
+#include "protocol/base/result.h"
+#include "protocol/base/text.h"
+
+namespace paddock::catalog {
+namespace {
+
+struct Route {
+  std::string_view path;  // a name follows if it ends with '/'
+  Endpoint endpoint;
+};
+constexpr auto kRoutes = std::to_array<Route>({{"/v1/agent/checks", Endpoint::agent_registrations},
+                                               {"/v1/agent/self", Endpoint::agent_self},
+                                               {"/v1/agent/services", Endpoint::agent_registrations},
+                                               {"/v1/catalog/datacenters", Endpoint::datacenters},
+                                               {"/v1/catalog/nodes", Endpoint::nodes},
+                                               {"/v1/catalog/service/", Endpoint::catalog_service},
+                                               {"/v1/catalog/services", Endpoint::services},
+                                               {"/v1/health/checks/", Endpoint::health_checks},
+                                               {"/v1/health/service/", Endpoint::health_service},
+                                               {"/v1/health/state/", Endpoint::health_state},
+                                               {"/v1/status/leader", Endpoint::leader},
+                                               {"/v1/status/peers", Endpoint::peers}});
+
+http::Response unsupported(int status, std::string_view what) {
+  std::string text = fmt::format(
+      "{} is not supported. Paddock serves Consul's service catalog for reading only. It has no key-value "
+      "store, agent API or service mesh here. Register instances with 'paddock service register'.\n\n"
+      "The supported requests are:",
+      what);
+  for (const Route& route : kRoutes) {
+    const char* name = route.endpoint == Endpoint::health_state ? "STATE" : "NAME";
+    text += fmt::format("\n  GET {}{}", route.path, route.path.ends_with('/') ? name : "");
+  }
+  http::Response response = error_response(status, std::move(text));
+  if (status == 405) response.headers.emplace_back("Allow", "GET");
+  return response;
+}
+
+// As Go's strconv.ParseBool. A parameter without a value is true.
+std::optional<bool> parse_go_flag(std::string_view text) {
+  const std::string lower = to_lower(text);
+  if (lower.empty() || lower == "1" || lower == "t" || lower == "true") return true;
+  if (lower == "0" || lower == "f" || lower == "false") return false;
+  return std::nullopt;
+}
+
+Status read_selection(const http::Target& target, Selection& selection) {
+  // Ignoring one of these would return more than the client has asked for.
+  for (const auto& [name, value] : target.parameters) {
+    const bool narrows = name == "filter" || name == "node-meta" || name == "ns" || name == "partition" ||
+                         name == "peer" || name == "sameness-group";
+    if (narrows && !value.empty())
+      return make_fault("The parameter '{}' is not supported. Select instances with 'tag' and 'passing'.",
+                        name);
+  }
+  if (selection.reads_one_service() && selection.name.empty()) return make_fault("Missing service name");
+  if (selection.endpoint == Endpoint::health_state) {
+    const std::string& state = selection.name;
+    if (state != "any" && state != "passing" && state != "warning" && state != "critical")
+      return make_fault("The state must be any, passing, warning or critical");
+  }
+  if (selection.endpoint == Endpoint::health_service) {
+    const auto passing = parse_go_flag(target.parameter("passing").value_or("false"));
+    if (!passing) return make_fault("Invalid value for ?passing: use true or false");
+    selection.only_passing = *passing;
+  }
+  if (selection.endpoint == Endpoint::health_service || selection.endpoint == Endpoint::catalog_service) {
+    for (const std::string& tag : target.all("tag")) {
+      if (!tag.empty()) selection.tags.push_back(to_lower(tag));
+    }
+    std::sort(selection.tags.begin(), selection.tags.end());
+    selection.tags.erase(std::unique(selection.tags.begin(), selection.tags.end()), selection.tags.end());
+  }
+  return ok_status();
+}
+
+Status read_blocking(const http::Target& target, Query& query) {
+  query.allows_stale = target.parameter("stale").has_value();
+  if (query.allows_stale && target.parameter("consistent"))
+    return make_fault("Cannot specify ?stale with ?consistent");
+  if (const std::string index = target.parameter("index").value_or(""); !index.empty()) {
+    const auto [end, error] = std::from_chars(index.data(), index.data() + index.size(), query.index);
+    if (error != std::errc() || end != index.data() + index.size())
+      return make_fault("Invalid index: use the value of X-Consul-Index");
+  }
+  if (const std::string wait = target.parameter("wait").value_or(""); !wait.empty()) {
+    const auto wait_ms = parse_go_duration_ms(wait);
+    if (!wait_ms) return make_fault("Invalid wait time: use a number with a unit, such as 500ms, 30s or 5m");
+    if (*wait_ms > 0) query.wait_ms = std::min(*wait_ms, kMaxWaitMs);
+  }
+  return ok_status();
+}
+
+std::optional<double> unit_ms(std::string_view unit) {
+  static constexpr std::pair<std::string_view, double> kUnits[] = {{"ns", 1e-6}, {"us", 1e-3}, {"µs", 1e-3},
+                                                                   {"μs", 1e-3}, {"ms", 1},    {"s", 1e3},
+                                                                   {"m", 6e4},   {"h", 3.6e6}};
+  for (const auto& [name, ms] : kUnits) {
+    if (name == unit) return ms;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+bool Selection::operator<(const Selection& other) const {
+  return std::tie(endpoint, name, tags, only_passing) <
+         std::tie(other.endpoint, other.name, other.tags, other.only_passing);
+}
+
+std::optional<int64_t> parse_go_duration_ms(std::string_view text) {
+  constexpr std::string_view kDigits = "0123456789.";
+  constexpr double kYearMs = 365 * 86'400'000.0;
+  if (text == "0") return 0;
+  double total_ms = 0;
+  do {
+    const std::string_view digits = text.substr(0, text.find_first_not_of(kDigits));
+    text.remove_prefix(digits.size());
+    const std::string_view unit = text.substr(0, text.find_first_of(kDigits));
+    text.remove_prefix(unit.size());
+    double number = 0;
+    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
+    const auto scale = unit_ms(unit);
+    if (error != std::errc() || end != digits.data() + digits.size() || !scale) return std::nullopt;
+    total_ms += number * *scale;
+  } while (!text.empty());
+  return static_cast<int64_t>(std::ceil(std::min(total_ms, kYearMs)));
+}
+
+http::Response error_response(int status, std::string message) {
+  return {status, "text/plain;charset=utf-8", std::move(message) + "\n"};
+}
+
+std::variant<Query, http::Response> parse_query(std::string_view method, const http::Target& target,
+                                                std::string_view datacenter) {
+  const auto route = std::find_if(kRoutes.begin(), kRoutes.end(), [&](const Route& one) {
+    return one.path.ends_with('/') ? target.path.starts_with(one.path) : target.path == one.path;
+  });
+  if (route == kRoutes.end()) return unsupported(404, "This path");
+  if (method != "GET") return unsupported(405, "This method");
+  Query query;
+  query.selection = {route->endpoint, to_lower(std::string_view(target.path).substr(route->path.size()))};
+  for (const Status& status : {read_selection(target, query.selection), read_blocking(target, query)}) {
+    if (!status) return error_response(400, status.fault().message);
+  }
+  const std::string wanted = to_lower(target.parameter("dc").value_or(""));
+  if (!wanted.empty() && wanted != datacenter)
+    return error_response(500, fmt::format("No path to datacenter: the only one is {}", datacenter));
+  return query;
+}
+
+}  // namespace paddock::catalog

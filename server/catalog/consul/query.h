@@ -1,0 +1,64 @@
+// Query: a request to one of Consul's read endpoints, parsed and checked. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "server/http/messages.h"
+
+namespace paddock::catalog {
+
+inline constexpr int64_t kDefaultWaitMs = 5 * 60'000;
+inline constexpr int64_t kMaxWaitMs = 10 * 60'000;
+
+enum class Endpoint : uint8_t {
+  // These do not read the catalog, and never block.
+  leader,
+  peers,
+  agent_self,
+  agent_registrations,
+  datacenters,
+  // These follow Catalog::index_of_registrations().
+  services,
+  nodes,
+  // This one follows Catalog::index_of_all().
+  health_state,
+  // These follow the index of one service.
+  catalog_service,
+  health_service,
+  health_checks,
+};
+
+// Everything that determines the body of the response.
+struct Selection {
+  Endpoint endpoint = Endpoint::leader;
+  std::string name = {};               // of the service or the state, in lower case
+  std::vector<std::string> tags = {};  // in lower case
+  bool only_passing = false;
+
+  bool reads_catalog() const { return endpoint >= Endpoint::services; }
+  bool reads_one_service() const { return endpoint >= Endpoint::catalog_service; }
+  bool operator<(const Selection& other) const;
+};
+
+struct Query {
+  Selection selection;
+  uint64_t index = 0;  // 0: do not block
+  int64_t wait_ms = kDefaultWaitMs;
+  bool allows_stale = false;
+};
+
+// Returns the query, or the response that refuses it. `datacenter`: in lower case.
+std::variant<Query, http::Response> parse_query(std::string_view method, const http::Target& target,
+                                                std::string_view datacenter);
+
+// A duration as Go writes it: "10s", "1m30s", "1.5h". Rounds up, and saturates at a year.
+std::optional<int64_t> parse_go_duration_ms(std::string_view text);
+
+http::Response error_response(int status, std::string message);
+
+}  // namespace paddock::catalog

@@ -1,0 +1,182 @@
+#include "server/catalog/feed.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "protocol/base/paths.h"
+#include "protocol/services/service_record.h"
+
+namespace paddock::catalog {
+namespace {
+
+using znode::kNoNode;
+using znode::NodeIndex;
+
+// A change of an ACL leaves no zxid in the stat, so it may be as recent as the snapshot.
+int64_t last_acl_change(const znode::Tree& tree, NodeIndex node, int64_t snapshot_zxid) {
+  return tree.persisted(node).aversion != 0 ? snapshot_zxid : 0;
+}
+
+int64_t last_directory_change(const znode::Tree& tree, NodeIndex node, int64_t snapshot_zxid) {
+  const client::StatPersisted stat = tree.persisted(node);
+  return std::max({stat.czxid, stat.pzxid, last_acl_change(tree, node, snapshot_zxid)});
+}
+
+}  // namespace
+
+std::optional<UpdateBatch> Feed::take_batch() {
+  if (batch_.empty()) return std::nullopt;
+  return std::exchange(batch_, {});
+}
+
+void Feed::start_read() {
+  awaited_round_ = host_->start_read_round();
+}
+
+void Feed::state_ready(Now) {
+  is_ready_ = true;
+  take_snapshot();
+  note_ensemble();
+  confirm_read();
+}
+
+void Feed::state_lost(Now) {
+  is_ready_ = false;
+}
+
+void Feed::take_snapshot() {
+  const znode::Tree& tree = host_->state().tree();
+  const int64_t zxid = host_->state().last_applied().value;
+  batch_.nodes.clear();
+  has_missed_changes_ = false;
+  batch_.snapshot_zxid = zxid;
+
+  // If the base is missing, its removal has changed the nearest ancestor that exists.
+  const NodeIndex base = tree.find(options_.base_path);
+  std::string_view nearest = options_.base_path;
+  while (tree.find(nearest) == kNoNode) nearest = parent_path(nearest);
+  add({}, {}, base, last_directory_change(tree, tree.find(nearest), base == kNoNode ? 0 : zxid));
+
+  for (NodeIndex service = base == kNoNode ? kNoNode : tree.first_child(base); service != kNoNode;
+       service = tree.next_sibling(service)) {
+    add(tree.name(service), {}, service,
+        std::max(last_directory_change(tree, service, zxid), last_acl_change(tree, base, zxid)));
+    for (NodeIndex node = tree.first_child(service); node != kNoNode; node = tree.next_sibling(node)) {
+      add(tree.name(service), tree.name(node), node,
+          std::max(tree.persisted(node).mzxid, last_acl_change(tree, node, zxid)));
+    }
+  }
+  batch_.snapshot_nodes = batch_.nodes.size();
+  batch_.bytes = 0;  // a large snapshot must not cause the next one
+}
+
+// A closeSession need not list the ephemeral znodes that it deletes.
+void Feed::before(const txn::Txn& txn, replica::Ticket, Now) {
+  if (!std::holds_alternative<txn::CloseSessionTxn>(txn.body) &&
+      !std::holds_alternative<txn::BareCloseSessionTxn>(txn.body)) {
+    return;
+  }
+  const znode::Tree& tree = host_->state().tree();
+  const NodeIndex base = tree.find(options_.base_path);
+  if (base == kNoNode) return;
+  for (const NodeIndex node : tree.ephemerals_of(txn.header.session_id)) {
+    const NodeIndex parent = tree.parent(node);
+    if (parent == base) note_change(tree.name(node), {}, kNoNode, txn.header.zxid);
+    if (tree.parent(parent) == base)
+      note_change(tree.name(parent), tree.name(node), kNoNode, txn.header.zxid);
+  }
+}
+
+void Feed::applied(const txn::Txn& txn, replica::Ticket, Now) {
+  note_body(txn.body, txn.header.zxid);
+}
+
+void Feed::note_body(const txn::TxnBody& body, int64_t zxid) {
+  if (std::holds_alternative<txn::CheckVersionTxn>(body)) return;
+  if (const auto* multi = std::get_if<txn::MultiTxn>(&body)) {
+    for (const txn::SubTxn& entry : multi->txns.items) {
+      // Every record that changes a znode begins with its path, after four bytes of length.
+      const std::string_view record = entry.data.view();
+      if (record.size() < 4 || !record.substr(4).starts_with(options_.base_path)) continue;
+      if (const auto part = txn::decode_sub_txn(entry)) note_body(*part, zxid);
+    }
+    return;
+  }
+  std::visit(
+      [&](const auto& record) {
+        if constexpr (requires { record.path; }) note_path(record.path.view(), zxid);
+      },
+      body);
+}
+
+void Feed::note_path(std::string_view path, int64_t zxid) {
+  if (!is_at_or_below(path, options_.base_path)) return;
+  const std::string_view below = path.substr(std::min(path.size(), options_.base_path.size() + 1));
+  const size_t slash = below.find('/');
+  const std::string_view id = slash == std::string_view::npos ? std::string_view() : below.substr(slash + 1);
+  if (id.find('/') != std::string_view::npos) return;
+  note_change(below.substr(0, slash), id, host_->state().tree().find(path), zxid);
+}
+
+void Feed::note_change(std::string_view service, std::string_view id, NodeIndex node, int64_t zxid) {
+  has_missed_changes_ = has_missed_changes_ || is_backlogged_();
+  if (!has_missed_changes_) add(service, id, node, zxid);
+}
+
+void Feed::add(std::string_view service, std::string_view id, NodeIndex node, int64_t zxid) {
+  NodeUpdate update{std::string(service), std::string(id), zxid, node != kNoNode};
+  if (update.exists) {
+    const znode::State& state = host_->state();
+    const znode::NodeContent content = state.tree().content(node);
+    update.created_zxid = content.stat.czxid;
+    update.is_readable =
+        options_.admits_anonymous &&
+        znode::allows(state.acls().list(content.acl), client::kPermRead, znode::kNobody, state.options());
+    // One byte more than the limit is enough for the parser to refuse it.
+    if (update.is_readable && !id.empty())
+      update.data = content.data.view().substr(0, services::kMaxRecordBytes + 1);
+  }
+  batch_.bytes += sizeof update + service.size() + id.size() + update.data.size();
+  batch_.nodes.push_back(std::move(update));
+}
+
+void Feed::server_changed(Now) {
+  note_ensemble();
+}
+
+void Feed::tick(Now) {
+  if (host_->membership().version != membership_version_) note_ensemble();
+  if (!has_missed_changes_ || !is_ready_ || is_backlogged_()) return;
+  take_snapshot();
+  confirm_read();
+}
+
+void Feed::note_ensemble() {
+  const zab::Membership& membership = host_->membership();
+  const replica::ServerState& server = host_->server();
+  membership_version_ = membership.version;
+  EnsembleInfo info;
+  for (const auto& [id, member] : membership.members) {
+    if (member.observer || member.quorum.empty()) continue;
+    info.voters.push_back({member.quorum.front().host, member.quorum.front().port});
+    if (server.has_leader && id == server.leader) info.leader = info.voters.back();
+  }
+  if (info.voters.empty()) info.voters.push_back(options_.standalone);
+  if (server.has_leader && !info.leader) info.leader = options_.standalone;
+  if (info == ensemble_) return;
+  ensemble_ = info;
+  batch_.ensemble = std::move(info);
+}
+
+void Feed::read_round_done(uint64_t round, Now) {
+  done_round_ = std::max(done_round_, round);
+  confirm_read();
+}
+
+void Feed::confirm_read() {
+  if (!is_ready_ || has_missed_changes_ || !awaited_round_ || done_round_ < *awaited_round_) return;
+  awaited_round_.reset();
+  batch_.read_confirmed = true;
+}
+
+}  // namespace paddock::catalog

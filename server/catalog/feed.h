@@ -1,0 +1,69 @@
+// Feed: the front end of the replica for service discovery. It copies the znodes at most two levels below the
+// base path as they change, and hands them on once per batch. It parses nothing, so a change costs the loop
+// thread one lookup and one copy.
+//
+// Owner: the discovery service. Threads: the loop thread. Pure.
+//
+// Invariants
+// 1. The data of a znode leaves the loop thread only if its ACL lets an anonymous client read it.
+// 2. While the receiver is backlogged, changes are not copied. A snapshot follows when it has caught up.
+// 3. No read is confirmed while the state is lost or changes are missing.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "server/catalog/updates.h"
+#include "server/replica/front_end.h"
+
+namespace paddock::catalog {
+
+struct FeedOptions {
+  std::string base_path;          // valid, and not "/"
+  bool admits_anonymous = true;   // false: the server requires a login, so nothing is readable
+  ServerAddress standalone = {};  // of this server, if it has no ensemble
+};
+
+class Feed final : public replica::FrontEnd {
+ public:
+  Feed(FeedOptions options, std::function<bool()> is_backlogged)
+      : options_(std::move(options)), is_backlogged_(std::move(is_backlogged)) {}
+
+  // Returns what has happened since the last call, if anything.
+  std::optional<UpdateBatch> take_batch();
+  // Asks for UpdateBatch::read_confirmed. Requires: the previous read has been confirmed.
+  void start_read();
+
+  void attached(replica::FrontEndHost& host) override { host_ = &host; }
+  void state_ready(Now now) override;
+  void state_lost(Now now) override;
+  void before(const txn::Txn& txn, replica::Ticket ticket, Now now) override;
+  void applied(const txn::Txn& txn, replica::Ticket ticket, Now now) override;
+  void server_changed(Now now) override;
+  void read_round_done(uint64_t round, Now now) override;
+  void tick(Now now) override;
+
+ private:
+  void take_snapshot();
+  void note_body(const txn::TxnBody& body, int64_t zxid);
+  void note_path(std::string_view path, int64_t zxid);
+  void note_change(std::string_view service, std::string_view id, znode::NodeIndex node, int64_t zxid);
+  // `node`: kNoNode if it does not exist.
+  void add(std::string_view service, std::string_view id, znode::NodeIndex node, int64_t zxid);
+  void note_ensemble();
+  void confirm_read();
+
+  const FeedOptions options_;
+  const std::function<bool()> is_backlogged_;
+  replica::FrontEndHost* host_ = nullptr;
+  bool is_ready_ = false;
+  bool has_missed_changes_ = false;
+  UpdateBatch batch_;
+  EnsembleInfo ensemble_;  // as last sent
+  int64_t membership_version_ = -1;
+  std::optional<uint64_t> awaited_round_;
+  uint64_t done_round_ = 0;
+};
+
+}  // namespace paddock::catalog

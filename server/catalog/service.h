@@ -1,0 +1,42 @@
+// A service and its instances as the discovery ports show them. The catalog never changes these values after
+// it has published them, so any thread may read them.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "protocol/services/service_record.h"
+
+namespace paddock::catalog {
+
+struct Instance {
+  std::string service;  // the name of its directory
+  std::string id;       // the name of its znode
+  services::ServiceRecord record;
+  std::vector<std::string> tag_keys;  // the tags in lower case, sorted
+  int64_t create_index = 0;
+  int64_t modify_index = 0;
+
+  bool has_tag(const std::string& key) const {
+    return std::binary_search(tag_keys.begin(), tag_keys.end(), key);
+  }
+};
+using InstancePtr = std::shared_ptr<const Instance>;
+
+// The instances of all directories whose names differ only in case. Not empty.
+struct Service {
+  std::string name;
+  std::vector<InstancePtr> instances;  // by id
+  std::vector<std::string> tags;       // of all instances, sorted
+};
+using ServicePtr = std::shared_ptr<const Service>;
+
+struct ServiceChange {
+  std::string key;     // the name in lower case
+  ServicePtr service;  // null: it has no visible instance
+};
+
+}  // namespace paddock::catalog

@@ -1,0 +1,117 @@
+#include "server/main/discovery_port.h"
+
+#include <algorithm>
+
+#include "server/catalog/feed.h"
+#include "server/discovery/catalog_server.h"
+#include "server/logging/logger.h"
+#include "server/system/process.h"
+#include "server/system/start_patience.h"
+#include "server/system/version.h"
+
+namespace paddock {
+namespace {
+
+// Every connection has an "ip" identity without a login.
+bool admits_anonymous_clients(const Settings& settings) {
+  const std::vector<std::string>& required = settings.replica.access.required_schemes;
+  return required.empty() || std::ranges::count(required, "ip") > 0;
+}
+
+// Waiting queries must leave most file descriptors to ZooKeeper clients and the store.
+discovery::DiscoveryOptions within_descriptor_limit(discovery::DiscoveryOptions options) {
+  const int64_t descriptors = max_file_descriptors();
+  if (descriptors > 0)
+    options.max_waiting_queries = std::min(options.max_waiting_queries, static_cast<size_t>(descriptors / 3));
+  return options;
+}
+
+class DiscoveryPort final : public FrontEndPort {
+ public:
+  DiscoveryPort(boost::asio::io_context& io, const Settings& settings, replica::Replica& replica,
+                std::function<void()> step)
+      : io_(io),
+        options_(within_descriptor_limit(settings.discovery)),
+        host_name_(settings.admin.host_name),
+        admits_anonymous_(admits_anonymous_clients(settings)),
+        step_(std::move(step)),
+        feed_({options_.base_path,
+               admits_anonymous_,
+               {host_name_, std::max<int32_t>(settings.clients.port, 0)}},
+              [this] { return server_ && server_->is_backlogged(); }) {
+    replica.attach(replica::FrontEndId::discovery, feed_);
+  }
+
+  Status start() override {
+    Status opened = listen_patiently([this] { return open(); });
+    if (!opened) return opened;
+    logging::info("discovery_listening", {{"http_port", options_.http_port},
+                                          {"dns_port", options_.dns_port},
+                                          {"base_path", options_.base_path},
+                                          {"max_waiting_queries", options_.max_waiting_queries}});
+    if (!admits_anonymous_) {
+      logging::warn("discovery_empty",
+                    {{"reason",
+                      "clients must authenticate, and the discovery ports show only what an "
+                      "anonymous client may read"}});
+    }
+    return opened;
+  }
+
+  void flush() override {
+    if (!server_) return;
+    if (auto batch = feed_.take_batch()) server_->send(std::move(*batch));
+  }
+
+  // The ports accept no writes, and their clients ask again.
+  void drain() override {}
+  bool is_idle() const override { return true; }
+
+  void add_metrics(std::vector<admin::Metric>& metrics) const override {
+    if (!server_) return;
+    using Kind = admin::Metric::Kind;
+    const auto add = [&](const char* name, uint64_t value, Kind kind) {
+      metrics.push_back({name, static_cast<int64_t>(value), kind});
+    };
+    const discovery::DiscoveryCounters counters = server_->counters();
+    add("paddock_discovery_services", counters.catalog.services, Kind::gauge);
+    add("paddock_discovery_passing_instances", counters.catalog.passing, Kind::gauge);
+    add("paddock_discovery_critical_instances", counters.catalog.critical, Kind::gauge);
+    add("paddock_discovery_skipped_instances", counters.catalog.skipped, Kind::gauge);
+    add("paddock_discovery_http_requests", counters.http_requests, Kind::counter);
+    add("paddock_discovery_waiting_queries", counters.waiting_queries, Kind::gauge);
+    add("paddock_discovery_refused_queries", counters.refused_queries, Kind::counter);
+    add("paddock_discovery_dns_queries", counters.dns_queries, Kind::counter);
+    add("paddock_discovery_dns_truncated", counters.dns_truncated, Kind::counter);
+  }
+
+ private:
+  Status open() {
+    const auto start_read = [this] {
+      feed_.start_read();
+      step_();
+    };
+    auto server = discovery::CatalogServer::open(
+        io_, options_, {options_.datacenter, host_name_, std::string(paddock_version())}, start_read);
+    if (!server) return server.fault();
+    server_ = std::move(*server);
+    return ok_status();
+  }
+
+  boost::asio::io_context& io_;
+  const discovery::DiscoveryOptions options_;
+  const std::string host_name_;
+  const bool admits_anonymous_;
+  const std::function<void()> step_;
+  catalog::Feed feed_;
+  std::unique_ptr<discovery::CatalogServer> server_;
+};
+
+}  // namespace
+
+std::unique_ptr<FrontEndPort> make_discovery_port(boost::asio::io_context& io, const Settings& settings,
+                                                  replica::Replica& replica, std::function<void()> step) {
+  return std::make_unique<DiscoveryPort>(io, settings, replica, std::move(step));
+}
+
+}  // namespace paddock

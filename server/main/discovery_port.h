@@ -1,0 +1,17 @@
+// The host's side of service discovery: connects the replica to the HTTP and DNS ports.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <functional>
+#include <memory>
+
+#include "server/main/front_end_port.h"
+#include "server/replica/replica.h"
+
+namespace paddock {
+
+// Requires: settings.discovery.is_enabled(). `step` runs a batch of the host.
+std::unique_ptr<FrontEndPort> make_discovery_port(boost::asio::io_context& io, const Settings& settings,
+                                                  replica::Replica& replica, std::function<void()> step);
+
+}  // namespace paddock

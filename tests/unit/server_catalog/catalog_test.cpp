@@ -1,0 +1,90 @@
+#include <catch2/catch.hpp>
+
+#include "changes.h"
+
+namespace paddock::catalog {
+
+TEST_CASE("only a visible change of a service raises its index") {
+  FedCatalog fed;
+  fed.put("web", "1");
+  const int64_t index = fed.zxid;
+  fed.put("other", "1");
+  CHECK(fed.put("web", "1").services.empty());
+  CHECK(fed.put("web", "2", "broken").services.empty());
+  CHECK(fed.catalog.index_of("web") == index);
+  CHECK(fed.catalog.index_of("unknown") == 1);
+  fed.put("web", "1", "broken");
+  CHECK(fed.catalog.index_of("web") == fed.zxid);
+  CHECK_FALSE(fed.catalog.services().contains("web"));
+}
+
+TEST_CASE("a change of health does not raise the index of registrations") {
+  FedCatalog fed;
+  fed.put("web", "1");
+  const int64_t index = fed.zxid;
+  fed.put("web", "1", instance_text("10.0.0.1", kDisabled));
+  CHECK(fed.catalog.index_of_registrations() == index);
+  CHECK(fed.catalog.index_of_all() == fed.zxid);
+  CHECK(fed.catalog.counts().critical == 1);
+  fed.put("web", "1", instance_text("10.0.0.1", kTagged));
+  CHECK(fed.catalog.index_of_registrations() == fed.zxid);
+  CHECK(fed.catalog.counts().critical == 0);
+}
+
+TEST_CASE("the index of a removed service never falls, even after the service is forgotten") {
+  FedCatalog fed;
+  fed.put("web", "1");
+  fed.remove("web", "1");
+  const int64_t index = fed.zxid;
+  fed.remove("web");
+  CHECK(fed.catalog.index_of("web") == index);
+  for (size_t i = 0; i <= Catalog::kMaxRemovedServices; ++i) fed.remove(std::to_string(i));
+  CHECK(fed.catalog.index_of("unknown") == index);
+  CHECK(fed.catalog.index_of("web") == index);
+}
+
+TEST_CASE("directories whose names differ in case are one service") {
+  FedCatalog fed;
+  fed.put("Web", "1");
+  fed.put("web", "2");
+  CHECK(fed.catalog.services().at("web")->instances.size() == 2);
+  fed.change({"Web", "", 0, true, false});
+  CHECK(fed.catalog.services().at("web")->name == "web");
+}
+
+TEST_CASE("a published service does not change") {
+  FedCatalog fed;
+  const ServicePtr before = fed.put("web", "1").services.at(0).service;
+  fed.remove("web", "1");
+  CHECK(before->instances.at(0)->record.address == "10.0.0.1");
+}
+
+TEST_CASE("a malformed instance is reported once for each reason") {
+  FedCatalog fed;
+  CHECK(fed.put("web", "1", "broken").skipped.size() == 1);
+  CHECK(fed.put("web", "1", "still broken").skipped.empty());
+  CHECK(fed.put("web", "1", "{}").skipped.size() == 1);
+  CHECK(fed.catalog.counts().skipped == 1);
+  fed.remove("web", "1");
+  CHECK(fed.catalog.counts().skipped == 0);
+}
+
+TEST_CASE("a snapshot with old stats raises the indexes of a catalog that was served") {
+  FedCatalog fed;
+  fed.put("web", "1");
+  fed.put("gone", "1");
+  UpdateBatch restored = empty_snapshot(100);
+  restored.nodes = {{"", "", 1, true, true},
+                    {"web", "", 2, true, true},
+                    {"web", "1", 2, true, true, 2, instance_text("b")}};
+  restored.snapshot_nodes = 3;
+  CHECK(fed.catalog.apply(restored).services.size() == 2);
+  CHECK(fed.catalog.index_of("web") == 100);
+  CHECK(fed.catalog.index_of("gone") == 100);
+  CHECK(fed.catalog.counts().passing == 1);
+  Catalog started;
+  started.apply(restored);
+  CHECK(started.index_of("web") == 2);
+}
+
+}  // namespace paddock::catalog
