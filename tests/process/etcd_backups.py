@@ -8,7 +8,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import etcd_cases
-from harness.etcd_cases import SUPER, EtcdCase
+from harness.etcd_cases import EtcdCase
 
 LARGE = "x" * ((3 << 19) - 100)
 
@@ -57,7 +57,7 @@ class Backups(EtcdCase):
         self.assertGreater(first.put("key"), seen)
 
     def test_after_the_loss_of_all_disks_no_revision_goes_back_and_users_return(self):
-        client, = self.start(settings=SUPER)
+        client, = self.start()
         client.put("key", "saved")
         root = client.enable_auth("root password")
         self.paddock("backup", "--digest", "super", self.folder)
@@ -65,7 +65,7 @@ class Backups(EtcdCase):
         self.assertIn("etcd's authentication is enabled", self.paddock("restore", "--from", self.folder, "--yes", code=4))
         self.cluster.kill()
 
-        client, = self.start(settings=SUPER, name="new")
+        client, = self.start(name="new")
         self.restore()
         root = client.login("root", "root password")
         self.assertEqual(root.get("key"), "saved")

@@ -44,7 +44,7 @@ class Import(EtcdCase):
         return reply.text()
 
     def node_count(self):
-        return int(self.cluster[self.cluster.wait_leader()].metrics()["zk_znode_count"])
+        return int(self.cluster.wait_etcd(1)[1].srvr("Node count"))
 
     def test_every_server_serves_what_etcd_served_and_zookeeper_clients_notice_nothing(self):
         for version in "3.4.23", "3.7.4":
@@ -161,7 +161,7 @@ class Import(EtcdCase):
         self.assertEqual(([kv["key"] for kv in found["kvs"]], found["header"]["revision"]), (["last", "old"], 705))
 
     def test_the_quota_and_the_permissions_of_the_root_apply(self):
-        self.start(settings={"paddock.etcd.quotaBytes": 1 << 20} | etcd_cases.SUPER)
+        self.start(settings={"paddock.etcd.quotaBytes": 1 << 20})
         self.assertIn("paddock.etcd.quotaBytes", self.load(self.recorded("3.7.4")[0], code=1))
         self.paddock("setAcl", "/", "world:anyone:r")
         self.load(SMALL, code=4)

@@ -66,7 +66,8 @@ class Locks(EtcdCase):
         client, = self.start()
         held = lock(client, 0)
         self.assertEqual(client.call("lease/timetolive", {"ID": int(held[4:], 16)})["grantedTTL"], "60")
-        held = (unlock(client, held), lock(client, client.grant(600)))[1]
+        unlock(client, held)
+        held = lock(client, client.grant(600))
         impatient = http.client.HTTPConnection(*client.address)
         impatient.request("POST", "/v3/lock/lock", encode({"name": b"job", "lease": client.grant(600)}))
         self.wait_queued(client, 2)
