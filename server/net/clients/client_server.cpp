@@ -83,7 +83,7 @@ struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> 
   bool handshake_begins(const Connection& connection) override;
   HandshakeHandle run_handshake(DetachedStream stream,
                                 std::function<void(Result<DetachedStream>)> done) override;
-  void handshake_done(const Connection& connection, bool resumed) override;
+  void handshake_done(Connection& connection, bool resumed) override;
   void handshake_failed(const Connection& connection, std::string_view why) override;
   TlsContexts& tls() override { return *tls_; }
   void frame_refused(const Connection& connection, int32_t length, std::string_view begun) override;
@@ -272,11 +272,12 @@ void ClientServer::Impl::no_tls_met(const Connection& connection, std::string_vi
 
 void ClientServer::Impl::expire_sessionless(ConnectionId id) {
   const auto found = connections_.find(id);
-  if (found == connections_.end() || found->second->has_session()) return;
-  // The client may have waited for a handshake thread all this time. The handshake has its own, shorter limit.
+  if (found == connections_.end() || !found->second->is_last_deadline() || found->second->has_session())
+    return;
+  // The handshake has a shorter limit of its own, and handshake_done() sets a new deadline.
   const int64_t handshake_ms = options_.handshake_timeout_ms;
   if (found->second->is_negotiating() && handshake_ms > 0 && handshake_ms <= options_.sessionless_timeout_ms)
-    return sessionless_->add(id);
+    return;
   ++counters_.sessionless_expired;
   const auto connection = found->second;
   connection->leave();
@@ -310,8 +311,11 @@ HandshakeHandle ClientServer::Impl::run_handshake(DetachedStream stream,
   return start_handshake(threads_, std::move(stream), std::move(options), std::move(done));
 }
 
-void ClientServer::Impl::handshake_done(const Connection& connection, bool resumed) {
+void ClientServer::Impl::handshake_done(Connection& connection, bool resumed) {
   handshakes_.erase(connection.id());
+  // The time that the client has waited for the handshake thread does not count against it.
+  connection.renew_deadline();
+  sessionless_->add(connection.id());
   ++counters_.handshakes_completed;
   if (resumed) ++counters_.handshakes_resumed;
 }

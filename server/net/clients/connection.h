@@ -63,7 +63,7 @@ class ConnectionOwner {
   virtual bool handshake_begins(const Connection& connection) = 0;
   virtual HandshakeHandle run_handshake(DetachedStream stream,
                                         std::function<void(Result<DetachedStream>)> done) = 0;
-  virtual void handshake_done(const Connection& connection, bool resumed) = 0;
+  virtual void handshake_done(Connection& connection, bool resumed) = 0;
   virtual void handshake_failed(const Connection& connection, std::string_view why) = 0;
   virtual TlsContexts& tls() = 0;
   // A frame of that length is not read; `begun`: what is there of it.
@@ -113,6 +113,10 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   // Reads about `max_bytes` at most without delivering them. Returns false if the socket holds more.
   // Requires: is_parked().
   [[nodiscard]] bool read_ahead(size_t max_bytes);
+  // Its server has queued another deadline for the session, which replaces the pending one.
+  void renew_deadline() { ++deadlines_; }
+  // Called for each deadline that passes. Returns false if a later one has replaced it.
+  bool is_last_deadline() { return --deadlines_ <= 0; }
   // Returns whether bytes have arrived since the last call.
   bool take_heard() { return std::exchange(heard_, false); }
 
@@ -187,6 +191,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   bool heard_ = false;
   bool parked_ = false;
   bool unread_ = false;  // parked when there was something to read
+  int32_t deadlines_ = 1;
   std::optional<std::chrono::steady_clock::time_point> blocked_since_;
   SocketWire socket_;
   RelayWire relay_;

@@ -329,6 +329,30 @@ TEST_CASE("TLS: clients that wait for the handshake thread delay nobody, and run
   CHECK(fixture.server->counters().handshakes_exceeded == 0);
 }
 
+TEST_CASE("TLS: the time for a connect request begins after the wait for the handshake thread") {
+  ClientServerOptions options;
+  options.sessionless_timeout_ms = 1500;
+  options.handshake_timeout_ms = 1500;
+  TlsWorld world(PeerCertificate::demanded, options);
+  ServerFixture& fixture = *world.fixture;
+  std::promise<void> stall;
+  boost::asio::post(fixture.threads.next_for_handshake().io(), [over = stall.get_future()] { over.wait(); });
+  TlsClient client = world.client();
+  client.shake_hands();
+  fixture.until([&] { return fixture.server->handshakes() == 1; });
+  // A later connection runs out of time, so the client's first deadline has passed too.
+  Tcp::socket silent = fixture.connect();
+  CHECK(fixture.ended(silent));
+  stall.set_value();
+  fixture.until([&] {
+    client.shake_hands();
+    return fixture.server->handshakes() == 0;
+  });
+  CHECK(fixture.server->counters().handshakes_completed == 1);
+  CHECK(client.read(1).empty());
+  CHECK(fixture.server->counters().sessionless_expired == 2);
+}
+
 TEST_CASE("accept_tls: the target thread gets the stream with the client's name and protocol") {
   TlsWorld world(PeerCertificate::demanded, {}, GENERATE(0, 1));
   ServerFixture& fixture = *world.fixture;
