@@ -34,6 +34,10 @@ def normalized(path, request, response):
     if path.endswith("lease/timetolive") and "grantedTTL" in response:
         response["TTL"] = 0 <= int(response.get("TTL", 0)) <= int(response["grantedTTL"])
         response.get("keys", []).sort()
+    if path == "auth/role/get" and "perm" in response:
+        # Permissions are ordered by their key alone.
+        response["order"] = [permission["key"] for permission in response["perm"]]
+        response["perm"].sort(key=lambda permission: (permission["key"], permission.get("range_end", "")))
     if path.endswith("lease/leases"):
         response.get("leases", []).sort(key=lambda lease: lease["ID"])
     return response

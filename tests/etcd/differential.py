@@ -169,6 +169,7 @@ class BothTransports:
                 ("role/add", {"name": "app"}), ("role/add", {"name": "app"}), ("role/get", {"role": "nobody"}),
                 ("role/grant", {"name": "app"}), ("role/grant", {"name": "nobody", "perm": readable}),
                 ("role/grant", {"name": "app", "perm": {"key": b"b", "range_end": b"a"}}),
+                ("role/grant", {"name": "app", "perm": readable | {"permType": "WRITE"}}),
                 ("role/grant", {"name": "app", "perm": readable}),
                 ("role/grant", {"name": "app", "perm": {"permType": "READWRITE", **prefix_range("app/")}}),
                 ("role/grant", {"name": "app", "perm": {"permType": "WRITE", "key": b"drop"}}),
@@ -230,7 +231,10 @@ class BothTransports:
         requests = RandomRequests(cases.options.seed, empty_ranges=False)
         for _ in range(cases.options.rounds * CALLS_PER_ROUND // 2):
             if requests.chance(0.3):
-                self.same(*requests.administration(users, roles), as_root)
+                path, request = requests.administration(users, roles)
+                if path == "auth/role/grant":  # etcd may keep both if it has the range already; docs/etcd.md lists this difference
+                    self.same("auth/role/revoke", {"role": request["name"], **request["perm"]}, as_root)
+                self.same(path, request, as_root)
                 continue
             response = self.same(*requests.call(), requests.random.choice([as_root, *as_users, *as_users]))
             requests.revision = response.get("header", {}).get("revision", requests.revision)

@@ -64,6 +64,13 @@ class RandomRequests:
     def delete(self):
         return self.selection(0.25) | self.flags(0.5, "prev_kv")
 
+    def bounded_delete(self):
+        """etcd accepts a transaction that puts a key into an open-ended range that it deletes, and can crash later."""
+        request = self.delete()
+        if request.get("range_end") == b"\x00":
+            request["range_end"] = KEYS[-1] + b"\x00"
+        return request
+
     def comparison(self):
         target, field = self.random.choice(list(COMPARED_FIELDS.items()))
         operands = {"VERSION": [0, 1, 2, 3], "VALUE": VALUES, "LEASE": [0, *LEASES]}.get(target, [0, self.some_revision()])
@@ -73,7 +80,7 @@ class RandomRequests:
 
     def operation(self, depth):
         kinds = {"request_range": lambda: self.range(sorts=False), "request_put": self.put,
-                 "request_delete_range": self.delete, "request_txn": lambda: self.txn(depth + 1)}
+                 "request_delete_range": self.bounded_delete, "request_txn": lambda: self.txn(depth + 1)}
         kind, = self.random.choices(list(kinds), [4, 4, 2, 1.5 if depth < 2 else 0])
         return {kind: kinds[kind]()}
 
