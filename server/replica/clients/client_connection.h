@@ -75,6 +75,7 @@ struct ClientConnection {
   bool told_read_only = false;  // the connect request had the byte, so the response has it
   bool is_operator = false;     // not let go with the others (maintenance.h)
   bool is_leaving = false;      // not read any more: it is let go when all is answered
+  bool asks_for_proofs = false;  // has asked whether syncs make reads linearizable (freshness.h)
   // Rule "moved sessions"
   bool may_have_moved = false;  // the session's last transaction came from another server
   bool may_need_claim = false;  // it has resumed its session, and has not written or synced since

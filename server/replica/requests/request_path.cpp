@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/client/freshness.h"
 #include "protocol/client/multi.h"
 #include "protocol/client/records.h"
 #include "protocol/jute/codec.h"
@@ -128,6 +129,7 @@ void RequestPath::sync(ClientConnection& connection, const Asked& asked, std::st
     return refuse(connection, asked, refusal, now);
   }
   if (connection.may_need_claim) claim_session(replica_, connection, asked, now);
+  if (body == client::proof_question()) connection.asks_for_proofs = true;
   replica_.clients.push(connection, {Kind::sync, asked, std::string(body), {}});
   replica_.service->submit(
       {connection.id, connection.session, asked.xid, asked.type, body, connection.identities}, now);

@@ -119,18 +119,29 @@ void LeaderChange::abort() {
 
 void LeaderChange::finish(const zab::Serving& serving, Now now) {
   const bool leads = serving.role == zab::Role::leading;
-  const Leadership next{leads ? replica_.options.engine.self : serving.leader, serving.epoch_start.epoch()};
+  const Leadership next{leads ? replica_.options.engine.self : serving.leader, serving.epoch_start.epoch(),
+                        serving.syncs_are_proof};
   const bool log_is_final = is_log_final(next);
   const bool is_same_epoch = next.epoch <= last_.epoch;
+  const bool loses_proofs = last_.syncs_are_proof && !next.syncs_are_proof;
   last_ = next;
   if (!in_progress()) return;
   // Apache ZooKeeper's leader, and any leader behind an observer master, still attributes the sessions to the
   // link that was lost. It would reject their next writes.
   if (!log_is_final && is_same_epoch && !serving.syncs_are_proof) return abort();
   close_overdue(now.monotonic);
+  if (loses_proofs) close_linearizable_readers();
   began_.reset();
   resubmit_writes(log_is_final, now);
   resume_connections(!log_is_final, now);
+}
+
+// The C++ client learns once per connection that a sync makes a read linearizable. If that stops being true,
+// it has to repeat a read, and would set the read's watch twice.
+void LeaderChange::close_linearizable_readers() {
+  replica_.clients.for_each([this](ClientConnection& connection) {
+    if (is_held(connection) && connection.asks_for_proofs) close(connection);
+  });
 }
 
 // A new epoch is not enough: the same leader can start one without an election, and keeps its queued requests

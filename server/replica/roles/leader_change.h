@@ -54,9 +54,11 @@ class LeaderChange {
   struct Leadership {
     ServerId leader{-1};  // -1: not known
     uint32_t epoch = 0;
+    bool syncs_are_proof = false;
   };
 
   bool is_log_final(const Leadership& next) const;
+  void close_linearizable_readers();
   void close_overdue(Instant at);
   Instant deadline_of(const ClientConnection& connection) const;
   void close(ClientConnection& connection);

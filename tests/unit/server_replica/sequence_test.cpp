@@ -123,6 +123,26 @@ TEST_CASE("digests count again once a server serves on a state that was sent") {
   CHECK(server.replica.state->digest_mismatches() == 1);
 }
 
+TEST_CASE("linearizable readers reconnect only if the next leader's syncs prove less than the last one's") {
+  const bool next_proves_syncs = GENERATE(false, true);
+  Listener server;
+  server.hear(zab::Serving{zab::Role::following, Zxid::of(1, 0), true, ServerId{2}});
+  const auto connect = [&](uint64_t id) -> ClientConnection& {
+    server.replica.clients.add(ConnectionId{id}, "127.0.0.1", server.now.wall);
+    ClientConnection& connection = *server.replica.clients.find(ConnectionId{id});
+    connection.stage = ClientConnection::Stage::established;
+    connection.timeout_ms = 10'000;
+    return connection;
+  };
+  const ClientConnection& plain = connect(1);
+  ClientConnection& reader = connect(2);
+  reader.asks_for_proofs = true;
+  server.hear(zab::StoppedServing{});
+  server.hear(zab::Serving{zab::Role::following, Zxid::of(2, 0), next_proves_syncs, ServerId{3}});
+  CHECK(plain.stage == ClientConnection::Stage::established);
+  CHECK((reader.stage == ClientConnection::Stage::established) == next_proves_syncs);
+}
+
 TEST_CASE("the configuration's node is the local one again when a state has come") {
   Listener server;
   const auto config = [&] {
