@@ -123,8 +123,8 @@ bool Calls::check(Call& call) {
 
 void Calls::identify(Call& call) {
   if (std::exchange(call.is_identified, true)) return;
-  static const Caller kUnknownCaller;
-  const Caller& caller = call.caller ? *call.caller : kUnknownCaller;
+  static const Caller unknown_caller;
+  const Caller& caller = call.caller ? *call.caller : unknown_caller;
   for (const auto& extension : extensions_) extension->identify(call.token, caller, call.identity);
   std::shared_ptr<const insight::Requester>& last = requesters_[call.id.connection];
   const std::string user = call.identity.user.empty() ? std::string() : "etcd:" + call.identity.user;

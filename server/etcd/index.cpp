@@ -12,6 +12,9 @@ namespace {
 constexpr uint32_t kStripThreshold = 256;
 // Bounds the changes without garbage that one call of collect_garbage() passes over.
 constexpr int kMaxChangesScanned = 8192;
+// The keys of a lease are deleted in key order. For many of them a scan of the tree is cheaper than a sort.
+constexpr size_t kMaxSortedKeys = 1024;
+constexpr int64_t kVisitsPerSortedKey = 16;
 
 int64_t cost_of(const Version& version) {
   return version.size + Index::kVersionOverhead;
@@ -139,31 +142,31 @@ void Index::erase(Position position, const Tombstone& tombstone) {
   KeyLeaf* leaf = nullptr;
   int64_t deleted = 0;
   const auto erase_key = [&](Key& key) {
+    if (!key.newest().is_live() || (tombstone.lease != 0 && key.lease != tombstone.lease)) return true;
     if (key.leaf != leaf) {
       if (leaf != nullptr) KeyTree::note_change(*leaf, -deleted, position);
       leaf = key.leaf;
       deleted = 0;
     }
     ++deleted;
+    keys.push_back(&key);
     end_version(key, position);
+    return true;
   };
   if (tombstone.lease == 0) {
-    keys_.for_each(tombstone.range, position, false, [&](Key& key) {
-      if (!key.newest().is_live()) return true;
-      keys.push_back(&key);
-      erase_key(key);
-      return true;
-    });
+    keys_.for_each(tombstone.range, position, false, erase_key);
   } else if (const auto found = leased_.find(tombstone.lease); found != leased_.end()) {
-    std::vector<std::pair<std::string_view, Key*>> named;
-    named.reserve(found->second.size());
-    for (Key* key : found->second) named.emplace_back(key->name(), key);
+    const boost::unordered_flat_set<Key*> leased = std::move(found->second);
     leased_.erase(found);
-    std::sort(named.begin(), named.end());
-    keys.reserve(named.size());
-    for (const auto& [name, key] : named) {
-      keys.push_back(key);
-      erase_key(*key);
+    if (leased.size() > kMaxSortedKeys &&
+        static_cast<int64_t>(leased.size()) * kVisitsPerSortedKey > keys_.live()) {
+      keys_.for_each({kZeroByte, kZeroByte}, position, false, erase_key);
+    } else {
+      std::vector<std::pair<std::string_view, Key*>> named;
+      named.reserve(leased.size());
+      for (Key* key : leased) named.emplace_back(key->name(), key);
+      std::sort(named.begin(), named.end());
+      for (const auto& [name, key] : named) erase_key(*key);
     }
   }
   if (leaf != nullptr) KeyTree::note_change(*leaf, -deleted, position);

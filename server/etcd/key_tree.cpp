@@ -6,6 +6,8 @@
 namespace paddock::etcd {
 namespace {
 
+constexpr size_t kMaxLeafPrefixBytes = 256;
+
 ptrdiff_t slot_in_parent(const KeyNode& node) {
   const auto& children = node.parent->children;
   return std::find_if(children.begin(), children.end(),
@@ -25,14 +27,40 @@ void move_keys(KeyLeaf& from, size_t first, KeyLeaf& to) {
   }
   from.size = first;
   to.changed = std::max(to.changed, from.changed);
+  to.compute_hints();
 }
 
 }  // namespace
 
+uint32_t KeyLeaf::hint_of(std::string_view name) const {
+  uint32_t hint = 0;
+  for (size_t i = prefix.size(); i < prefix.size() + sizeof(hint); ++i) {
+    hint = hint << 8 | (i < name.size() ? static_cast<uint8_t>(name[i]) : 0);
+  }
+  return hint;
+}
+
+// Requires: the leaf is not empty.
+void KeyLeaf::compute_hints() {
+  const std::string_view first = keys[0]->name().substr(0, kMaxLeafPrefixBytes);
+  const std::string_view last = keys[size - 1]->name();
+  prefix.assign(first.begin(), std::mismatch(first.begin(), first.end(), last.begin(), last.end()).first);
+  for (size_t i = 0; i < size; ++i) hints[i] = hint_of(keys[i]->name());
+}
+
 size_t KeyLeaf::rank(std::string_view name) const {
-  const auto* found = std::partition_point(keys.data(), keys.data() + size,
-                                           [&](const auto& key) { return key->name() < name; });
+  if (!name.starts_with(prefix)) return name < prefix ? 0 : size;
+  const auto [low, high] = std::equal_range(hints.data(), hints.data() + size, hint_of(name));
+  const auto* found =
+      std::partition_point(keys.data() + (low - hints.data()), keys.data() + (high - hints.data()),
+                           [&](const auto& key) { return key->name() < name; });
   return static_cast<size_t>(found - keys.data());
+}
+
+Key* KeyLeaf::key_at(size_t rank, std::string_view name) const {
+  const bool matches =
+      rank < size && name.starts_with(prefix) && hints[rank] == hint_of(name) && keys[rank]->name() == name;
+  return matches ? keys[rank].get() : nullptr;
 }
 
 size_t KeyBranch::child_for(std::string_view name) const {
@@ -52,8 +80,7 @@ KeyLeaf& KeyTree::leaf_for(std::string_view name) const {
 
 Key* KeyTree::find(std::string_view name) const {
   const KeyLeaf& leaf = leaf_for(name);
-  const size_t rank = leaf.rank(name);
-  return rank < leaf.size && leaf.keys[rank]->name() == name ? leaf.keys[rank].get() : nullptr;
+  return leaf.key_at(leaf.rank(name), name);
 }
 
 void KeyTree::note_change(KeyLeaf& leaf, int64_t count, Position position) {
@@ -66,18 +93,24 @@ void KeyTree::note_change(KeyLeaf& leaf, int64_t count, Position position) {
 Key& KeyTree::insert(std::unique_ptr<Key> key) {
   Key& added = *key;
   KeyLeaf& leaf = leaf_for(added.name());
-  auto* const slot = leaf.keys.data() + leaf.rank(added.name());
-  std::move_backward(slot, leaf.keys.data() + leaf.size, leaf.keys.data() + leaf.size + 1);
-  *slot = std::move(key);
+  const size_t rank = leaf.rank(added.name());
+  for (size_t i = leaf.size++; i > rank; --i) {
+    leaf.keys[i] = std::move(leaf.keys[i - 1]);
+    leaf.hints[i] = leaf.hints[i - 1];
+  }
+  leaf.keys[rank] = std::move(key);
+  leaf.hints[rank] = leaf.hint_of(added.name());
+  if (!added.name().starts_with(leaf.prefix)) leaf.compute_hints();
   added.leaf = &leaf;
   note_change(leaf, 1, added.newest().begin);
-  if (++leaf.size == KeyNode::kFanOut) split(leaf);
+  if (leaf.size == KeyNode::kFanOut) split(leaf);
   return added;
 }
 
 void KeyTree::split(KeyLeaf& leaf) {
   auto right = std::make_unique<KeyLeaf>();
   move_keys(leaf, leaf.size / 2, *right);
+  leaf.compute_hints();
   // The shortest separator, because a key can be a megabyte long.
   const std::string_view low = leaf.keys[leaf.size - 1]->name();
   const std::string_view high = right->keys[0]->name();
@@ -123,12 +156,13 @@ void KeyTree::add_sibling(KeyNode& left, std::string separator, std::unique_ptr<
 void KeyTree::erase(Key& key) {
   KeyLeaf& leaf = *key.leaf;
   if (key.newest().is_live()) note_change(leaf, -1, 0);
-  auto* const end = leaf.keys.data() + leaf.size;
-  auto* const slot =
-      std::find_if(leaf.keys.data(), end, [&](const auto& held) { return held.get() == &key; });
-  slot->reset();
-  std::move(slot + 1, end, slot);
-  --leaf.size;
+  size_t rank = 0;
+  while (leaf.keys[rank].get() != &key) ++rank;
+  leaf.keys[rank].reset();
+  for (--leaf.size; rank < leaf.size; ++rank) {
+    leaf.keys[rank] = std::move(leaf.keys[rank + 1]);
+    leaf.hints[rank] = leaf.hints[rank + 1];
+  }
   if (leaf.parent == nullptr) return;
   if (leaf.size == 0) return remove_node(leaf);
   if (leaf.size < KeyNode::kFanOut / 4) merge_with_sibling(leaf);

@@ -41,8 +41,17 @@ struct KeyLeaf : KeyNode {
   KeyLeaf() : KeyNode(true) {}
   // The number of keys below `name`.
   size_t rank(std::string_view name) const;
+  // Null unless the key with that rank has the name.
+  Key* key_at(size_t rank, std::string_view name) const;
+  // Requires: the name begins with `prefix`.
+  uint32_t hint_of(std::string_view name) const;
+  void compute_hints();
 
   size_t size = 0;
+  // Reading a key's name takes two cache misses, which made up most of the cost of a search among a million
+  // keys. So a search compares hints: the four bytes of each name after a prefix that all of them share.
+  std::string prefix;
+  std::array<uint32_t, kFanOut> hints{};
   std::array<std::unique_ptr<Key>, kFanOut> keys;
 };
 
@@ -85,6 +94,8 @@ class KeyTree {
                                         int64_t& count) const;
 
  private:
+  static constexpr size_t kPrefetchedKeys = 16;
+
   // The node may hold keys below the range if `cut_low`, and above it if `cut_high`.
   // skip(node, lies within the range) returns true if the node needs no visit.
   template <class Skip, class Visit>
@@ -95,8 +106,15 @@ class KeyTree {
       const auto& leaf = static_cast<const KeyLeaf&>(node);
       const size_t low = cut_low ? leaf.rank(range.key) : 0;
       const size_t high = cut_high ? leaf.rank(range.end) : leaf.size;
-      for (size_t i = low; i < high; ++i) {
-        if (!visit(*leaf.keys[descending ? high - 1 - (i - low) : i])) return false;
+      const auto key_at = [&](size_t step) {
+        return leaf.keys[descending ? high - 1 - (step - low) : step].get();
+      };
+      for (size_t step = low, fetched = low; step < high; ++step) {
+        for (; fetched < high && fetched < step + kPrefetchedKeys; ++fetched) {
+          __builtin_prefetch(key_at(fetched));
+          __builtin_prefetch(&key_at(fetched)->leaf);
+        }
+        if (!visit(*key_at(step))) return false;
       }
       return true;
     }

@@ -53,7 +53,7 @@ struct History {
 
 void require_rule(bool holds, std::string_view rule, std::string_view detail);
 
-// Rule "rebuild": a store that is loaded from the node's tree has the applied content of its live store.
+// Check "rebuild": a store that is loaded from the node's tree has the applied content of its live store.
 void check_rebuild(Node& node);
 
 class Checker {
@@ -61,11 +61,11 @@ class Checker {
   explicit Checker(const History& history);
 
   const Model& model() const { return model_; }
-  // Rules "replies", "once" and "linearizable".
+  // Checks "replies", "once" and "linearizable".
   void check_calls();
-  // Rules "events" and "progress". A watcher that is still open must have got all of its events.
+  // Checks "events" and "progress". A watcher that is still open must have got all of its events.
   void check_watches();
-  // Rule "expiry".
+  // Check "expiry".
   void check_leases();
 
  private:

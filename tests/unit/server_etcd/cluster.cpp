@@ -37,14 +37,14 @@ void Node::post(CallEvent event) {
 }
 
 Exchange& Node::open(Method method, std::string request, bool require_leader) {
-  static const auto kCaller = std::make_shared<const Caller>(Caller{"10.0.0.7"});
+  static const auto caller = std::make_shared<const Caller>(Caller{"10.0.0.7"});
   Exchange& exchange = exchanges_.emplace_back();
   exchange.call = {kConnection, static_cast<uint32_t>(exchanges_.size())};
   post({.call = exchange.call,
         .message = std::move(request),
         .method = method,
         .require_leader = require_leader,
-        .caller = kCaller});
+        .caller = caller});
   return exchange;
 }
 

@@ -103,6 +103,37 @@ TEST_CASE("counting the rest of a list visits only the keys near its bounds and 
   CHECK(log.count({"00500", "09500"}, listed, Budget(200)) == 9000);
 }
 
+TEST_CASE("keys are ordered as unsigned bytes, whatever prefixes they share") {
+  Random random(1);
+  IndexedLog log;
+  std::set<std::string> live;
+  const auto any_key = [&] {
+    std::string key(random.one_in(2) ? 300 : 1, 'p');
+    for (uint64_t left = random.below(8); left > 0; --left) key.push_back("\0a\xff"[random.below(3)]);
+    return key;
+  };
+  for (int i = 0; i < 3000; ++i) {
+    const std::string key = any_key();
+    if ((log.index.get(key, kNever) != nullptr) != live.contains(key)) FAIL("a search is wrong");
+    log.put(*live.insert(key).first);
+  }
+  CHECK(
+      (log.keys({kZeroByte, kZeroByte}, log.revision) == std::vector<std::string>(live.begin(), live.end())));
+}
+
+TEST_CASE("a revocation deletes the keys of its lease in order, however many they are") {
+  const int count = GENERATE(30, 3000);
+  IndexedLog log;
+  std::vector<std::string> leased;
+  for (int i = count; i > 0; --i) log.put(fmt::format("{:04}", i), i % 2 == 0 ? 7 : 8);
+  for (int i = 2; i <= count; i += 2) leased.push_back(fmt::format("{:04}", i));
+  log.add(encode_tombstone({.lease = 7}));
+  std::vector<std::string> deleted;
+  for (const Key* key : log.index.log().back().deletion->keys) deleted.emplace_back(key->name());
+  CHECK((deleted == leased));
+  CHECK(log.count({"0", "9"}, log.revision) == count / 2);
+}
+
 TEST_CASE("planned changes are invisible to reads, and can be taken back") {
   IndexedLog log;
   log.put("a", 7);
