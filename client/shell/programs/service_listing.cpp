@@ -148,6 +148,7 @@ class ServiceReader {
       };
       for (size_t i = begin, end = begin + missing; i < end; ++i) send(i);
       io_.restart();
+      // NOLINTNEXTLINE(bugprone-infinite-loop): the handlers that run_one() calls count `missing` down
       while (missing > 0) io_.run_one();
     }
     return outcomes;

@@ -8,8 +8,8 @@ namespace {
 constexpr size_t kMaxCachedBodyBytes = 32 << 20;
 
 const std::string& topic_of(const Selection& selection) {
-  static const std::string kWholeCatalog;
-  return selection.reads_one_service() ? selection.name : kWholeCatalog;
+  static const std::string whole_catalog;
+  return selection.reads_one_service() ? selection.name : whole_catalog;
 }
 
 http::Response no_leader() {

@@ -12,8 +12,8 @@
 
 namespace paddock::catalog {
 
-inline constexpr int64_t kDefaultWaitMs = 5 * 60'000;
-inline constexpr int64_t kMaxWaitMs = 10 * 60'000;
+inline constexpr int64_t kDefaultWaitMs = 300'000;
+inline constexpr int64_t kMaxWaitMs = 600'000;
 
 enum class Endpoint : uint8_t {
   // These do not read the catalog, and never block.
