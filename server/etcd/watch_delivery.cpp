@@ -62,7 +62,7 @@ void Watches::deliver(Watcher& watcher, Budget& budget) {
 }
 
 void Watches::read_batch(const Watcher& watcher, Budget& budget) {
-  Batch& batch = batch_.emplace();
+  Batch& batch = batch_.emplace(Batch{});
   batch.filter = watcher.filter;
   batch.from = watcher.next;
   batch.until = watcher.until;

@@ -136,8 +136,10 @@ void Server::send(std::vector<etcd::CallOutput>& outputs) {
     for (etcd::CallOutput& output : outputs) only.worker->deliver(output);
     only.worker->flush();
   } else {
-    for (etcd::CallOutput& output : outputs)
-      lanes_[output.call.connection % lanes_.size()].outputs->push(std::move(output));
+    for (etcd::CallOutput& output : outputs) {
+      const Lane& lane = lanes_[output.call.connection % lanes_.size()];
+      lane.outputs->push(std::move(output));
+    }
     for (const Lane& lane : lanes_) lane.outputs->flush();
   }
   outputs.clear();

@@ -316,10 +316,10 @@ class AuthService final : public Authentication {
     const auto work = [password, cost = host_.options().bcrypt_cost] {
       return hash_password(password, cost);
     };
-    return hash(call->id, work, [this, call, request](std::string result) mutable {
+    return hash(call->id, work, [this, call, request](const std::string& result) mutable {
       if (result.empty())
         return finish(*call, unknown_auth_error("bcrypt: the password could not be hashed"));
-      request.hashed_password = std::move(result);
+      request.hashed_password = result;
       if (const Error error = submit(call, encode(request)); error != Error::ok) finish(*call, {error});
     });
   }
