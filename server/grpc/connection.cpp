@@ -62,8 +62,13 @@ void Connection::read() {
 }
 
 void Connection::receive(std::string_view bytes) {
+  if (session_) {
+    session_->receive(bytes);
+    if (session_->has_urgent_output()) flush_soon();
+    if (!state_.thread.events.empty()) worker_.schedule_round_end();
+    return;
+  }
   flush_soon();
-  if (session_) return session_->receive(bytes);
   first_bytes_ += bytes;
   const char first = first_bytes_.front();
   if (first == net::kFirstByteOfTls) return close("the client uses TLS, but paddock.etcd.tls is not set");

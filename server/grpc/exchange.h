@@ -35,6 +35,8 @@ struct ThreadState {
   Instant now;
   std::vector<etcd::CallEvent> events;  // for the service
   size_t incomplete_bytes = 0;
+  size_t open_streams = 0;  // of HTTP/2
+  size_t max_open_streams = 100'000;
 };
 
 // What the exchanges of one connection share. It must outlive them.

@@ -5,7 +5,8 @@
 // waits for its turn, because clients interleave their streams and would otherwise fill the memory with
 // halves of requests.
 //
-// Output: streams with a backlog take turns frame by frame.
+// Output: streams with a backlog take turns frame by frame. gRPC clients send a PING after each response to
+// estimate the bandwidth. Its acknowledgement waits for the next response or tick, which saves a system call.
 #include <fmt/format.h>
 #include <nghttp2/nghttp2.h>
 
@@ -25,6 +26,8 @@ constexpr size_t kFrameBytes = 16 << 10;
 constexpr size_t kFrameHeaderBytes = 9;
 // The large requests of one connection that may be in progress together.
 constexpr size_t kAdmittedBytes = 16 << 20;
+// A connection may open this many streams even if others have used up the limit of the thread.
+constexpr size_t kAssuredStreams = 32;
 // PING, SETTINGS and other frames that do no work, between two ticks and without a response in between.
 constexpr int kMaxIdleFrames = 2000;
 // nghttp2's default of 33 a second would disconnect an ordinary client whose calls time out.
@@ -58,13 +61,20 @@ std::string_view text_at(const uint8_t* bytes, size_t size) {
 class Http2Session final : public Session {
  public:
   explicit Http2Session(ConnectionState& connection);
-  ~Http2Session() override { nghttp2_session_del(session_); }
+  ~Http2Session() override {
+    nghttp2_session_del(session_);
+    connection_.thread.open_streams -= streams_.size();
+  }
 
   void receive(std::string_view bytes) override;
   void deliver(etcd::CallOutput&& output) override;
   void produce(std::string& out, size_t limit) override;
   bool tick() override;
   void drain() override;
+  bool has_urgent_output() const override {
+    return sending_streams_ > 0 || nghttp2_session_get_outbound_queue_size(session_) > delayed_acks_ ||
+           !failure_.empty() || (streams_.empty() && is_finished());
+  }
   bool wants_input() const override {
     // Frames queue up without limit for a client that resets streams and does not read.
     return !aborted_ &&
@@ -82,6 +92,7 @@ class Http2Session final : public Session {
     size_t withheld_window = 0;
     size_t admitted_bytes = 0;
     bool awaits_admission = false;
+    bool is_head = false;  // the method is HEAD
     bool request_ended = false;
     bool responding = false;  // the headers are submitted
     bool deferred = false;    // nghttp2 waits for output
@@ -119,8 +130,12 @@ class Http2Session final : public Session {
   std::deque<int32_t> awaiting_admission_;
   size_t admitted_bytes_ = 0;
   Instant settings_due_;
-  Instant next_due_ = kNever;  // no exchange is due earlier
+  Instant next_due_ = kNever;   // no exchange is due earlier
+  size_t sending_streams_ = 0;  // that are responding and not deferred
+  size_t delayed_acks_ = 0;
+  bool sent_data_ = false;  // since the last PING
   int idle_frames_ = 0;
+  bool client_is_leaving_ = false;
   bool draining_ = false;
   bool aborted_ = false;
   std::string* out_ = nullptr;  // during produce()
@@ -219,6 +234,7 @@ void Http2Session::on_begin_frame(const nghttp2_frame_hd& frame) {
     head_bytes_ = 0;
     return;
   }
+  if (frame.type == NGHTTP2_GOAWAY) client_is_leaving_ = true;
   if (frame.type == NGHTTP2_RST_STREAM || frame.type == NGHTTP2_WINDOW_UPDATE) return;
   if (frame.type == NGHTTP2_DATA && (frame.length > 0 || (frame.flags & NGHTTP2_FLAG_END_STREAM) != 0))
     return;
@@ -236,15 +252,21 @@ int Http2Session::on_header(std::string_view name, std::string_view value) {
 
 void Http2Session::on_frame(const nghttp2_frame& frame) {
   if (frame.hd.type == NGHTTP2_SETTINGS) settings_due_ = kNever;
+  const bool is_ping = frame.hd.type == NGHTTP2_PING && (frame.hd.flags & NGHTTP2_FLAG_ACK) == 0;
+  if (is_ping && std::exchange(sent_data_, false)) ++delayed_acks_;
   if (frame.hd.type != NGHTTP2_HEADERS && frame.hd.type != NGHTTP2_DATA) return;
   const int32_t id = frame.hd.stream_id;
   if (frame.hd.type == NGHTTP2_HEADERS && frame.headers.cat == NGHTTP2_HCAT_REQUEST) {
-    if (draining_) {
+    const bool is_full = connection_.thread.open_streams >= connection_.thread.max_open_streams &&
+                         streams_.size() >= kAssuredStreams;
+    if (draining_ || is_full) {
       nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_REFUSED_STREAM);
       return;
     }
+    ++connection_.thread.open_streams;
     recent_ = &streams_[id];
     recent_->id = id;
+    recent_->is_head = head_.method == std::string_view("HEAD");
     recent_->exchange = Exchange::start(connection_, static_cast<uint32_t>(id), head_);
   }
   Stream* const stream = find(id);
@@ -312,8 +334,10 @@ void Http2Session::advance(Stream& stream) {
     nghttp2_session_change_extpri_stream_priority(session_, stream.id, &priority, /*ignore_client_signal=*/1);
   }
   if (!std::exchange(stream.responding, true)) {
+    ++sending_streams_;
     submit_response(stream);
   } else if (std::exchange(stream.deferred, false)) {
+    ++sending_streams_;
     nghttp2_session_resume_data(session_, stream.id);
   }
 }
@@ -331,7 +355,8 @@ void Http2Session::submit_response(Stream& stream) {
                               nghttp2_data_source* source, void* user) {
     return self(user).next_data_size(*static_cast<Stream*>(source->ptr), space, *flags);
   };
-  nghttp2_submit_response(session_, stream.id, fields, std::size(fields), &provider);
+  nghttp2_submit_response(session_, stream.id, fields, std::size(fields),
+                          stream.is_head ? nullptr : &provider);
 }
 
 void Http2Session::submit_trailers(Stream& stream, bool with_headers) {
@@ -361,6 +386,7 @@ ssize_t Http2Session::next_data_size(Stream& stream, size_t space, uint32_t& fla
   if (exchange.is_broken()) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
   if (!exchange.has_response()) {
     stream.deferred = true;
+    --sending_streams_;
     return NGHTTP2_ERR_DEFERRED;
   }
   const size_t size = std::min(space, exchange.output().size());
@@ -380,10 +406,12 @@ int Http2Session::write_data(Stream& stream, const uint8_t* frame_header, size_t
   stream.exchange->take_output(size, *out_);
   return_window(stream);
   idle_frames_ = 0;
+  sent_data_ = true;
   return out_->size() >= out_limit_ ? NGHTTP2_ERR_PAUSE : 0;
 }
 
 void Http2Session::produce(std::string& out, size_t limit) {
+  delayed_acks_ = 0;
   out_ = &out;
   out_limit_ = limit;
   while (!aborted_ && out.size() < limit) {
@@ -396,7 +424,9 @@ void Http2Session::produce(std::string& out, size_t limit) {
 }
 
 void Http2Session::on_frame_sent(const nghttp2_frame& frame) {
-  if (frame.hd.type == NGHTTP2_GOAWAY && frame.goaway.error_code != NGHTTP2_NO_ERROR && failure_.empty()) {
+  // Go clients close with a GOAWAY frame that nghttp2 considers invalid, which is not worth a warning.
+  if (frame.hd.type == NGHTTP2_GOAWAY && frame.goaway.error_code != NGHTTP2_NO_ERROR && failure_.empty() &&
+      !client_is_leaving_) {
     failure_ = fmt::format("HTTP/2: {} {}", nghttp2_http2_strerror(frame.goaway.error_code),
                            text_at(frame.goaway.opaque_data, frame.goaway.opaque_data_len));
   }
@@ -413,6 +443,8 @@ void Http2Session::on_stream_closed(int32_t id) {
   if (found == streams_.end()) return;
   const size_t admitted = found->second.admitted_bytes;
   if (found->second.awaits_admission) std::erase(awaiting_admission_, id);
+  if (found->second.responding && !found->second.deferred) --sending_streams_;
+  --connection_.thread.open_streams;
   recent_ = nullptr;
   streams_.erase(found);
   admitted_bytes_ -= admitted;
@@ -428,7 +460,7 @@ bool Http2Session::tick() {
     failure_ = "HTTP/2: the client sent no SETTINGS frame";
     return aborted_ = true;
   }
-  if (now < next_due_) return false;
+  if (now < next_due_) return delayed_acks_ > 0;
   next_due_ = kNever;
   for (auto& [id, stream] : streams_) {
     if (stream.awaits_admission) stream.exchange->extend_body_timeout();

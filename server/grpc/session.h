@@ -26,6 +26,8 @@ class Session {
   // Accepts no new calls and ends the long-lived ones. The session finishes when the others are answered.
   virtual void drain() = 0;
 
+  // False if a call of produce() can wait until after the next deliver() or tick().
+  virtual bool has_urgent_output() const { return true; }
   // False while more input could only be buffered.
   virtual bool wants_input() const = 0;
   // The connection should close after the output that produce() has returned.

@@ -60,12 +60,13 @@ class Worker : public std::enable_shared_from_this<Worker> {
   // If it returns true, the worker calls Connection::read() later.
   bool postpones_read(std::shared_ptr<Connection> connection);
   void flush_soon(std::shared_ptr<Connection> connection);
+  // Reports the events and flushes, after the handlers that are ready now.
+  void schedule_round_end();
   void remark(const etcd::Caller& caller, const std::string& reason);
   void closed(uint64_t id);
 
  private:
   void read_clock();
-  void schedule_round_end();
   void end_round();
   bool is_congested() const;
   void resume_reads();

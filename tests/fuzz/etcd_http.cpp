@@ -68,7 +68,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   session.reset();
   service.serve(thread);
   PADDOCK_CHECK(service.open.empty(), "a stream was not cancelled");
-  PADDOCK_CHECK(thread.incomplete_bytes == 0 && connection.request_bytes == 0,
+  PADDOCK_CHECK(thread.incomplete_bytes == 0 && thread.open_streams == 0 && connection.request_bytes == 0,
                 "memory is still accounted for");
   return 0;
 }

@@ -225,6 +225,31 @@ TEST_CASE("incomplete requests beyond the memory limit are rejected") {
   CHECK(pair.count(Kind::open) == 1);
 }
 
+TEST_CASE("streams beyond the limit of a thread are refused") {
+  Http2Pair pair;
+  pair.thread.max_open_streams = 40;
+  for (int i = 0; i < 40; ++i) pair.call(kWatch, "", {}, false);
+  CHECK(pair.client.calls[pair.call(kWatch, "", {}, false)].closed);
+  CHECK(pair.count(Kind::open) == 40);
+  pair.session.reset();
+  CHECK(pair.thread.open_streams == 0);
+}
+
+TEST_CASE("only the first ping after a response may wait, and no longer than a tick") {
+  Http2Pair pair;
+  const auto ping = [&] {
+    nghttp2_submit_ping(pair.client.session, 0, nullptr);
+    pair.session->receive(pair.client.produce());
+    return pair.session->has_urgent_output();
+  };
+  CHECK(ping());
+  pair.outbox.reply(call_id(pair.call(kPut, framed("a"))), "done");
+  pair.exchange();
+  CHECK_FALSE(ping());
+  CHECK(pair.session->tick());
+  CHECK(ping());
+}
+
 TEST_CASE("regular pings are answered and a flood of them ends the connection") {
   Http2Pair pair;
   const auto ping = [&](int times) {
@@ -241,6 +266,14 @@ TEST_CASE("regular pings are answered and a flood of them ends the connection") 
   ping(2000);
   CHECK(pair.session->is_finished());
   CHECK(pair.session->failure() == "HTTP/2: too many control frames");
+}
+
+TEST_CASE("the invalid GOAWAY frame of a closing Go client is not reported as a failure") {
+  Http2Pair pair;
+  pair.session->receive({"\0\0\x08\x07\0\0\0\0\0\0\0\0\x03\0\0\0\0", 17});
+  pair.produce();
+  CHECK(pair.session->is_finished());
+  CHECK(pair.session->failure().empty());
 }
 
 TEST_CASE("draining ends streams, answers unary calls, and then finishes") {
