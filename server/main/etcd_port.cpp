@@ -8,6 +8,7 @@
 #include <random>
 #include <utility>
 
+#include "server/etcd/store.h"
 #include "server/logging/logger.h"
 #include "server/system/clock.h"
 #include "server/system/processors.h"
@@ -73,9 +74,24 @@ Status EtcdPort::start() {
 
 void EtcdPort::flush() {
   for (etcd::Job& job : service_.take_jobs()) run_in_background(std::move(job));
+  log_changes();
   if (!server_) return;
   server_->send(service_.outbox().outputs());
   server_->set_draining(stopping_ || service_.is_drained());
+}
+
+void EtcdPort::log_changes() {
+  const etcd::Store& store = service_.store();
+  if (store.problem() != logged_problem_) {
+    logged_problem_ = store.problem();
+    if (server_ && !logged_problem_.empty())
+      logging::error("etcd_unavailable", {{"reason", logged_problem_}});
+  }
+  const bool is_full = store.header().has_alarm(etcd::AlarmType::no_space);
+  if (!std::exchange(was_full_, is_full) && is_full) {
+    logging::warn("etcd_no_space",
+                  {{"bytes", service_.stats().size_bytes}, {"quota", service_.stats().quota_bytes}});
+  }
 }
 
 void EtcdPort::run_in_background(etcd::Job job) {

@@ -40,6 +40,7 @@ class EtcdPort final : public FrontEndPort {
     std::string value;
   };
 
+  void log_changes();
   void run_in_background(etcd::Job job);
 
   const std::function<void()> step_;
@@ -47,6 +48,8 @@ class EtcdPort final : public FrontEndPort {
   etcd::Service service_;
   std::optional<grpc::Server> server_;
   bool stopping_ = false;
+  std::string logged_problem_;
+  bool was_full_ = false;
   const std::shared_ptr<net::Mailbox<JobResult>> job_results_;
   std::atomic<bool> skips_jobs_ = false;
   size_t jobs_started_ = 0;

@@ -151,6 +151,13 @@ class Lifecycle(PortCase):
         self.assertIn(GOAWAY, [kind for kind, *_ in frames_of(idle)])
         self.assertNotIn("drain_given_up", self.server.log_path.read_text())
 
+    def test_an_exceeded_quota_is_logged(self):
+        self.configure({"paddock.etcd.quotaBytes": 10_000}).start()
+        with self.assertRaisesRegex(EtcdError, "database space exceeded"):
+            for _ in range(10):
+                self.client.put("key", "x" * 5000)
+        self.server.wait_logged("event=etcd_no_space .*quota=10000")
+
     def test_tls_requires_a_trusted_certificate_and_reloads_its_own(self):
         keys, strangers = Keys(self.directory / "keys"), Keys(self.directory / "strangers", "Other CA")
         keys.issue("server", "/CN=first")
