@@ -13,14 +13,13 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.admin import AdminCase
+from harness.console import HOST_FINDINGS, own_findings
 from harness.ensemble import Ensemble
 from harness.http import ask
 from harness.keys import Keys
 from harness.servers import free_port
 
 COLUMNS = ["SERVER", "MODE", "ZXID", "NODES", "CONNS", "WAITING", "AVG_MS", "ANSWER_MS", "VERSION", "NOTES"]
-# A busy test machine causes these.
-TRANSIENT = {"slow_response", "high_latency", "low_disk"}
 
 
 def paddock(*words):
@@ -33,7 +32,7 @@ def rows(port, *options):
 
 
 def conditions(port, *options):
-    return {finding["what"] for row in rows(port, *options) for finding in row["findings"]} - TRANSIENT
+    return {finding["what"] for row in rows(port, *options) for finding in row["findings"]} - HOST_FINDINGS
 
 
 class Health(AdminCase):
@@ -47,7 +46,8 @@ class Health(AdminCase):
         return ensemble, ensemble[ensemble.wait_leader()]
 
     def console_line(self, member):
-        return ask(member.settings["admin.serverPort"], "/console/picture").json()["line"]
+        findings = own_findings(ask(member.settings["admin.serverPort"], "/console/picture").json())
+        return findings[0]["text"] if findings else ""
 
     def test_every_server_reports_each_member_once(self):
         ensemble, leader = self.ensemble()

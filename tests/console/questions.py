@@ -14,7 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.admin import AdminCase
 from harness.benchmark import cpu_seconds
-from harness.console import Visitor
+from harness.console import Visitor, own_findings
 from harness.dynamic import DynamicEnsemble
 from harness.http import ask
 from harness.servers import free_port
@@ -62,25 +62,30 @@ class Questions(AdminCase):
         ensemble.start()
         leader = ensemble.wait_leader()
 
-        def picture(wanted, number):
+        def picture(number, level, text):
+            """Waits for a picture whose worst finding has this level and text, or that has none if the level is "well"."""
             def look():
                 told = ask(ports[number], "/console/picture").json()
-                return told if told["level"] == wanted else None
-            return ensemble.wait_for(f"a picture that says {wanted}", look)
+                worst = next(iter(own_findings(told)), None)
+                if worst is None:
+                    return level == "well" and all(server["knowledge"] == "told" for server in told["servers"]) and told
+                return worst["level"] == level and text in worst["text"] and told
+            told = ensemble.wait_for(f"a picture that says '{text}'", look)
+            if own_findings(told) == told["reasons"]:
+                self.assertEqual(told["level"], level)
+                self.assertIn(text, told["line"])
+            return told
 
-        told = picture("well", leader)
-        self.assertEqual(told["line"], "All 3 servers are healthy.")
+        told = picture(leader, "well", "All 3 servers are healthy.")
         self.assertEqual(sorted(server["mode"] for server in told["servers"]), ["follower", "follower", "leader"])
         for server in told["servers"]:
-            self.assertEqual(server["knowledge"], "told")
             self.assertGreater(server["disk_size"], 0)
         ensemble.kill(leader)
         other = next(number for number in ports if number != leader)
-        told = picture("warning", other)
-        self.assertIn("1 of 3 servers is missing", told["line"])
+        picture(other, "warning", "1 of 3 servers is missing")
         last = next(number for number in ports if number not in (leader, other))
         ensemble.kill(last)
-        self.assertEqual(picture("trouble", other)["line"], "The ensemble has no quorum, so no client can write.")
+        picture(other, "trouble", "The ensemble has no quorum, so no client can write.")
 
     def test_three_streams_cost_next_to_nothing(self):
         server = self.start({"paddock.idlePollUs": "0"})

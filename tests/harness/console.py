@@ -5,6 +5,14 @@ from urllib.parse import urlencode
 
 from .http import ask
 
+# Findings that the test machine causes: it is busy, or its disk is nearly full.
+HOST_FINDINGS = {"slow_response", "high_latency", "low_disk"}
+
+
+def own_findings(picture):
+    """The warnings and errors in the console's picture that the test machine has not caused."""
+    return [reason for reason in picture["reasons"] if reason["what"] not in HOST_FINDINGS]
+
 
 class Visitor:
     """`login`: "user:password"; empty: nobody."""
