@@ -1,10 +1,13 @@
-"""What all forms of scripts/bench-vs-zookeeper measure, of one server or of several."""
+"""Loads, measurements and tables for the benchmark scripts."""
+import contextlib
 import datetime
 import json
 import os
 import re
+import shutil
 import statistics
 import subprocess
+import tempfile
 import time
 from pathlib import Path
 
@@ -15,6 +18,15 @@ PADDOCKD = BIN / "paddockd"
 JVM_FLAGS = ["-Xms2g", "-Xmx2g", "-XX:+UseG1GC"]
 STRACE_S = 4
 _TICKS_PER_S = os.sysconf("SC_CLK_TCK")
+
+
+@contextlib.contextmanager
+def scratch_directory(parent):
+    """A new directory in `parent`, which may hold the user's files. It is removed unless the benchmark fails."""
+    parent.mkdir(parents=True, exist_ok=True)
+    directory = Path(tempfile.mkdtemp(prefix="bench.", dir=parent.resolve()))
+    yield directory
+    shutil.rmtree(directory)
 
 
 def connect_string(servers):
