@@ -123,7 +123,7 @@ void Calls::respond(Call& call, int64_t base) {
   const ResponseHeader header = host_.response_header();
   const bool is_stream = call.method == Method::range_stream;
   if (!is_stream) {
-    if (auto response = quick_response(call.request, store.index(), header))
+    if (auto response = quick_response(call.request, store.index(), header, host_.outbox(), call.id))
       return reply(call, std::move(*response));
   }
   call.response = std::make_unique<Response>(store.index(), header, base, store.header().compact_revision);

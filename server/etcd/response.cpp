@@ -12,6 +12,8 @@ namespace paddock::etcd {
 namespace {
 
 constexpr size_t kQuickBytes = size_t{16} << 10;
+// A response of this size takes less memory than the call that would wait for room.
+constexpr size_t kTinyBytes = 512;
 constexpr size_t kResponsePieceBytes = size_t{256} << 10;
 
 // Field numbers of etcd's responses.
@@ -31,7 +33,7 @@ void append_count(std::string& out, const RangeReader& reader) {
 }  // namespace
 
 std::optional<std::string> quick_response(const Request& request, const Index& index,
-                                          const ResponseHeader& header) {
+                                          const ResponseHeader& header, const Outbox& outbox, CallId call) {
   if (const auto* put = std::get_if<PutRequest>(&request); put != nullptr && !put->prev_kv) {
     return encode(HeaderResponse{header});
   }
@@ -43,7 +45,8 @@ std::optional<std::string> quick_response(const Request& request, const Index& i
   }
   const Version* version = index.get(range->key, end_of(header.revision));
   if (version == nullptr) return encode(HeaderResponse{header});
-  if (version->size > kQuickBytes) return std::nullopt;
+  if (version->size > kQuickBytes || (version->size > kTinyBytes && outbox.room(call) == 0))
+    return std::nullopt;
   std::string response;
   response.reserve(version->size + 64);
   encode(HeaderResponse{header}, response);
@@ -183,7 +186,7 @@ bool Response::write(std::string& out, size_t limit, Budget& budget) {
 
 Response::Progress Response::send(Outbox& outbox, CallId call, Budget& budget) {
   if (!measure(budget)) return Progress::more;
-  const size_t room = size_ <= kQuickBytes ? size_ : outbox.room(call);
+  const size_t room = size_ <= kTinyBytes ? size_ : outbox.room(call);
   if (room == 0) return Progress::blocked;
   const size_t limit = std::min(room, kResponsePieceBytes);
   if (is_stream_) return send_stream_piece(outbox, call, limit, budget);

@@ -20,9 +20,9 @@
 namespace paddock::etcd {
 
 // The response to the most frequent requests, a plain put and a small read of one current key, without the
-// cost of a Response. Nothing for other requests.
+// cost of a Response. Nothing for other requests, or if the call must wait for room in the outbox.
 std::optional<std::string> quick_response(const Request& request, const Index& index,
-                                          const ResponseHeader& header);
+                                          const ResponseHeader& header, const Outbox& outbox, CallId call);
 
 class Response {
  public:

@@ -87,6 +87,33 @@ TEST_CASE("a huge range is sent as its client reads, from one revision, and dela
   }
 }
 
+TEST_CASE("small responses that a client does not read stay within the limit of its connection") {
+  const bool is_put = GENERATE(false, true);
+  Cluster cluster({.voters = 1});
+  Node& node = cluster.leader();
+  const std::string value(15'000, 'x');
+  node.put("k", value);
+  const std::string request =
+      is_put ? encode(PutRequest{.key = "k", .value = value, .prev_kv = true}) : encode(RangeRequest{"k"});
+  std::vector<Exchange*> calls;
+  while (calls.size() < Outbox::kConnectionLimit / value.size() + 100) {
+    calls.push_back(&node.open(is_put ? Method::put : Method::range, request));
+    calls.back()->is_stalled = true;
+    if (calls.size() % 100 == 0) cluster.run();
+  }
+  cluster.run();
+  size_t unread = 0;
+  for (const Exchange* call : calls) unread += call->unread;
+  CHECK(unread < Outbox::kConnectionLimit + 2 * value.size());
+  CHECK_FALSE(calls.back()->is_over);
+
+  for (Exchange* call : calls) call->is_stalled = false;
+  cluster.run();
+  CHECK(std::ranges::all_of(calls, [](const Exchange* call) {
+    return call->is_over && call->code == GrpcCode::ok;
+  }));
+}
+
 TEST_CASE("sorted ranges that clients do not read take bounded memory") {
   ClusterOptions options{.voters = 1};
   options.service.max_pending_bytes = 100'000;
