@@ -3,6 +3,8 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <cstring>
 
@@ -166,6 +168,13 @@ NodeIndex Tree::find(const HashedPath& path) const {
   if (path.text.empty() || path.text == "/") return kRoot;
   return impl_->index.find(static_cast<uint32_t>(path.hash),
                            [&](NodeIndex node) { return impl_->has_path(node, path.text); });
+}
+
+void Tree::prefetch(std::span<const std::string_view> paths) const {
+  std::array<uint32_t, kPrefetchedPaths> hashes{};
+  const size_t count = std::min(paths.size(), hashes.size());
+  for (size_t i = 0; i < count; ++i) hashes[i] = static_cast<uint32_t>(HashedPath(paths[i]).hash);
+  impl_->index.prefetch(std::span(hashes).first(count));
 }
 
 NodeIndex Tree::parent(NodeIndex node) const {

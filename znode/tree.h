@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -98,6 +99,10 @@ class Tree {
   // "" and "/" name the root. A plain lookup: a malformed path is simply not there.
   NodeIndex find(std::string_view path) const { return find(HashedPath(path)); }
   NodeIndex find(const HashedPath& path) const;
+  // Loads the nodes at up to kPrefetchedPaths paths into the processor's cache. A lookup has three cache
+  // misses in a row; those of several paths overlap here. The paths may be any bytes.
+  static constexpr size_t kPrefetchedPaths = 16;
+  void prefetch(std::span<const std::string_view> paths) const;
   NodeIndex parent(NodeIndex node) const;  // kNoNode for the root
   std::string path(NodeIndex node) const;  // "/" for the root
   // Views below stay valid until the node is changed or removed.

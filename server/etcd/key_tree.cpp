@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/base/id_cache.h"
+
 namespace paddock::etcd {
 namespace {
 
@@ -80,6 +82,7 @@ KeyLeaf& KeyTree::leaf_for(std::string_view name) const {
 
 Key* KeyTree::find(std::string_view name) const {
   const KeyLeaf& leaf = leaf_for(name);
+  prefetch_object(&leaf);  // its hints and keys would otherwise be several cache misses in a row
   return leaf.key_at(leaf.rank(name), name);
 }
 

@@ -149,9 +149,10 @@ struct Replica::Impl {
   void work_off(Now now, std::vector<zab::MembershipChanged>& configs, zab::Ready& all) {
     // Applying may propose again (requests that were held back), so until there is nothing more.
     for (zab::Ready ready = next_ready(now); !ready.empty(); ready = next_ready(now)) {
-      for (zab::SequenceItem& item : ready.sequence) {
+      for (size_t i = 0; i < ready.sequence.size(); ++i) {
+        if (i % znode::Tree::kPrefetchedPaths == 0) sequence.prefetch(std::span(ready.sequence).subspan(i));
         // Let go of one by one: a recovered tail may be as large as everything else in memory.
-        const zab::SequenceItem taken = std::exchange(item, {});
+        const zab::SequenceItem taken = std::exchange(ready.sequence[i], {});
         sequence.work_off(taken, now);
         front_ends.follow(taken, now);
         if (const auto* changed = std::get_if<zab::MembershipChanged>(&taken)) configs.push_back(*changed);

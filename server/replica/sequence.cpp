@@ -1,10 +1,13 @@
 #include "server/replica/sequence.h"
 
+#include <algorithm>
+#include <array>
 #include <string>
 #include <utility>
 #include <variant>
 
 #include "protocol/base/check.h"
+#include "protocol/jute/reader.h"
 #include "protocol/quorum/records.h"
 #include "protocol/txn/txn.h"
 #include "server/replica/clients/maintenance.h"
@@ -15,6 +18,22 @@ namespace paddock::replica {
 using quorum::PacketType;
 
 namespace {
+
+// The path with which most transactions and forwarded requests begin. For other records the result is empty
+// or arbitrary, which only wastes a prefetch.
+std::string_view likely_path(const zab::SequenceItem& item) {
+  constexpr size_t kForwardedHeadBytes = 16;
+  constexpr int32_t kMaxPathBytes = 512;
+  std::string_view record;
+  if (const auto* committed = std::get_if<zab::Committed>(&item)) {
+    record = committed->txn.view();
+    record.remove_prefix(std::min(record.size(), txn::kHeaderBytes));
+  } else if (const auto* packet = std::get_if<zab::FromLearner>(&item)) {
+    record = packet->data.view();
+    record.remove_prefix(std::min(record.size(), kForwardedHeadBytes));
+  }
+  return jute::Reader(record, kMaxPathBytes).read_buffer().view();
+}
 
 bool is_of_load(PacketType type) {
   return type == PacketType::ask_load || type == PacketType::tell_load;
@@ -61,6 +80,15 @@ void Sequence::expire_local(Now now) {
     replica_.note_expired(*silent);
     if (ClientConnection* connection = replica_.clients.serving(*silent)) replica_.clients.close(*connection);
   }
+}
+
+void Sequence::prefetch(std::span<const zab::SequenceItem> items) const {
+  std::array<std::string_view, znode::Tree::kPrefetchedPaths> paths;
+  size_t count = 0;
+  for (const zab::SequenceItem& item : items.first(std::min(items.size(), paths.size()))) {
+    if (const std::string_view path = likely_path(item); !path.empty()) paths[count++] = path;
+  }
+  if (count > 1) replica_.state->tree().prefetch(std::span(paths).first(count));
 }
 
 void Sequence::work_off(const zab::SequenceItem& item, Now now) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <span>
 
 #include "server/replica/clients/connect_handshake.h"
 #include "server/replica/replica_state.h"
@@ -22,6 +23,8 @@ class Sequence {
   Sequence(ReplicaState& replica, ReadPath& reads, ConnectHandshake& handshake, Now now);
 
   void tick(Now now);
+  // Loads the nodes that the first Tree::kPrefetchedPaths items will change into the processor's cache.
+  void prefetch(std::span<const zab::SequenceItem> items) const;
   void work_off(const zab::SequenceItem& item, Now now);
 
   const LeaderService& leader() const { return leader_; }

@@ -1,8 +1,10 @@
 #include "znode/nodes/path_index.h"
 
 #include <algorithm>
+#include <array>
 
 #include "protocol/base/check.h"
+#include "protocol/base/id_cache.h"
 
 namespace paddock::znode {
 
@@ -55,6 +57,34 @@ NodeIndex PathIndex::find_twin() const {
   return kNoNode;
 }
 
+// Each pass reads only what the previous pass has requested.
+void PathIndex::prefetch(std::span<const uint32_t> hashes) const {
+  constexpr int kChainSteps = 3;
+  constexpr size_t kLineBytes = 64;
+  constexpr size_t kBlobBytes = 3 * kLineBytes;
+  std::array<NodeIndex, Tree::kPrefetchedPaths> cursors{};
+  const auto advance = [&](size_t i, NodeIndex node) {
+    cursors[i] = node;
+    if (node == kNoNode) return;
+    prefetch_object(&nodes_[node]);
+    __builtin_prefetch(&nodes_[node].hash_next);  // a node can span three lines
+  };
+  for (const uint32_t hash : hashes) __builtin_prefetch(&head(bucket_of(hash)));
+  for (size_t i = 0; i < hashes.size(); ++i) advance(i, head(bucket_of(hashes[i])));
+  for (int step = 0; step < kChainSteps; ++step) {
+    for (size_t i = 0; i < hashes.size(); ++i) {
+      if (cursors[i] == kNoNode) continue;
+      const Node& node = nodes_[cursors[i]];
+      const bool is_found = node.path_hash == hashes[i];
+      advance(i, is_found ? kNoNode : node.hash_next);
+      if (!is_found) continue;
+      const size_t size = node.name_length + static_cast<size_t>(std::max(node.data_length, 0));
+      for (size_t at = 0; at < std::min(size, kBlobBytes); at += kLineBytes)
+        __builtin_prefetch(node.blob + at);
+    }
+  }
+}
+
 void PathIndex::add_empty_bucket() {
   if (buckets_ % kHeadsPerPage == 0) {
     pages_.push_back(std::make_unique_for_overwrite<NodeIndex[]>(kHeadsPerPage));
@@ -78,6 +108,12 @@ void PathIndex::add_bucket() {
     push(bucket_of(nodes_[node].path_hash), node);
     node = next;
   }
+  // The next insertions split the following buckets, whose nodes are scattered over the slab.
+  if (split + 2 >= top_bit) return;
+  if (const NodeIndex first = head(split + 2); first != kNoNode)
+    __builtin_prefetch(&nodes_[first].hash_next, 1);
+  if (const NodeIndex first = head(split + 1); first != kNoNode && nodes_[first].hash_next != kNoNode)
+    __builtin_prefetch(&nodes_[nodes_[first].hash_next].hash_next, 1);
 }
 
 }  // namespace paddock::znode

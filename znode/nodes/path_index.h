@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "znode/nodes/node.h"
@@ -41,6 +42,9 @@ class PathIndex {
     return node;
   }
 
+  // See Tree::prefetch().
+  void prefetch(std::span<const uint32_t> hashes) const;
+
  private:
   static constexpr uint32_t kHeadsPerPage = 4096;
 
@@ -50,7 +54,9 @@ class PathIndex {
     return wide < buckets_ ? wide : low;
   }
   NodeIndex& head(uint32_t bucket) { return pages_[bucket / kHeadsPerPage][bucket % kHeadsPerPage]; }
-  NodeIndex head(uint32_t bucket) const { return pages_[bucket / kHeadsPerPage][bucket % kHeadsPerPage]; }
+  const NodeIndex& head(uint32_t bucket) const {
+    return pages_[bucket / kHeadsPerPage][bucket % kHeadsPerPage];
+  }
   void push(uint32_t bucket, NodeIndex node);
   void add_bucket();
   void add_empty_bucket();

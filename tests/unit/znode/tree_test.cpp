@@ -51,6 +51,20 @@ TEST_CASE("a node is found by its exact path only") {
   }
 }
 
+TEST_CASE("a prefetch accepts any number of paths, whether their nodes exist or not") {
+  Tree tree(false);
+  std::vector<std::string> paths{"", "/", "no path", std::string(3, '\0')};
+  for (int i = 0; i < 100; ++i) {
+    paths.push_back("/" + std::to_string(i));
+    add(tree, paths.back(), jute::Buffer());
+    if (i % 3 == 0) tree.remove(tree.find(paths.back()));
+  }
+  const std::vector<std::string_view> views(paths.begin(), paths.end());
+  for (size_t first = 0; first <= views.size(); ++first) tree.prefetch(std::span(views).subspan(first));
+  CHECK(tree.find("/3") == kNoNode);
+  CHECK(tree.name(tree.find("/4")) == "4");
+}
+
 TEST_CASE("data may be null, empty, grow and shrink") {
   Tree tree(false);
   const NodeIndex a = add(tree, "/a", jute::Buffer());
