@@ -13,12 +13,12 @@
 #include "protocol/base/id_cache.h"
 #include "server/net/clients/address_pace.h"
 #include "server/net/clients/backlog_watch.h"
+#include "server/net/clients/client_listeners.h"
 #include "server/net/clients/client_remarks.h"
 #include "server/net/clients/connection.h"
 #include "server/net/clients/deadline_queue.h"
 #include "server/net/clients/frame_limit.h"
 #include "server/net/clients/request_glimpse.h"
-#include "server/net/listener.h"
 #include "server/net/peer_text.h"
 #include "server/net/remark_pace.h"
 
@@ -32,8 +32,6 @@ using boost::system::error_code;
 // A length may come alone; what it is the length of comes right behind it.
 constexpr int64_t kTypeTimeoutMs = 200;
 constexpr int64_t kLateMs = kServicePatienceMs / 10;  // as a DeadlineQueue may be
-// A start may take that long: without this address there is nothing to serve at.
-constexpr auto kNamePatience = std::chrono::seconds(30);
 
 }  // namespace
 
@@ -46,8 +44,10 @@ struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> 
         poller_(std::make_shared<Poller>(io, [this] { end_round(); })),
         options_(options),
         handler_(handler),
-        listener_(io, [this] { tell_exhausted(); }),
-        secure_listener_(io, [this] { tell_exhausted(); }),
+        listeners_(
+            io, options_,
+            [this](tcp::socket socket, Connection::Language language) { admit(std::move(socket), language); },
+            [this] { tell_exhausted(); }),
         sessionless_(std::make_shared<DeadlineQueue>(io, options.sessionless_timeout_ms,
                                                      [this](ConnectionId id) { expire_sessionless(id); })),
         unsecured_(std::make_shared<DeadlineQueue>(io, options.handshake_timeout_ms,
@@ -94,10 +94,6 @@ struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> 
   void left(std::shared_ptr<Connection> connection) override;
 
   Status listen();
-  Status open(Listener& listener, const char* setting, const std::string& address, int32_t port,
-              Connection::Language language);
-  Status open_plain();
-  Status move(const std::string& address, int32_t port);
   void admit(tcp::socket socket, Connection::Language language);
   bool has_room_for(const std::string& address);
   void tell_exhausted();
@@ -120,8 +116,7 @@ struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> 
   std::vector<std::shared_ptr<WireChannel>> channels_;  // one for each I/O thread
   ClientServerOptions options_;  // the address moves
   ClientHandler& handler_;
-  Listener listener_;
-  Listener secure_listener_;
+  ClientListeners listeners_;
   std::shared_ptr<TlsContexts> tls_;
   const std::shared_ptr<DeadlineQueue> sessionless_;
   const std::shared_ptr<DeadlineQueue> unsecured_;
@@ -163,41 +158,7 @@ Status ClientServer::Impl::listen() {
     if (auto opened = tls_->open(); !opened) return opened;
     threads_.start_handshake_threads();
   }
-  if (auto opened = open_plain(); !opened) return opened;
-  return open(secure_listener_, "secureClientPortAddress", options_.secure_address, options_.secure_port,
-              Connection::Language::tls);
-}
-
-Status ClientServer::Impl::open_plain() {
-  using Language = Connection::Language;
-  return open(listener_, "clientPortAddress", options_.address, options_.port,
-              options_.unified ? Language::either : Language::plain);
-}
-
-Status ClientServer::Impl::open(Listener& listener, const char* setting, const std::string& address,
-                                int32_t port, Connection::Language language) {
-  if (port < 0) return ok_status();
-  PADDOCK_CHECK(language == Connection::Language::plain || tls_,
-                "port {} is for TLS, of which nothing is known", port);
-  const auto on_socket = [this, language](tcp::socket socket) { admit(std::move(socket), language); };
-  if (address.empty()) return listener.open_any(static_cast<uint16_t>(port), options_.backlog, on_socket);
-  const auto endpoint = resolve_local(address, port, kNamePatience);
-  if (!endpoint) return make_fault("{} {}", setting, endpoint.fault().message);
-  return listener.open(*endpoint, options_.backlog, on_socket);
-}
-
-Status ClientServer::Impl::move(const std::string& address, int32_t port) {
-  const std::string old_address = std::exchange(options_.address, address);
-  const int32_t old_port = std::exchange(options_.port, port);
-  // Both may be the same port.
-  listener_.close();
-  const Status moved = open_plain();
-  if (moved) return moved;
-  options_.address = old_address;
-  options_.port = old_port;
-  if (auto back = open_plain(); !back)
-    return make_fault("{}; nor {}", moved.fault().message, back.fault().message);
-  return moved;
+  return listeners_.open();
 }
 
 void ClientServer::Impl::admit(tcp::socket socket, Connection::Language language) {
@@ -453,8 +414,7 @@ void ClientServer::Impl::left(std::shared_ptr<Connection> connection) {
 // Pending operations hold their objects for a moment longer; none of them does anything any more.
 void ClientServer::Impl::shut() {
   shut_ = true;
-  listener_.close();
-  secure_listener_.close();
+  listeners_.close();
   sessionless_->close();
   unsecured_->close();
   undecided_->close();
@@ -483,7 +443,7 @@ ClientServer::~ClientServer() {
 }
 
 Status ClientServer::move(const std::string& address, int32_t port) {
-  return impl_->move(address, port);
+  return impl_->listeners_.move(address, port);
 }
 
 Status ClientServer::listen() {
@@ -491,7 +451,7 @@ Status ClientServer::listen() {
 }
 
 uint16_t ClientServer::port() const {
-  return impl_->listener_.port();
+  return impl_->listeners_.port();
 }
 
 void ClientServer::send(ConnectionId connection, std::string bytes, bool close, size_t event_bytes,
@@ -529,7 +489,7 @@ void ClientServer::close(ConnectionId connection) {
 }
 
 uint16_t ClientServer::secure_port() const {
-  return impl_->secure_listener_.port();
+  return impl_->listeners_.secure_port();
 }
 
 void ClientServer::adjust(const ClientServerOptions& options) {
@@ -544,8 +504,7 @@ void ClientServer::adjust(const ClientServerOptions& options) {
 }
 
 void ClientServer::stop_accepting() {
-  impl_->listener_.close();
-  impl_->secure_listener_.close();
+  impl_->listeners_.close();
   impl_->accepting_ = false;
   for (const auto& [id, connection] : impl_->connections_) connection->confirm_output();
 }
