@@ -11,6 +11,7 @@
 #include "client/recipes/lock.h"
 #include "client/recipes/semaphore.h"
 #include "client/shell/output/errors.h"
+#include "client/shell/programs/event_loop.h"
 #include "client/shell/programs/supervisor.h"
 
 namespace paddock::client::shell {
@@ -279,15 +280,9 @@ int run_guarded(const ConnectString& servers, const ClientOptions& client, const
     return kGuardFailed;
   }
   boost::asio::io_context io;
-  int code = kGuardFailed;
   Guard guard(io, std::make_shared<AsyncClient>(io.get_executor(), servers, client), options,
               *supervisor.value());
-  boost::asio::co_spawn(io, guard.run(), [&](const std::exception_ptr& thrown, int result) {
-    if (!thrown) code = result;
-    io.stop();
-  });
-  io.run();
-  return code;
+  return run_to_exit_code(io, guard.run());
 }
 
 }  // namespace paddock::client::shell

@@ -10,6 +10,7 @@
 #include "client/recipes/naming.h"
 #include "client/recipes/service_registration.h"
 #include "client/shell/output/errors.h"
+#include "client/shell/programs/event_loop.h"
 #include "client/shell/programs/guard.h"
 #include "client/shell/programs/supervisor.h"
 
@@ -240,15 +241,9 @@ int run_service_agent(const ConnectString& servers, const ClientOptions& client,
     supervisor = std::move(*created);
   }
   boost::asio::io_context io;
-  int code = kGuardFailed;
   ServiceAgent agent(io, std::make_shared<AsyncClient>(io.get_executor(), servers, client), options,
                      supervisor.get());
-  boost::asio::co_spawn(io, agent.run(), [&](const std::exception_ptr& thrown, int result) {
-    if (!thrown) code = result;
-    io.stop();
-  });
-  io.run();
-  return code;
+  return run_to_exit_code(io, agent.run());
 }
 
 }  // namespace paddock::client::shell
