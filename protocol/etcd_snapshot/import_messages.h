@@ -1,4 +1,4 @@
-// What `paddock etcd import` sends to a server, and that server to its leader. Pure.
+// The messages that `paddock etcd import` sends to a server, and that server to its leader. Pure.
 //
 // An import is a `begin`, any number of `records`, and a `commit`. The leader keeps the progress in memory,
 // so after a leader change the command starts again with a new id. The messages are jute records whose
@@ -29,7 +29,7 @@ struct Record {
   jute::Buffer bytes;    // records.h
 };
 
-// What a snapshot holds besides its records.
+// The content of a snapshot besides its records.
 struct Manifest {
   int64_t revision = 1;
   int64_t compacted = 0;  // 0: never

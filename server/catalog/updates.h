@@ -1,4 +1,4 @@
-// What the loop thread sends to the catalog: copies of the znodes that have changed, and the state of the
+// Updates from the loop thread to the catalog: copies of the znodes that have changed, and the state of the
 // ensemble. Values.
 #pragma once
 

@@ -13,7 +13,7 @@ StatusResponse server_status(ExtensionHost& host);
 // Why this server is unhealthy, as far as its own state tells.
 Error probe_error(ExtensionHost& host, const ProbeRequest& probe);
 
-// What to use instead of a method that is not implemented. Empty for the service's own methods.
+// The alternative to a method that is not implemented. Empty for the service's own methods.
 std::string_view unimplemented_text(Method method);
 
 }  // namespace paddock::etcd

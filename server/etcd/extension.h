@@ -51,7 +51,7 @@ class Plan {
   ~Plan() = default;
 };
 
-// What the service offers to its extensions. No method calls a completion before it returns. Each completion
+// The service's interface for its extensions. No method calls a completion before it returns. Each completion
 // is called once: with the result, or with a timeout after ServiceOptions::request_timeout_ms.
 class ExtensionHost {
  public:

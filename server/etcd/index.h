@@ -46,7 +46,7 @@ struct Change {
 class Index {
  public:
   using Log = std::deque<Change>;
-  // What a version costs in memory beyond its encoded KeyValue. The quota counts it.
+  // The memory of a version beyond its encoded KeyValue. The quota counts it.
   static constexpr int64_t kVersionOverhead = 240;
 
   // --- Reads

@@ -44,7 +44,7 @@ class Planner final : private Plan {
   void applied(Zxid zxid);
   // The store is about to drop its index, and with it the planned changes.
   void suspend() { is_active_ = false; }
-  // This server no longer leads. What it has proposed may or may not be applied later.
+  // This server no longer leads. Its proposals may or may not be applied later.
   void stop();
 
   int64_t leases_expired() const { return leases_expired_; }

@@ -19,7 +19,7 @@
 
 namespace paddock::etcd {
 
-// Who makes a request. Extension::identify() fills it and gives it a meaning.
+// The user of a request. Extension::identify() fills it and gives it a meaning.
 struct Identity {
   std::string user{};
   uint64_t credential = 0;
@@ -44,7 +44,7 @@ bool is_local_read(Method method, const Request& request);
 // The first key that it names, for statistics; or nothing.
 std::string_view first_key(const Request& request);
 
-// What a server asks the leader to plan.
+// The operations that a server can ask the leader to plan.
 enum class Operation : uint8_t {
   // The body is the client's request.
   put = 1,

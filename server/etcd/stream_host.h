@@ -1,4 +1,4 @@
-// StreamHost: what the two methods that stream requests, Watch and LeaseKeepAlive, need from the service.
+// StreamHost: the service's interface for the two methods that stream requests, Watch and LeaseKeepAlive.
 #pragma once
 
 #include <cstddef>

@@ -11,7 +11,7 @@ namespace {
 // A response ends with the revision that reaches this size. A larger revision is a LargeRevision.
 constexpr size_t kEventBatchBytes = size_t{256} << 10;
 constexpr int64_t kUnitsPerEvent = 2;
-// What a fragment needs besides its events.
+// The size of a fragment without its events.
 constexpr size_t kFragmentHeadBytes = 64;
 
 void spend_on_event(Budget& budget, size_t bytes) {

@@ -19,7 +19,7 @@ namespace paddock::etcd {
 
 struct WatchStream;
 
-// What decides the content of a watcher's events.
+// The options that decide the content of a watcher's events.
 struct EventFilter {
   std::string key;
   std::string range_end;

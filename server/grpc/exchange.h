@@ -29,7 +29,7 @@ namespace paddock::grpc {
 
 inline constexpr Instant kNever{std::numeric_limits<int64_t>::max()};
 
-// What all connections of one thread share.
+// The state that all connections of one thread share.
 struct ThreadState {
   Limits limits;
   Instant now;
@@ -39,7 +39,7 @@ struct ThreadState {
   size_t max_open_streams = 100'000;
 };
 
-// What the exchanges of one connection share. It must outlive them.
+// The state that the exchanges of one connection share. It must outlive them.
 struct ConnectionState {
   ThreadState& thread;
   uint64_t id = 0;

@@ -28,7 +28,7 @@ class OutputQueue {
 
   size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
-  // What is left of the first chunk. Requires: !empty().
+  // The rest of the first chunk. Requires: !empty().
   size_t front_size() const { return chunks_[front_].size() - offset_; }
 
  private:

@@ -38,7 +38,7 @@ class DetachedStream {
   // Returns up to four bytes from the socket, below TLS, and leaves them to be read.
   std::string peek(Error& error) const;
 
-  // Whether the peer has closed its side. What it sent before may still be unread.
+  // Whether the peer has closed its side. Its earlier bytes may still be unread.
   bool is_hung_up() const;
   // Whether bytes of the peer wait in the socket or in the TLS session.
   bool has_input() const;

@@ -54,7 +54,7 @@ struct ServerState {
   friend bool operator==(const ServerState&, const ServerState&) = default;
 };
 
-// What happens to a request when the leader changes before its transaction is applied.
+// The handling of a request when the leader changes before its transaction is applied.
 enum class OnFailover : uint8_t {
   resubmit,  // once it is certain that the request is not in the history, it goes to the new leader
   drop,      // it is lost. For a leader's own decisions, which the next leader must make again

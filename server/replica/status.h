@@ -15,7 +15,7 @@
 
 namespace paddock::replica {
 
-// What became of this server's clients during leader changes.
+// The outcomes for this server's clients of leader changes.
 struct FailoverStats {
   int64_t connections_held = 0;
   int64_t connections_closed = 0;  // of those that were held

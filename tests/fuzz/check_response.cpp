@@ -1,4 +1,4 @@
-// What a service answers to an HTTP health check. No redirect can add a line to the next request.
+// The response of a service to an HTTP health check. No redirect can add a line to the next request.
 #include "client/recipes/check_url.h"
 #include "tests/fuzz/fuzz_target.h"
 

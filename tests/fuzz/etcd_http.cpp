@@ -1,4 +1,4 @@
-// What a client sends to the etcd port: HTTP/2 if it begins with the preface, and HTTP/1.1 otherwise. The
+// The input of the etcd port: HTTP/2 if it begins with the preface, and HTTP/1.1 otherwise. The
 // first byte is the number of bytes that arrive at a time. The service returns each request as its response.
 #include <algorithm>
 #include <set>

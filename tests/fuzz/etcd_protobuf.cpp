@@ -1,4 +1,4 @@
-// A request of the etcd API as protobuf. What decodes must encode to a form that decodes to the same bytes.
+// A request of the etcd API as protobuf. A valid request must survive encoding and decoding unchanged.
 #include "protocol/etcd/codec.h"
 #include "tests/fuzz/fuzz_target.h"
 

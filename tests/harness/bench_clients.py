@@ -258,7 +258,7 @@ def disconnected_by_leader_failure(ensemble, count):
     for thread in threads:
         thread.start()
     all_writing.wait()
-    time.sleep(0.3)
+    time.sleep(0.3)  # the length of the load before the kill
     ensemble[leader].kill()
     killed.set()
     for thread in threads:

@@ -90,7 +90,7 @@ def end_process(process):
 
 
 class _EtcdPorts:
-    """What both kinds of cluster offer. Servers are numbered from 1, and `etcd_addresses` maps the numbers to (host, port)."""
+    """The interface of both kinds of cluster. Servers are numbered from 1, and `etcd_addresses` maps the numbers to (host, port)."""
 
     tls_context = None  # of gateway()
 

@@ -27,7 +27,7 @@ class Client : public ClientEnd {
   void start();
   // The connection breaks.
   void disconnect();
-  // What it sends on its connection, including the end of the connection, arrives only after `until`.
+  // Its output, including the end of the connection, arrives only after `until`.
   void stall(Instant until);
   // Sends its next request, if it can.
   void think();

@@ -41,7 +41,7 @@ std::optional<AuthSettings> decode_auth_settings(std::string_view data);
 std::string user_node_name(std::string_view user);
 std::string role_node_name(std::string_view role);
 
-// What the roles of a user grant together.
+// The combined permissions of a user's roles.
 struct Rights {
   bool is_root = false;
   KeyRanges readable;

@@ -76,7 +76,7 @@ bool Connection::begin_tls() {
   return owner_.handshake_begins(*this);
 }
 
-// What the client sends after its handshake stays unread until its identity is verified.
+// Input after the handshake stays unread until the client's identity is verified.
 void Connection::negotiated(Result<DetachedStream> stream) {
   handshake_.reset();
   if (!stream) return fail_handshake(stream.fault().message);

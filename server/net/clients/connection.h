@@ -177,7 +177,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
 
   void leave(Wire::Ending ending);
 
-  // What every request needs comes first, so that it shares cache lines.
+  // The members that every request needs come first, so that they share cache lines.
   ConnectionOwner& owner_;
   const ConnectionId id_;
   const std::shared_ptr<WorkShare> share_;

@@ -89,7 +89,7 @@ class RelayWire final : public Wire {
   void attach(WireChannel& channel, DetachedStream stream);
   // Lets the worker read up to `bytes` beyond the window, once. For the backlog of a rate-limited client.
   void widen_window(size_t bytes);
-  // What the worker may still read because of widen_window().
+  // The bytes that the worker may still read because of widen_window().
   size_t extra_window() const { return extra_window_; }
 
   size_t read_some(std::span<char> space, Error& error) override;

@@ -30,7 +30,7 @@ Message parsed(std::string_view bytes) {
   return message;
 }
 
-// What the client of one call has received.
+// The responses that the client of one call has received.
 struct Exchange {
   CallId call;
   std::deque<std::string> messages;

@@ -18,7 +18,7 @@ class Workload {
  public:
   explicit Workload(Random random) : random_(random) {}
 
-  // What the clients have seen. Requests name revisions near it.
+  // The latest revision that the clients have seen. Requests name revisions near it.
   int64_t revision = 1;
 
   // No two writes have the same bytes.
