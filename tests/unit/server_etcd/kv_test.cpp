@@ -109,9 +109,8 @@ TEST_CASE("small responses that a client does not read stay within the limit of 
 
   for (Exchange* call : calls) call->is_stalled = false;
   cluster.run();
-  CHECK(std::ranges::all_of(calls, [](const Exchange* call) {
-    return call->is_over && call->code == GrpcCode::ok;
-  }));
+  CHECK(std::ranges::all_of(
+      calls, [](const Exchange* call) { return call->is_over && call->code == GrpcCode::ok; }));
 }
 
 TEST_CASE("sorted ranges that clients do not read take bounded memory") {
