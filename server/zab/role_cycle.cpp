@@ -69,8 +69,17 @@ void RoleCycle::note_epoch_in_use() {
   if (epoch && epoch != told_epoch_) {
     state_.own_history.saw_in_use(*epoch);
     election_.epoch_in_use(*epoch);
+    tell_observers();
   }
   told_epoch_ = epoch;
+}
+
+// Observers take no part in an election, and would otherwise learn its result only when they ask again.
+void RoleCycle::tell_observers() {
+  if (!state_.is_voter()) return;
+  for (const ServerId id : state_.configs.everyone()) {
+    if (!state_.configs.is_voter(id)) election_.tell(id, false);
+  }
 }
 
 std::optional<uint32_t> RoleCycle::epoch_in_use() const {

@@ -89,6 +89,7 @@ class RoleCycle {
   void notice_desertion();
   std::optional<uint32_t> epoch_in_use() const;
   void note_epoch_in_use();
+  void tell_observers();
   // Notifications of voters
   void take_config(ServerId from, const quorum::Notification& message);
   void expect_vote_of(ServerId from, const quorum::Notification& message);

@@ -240,11 +240,12 @@ TEST_CASE("a frozen leader is replaced within the stall limit, and follows when 
   CHECK(three.run_until([&] { return three.leader() == 2 && three.all_converged(); }, 1000));
 }
 
-TEST_CASE("an observer leaves a frozen leader with the voters") {
+TEST_CASE("an observer leaves a frozen leader with the voters, who tell it the new one") {
   Ensemble four(3, 1);
   start_converged(four);
   four.pause(3);
-  CHECK(four.run_until([&] { return four.leader() == 2 && four.converged({1, 2, 4}); }, 2000));
+  REQUIRE(four.run_until([&] { return four.leader() == 2 && four.converged({1, 2}); }, 2000));
+  CHECK(four.run_until([&] { return four.converged({1, 2, 4}); }, 50));
 }
 
 TEST_CASE("syncLimit applies to a frozen leader if the stall detector is off or unsafe") {
