@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <string>
+#include <string_view>
 #include <variant>
 
 #include "protocol/base/ids.h"
@@ -89,8 +90,14 @@ struct ReadsByTransactions {
   ServerId leader;
 };
 
+// A leader change has closed client connections (leader_change.h).
+struct FailoverClosed {
+  std::string_view reason;  // of static storage
+  int64_t connections = 0;
+};
+
 using Remark =
     std::variant<UnknownEnsemble, znode::QuotaExcess, LargeAnswer, SaslFailure, LimitReached, ClientRefused,
-                 SessionExpired, UnreadableMembers, MaintenanceStep, ReadsByTransactions>;
+                 SessionExpired, UnreadableMembers, MaintenanceStep, ReadsByTransactions, FailoverClosed>;
 
 }  // namespace paddock::replica

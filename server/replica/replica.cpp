@@ -26,7 +26,7 @@ namespace {
 
 using Stage = ClientConnection::Stage;
 
-// A client asks no more once so much waits for this server to be backed (ClientTable::take_outputs).
+// The server stops reading from a client once so much of its output waits (response_gate.h).
 constexpr size_t kMostHeldBytes = 1 << 20;
 
 template <class T>
@@ -119,15 +119,6 @@ struct Replica::Impl {
     if (!draining) sequence.tick(now);
     if (!draining) maintenance.tick(now.monotonic);
     front_ends.tick(now);
-  }
-
-  // How long ago it was certain last that nobody else led (server/zab/leader/backing.h). That is learned anew
-  // at each beat, so a session whose timeout is about as short must live with not quite so much.
-  int64_t backed_ms(Now now) const {
-    const auto backed_at = replica.engine.backed_at();
-    const bool is_moot = !backed_at || (serving() && replica.service->is_read_only());
-    const int64_t age_ms = is_moot ? 0 : (now.monotonic.ns - backed_at->ns) / 1'000'000;
-    return age_ms <= 3 * replica.options.engine.usual_beat_ms() ? 0 : age_ms;
   }
 
   zab::Ready step(Now now, std::vector<zab::MembershipChanged>& configs) {
@@ -302,7 +293,7 @@ HostWork Replica::take_ready(Now now) {
   HostWork ready;
   ready.peers = impl_->step(now, ready.configs);
   impl_->note_writes(ready.peers, now);
-  ready.clients = impl_->replica.clients.take_outputs(impl_->backed_ms(now));
+  ready.clients = impl_->sequence.take_outputs(now);
   if (impl_->draining && impl_->nothing_outstanding()) impl_->replica.deltas.flush();
   const auto ends_snapshot = [](const store::LogWork& work) {
     return std::holds_alternative<store::SnapshotEnd>(work);

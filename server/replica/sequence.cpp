@@ -55,7 +55,7 @@ Sequence::Sequence(ReplicaState& replica, ReadPath& reads, ConnectHandshake& han
 
 void Sequence::tick(Now now) {
   if (replica_.local_sessions) expire_local(now);
-  if (leader_change_.has_timed_out(now)) stop_serving();
+  if (leader_change_.has_timed_out(now)) stop_serving(LeaderChange::kNoLeader);
   leader_change_.tick(now);
   if (!replica_.service && !is_pausing() && readers_.may_begin(last_served_, now)) {
     replica_.state->settle_children();
@@ -72,7 +72,7 @@ bool Sequence::may_serve_soon(Now now) const {
 
 void Sequence::shut_down() {
   shuts_down_ = true;
-  if (is_pausing()) stop_serving();
+  if (is_pausing()) stop_serving("this server is shutting down");
 }
 
 void Sequence::expire_local(Now now) {
@@ -110,11 +110,12 @@ void Sequence::take(const zab::Committed& decided, Now now) {
   if (own_tree_ == OwnTree::reloading) return incoming_->state().apply(*txn::decode_txn(decided.txn.view()));
   if (commits_.committed(decided, now)) return;
   readers_.doubt_state(true);
-  stop_serving();
+  stop_serving("this server's tree differs from the leader's");
 }
 
 void Sequence::take(const zab::Serving& begin, Now now) {
-  if (replica_.service == &readers_) stop_serving();
+  if (replica_.service == &readers_) stop_serving("this server leaves read-only mode");
+  const bool is_new_role = replica_.service == nullptr;  // an epoch can also begin within a role
   replica_.deltas.flush();
   replica_.state->advance_to(begin.epoch_start);
   replica_.state->caught_up();
@@ -122,26 +123,29 @@ void Sequence::take(const zab::Serving& begin, Now now) {
   if (replica_.options.linearizable_reads && !begin.syncs_are_proof)
     replica_.remarks.push_back(ReadsByTransactions{replica_.engine.leader()});
   if (replica_.recorder) replica_.recorder->begin(replica_.state->last_applied(), now.wall);
-  if (begin.role != zab::Role::leading) {
+  const bool leads = begin.role == zab::Role::leading;
+  if (leads) {
+    if (!is_leading()) leader_.start(now);
+    replica_.service = &leader_;
+    leader_.resume_proposals(now);
+  } else {
     replica_.service = &learner_;
-    if (replica_.maintenance) replica_.maintenance->role_began();
-    return leader_change_.finish(begin, now);
   }
-  if (!is_leading()) leader_.start(now);
-  replica_.service = &leader_;
-  leader_.resume_proposals(now);
   if (replica_.maintenance) replica_.maintenance->role_began();
-  if (!replica_.options.leader_serves) {
-    leader_change_.abort();
+  if (leads && !replica_.options.leader_serves) {
+    leader_change_.abort("this server has become the leader, and leaderServes=no");
     replica_.clients.close_served();
   }
-  leader_change_.finish(begin, now);
+  const bool is_new_leader = leader_change_.finish(begin, now);
+  if (is_new_role) gate_.service_began(!leads, is_new_leader, now);
 }
 
 void Sequence::take(const zab::StoppedServing& end, Now now) {
   const bool was_serving = replica_.service && !replica_.service->is_read_only();
   const bool may_pause = end.for_a_moment || replica_.options.keeps_clients();
-  was_serving && may_pause && !shuts_down_ ? pause(end.for_a_moment, now) : stop_serving();
+  if (was_serving) gate_.service_ended();
+  if (was_serving && may_pause && !shuts_down_) return pause(end.for_a_moment, now);
+  stop_serving("this server has lost the new leader");
 }
 
 void Sequence::pause(bool is_transfer, Now now) {
@@ -151,8 +155,8 @@ void Sequence::pause(bool is_transfer, Now now) {
   ++replica_.services_ended;
 }
 
-void Sequence::stop_serving() {
-  leader_change_.abort();
+void Sequence::stop_serving(const char* reason) {
+  leader_change_.abort(reason);
   replica_.clients.close_served();
   if (replica_.service) replica_.service->stop();
   replica_.service = nullptr;
@@ -165,7 +169,7 @@ void Sequence::stop_serving() {
 
 void Sequence::take(const zab::StateBegin& begin, Now) {
   // What the clients know of the state and watch in it belongs to the old one.
-  if (is_pausing()) stop_serving();
+  if (is_pausing()) stop_serving("this server catches up by a snapshot");
   replica_.deltas.suspend();
   incoming_ = std::make_unique<IncomingState>(replica_.state->options(), begin.zxid);
   incoming_bytes_ = 0;
@@ -206,7 +210,7 @@ void Sequence::finish_reload(Now now) {
 // was.
 void Sequence::take(const zab::StateReplaced& replaced, Now now) {
   if (std::exchange(own_tree_, OwnTree::present) == OwnTree::reloading) return finish_reload(now);
-  if (replica_.service == &readers_) stop_serving();
+  if (replica_.service == &readers_) stop_serving("this server leaves read-only mode");
   PADDOCK_CHECK(incoming_ && !replica_.service, "the state at zxid {:#x} replaces the old one, {}",
                 replaced.zxid.value, incoming_ ? "which is being served" : "and was refused");
   readers_.doubt_state(false);
@@ -249,7 +253,10 @@ void Sequence::take(const zab::FromLeader& packet, Now now) {
   if (packet.type == PacketType::revalidate) return session_resumed(packet.data);
   if (packet.type == PacketType::leave && replica_.maintenance)
     replica_.maintenance->leader_said(packet.data);
-  if (packet.type == PacketType::sync) commits_.synced(learner_.synced(), packet.data.view(), now);
+  if (packet.type != PacketType::sync) return;
+  const ConnectionId asked_by = learner_.synced();
+  if (asked_by == kSessionRenewal) return gate_.renewal_confirmed();
+  commits_.synced(asked_by, packet.data.view(), now);
 }
 
 void Sequence::session_resumed(const Bytes& answer) {
@@ -259,8 +266,9 @@ void Sequence::session_resumed(const Bytes& answer) {
   handshake_.session_resumed(*connection, revalidated.valid);
 }
 
-void Sequence::take(const zab::LeaderPing& ping, Now) {
+void Sequence::take(const zab::LeaderPing& ping, Now now) {
   learner_.answer_ping(ping.zxid);
+  if (replica_.service == &learner_) gate_.touches_reported(now);
 }
 
 // The first version of a configuration, and one that was learnt from others, come without a transaction.

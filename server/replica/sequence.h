@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <span>
+#include <vector>
 
 #include "server/replica/clients/connect_handshake.h"
 #include "server/replica/replica_state.h"
@@ -13,6 +14,7 @@
 #include "server/replica/roles/leader_service.h"
 #include "server/replica/roles/learner_service.h"
 #include "server/replica/roles/read_only_service.h"
+#include "server/replica/sessions/response_gate.h"
 #include "server/zab/ready.h"
 
 namespace paddock::replica {
@@ -26,6 +28,8 @@ class Sequence {
   // Loads the nodes that the first Tree::kPrefetchedPaths items will change into the processor's cache.
   void prefetch(std::span<const zab::SequenceItem> items) const;
   void work_off(const zab::SequenceItem& item, Now now);
+  // The output that clients may receive now.
+  std::vector<ClientOutput> take_outputs(Now now) { return gate_.take_outputs(now); }
 
   const LeaderService& leader() const { return leader_; }
   bool is_leading() const { return replica_.service == &leader_; }
@@ -52,13 +56,15 @@ class Sequence {
   void drop_tree();
   void finish_reload(Now now);
   void pause(bool is_transfer, Now now);
-  void stop_serving();
+  // `reason`: why the connections close that wait for a leader, if there are any.
+  void stop_serving(const char* reason);
   void expire_local(Now now);
   void session_resumed(const Bytes& answer);
   void set_config_node(WallTime now);
 
   ReplicaState& replica_;
   ConnectHandshake& handshake_;
+  ResponseGate gate_{replica_};
   LeaderChange leader_change_;
   CommitPath commits_;
   LeaderService leader_;

@@ -118,6 +118,8 @@ struct FromLearner {
   Bytes data;
   Bytes authinfo;    // encoded vector<Id>
   bool ours = true;  // the learner is a Paddock server
+  // When the last PING was sent that the learner has answered. Nothing: it does not heed the backing.
+  std::optional<Instant> pinged_at = {};
 };
 // From the leader: REVALIDATE's answer, SYNC.
 struct FromLeader {

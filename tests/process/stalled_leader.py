@@ -10,6 +10,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.ensemble import STALL_KEY, Ensemble, write
+from harness.wire import Closed, Session, create_body, path_body
 from history import Load
 
 SETTINGS = {"tickTime": 2000, "initLimit": 30, "syncLimit": 300}
@@ -48,6 +49,36 @@ class StalledLeader(cases.ServerCase):
         epoch = int(new.srvr("Zxid"), 16) >> 32
         self.ensemble.wait_for("the observer has the new epoch",
                                lambda: int(self.ensemble[4].srvr("Zxid") or "0", 16) >> 32 >= epoch)
+
+    def test_a_leader_that_rejoins_late_gives_its_lock_holder_no_false_assurance(self):
+        self.start(1500)
+        holder = Session(self.ensemble[self.ensemble.wait_leader()].address, timeout_ms=15000)
+        self.addCleanup(holder.close)
+        self.assertEqual(holder.call("create", create_body("/lock", flags=1))[1], 0)
+        leader, others = self.freeze_leader()
+        holder.submit("exists", path_body("/lock"))
+        time.sleep(9)  # the length of the fault, just below the time for which the holder trusts its session
+        leader.resume()
+        try:
+            holder.wire.frame()
+        except Closed:
+            return  # the holder knows that its lock is in doubt
+        trusted_until = time.monotonic() + 10
+        leader.pause()
+        rival = Session(self.ensemble[self.ensemble.wait_leader([member.number for member in others])].address)
+        self.addCleanup(rival.close)
+        self.ensemble.wait_for("the lock is free", lambda: rival.call("exists", path_body("/lock"))[1] != 0)
+        self.assertGreaterEqual(time.monotonic(), trusted_until)
+
+    def test_a_failover_logs_why_it_closes_connections(self):
+        self.start(1500)
+        self.ensemble.wait_leader()
+        survivor = self.ensemble.followers()[0]
+        client = Session(survivor.address)
+        self.addCleanup(client.close)
+        self.ensemble.kill(*[member.number for member in self.ensemble if member is not survivor])
+        self.ensemble.wait_for("the reason in the log", lambda: (
+            'event=failover_closed connections=1 reason="this server has found no leader' in survivor.log_path.read_text()))
 
     def test_a_pause_below_the_configured_limit_causes_no_election(self):
         self.start(120_000)

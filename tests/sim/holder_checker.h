@@ -1,12 +1,16 @@
-// HolderChecker: C14. What a session holds has one holder. Once a leader has ended a session for its silence,
-// no server of an earlier epoch tells a client anything in its name, be it that a ping was heard; and the
-// last that one did tell was long enough ago for the client to have given the session up by itself. A leader
-// that was cut off, in one direction or both, or was paused, has to fall silent before; so have those that
-// follow it.
+// HolderChecker: C14. A lock has one holder, so a session expires only when its client no longer trusts it.
+//
+// A client trusts its session for a while after each response. No leader may expire the session within that
+// time, and no server may respond after the expiry. This holds whichever servers were paused or cut off, and
+// whether or not the leader has changed. A notification, which does not renew a session, is checked only
+// against the leaders of later epochs.
+//
+// Times are those at which a server sends. The delay on the wire is the client's own risk.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <set>
 
 #include "protocol/base/ids.h"
 #include "protocol/base/time.h"
@@ -16,36 +20,59 @@ namespace paddock::sim {
 
 class HolderChecker {
  public:
-  // `belief_ms`: how long a client believes in its session after the last word of a server.
-  explicit HolderChecker(int64_t belief_ms) : belief_ms_(belief_ms) {}
+  // `trust_ms`: how long a client trusts its session after a response. 0: the clocks or the timeout allow no
+  // such bound, and only the order of epochs is checked.
+  explicit HolderChecker(int64_t trust_ms) : trust_ms_(trust_ms) {}
 
-  // Committed: the session's end, for which no client has asked.
+  // The end of the session is committed, and no client has asked for it.
   void expired(SessionId session, Zxid zxid, Instant now) {
     ended_.emplace(session, zxid);
-    const auto found = told_.find(session);
-    if (found == told_.end() || found->second.epoch >= zxid.epoch()) return;
-    require(now >= found->second.at.plus_ms(belief_ms_), "C14",
-            "epoch {} ends session {:#x} {} ms after a server of epoch {} has answered for it", zxid.epoch(),
-            session.value, now.ms() - found->second.at.ms(), found->second.epoch);
+    if (const auto sent = sent_.find(session); sent != sent_.end() && sent->second.epoch < zxid.epoch())
+      require_distrust(session, sent->second, zxid, now);
+    if (const auto sent = responded_.find(session); sent != responded_.end())
+      require_distrust(session, sent->second, zxid, now);
   }
-  // A client gets something of `server`, which serves in this epoch or did until now.
-  void answers(ServerId server, uint32_t epoch, SessionId session, Instant now) {
-    told_[session] = {epoch, now};
+  // `server`, which serves in `epoch` or did so last, sends anything to the client.
+  void sends(ServerId server, uint32_t epoch, SessionId session, Instant now) {
+    sent_[session] = {server, epoch, now};
     const auto ended = ended_.find(session);
     if (ended == ended_.end()) return;
     require(epoch >= ended->second.epoch(), "C14",
             "s{} of epoch {} answers for session {:#x}, which the leader of epoch {} has ended", server.value,
             epoch, session.value, ended->second.epoch());
   }
+  // The same for output that must be covered by a renewal of the session.
+  void responds(ServerId server, uint32_t epoch, SessionId session, Instant now) {
+    sends(server, epoch, session, now);
+    if (trust_ms_ == 0 || given_up_.contains(session)) return;
+    responded_[session] = {server, epoch, now};
+    require(!ended_.contains(session), "C14", "s{} responds to session {:#x}, which has expired",
+            server.value, session.value);
+  }
+  // The client has sent closeSession.
+  void gives_up(SessionId session) {
+    given_up_.insert(session);
+    responded_.erase(session);
+  }
 
  private:
-  struct Told {
+  struct Sent {
+    ServerId server;
     uint32_t epoch = 0;
     Instant at;
   };
-  const int64_t belief_ms_;
+
+  void require_distrust(SessionId session, const Sent& sent, Zxid end, Instant now) const {
+    require(now >= sent.at.plus_ms(trust_ms_), "C14",
+            "epoch {} ends session {:#x} {} ms after s{} of epoch {} has answered for it", end.epoch(),
+            session.value, now.ms() - sent.at.ms(), sent.server.value, sent.epoch);
+  }
+
+  const int64_t trust_ms_;
   std::map<SessionId, Zxid> ended_;
-  std::map<SessionId, Told> told_;  // last
+  std::map<SessionId, Sent> sent_;       // the last output of each session
+  std::map<SessionId, Sent> responded_;  // the last response
+  std::set<SessionId> given_up_;
 };
 
 }  // namespace paddock::sim

@@ -193,6 +193,7 @@ void draw_sizes(Random& random, Knobs& knobs) {
 void draw_failover(Random& random, Knobs& knobs) {
   knobs.transparent_failover = !random.one_in(10);
   knobs.migrate = one_of(random, {0, 0, 2, 12});
+  knobs.strand = one_of(random, {0, 0, 2, 6});
 }
 
 }  // namespace

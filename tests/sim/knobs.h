@@ -117,6 +117,7 @@ struct Knobs {
   int interrupt = 0;             // the next server that has promised an epoch ends before it enters it
   int forget = 0;                // one of those that hold what is committed loses it, the others go away
   int migrate = 0;               // a session moves, unnoticed by its server, while leaders fail
+  int strand = 0;                // a client's server is paused for long, and then cut off
   int64_t fault_lasts_ms = 500;  // about: until the server restarts, the cut heals ...
   // The safety phase ends after this
   int64_t safety_ms = 10000;

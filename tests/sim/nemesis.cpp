@@ -32,6 +32,7 @@ Nemesis::Nemesis(World& world, std::vector<std::unique_ptr<Client>>& clients, Ra
       {"interrupt", several ? knobs.interrupt : 0, &Nemesis::interrupt},
       {"forget commits", several ? knobs.forget : 0, &Nemesis::forget_commits},
       {"migrate session", several && !clients.empty() ? knobs.migrate : 0, &Nemesis::migrate_session},
+      {"strand client", several && !clients.empty() ? knobs.strand : 0, &Nemesis::strand_client},
   };
 }
 

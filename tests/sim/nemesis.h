@@ -75,6 +75,7 @@ class Nemesis {
   void forget_commits();
   void migrate_session();
   void restart_leader();
+  void strand_client();
 
   World& world_;
   std::vector<std::unique_ptr<Client>>& clients_;

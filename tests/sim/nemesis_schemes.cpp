@@ -185,4 +185,29 @@ void Nemesis::migrate_session() {
   at_step(8, [this] { restart_leader(); });
 }
 
+// A client's server is paused for up to two thirds of the session timeout, maybe while the leader changes. It
+// resumes and finds old requests. Soon afterwards it is cut off, and the client reaches nobody any more, so
+// nothing renews the session after the last response. (Rule "responses renew sessions"; C14.)
+void Nemesis::strand_client() {
+  Client& client = *clients_[random_.below(clients_.size())];
+  if (!client.server()) return;
+  Server& server = world_.server(*client.server());
+  world_.tell("a client of s{} is about to be stranded", server.id().value);
+  const int64_t timeout_ns = int64_t{1'000'000} * world_.knobs.session_timeout_ms;
+  const auto up_to = [this](int64_t ns) {
+    return static_cast<int64_t>(random_.below(static_cast<uint64_t>(ns))) + 1;
+  };
+  const int64_t pause_ns = random_.one_in(4) ? 0 : timeout_ns / 3 + up_to(timeout_ns / 3);
+  server.pause(Instant{world_.scheduler.now().ns + pause_ns});
+  if (serving_leader() != &server && random_.one_in(2)) restart_leader();
+  const int64_t cut_ns = pause_ns + up_to(timeout_ns / (random_.one_in(2) ? 3 : 20));
+  world_.scheduler.after_ns(cut_ns, [this, &server, timeout_ns] {
+    if (!stopped_) cut_off(server, true, true, 2 * timeout_ns);
+  });
+  const int64_t silence_ns = cut_ns + (random_.one_in(2) ? 0 : up_to(timeout_ns / 3));
+  world_.scheduler.after_ns(silence_ns, [this, &client] {
+    if (!stopped_) client.die(world_.knobs.session_timeout_ms);
+  });
+}
+
 }  // namespace paddock::sim

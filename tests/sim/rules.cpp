@@ -65,7 +65,7 @@ const char* name_of(PacketType type) {
 }
 
 // A client gives a silent server up after two thirds of its session's timeout. Not so certain is it where
-// clocks differ, or where a beat is long beside that time (Replica::Impl::backed_ms).
+// clocks differ, or where a beat is long beside that time (ResponseGate::backing_age_ms).
 int64_t belief_ms(const Knobs& knobs) {
   zab::EngineOptions options;
   options.tick_ms = knobs.tick_ms;
@@ -82,6 +82,14 @@ std::set<SessionId> touches_of(const quorum::QuorumPacket& ping) {
   quorum::SessionTimeout touch;
   while (!reader.at_end() && jute::decode(reader, touch)) sessions.insert(SessionId{touch.session_id});
   return sessions;
+}
+
+// Whether any of a connection's frames is not a notification.
+bool has_response(std::string_view frames) {
+  for (; frames.size() >= 8; frames.remove_prefix(4 + static_cast<size_t>(jute::load_int(frames.data())))) {
+    if (jute::load_int(frames.data() + 4) != client::kXidNotification) return true;
+  }
+  return false;
 }
 
 std::string describe(const store::LogWork& work) {
@@ -271,6 +279,7 @@ void Rules::stepped(Server& server) {
     seat.stay = 0;
   } else if (seat.stay == 0) {
     seat.stay = ++stays_;
+    seat.stay_began = world_.scheduler.now();
     note_failover(server);
     staleness_.begins(server.id(), server.now().monotonic);
   }
@@ -453,6 +462,7 @@ void Rules::client_frame(Server& server, ConnectionId connection, std::string_vi
     failovers_.sync_received(found->second, header.xid);
   if (client::kind_of(type) != client::OpKind::write) return;
   if (type != client::OpCode::close_session) failovers_.write_received(found->second, header.xid);
+  if (type == client::OpCode::close_session) holders_.gives_up(found->second);
   takeovers_.asked(seats_[server.id()].stay, found->second, header.xid);
 }
 
@@ -470,16 +480,21 @@ void Rules::look_at_replies(Server& server, SessionId session, std::string_view 
 }
 
 // Java's learners serve until syncLimit, and so do ours under a Java leader.
-void Rules::look_for_other_holder(Server& server, SessionId session) {
+void Rules::look_for_other_holder(Server& server, SessionId session, bool is_response) {
   if (!server.replica()->engine().backed_at()) return;
-  holders_.answers(server.id(), seats_.at(server.id()).served_epoch, session, world_.scheduler.now());
+  const Seat& seat = seats_.at(server.id());
+  const Instant now = world_.scheduler.now();
+  // The events that a server has caught up on are as old as the requests that waited for it.
+  const bool has_rejoined = seat.stay != 0 && now < seat.stay_began.plus_ms(world_.knobs.session_timeout_ms / 4);
+  if (is_response || has_rejoined) return holders_.responds(server.id(), seat.served_epoch, session, now);
+  holders_.sends(server.id(), seat.served_epoch, session, now);
 }
 
 void Rules::client_output(Server& server, ConnectionId connection, std::string_view bytes) {
   if (bytes.empty()) return;
   const auto found = handshaken_.find({server.id(), connection});
   if (found != handshaken_.end()) {
-    look_for_other_holder(server, found->second);
+    look_for_other_holder(server, found->second, has_response(bytes));
     return look_at_replies(server, found->second, bytes);
   }
   const auto response = jute::decoded<client::ConnectResponse>(bytes.substr(4));
@@ -488,7 +503,7 @@ void Rules::client_output(Server& server, ConnectionId connection, std::string_v
   const SessionId session{response->timeout_ms > 0 ? response->session_id : 0};
   handshaken_[{server.id(), connection}] = session;
   if (session == SessionId{}) return;
-  look_for_other_holder(server, session);
+  look_for_other_holder(server, session, true);
   // One that only its server knows is in no state, nor is one that has just become the ensemble's elsewhere.
   const bool may_be_unknown = world_.knobs.local_sessions && !sessions_.ended(session);
   require(may_be_unknown || server.replica()->state().has_session(session), "C9",

@@ -94,6 +94,7 @@ class Rules {
     std::string role;
     bool leading = false;  // and serving
     uint64_t stay = 0;     // in service, by number; 0: none
+    Instant stay_began;    // by the clock of the world
     uint32_t served_epoch = 0;
     // Of the configurations when they were looked at, and the stay when /zookeeper/config was.
     std::optional<uint64_t> revision;
@@ -112,7 +113,7 @@ class Rules {
   void note_failover(Server& server);
   void tell_role(Server& server);
   void check_staleness(Server& server);
-  void look_for_other_holder(Server& server, SessionId session);
+  void look_for_other_holder(Server& server, SessionId session, bool is_response);
   void look_at_replies(Server& server, SessionId session, std::string_view bytes);
 
   World& world_;

@@ -75,6 +75,7 @@ TEST_CASE("among two hundred seeds everything that matters comes about") {
                            "reconfig: the leader leaves",
                            "a client waits for an election",
                            "migrate session",
+                           "strand client",
                            "failover as in ZooKeeper",
                            "failover: a client stays",
                            "failover: a client is disconnected",

@@ -176,6 +176,11 @@ void RemarkLog::take(const replica::MaintenanceStep& step, Instant) {
                                 {"asked_by", logging::word(step.asked_by)}});
 }
 
+// The replica adds up the connections of a batch, and failovers are rare.
+void RemarkLog::take(const replica::FailoverClosed& closed, Instant) {
+  logging::warn("failover_closed", {{"connections", closed.connections}, {"reason", closed.reason}});
+}
+
 // Once an epoch.
 void RemarkLog::take(const replica::ReadsByTransactions& reads, Instant) {
   logging::warn("reads_by_transactions",

@@ -42,6 +42,7 @@ class RemarkLog {
   void take(const replica::UnreadableMembers& unreadable, Instant now);
   void take(const replica::MaintenanceStep& step, Instant now);
   void take(const replica::ReadsByTransactions& reads, Instant now);
+  void take(const replica::FailoverClosed& closed, Instant now);
 
   Repeated strangers_;
   Repeated large_answers_;

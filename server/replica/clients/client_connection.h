@@ -79,6 +79,11 @@ struct ClientConnection {
   // Rule "moved sessions"
   bool may_have_moved = false;  // the session's last transaction came from another server
   bool may_need_claim = false;  // it has resumed its session, and has not written or synced since
+  // Rule "responses renew sessions" (response_gate.h)
+  Instant touched_at;           // when this server last touched the session
+  Instant renewed_at;           // the touch on which the last response relied
+  uint64_t renewal_round = 0;   // output waits until the leader has confirmed this round
+  bool closes_session = false;  // the client has sent closeSession
   SharedIdentities identities;
   std::unique_ptr<sasl::Exchange> login;  // once it has begun
   // Requests

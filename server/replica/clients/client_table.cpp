@@ -1,6 +1,5 @@
 #include "server/replica/clients/client_table.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "protocol/base/check.h"
@@ -8,22 +7,6 @@
 namespace paddock::replica {
 
 using Stage = ClientConnection::Stage;
-
-namespace {
-
-// The time until is_too_long(), but at least the margin between three tenths and one third of the timeout.
-int32_t output_valid_ms(int64_t backed_ms, int32_t timeout_ms) {
-  if (timeout_ms <= 0) return 0;
-  return static_cast<int32_t>(std::max<int64_t>(int64_t{timeout_ms} * 3 / 10 - backed_ms, timeout_ms / 30 + 1));
-}
-
-// A client gives a silent server up after two thirds of its timeout. What is told within three tenths leaves
-// it without a session before another leader can end that, though clocks differ by some percent.
-bool is_too_long(int64_t backed_ms, int32_t timeout_ms) {
-  return timeout_ms > 0 && backed_ms * 10 > int64_t{timeout_ms} * 3;
-}
-
-}  // namespace
 
 void ClientTable::add(ConnectionId id, std::string_view address, WallTime now) {
   auto connection = std::make_unique<ClientConnection>();
@@ -134,31 +117,17 @@ void ClientTable::forget(ConnectionId id) {
   by_id_.erase(id);
 }
 
-std::vector<ClientOutput> ClientTable::take_outputs(int64_t backed_ms) {
-  std::vector<ClientOutput> outputs;
-  outputs.reserve(due_.size());
-  held_ = 0;
-  for (size_t i = 0; i < due_.size(); ++i) {
-    const ConnectionId id = due_[i];
-    ClientConnection* connection = find(id);
-    if (!connection) continue;
-    const bool close = connection->stage == Stage::closing;
-    if (is_too_long(backed_ms, connection->timeout_ms)) {
-      if (!close) {
-        due_[held_++] = id;
-        continue;
-      }
-      connection->output.clear();
-    }
-    connection->last_output_size = connection->output.size();
-    outputs.push_back({id, std::exchange(connection->output, {}), close,
-                       std::exchange(connection->event_bytes, 0),
-                       output_valid_ms(backed_ms, connection->timeout_ms)});
-    connection->due = false;
-    if (close) forget(id);
+ClientOutput ClientTable::take_output(ClientConnection& connection, std::optional<int32_t> valid_ms) {
+  if (!valid_ms) {
+    connection.output.clear();
+    connection.event_bytes = 0;
   }
-  due_.resize(held_);
-  return outputs;
+  connection.last_output_size = connection.output.size();
+  connection.due = false;
+  ClientOutput output{connection.id, std::exchange(connection.output, {}), connection.stage == Stage::closing,
+                      std::exchange(connection.event_bytes, 0), valid_ms.value_or(0)};
+  if (output.close) forget(output.connection);
+  return output;
 }
 
 }  // namespace paddock::replica

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
@@ -44,9 +45,26 @@ class ClientTable {
   void close_served();
   // The other side is gone: forgets the connection and its output.
   void drop(ConnectionId id);
-  // `backed_ms`: so long ago it was certain last that nobody else led. Sessions for which that is too long
-  // get nothing now: what they are owed waits, and goes with their connection if that is to be closed.
-  std::vector<ClientOutput> take_outputs(int64_t backed_ms);
+  // `may_send(connection)` returns ClientOutput::valid_ms, or nothing if the output must wait. Output that
+  // waits is dropped when its connection closes. `may_send` may close the connection that it is given.
+  template <class MaySend>
+  std::vector<ClientOutput> take_outputs(const MaySend& may_send) {
+    std::vector<ClientOutput> outputs;
+    outputs.reserve(due_.size());
+    held_ = 0;
+    for (const ConnectionId id : due_) {
+      ClientConnection* const connection = find(id);
+      if (connection == nullptr) continue;
+      const std::optional<int32_t> valid_ms = may_send(*connection);
+      if (valid_ms || connection->stage == ClientConnection::Stage::closing) {
+        outputs.push_back(take_output(*connection, valid_ms));
+      } else {
+        due_[held_++] = id;
+      }
+    }
+    due_.resize(held_);
+    return outputs;
+  }
   // Beyond what waits.
   bool anything_due() const { return due_.size() > held_; }
 
@@ -63,6 +81,7 @@ class ClientTable {
   void count(ClientConnection& connection, const WaitingRequest& request);
   void end(ClientConnection& connection);
   void forget(ConnectionId id);
+  ClientOutput take_output(ClientConnection& connection, std::optional<int32_t> valid_ms);
 
   ServerCounters& counters_;
   znode::Watches& watches_;
@@ -72,7 +91,7 @@ class ClientTable {
   IdCache<ConnectionId, ClientConnection> recent_by_id_;
   IdCache<SessionId, ClientConnection> recent_by_session_;
   std::vector<ConnectionId> due_;
-  size_t held_ = 0;  // the first of them: they wait for this server to be backed
+  size_t held_ = 0;  // the first of them: their output may not be sent yet
 };
 
 }  // namespace paddock::replica

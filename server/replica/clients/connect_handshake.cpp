@@ -72,6 +72,7 @@ bool ConnectHandshake::connect(ClientConnection& connection, std::string_view fr
   if (request->session_id == 0 && !may_begin_session(connection)) return false;
   connection.stage = Stage::joining;
   connection.told_read_only = request->read_only.has_value();
+  connection.touched_at = connection.renewed_at = now.monotonic;
   connection.timeout_ms = std::max(std::min(request->timeout_ms, max_timeout_ms()), min_timeout_ms());
   if (request->session_id == 0) {
     begin_session(connection, now);

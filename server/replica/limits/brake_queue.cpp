@@ -72,9 +72,9 @@ void BrakeQueue::backlog(ClientConnection& connection, bool heard, bool remains,
   connection.is_stale = connection.has_backlog = remains;
 }
 
-// Later than libraries ping by themselves, and early enough for the ping to arrive before the timeout.
+// A later response would have to renew the session (response_gate.h), even if its client is dead.
 bool BrakeQueue::is_asked_for_ping(const ClientConnection& connection, Instant now) {
-  return now >= connection.heard_at.plus_ms(int64_t{connection.timeout_ms} * 2 / 5);
+  return now >= connection.heard_at.plus_ms(int64_t{connection.timeout_ms} * 3 / 10);
 }
 
 // It overtakes what waits: clients take it for a sign of life, and for no answer to a request.

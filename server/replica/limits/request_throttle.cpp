@@ -73,7 +73,7 @@ void RequestThrottle::begin(ClientConnection& connection, const Held& held, Now 
   if (!requests_.request(connection, held.frame, now, held.arrived)) replica_.clients.close(connection);
 }
 
-void RequestThrottle::disconnected(const ClientConnection& connection, Now now) {
+void RequestThrottle::disconnected(ClientConnection& connection, Now now) {
   if (connection.stage != Stage::established) return;
   for (const Held& held : held_) {
     if (held.connection != connection.id || held.head.type != OpCode::close_session) continue;

@@ -35,7 +35,7 @@ class RequestThrottle {
   // Begins what may be begun by now. False: nothing.
   bool let_go(Now now);
   // The other side of the connection is gone.
-  void disconnected(const ClientConnection& connection, Now now);
+  void disconnected(ClientConnection& connection, Now now);
   size_t held() const { return held_.size(); }
 
  private:

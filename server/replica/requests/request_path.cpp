@@ -90,10 +90,10 @@ bool RequestPath::request(ClientConnection& connection, std::string_view frame, 
 
 void RequestPath::admit(ClientConnection& connection, const Asked& asked, std::string_view body, Now now) {
   ErrorCode session = check_session(connection, now);
-  // Of a session that has ended nothing is answered, as in ZooKeeper: its connection is about to be closed.
-  if (session == ErrorCode::session_expired) return;
+  if (session == ErrorCode::session_expired) return drop_request(connection);
   const bool local = session == ErrorCode::ephemeral_on_local_session;
   if (asked.type == OpCode::close_session) {
+    connection.closes_session = true;
     if (local) return end_local(connection, asked, now);
     session = ErrorCode::ok;
   }
@@ -104,12 +104,21 @@ void RequestPath::admit(ClientConnection& connection, const Asked& asked, std::s
   read(connection, asked, body, now);
 }
 
-ErrorCode RequestPath::check_session(const ClientConnection& connection, Now now) {
+// The requests of an ending session are not answered, as in ZooKeeper. A failover can lose an expiry, so the
+// connection must not wait for that transaction to close it. A client's own closeSession is never lost.
+void RequestPath::drop_request(ClientConnection& connection) {
+  if (!connection.closes_session) replica_.clients.close(connection);
+}
+
+ErrorCode RequestPath::check_session(ClientConnection& connection, Now now) {
   const bool local =
       replica_.local_sessions &&
       (connection.is_stale ? replica_.local_sessions->has(connection.session)
                            : replica_.local_sessions->touch(connection.session, connection.timeout_ms, now));
-  return local ? ErrorCode::ephemeral_on_local_session : replica_.service->admit(connection, now);
+  const ErrorCode session =
+      local ? ErrorCode::ephemeral_on_local_session : replica_.service->admit(connection, now);
+  if (session != ErrorCode::session_expired && !connection.is_stale) connection.touched_at = now.monotonic;
+  return session;
 }
 
 void RequestPath::read(ClientConnection& connection, const Asked& asked, std::string_view body, Now now) {
@@ -171,7 +180,8 @@ void RequestPath::write(ClientConnection& connection, const Asked& given, std::s
 }
 
 void RequestPath::turn_away(ClientConnection& connection, const Asked& asked, ErrorCode refusal, Now now) {
-  if (check_session(connection, now) != ErrorCode::session_expired) refuse(connection, asked, refusal, now);
+  if (check_session(connection, now) == ErrorCode::session_expired) return drop_request(connection);
+  refuse(connection, asked, refusal, now);
 }
 
 void RequestPath::refuse(ClientConnection& connection, const Asked& asked, ErrorCode refusal, Now now) {
@@ -184,7 +194,7 @@ void RequestPath::end_local(ClientConnection& connection, const Asked& asked, No
   reads_.serve_waiting(connection, now.monotonic);
 }
 
-void RequestPath::end_session(const ClientConnection& connection, Xid xid, Now now) {
+void RequestPath::end_session(ClientConnection& connection, Xid xid, Now now) {
   if (!replica_.service) return;  // it ends by itself
   if (replica_.is_local(connection.session)) return replica_.local_sessions->end(connection.session);
   // Sessions that a read-only server knows are not its own to end, or go with it.

@@ -28,11 +28,11 @@ class RequestPath {
   // when the frame did.
   bool request(ClientConnection& connection, std::string_view frame, Now now, Instant arrived);
   // A request has come, and is kept for later.
-  void heard(const ClientConnection& connection, Now now) { check_session(connection, now); }
+  void heard(ClientConnection& connection, Now now) { check_session(connection, now); }
   // It is answered with `refusal`, in its turn.
   void turn_away(ClientConnection& connection, const Asked& asked, ErrorCode refusal, Now now);
   // Its session was to end, and is not waited for any more.
-  void end_session(const ClientConnection& connection, Xid xid, Now now);
+  void end_session(ClientConnection& connection, Xid xid, Now now);
 
  private:
   // Through the session's order.
@@ -43,7 +43,8 @@ class RequestPath {
              Now now);
   void refuse(ClientConnection& connection, const Asked& asked, ErrorCode refusal, Now now);
   // Whether the session lives. ephemeral_on_local_session: it does, and no leader knows it.
-  ErrorCode check_session(const ClientConnection& connection, Now now);
+  ErrorCode check_session(ClientConnection& connection, Now now);
+  void drop_request(ClientConnection& connection);
   void end_local(ClientConnection& connection, const Asked& asked, Now now);
   // Makes a local session the ensemble's, in front of what it asks for next.
   void upgrade(const ClientConnection& connection, Now now);

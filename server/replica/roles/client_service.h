@@ -37,8 +37,10 @@ class ClientService {
 
   // --- Sessions
   // Every request of an established connection begins here: its session is alive. session_expired: it has
-  // ended, nothing is answered. session_moved: another server serves it.
+  // ended, or is ending. session_moved: another server serves it.
   virtual ErrorCode admit(const ClientConnection& connection, Now now) = 0;
+  // Restarts the session's timer without a request. False: the session has ended, or is ending.
+  virtual bool touch(const ClientConnection& /*connection*/, Now /*now*/) { return true; }
   enum class Resumed { yes, no, later };
   // A client comes back with its session and the right password. Does the session live? Later: the answer
   // comes as a FromLeader.

@@ -14,6 +14,8 @@ using client::OpCode;
 
 namespace {
 
+constexpr const char* kSessionMoved = "the session has ended or has moved to another server";
+
 bool is_held(const ClientConnection& connection) {
   return connection.stage == ClientConnection::Stage::joining ||
          connection.stage == ClientConnection::Stage::established;
@@ -50,7 +52,7 @@ void LeaderChange::begin(bool is_transfer, Now now) {
     if (!is_held(connection)) return;
     ++replica_.counters.failover.connections_held;
     // The next leader does not know which server owns the session, so it would accept this connection.
-    if (connection.may_have_moved) close(connection);
+    if (connection.may_have_moved) close(connection, kSessionMoved);
   });
   tick(now);
 }
@@ -69,7 +71,8 @@ ConnectionId LeaderChange::applied(const txn::TxnHeader& header) {
   }
   const SessionId session{header.session_id};
   if (const auto pending = moved_.find(session); pending != moved_.end()) pending->second = true;
-  if (ClientConnection* const connection = replica_.clients.serving(session)) close(*connection);
+  if (ClientConnection* const connection = replica_.clients.serving(session))
+    close(*connection, kSessionMoved);
   return {};
 }
 
@@ -86,29 +89,40 @@ void LeaderChange::close_overdue(Instant at) {
   next_deadline_ = began_->plus_ms(kElectionMs);
   replica_.clients.for_each([&](ClientConnection& connection) {
     if (!is_held(connection)) return;
-    const Instant deadline = deadline_of(connection);
-    if (at > deadline) return close(connection);
-    next_deadline_ = std::min(next_deadline_, deadline);
+    const Deadline deadline = deadline_of(connection);
+    if (at > deadline.at) return close(connection, deadline.reason);
+    next_deadline_ = std::min(next_deadline_, deadline.at);
   });
 }
 
 // The second limit applies to a server that was paused or cut off before its role ended. After a full timeout
 // without confirmation, another leader may have expired the session.
-Instant LeaderChange::deadline_of(const ClientConnection& connection) const {
+LeaderChange::Deadline LeaderChange::deadline_of(const ClientConnection& connection) const {
   const int64_t third_ms = connection.timeout_ms / 3;
-  const Instant deadline = began_->plus_ms(std::min(kElectionMs, third_ms));
-  return backed_at_ ? std::min(deadline, backed_at_->plus_ms(2 * third_ms)) : deadline;
+  const Instant end = began_->plus_ms(std::min(kElectionMs, third_ms));
+  if (backed_at_ && backed_at_->plus_ms(2 * third_ms) < end) {
+    return {backed_at_->plus_ms(2 * third_ms),
+            "no quorum has confirmed the old leader for two thirds of the session timeout"};
+  }
+  return {end, third_ms < kElectionMs ? "the election has taken a third of the session timeout" : kNoLeader};
 }
 
-void LeaderChange::close(ClientConnection& connection) {
+void LeaderChange::close(ClientConnection& connection, const char* reason) {
   ++replica_.counters.failover.connections_closed;
   replica_.clients.close(connection);
+  for (Remark& remark : replica_.remarks) {
+    auto* const closed = std::get_if<FailoverClosed>(&remark);
+    if (closed == nullptr || closed->reason != reason) continue;
+    ++closed->connections;
+    return;
+  }
+  replica_.remarks.emplace_back(FailoverClosed{reason, 1});
 }
 
-void LeaderChange::abort() {
+void LeaderChange::abort(const char* reason) {
   if (!std::exchange(began_, std::nullopt)) return;
-  replica_.clients.for_each([this](ClientConnection& connection) {
-    if (is_held(connection)) close(connection);
+  replica_.clients.for_each([&](ClientConnection& connection) {
+    if (is_held(connection)) close(connection, reason);
   });
   if (replica_.audit) replica_.audit->forget();
   writes_.clear();
@@ -117,7 +131,7 @@ void LeaderChange::abort() {
 
 // --- The next role
 
-void LeaderChange::finish(const zab::Serving& serving, Now now) {
+bool LeaderChange::finish(const zab::Serving& serving, Now now) {
   const bool leads = serving.role == zab::Role::leading;
   const Leadership next{leads ? replica_.options.engine.self : serving.leader, serving.epoch_start.epoch(),
                         serving.syncs_are_proof};
@@ -125,22 +139,27 @@ void LeaderChange::finish(const zab::Serving& serving, Now now) {
   const bool is_same_epoch = next.epoch <= last_.epoch;
   const bool loses_proofs = last_.syncs_are_proof && !next.syncs_are_proof;
   last_ = next;
-  if (!in_progress()) return;
+  if (!in_progress()) return log_is_final;
   // Apache ZooKeeper's leader, and any leader behind an observer master, still attributes the sessions to the
   // link that was lost. It would reject their next writes.
-  if (!log_is_final && is_same_epoch && !serving.syncs_are_proof) return abort();
+  if (!log_is_final && is_same_epoch && !serving.syncs_are_proof) {
+    abort("this server has rejoined a leader that does not transfer sessions to a new link");
+    return false;
+  }
   close_overdue(now.monotonic);
   if (loses_proofs) close_linearizable_readers();
   began_.reset();
   resubmit_writes(log_is_final, now);
-  resume_connections(!log_is_final, now);
+  resume_connections(now);
+  return log_is_final;
 }
 
 // The C++ client learns once per connection that a sync makes a read linearizable. If that stops being true,
 // it has to repeat a read, and would set the read's watch twice.
 void LeaderChange::close_linearizable_readers() {
   replica_.clients.for_each([this](ClientConnection& connection) {
-    if (is_held(connection) && connection.asks_for_proofs) close(connection);
+    if (is_held(connection) && connection.asks_for_proofs)
+      close(connection, "syncs no longer make reads linearizable under the new leader");
   });
 }
 
@@ -164,19 +183,25 @@ ClientConnection* LeaderChange::connection_of(const Submission& write) {
   return connection != nullptr && is_held(*connection) ? connection : nullptr;
 }
 
-bool LeaderChange::may_resubmit(const Unfinished& write, const ClientConnection& connection) const {
-  if (write.submission.session_check == ErrorCode::session_moved) return false;
+const char* LeaderChange::why_not_resubmitted(const Unfinished& write,
+                                              const ClientConnection& connection) const {
+  if (write.submission.session_check == ErrorCode::session_moved) return kSessionMoved;
   // The write came on an earlier connection, and the session may have used another server in between.
   const auto& waiting = connection.waiting;
-  if (!waiting.empty() && waiting.front().kind == WaitingRequest::Kind::unanswered) return false;
+  if (!waiting.empty() && waiting.front().kind == WaitingRequest::Kind::unanswered)
+    return "a write of an earlier connection of the session was in flight";
   // A leader accepts some malformed requests from its own clients that a learner must not forward.
-  return replica_.service->refusal(write.submission.type, write.body) == ErrorCode::ok;
+  const bool is_valid = replica_.service->refusal(write.submission.type, write.body) == ErrorCode::ok;
+  return is_valid ? nullptr : "a malformed write was in flight";
 }
 
 void LeaderChange::resubmit_writes(bool log_is_final, Now now) {
   for (const Unfinished& write : writes_) {
     ClientConnection* const connection = connection_of(write.submission);
-    if (connection != nullptr && !(log_is_final && may_resubmit(write, *connection))) close(*connection);
+    if (connection == nullptr) continue;
+    const char* const reason = log_is_final ? why_not_resubmitted(write, *connection)
+                                            : "the leader may be the same, and may still hold a write";
+    if (reason != nullptr) close(*connection, reason);
   }
   for (Unfinished& write : std::exchange(writes_, {})) {
     const Submission& submission = write.submission;
@@ -206,9 +231,7 @@ void LeaderChange::resubmit(Unfinished& write, ClientConnection* connection, Now
   replica_.service->submit(submission, now);
 }
 
-// `touches`: the leader may be the same, and has missed the activity of these sessions. A new leader restarts
-// every session's timeout.
-void LeaderChange::resume_connections(bool touches, Now now) {
+void LeaderChange::resume_connections(Now now) {
   std::vector<ConnectionId> held;
   replica_.clients.for_each([&](const ClientConnection& connection) {
     if (is_held(connection)) held.push_back(connection.id);
@@ -219,7 +242,6 @@ void LeaderChange::resume_connections(bool touches, Now now) {
       if (connection.waiting.empty()) handshake_.ask_for_session(connection, now);
       continue;
     }
-    if (touches && !replica_.is_local(connection.session)) replica_.service->admit(connection, now);
     if (connection.syncs > 0) resubmit_syncs(connection, now);
   }
 }

@@ -27,6 +27,8 @@ namespace paddock::replica {
 
 class LeaderChange {
  public:
+  static constexpr const char* kNoLeader = "this server has found no leader within 2 s";
+
   // Both must outlive this object.
   LeaderChange(ReplicaState& replica, ConnectHandshake& handshake)
       : replica_(replica), handshake_(handshake) {}
@@ -45,10 +47,11 @@ class LeaderChange {
   // The limit for all connections comes before the next tick.
   bool has_timed_out(Now now) const;
 
-  // Called for every Serving, also if no change is in progress. Requires: the new service is in use.
-  void finish(const zab::Serving& serving, Now now);
-  // Closes the waiting connections and forgets their writes.
-  void abort();
+  // Called for every Serving, also if no change is in progress. Returns true if the leader is known to have
+  // taken office since this server last served. Requires: the new service is in use.
+  bool finish(const zab::Serving& serving, Now now);
+  // Closes the waiting connections and forgets their writes. `reason` is for the log, and of static storage.
+  void abort(const char* reason);
 
  private:
   struct Leadership {
@@ -56,17 +59,22 @@ class LeaderChange {
     uint32_t epoch = 0;
     bool syncs_are_proof = false;
   };
+  struct Deadline {
+    Instant at;
+    const char* reason;
+  };
 
   bool is_log_final(const Leadership& next) const;
   void close_linearizable_readers();
   void close_overdue(Instant at);
-  Instant deadline_of(const ClientConnection& connection) const;
-  void close(ClientConnection& connection);
+  Deadline deadline_of(const ClientConnection& connection) const;
+  void close(ClientConnection& connection, const char* reason);
   ClientConnection* connection_of(const Submission& write);
-  bool may_resubmit(const Unfinished& write, const ClientConnection& connection) const;
+  // Null if the write may be resubmitted.
+  const char* why_not_resubmitted(const Unfinished& write, const ClientConnection& connection) const;
   void resubmit_writes(bool log_is_final, Now now);
   void resubmit(Unfinished& write, ClientConnection* connection, Now now);
-  void resume_connections(bool touches, Now now);
+  void resume_connections(Now now);
   void resubmit_syncs(ClientConnection& connection, Now now);
 
   ReplicaState& replica_;

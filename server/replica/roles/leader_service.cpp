@@ -15,8 +15,8 @@ LeaderService::LeaderService(ReplicaState& replica)
       sessions_(replica.options.tick_ms),
       ended_(int64_t{2} * replica.options.engine.sync_limit_ticks * replica.options.engine.tick_ms),
       writes_(replica.engine, sessions_, *replica.state, replica.remarks, replica.front_ends),
-      learners_(replica.engine, sessions_, writes_, ended_, replica.options),
-      expiry_(sessions_, writes_, replica.options.tick_ms),
+      learners_(replica.engine, sessions_, reports_, writes_, ended_, replica.options),
+      expiry_(sessions_, reports_, writes_, replica.options.tick_ms),
       reaper_(replica.options.container_check_interval_ms, replica.options.container_max_per_minute) {
   if (replica.options.keeps_clients()) writes_.keep_requests();
 }
@@ -34,6 +34,7 @@ void LeaderService::stop() {
   writes_.reset();
   learners_.reset();
   sessions_.clear();
+  reports_.clear();
   ended_.clear();
   expiry_.stop();
 }
@@ -42,6 +43,7 @@ void LeaderService::tick(Now now) {
   writes_.resume(now);
   expiry_.tick(now);
   ended_.tick(now.monotonic);
+  reports_.tick(now.monotonic);
   reap(now);
 }
 
@@ -76,8 +78,12 @@ ErrorCode LeaderService::admit(const ClientConnection& connection, Now now) {
   return sessions_.admit(connection.session, kOwnClients, connection.timeout_ms, now);
 }
 
+bool LeaderService::touch(const ClientConnection& connection, Now now) {
+  return sessions_.touch(connection.session, connection.timeout_ms, now);
+}
+
 ClientService::Resumed LeaderService::resume(const ClientConnection& connection, Now now) {
-  if (!sessions_.touch(connection.session, connection.timeout_ms, now)) return Resumed::no;
+  if (!touch(connection, now)) return Resumed::no;
   sessions_.set_owner(connection.session, kOwnClients);
   return Resumed::yes;
 }
@@ -87,6 +93,7 @@ ConnectionId LeaderService::applied(const txn::TxnHeader& header) {
     const SessionId session{header.session_id};
     if (session == kRestoring) writes_.restore_ended();
     sessions_.forget(session);
+    reports_.forget(session);
     if (replica_.options.local_sessions) ended_.add(session);
   }
   return writes_.applied(Zxid{header.zxid});

@@ -9,6 +9,7 @@
 #include "server/replica/roles/reaper.h"
 #include "server/replica/sessions/ended_sessions.h"
 #include "server/replica/sessions/expiry.h"
+#include "server/replica/sessions/session_reports.h"
 #include "server/replica/sessions/session_tracker.h"
 #include "server/zab/ready.h"
 
@@ -37,6 +38,7 @@ class LeaderService : public ClientService {
   void stop() override;
   void tick(Now now) override;
   ErrorCode admit(const ClientConnection& connection, Now now) override;
+  bool touch(const ClientConnection& connection, Now now) override;
   Resumed resume(const ClientConnection& connection, Now now) override;
   ErrorCode refusal(client::OpCode, std::string_view) const override { return ErrorCode::ok; }
   void submit(const Submission& submission, Now now) override { writes_.submit(submission, now); }
@@ -50,6 +52,7 @@ class LeaderService : public ClientService {
 
   ReplicaState& replica_;
   SessionTracker sessions_;
+  SessionReports reports_;
   EndedSessions ended_;
   WritePipeline writes_;
   LearnerRequests learners_;

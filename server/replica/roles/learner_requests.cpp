@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "protocol/client/records.h"
 #include "protocol/jute/codec.h"
 #include "protocol/quorum/records.h"
 #include "server/replica/sessions/session_ids.h"
@@ -79,6 +80,10 @@ void LearnerRequests::submit(const zab::FromLearner& packet, const quorum::Forwa
   submission.session_check = check(submission.session, submission.from);
   if (submission.session_check == ErrorCode::ok && moves && *moves != sessions_.moves(submission.session))
     submission.session_check = ErrorCode::session_moved;
+  if (submission.type == OpCode::create_session) {
+    if (const auto created = jute::decoded<client::CreateSessionRequest>(body))
+      note_report(packet, submission.session, created->timeout_ms, now);
+  }
   writes_.submit(submission, now);
 }
 
@@ -121,7 +126,10 @@ bool LearnerRequests::revalidate(const zab::FromLearner& packet, Now now) {
   if (!asked) return false;
   const SessionId session{asked->session_id};
   const bool valid = sessions_.touch(session, asked->timeout_ms, now);
-  if (valid) sessions_.set_owner(session, owner_of(packet.link));
+  if (valid) {
+    sessions_.set_owner(session, owner_of(packet.link));
+    note_report(packet, session, asked->timeout_ms, now);
+  }
   engine_.send_to_learner(packet.link, PacketType::revalidate, packet.zxid,
                           Bytes(jute::encoded(quorum::SessionValid{asked->session_id, valid})));
   return true;
@@ -133,9 +141,18 @@ bool LearnerRequests::touch(const zab::FromLearner& packet, Now now) {
                             now.monotonic};
   jute::Reader reader(packet.data.view());
   for (quorum::SessionTimeout touched; !reader.at_end() && jute::decode(reader, touched);) {
-    sessions_.touch(SessionId{touched.session_id}, touched.timeout_ms, now);
+    const SessionId session{touched.session_id};
+    if (sessions_.touch(session, touched.timeout_ms, now))
+      note_report(packet, session, touched.timeout_ms, now);
   }
+  if (packet.pinged_at) reports_.reported(packet.link, *packet.pinged_at, now.monotonic);
   return reader.ok();
+}
+
+// Other learners answer their clients until syncLimit, so waiting for their reports would not protect them.
+void LearnerRequests::note_report(const zab::FromLearner& packet, SessionId session, int32_t timeout_ms,
+                                  Now now) {
+  if (packet.pinged_at) reports_.touched(packet.link, session, timeout_ms, now.monotonic);
 }
 
 std::optional<int64_t> LearnerRequests::behind(ServerId observer, Instant now) const {

@@ -27,6 +27,7 @@
 #include "server/replica/replica.h"
 #include "server/replica/requests/write_pipeline.h"
 #include "server/replica/sessions/ended_sessions.h"
+#include "server/replica/sessions/session_reports.h"
 #include "server/replica/sessions/session_tracker.h"
 #include "server/zab/engine.h"
 #include "server/zab/ready.h"
@@ -36,9 +37,14 @@ namespace paddock::replica {
 class LearnerRequests {
  public:
   // All must outlive it.
-  LearnerRequests(zab::Engine& engine, SessionTracker& sessions, WritePipeline& writes,
-                  const EndedSessions& ended, const ReplicaOptions& options)
-      : engine_(engine), sessions_(sessions), writes_(writes), ended_(ended), options_(options) {}
+  LearnerRequests(zab::Engine& engine, SessionTracker& sessions, SessionReports& reports,
+                  WritePipeline& writes, const EndedSessions& ended, const ReplicaOptions& options)
+      : engine_(engine),
+        sessions_(sessions),
+        reports_(reports),
+        writes_(writes),
+        ended_(ended),
+        options_(options) {}
 
   void take(const zab::FromLearner& packet, Now now);
   // The point of a sync that came from there was reached. It may be gone.
@@ -64,11 +70,13 @@ class LearnerRequests {
   bool waits_for_sync(const zab::FromLearner& packet, const quorum::ForwardedHead& head);
   [[nodiscard]] bool revalidate(const zab::FromLearner& packet, Now now);
   [[nodiscard]] bool touch(const zab::FromLearner& packet, Now now);
+  void note_report(const zab::FromLearner& packet, SessionId session, int32_t timeout_ms, Now now);
   ErrorCode check(SessionId session, SessionOwner owner);
   SharedIdentities identities_of(const Bytes& authinfo);
 
   zab::Engine& engine_;
   SessionTracker& sessions_;
+  SessionReports& reports_;
   WritePipeline& writes_;
   const EndedSessions& ended_;
   const ReplicaOptions& options_;

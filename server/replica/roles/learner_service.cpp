@@ -30,6 +30,11 @@ ErrorCode LearnerService::admit(const ClientConnection& connection, Now) {
   return ErrorCode::ok;
 }
 
+bool LearnerService::touch(const ClientConnection& connection, Now) {
+  touches_.touch(connection.session, connection.timeout_ms);
+  return true;
+}
+
 ClientService::Resumed LearnerService::resume(const ClientConnection& connection, Now) {
   engine_.send_to_leader(PacketType::revalidate, kNoZxid,
                          revalidation_.ask(connection.session, {connection.id, {}}, connection.timeout_ms),

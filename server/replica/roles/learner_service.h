@@ -35,6 +35,7 @@ class LearnerService : public ClientService {
   void stop() override;
   void tick(Now) override {}
   ErrorCode admit(const ClientConnection& connection, Now now) override;
+  bool touch(const ClientConnection& connection, Now now) override;
   Resumed resume(const ClientConnection& connection, Now now) override;
   ErrorCode refusal(client::OpCode type, std::string_view body) const override;
   void submit(const Submission& submission, Now now) override;

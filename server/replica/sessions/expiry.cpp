@@ -29,6 +29,10 @@ std::vector<SessionId> Expiry::confirmed(Now now) {
   while (writes_.may_propose()) {
     const auto session = sessions_.expire_one(deadline);
     if (!session) break;
+    if (reports_.may_be_trusted(*session, now.monotonic)) {
+      sessions_.track(*session, 0, now);  // it is due again at the next tick
+      continue;
+    }
     Submission close;
     close.session = *session;
     close.type = OpCode::close_session;

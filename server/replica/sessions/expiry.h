@@ -8,6 +8,7 @@
 //    has confirmed its lead, and all their sessions of 4 s would end.
 // 3. A session is ended only when that is proposed at once. Counterexample without: the leader renews its
 //    epoch, a follower that was cut off tells of its clients meanwhile, and then they are ended all the same.
+// 4. A session is not ended while its client may rely on a response of a silent learner (session_reports.h).
 #pragma once
 
 #include <cstdint>
@@ -16,15 +17,16 @@
 
 #include "protocol/base/time.h"
 #include "server/replica/requests/write_pipeline.h"
+#include "server/replica/sessions/session_reports.h"
 #include "server/replica/sessions/session_tracker.h"
 
 namespace paddock::replica {
 
 class Expiry {
  public:
-  // Both must outlive it. To be ticked more often than every `tick_ms`.
-  Expiry(SessionTracker& sessions, WritePipeline& writes, int32_t tick_ms)
-      : sessions_(sessions), writes_(writes), tick_ms_(tick_ms) {}
+  // All must outlive it. To be ticked more often than every `tick_ms`.
+  Expiry(SessionTracker& sessions, const SessionReports& reports, WritePipeline& writes, int32_t tick_ms)
+      : sessions_(sessions), reports_(reports), writes_(writes), tick_ms_(tick_ms) {}
 
   // Serving begins.
   void start(Instant now);
@@ -35,6 +37,7 @@ class Expiry {
 
  private:
   SessionTracker& sessions_;
+  const SessionReports& reports_;
   WritePipeline& writes_;
   int32_t tick_ms_;
   Instant last_tick_;

@@ -19,7 +19,8 @@ FromLearner passed_on(const LearnerHandle& link, const quorum::QuorumPacket& pac
                      Zxid{packet.zxid},
                      own_bytes(packet.data),
                      Bytes(jute::encoded(packet.authinfo)),
-                     link.ours};
+                     link.ours,
+                     link.heeds_backing ? std::optional(link.followed_at) : std::nullopt};
 }
 
 LearnerHandle& Learners::add(LinkId id) {

@@ -45,6 +45,7 @@ void Member::step() {
     }
     ensemble_.take(*this, ready.peers);
     hear(ready.clients);
+    remarks_.insert(remarks_.end(), ready.remarks.begin(), ready.remarks.end());
     if (ready.restored) restored_ = std::move(ready.restored);
     wrote = !ready.peers.disk.empty();
     if (wrote) replica_->persisted(seq_of(ready.peers.disk.back()), now());

@@ -47,6 +47,8 @@ class Member : public ClientHost {
   const Disk& disk() const { return disk_; }
   // What became of Replica::restore(), once.
   std::optional<Restored> restored() { return std::exchange(restored_, std::nullopt); }
+  // All remarks since the last call.
+  std::vector<Remark> remarks() { return std::exchange(remarks_, {}); }
   // Of what is replicated; the time in /zookeeper/config is each server's own.
   znode::StateChecksum checksum();
 
@@ -65,6 +67,7 @@ class Member : public ClientHost {
   };
   std::map<uint64_t, Image> images_;  // of SnapshotRead
   std::optional<Restored> restored_;
+  std::vector<Remark> remarks_;
 };
 
 class Ensemble {

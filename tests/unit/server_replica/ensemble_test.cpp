@@ -178,8 +178,8 @@ TEST_CASE("containers are reaped once, by the leader") {
   client.remove("/c/x");
   ensemble.run();
   const Zxid before = ensemble.leader().replica().state().last_applied();
-  for (int i = 0; i < 4; ++i) {
-    ensemble.pass(20'000);
+  for (int i = 0; i < 8; ++i) {
+    ensemble.pass(10'000);
     client.ping();
   }
   client.exists("/c");

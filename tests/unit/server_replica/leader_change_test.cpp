@@ -117,6 +117,22 @@ TEST_CASE("a deposed leader disconnects clients whose sessions another leader ma
   CHECK(long_session.heard() == Heard{});
 }
 
+TEST_CASE("a failover reports how many connections it closes, and why") {
+  Ensemble ensemble;
+  Member& member = ensemble.follower();
+  for (const int32_t timeout_ms : {3'000, 3'000, 20'000}) member.client(timeout_ms);
+  ensemble.stop(ensemble.other_follower());
+  ensemble.stop(ensemble.leader());
+  ensemble.pass(2'500);
+  std::vector<std::string> reports;
+  for (const Remark& remark : member.remarks()) {
+    if (const auto* closed = std::get_if<FailoverClosed>(&remark))
+      reports.push_back(fmt::format("{}: {}", closed->connections, closed->reason));
+  }
+  CHECK(reports == std::vector<std::string>{"2: the election has taken a third of the session timeout",
+                                            "1: this server has found no leader within 2 s"});
+}
+
 TEST_CASE("a connect request in flight is answered after the leader fails") {
   Ensemble ensemble;
   Member& member = ensemble.follower();

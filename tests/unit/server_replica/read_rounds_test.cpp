@@ -59,7 +59,8 @@ struct Rounds {
   }
   size_t answered() {
     size_t bytes = 0;
-    for (const ClientOutput& output : replica.clients.take_outputs(0)) bytes += output.bytes.size();
+    const auto at_once = [](const ClientConnection&) { return std::optional(0); };
+    for (const ClientOutput& output : replica.clients.take_outputs(at_once)) bytes += output.bytes.size();
     static const size_t reply = 4 + 16 + jute::encoded_size(client::Stat{});
     CHECK(bytes % reply == 0);
     return bytes / reply;

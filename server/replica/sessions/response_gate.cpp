@@ -1,0 +1,118 @@
+#include "server/replica/sessions/response_gate.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "protocol/client/records.h"
+#include "protocol/jute/codec.h"
+
+namespace paddock::replica {
+namespace {
+
+int64_t ms_since(Instant then, Now now) {
+  return (now.monotonic.ns - then.ns) / 1'000'000;
+}
+
+bool is_too_old(int64_t age_ms, int32_t timeout_ms) {
+  return age_ms * 10 > int64_t{timeout_ms} * 3;
+}
+
+// The time until is_too_old(), but at least the margin between three tenths and one third of the timeout.
+int32_t output_valid_ms(int64_t age_ms, int32_t timeout_ms) {
+  return static_cast<int32_t>(std::max<int64_t>(int64_t{timeout_ms} * 3 / 10 - age_ms, timeout_ms / 30 + 1));
+}
+
+}  // namespace
+
+void ResponseGate::service_began(bool is_learner, bool is_new_leader, Now now) {
+  is_learner_ = is_learner;
+  timers_started_after_ = is_new_leader ? leader_seen_at_ : std::nullopt;
+  leader_seen_at_.reset();
+  confirmed_round_ = started_round_;  // the syncs of the last role are lost
+  replica_.clients.for_each([&](ClientConnection& connection) {
+    connection.touched_at = connection.renewed_at = now.monotonic;
+    connection.renewal_round = 0;
+    // A leader has just started all timers, and it confirms a joining session in its response.
+    const bool is_joining = connection.stage < ClientConnection::Stage::established;
+    if (!is_learner || is_joining || is_exempt(connection)) return;
+    if (connection.stage == ClientConnection::Stage::established) replica_.service->touch(connection, now);
+    await_confirmation(connection);
+  });
+}
+
+void ResponseGate::service_ended() {
+  if (const auto backed_at = replica_.engine.backed_at()) leader_seen_at_ = backed_at;
+}
+
+void ResponseGate::touches_reported(Now now) {
+  leader_seen_at_ = now.monotonic;
+  if (wanted_round_ <= started_round_) return;
+  ++started_round_;
+  static const std::string kRoot = jute::encoded(client::PathRecord{"/"});
+  Submission sync;
+  sync.connection = kSessionRenewal;
+  sync.type = client::OpCode::sync;
+  sync.body = kRoot;
+  replica_.service->submit(sync, now);
+}
+
+std::vector<ClientOutput> ResponseGate::take_outputs(Now now) {
+  const int64_t backing_ms = backing_age_ms(now);
+  return replica_.clients.take_outputs([&](ClientConnection& connection) -> std::optional<int32_t> {
+    const int32_t timeout_ms = connection.timeout_ms;
+    if (timeout_ms <= 0) return 0;
+    if (is_too_old(backing_ms, timeout_ms)) return std::nullopt;
+    const std::optional<int64_t> timer_ms = timer_age_ms(connection, now);
+    if (!timer_ms) return std::nullopt;
+    return output_valid_ms(std::max(backing_ms, *timer_ms), timeout_ms);
+  });
+}
+
+// Confirmations arrive once per beat, so a session whose timeout is only a few beats gets a weaker guarantee.
+int64_t ResponseGate::backing_age_ms(Now now) const {
+  const auto backed_at = replica_.engine.backed_at();
+  if (!backed_at || (replica_.service != nullptr && replica_.service->is_read_only())) return 0;
+  const int64_t age_ms = ms_since(*backed_at, now);
+  return age_ms <= 3 * replica_.options.engine.usual_beat_ms() ? 0 : age_ms;
+}
+
+// No leader expires these sessions, or the client has given its session up.
+bool ResponseGate::is_exempt(const ClientConnection& connection) const {
+  return connection.closes_session || replica_.is_local(connection.session) ||
+         (replica_.service != nullptr && replica_.service->is_read_only());
+}
+
+// A notification does not touch the session, because watches would keep a dead client's session alive.
+std::optional<int64_t> ResponseGate::timer_age_ms(ClientConnection& connection, Now now) {
+  if (is_exempt(connection)) {
+    connection.renewed_at = now.monotonic;
+    return 0;
+  }
+  const bool has_response = connection.output.size() > connection.event_bytes;
+  if (has_response && !renew(connection, now)) return std::nullopt;
+  if (connection.renewal_round <= confirmed_round_)
+    return has_response && replica_.service != nullptr ? ms_since(connection.touched_at, now) : 0;
+  if (!timers_started_after_) return std::nullopt;
+  const int64_t age_ms = ms_since(*timers_started_after_, now);
+  return is_too_old(age_ms, connection.timeout_ms) ? std::nullopt : std::optional(age_ms);
+}
+
+bool ResponseGate::renew(ClientConnection& connection, Now now) {
+  const int32_t timeout_ms = connection.timeout_ms;
+  const bool has_gap = is_learner_ && ms_since(connection.renewed_at, now) * 3 > int64_t{timeout_ms} * 2;
+  // Between roles, the last leader waits for this learner's report, and the next one restarts the timer.
+  if (replica_.service == nullptr) return !has_gap;
+  if (has_gap || is_too_old(ms_since(connection.touched_at, now), timeout_ms)) {
+    if (!replica_.service->touch(connection, now)) {
+      replica_.clients.close(connection);
+      return false;
+    }
+    connection.touched_at = now.monotonic;
+  }
+  if (has_gap) await_confirmation(connection);
+  connection.renewed_at = connection.touched_at;
+  return true;
+}
+
+}  // namespace paddock::replica

@@ -1,0 +1,127 @@
+// No response makes a client trust its session for longer than the leader keeps it.
+#include <catch2/catch.hpp>
+
+#include "ensemble.h"
+
+namespace paddock::replica {
+using namespace testing;
+
+namespace {
+
+bool is_alive(Ensemble& ensemble, const Client& client) {
+  return ensemble.leader().replica().state().has_session(client.session());
+}
+
+Heard wait_for_output(Ensemble& ensemble, Client& client) {
+  Heard heard = client.heard();
+  for (int step = 0; step < 20 && heard.empty(); ++step) {
+    ensemble.pass(50);
+    heard = client.heard();
+  }
+  return heard;
+}
+
+}  // namespace
+
+TEST_CASE("a server that rejoins late renews a session before it sends anything to its client") {
+  Ensemble ensemble;
+  Member& late = ensemble.leader();
+  Client holder = late.client(18'000);
+  holder.exists("/a", true);
+  holder.heard();
+  ensemble.pause(late);
+  ensemble.pass(11'000);
+  const bool is_notified = GENERATE(false, true);
+  if (is_notified) ensemble.leader().client().create("/a");
+  ensemble.run();
+  ensemble.resume(late);
+  while (!late.replica().serving()) ensemble.pass(50);
+  if (!is_notified) holder.ping();
+  REQUIRE(wait_for_output(ensemble, holder) == Heard{is_notified ? "created /a" : "-2 ok"});
+  ensemble.pause(late);
+  ensemble.pass(12'000);
+  CHECK(is_alive(ensemble, holder));
+  ensemble.pass(8'000);
+  CHECK_FALSE(is_alive(ensemble, holder));
+}
+
+TEST_CASE("the leader keeps a session that a silent learner may have answered without a report") {
+  Ensemble ensemble(3, 1);
+  Member& learner = GENERATE(false, true) ? ensemble.server(4) : ensemble.follower();
+  Client holder = learner.client(9'000);
+  ensemble.pass(5'500);
+  holder.ping();
+  REQUIRE(holder.heard() == Heard{"-2 ok"});
+  ensemble.pause(learner);
+  ensemble.pass(6'000);
+  CHECK(is_alive(ensemble, holder));
+  ensemble.pass(4'500);
+  CHECK_FALSE(is_alive(ensemble, holder));
+}
+
+TEST_CASE("a silent learner delays no expiry of other servers' sessions, or of those it has given up") {
+  Ensemble ensemble;
+  Member& learner = ensemble.follower();
+  const Client own = learner.client(9'000);
+  const Client other = ensemble.other_follower().client(12'000);
+  ensemble.pass(7'000);
+  ensemble.pause(learner);
+  ensemble.pass(3'200);
+  CHECK_FALSE(is_alive(ensemble, own));
+  ensemble.pass(3'000);
+  CHECK_FALSE(is_alive(ensemble, other));
+}
+
+TEST_CASE("a follower answers a client that was silent for long only after the leader has heard of it") {
+  Ensemble ensemble;
+  Client holder = ensemble.follower().client(9'000);
+  ensemble.pass(8'000);
+  holder.exists("/");
+  CHECK(holder.heard() == Heard{});
+  CHECK(wait_for_output(ensemble, holder) == Heard{"1 ok"});
+  holder.exists("/");
+  CHECK(holder.heard() == Heard{"2 ok"});
+}
+
+TEST_CASE("a client that was silent for long gets the response to its closeSession") {
+  Ensemble ensemble;
+  Client client = ensemble.follower().client(9'000);
+  ensemble.pass(8'000);
+  client.create("/a");
+  client.close_session();
+  ensemble.run();
+  CHECK(client.heard() == Heard{"1 ok", "2 ok", "closed"});
+}
+
+TEST_CASE("a response that is late renews its session") {
+  Ensemble ensemble;
+  Member& one = ensemble.follower();
+  Member& other = ensemble.other_follower();
+  Client holder = ensemble.leader().client(4'000);
+  ensemble.pause(one);
+  ensemble.pause(other);
+  holder.create("/lock", 1);
+  ensemble.pass(2'500);
+  ensemble.resume(one);
+  REQUIRE(wait_for_output(ensemble, holder) == Heard{"1 ok"});
+  ensemble.pass(2'650);
+  CHECK(is_alive(ensemble, holder));
+}
+
+TEST_CASE("a request of an ending session closes its connection, because the end can still be lost") {
+  Ensemble ensemble;
+  Member& leader = ensemble.leader();
+  Member& one = ensemble.follower();
+  Member& other = ensemble.other_follower();
+  Client client = leader.client();
+  Client moved = one.come(again(client));
+  moved.close_session();
+  ensemble.pause(one);
+  ensemble.pause(other);
+  ensemble.run();
+  REQUIRE(is_alive(ensemble, client));
+  client.exists("/");
+  CHECK(client.heard() == Heard{"closed"});
+}
+
+}  // namespace paddock::replica
