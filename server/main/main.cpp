@@ -3,7 +3,6 @@
 #include <fmt/ranges.h>
 
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/post.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <chrono>
 #include <cstdio>
@@ -12,6 +11,7 @@
 #include <filesystem>
 #include <functional>
 #include <random>
+#include <variant>
 
 #include "server/admin/service/audit_log.h"
 #include "server/config/config.h"
@@ -29,6 +29,7 @@
 #include "server/main/startup/recorded_id.h"
 #include "server/main/startup/start_checks.h"
 #include "server/net/polling_loop.h"
+#include "server/net/threads/mailbox.h"
 #include "server/system/clock.h"
 #include "server/system/process.h"
 #include "server/system/version.h"
@@ -208,6 +209,19 @@ void warn_of_changed_id(const Settings& settings) {
   logging::warn("odd_setting", {{"remark", remark}});
 }
 
+// What the store and the change history report. Their threads and the loop itself (an inline log write)
+// produce these, so they share one Mailbox: asio::post would not keep their order.
+using Completion = std::variant<DiskSeq, store::HistoryFetched, store::SnapshotPiece, history::Response>;
+
+struct CompletionDispatch {
+  void operator()(DiskSeq seq) const { host.persisted(seq); }
+  void operator()(const store::HistoryFetched& history) const { host.history_fetched(history); }
+  void operator()(const store::SnapshotPiece& piece) const { host.snapshot_piece(piece); }
+  void operator()(const history::Response& answer) const { host.past_answered(answer); }
+
+  Host& host;
+};
+
 int serve(const Settings& configured, AuditLog* audit, const Origin& origin) {
   log_start(configured);
   boost::asio::io_context io(1);
@@ -216,19 +230,18 @@ int serve(const Settings& configured, AuditLog* audit, const Origin& origin) {
   if (configured.quorum) warn_of_changed_id(configured);
   const Settings settings = fit_to_disk(configured);
   Host* host = nullptr;  // there is one before the first completion is worked off
+  const auto completions =
+      std::make_shared<net::Mailbox<Completion>>(io, io, [&host](std::vector<Completion>& all) {
+        for (const Completion& completion : all) std::visit(CompletionDispatch{*host}, completion);
+      });
+  const auto complete = [completions](Completion completion) { completions->send(std::move(completion)); };
 
   auto state = std::make_unique<znode::State>(settings.znode);
   store::Recovered recovered;
   store::StoreEvents events;
-  events.persisted = [&io, &host](DiskSeq seq) {
-    boost::asio::post(io, [&host, seq] { host->persisted(seq); });
-  };
-  events.history_fetched = [&io, &host](store::HistoryFetched history) {
-    boost::asio::post(io, [&host, history = std::move(history)] { host->history_fetched(history); });
-  };
-  events.snapshot_piece = [&io, &host](store::SnapshotPiece piece) {
-    boost::asio::post(io, [&host, piece = std::move(piece)] { host->snapshot_piece(piece); });
-  };
+  events.persisted = complete;
+  events.history_fetched = complete;
+  events.snapshot_piece = complete;
   events.failed = [audit](const Fault& fault) { disk_failed(fault, audit); };
   const Instant began = now().monotonic;
   expect_memory(stored_tree_bytes(settings.store.data_dir));
@@ -259,9 +272,7 @@ int serve(const Settings& configured, AuditLog* audit, const Origin& origin) {
   replica::Replica replica(options, std::move(state), recovered, Random(seed()), now());
   recovered = {};
   history::HistoryStoreEvents history_events;
-  history_events.answered = [&io, &host](history::Response answer) {
-    boost::asio::post(io, [&host, answer = std::move(answer)] { host->past_answered(answer); });
-  };
+  history_events.answered = complete;
   history_events.hold_checkpoint = [&store](Zxid zxid) { (*store)->hold_checkpoint(zxid); };
   const std::unique_ptr<history::HistoryStore> history =
       keep_history(std::move(files), settings.znode, std::move(history_events));

@@ -3,6 +3,9 @@
 //
 // The two contexts may be the same. The reader's handler is never called from within push() or flush().
 //
+// Use it wherever order matters and several threads produce. asio::post keeps only the order of one thread's
+// handlers: what a context's own thread posts waits in a private queue, where other threads overtake it.
+//
 // The queue has no limit and never blocks: its users must bound what they send, for example by credit.
 //
 // Owner: both sides, through shared_ptr. Each context must outlive the calls that post to it. Messages that

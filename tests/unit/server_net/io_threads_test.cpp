@@ -67,6 +67,20 @@ TEST_CASE("Mailbox: nothing is lost or reordered between threads") {
   CHECK(received == sent);
 }
 
+TEST_CASE("Mailbox: another thread cannot overtake a message that the reader has sent to itself") {
+  boost::asio::io_context loop(1);
+  std::vector<int> received;
+  const auto mailbox = std::make_shared<Mailbox<int>>(
+      loop, loop, [&](std::vector<int>& all) { received.insert(received.end(), all.begin(), all.end()); });
+  boost::asio::post(loop, [&] {
+    mailbox->send(1);
+    std::thread([&] { mailbox->send(2); }).join();
+    mailbox->send(3);
+  });
+  loop.run();
+  CHECK(received == std::vector<int>{1, 2, 3});
+}
+
 TEST_CASE("IoThreads: without threads the loop serves, and stop() runs what was posted before it") {
   boost::asio::io_context loop;
   CHECK(&IoThreads(loop).next() == &loop);
