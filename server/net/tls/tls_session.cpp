@@ -33,6 +33,12 @@ void forget_errors() {
   errno = 0;
 }
 
+// SSL_has_pending() does not count a record header that has been parsed. In that state ("read body") OpenSSL
+// asks the socket for that body alone.
+bool is_between_records(const SSL* ssl) {
+  return SSL_has_pending(ssl) == 0 && std::strcmp(SSL_rstate_string(ssl), "RH") == 0;
+}
+
 int select_protocol(SSL* ssl, const unsigned char** chosen, unsigned char* length,
                     const unsigned char* offered, unsigned offered_length, void*) {
   const auto* const own = static_cast<const std::string*>(SSL_get_app_data(ssl));
@@ -90,11 +96,11 @@ size_t TlsSession::read_some(char* to, size_t space, boost::system::error_code& 
   size_t count = 0;
   error = {};
   read_awaits_ = Awaits::nothing;
-  // With empty buffers OpenSSL asks the socket for a whole record of the largest size. If it gets much less,
+  // Between records OpenSSL asks the socket for a whole record of the largest size. If it gets much less,
   // the socket is empty, and the system call that would confirm it is saved.
   constexpr uint64_t kShortRead = 4096;
   BIO* const socket = SSL_get_rbio(ssl_.get());
-  const bool began_empty = is_secured() && SSL_has_pending(ssl_.get()) == 0;
+  const bool began_empty = is_secured() && is_between_records(ssl_.get());
   const uint64_t read_before = BIO_number_read(socket);
   while (count < space) {
     if (count > 0 && began_empty && BIO_number_read(socket) - read_before < kShortRead &&
