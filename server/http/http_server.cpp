@@ -9,6 +9,7 @@
 
 #include "server/http/http_session.h"
 #include "server/net/listener.h"
+#include "server/net/remark_pace.h"
 
 namespace paddock::http {
 namespace {
@@ -34,6 +35,8 @@ struct HttpServer::Impl {
   std::function<void(std::string_view)> remark;
   HttpTraffic traffic;  // before `io`, whose end is that of the sessions
   boost::asio::io_context io{1};
+  net::IoThreads threads{io};  // only handshake threads, and only with TLS
+  net::RemarkPace remark_pace;
   boost::asio::steady_timer pause{io};
   std::vector<Port> ports;
   size_t max_connections = kMostConnections;
@@ -47,6 +50,10 @@ void HttpServer::Impl::stop() {
   }
   io.stop();
   if (thread.joinable()) thread.join();
+  threads.stop();
+  for (const Port& port : ports) {
+    if (port.service->tls) port.service->tls->close();
+  }
 }
 
 Status HttpServer::Impl::open(Port& port) {
@@ -98,8 +105,13 @@ void HttpServer::listen(const HttpPort& port, Handler handler, OnOpened on_opene
   if (port.tls) {
     tls = std::make_shared<net::TlsContexts>(impl_->io, *port.tls, impl_->remark);
     if (auto opened = tls->open(); !opened) return on_opened(opened.fault());
+    impl_->threads.start_handshake_threads();
   }
-  const auto service = std::make_shared<HttpService>(HttpService{port, std::move(handler), std::move(tls)});
+  const auto handshake_failed = [impl = impl_.get()](std::string_view text) {
+    if (impl->remark_pace.allows()) impl->remark(text);
+  };
+  const auto service = std::make_shared<HttpService>(
+      HttpService{port, std::move(handler), std::move(tls), impl_->threads, handshake_failed});
   Impl::Port& added = impl_->ports.emplace_back(
       Impl::Port{service, std::move(on_opened), std::make_unique<net::Listener>(impl_->io)});
   const Status opened = impl_->open(added);

@@ -63,8 +63,8 @@ class HttpServer {
   static constexpr size_t kMostPendingBytes = 64 << 20;
   static constexpr size_t kShortBytes = 64 << 10;
 
-  // `remark`: what is to be logged, seldom: renewed certificates that cannot be loaded. From the server's
-  // thread.
+  // `remark`: what is to be logged, seldom: failed handshakes, and renewed certificates that cannot be
+  // loaded. From the server's thread.
   explicit HttpServer(std::function<void(std::string_view)> remark = [](std::string_view) {});
   // Ends the thread; replies that come later are ignored.
   ~HttpServer();

@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
-#include <boost/beast/core/detect_ssl.hpp>
 #include <boost/beast/http/read.hpp>
 #include <boost/beast/http/write.hpp>
 #include <cerrno>
@@ -100,22 +99,34 @@ void HttpSession::have_patience() {
 
 void HttpSession::start() {
   if (!service_->tls) return read();
-  if (!service_->port.plain) return secure();
+  // A connection that says nothing stays here, where close() frees its descriptor at once.
   have_patience();
-  beast::async_detect_ssl(stream_, buffer_, [self = shared_from_this()](const Error& error, bool is_tls) {
-    if (error) return;
-    is_tls ? self->secure() : self->read();
+  stream_.await_input([self = shared_from_this()](const Error& error, size_t) {
+    if (!error && self->is_idle()) self->secure();
   });
 }
 
 void HttpSession::secure() {
-  SSL* const tls = SSL_new(service_->tls->current().get());
-  if (tls == nullptr) return close();
-  have_patience();
-  stream_.secure(tls, buffer_.data(), [self = shared_from_this()](const Error& error, size_t used) {
-    self->buffer_.consume(used);
-    if (!error) self->read();
-  });
+  net::HandshakeOptions options;
+  options.timeout = std::chrono::milliseconds(service_->port.idle_ms);
+  options.accepts_plain = service_->port.plain;
+  handshake_ = net::accept_tls(service_->threads, service_->tls, std::move(stream_.socket()),
+                               std::move(options), service_->threads.loop(),
+                               [self = shared_from_this()](Result<net::AcceptedStream> accepted) {
+                                 self->secured(std::move(accepted));
+                               });
+}
+
+void HttpSession::secured(Result<net::AcceptedStream> accepted) {
+  if (phase_ == Phase::leaving) return;
+  if (accepted) {
+    stream_.adopt(std::move(accepted->stream));
+    return read();
+  }
+  // A TCP health check connects and closes.
+  if (accepted.fault().message == "closed") return;
+  service_->handshake_failed(
+      fmt::format("a handshake with {} failed: {}", address_, accepted.fault().message));
 }
 
 void HttpSession::read() {
@@ -417,7 +428,9 @@ void HttpSession::read_on() {
 }
 
 void HttpSession::close() {
+  const auto self = shared_from_this();  // a handshake may be the only owner
   phase_ = Phase::leaving;
+  handshake_.cancel();
   stream_.close();
 }
 

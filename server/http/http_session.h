@@ -21,7 +21,7 @@
 
 #include "server/http/http_server.h"
 #include "server/http/http_stream.h"
-#include "server/net/tls/tls_context.h"
+#include "server/net/tls/tls_accept.h"
 
 namespace paddock::http {
 
@@ -57,6 +57,8 @@ struct HttpService {
   HttpPort port;
   Handler handler;
   std::shared_ptr<net::TlsContexts> tls;  // null: nobody speaks it
+  net::IoThreads& threads;                // for TLS handshakes
+  std::function<void(std::string_view)> handshake_failed;
 };
 
 // What all sessions share. Replies come from other threads, and some when nobody waits for them any more.
@@ -88,6 +90,7 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
 
   void have_patience();
   void secure();
+  void secured(Result<net::AcceptedStream> accepted);
   void read();
   void take_header(const Error& error);
   void take(const Error& error);
@@ -116,6 +119,7 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
   void read_on();
 
   HttpStream stream_;
+  net::HandshakeHandle handshake_;
   const std::shared_ptr<const HttpService> service_;
   HttpTraffic& traffic_;
   const std::list<HttpSession*>::iterator place_;

@@ -1,21 +1,18 @@
-// HttpStream: the bytes of one HTTP connection, plain or in TLS, and the deadline for them.
+// HttpStream: asynchronous reads and writes, with a deadline, on the net::Stream of one HTTP connection.
 //
-// All operations end in one type of handler. Asio compiles an operation anew for each type, and the
-// operations of TLS are large.
-//
-// Owner: an HttpSession, which the handlers keep alive. The server's thread.
-// Failure: an operation that passes the deadline closes the connection and ends with an error.
+// Owner: an HttpSession, which the handlers keep alive. Threads: the server's thread. A handler is never
+// called from within. One read and one write may be pending at a time. Failure: an operation that passes the
+// deadline closes the connection and ends with an error.
 #pragma once
 
 #include <array>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/ssl/stream.hpp>
 #include <boost/beast/core/buffers_prefix.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
 #include <chrono>
 #include <functional>
 #include <memory>
-#include <optional>
+
+#include "server/net/stream.h"
 
 namespace paddock::http {
 
@@ -25,26 +22,27 @@ class HttpStream {
   using Done = std::function<void(const Error&, size_t bytes)>;
   using executor_type = boost::asio::any_io_executor;
 
-  explicit HttpStream(boost::asio::ip::tcp::socket socket) : plain_(std::move(socket)) {}
+  explicit HttpStream(boost::asio::ip::tcp::socket socket);
 
-  executor_type get_executor() { return lowest().get_executor(); }
-  boost::asio::ip::tcp::socket& socket() { return lowest().socket(); }
-  bool is_secured() const { return secured_.has_value(); }
+  executor_type get_executor() { return stream_->get_executor(); }
+  boost::asio::ip::tcp::socket& socket() { return stream_->socket(); }
+  bool is_secured() const { return stream_->tls() != nullptr; }
+  // Continues with the result of net::accept_tls(), to which socket() was moved.
+  void adopt(net::Stream stream) { *stream_ = std::move(stream); }
 
   // The deadline holds for the operations that begin after this call.
-  void expires_after(std::chrono::milliseconds patience) { lowest().expires_after(patience); }
-  void expires_never() { lowest().expires_never(); }
+  void expires_after(std::chrono::milliseconds timeout) { deadline_ = Clock::now() + timeout; }
+  void expires_never() { deadline_ = Clock::time_point::max(); }
 
-  // Takes over `tls` and shakes hands as the server. `heard`: bytes that were read already; `done` learns
-  // how many of them the handshake has used.
-  void secure(SSL* tls, boost::asio::const_buffer heard, Done done);
+  // Waits for the client's first bytes, or for its close, and reads nothing.
+  void await_input(Done done);
   void read_some(boost::asio::mutable_buffer into, Done done);
   void write_some(const std::array<boost::asio::const_buffer, 2>& bytes, Done done);
-  // Requires: is_secured().
+  // Sends close_notify as soon as the socket has room for it.
   void end_tls(Done done);
-  // The client sees the end of the stream. Later reads take the bytes as they come, without TLS.
+  // The client sees the end of the stream. Reading remains possible.
   void end_sending();
-  void close() { lowest().close(); }
+  void close() { stream_->close(); }
 
   // For Beast, whose handlers can be moved but not copied.
   template <class Buffers, class Handler>
@@ -55,13 +53,16 @@ class HttpStream {
   }
 
  private:
-  using Plain = boost::beast::tcp_stream;
+  using Clock = std::chrono::steady_clock;
+  enum class Direction { in, out };
+  // One non-blocking call, which returns the bytes that it has transferred.
+  using Attempt = std::function<size_t(net::Stream&, Error&)>;
+  class Operation;
 
-  Plain& lowest() { return secured_ ? secured_->next_layer() : plain_; }
+  std::shared_ptr<Operation> make_operation(Direction direction, Attempt attempt, Done done);
 
-  Plain plain_;  // moved into `secured_` once that is there
-  std::optional<boost::asio::ssl::stream<Plain>> secured_;
-  bool has_ended_sending_ = false;
+  const std::shared_ptr<net::Stream> stream_;  // shared with the pending operations
+  Clock::time_point deadline_ = Clock::time_point::max();
 };
 
 }  // namespace paddock::http

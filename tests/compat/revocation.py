@@ -4,6 +4,7 @@ too, but for what is Paddock's own.
 
   revocation.py SERVER [--directory DIR] [test names]         SERVER: a paddockd, 'apache' or 'apache-3.9.5'
 """
+import http.client
 import ssl
 import sys
 import threading
@@ -143,6 +144,41 @@ class Revocation(ServerCase):
         patient.join(10)
         self.assertFalse(patient.is_alive())
         self.assertTrue(self.session("slow").id)
+
+    def check_http_ports(self, method):
+        """`method`: crl or ocsp."""
+        if self.is_apache:
+            self.skipTest("Paddock's own")
+        source = {"crl": "/list"} if method == "crl" else {"crl": None, "ocsp": "/ocsp"}
+        self.keys.issue_told("bob", "/CN=bob", **source)
+        self.keys.issue_told("eve", "/CN=eve", **source)
+        self.keys.revoke("eve")
+        crl = self.keys.list()
+        self.teller.pages.update({"/list": lambda _: crl, "/ocsp": self.keys.answer})
+        ports = {key: free_port(*PORTS) for key in ("admin.serverPort", "metricsProvider.httpsPort", "paddock.etcd.port")}
+        settings = ports | {"admin.enableServer": "true", "admin.forceHttps": "true", "admin.needClientAuth": "true",
+                            "metricsProvider.className": "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
+                            "paddock.etcd.tls": "true", f"ssl.{method}": "true", f"ssl.quorum.{method}": "true"}
+        for prefix in ("ssl", "ssl.quorum", "metricsProvider.ssl"):
+            settings |= {f"{prefix}.keyStore.location": self.keys.store("server"), f"{prefix}.trustStore.location": self.keys.ca}
+        server = self.make_server(settings).start()
+
+        def status(port, name):
+            connection = http.client.HTTPSConnection("127.0.0.1", port, timeout=60, context=self.keys.context(name))
+            self.addCleanup(connection.close)
+            connection.request("GET", "/livez")
+            return connection.getresponse().status
+        for key, port in ports.items():
+            with self.subTest(key):
+                self.assertEqual(status(port, "bob"), 200)
+                self.assertRaises((ConnectionError, ssl.SSLError), status, port, "eve")
+        server.wait_logged("event=admin remark=.*CN=eve is revoked")
+
+    def test_the_admin_metrics_and_etcd_ports_check_the_list(self):
+        self.check_http_ports("crl")
+
+    def test_the_admin_metrics_and_etcd_ports_ask_the_responder(self):
+        self.check_http_ports("ocsp")
 
 
 if __name__ == "__main__":

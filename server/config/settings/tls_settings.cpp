@@ -50,6 +50,16 @@ class Reader {
     return PeerCertificate::ignored;
   }
 
+  // `name`: crl or ocsp. By default the metrics port does not accept a certificate that another port with
+  // the same trust store rejects as revoked.
+  bool checks_revocation(const std::string& name) const {
+    const std::string trusted = text("trustStore.location");
+    const auto is_set_for = [&](const std::string& other) {
+      return config_.flag(other + name, false) && config_.property(other + "trustStore.location") == trusted;
+    };
+    return flag(name, prefix_ == kMetricsTls && (is_set_for(kClientTls) || is_set_for(kQuorumTls)));
+  }
+
   // ssl.protocol names the newest version, ssl.enabledProtocols the very ones.
   std::vector<std::string> protocols() const {
     const std::string enabled = text("enabledProtocols");
@@ -85,8 +95,8 @@ Result<net::TlsOptions> tls_options(const config::Config& config, const std::str
   if (clients) options.reload = config.flag("client.certReload", true);
   if (clients) options.resumption = config.flag("paddock.tlsResumption", true);
   using Revocation = net::TlsOptions::Revocation;
-  if (reader.flag("crl", false)) options.revocation = Revocation::by_crl;
-  if (reader.flag("ocsp", false)) options.revocation = Revocation::by_ocsp;
+  if (reader.checks_revocation("crl")) options.revocation = Revocation::by_crl;
+  if (reader.checks_revocation("ocsp")) options.revocation = Revocation::by_ocsp;
   if (!reader.text("context.supplier.class").empty()) {
     reader.refuse("context.supplier.class", "it names a Java class, which Paddock cannot run");
   }

@@ -204,9 +204,9 @@ void verify_client(TlsContexts& tls, DetachedStream stream, const std::string& a
   });
 }
 
-void accept_tls(IoThreads& threads, const std::shared_ptr<TlsContexts>& tls, asio::ip::tcp::socket socket,
-                HandshakeOptions options, asio::io_context& target,
-                std::function<void(Result<AcceptedStream>)> done) {
+HandshakeHandle accept_tls(IoThreads& threads, const std::shared_ptr<TlsContexts>& tls,
+                           asio::ip::tcp::socket socket, HandshakeOptions options, asio::io_context& target,
+                           std::function<void(Result<AcceptedStream>)> done) {
   // `done` is moved, not copied, so that the target's thread destroys it.
   StreamHandler deliver = [&target, alive = threads.lifetime(),
                            done = std::move(done)](Result<DetachedStream> result) mutable {
@@ -218,17 +218,20 @@ void accept_tls(IoThreads& threads, const std::shared_ptr<TlsContexts>& tls, asi
   };
   error_code error;
   std::string address = address_text(socket.remote_endpoint(error).address());
-  if (error) return deliver(make_fault("closed"));
+  if (error) {
+    deliver(make_fault("closed"));
+    return {};
+  }
   DetachedStream stream = Stream(std::move(socket)).detach();
   stream.secure(tls->current().get(), TlsSession::Side::server);
-  start_handshake(threads, std::move(stream), std::move(options),
-                  [weak = std::weak_ptr(tls), address = std::move(address),
-                   deliver = std::move(deliver)](Result<DetachedStream> result) mutable {
-                    const auto contexts = weak.lock();
-                    if (!contexts) return;
-                    if (!result) return deliver(std::move(result));
-                    verify_client(*contexts, std::move(*result), address, std::move(deliver));
-                  });
+  return start_handshake(threads, std::move(stream), std::move(options),
+                         [weak = std::weak_ptr(tls), address = std::move(address),
+                          deliver = std::move(deliver)](Result<DetachedStream> result) mutable {
+                           const auto contexts = weak.lock();
+                           if (!contexts) return;
+                           if (!result) return deliver(std::move(result));
+                           verify_client(*contexts, std::move(*result), address, std::move(deliver));
+                         });
 }
 
 }  // namespace paddock::net

@@ -73,8 +73,9 @@ struct AcceptedStream {
 // Takes a socket of the loop's io_context through the server's side of a handshake and verify_client(), and
 // calls `done` on the thread of `target`, with a stream that belongs to `target`. The stream may already hold
 // the client's first bytes: Stream::wait_readable() reports them. `target` is the loop or an I/O thread.
-void accept_tls(IoThreads& threads, const std::shared_ptr<TlsContexts>& tls,
-                boost::asio::ip::tcp::socket socket, HandshakeOptions options,
-                boost::asio::io_context& target, std::function<void(Result<AcceptedStream>)> done);
+// The handle cancels only the handshake: once verify_client() has begun, `done` is called.
+HandshakeHandle accept_tls(IoThreads& threads, const std::shared_ptr<TlsContexts>& tls,
+                           boost::asio::ip::tcp::socket socket, HandshakeOptions options,
+                           boost::asio::io_context& target, std::function<void(Result<AcceptedStream>)> done);
 
 }  // namespace paddock::net
