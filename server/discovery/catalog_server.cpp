@@ -104,6 +104,7 @@ class CatalogServer::Impl {
     port.address = options_.address;
     port.port = options_.http_port;
     port.accepts_any_host = true;
+    port.kind = net::PortKind::discovery;
     // Requests that do not block need connections too.
     http_.set_max_connections(options_.max_waiting_queries +
                               std::clamp<size_t>(options_.max_waiting_queries / 4, 64, 1024));

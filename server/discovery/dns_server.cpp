@@ -27,6 +27,7 @@ struct DnsServer::Impl {
     if (answer.is_truncated) truncated.fetch_add(1, std::memory_order_relaxed);
     return answer.bytes;
   }
+  bool close_longest_silent();
   void accept(boost::asio::ip::tcp::socket socket);
 
   const DiscoveryOptions options;
@@ -37,7 +38,7 @@ struct DnsServer::Impl {
   boost::asio::io_context io{1};
   UdpResponder udp{io, catalog::kMaxDnsQueryBytes,
                    [this](std::string_view query) { return answer(query, false); }};
-  net::Listener listener{io};
+  net::Listener listener{io, net::PortKind::discovery, {[this] { return close_longest_silent(); }, nullptr}};
   std::thread thread;
 };
 
@@ -107,8 +108,14 @@ class DnsServer::TcpConnection : public std::enable_shared_from_this<TcpConnecti
   std::string bytes_;
 };
 
+bool DnsServer::Impl::close_longest_silent() {
+  if (connections.empty()) return false;
+  connections.front()->close();
+  return true;
+}
+
 void DnsServer::Impl::accept(boost::asio::ip::tcp::socket socket) {
-  if (connections.size() >= kMaxTcpConnections) connections.front()->close();
+  if (connections.size() >= kMaxTcpConnections) close_longest_silent();
   std::make_shared<TcpConnection>(std::move(socket), *this)->read_query();
 }
 

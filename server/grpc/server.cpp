@@ -17,8 +17,7 @@ Server::Server(net::IoThreads& threads, ServerOptions options, EventHandler on_e
       options_(std::move(options)),
       on_events_(std::move(on_events)),
       on_remark_(std::move(on_remark)),
-      listener_(threads.loop(),
-                [this] { remark("cannot accept a connection: the process has no file descriptors left"); }) {
+      listener_(threads.loop(), net::PortKind::etcd) {
   Limits limits = options_.limits;
   limits.max_incomplete_bytes = std::max(limits.max_incomplete_bytes / std::max<size_t>(threads.size(), 1),
                                          limits.max_request_bytes_per_connection);

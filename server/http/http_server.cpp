@@ -30,6 +30,7 @@ struct HttpServer::Impl {
   void stop();
   Status open(Port& port);
   void open_later();
+  bool close_idle_session();
   void take_in(boost::asio::ip::tcp::socket socket, const std::shared_ptr<const HttpService>& service);
 
   std::function<void(std::string_view)> remark;
@@ -82,14 +83,17 @@ void HttpServer::Impl::open_later() {
 }
 
 // Whoever keeps a connection for later gives way to one that asks now.
+bool HttpServer::Impl::close_idle_session() {
+  const auto idle = std::find_if(traffic.sessions.begin(), traffic.sessions.end(),
+                                 [](const HttpSession* session) { return session->is_idle(); });
+  if (idle == traffic.sessions.end()) return false;
+  (*idle)->close();
+  return true;
+}
+
 void HttpServer::Impl::take_in(boost::asio::ip::tcp::socket socket,
                                const std::shared_ptr<const HttpService>& service) {
-  if (traffic.sessions.size() >= max_connections) {
-    const auto idle = std::find_if(traffic.sessions.begin(), traffic.sessions.end(),
-                                   [](const HttpSession* session) { return session->is_idle(); });
-    if (idle == traffic.sessions.end()) return;
-    (*idle)->close();
-  }
+  if (traffic.sessions.size() >= max_connections && !close_idle_session()) return;
   std::make_shared<HttpSession>(std::move(socket), service, traffic)->start();
 }
 
@@ -112,8 +116,10 @@ void HttpServer::listen(const HttpPort& port, Handler handler, OnOpened on_opene
   };
   const auto service = std::make_shared<HttpService>(
       HttpService{port, std::move(handler), std::move(tls), impl_->threads, handshake_failed});
-  Impl::Port& added = impl_->ports.emplace_back(
-      Impl::Port{service, std::move(on_opened), std::make_unique<net::Listener>(impl_->io)});
+  const net::Listener::Shortage shortage{[impl = impl_.get()] { return impl->close_idle_session(); },
+                                         nullptr};
+  Impl::Port& added = impl_->ports.emplace_back(Impl::Port{
+      service, std::move(on_opened), std::make_unique<net::Listener>(impl_->io, port.kind, shortage)});
   const Status opened = impl_->open(added);
   added.on_opened(opened ? Result<uint16_t>(added.listener->port()) : Result<uint16_t>(opened.fault()));
 }

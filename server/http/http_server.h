@@ -20,6 +20,7 @@
 
 #include "protocol/base/result.h"
 #include "server/http/messages.h"
+#include "server/net/descriptor_budget.h"
 #include "server/net/tls/tls_options.h"
 
 namespace boost::asio {
@@ -43,6 +44,7 @@ struct HttpPort {
   std::vector<std::string> proxy_names = {};  // accepted like `names`, but their requests are not local
   // Requests with Request::is_rebound reach the handler instead of being refused.
   bool accepts_any_host = false;
+  net::PortKind kind = net::PortKind::admin;
 };
 
 // To be called once, from any thread.

@@ -1,5 +1,8 @@
 #include "server/net/listener.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <boost/asio/ip/v6_only.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <cerrno>
@@ -22,20 +25,35 @@ bool out_of_descriptors(const error_code& error) {
          error == asio::error::no_memory || error.value() == ENFILE;
 }
 
+// Gives the socket the lowest free descriptor. It is closed if that fails.
+void renumber(tcp::socket& socket) {
+  error_code error;
+  const tcp protocol = socket.local_endpoint(error).protocol();
+  const int before = socket.release(error);
+  const int after = ::fcntl(before, F_DUPFD_CLOEXEC, 0);
+  ::close(before);
+  if (after < 0) return;
+  socket.assign(protocol, after, error);
+  if (error) ::close(after);
+}
+
 }  // namespace
 
 struct Listener::State : std::enable_shared_from_this<State> {
-  State(asio::io_context& io, std::function<void()> when_exhausted)
-      : acceptor(io), pause(io), exhausted(std::move(when_exhausted)) {}
+  State(asio::io_context& io, PortKind port_kind, Shortage on_shortage)
+      : acceptor(io), pause(io), kind(port_kind), shortage(std::move(on_shortage)) {}
 
   Status open(const tcp::endpoint& endpoint, int backlog);
   void accept();
+  bool fits_budget(tcp::socket& socket) const;
+  void note_refusal() const;
   void accept_later();
   void close();
 
   tcp::acceptor acceptor;
   asio::steady_timer pause;
-  const std::function<void()> exhausted;
+  const PortKind kind;
+  const Shortage shortage;
   OnSocket on_socket;
 };
 
@@ -58,13 +76,24 @@ void Listener::State::accept() {
   acceptor.async_accept([self = shared_from_this()](const error_code& error, tcp::socket socket) {
     if (!self->acceptor.is_open()) return;
     if (out_of_descriptors(error)) return self->accept_later();
-    if (!error) self->on_socket(std::move(socket));
+    if (!error) self->fits_budget(socket) ? self->on_socket(std::move(socket)) : self->note_refusal();
     if (self->acceptor.is_open()) self->accept();
   });
 }
 
+bool Listener::State::fits_budget(tcp::socket& socket) const {
+  const int64_t ceiling = DescriptorBudget::of_process().ceiling(kind);
+  if (socket.native_handle() >= ceiling && shortage.make_room && shortage.make_room()) renumber(socket);
+  return socket.is_open() && socket.native_handle() < ceiling;
+}
+
+void Listener::State::note_refusal() const {
+  count_descriptor_refusal(kind);
+  if (shortage.refused) shortage.refused();
+}
+
 void Listener::State::accept_later() {
-  if (exhausted) exhausted();
+  note_refusal();
   pause.expires_after(kAcceptPause);
   pause.async_wait([self = shared_from_this()](const error_code& stopped) {
     if (!stopped && self->acceptor.is_open()) self->accept();
@@ -77,8 +106,8 @@ void Listener::State::close() {
   pause.cancel();
 }
 
-Listener::Listener(asio::io_context& io, std::function<void()> exhausted)
-    : exhausted_(std::move(exhausted)), state_(std::make_shared<State>(io, exhausted_)) {}
+Listener::Listener(asio::io_context& io, PortKind kind, Shortage shortage)
+    : state_(std::make_shared<State>(io, kind, std::move(shortage))) {}
 
 Listener::~Listener() {
   close();
@@ -112,7 +141,7 @@ void Listener::close() {
   if (!state_->acceptor.is_open()) return;
   auto& io = static_cast<asio::io_context&>(state_->acceptor.get_executor().context());
   state_->close();
-  state_ = std::make_shared<State>(io, exhausted_);
+  state_ = std::make_shared<State>(io, state_->kind, state_->shortage);
 }
 
 bool Listener::is_open() const {

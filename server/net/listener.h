@@ -1,5 +1,5 @@
-// Listener: one listening socket. Hands over what connects; rests a moment when the process has no file
-// descriptor left.
+// Listener: one listening socket. Hands over what connects, and closes what exceeds the DescriptorBudget of
+// its kind of port. Rests a moment when the process has no file descriptor left.
 //
 // Owner: whoever serves the port. Loop thread. After close() or the destructor no socket is handed over any
 // more.
@@ -14,6 +14,7 @@
 #include <string>
 
 #include "protocol/base/result.h"
+#include "server/net/descriptor_budget.h"
 
 namespace paddock::net {
 
@@ -21,9 +22,15 @@ class Listener {
  public:
   using OnSocket = std::function<void(boost::asio::ip::tcp::socket)>;
 
-  // `exhausted`: called when somebody cannot be taken in because there is no file descriptor for it; as often
-  // as it is tried again.
-  explicit Listener(boost::asio::io_context& io, std::function<void()> exhausted = nullptr);
+  // Both may be null.
+  struct Shortage {
+    // Closes an idle connection of this port in favor of a new one. Returns false if there is none.
+    std::function<bool()> make_room;
+    // A connection was closed or must wait, because there is no file descriptor for it.
+    std::function<void()> refused;
+  };
+
+  Listener(boost::asio::io_context& io, PortKind kind, Shortage shortage = {});
   ~Listener();
   Listener(const Listener&) = delete;
   Listener& operator=(const Listener&) = delete;
@@ -41,7 +48,6 @@ class Listener {
   struct State;
   Status open_exactly(const boost::asio::ip::tcp::endpoint& endpoint, int backlog, OnSocket on_socket);
 
-  const std::function<void()> exhausted_;
   std::shared_ptr<State> state_;
 };
 

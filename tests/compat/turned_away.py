@@ -134,10 +134,9 @@ class TurnedAway(ServerCase):
 
     def test_no_descriptor_is_left(self):
         server = self.make_server().start()
-        files = int(server.metrics()["open_file_descriptor_count"])
-        resource.prlimit(server.pid, resource.RLIMIT_NOFILE, (files + 20, files + 20))
+        resource.prlimit(server.pid, resource.RLIMIT_NOFILE, (128, 128))
         held = []
-        for _ in range(60):
+        for _ in range(128):
             held.append(socket.create_connection(server.address, timeout=20))
         server.wait_logged(r"no file descriptor is left beside \d+ connections; raise the limit of open files")
         for each in held:

@@ -64,7 +64,9 @@ class Wire:
             self.buffer += piece
 
     def readable(self, seconds=0.0):
-        return bool(self.buffer) or bool(select.select([self.socket], [], [], seconds)[0])
+        poller = select.poll()  # select() fails with descriptors above 1023
+        poller.register(self.socket, select.POLLIN)
+        return bool(self.buffer) or bool(poller.poll(seconds * 1000))
 
     def close(self):
         self.open = False

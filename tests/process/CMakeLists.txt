@@ -98,6 +98,7 @@ if(TARGET paddockd)
   paddock_threaded_test(maintenance "${process}/maintenance.py" ${server} --shell $<TARGET_FILE:paddock> Unnoticed)
   paddock_threaded_test(brake "${process}/brake.py" ${server} --shell $<TARGET_FILE:paddock>)
   paddock_threaded_test(tls "${CMAKE_SOURCE_DIR}/tests/compat/security.py" ${server} Tls)
+  paddock_process_test(descriptors "${process}/descriptors.py" ${server})
   paddock_process_test(greedy "${process}/greedy.py" ${server})
   set_tests_properties(greedy PROPERTIES RUN_SERIAL ON)  # it says how long others wait
   paddock_process_test(partition "${process}/partition.py" ${server})

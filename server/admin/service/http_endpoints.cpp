@@ -127,6 +127,7 @@ HttpEndpoints::HttpEndpoints(boost::asio::io_context& io, const AdminSettings& s
     server_.listen(*settings.secure_metrics, router(false),
                    log_opening("metrics", *settings.secure_metrics, "metricsProvider.httpsPort", "TLS only"));
   }
+  server_.set_max_connections(net::DescriptorBudget::of_process().admin_connections());
   server_.start();
 }
 

@@ -6,6 +6,7 @@
 #include "server/admin/details.h"
 #include "server/admin/server_words.h"
 #include "server/admin/service/local_server.h"
+#include "server/net/descriptor_budget.h"
 #include "server/system/clock.h"
 
 namespace paddock {
@@ -35,7 +36,7 @@ void add_refused(const net::ClientServerCounters& counters, std::vector<admin::M
       {"connection_rejected", counters.rejected},
       {"large_requests_rejected", counters.large_requests_rejected},
       {"other_protocol", counters.other_protocol},
-      {"out_of_descriptors", counters.out_of_descriptors},
+      {"out_of_descriptors", net::descriptor_refusals()},
       {"sessionless_connections_expired", counters.sessionless_expired},
       {"tls_handshake_exceeded", counters.handshakes_exceeded},
       {"unsuccessful_handshake", counters.handshakes_failed},
@@ -93,7 +94,7 @@ std::vector<admin::Metric> LocalServer::extra_metrics() const {
       gauge("max_file_descriptor_count", max_file_descriptors()),
       counter("connection_rejected", counters.rejected),
       counter("paddock_other_protocol", counters.other_protocol),
-      counter("paddock_out_of_descriptors", counters.out_of_descriptors),
+      counter("paddock_out_of_descriptors", net::descriptor_refusals()),
       counter("sessionless_connections_expired", counters.sessionless_expired),
       gauge("outstanding_tls_handshake", parts_.clients.handshakes()),
       counter("unsuccessful_handshake", counters.handshakes_failed),

@@ -63,6 +63,7 @@ void Telemetry::batch_ended(const replica::HostWork& work, Instant now) {
 
 void Telemetry::tick(Now now) {
   if (parts_.peers != nullptr) history_notes_.look(parts_.replica.engine().outlook(), now.monotonic);
+  descriptor_log_.tick(now.monotonic);
   if (!path_log_) return;
   path_log_->tick(now.monotonic, [&](int64_t window_ms) { return parts_.replica.load(window_ms, now); });
 }

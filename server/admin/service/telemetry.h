@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "server/admin/service/commit_probe.h"
+#include "server/admin/service/descriptor_log.h"
 #include "server/admin/service/history_notes.h"
 #include "server/admin/service/path_log.h"
 #include "server/admin/service/remark_log.h"
@@ -49,6 +50,7 @@ class Telemetry {
   const ServerParts& parts_;
   RemarkLog remarks_;
   HistoryNotes history_notes_;
+  DescriptorLog descriptor_log_;
   std::optional<PathLog> path_log_;
   RoleRecord roles_;
   CommitProbe commits_;

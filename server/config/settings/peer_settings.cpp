@@ -5,6 +5,7 @@
 #include "server/config/settings/peer_login_settings.h"
 #include "server/config/settings/settings.h"
 #include "server/config/settings/tls_settings.h"
+#include "server/net/descriptor_budget.h"
 #include "server/zab/ready.h"
 
 namespace paddock {
@@ -74,6 +75,8 @@ Result<PeerSettings> peer_settings_of(const config::Config& config, std::vector<
   settings.election.connect_timeout_ms = *connect_ms;
   settings.election.hello_timeout_ms = *hello_ms > 0 ? *hello_ms : sync_ms;
   settings.election.keep_alive = config.flag("tcpKeepAlive", false);
+  settings.election.max_half_open = net::DescriptorBudget::of_process().unidentified_peers();
+  settings.learners.max_half_open = settings.election.max_half_open;
   settings.learners.own = peer_addresses(self.quorum);
   settings.learners.listen_on_all = settings.election.listen_on_all;
   settings.learners.connect_timeout_ms = *connect_ms;

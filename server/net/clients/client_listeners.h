@@ -17,14 +17,13 @@ class ClientListeners {
  public:
   using SocketHandler = std::function<void(boost::asio::ip::tcp::socket, Connection::Language)>;
 
-  // `options` must outlive the listeners. `on_exhausted` reports that the process has no file descriptor
-  // left.
+  // `options` must outlive the listeners. `on_exhausted` reports that a client found no file descriptor.
   ClientListeners(boost::asio::io_context& io, ClientServerOptions& options, SocketHandler on_socket,
                   const std::function<void()>& on_exhausted)
       : options_(options),
         on_socket_(std::move(on_socket)),
-        plain_(io, on_exhausted),
-        secure_(io, on_exhausted) {}
+        plain_(io, PortKind::client, {nullptr, on_exhausted}),
+        secure_(io, PortKind::client, {nullptr, on_exhausted}) {}
 
   // A fault names the address.
   Status open();

@@ -39,8 +39,8 @@ void ClientRemarks::tell(Reason reason, const std::string& text) {
 void ClientRemarks::tell_no_descriptors(size_t connections) {
   tell(Reason::no_descriptors,
        fmt::format(
-           "clients wait: no file descriptor is left beside {} connections; raise the limit of open files "
-           "(LimitNOFILE= of systemd, ulimit -n)",
+           "clients are rejected: no file descriptor is left beside {} connections; raise the limit of open "
+           "files (LimitNOFILE= of systemd, ulimit -n)",
            connections));
 }
 

@@ -47,7 +47,7 @@ struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> 
         listeners_(
             io, options_,
             [this](tcp::socket socket, Connection::Language language) { admit(std::move(socket), language); },
-            [this] { tell_exhausted(); }),
+            [this] { client_remarks_.tell_no_descriptors(connections_.size()); }),
         sessionless_(std::make_shared<DeadlineQueue>(io, options.sessionless_timeout_ms,
                                                      [this](ConnectionId id) { expire_sessionless(id); })),
         unsecured_(std::make_shared<DeadlineQueue>(io, options.handshake_timeout_ms,
@@ -96,7 +96,6 @@ struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> 
   Status listen();
   void admit(tcp::socket socket, Connection::Language language);
   bool has_room_for(const std::string& address);
-  void tell_exhausted();
   void expire_sessionless(ConnectionId id);
   void give_up(Connection& connection);
   void expire_handshake(ConnectionId id);
@@ -214,11 +213,6 @@ bool ClientServer::Impl::has_room_for(const std::string& address) {
                                                       connections_.size(), options_.max_total));
   }
   return true;
-}
-
-void ClientServer::Impl::tell_exhausted() {
-  ++counters_.out_of_descriptors;
-  client_remarks_.tell_no_descriptors(connections_.size());
 }
 
 void ClientServer::Impl::other_protocol_met(const Connection& connection, std::string_view first) {

@@ -117,7 +117,6 @@ struct ClientServerCounters {
   uint64_t rejected = 0;             // over a limit
   uint64_t dropped = 0;              // by the client or the network, in the middle of it
   uint64_t other_protocol = 0;       // on a port of ZooKeeper's own
-  uint64_t out_of_descriptors = 0;   // looks at the port without one left
   uint64_t sessionless_expired = 0;  // no session in time
   uint64_t handshakes_completed = 0;
   uint64_t handshakes_resumed = 0;  // of the completed ones

@@ -132,7 +132,7 @@ Status ElectionMesh::Impl::listen() {
 Status ElectionMesh::Impl::listen_on(const std::optional<tcp::endpoint>& endpoint,
                                      const PeerAddress& address) {
   const auto on_socket = [this](tcp::socket socket) { accept(std::move(socket)); };
-  auto listener = std::make_unique<Listener>(io_);
+  auto listener = std::make_unique<Listener>(io_, PortKind::peer);
   auto opened = endpoint ? listener->open(*endpoint, 0, on_socket)
                          : listener->open_any(static_cast<uint16_t>(address.port), 0, on_socket);
   if (!opened) return make_fault("election port: {}", opened.fault().message);

@@ -8,6 +8,7 @@
 #include <iterator>
 #include <map>
 #include <optional>
+#include <set>
 #include <unordered_map>
 
 #include "protocol/errands/resolver.h"
@@ -91,6 +92,7 @@ struct LearnerLinks::Impl : LearnerLinkOwner, std::enable_shared_from_this<Impl>
   void turned_away(LinkId link, const std::string& remote, const Fault& why);
   void refused(LinkId link, const std::string& why);
   void add(LinkId link, Stream stream, bool opened_here, std::string_view received);
+  void await_introduction(LinkId link);
   void down(LinkId link, const std::string& why);
   void schedule_batch();
   void end_batch();
@@ -105,6 +107,7 @@ struct LearnerLinks::Impl : LearnerLinkOwner, std::enable_shared_from_this<Impl>
   uint64_t last_inbound_ = kFirstInboundLink;
   size_t inbound_ = 0;
   std::unordered_map<LinkId, Entry> links_;
+  std::set<LinkId> silent_;  // inbound links that have sent no packet yet
   std::unordered_map<LinkId, std::shared_ptr<Dial>> dials_;
   std::map<LinkId, std::shared_ptr<PeerHandshake>> handshakes_;  // behind a dial, then behind an accept
   std::map<LinkId, std::shared_ptr<PeerLogin>> logins_;          // behind those
@@ -133,7 +136,7 @@ Status LearnerLinks::Impl::listen() {
 
 Status LearnerLinks::Impl::open(const PeerAddress& address) {
   const auto on_socket = [this](tcp::socket socket) { accept(std::move(socket)); };
-  auto& listener = listeners_.emplace_back(std::make_unique<Listener>(io_));
+  auto& listener = listeners_.emplace_back(std::make_unique<Listener>(io_, PortKind::peer));
   if (options_.listen_on_all) return listener->open_any(static_cast<uint16_t>(address.port), 0, on_socket);
   const auto endpoint = own_endpoint(address);
   awaits_own_name_ = !endpoint;
@@ -259,9 +262,20 @@ void LearnerLinks::Impl::add(LinkId id, Stream stream, bool opened_here, std::st
   const auto link = std::make_shared<LearnerLink>(std::move(stream), id, opened_here, *this);
   links_[id] = Entry{link, std::move(remote)};
   if (!opened_here) ++inbound_;
+  if (!opened_here) await_introduction(id);
   schedule_batch();
   handler_.on_link_up(id);
   link->start(received);
+}
+
+// A learner speaks first, so the link that has been silent for longest is the least likely to be one.
+void LearnerLinks::Impl::await_introduction(LinkId link) {
+  if (silent_.size() >= options_.max_half_open) {
+    const LinkId oldest = *silent_.begin();
+    links_.at(oldest).link->leave();
+    link_lost(oldest, {});
+  }
+  silent_.insert(link);
 }
 
 // --- LearnerLinkOwner
@@ -274,6 +288,7 @@ Status LearnerLinks::Impl::verify_claim(const quorum::QuorumPacket& packet, Stre
 }
 
 void LearnerLinks::Impl::link_packet(LinkId link, const quorum::QuorumPacket& packet) {
+  silent_.erase(link);
   schedule_batch();
   handler_.on_packet(link, packet);
 }
@@ -292,6 +307,7 @@ void LearnerLinks::Impl::link_lost(LinkId link, const std::string& why) {
   const auto found = links_.find(link);
   const bool closed = found->second.closed;
   links_.erase(found);
+  silent_.erase(link);
   if (link.value >= kFirstInboundLink) --inbound_;
   if (!closed) down(link, why);
 }

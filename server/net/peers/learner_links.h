@@ -46,7 +46,7 @@ struct LearnerLinksOptions {
   size_t low_water_bytes = 256 << 10;
   size_t max_output_bytes = 64 << 20;
   size_t max_inbound = 256;
-  size_t max_half_open = 64;  // without TLS or a login yet, if it is demanded; the oldest gives way
+  size_t max_half_open = 64;  // each: without TLS, a login or a first packet yet; the oldest gives way
   bool keep_alive = false;
   std::shared_ptr<PeerSecurity> security;    // null: nothing is secured
   std::shared_ptr<const PeerLogins> logins;  // null: nobody logs in

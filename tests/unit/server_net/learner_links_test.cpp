@@ -211,5 +211,19 @@ TEST_CASE("Learners beyond the limit are turned away until one leaves") {
   loop.until([&] { return leader.log.ends_with("up learner2;"); });
 }
 
+TEST_CASE("the oldest silent link gives way to a new one, and a learner that has spoken stays") {
+  LearnerLinksOptions options;
+  options.max_half_open = 2;
+  Loop loop;
+  LinksServer leader(loop, options);
+  auto learner = loop.connect(leader.listen());
+  loop.write(learner, packet(quorum::PacketType::ping, 1));
+  loop.until([&] { return !leader.packets.empty(); });
+  std::vector<Loop::Tcp::socket> silent;
+  for (int i = 0; i < 3; ++i) silent.push_back(loop.connect(leader.links->port()));
+  CHECK(loop.ended(silent.front()));
+  loop.until([&] { return leader.log.ends_with("up learner4;down learner2;"); });
+}
+
 }  // namespace
 }  // namespace paddock::net

@@ -1,0 +1,56 @@
+// DescriptorBudget: divides the process's limit of open files, so that no number of connections leaves the
+// store, the peers or a more important port without file descriptors.
+//
+// The kernel always hands out the lowest free descriptor. Each kind of port may keep only descriptors whose
+// number is below its ceiling, and so the numbers above stay free for the others. Nothing is counted, so
+// nothing can leak, on whichever thread a connection closes. Listener enforces the ceilings.
+//
+//   0          etcd  discovery  client          admin, peer   limit
+//   |-----------|-------|---------|------------------|----------|
+//
+// Files and outgoing connections have no ceiling, and also take the lowest free number. The admin and peer
+// ports therefore share one wide range with them, and limit their idle connections by count.
+//
+// Threads: any.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+namespace paddock::net {
+
+// `admin` includes the metrics ports.
+enum class PortKind : uint8_t { etcd, discovery, client, admin, peer };
+
+inline constexpr std::array kPortKinds = {PortKind::etcd, PortKind::discovery, PortKind::client,
+                                          PortKind::admin, PortKind::peer};
+
+std::string_view name_of(PortKind kind);
+
+class DescriptorBudget {
+ public:
+  explicit DescriptorBudget(int64_t limit) : limit_(limit) {}
+  // From RLIMIT_NOFILE, which an operator may change while the server runs. One system call.
+  static DescriptorBudget of_process();
+
+  int64_t limit() const { return limit_; }
+  // A connection of this kind needs a descriptor with a lower number.
+  int64_t ceiling(PortKind kind) const;
+  // How many connections may wait in each stage before a peer has identified itself (TLS, greeting, login).
+  // All stages of both peer ports together fit into the peers' share, so strangers cannot lock a peer out.
+  size_t unidentified_peers() const;
+  // How many connections the admin and metrics ports may have together.
+  size_t admin_connections() const;
+
+ private:
+  int64_t limit_;
+};
+
+// Connections that found no descriptor since the start. Like the descriptors, the counts are the process's.
+void count_descriptor_refusal(PortKind kind);
+uint64_t descriptor_refusals(PortKind kind);
+uint64_t descriptor_refusals();
+
+}  // namespace paddock::net
