@@ -18,6 +18,8 @@ PADDOCKD = BIN / "paddockd"
 JVM_FLAGS = ["-Xms2g", "-Xmx2g", "-XX:+UseG1GC"]
 STRACE_S = 4
 _TICKS_PER_S = os.sysconf("SC_CLK_TCK")
+# A benchmark measures the server's own choice of threads, not that of the tests (servers.py).
+os.environ.setdefault("PADDOCK_TEST_IO_THREADS", "")
 
 
 @contextlib.contextmanager

@@ -14,6 +14,7 @@ from .wire import four_letter
 
 APACHE = "apache"  # Debian's; "apache-3.9.5": what scripts/fetch-peer zookeeper 3.9.5 has fetched
 SUPER_DIGEST = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="  # password "test", as kazoo's harness sets it
+IO_THREADS = "2"  # as on a server with six processors; a machine with two would never use them
 _ADMIN_JARS = ("jackson-core jackson-databind jackson-annotations jetty9-server jetty9-servlet jetty9-http jetty9-io "
                "jetty9-security jetty9-util jetty9-util-ajax javax.servlet-api servlet-api javax-servlet-api").split()
 _JARS = ("zookeeper zookeeper-jute slf4j-api log4j-1.2 slf4j-log4j12 netty-all netty-common netty-buffer "
@@ -70,8 +71,8 @@ class Server:
         return self.process.pid
 
     def io_thread_defines(self):
-        """PADDOCK_TEST_IO_THREADS=N gives the server N I/O threads and moves every connection to them."""
-        count = os.environ.get("PADDOCK_TEST_IO_THREADS")
+        """Moves every connection to one of PADDOCK_TEST_IO_THREADS threads. An empty value leaves the server's defaults."""
+        count = os.environ.get("PADDOCK_TEST_IO_THREADS", IO_THREADS)
         wanted = {"paddock.ioThreads": count, "paddock.ioThreadsMinConnections": "0"} if count else {}
         return {key: value for key, value in wanted.items() if key not in self.settings}
 

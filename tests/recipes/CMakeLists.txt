@@ -37,7 +37,9 @@ elseif(TARGET paddockd)
     --sharing-agent $<TARGET_FILE:sharing_agent>)
   paddock_recipes_test(steady_holders steady_holders.py $<TARGET_FILE:paddockd> --shell $<TARGET_FILE:paddock>)
   set_tests_properties(curator steady_holders PROPERTIES SKIP_RETURN_CODE 77)  # Curator cannot be fetched
-  paddock_quick(recipes PROGRAMS agent)
+  paddock_recipes_test(recipes_failover ensemble.py $<TARGET_FILE:paddockd> --agent $<TARGET_FILE:agent>
+    OnThreeServers.test_a_lock_has_one_holder_and_fences_increase)
+  paddock_quick(recipes recipes_failover PROGRAMS agent)
 endif()
 
 # These tests build projects of their own with this build's compiler: the client library under a sanitizer, and the manual's examples.

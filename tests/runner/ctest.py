@@ -20,7 +20,7 @@ PASSED = ("Passed", "Skipped")
 # An exception that ended a test, as Python tells it: its name begins the line behind the indented ones.
 EXCEPTION = re.compile(r"^Traceback \(most recent call last\):\n(?:[ \t].*\n|\n)*([\w.]+)(?::? *(.*))?", re.MULTILINE)
 IMPATIENT = re.compile(r"TimeoutError|socket\.timeout|TimeoutExpired")
-FOUND_OUT = re.compile(r"Sanitizer|CHECK failed|LOST:")
+FOUND_OUT = re.compile(r"Sanitizer|runtime error:|CHECK failed|LOST:")
 HUNG = re.compile(r"^TimeoutError: no end after", re.MULTILINE)  # tests/harness/in_directory
 NOT_STARTED = re.compile(r"does not serve after \d+ s")
 

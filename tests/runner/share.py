@@ -1,4 +1,4 @@
-"""Runs the long tests that this commit is due, for some minutes: first clang-tidy, then those of what the change touched, then others.
+"""Runs the long tests that this commit is due, for some minutes: those of every run, those of what the change touched, and others.
 
   share.py --minutes 20 [--list]
 
@@ -14,7 +14,7 @@ import time
 from change import changed_files, git
 from ctest import TOP, Ctest, named, tests
 
-ALWAYS = "new_files_tidy"  # not cut off at the deadline; it has a limit of its own
+ALWAYS = ("sanitized_server", "new_files_tidy")  # not cut off at the deadline; they have limits of their own
 AT_ONCE = 6  # tests that ctest gets together: it runs as many side by side as there are processors
 LEAST_S = 30  # with less time left nothing more begins
 TIMED_OUT = 124  # the exit code of timeout(1)
@@ -27,7 +27,7 @@ TOUCHES = [
     (r"server/history", r"change_history|undo_|followed"),
     (r"server/store|server/inspect", r"kill|power_cut|faults|java_data|rot_|shell_files"),
     (r"server/zab|server/replica", r"ensemble_|reconfig_|chaos|partition|interop_"),
-    (r"server/net|protocol/certs|protocol/sasl", r"security|revocation|quorum_|tickets|hardening"),
+    (r"server/net|protocol/certs|protocol/sasl", r"security|revocation|quorum_|tickets|hardening|descriptors"),
     (r"server/(http|admin|console)", r"admin_|console_|backups"),
     (r"protocol/|znode/", r"differential|java_log_replay|fuzz_new_inputs"),
     (r"conf/|scripts/(bin|cmake|package)|Dockerfile", r"packages_"),
@@ -62,7 +62,7 @@ def due(known, changed, tree):
     newer = {RELEASE.sub("", name) for name in names if RELEASE.search(name)}
     takes_newer = int(rank("release")[:2], 16) % 2 == 1
     names = [name for name in names if RELEASE.sub("", name) not in newer or bool(RELEASE.search(name)) == takes_newer]
-    return sorted(names, key=lambda name: (name != ALWAYS, not is_touched(name, known[name][0], changed), rank(name)))
+    return sorted(names, key=lambda name: (name not in ALWAYS, not is_touched(name, known[name][0], changed), rank(name)))
 
 
 def builds_until(deadline):
@@ -89,8 +89,9 @@ def main():
     if options.list:
         return 0
     run = Ctest()
-    run.run([*named([ALWAYS]), "--verbose"])  # shows the files that it did not reach
-    names = [name for name in order if name != ALWAYS]
+    for name in ALWAYS:
+        run.run([*named([name]), "--verbose"])  # shows the files that clang-tidy did not reach
+    names = [name for name in order if name not in ALWAYS]
     is_built = builds_until(deadline)
     while is_built and names and time.time() + LEAST_S < deadline:
         run.run(named(names[:AT_ONCE]), deadline)

@@ -81,6 +81,10 @@ class Due(unittest.TestCase):
             self.assertEqual(set(names[:2]), {"faults", "asan_server_store"})
             self.assertEqual(due(KNOWN, ["tests/process/chaos.py"], tree)[0], "chaos")
 
+    def test_the_sanitized_server_and_the_slow_linters_precede_what_the_change_touched(self):
+        known = KNOWN | {"sanitized_server": ("sanitized", ["sanitizer"]), "new_files_tidy": ("lint.py --tidy", ["unit"])}
+        self.assertEqual(set(due(known, ["server/store/log/wal.cpp"], "1")[:2]), {"sanitized_server", "new_files_tidy"})
+
     def test_releases_of_apache_take_turns_and_apache_alone_waits_for_a_changed_test(self):
         orders = {tuple(due(KNOWN, ["docs/shell.md"], str(tree))) for tree in range(40)}
         self.assertGreater(len(orders), 4)
