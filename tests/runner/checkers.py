@@ -85,18 +85,30 @@ def eslint(files, top):
                      "--max-warnings=0", *files], top, NODE_PATH=str(modules))
 
 
-def assignments(files, top=TOP):
-    """Returns {check: its files} for the checks that have any."""
+def gofmt(files, top):
+    done = subprocess.run([from_system("gofmt"), "-d", *files], cwd=top, capture_output=True, text=True, check=False)
+    return done.stdout + done.stderr  # the exit code of older releases does not show a difference
+
+
+def go_vet(files, top):
+    """Checks the packages of these files. It compiles what they import, which takes minutes the first time."""
+    command = [from_system("go"), "vet", "-trimpath", "."]  # with the flags of the tests' builds, to share their cache
+    return "".join(findings(command, top / package, CGO_ENABLED="0") for package in sorted({Path(path).parent for path in files}))
+
+
+def assignments(files, top=TOP, slow=False):
+    """Returns {check: its files} for the checks that have any. `slow` selects the checks that compile instead of the others."""
     languages = {path: language(path, top) for path in files}
 
     def written_in(*names):
         return [path for path in files if languages[path] in names]
 
-    assigned = {
+    assigned = {go_vet: written_in("go")} if slow else {
         clang_format: written_in("c++", "c"),
         ruff: written_in("python"),
         mypy: [path for path in written_in("python") if not path.startswith("tests/")],
         shellcheck: written_in("shell"),
         eslint: written_in("javascript"),
+        gofmt: written_in("go"),
     }
     return {check: paths for check, paths in assigned.items() if paths}

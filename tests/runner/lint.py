@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """Checks every file that tests/runner/exempt.txt does not list. A linter that is missing is installed, or the run fails.
 
-  lint.py [FILE...]           clang-format, ruff, shellcheck and eslint; mypy for Python outside tests/
-  lint.py --tidy [FILE...]    clang-tidy, for the files that have changed since they last passed
+  lint.py [FILE...]           clang-format, ruff, shellcheck, eslint and gofmt; mypy for Python outside tests/
+  lint.py --tidy [FILE...]    go vet, and clang-tidy for the files that have changed since they last passed
   lint.py --prune             removes deleted files from the exempt list
 
 Files that are named are checked even if they are exempt.
@@ -17,10 +17,10 @@ from checkers import MissingChecker, assignments
 from sources import TOP, checked_files, language, prune_exempt
 
 
-def run_checkers(files, top=TOP):
+def run_checkers(files, top=TOP, slow=False):
     """Prints the findings, and returns whether all files pass."""
     passed = True
-    for check, paths in assignments(files, top).items():
+    for check, paths in assignments(files, top, slow).items():
         found = check(paths, top)
         print(f"{found}{check.__name__.replace('_', '-')}: {len(paths)} files, {'FAILED' if found else 'passed'}", flush=True)
         passed = passed and not found
@@ -43,10 +43,10 @@ def main():
         return 0
     files = [str(path.relative_to(TOP)) for path in options.files] or checked_files()
     try:
+        deadline = time.monotonic() + options.minutes * 60
+        passed = run_checkers(files, slow=options.tidy)
         if options.tidy:
-            passed = tidy.run([path for path in files if language(path) == "c++"], time.monotonic() + options.minutes * 60)
-        else:
-            passed = run_checkers(files)
+            passed = tidy.run([path for path in files if language(path) == "c++"], deadline) and passed
     except MissingChecker as missing:
         sys.exit(f"lint: {missing}")
     return 0 if passed else 1

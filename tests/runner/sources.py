@@ -7,7 +7,7 @@ from pathlib import Path
 TOP = Path(__file__).resolve().parents[2]
 EXEMPT = "tests/runner/exempt.txt"
 SUFFIXES = {".h": "c++", ".hpp": "c++", ".cpp": "c++", ".c": "c", ".py": "python", ".sh": "shell", ".bash": "shell",
-            ".js": "javascript", ".mjs": "javascript", ".cjs": "javascript"}
+            ".js": "javascript", ".mjs": "javascript", ".cjs": "javascript", ".go": "go"}
 INTERPRETERS = {"python": rb"#!.*\bpython", "shell": rb"#!.*\b(ba|da)?sh\b|# shellcheck shell=", "javascript": rb"#!.*\bnode\b"}
 # Without git, these stand in for .gitignore.
 GENERATED_AT_TOP = {"build", "paddock-data", "paddock-ensemble"}

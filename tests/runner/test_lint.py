@@ -52,11 +52,11 @@ class Selection(ProjectCase):
 
 
 class Checkers(ProjectCase):
-    def failing_checkers(self, path, text):
+    def failing_checkers(self, path, text, slow=False):
         self.write(path, text)
         (self.top / path).chmod(0o755 if text.startswith("#!") else 0o644)
         with contextlib.redirect_stdout(io.StringIO()) as output:
-            passed = lint.run_checkers([path], self.top)
+            passed = lint.run_checkers([path], self.top, slow)
         failing = [line.split(":")[0] for line in output.getvalue().splitlines() if line.endswith("files, FAILED")]
         self.assertEqual(passed, not failing, output.getvalue())
         return failing
@@ -83,6 +83,14 @@ class Checkers(ProjectCase):
         text = "export const title = document.title;\n"
         self.assertEqual(self.failing_checkers("server/console/page/title.js", text), [])
         self.assertEqual(self.failing_checkers("tests/title.mjs", text), ["eslint"])
+
+    def test_gofmt_checks_the_layout_and_go_vet_the_meaning(self):
+        self.write("tool/go.mod", "module example\n\ngo 1.19\n")
+        correct = "package tool\n\nfunc Same(a, b int) bool {\n\treturn a == b\n}\n"
+        self.assertEqual(self.failing_checkers("tool/a.go", correct.replace("\t", "  ")), ["gofmt"])
+        self.assertEqual(self.failing_checkers("tool/a.go", correct.replace("\t", "\ta = a\n\t"), slow=True), ["go-vet"])
+        for slow in (False, True):
+            self.assertEqual(self.failing_checkers("tool/a.go", correct, slow), [])
 
     def test_a_checker_that_cannot_be_installed_is_an_error(self):
         with mock.patch.object(checkers, "install_packages") as install, mock.patch.dict(os.environ, PADDOCK_CACHE=str(self.top)):
