@@ -107,6 +107,10 @@ void Engine::receive(LinkId link, const quorum::QuorumPacket& packet, Now now) {
   impl_->hand_on(now, [&](auto& role) { role.receive(link, packet); });
 }
 
+void Engine::link_receiving(LinkId link, Now now) {
+  impl_->hand_on(now, [&](auto& role) { role.link_receiving(link); });
+}
+
 void Engine::receive_snapshot(LinkId link, Bytes piece, bool last, Now now) {
   impl_->take(now, [&] {
     if (Learning* learning = impl_->roles.learning())

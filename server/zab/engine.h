@@ -156,6 +156,8 @@ class Engine {
   void link_failed(LinkId link, std::string_view reason);
   // A packet of a link that the engine closed is ignored. A packet that no server sends closes the link.
   void receive(LinkId link, const quorum::QuorumPacket& packet, Now now);
+  // A part of a packet has arrived, so the peer is not silent (rule "slow is not dead").
+  void link_receiving(LinkId link, Now now);
   // A piece of the stream that follows a SNAP packet.
   void receive_snapshot(LinkId link, Bytes piece, bool last, Now now);
   // What was sent on the link has left, but for a rest below the host's low-water mark. Said after every
@@ -261,7 +263,8 @@ class Engine {
   const std::string& election_reason() const;
   // The voters that had not answered when this process began a history alone; empty if it began none.
   const std::set<ServerId>& began_without() const;
-  // While this server receives a sync: about how many bytes of a DIFF are not durable yet. Otherwise nothing.
+  // While this server receives a sync: about how many bytes of a DIFF are not durable yet. The same
+  // afterwards, while its disk is far behind the broadcast. Otherwise nothing.
   std::optional<size_t> sync_backlog_bytes() const;
 
  private:

@@ -27,7 +27,9 @@ namespace paddock::zab {
 class Outgoing {
  public:
   // --- To other servers
-  void send(LinkId link, Bytes packet) { messages_.emplace_back(PacketOut{link, std::move(packet)}); }
+  void send(LinkId link, Bytes packet, bool is_urgent = false) {
+    messages_.emplace_back(PacketOut{link, std::move(packet), is_urgent});
+  }
   void send_snapshot(LinkId link, const Bytes& piece) {
     messages_.emplace_back(SnapshotOut{link, piece});
   }

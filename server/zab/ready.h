@@ -24,6 +24,8 @@ enum class Phase { election, discovery, synchronization, broadcast };
 struct PacketOut {
   LinkId link;
   Bytes packet;  // an encoded QuorumPacket
+  // It may overtake the transactions and requests that wait for the link (rule "slow is not dead").
+  bool is_urgent = false;
 };
 struct SnapshotOut {
   LinkId link;

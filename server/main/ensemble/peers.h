@@ -38,8 +38,8 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   Status start();
   // Messages and links of one Ready.
   void carry_out(zab::Ready& ready);
-  // After each batch: stops reading the leader's sync while the disk lags, so that it does not pile up in
-  // memory.
+  // After each batch: stops reading from the leader while the disk lags, so that transactions do not pile up
+  // in memory.
   void pace_sync(const store::Store& store);
   // This server's own addresses may be others from now on.
   void move(const zab::Member& self);
@@ -60,12 +60,15 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   void on_link_down(LinkId link) override;
   void on_packet(LinkId link, const quorum::QuorumPacket& packet) override;
   void on_snapshot(LinkId link, Bytes piece, bool last) override;
+  void on_receiving(LinkId link) override { engine_.link_receiving(link, clock_.now()); }
   void on_drained(LinkId link) override;
   void on_link_remark(LinkId link, std::string_view text) override;
   // --- both
   void on_batch_end() override { on_batch_end_(); }
 
-  void carry_out(const zab::PacketOut& message) { links_.send(message.link, message.packet); }
+  void carry_out(const zab::PacketOut& message) {
+    links_.send(message.link, message.packet, message.is_urgent);
+  }
   void carry_out(const zab::SnapshotOut& message) { links_.send(message.link, message.piece); }
   void carry_out(const zab::NotificationOut& message) { mesh_.send(message.to, message.message); }
   void carry_out(const zab::ConnectToLeader& command);

@@ -8,6 +8,9 @@
 #include <cstring>
 #include <utility>
 
+#include "protocol/jute/codec.h"
+#include "protocol/jute/endian.h"
+#include "protocol/quorum/fragments.h"
 #include "server/net/peers/learner_links.h"
 #include "server/net/tls/tls_advice.h"
 
@@ -20,6 +23,10 @@ using boost::system::error_code;
 constexpr size_t kLinkReadBytes = 128 << 10;
 // How long a closed link may take to send what it owes.
 constexpr auto kClosing = std::chrono::seconds(2);
+// An urgent packet waits for one fragment and for the kernel's unsent bytes, which would otherwise be 4 MB.
+constexpr int32_t kFragmentBytes = 32 << 10;
+constexpr int kKernelUnsentBytes = 128 << 10;
+constexpr const char* kOverTheLimit = "it sent a packet over the limit of jute.maxbuffer";
 
 }  // namespace
 
@@ -29,8 +36,11 @@ LearnerLink::LearnerLink(Stream stream, LinkId id, bool opened_here, LearnerLink
       opened_here_(opened_here),
       owner_(&owner),
       input_(owner.options().max_buffer),
+      fragments_(owner.options().max_buffer),
       closing_timer_(stream_.get_executor()) {
-  if (opened_here_) input_.accept_expanded_txns();
+  if (!opened_here_) return;
+  input_.accept_expanded_txns();
+  fragments_.accept_expanded_txns();
 }
 
 void LearnerLink::start(std::string_view received) {
@@ -61,10 +71,15 @@ void LearnerLink::on_readable() {
   const auto space = input_.space(kLinkReadBytes);
   error_code error;
   const size_t count = stream_.read_some(asio::buffer(space.data(), space.size()), error);
-  if (error == asio::error::would_block || error == asio::error::interrupted) return arm_read();
+  if (error == asio::error::would_block || error == asio::error::interrupted) {
+    if (stream_.tls() != nullptr) owner_->link_receiving(id_);  // a part of a TLS record
+    return arm_read();
+  }
   if (error) return lose(error == asio::error::eof ? "" : with_advice(stream_.reason(error)));
   input_.commit(count);
+  has_delivered_ = false;
   deliver();
+  if (!has_delivered_ && owner_ != nullptr && !closing_) owner_->link_receiving(id_);
   arm_read();
 }
 
@@ -78,9 +93,10 @@ void LearnerLink::deliver() {
 bool LearnerLink::deliver_packet() {
   quorum::QuorumPacket packet;
   if (!input_.next(packet)) {
-    if (input_.broken()) lose("it sent a packet over the limit of jute.maxbuffer");
+    if (input_.broken()) lose(kOverTheLimit);
     return false;
   }
+  if (packet.type == quorum::kFragmentPacket) return take_fragment(packet.data.view());
   if (is_claim(packet)) {
     if (const auto verified = owner_->verify_claim(packet, stream_); !verified) {
       lose(verified.fault().message);
@@ -91,8 +107,34 @@ bool LearnerLink::deliver_packet() {
     snapshot_.emplace(owner_->options().max_buffer);
     snapshot_->accept_expanded_acls();
   }
+  has_delivered_ = true;
   owner_->link_packet(id_, packet);
   return true;
+}
+
+// Returns false if the link is lost.
+bool LearnerLink::take_fragment(std::string_view data) {
+  if (data.empty()) return begin_fragmenting(), true;
+  if (!accepts_fragments_) return lose("it sent a fragment that was not announced"), false;
+  std::memcpy(fragments_.space(data.size()).data(), data.data(), data.size());
+  fragments_.commit(data.size());
+  quorum::QuorumPacket packet;
+  if (!fragments_.next(packet)) {
+    if (fragments_.broken()) lose(kOverTheLimit);
+    return !fragments_.broken();
+  }
+  if (!quorum::may_be_overtaken(packet.type) || !fragments_.pending().empty())
+    return lose("it sent invalid fragments"), false;
+  has_delivered_ = true;
+  owner_->link_packet(id_, packet);
+  return true;
+}
+
+// Without the socket option, urgent packets only take longer.
+void LearnerLink::begin_fragmenting() {
+  if (std::exchange(sends_fragments_, true)) return;
+  setsockopt(stream_.socket().native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kKernelUnsentBytes,
+             sizeof kKernelUnsentBytes);
 }
 
 // Wherever it stands: the engine takes other packets before it.
@@ -114,21 +156,43 @@ bool LearnerLink::deliver_snapshot() {
   if (last) snapshot_.reset();
   Bytes piece(std::string(received.substr(0, *passed)));
   input_.skip(*passed);
+  has_delivered_ = true;
   owner_->link_snapshot(id_, std::move(piece), last);
   return true;
 }
 
 // --- Out
 
-void LearnerLink::send(const Bytes& bytes) {
+void LearnerLink::send(const Bytes& bytes, bool is_urgent) {
   if (owner_ == nullptr || closing_) return;
   // One packet may exceed the limit by itself, if jute.maxbuffer is large.
   largest_packet_ = std::max(output_.empty() ? 0 : largest_packet_, bytes.size());
-  output_.append(bytes);
+  queue(bytes, is_urgent);
   above_low_water_ = above_low_water_ || output_.size() > owner_->options().low_water_bytes;
-  if (output_.size() <= owner_->options().max_output_bytes + largest_packet_) return;
+  // A learner's queue holds the writes in flight of its clients and observers, and their senders limit those.
+  if (opened_here_ || output_.size() <= owner_->options().max_output_bytes + largest_packet_) return;
   const auto self = shared_from_this();  // the owner drops a lost link
   lose("it does not take what it is sent");
+}
+
+// A snapshot is no sequence of packets, but it always precedes the first urgent packet.
+void LearnerLink::queue(const Bytes& bytes, bool is_urgent) {
+  using Order = OutputQueue::Order;
+  if (is_urgent) {
+    if (!std::exchange(accepts_fragments_, true)) {
+      quorum::QuorumPacket announcement;
+      announcement.type = quorum::kFragmentPacket;
+      output_.append(Bytes(jute::encoded(announcement)), Order::urgent);
+    }
+    return output_.append(bytes, Order::urgent);
+  }
+  const bool yields =
+      bytes.size() >= sizeof(int32_t) && quorum::may_be_overtaken(jute::load_int(bytes.view().data()));
+  if (!yields) return output_.append(bytes, Order::fixed);
+  const bool is_large = bytes.size() > size_t{2} * kFragmentBytes;
+  if (!is_large || !sends_fragments_ || !accepts_fragments_) return output_.append(bytes, Order::yields);
+  output_.append_fragments(bytes,
+                           static_cast<size_t>(std::min(kFragmentBytes, owner_->options().max_buffer)));
 }
 
 void LearnerLink::flush() {

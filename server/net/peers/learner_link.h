@@ -7,6 +7,8 @@
 // 1. It is read as long as it is open, whatever it owes: a link carries acknowledgements, and throttling
 //    them would stop what is waited for. The only exception is pause().
 // 2. Nothing is told from within send(), flush() or close(): the owner is told behind them.
+// 3. The first urgent packet is preceded by an announcement that this side accepts fragments
+//    (protocol/quorum/fragments.h). Fragments are sent only to a peer that has made that announcement.
 #pragma once
 
 #include <boost/asio/steady_timer.hpp>
@@ -37,6 +39,7 @@ class LearnerLinkOwner {
   virtual Status verify_claim(const quorum::QuorumPacket& packet, Stream& stream) = 0;
   virtual void link_packet(LinkId link, const quorum::QuorumPacket& packet) = 0;
   virtual void link_snapshot(LinkId link, Bytes piece, bool last) = 0;
+  virtual void link_receiving(LinkId link) = 0;
   // Both to be passed on later, not at once.
   virtual void link_drained(LinkId link) = 0;
   // The last call about a link. `why` is empty if there is nothing to say about it.
@@ -50,8 +53,8 @@ class LearnerLink : public std::enable_shared_from_this<LearnerLink> {
 
   // `received` has come already.
   void start(std::string_view received);
-  // Queued until flush().
-  void send(const Bytes& bytes);
+  // Queued until flush(). See LearnerLinks::send().
+  void send(const Bytes& bytes, bool is_urgent);
   void flush();
   // What was sent still leaves, for a moment; nothing is told any more but link_lost().
   void close();
@@ -66,6 +69,9 @@ class LearnerLink : public std::enable_shared_from_this<LearnerLink> {
   void on_readable();
   void deliver();
   bool deliver_packet();
+  bool take_fragment(std::string_view data);
+  void begin_fragmenting();
+  void queue(const Bytes& bytes, bool is_urgent);
   bool is_claim(const quorum::QuorumPacket& packet) const;
   bool deliver_snapshot();
   void arm_write();
@@ -78,11 +84,15 @@ class LearnerLink : public std::enable_shared_from_this<LearnerLink> {
   const bool opened_here_;
   LearnerLinkOwner* owner_;  // null behind leave()
   quorum::PacketSplitter input_;
+  quorum::PacketSplitter fragments_;
   std::optional<quorum::SnapshotScanner> snapshot_;  // while the stream behind a SNAP passes
   OutputQueue output_;
   HostSilence silence_;
   boost::asio::steady_timer closing_timer_;
   size_t largest_packet_ = 0;  // since the output was last empty
+  bool accepts_fragments_ = false;
+  bool sends_fragments_ = false;
+  bool has_delivered_ = false;  // a packet or a part of a snapshot, during the current read
   bool read_armed_ = false;
   bool paused_ = false;
   bool write_armed_ = false;

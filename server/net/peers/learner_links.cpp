@@ -77,6 +77,7 @@ struct LearnerLinks::Impl : LearnerLinkOwner, std::enable_shared_from_this<Impl>
   Status verify_claim(const quorum::QuorumPacket& packet, Stream& stream) override;
   void link_packet(LinkId link, const quorum::QuorumPacket& packet) override;
   void link_snapshot(LinkId link, Bytes piece, bool last) override;
+  void link_receiving(LinkId link) override;
   void link_drained(LinkId link) override;
   void link_lost(LinkId link, const std::string& why) override;
 
@@ -298,6 +299,11 @@ void LearnerLinks::Impl::link_snapshot(LinkId link, Bytes piece, bool last) {
   handler_.on_snapshot(link, std::move(piece), last);
 }
 
+void LearnerLinks::Impl::link_receiving(LinkId link) {
+  schedule_batch();
+  handler_.on_receiving(link);
+}
+
 void LearnerLinks::Impl::link_drained(LinkId link) {
   drained_.push_back(link);
   schedule_batch();
@@ -389,11 +395,11 @@ void LearnerLinks::connect(LinkId link, const std::vector<PeerAddress>& addresse
   impl_->connect(link, addresses);
 }
 
-void LearnerLinks::send(LinkId link, const Bytes& bytes) {
+void LearnerLinks::send(LinkId link, const Bytes& bytes, bool is_urgent) {
   const auto found = impl_->links_.find(link);
   if (found == impl_->links_.end() || found->second.closed) return;
   if (!std::exchange(found->second.to_flush, true)) impl_->to_flush_.push_back(link);
-  found->second.link->send(bytes);
+  found->second.link->send(bytes, is_urgent);
 }
 
 void LearnerLinks::flush() {

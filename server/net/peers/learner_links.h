@@ -7,8 +7,8 @@
 // Invariants
 // 1. A link is told of once when it is up (or, after connect(), that it is not) and once when it is down;
 //    nothing about it comes behind that, and nothing at all behind close().
-// 2. Peer links are always read, except during pause_leader(). One that owes more than max_output_bytes
-//    beside its largest packet is dropped.
+// 2. Peer links are always read, except during pause_leader(). A link to a learner is dropped if it owes more
+//    than max_output_bytes beside its largest packet.
 // 3. What a peer sends takes at most twice the memory of what has come.
 #pragma once
 
@@ -61,6 +61,8 @@ class LearnerLinkHandler {
   virtual void on_packet(LinkId link, const quorum::QuorumPacket& packet) = 0;
   // Of the stream behind a SNAP packet, on a link that we opened.
   virtual void on_snapshot(LinkId link, Bytes piece, bool last) = 0;
+  // Bytes have arrived that do not complete a packet.
+  virtual void on_receiving(LinkId link) = 0;
   // What was sent is below the low-water mark again.
   virtual void on_drained(LinkId link) = 0;
   // For the log: why a link was dropped.
@@ -93,8 +95,9 @@ class LearnerLinks {
   // One attempt; answered by on_link_up() or on_link_down(). Requires: top bit of `link` clear, never used
   // before.
   void connect(LinkId link, const std::vector<PeerAddress>& addresses);
-  // Queued; leaves with flush(). Unknown links are ignored.
-  void send(LinkId link, const Bytes& bytes);
+  // Queued; leaves with flush(). Unknown links are ignored. An urgent packet overtakes queued transactions
+  // and requests. Only a Paddock server that has finished its synchronization may be sent one.
+  void send(LinkId link, const Bytes& bytes, bool is_urgent = false);
   // Writes what was queued, once per link. To be called behind each batch of send() and close().
   void flush();
   // When what was sent has left, or soon after anyway. The handler hears no more of it.

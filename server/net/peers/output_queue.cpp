@@ -1,6 +1,10 @@
 #include "server/net/peers/output_queue.h"
 
+#include <algorithm>
+
 #include "protocol/base/check.h"
+#include "protocol/jute/writer.h"
+#include "protocol/quorum/fragments.h"
 
 namespace paddock::net {
 namespace {
@@ -9,30 +13,64 @@ namespace {
 constexpr size_t kGatherBelow = 4096;
 constexpr size_t kGatheredBytes = 64 << 10;
 constexpr size_t kBuffersPerWrite = 64;
+constexpr std::string_view kNullAuthinfo = "\xff\xff\xff\xff";
 
 }  // namespace
 
-void OutputQueue::append(const Bytes& bytes) {
+void OutputQueue::append(const Bytes& bytes, Order order) {
   if (bytes.empty()) return;
   size_ += bytes.size();
-  if (bytes.size() >= kGatherBelow) {
-    chunks_.push_back({bytes, {}});
-    return;
+  const size_t last = chunks_.size();
+  const size_t end =
+      insert(order == Order::urgent ? std::min(std::max<size_t>(fixed_, 1), last) : last, bytes);
+  if (order != Order::yields) fixed_ = end;
+}
+
+size_t OutputQueue::insert(size_t position, const Bytes& bytes) {
+  const bool is_small = bytes.size() < kGatherBelow;
+  if (is_small && position > 0) {
+    Chunk& previous = chunks_[position - 1];
+    if (previous.data.empty() && previous.gathered.size() + bytes.size() <= kGatheredBytes) {
+      previous.gathered += bytes.view();
+      return position;
+    }
   }
-  const bool fits = !chunks_.empty() && !chunks_.back().gathered.empty() &&
-                    chunks_.back().gathered.size() + bytes.size() <= kGatheredBytes;
-  if (!fits) chunks_.emplace_back();
-  chunks_.back().gathered += bytes.view();
+  Chunk& chunk = position == chunks_.size()
+                     ? chunks_.emplace_back()
+                     : *chunks_.emplace(chunks_.begin() + static_cast<std::ptrdiff_t>(position));
+  if (is_small) {
+    chunk.gathered = bytes.view();
+  } else {
+    chunk.shared = bytes;
+    chunk.data = bytes.view();
+  }
+  return position + 1;
+}
+
+void OutputQueue::append_fragments(const Bytes& packet, size_t data_bytes) {
+  for (size_t offset = 0; offset < packet.size(); offset += data_bytes) {
+    Chunk& chunk = chunks_.emplace_back();
+    chunk.shared = packet;
+    chunk.data = packet.view().substr(offset, data_bytes);
+    chunk.trailer = kNullAuthinfo;
+    jute::Writer header(chunk.gathered);
+    header.write_int(quorum::kFragmentPacket);
+    header.write_long(0);
+    header.write_int(static_cast<int32_t>(chunk.data.size()));
+    size_ += chunk.size();
+  }
 }
 
 const std::vector<boost::asio::const_buffer>& OutputQueue::head() {
   buffers_.clear();
   size_t skip = left_;
   for (const Chunk& chunk : chunks_) {
-    if (buffers_.size() == kBuffersPerWrite) break;
-    const std::string_view rest = chunk.view().substr(skip);
-    skip = 0;
-    buffers_.emplace_back(rest.data(), rest.size());
+    for (const std::string_view part : chunk.parts()) {
+      if (buffers_.size() == kBuffersPerWrite) return buffers_;
+      const size_t skipped = std::min(skip, part.size());
+      skip -= skipped;
+      if (skipped < part.size()) buffers_.emplace_back(part.data() + skipped, part.size() - skipped);
+    }
   }
   return buffers_;
 }
@@ -41,15 +79,16 @@ void OutputQueue::consume(size_t count) {
   PADDOCK_CHECK(count <= size_, "{} bytes left a queue of {}", count, size_);
   size_ -= count;
   left_ += count;
-  while (!chunks_.empty() && left_ >= chunks_.front().view().size()) {
-    left_ -= chunks_.front().view().size();
+  while (!chunks_.empty() && left_ >= chunks_.front().size()) {
+    left_ -= chunks_.front().size();
     chunks_.pop_front();
+    if (fixed_ > 0) --fixed_;
   }
 }
 
 void OutputQueue::clear() {
   chunks_.clear();
-  left_ = size_ = 0;
+  fixed_ = left_ = size_ = 0;
 }
 
 }  // namespace paddock::net

@@ -1,12 +1,21 @@
-// OutputQueue: what a peer link is still to send, in order, for one gather write. Small packets are put
-// together, large ones stay the shared bytes that they are: a proposal goes to all links without being copied
-// for each.
+// OutputQueue: the unsent packets of a peer link, arranged for one gather write. Small packets are copied
+// into one buffer. Large ones stay shared, so a proposal goes to all links without a copy for each.
+//
+// Owner: LearnerLink. One thread.
+//
+// Invariants
+// 1. Packets leave in the order of append(), except that an urgent packet overtakes those that yield.
+// 2. Nothing is inserted before or into the first chunk, because a write may have begun with it. TLS requires
+//    the same bytes when a write is repeated.
 #pragma once
 
+#include <array>
 #include <boost/asio/buffer.hpp>
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "protocol/base/bytes.h"
@@ -15,7 +24,11 @@ namespace paddock::net {
 
 class OutputQueue {
  public:
-  void append(const Bytes& bytes);
+  enum class Order : uint8_t { fixed, yields, urgent };
+
+  void append(const Bytes& bytes, Order order = Order::fixed);
+  // Queues a packet that yields as fragments with at most `data_bytes` each (protocol/quorum/fragments.h).
+  void append_fragments(const Bytes& packet, size_t data_bytes);
   bool empty() const { return size_ == 0; }
   size_t size() const { return size_; }  // bytes
   // The head of the queue, as much as one system call takes. Valid until the next call of anything else.
@@ -25,15 +38,23 @@ class OutputQueue {
   void clear();
 
  private:
-  // Either a shared run or one that small ones are gathered in.
+  // One or more whole packets.
   struct Chunk {
-    Bytes shared;
-    std::string gathered;
-    std::string_view view() const { return gathered.empty() ? shared.view() : std::string_view(gathered); }
+    std::string gathered;   // small packets, or the header of a fragment
+    Bytes shared;           // owns `data`
+    std::string_view data;  // a large packet, or the data of a fragment
+    std::string_view trailer;
+
+    std::array<std::string_view, 3> parts() const { return {gathered, data, trailer}; }
+    size_t size() const { return gathered.size() + data.size() + trailer.size(); }
   };
 
+  // Queues `bytes` after the first `position` chunks. Returns the number of chunks up to their end.
+  size_t insert(size_t position, const Bytes& bytes);
+
   std::deque<Chunk> chunks_;
-  size_t left_ = 0;  // of the first chunk: gone already
+  size_t fixed_ = 0;  // chunks at the front that must not be overtaken
+  size_t left_ = 0;   // bytes of the first chunk that have been sent
   size_t size_ = 0;
   std::vector<boost::asio::const_buffer> buffers_;
 };

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,9 +30,20 @@ class DiskState {
   // The last work asked for.
   DiskSeq asked() const { return queue_.asked(); }
 
+  // About how many bytes of transactions are not durable, if that is far more than a leader leaves
+  // uncommitted. This disk is then slower than the quorum's (rule "writers wait for a quorum").
+  std::optional<size_t> excess_backlog_bytes() const {
+    return marks_.size() > kMaxMarks ? std::optional(marks_.size() * kMarkBytes) : std::nullopt;
+  }
+
   DiskSeq append(Zxid zxid, Bytes txn) {
+    unmarked_bytes_ += txn.size();
     const DiskSeq seq = queue_.add(store::Append{{}, zxid, std::move(txn)});
     log_.append(seq, zxid);
+    if (unmarked_bytes_ >= kMarkBytes) {
+      marks_.push_back(seq);
+      unmarked_bytes_ = 0;
+    }
     return seq;
   }
   DiskSeq truncate(Zxid last) {
@@ -67,6 +79,7 @@ class DiskState {
   void persisted(DiskSeq seq) {
     queue_.persisted(seq);
     log_.persisted(seq);
+    while (!marks_.empty() && marks_.front() <= seq) marks_.pop_front();
     for (; !writes_.empty() && writes_.front().first <= seq; writes_.pop_front()) {
       epochs_ = writes_.front().second;
     }
@@ -74,6 +87,9 @@ class DiskState {
   std::vector<store::LogWork> take() { return queue_.take(); }
 
  private:
+  static constexpr size_t kMarkBytes = 1 << 20;
+  static constexpr size_t kMaxMarks = 128;
+
   DiskSeq write_epochs(store::Epochs epochs, std::string lineage = {}) {
     const bool enters = epochs.current > asked_.current;
     PADDOCK_CHECK(epochs.accepted >= asked_.accepted && epochs.current >= asked_.current,
@@ -90,6 +106,9 @@ class DiskState {
   LogEnd log_;
   DiskQueue queue_;
   std::deque<std::pair<DiskSeq, store::Epochs>> writes_;  // asked for, not durable yet
+  // One append for each kMarkBytes that are not durable. A larger transaction counts once.
+  std::deque<DiskSeq> marks_;
+  size_t unmarked_bytes_ = 0;
 };
 
 }  // namespace paddock::zab

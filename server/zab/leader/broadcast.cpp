@@ -29,6 +29,15 @@ void note_acknowledged(LearnerHandle& link, Zxid zxid) {
   }
 }
 
+// A voter is late only if it lags behind a quorum that makes progress, or if nothing is committed at all
+// (rule "slow is not dead").
+void note_committed(LearnerHandle& link, Zxid zxid, Instant now) {
+  auto& waiting = link.unacknowledged;
+  if (!waiting) return;
+  if (waiting->oldest >= zxid) waiting->oldest_sent = now;
+  if (waiting->newest >= zxid) waiting->newest_sent = now;
+}
+
 }  // namespace
 
 Broadcast::Broadcast(EngineState& state, Learners& links, Zxid epoch_start)
@@ -206,6 +215,7 @@ void Broadcast::send_commit(const LogEntry& entry, std::optional<ServerId> leade
     Bytes& packet = link.observer ? inform : commit;
     if (packet.empty()) packet = encode_commit(entry.zxid, link.observer ? entry.txn : Bytes(), leader);
     links_.broadcast(link, entry.zxid, packet);
+    note_committed(link, entry.zxid, state_.now);
   });
 }
 

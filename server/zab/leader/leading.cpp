@@ -407,6 +407,8 @@ void Leading::hand_over() {
 void Leading::advance() {
   if (!broadcast_ || over()) return;
   if (transfer_.has_named_leader()) return await_departures();
+  // The followers commit without this server's disk, whose queue would fill the memory.
+  if (state_.disk.excess_backlog_bytes() && !transfer_.is_wanted()) transfer_.hand_over();
   broadcast_->advance();
   activate_proven();
   // The learners are the first to leave, so that none loses the packet that says where to.

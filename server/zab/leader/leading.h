@@ -55,6 +55,7 @@ class Leading {
   [[nodiscard]] bool take_learner(LinkId link);
   void link_down(LinkId link);
   void receive(LinkId link, const quorum::QuorumPacket& packet);
+  void link_receiving(LinkId link) { links_.receiving(link); }
   void link_drained(LinkId link);
   void link_silent(LinkId link, int64_t silent_ms);
   void history_fetched(const store::HistoryFetched& history);

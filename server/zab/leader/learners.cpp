@@ -107,14 +107,17 @@ void Learners::answer(LinkId id, PacketType type, Zxid zxid, const Bytes& data) 
 }
 
 void Learners::send_word(LearnerHandle& link, PacketType type, Zxid zxid) {
+  const auto send_packet = [&](Bytes packet) {
+    type == PacketType::ping ? send_ping(link, std::move(packet)) : send(link, std::move(packet));
+  };
   // Before its ACK of NEWLEADER nothing of what it has sent can be counted (backing.h).
   const bool counts_answers = link.stage >= LearnerHandle::Stage::held || link.renewing;
   if (!link.heeds_backing || !state_.backing.last() || !counts_answers)
-    return send(link, encode_packet(type, zxid));
+    return send_packet(encode_packet(type, zxid));
   const int64_t age_ms = (state_.now.ns - state_.backing.last()->ns) / 1'000'000 + 1;
   const std::string word = jute::encoded(
       quorum::LeaderWord{static_cast<int64_t>(link.pings_answered), age_ms, all_heed_backing()});
-  send(link, encode_packet(type, zxid, quorum::Buffer(word)));
+  send_packet(encode_packet(type, zxid, quorum::Buffer(word)));
 }
 
 void Learners::ping(LearnerHandle& link, Zxid zxid) {

@@ -45,6 +45,7 @@ struct LearnerHandle {
     Bytes packet;
   };
   // The oldest PROPOSAL that is not acknowledged, and the newest: enough to notice a voter that has stopped.
+  // Their times restart with each commit up to their own, so waiting for the quorum does not count.
   struct Unacknowledged {
     Zxid oldest;
     Instant oldest_sent;
@@ -108,12 +109,21 @@ class Learners {
   LearnerHandle& add(LinkId id);
   LearnerHandle* find(LinkId id);
   LearnerHandle* of_server(ServerId server);
+  // A part of a packet has arrived. That counts only for a learner that serves: a stranger must not be able
+  // to keep its link by sending slowly.
+  void receiving(LinkId id) {
+    if (LearnerHandle* link = find(id); link != nullptr && link->is_serving()) link->heard = state_.now;
+  }
   // The host says that it is gone.
   void lost(LearnerHandle& link);
   void close(LearnerHandle& link, std::string reason = {});
   void close_all();
 
   void send(LearnerHandle& link, Bytes packet) { state_.out.send(link.id, std::move(packet)); }
+  // To a Paddock learner that has its UPTODATE, the packet is urgent (rule "slow is not dead").
+  void send_ping(LearnerHandle& link, Bytes packet) {
+    state_.out.send(link.id, std::move(packet), link.ours && link.is_active());
+  }
   // A leader's. Counted from UPTODATE on.
   void ping(LearnerHandle& link, Zxid zxid);
   // Whether every server that learns from this one, as far as they have said who they are, heeds the backing.

@@ -33,7 +33,7 @@ void ObserverMaster::tick() {
   links_.close_if([this](const LearnerHandle& link) { return watch_.condemns(link); });
   const Bytes ping = encode_packet(PacketType::ping, state_.ledger.last_committed());
   links_.for_each([&](LearnerHandle& link) {
-    if (link.stage >= Stage::holding) links_.send(link, ping);
+    if (link.stage >= Stage::holding) links_.send_ping(link, ping);
   });
 }
 

@@ -44,6 +44,7 @@ class ObserverMaster {
   void link_up(LinkId link) { links_.add(link); }
   void link_down(LinkId link);
   void receive(LinkId link, const quorum::QuorumPacket& packet);
+  void link_receiving(LinkId link) { links_.receiving(link); }
   void link_drained(LinkId link);
   void history_fetched(const store::HistoryFetched& history) { sync_.fetched(history); }
   void snapshot_piece(const store::SnapshotPiece& piece) { sync_.image(piece); }

@@ -91,6 +91,14 @@ void Learning::heard() {
   unheard_.heard();
 }
 
+// The beats continue, because the leader's PINGs may be waiting behind the packet.
+void Learning::link_receiving(LinkId link) {
+  if (link != link_ && observers()) observers()->link_receiving(link);
+  if (link != link_ || over_) return;
+  heard_ = state_.now;
+  unheard_.heard();
+}
+
 void Learning::tick() {
   if (over_) return;
   if (observers_) observers_->tick();
@@ -107,7 +115,7 @@ void Learning::tick() {
 void Learning::beat() {
   if (!leader_heeds_ || state_.now < beat_at_) return;
   beat_at_ = state_.now.plus_ms(state_.limits.beat_ms);
-  state_.out.send(link_, encode_packet(PacketType::ack, Zxid{}));
+  state_.out.send(link_, encode_packet(PacketType::ack, Zxid{}), may_send_urgently());
 }
 
 void Learning::link_silent(LinkId link, int64_t silent_ms) {
@@ -314,7 +322,7 @@ void Learning::deliver(const ServingPromise& promise) {
 }
 
 void Learning::deliver(const LogPromise& promise) {
-  state_.out.send(link_, encode_packet(PacketType::ack, promise.zxid));
+  state_.out.send(link_, encode_packet(PacketType::ack, promise.zxid), may_send_urgently());
 }
 
 // --- Broadcast
@@ -420,7 +428,10 @@ bool Learning::distrust_state(std::string reason) {
 void Learning::send_to_leader(PacketType type, Zxid zxid, const Bytes& data, const Bytes& authinfo) {
   if (!in_use_ || over_) return;
   if (leader_heeds_ && type == PacketType::ping) answers_.sent(state_.now);
-  state_.out.send(link_, encode_packet(type, zxid, data.view(), authinfo.view()));
+  const bool is_urgent = type == PacketType::ping && may_send_urgently();
+  // The leader reads an observer's lag from the answer, and its PING may have overtaken transactions.
+  if (is_urgent && observes_) zxid = std::min(zxid, std::max(state_.ledger.end(), Zxid::of(*in_use_, 0)));
+  state_.out.send(link_, encode_packet(type, zxid, data.view(), authinfo.view()), is_urgent);
 }
 
 void Learning::ask_for_sync(LinkId observer, const Bytes& data, const Bytes& authinfo) {

@@ -56,6 +56,7 @@ class Learning {
     if (link == link_) link_error_ = reason;
   }
   void receive(LinkId link, const quorum::QuorumPacket& packet);
+  void link_receiving(LinkId link);
   void receive_snapshot(LinkId link, Bytes piece, bool last);
   void state_refused();
   void link_silent(LinkId link, int64_t silent_ms);
@@ -115,6 +116,7 @@ class Learning {
   // The next leader, if this one or a committed reconfiguration has named it: follow it without an election.
   std::optional<ServerId> successor() const { return successor_; }
   std::optional<size_t> sync_backlog_bytes() const {
+    if (stage_ == Stage::serving && !over_) return state_.disk.excess_backlog_bytes();
     if (!sync_ || over_ || sync_->has_new_leader()) return std::nullopt;
     return sync_->backlog_bytes();
   }
@@ -147,6 +149,7 @@ class Learning {
   void take_suggestion(const quorum::Buffer& data);
   void take_hand_over(const quorum::Buffer& data);
   void take_leader_word(const quorum::Buffer& data);
+  bool may_send_urgently() const { return leader_is_ours_ && in_use_.has_value(); }
   void heard();
   void beat();
   void take_inform(Zxid zxid, const quorum::Buffer& txn);

@@ -4,6 +4,7 @@
 
 #include "links_fixture.h"
 #include "protocol/jute/codec.h"
+#include "protocol/quorum/fragments.h"
 #include "protocol/quorum/snapshot_stream.h"
 
 namespace paddock::net {
@@ -155,6 +156,72 @@ TEST_CASE("A link that takes nothing is dropped when it owes too much, and is re
   leader.links->flush();
   loop.until([&] { return leader.log == "up learner1;learner1 3;down learner1;"; });
   CHECK(leader.remarks == "it does not take what it is sent;");
+}
+
+TEST_CASE("An urgent packet overtakes a large one if the peer accepts fragments") {
+  const bool accepts_fragments = GENERATE(false, true);
+  Pair pair;
+  const Bytes ping(packet(PacketType::ping, 1));
+  pair.leader.links->send(kFirstLearner, ping, true);
+  pair.leader.links->flush();
+  pair.learner.links->send(kToLeader, ping, accepts_fragments);
+  pair.learner.links->flush();
+  pair.until([&] { return pair.leader.log == "learner1 5;" && pair.learner.log == "leader7 5;"; });
+  pair.learner.packets.clear();
+
+  std::string data;
+  for (int i = 0; data.size() < 1'000'000; ++i) data += std::to_string(i);
+  const std::string proposal = packet(PacketType::proposal, 9, data);
+  const std::string commit = packet(PacketType::commit, 9);
+  pair.leader.send(kFirstLearner, proposal);
+  pair.leader.send(kFirstLearner, commit);
+  pair.leader.links->send(kFirstLearner, ping, true);
+  pair.leader.links->flush();
+  pair.until([&] { return pair.learner.packets.size() == proposal.size() + commit.size() + ping.size(); });
+  const std::string urgent(ping.view());
+  const std::string expected = (accepts_fragments ? urgent + proposal : proposal + urgent) + commit;
+  CHECK((pair.learner.packets == expected));
+  CHECK(pair.learner.partial_reads > 0);
+}
+
+TEST_CASE("Fragments end a link unless they were announced and form one packet that may be overtaken") {
+  const auto fragment = [](const std::string& data) {
+    return packet(static_cast<PacketType>(quorum::kFragmentPacket), 0, data);
+  };
+  LearnerLinksOptions options;
+  options.max_buffer = 1000;
+  Loop loop;
+  LinksServer leader(loop, options);
+  auto learner = loop.connect(leader.listen());
+  loop.until([&] { return leader.log == "up learner1;"; });
+  std::string content = packet(PacketType::request, -1, "x");
+  SECTION("not announced") {}
+  SECTION("announced") {
+    leader.links->send(kFirstLearner, Bytes(packet(PacketType::ping, 1)), true);
+    SECTION("another type") {
+      content = packet(PacketType::follower_info, 0, "x");
+    }
+    SECTION("two packets") {
+      content += content;
+    }
+    SECTION("over the limit") {
+      content = packet(PacketType::request, -1, std::string(1001, 'x')).substr(0, 100);
+    }
+  }
+  loop.write(learner, fragment(content));
+  loop.until([&] { return leader.log == "up learner1;down learner1;"; });
+  CHECK_FALSE(leader.remarks.empty());
+}
+
+TEST_CASE("A learner keeps its link however much it owes its leader") {
+  LearnerLinksOptions options;
+  options.max_output_bytes = 1000;
+  Pair pair(options);
+  const std::string request = packet(PacketType::request, -1, std::string(1000, 'x'));
+  for (int i = 0; i < 10; ++i) pair.learner.send(kToLeader, request);
+  pair.learner.links->flush();
+  pair.until([&] { return pair.leader.packets.size() == 10 * request.size(); });
+  CHECK(pair.learner.remarks.empty());
 }
 
 TEST_CASE("A packet over the limit ends its link, and only that") {

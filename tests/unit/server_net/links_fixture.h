@@ -47,6 +47,7 @@ class LinksServer : public LearnerLinkHandler {
     snapshot += piece.view();
     if (last) log += "snapshot;";
   }
+  void on_receiving(LinkId) override { ++partial_reads; }
   void on_drained(LinkId link) override { log += fmt::format("drained {};", name(link)); }
   void on_link_remark(LinkId, std::string_view text) override { remarks += fmt::format("{};", text); }
   void on_batch_end() override { ++batches; }
@@ -57,6 +58,7 @@ class LinksServer : public LearnerLinkHandler {
   std::string snapshot;
   std::string remarks;
   int batches = 0;
+  int partial_reads = 0;
 
  private:
   static std::string name(LinkId link) {

@@ -40,5 +40,21 @@ TEST_CASE("Small runs are put together, large ones are not copied") {
   CHECK(queue.head()[1].data() == large.view().data());
 }
 
+TEST_CASE("An urgent packet overtakes only packets that yield and have not begun to leave") {
+  using Order = OutputQueue::Order;
+  const auto large = [](char letter) { return std::string(5000, letter); };
+  OutputQueue queue;
+  queue.append(Bytes(large('a')), Order::yields);
+  queue.append(Bytes(large('b')), Order::yields);
+  queue.append(Bytes("1"), Order::urgent);
+  queue.append(Bytes("2"), Order::urgent);
+  CHECK(head_of(queue) == large('a') + "12" + large('b'));
+  queue.append(Bytes(large('c')), Order::fixed);
+  queue.append(Bytes(large('d')), Order::yields);
+  queue.consume(5001);
+  queue.append(Bytes("3"), Order::urgent);
+  CHECK(head_of(queue) == "2" + large('b') + large('c') + "3" + large('d'));
+}
+
 }  // namespace
 }  // namespace paddock::net

@@ -40,6 +40,27 @@ struct LearnersWorld : Loop {
   std::optional<LinksServer> learner;
 };
 
+TEST_CASE("TLS: urgent packets pass between the fragments of a link that is full") {
+  LearnersWorld world(peer_keys().here, peer_keys().here);
+  world.until_linked();
+  const Bytes ping(packet(PacketType::ping, 1));
+  const auto send_ping = [&](LinksServer& server, LinkId link) {
+    server.links->send(link, ping, true);
+    server.links->flush();
+  };
+  send_ping(*world.leader, kFirstLearner);
+  send_ping(*world.learner, kToLeader);
+  world.until([&] { return !world.leader->packets.empty() && !world.learner->packets.empty(); });
+  const std::string proposal = packet(PacketType::proposal, 9, std::string(1'000'000, 'x'));
+  for (int i = 0; i < 8; ++i) {
+    world.leader->send(kFirstLearner, proposal);
+    send_ping(*world.leader, kFirstLearner);
+  }
+  world.until([&] { return world.learner->packets.size() == 8 * proposal.size() + 9 * ping.size(); });
+  CHECK(world.learner->packets.ends_with(proposal));
+  CHECK(world.learner->remarks.empty());
+}
+
 TEST_CASE("TLS: packets of all sizes pass between a learner and its leader") {
   LearnersWorld world(peer_keys().here, peer_keys().here);
   world.until_linked();

@@ -28,6 +28,7 @@ const std::map<PacketType, std::string> kNames = {
     {PacketType::observer_info, "OBSERVERINFO"},
     {PacketType::leader_info, "LEADERINFO"},
     {PacketType::ack_epoch, "ACKEPOCH"},
+    {PacketType::hand_over, "HANDOVER"},
 };
 
 }  // namespace

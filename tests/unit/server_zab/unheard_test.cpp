@@ -190,6 +190,55 @@ TEST_CASE("a silent leader's machine is given something to acknowledge at each b
   CHECK(follower.sent(follower.link()) == " ACK0.0 ACK0.0");
 }
 
+TEST_CASE("a leader whose packet arrives slowly is neither stalled nor silent") {
+  Follower follower;
+  follower.ping(0, 10);
+  for (int64_t ms = 0; ms < 12'000; ms += 100) {
+    follower.pass(100);
+    follower->link_receiving(follower.link(), follower.now());
+    follower.hear_of_silence(2);
+  }
+  CHECK(follower.follows());
+  CHECK(follower.sent(follower.link()).ends_with(" ACK0.0"));  // so that the leader hears this server
+}
+
+TEST_CASE("a follower whose request arrives slowly is not silent") {
+  BackedLeader leader;
+  for (int64_t ms = 0; ms < 12'000; ms += 100) {
+    leader.pass(100);
+    leader->link_receiving(BackedLeader::link(1), leader.now());
+  }
+  leader.look();
+  CHECK_FALSE(leader.closed(BackedLeader::link(1)));
+  CHECK(leader.closed(BackedLeader::link(2)));
+}
+
+TEST_CASE("a learner reports a backlog when its disk is far behind the broadcast") {
+  Follower follower;
+  const std::string txn(1 << 20, 'x');
+  for (uint32_t counter = 1; counter <= 129; ++counter) {
+    CHECK_FALSE(follower->sync_backlog_bytes());
+    follower.say(follower.link(), PacketType::proposal, Zxid::of(kEpoch, counter), txn);
+  }
+  CHECK(follower->sync_backlog_bytes() == size_t{129} << 20);
+  follower.persist();
+  CHECK_FALSE(follower->sync_backlog_bytes());
+}
+
+TEST_CASE("a leader stops proposing and hands over when its disk is far behind the quorum") {
+  BackedLeader leader;
+  const Bytes txn(std::string(1 << 20, 'x'));
+  for (uint32_t counter = 1; counter <= 129; ++counter) {
+    REQUIRE(leader->may_propose());
+    leader->propose(Zxid::of(kEpoch, counter), txn);
+    for (const int64_t id : {1, 2})
+      leader.say(BackedLeader::link(id), PacketType::ack, Zxid::of(kEpoch, counter));
+  }
+  CHECK_FALSE(leader->may_propose());
+  CHECK(leader->last_committed() == Zxid::of(kEpoch, 129));
+  CHECK_FALSE(leader.data_of(PacketType::hand_over).empty());
+}
+
 TEST_CASE("a follower knows as much of its leader's backing as was proved to it") {
   Follower follower;
   const Instant acknowledged = follower.now().monotonic;
