@@ -262,7 +262,8 @@ void Host::submit(std::vector<store::LogWork> work, Zxid committed) {
   log_used_ = true;
   // Whoever else asks would wait for the disk.
   lone_appends_ = std::exchange(asked_, 0) <= 1 ? lone_appends_ + 1 : 0;
-  store_.submit(std::move(work), store::CommitPoint{committed_}, lone_appends_ >= kLoneAppends);
+  // In an ensemble, a sync that turns slow would silence this server (rule "slow is not dead").
+  store_.submit(std::move(work), store::CommitPoint{committed_}, !peers_ && lone_appends_ >= kLoneAppends);
 }
 
 // A log that was idle for a tick learns how far it is committed, so that a restart replays all of it at once.

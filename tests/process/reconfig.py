@@ -175,7 +175,8 @@ class Seen(ReconfigCase):
             directory = ensemble[number].directory
             dynamic = directory / f"zoo.cfg.dynamic.{stat.mzxid:x}"
             lines = sorted(line for line in text.decode().splitlines() if not line.startswith("version"))
-            ensemble.wait_for("the file", dynamic.exists)
+            ensemble.wait_for("the files", lambda d=directory, name=dynamic.name: (
+                name in (d / "zoo.cfg").read_text() and not (d / "zoo.cfg.dynamic.next").exists()))
             self.assertEqual(dynamic.read_text(), "\n".join(lines))
             static = (directory / "zoo.cfg").read_text()
             self.assertIn(f"dynamicConfigFile={dynamic}\n", static)

@@ -1,9 +1,16 @@
 #include "server/main/ensemble/reconfiguration.h"
 
+#include <chrono>
+#include <utility>
+
 #include "server/logging/logger.h"
 
 namespace paddock {
 namespace {
+
+// On a healthy disk, the files are there before the client hears of the change. A slow disk must not block
+// the loop (rule "slow is not dead").
+constexpr std::chrono::milliseconds kFilePatience{100};
 
 bool is_number(const std::string& host) {
   boost::system::error_code no_number;
@@ -49,9 +56,16 @@ void Reconfiguration::apply(const zab::MembershipChanged& changed) {
 }
 
 void Reconfiguration::write(const zab::MembershipChanged& changed) {
-  const auto written =
-      changed.committed ? files_->commit(changed.membership, self_) : files_->propose(changed.membership);
-  if (!written) logging::error("configuration_not_written", {{"reason", written.fault().message}});
+  const bool is_idle =
+      !written_.valid() || written_.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+  auto write_files = [files = *files_, self = self_, changed, previous = std::move(written_)]() mutable {
+    if (previous.valid()) previous.get();
+    const auto written =
+        changed.committed ? files.commit(changed.membership, self) : files.propose(changed.membership);
+    if (!written) logging::error("configuration_not_written", {{"reason", written.fault().message}});
+  };
+  written_ = std::async(std::launch::async, std::move(write_files));
+  if (is_idle) written_.wait_for(kFilePatience);
 }
 
 // Without an address in its line the port is zoo.cfg's, and stays.

@@ -1,11 +1,12 @@
 // Reconfiguration: what another configuration means for this process: files beside zoo.cfg, and ports. The
 // engine has taken it up already; what goes wrong here is logged and changes nothing of that.
 //
-// Owner: the host. Loop thread; writes small files, seldom.
+// Owner: the host. Loop thread. Another thread writes the files in order, and the destructor waits for it.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
 #include <cstdint>
+#include <future>
 #include <optional>
 #include <string>
 
@@ -41,6 +42,7 @@ class Reconfiguration {
   net::ClientServer& clients_;
   Peers& peers_;
   errands::Resolver resolver_;
+  std::future<void> written_;  // of the last write, which waits for the one before it
 };
 
 }  // namespace paddock
