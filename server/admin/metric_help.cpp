@@ -137,6 +137,8 @@ constexpr auto kMetricHelp = std::to_array<MetricHelp>({
      "Completed TLS handshakes on the client port, by kind: full or resumed."},
     {"paddock_top_requests", "Requests in the last minute of the busiest subtrees and client addresses."},
     {"paddock_write_ms", "Milliseconds that writes spend in each stage: queue, disk, quorum and apply."},
+    {"paddock_writes_delayed", "Writes that had to wait because too many bytes were being replicated."},
+    {"paddock_writes_in_flight_bytes", "Bytes of this server's clients' writes that are being replicated."},
     {"pending_syncs", "Sync requests that are waiting on this leader."},
     {"process_cpu_seconds_total", "User and system CPU time of the process in seconds."},
     {"process_max_fds", "Limit of open file descriptors."},

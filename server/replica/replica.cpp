@@ -67,6 +67,7 @@ struct Replica::Impl {
   ReadRounds read_rounds;
   FrontEnds front_ends;
   const Instant started;
+  Instant ticked;
   bool draining = false;
   bool hands_over = false;  // and is not done before it has
 
@@ -114,6 +115,7 @@ struct Replica::Impl {
   }
 
   void tick(Now now) {
+    ticked = now.monotonic;
     replica.engine.tick(now);
     replica.observation.tick(now);
     if (!draining) sequence.tick(now);
@@ -125,7 +127,7 @@ struct Replica::Impl {
     zab::Ready all;
     do {
       work_off(now, configs, all);
-    } while (!sequence.is_pausing() && (throttle.let_go(now) || restore.work(now)));
+    } while (!sequence.is_pausing() && (throttle.let_go(now) || brakes.resume(now) || restore.work(now)));
     front_ends.work(now);
     work_off(now, configs, all);
     return all;
@@ -148,6 +150,7 @@ struct Replica::Impl {
         front_ends.follow(taken, now);
         if (const auto* changed = std::get_if<zab::MembershipChanged>(&taken)) configs.push_back(*changed);
       }
+      if (!ready.sequence.empty() && serving()) replica.service->resume_proposals(now);
       append(all, std::move(ready));
     }
   }
@@ -241,7 +244,7 @@ bool Replica::throttled(ConnectionId connection) const {
 
 bool Replica::is_rate_limited(ConnectionId connection) const {
   const ClientConnection* found = impl_->replica.clients.find(connection);
-  return found != nullptr && found->braked > 0;
+  return found != nullptr && (found->braked > 0 || impl_->brakes.is_kept_waiting(*found, impl_->ticked));
 }
 
 void Replica::client_backlog(ConnectionId connection, bool heard, bool remains, Now now) {

@@ -57,6 +57,9 @@ struct ReplicaOptions {
   int32_t min_session_timeout_ms = -1;  // -1: 2 ticks
   int32_t max_session_timeout_ms = -1;  // -1: 20 ticks
   int64_t global_outstanding_limit = 1000;
+  // In an ensemble, a server submits no further writes of its clients while this much is in flight. The
+  // leader stops proposing at twice as much (rule "writers wait for a quorum").
+  size_t write_window_bytes = 4 << 20;
   int64_t container_check_interval_ms = 60000;
   int32_t container_max_per_minute = 10000;
   // A delta for the checkpoint is cut when about so much has changed; it is one batch, and in memory three
@@ -178,7 +181,7 @@ class Replica {
   bool has_room(int64_t bytes) const;
   // True: stop reading from this connection until a later call says otherwise (outstanding limits).
   bool throttled(ConnectionId connection) const;
-  // A rate limit delays requests of this connection.
+  // A rate limit or backpressure delays requests of this connection.
   bool is_rate_limited(ConnectionId connection) const;
   // While `remains`, the connection's frames are old and only `heard` renews its session
   // (net::ClientHandler).

@@ -49,6 +49,8 @@ struct ServerStats {
   int64_t throttle_waits = 0;
   int64_t throttled_ops = 0;
   int64_t stale_dropped = 0;
+  int64_t writes_delayed = 0;
+  int64_t writes_in_flight_bytes = 0;
   FailoverStats failover;
   Summary read_latency_us;
   Summary update_latency_us;

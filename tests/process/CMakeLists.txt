@@ -16,6 +16,10 @@ set(clock_shim "${CMAKE_BINARY_DIR}/bin/clock_shim.so")
 add_custom_command(OUTPUT "${clock_shim}" DEPENDS "${process}/clock_shim.c"
   COMMAND ${PADDOCK_C_COMPILER} -shared -fPIC -O1 -Wall -Wextra -Werror -o "${clock_shim}" "${process}/clock_shim.c" -ldl)
 add_custom_target(clock_shim ALL DEPENDS "${clock_shim}")
+set(slow_sync_shim "${CMAKE_BINARY_DIR}/bin/slow_sync_shim.so")
+add_custom_command(OUTPUT "${slow_sync_shim}" DEPENDS "${process}/slow_sync_shim.c"
+  COMMAND ${PADDOCK_C_COMPILER} -shared -fPIC -O1 -Wall -Wextra -Werror -o "${slow_sync_shim}" "${process}/slow_sync_shim.c")
+add_custom_target(slow_sync_shim ALL DEPENDS "${slow_sync_shim}")
 
 function(paddock_process_test name)
   paddock_directory_test(${name} ${ARGN})
@@ -82,6 +86,7 @@ if(TARGET paddockd)
   paddock_process_test(restart "${process}/restart.py" ${server} --nodes 300000 --seconds 3)
   set_tests_properties(names elections restart PROPERTIES SKIP_RETURN_CODE 77)
   paddock_process_test(stalled_leader "${process}/stalled_leader.py" ${server})
+  paddock_process_test(slow_peers "${process}/slow_peers.py" ${server} --shim "${slow_sync_shim}")
   paddock_process_test(observer_master "${process}/observer_master.py" ${server})
   paddock_process_test(read_only "${process}/read_only.py" ${server})
   foreach(part Local Upgraded)

@@ -10,10 +10,12 @@
 namespace paddock::replica {
 namespace {
 
-// A leader drops a learner whose send queue reaches 64 MiB, and every server may have this much in flight.
-constexpr size_t kMaxSentBytes = 4 << 20;
 // Room for the header of a REQUEST and for the front end's id.
 constexpr size_t kEnvelopeBytes = 64;
+
+Xid cxid_of(Ticket ticket) {
+  return Xid{static_cast<int32_t>(ticket & INT32_MAX)};
+}
 
 std::string shown_path(std::string_view key) {
   std::string path(znode::kReservedRoot);
@@ -88,7 +90,7 @@ void FrontEndLink::send(client::OpCode type, Ticket ticket, std::string_view bod
   Submission submission;
   if (type == client::OpCode::sync) submission.connection = kFrontEndSync;
   submission.session = session_;
-  submission.cxid = Xid{static_cast<int32_t>(ticket & INT32_MAX)};
+  submission.cxid = cxid_of(ticket);
   submission.type = type;
   submission.body = body;
   replica_.service->submit(submission, now);
@@ -105,11 +107,14 @@ void FrontEndLink::flush(std::deque<FrontEndLink*>& syncs, Now now) {
   }
   // On the leader, send() calls plan(), which may submit more.
   next_to_send_ = std::max(next_to_send_, first_ticket_);
-  for (; next_to_send_ < first_ticket_ + requests_.size() && sent_bytes_ < kMaxSentBytes; ++next_to_send_) {
+  const size_t max_bytes = replica_.options.write_window_bytes;
+  for (; next_to_send_ < first_ticket_ + requests_.size() && window_bytes_ < max_bytes; ++next_to_send_) {
     Request& request = requests_[next_to_send_ - first_ticket_];
     if (request.stage != Request::Stage::queued) continue;
     request.stage = Request::Stage::sent;
     sent_bytes_ += request.body.size();
+    window_.push_back({cxid_of(next_to_send_), request.body.size()});
+    window_bytes_ += request.body.size();
     send(kFrontEndRequest, next_to_send_, request.body, now);
   }
   if (std::exchange(needs_barrier_, false)) queued_questions_.push_back({kBarrier, {}});
@@ -141,7 +146,18 @@ void FrontEndLink::before(const txn::Txn& txn, Now now) {
   if (is_state_ready_) front_end_.before(txn, ticket_of(txn.header), now);
 }
 
+// The leader makes one transaction of each request, in order. A request of an earlier role is not found.
+void FrontEndLink::leave_window(Xid cxid) {
+  const auto found = std::ranges::find(window_, cxid, &InFlight::cxid);
+  if (found == window_.end()) return;
+  for (auto count = found - window_.begin() + 1; count > 0; --count) {
+    window_bytes_ -= window_.front().bytes;
+    window_.pop_front();
+  }
+}
+
 void FrontEndLink::applied(const txn::Txn& txn, Now now) {
+  if (txn.header.session_id == session_.value) leave_window(Xid{txn.header.cxid});
   const Ticket ticket = ticket_of(txn.header);
   if (ticket != 0) end(*find(ticket));
   if (is_state_ready_) {
@@ -170,6 +186,8 @@ void FrontEndLink::lose_if(const std::function<bool(Request&)>& visit, Now now) 
 }
 
 void FrontEndLink::leader_lost(uint32_t epoch, Now now) {
+  window_.clear();
+  window_bytes_ = 0;
   for (; !sent_questions_.empty(); sent_questions_.pop_back()) {
     if (sent_questions_.back().ticket > kBarrier)
       queued_questions_.push_front(std::move(sent_questions_.back()));

@@ -68,12 +68,17 @@ class FrontEndLink final : public FrontEndHost {
     Ticket ticket = 0;  // kBarrier, or 0 once it is withdrawn
     std::string body;
   };
+  struct InFlight {
+    Xid cxid;
+    size_t bytes = 0;
+  };
   // Tickets of questions have the top bit set.
   static constexpr Ticket kBarrier = Ticket{1} << 63;
 
   Request* find(Ticket ticket);
   Ticket ticket_of(const txn::TxnHeader& header);
   void end(Request& request);
+  void leave_window(Xid cxid);
   // Calls `visit` for each request, and reports those for which it returns true as lost.
   void lose_if(const std::function<bool(Request&)>& visit, Now now);
   void resolve_doubts(Now now);
@@ -92,6 +97,9 @@ class FrontEndLink final : public FrontEndHost {
   Ticket next_to_send_ = 1;
   size_t pending_bytes_ = 0;
   size_t sent_bytes_ = 0;
+  // The requests that this leader has not committed yet, including those that were withdrawn meanwhile.
+  std::deque<InFlight> window_;
+  size_t window_bytes_ = 0;
   bool needs_barrier_ = false;
 
   std::deque<Question> queued_questions_;

@@ -24,22 +24,78 @@ bool BrakeQueue::weigh(ClientConnection& connection, std::string_view frame, Now
   const bool waits = queue != queues_.end();
   if (!connection.has_backlog) connection.heard_at = now.monotonic;
   const bool is_proof = client::kind_of(head->type) == client::OpKind::connection;
-  if (is_proof || (connection.is_operator && !waits)) return next_.request(connection, frame, now);
+  // A write that waits for the window must not gain the identities that are proved after it.
+  if (is_proof && (!waits || !brakes_.empty())) return next_.request(connection, frame, now);
   if (head->type == OpCode::ping) {
     if (!waits) return next_.request(connection, frame, now);
     answer_ping(connection, now);
     return true;
   }
   insight::Brakes::Ids ids;
-  if (head->type != OpCode::close_session && !connection.is_operator) {
+  if (!brakes_.empty() && head->type != OpCode::close_session && !connection.is_operator) {
     ids =
         brakes_.for_request(*Observation::known(connection), path_asked(head->type, frame.substr(kHeadSize)));
   }
-  const bool may_pass =
-      !waits && (ids.empty() || brakes_.take(ids, static_cast<int64_t>(frame.size()), now.monotonic));
+  const bool lacks_room = must_wait(connection, *head, frame.size());
+  if (lacks_room) ++replica_.counters.writes_delayed;
+  const bool may_pass = !waits && !lacks_room &&
+                        (ids.empty() || brakes_.take(ids, static_cast<int64_t>(frame.size()), now.monotonic));
   if (may_pass) return pass(connection, frame, ids, now);
   hold(connection, *head, frame, std::move(ids), now);
   return true;
+}
+
+bool BrakeQueue::must_wait(const ClientConnection& connection, const RequestHead& head, size_t frame_bytes) {
+  const bool waits = must_wait_for_window(replica_, connection, head.type, frame_bytes);
+  awaits_window_ = awaits_window_ || waits;
+  return waits;
+}
+
+bool BrakeQueue::resume(Now now) {
+  const Zxid applied = replica_.state->last_applied();
+  if (std::exchange(applied_, applied) != applied) applied_at_ = now.monotonic;
+  if (!awaits_window_ || replica_.service == nullptr || is_window_full(replica_)) return false;
+  awaits_window_ = false;
+  let_go(now);
+  return true;
+}
+
+bool BrakeQueue::is_kept_waiting(const ClientConnection& connection, Instant now) const {
+  return has_waited(connection, connection.timeout_ms / 12, now);
+}
+
+// If the ensemble commits nothing, the client must time out and try another server. Without the leader's
+// confirmations, this server may be cut off, so the client gets the time to move its session.
+bool BrakeQueue::has_waited(const ClientConnection& connection, int64_t wait_ms, Instant now) const {
+  if (replica_.options.standalone || replica_.service == nullptr) return false;
+  if (connection.stage != Stage::established) return false;
+  Instant since = now;
+  bool waits = false;
+  if (!connection.waiting.empty() && connection.waiting.front().kind != WaitingRequest::Kind::unanswered) {
+    since = connection.waiting.front().asked.received;
+    waits = true;
+  }
+  if (connection.braked > 0 && awaits_window_) {
+    since = std::min(since, queues_.at(connection.id).held.front().arrived);
+    waits = true;
+  }
+  if (!waits || now < since.plus_ms(wait_ms)) return false;
+  const zab::EngineOptions& engine = replica_.options.engine;
+  const int64_t patience_ms = replica_.engine.backed_at() ? int64_t{engine.tick_ms} * engine.sync_limit_ticks
+                                                          : connection.timeout_ms / 3;
+  return now < std::max(since, applied_at_).plus_ms(patience_ms);
+}
+
+// A client that keeps sending requests sends no pings, so it gets a response that it has not asked for.
+bool BrakeQueue::keep_alive(ClientConnection& connection, std::string_view frame, Now now) {
+  const auto head = RequestHead::of(frame);
+  const bool is_ping = head && head->type == OpCode::ping;
+  const bool is_overdue = is_ping && connection.counters.last_response != Instant{};
+  if (is_overdue ? !has_waited(connection, 0, now.monotonic) : !is_kept_waiting(connection, now.monotonic))
+    return false;
+  if (!connection.has_backlog) connection.heard_at = now.monotonic;
+  answer_ping(connection, now);
+  return is_ping;
 }
 
 void BrakeQueue::hold(ClientConnection& connection, const RequestHead& head, std::string_view frame,
@@ -62,7 +118,9 @@ void BrakeQueue::backlog(ClientConnection& connection, bool heard, bool remains,
     connection.is_stale = false;
     // The ping lies at the end of the backlog, and the client drops a connection on which it stays
     // unanswered.
-    if (connection.has_backlog && is_asked_for_ping(connection, now.monotonic)) {
+    const bool needs_response =
+        lacks_responses(connection, now.monotonic) && is_kept_waiting(connection, now.monotonic);
+    if (needs_response || (connection.has_backlog && is_asked_for_ping(connection, now.monotonic))) {
       answer_ping(connection, now);
     } else {
       requests_.heard(connection, now);
@@ -123,10 +181,11 @@ void BrakeQueue::let_go(Now now) {
 }
 
 bool BrakeQueue::may_go(const ClientConnection& connection, const Queue& queue, Now now) {
+  const Held& first = queue.held.front();
+  if (must_wait(connection, first.head, first.frame.size())) return false;
   if (replica_.service == nullptr) return false;  // the connection is about to be closed
   if (is_occupied(connection) || has_asked_enough(connection, replica_.options.limits)) return false;
   if (!released_ && !brakes_.empty() && is_asked_for_ping(connection, now.monotonic)) return false;
-  const Held& first = queue.held.front();
   const auto bytes = static_cast<int64_t>(first.frame.size());
   if (brakes_.take(first.ids, bytes, now.monotonic)) return true;
   const bool is_overdue = now.monotonic >= queue.went_on.plus_ms(connection.timeout_ms / 4);
@@ -142,6 +201,10 @@ bool BrakeQueue::let_one_go(ClientConnection& connection, Queue& queue, Now now)
     replica_.clients.close(connection);
     return false;
   }
+  // A write postpones its client's next ping, which may then come too late.
+  const bool was_heard = now.monotonic < connection.heard_at.plus_ms(connection.timeout_ms / 4);
+  if (was_heard && lacks_responses(connection, now.monotonic) && is_kept_waiting(connection, now.monotonic))
+    answer_ping(connection, now);
   if (!may_go(connection, queue, now)) return false;
   const Held held = take_first(&connection, queue, now.monotonic);
   queue.went_on = now.monotonic;

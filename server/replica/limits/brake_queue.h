@@ -1,6 +1,7 @@
-// BrakeQueue: what an operator's limits hold back (server/insight/brakes.h). It stands in front of everything
-// else that a request meets. A client over a limit is not refused but slowed down: its requests wait here,
-// and when many wait the server does not read its connection.
+// BrakeQueue: the requests that an operator's limits (server/insight/brakes.h) or a full write window
+// (write_window.h) hold back. It stands in front of everything else that a request meets. A client over a
+// limit is not refused but slowed down: its requests wait here, and when many wait the server does not read
+// its connection.
 //
 // Owner: Replica. The host calls let_go() every kBrakeStepMs while something is held.
 //
@@ -12,7 +13,9 @@
 // 3. A session is renewed when bytes of its client arrive, not when a delayed request proceeds. A client that
 //    is silent for its timeout is closed. Its requests stop earlier, because some libraries (kazoo up to 2.8)
 //    send a ping only after they have received nothing for a third of the timeout.
-// 4. Operators' tools are never held back: they are what removes a limit.
+// 4. Operators' tools are never held back by a limit: they are what removes it.
+// 5. No write is forced through a full window. Instead, a client that waits for the ensemble gets a ping
+//    response when it is heard and has received no response for a quarter of its timeout.
 #pragma once
 
 #include <cstdint>
@@ -23,6 +26,7 @@
 
 #include "server/insight/brakes.h"
 #include "server/replica/limits/request_throttle.h"
+#include "server/replica/limits/write_window.h"
 #include "server/replica/replica_state.h"
 #include "server/replica/requests/request_path.h"
 
@@ -36,13 +40,19 @@ class BrakeQueue {
 
   // As RequestPath::request(), now or later.
   bool request(ClientConnection& connection, std::string_view frame, Now now) {
-    if (brakes_.empty() && queues_.empty()) return next_.request(connection, frame, now);
+    if (lacks_responses(connection, now.monotonic) && keep_alive(connection, frame, now)) return true;
+    if (brakes_.empty() && queues_.empty() && !is_window_full(replica_))
+      return next_.request(connection, frame, now);
     return weigh(connection, frame, now);
   }
   // The connection is not to be read.
   static bool is_full(const ClientConnection& connection) { return connection.is_braked_full; }
   bool is_holding() const { return !queues_.empty(); }
   void let_go(Now now);
+  // Called after each batch of commits. Returns true if writes that waited for the window may have proceeded.
+  bool resume(Now now);
+  // The connection has waited long for the ensemble, and the ensemble makes progress.
+  bool is_kept_waiting(const ClientConnection& connection, Instant now) const;
   // The server ends: nothing is held back from now on.
   void release(Now now) {
     released_ = true;
@@ -72,6 +82,13 @@ class BrakeQueue {
   };
 
   bool weigh(ClientConnection& connection, std::string_view frame, Now now);
+  static bool lacks_responses(const ClientConnection& connection, Instant now) {
+    return now >= connection.counters.last_response.plus_ms(connection.timeout_ms / 4);
+  }
+  bool has_waited(const ClientConnection& connection, int64_t wait_ms, Instant now) const;
+  // Returns true if the frame is a ping and has been answered.
+  bool keep_alive(ClientConnection& connection, std::string_view frame, Now now);
+  bool must_wait(const ClientConnection& connection, const RequestHead& head, size_t frame_bytes);
   static void note_held(ClientConnection& connection, int64_t requests, int64_t bytes) {
     connection.braked += requests;
     connection.braked_bytes += bytes;
@@ -95,6 +112,9 @@ class BrakeQueue {
   std::unordered_map<ConnectionId, Queue> queues_;  // none is empty
   std::deque<ConnectionId> turns_;                  // of each: who comes first when something may go on
   bool released_ = false;
+  bool awaits_window_ = false;  // the first request of some queue does
+  Zxid applied_;
+  Instant applied_at_;  // when `applied_` last changed
 };
 
 }  // namespace paddock::replica

@@ -3,6 +3,8 @@
 #include <iterator>
 #include <utility>
 
+#include "server/replica/limits/write_window.h"
+
 namespace paddock::replica {
 
 using client::OpCode;
@@ -41,6 +43,7 @@ bool RequestThrottle::let_go(Now now) {
       ++next;
       continue;
     }
+    if (alive && must_wait_for_window(replica_, *connection, next->head.type, next->frame.size())) break;
     const Held held = std::move(*next);
     next = held_.erase(next);
     any = true;

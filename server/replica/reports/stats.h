@@ -81,6 +81,7 @@ struct ServerCounters {
   int64_t throttle_waits = 0;  // requests that had to wait for others (request_throttle.h),
   int64_t throttled_ops = 0;   // were refused for it,
   int64_t stale_dropped = 0;   // or dropped
+  int64_t writes_delayed = 0;  // by a full window (rule "writers wait for a quorum")
   FailoverStats failover;
   OperationTimes answered;
   int64_t ensembles_unproved = 0;  // no name was to be proved,

@@ -40,6 +40,7 @@ ServerStats report_counters(const ServerCounters& counters) {
   stats.throttle_waits = counters.throttle_waits;
   stats.throttled_ops = counters.throttled_ops;
   stats.stale_dropped = counters.stale_dropped;
+  stats.writes_delayed = counters.writes_delayed;
   stats.failover = counters.failover;
   report_answered(counters.answered, stats);
   stats.ensemble_auth_skipped = counters.ensembles_unproved;
@@ -160,6 +161,8 @@ ServerStatus report_server(const ReplicaState& replica) {
     status.outlook = kRestoringRemark;
   }
   status.stats = report_counters(replica.counters);
+  if (replica.service != nullptr)
+    status.stats.writes_in_flight_bytes = static_cast<int64_t>(replica.service->submitted_bytes());
   status.stats.told = replica.notifier.told();
   const zab::EngineStatus engine = replica.engine.status();
   status.stats.diff_syncs = static_cast<int64_t>(engine.diff_syncs);

@@ -1,5 +1,6 @@
 #include "server/replica/requests/write_pipeline.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -23,6 +24,11 @@ using client::OpCode;
 bool awaits_writes(const Submission& sync) {
   const bool is_from_us = sync.from == kOwnClients || is_round(sync.session);
   return !is_from_us || sync.body != client::proof_question();
+}
+
+// Front ends and restores limit their own requests.
+bool is_of_own_client(const Submission& submission) {
+  return submission.from == kOwnClients && submission.connection != ConnectionId{};
 }
 
 // A body that cannot be read is the preparer's to refuse.
@@ -71,7 +77,42 @@ void WritePipeline::submit(const Submission& submission, Now now) {
   }
   note_session(submission, now);
   if (may_propose()) return propose(submission, now);
+  if (is_open() && submission.type == OpCode::sync && may_overtake(submission))
+    return propose(submission, now);
+  if (is_open() && submission.type != OpCode::sync && delayed_ != nullptr) ++*delayed_;
+  if (is_of_own_client(submission)) own_bytes_ += submission.body.size();
   held_.push_back({submission, std::string(submission.body)});
+}
+
+// A sync adds nothing to the window. It stays behind the requests of its session, and behind the earlier
+// syncs of its server, which are matched by their order. If it awaits writes, it also stays behind those of
+// its server. The leader's own sync only confirms the leadership.
+bool WritePipeline::may_overtake(const Submission& sync) const {
+  if (sync.from == SessionOwner{}) return true;
+  const bool is_behind_writes = awaits_writes(sync);
+  return std::ranges::none_of(held_, [&](const Unfinished& held) {
+    const Submission& earlier = held.submission;
+    return earlier.session == sync.session ||
+           (earlier.from == sync.from && (is_behind_writes || earlier.type == OpCode::sync));
+  });
+}
+
+bool WritePipeline::is_holding(SessionId session) const {
+  return std::ranges::any_of(held_,
+                             [&](const Unfinished& held) { return held.submission.session == session; });
+}
+
+void WritePipeline::expire(SessionId session, Now now) {
+  const znode::WriteRequest request{
+      .session = session,
+      .cxid = Xid{},
+      .type = OpCode::close_session,
+      .body = {},
+      .identities = &znode::kNobody,
+      .session_check = ErrorCode::ok,
+  };
+  const Zxid zxid = engine_.next_zxid();
+  hand_to_engine({zxid, {}, session, false, Source::expiry}, preparer_.prepare(request, zxid, now.wall).txn);
 }
 
 void WritePipeline::note_session(const Submission& submission, Now now) {
@@ -85,10 +126,11 @@ void WritePipeline::note_session(const Submission& submission, Now now) {
 
 void WritePipeline::resume(Now now) {
   restore(now);
-  while (!held_.empty() && !restore_.is_open() && engine_.may_propose()) {
+  while (!held_.empty() && is_open() && (has_room() || held_.front().submission.type == OpCode::sync)) {
     Unfinished held = std::move(held_.front());
     held_.pop_front();
     held.submission.body = held.body;
+    if (is_of_own_client(held.submission)) own_bytes_ -= held.body.size();
     if (sessions_ended_) judge_anew(held.submission, now);
     propose(held.submission, now);
   }
@@ -96,7 +138,7 @@ void WritePipeline::resume(Now now) {
 }
 
 void WritePipeline::restore(Now now) {
-  while (engine_.may_propose()) {
+  while (has_room() && engine_.may_propose()) {
     const Zxid zxid = engine_.next_zxid();
     std::optional<std::string> txn = restore_.next(now);
     if (!txn) return;
@@ -145,7 +187,8 @@ void WritePipeline::propose(const Submission& submission, Now now) {
   const bool is_kept = keeps_requests_ && submission.from == kOwnClients &&
                        (submission.connection != ConnectionId{} || submission.type == OpCode::create_session);
   if (is_kept) kept_.push_back({submission, std::string(submission.body)});
-  hand_to_engine({zxid, submission.connection, submission.session, is_kept}, std::move(prepared.txn));
+  const Source source = is_of_own_client(submission) ? Source::own_client : Source::other;
+  hand_to_engine({zxid, submission.connection, submission.session, is_kept, source}, std::move(prepared.txn));
 }
 
 // A learner forwards any opcode that one of its clients sends, so the session decides who asked.
@@ -158,9 +201,12 @@ void WritePipeline::plan(const Submission& submission, Now now) {
 }
 
 // Ending the process costs one election. Logging the transaction would stop the ensemble.
-void WritePipeline::hand_to_engine(const Origin& origin, std::string txn) {
+void WritePipeline::hand_to_engine(Origin origin, std::string txn) {
   PADDOCK_CHECK(znode::txn_fits(txn.size(), state_.options()),
                 "{:#x} has {} bytes, which no follower accepts", origin.zxid.value, txn.size());
+  origin.bytes = txn.size();
+  (origin.source == Source::expiry ? expiry_bytes_ : proposed_bytes_) += origin.bytes;
+  if (origin.source == Source::own_client) own_bytes_ += origin.bytes;
   in_flight_.push_back(origin);
   engine_.propose(origin.zxid, Bytes(std::move(txn)));
 }
@@ -171,6 +217,8 @@ ConnectionId WritePipeline::applied(Zxid zxid) {
   PADDOCK_CHECK(origin.zxid == zxid, "{:#x} was applied while {:#x} is the oldest one proposed", zxid.value,
                 origin.zxid.value);
   in_flight_.pop_front();
+  (origin.source == Source::expiry ? expiry_bytes_ : proposed_bytes_) -= origin.bytes;
+  if (origin.source == Source::own_client) own_bytes_ -= origin.bytes;
   if (origin.is_kept) kept_.pop_front();
   preparer_.applied(zxid);
   return origin.connection;
@@ -222,6 +270,7 @@ void WritePipeline::reset() {
   kept_.clear();
   syncs_.clear();
   held_.clear();
+  proposed_bytes_ = expiry_bytes_ = own_bytes_ = 0;
   restore_.reset();
   sessions_ended_ = false;
 }

@@ -50,6 +50,10 @@ class ClientService {
   // Not ok: what to answer instead of submitting.
   virtual ErrorCode refusal(client::OpCode type, std::string_view body) const = 0;
   virtual void submit(const Submission& submission, Now now) = 0;
+  // The size of the writes of this server's clients that are submitted and not applied.
+  virtual size_t submitted_bytes() const { return 0; }
+  // Transactions were applied or an epoch has begun, so the writes that wait at a leader may have room.
+  virtual void resume_proposals(Now /*now*/) {}
   // A transaction was applied. The connection that waits for it; none if nobody here does. Requires: called
   // in zxid order.
   virtual ConnectionId applied(const txn::TxnHeader& header) = 0;

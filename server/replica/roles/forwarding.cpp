@@ -34,12 +34,14 @@ std::string request_data(const Submission& submission) {
 
 Forwarding::Request Forwarding::forward(const Submission& submission) {
   Bytes data(request_data(submission));
+  Bytes authinfo = authinfo_of(submission);
   if (submission.type == OpCode::sync) {
     syncs_.push_back(submission.connection);
   } else if (submission.type != kRestoreStep && submission.type != kFrontEndRequest) {
-    writes_.push_back({submission, data});
+    writes_.push_back({submission, data, data.size() + authinfo.size()});
+    bytes_ += writes_.back().bytes;
   }
-  return {std::move(data), authinfo_of(submission)};
+  return {std::move(data), std::move(authinfo)};
 }
 
 // As Java's learners do: null for createSession, and never null for anything else.
@@ -57,6 +59,7 @@ Bytes Forwarding::authinfo_of(const Submission& submission) {
 ConnectionId Forwarding::applied(const txn::TxnHeader& header) {
   if (writes_.empty() || !is_transaction_of(writes_.front().submission, header)) return {};
   const ConnectionId connection = writes_.front().submission.connection;
+  bytes_ -= writes_.front().bytes;
   writes_.pop_front();
   return connection;
 }
@@ -81,6 +84,7 @@ size_t Forwarding::adopt(SessionId session, ConnectionId connection) {
 std::vector<Unfinished> Forwarding::take_writes() {
   static const size_t kHeadBytes = jute::encoded_size(quorum::ForwardedHead{});
   std::vector<Unfinished> taken;
+  bytes_ = 0;
   for (Write& write : std::exchange(writes_, {})) {
     taken.push_back({std::move(write.submission), std::string(write.data.view().substr(kHeadBytes))});
   }
@@ -89,6 +93,7 @@ std::vector<Unfinished> Forwarding::take_writes() {
 
 void Forwarding::reset() {
   writes_.clear();
+  bytes_ = 0;
   syncs_.clear();
 }
 

@@ -43,16 +43,20 @@ class Forwarding {
   // Those that did not come back, oldest first.
   std::vector<Unfinished> take_writes();
   void reset();
+  // Of the writes that have not come back, with their identities.
+  size_t bytes() const { return bytes_; }
   bool idle() const { return writes_.empty() && syncs_.empty(); }
 
  private:
   struct Write {
     Submission submission;  // its `body` is not valid
     Bytes data;             // as it was sent
+    size_t bytes = 0;
   };
   Bytes authinfo_of(const Submission& submission);
 
   std::deque<Write> writes_;
+  size_t bytes_ = 0;
   std::deque<ConnectionId> syncs_;
   // The last identities and how they are sent: requests resemble each other
   SharedIdentities identities_;

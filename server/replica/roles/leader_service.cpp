@@ -19,6 +19,8 @@ LeaderService::LeaderService(ReplicaState& replica)
       expiry_(sessions_, reports_, writes_, replica.options.tick_ms),
       reaper_(replica.options.container_check_interval_ms, replica.options.container_max_per_minute) {
   if (replica.options.keeps_clients()) writes_.keep_requests();
+  if (!replica.options.standalone)
+    writes_.set_window(2 * replica.options.write_window_bytes, replica.counters.writes_delayed);
 }
 
 void LeaderService::start(Now now) {

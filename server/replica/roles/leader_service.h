@@ -23,7 +23,7 @@ class LeaderService : public ClientService {
   // Serving begins: every session's time starts anew, and none is owned.
   void start(Now now);
   // The engine may take proposals again.
-  void resume_proposals(Now now) { writes_.resume(now); }
+  void resume_proposals(Now now) override { writes_.resume(now); }
 
   std::optional<int64_t> behind(ServerId observer, Instant now) const {
     return learners_.behind(observer, now);
@@ -42,6 +42,7 @@ class LeaderService : public ClientService {
   Resumed resume(const ClientConnection& connection, Now now) override;
   ErrorCode refusal(client::OpCode, std::string_view) const override { return ErrorCode::ok; }
   void submit(const Submission& submission, Now now) override { writes_.submit(submission, now); }
+  size_t submitted_bytes() const override { return writes_.own_bytes(); }
   ConnectionId applied(const txn::TxnHeader& header) override;
   size_t adopt(SessionId session, ConnectionId connection) override;
   std::vector<Unfinished> take_unfinished() override { return writes_.take_unfinished(); }

@@ -39,6 +39,7 @@ class LearnerService : public ClientService {
   Resumed resume(const ClientConnection& connection, Now now) override;
   ErrorCode refusal(client::OpCode type, std::string_view body) const override;
   void submit(const Submission& submission, Now now) override;
+  size_t submitted_bytes() const override { return forwarding_.bytes(); }
   ConnectionId applied(const txn::TxnHeader& header) override { return forwarding_.applied(header); }
   size_t adopt(SessionId session, ConnectionId connection) override;
   std::vector<Unfinished> take_unfinished() override { return forwarding_.take_writes(); }

@@ -26,17 +26,15 @@ std::vector<SessionId> Expiry::confirmed(Now now) {
   if (!asked_) return {};
   const Now deadline = *std::exchange(asked_, std::nullopt);
   std::vector<SessionId> ended;
-  while (writes_.may_propose()) {
+  while (writes_.may_expire()) {
     const auto session = sessions_.expire_one(deadline);
     if (!session) break;
-    if (reports_.may_be_trusted(*session, now.monotonic)) {
+    // The closeSession must not overtake a request of its session, or end a session that is still trusted.
+    if (writes_.is_holding(*session) || reports_.may_be_trusted(*session, now.monotonic)) {
       sessions_.track(*session, 0, now);  // it is due again at the next tick
       continue;
     }
-    Submission close;
-    close.session = *session;
-    close.type = OpCode::close_session;
-    writes_.submit(close, now);
+    writes_.expire(*session, now);
     ended.push_back(*session);
   }
   return ended;

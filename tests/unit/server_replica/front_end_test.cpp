@@ -137,6 +137,23 @@ TEST_CASE("a withdrawn request is sent only if it had left already") {
   CHECK(test.has(follower, "/b"));
 }
 
+TEST_CASE("a withdrawn request occupies the write window until it is committed") {
+  FrontEndEnsemble test;
+  Member& follower = test.ensemble.follower();
+  NodeCreator& creator = test.at(follower);
+  for (const char letter : {'w', 'x', 'y', 'z'}) {
+    const Ticket large = creator.create("/" + std::string(ReplicaOptions().write_window_bytes / 4, letter));
+    follower.step();
+    REQUIRE_FALSE(creator.host->withdraw(large));
+  }
+  const Ticket small = creator.create("/b");
+  follower.step();
+  CHECK(creator.host->withdraw(small));  // it has not been sent
+  creator.create("/c");
+  test.settle();
+  CHECK(creator.heard() == Heard{"applied"});
+}
+
 TEST_CASE("a leader without the front end refuses its requests and leaves its questions unanswered") {
   NodeCreator creator;
   Ensemble ensemble;

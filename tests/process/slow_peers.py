@@ -1,0 +1,188 @@
+#!/usr/bin/python3
+"""Slow links and disks delay writes and nothing else: slow_peers.py SERVER --shim SLOW_SYNC_SHIM [test names].
+
+syncLimit is ten minutes here, so an election can only come from the failure detector or from a broken link.
+"""
+import socket
+import sys
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import cases
+from harness.ensemble import STALL_KEY, Ensemble
+from harness.jute import Writer
+from harness.wire import Session, create_body, path_body, set_body
+
+SETTINGS = {"tickTime": 2000, "initLimit": 30, "syncLimit": 300, "maxClientCnxns": 0, "maxSessionTimeout": 600_000}
+VALUE = b"x" * 1_000_000
+PIECE_BYTES = 8192
+
+
+class Link:
+    """Relays the connections to one quorum port. `bytes_per_s` limits each direction, and `flows` stops both."""
+
+    def __init__(self, target):
+        self.target = target
+        self.bytes_per_s = None
+        self.flows = threading.Event()
+        self.flows.set()
+        self.listener = socket.create_server(("127.0.0.1", 0))
+        self.listener.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4 * PIECE_BYTES)
+        self.port = self.listener.getsockname()[1]
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def accept(self):
+        while True:
+            try:
+                learner, _ = self.listener.accept()
+            except OSError:
+                return
+            leader = socket.socket()
+            leader.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4 * PIECE_BYTES)
+            # The leader opens its port a moment after the election.
+            for _ in range(200):
+                if leader.connect_ex(self.target) == 0:
+                    break
+                time.sleep(0.01)
+            for source, sink in ((learner, leader), (leader, learner)):
+                source.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                threading.Thread(target=self.relay, args=(source, sink), daemon=True).start()
+
+    def relay(self, source, sink):
+        try:
+            while data := source.recv(PIECE_BYTES if self.bytes_per_s else 1 << 20):
+                self.flows.wait()
+                if rate := self.bytes_per_s:
+                    time.sleep(len(data) / rate)
+                sink.sendall(data)
+            sink.shutdown(socket.SHUT_WR)
+        except OSError:
+            pass
+        source.close()
+
+
+class SlowCase(cases.ServerCase):
+    def make(self, settings, count=3, observers=()):
+        self.ensemble = Ensemble(self.directory, [cases.options.server] * count, {**SETTINGS, **settings},
+                                 observers=observers)
+        self.addCleanup(self.ensemble.kill)
+
+    def start(self):
+        self.ensemble.start()
+        self.leader = self.ensemble[self.ensemble.wait_leader()]
+        self.follower = self.ensemble[self.ensemble.followers()[0]]
+        self.elections = self.count_elections()
+
+    def count_elections(self):
+        return [member.metrics()["looking_count"] for member in self.ensemble]
+
+    def session(self, member, timeout_ms=600_000):
+        session = Session(member.address, timeout_ms)
+        session.wire.timeout = 120
+        self.addCleanup(session.close)
+        return session
+
+    def assert_undisturbed(self, readers):
+        for reader in readers:
+            self.assertEqual(reader.call("exists", path_body("/"))[1], 0)
+        self.assertEqual(self.count_elections(), self.elections)
+
+
+class SlowLinks(SlowCase):
+    def start_with_links(self, settings, count=3, observers=()):
+        self.make(settings, count, observers)
+        self.links = []
+        for member in self.ensemble:
+            key = f"server.{member.number}"
+            host, port, rest = member.settings[key].split(":", 2)
+            self.links.append(Link((host, int(port))))
+            self.addCleanup(self.links[-1].listener.close)
+            for other in self.ensemble:
+                if other is not member:
+                    other.settings[key] = f"{host}:{self.links[-1].port}:{rest}"
+        self.start()
+
+    def test_reads_go_on_while_one_write_takes_longer_than_the_stall_limit_and_the_session_timeout(self):
+        self.start_with_links({STALL_KEY: 4000})
+        readers = [self.session(member, 8000) for member in self.ensemble]
+        writer = self.session(self.follower)
+        for link in self.links:
+            link.bytes_per_s = len(VALUE) // 5  # to the leader, and then from it
+        with ThreadPoolExecutor() as pool:
+            written = pool.submit(writer.call, "setData", set_body("/", VALUE))
+            longest = 0
+            while not written.done():
+                began = time.monotonic()
+                self.assert_undisturbed(readers)
+                longest = max(longest, time.monotonic() - began)
+                time.sleep(0.1)
+        self.assertEqual(written.result()[1], 0)
+        self.assertLess(longest, 8 * 2 / 3, "a client library would have disconnected")
+
+    def test_a_burst_larger_than_a_link_holds_waits_on_every_kind_of_server(self):
+        self.start_with_links({}, count=4, observers=(4,))
+        members = [self.leader, self.follower, self.ensemble[4]]
+        readers = [self.session(member) for member in self.ensemble]
+        writers = [self.session(member) for member in members for _ in range(25)]
+        for link in self.links:
+            link.flows.clear()
+        for writer in writers:
+            writer.submit("setData", set_body("/", VALUE))
+        for member in members:
+            self.ensemble.wait_for("writes that wait", lambda m=member: int(m.metrics()["paddock_writes_delayed"]) == 20)
+            self.assertLess(int(member.metrics()["paddock_writes_in_flight_bytes"]), 6 * len(VALUE))
+        self.assert_undisturbed(readers)
+        for link in self.links:
+            link.flows.set()
+        self.assertEqual([writer.reply()[2] for writer in writers], [0] * len(writers))
+        self.assert_undisturbed(readers)
+
+    def test_small_requests_with_large_transactions_wait_too(self):
+        self.start_with_links({})
+        writers = [self.session(self.leader) for _ in range(2)]
+        readers = [self.session(member) for member in self.ensemble]
+        for writer in writers:
+            writer.wire.send(Writer().int(-4).int(100).int(0).text("digest").buffer(b"u" * 30_000 + b":x").bytes())
+            self.assertEqual(writer.reply()[2], 0)
+        # Each entry becomes one with the long user name.
+        acl = [(perms, "auth", "") for perms in range(1, 32)]
+        for link in self.links:
+            link.flows.clear()
+        for number in range(80):
+            writers[number % 2].submit("create", create_body(f"/n{number}", acl=acl))
+        self.ensemble.wait_for("writes that wait", lambda: int(self.leader.metrics()["paddock_writes_delayed"]) > 0)
+        for link in self.links:
+            link.flows.set()
+        self.assertEqual([writers[number % 2].reply()[2] for number in range(80)], [0] * 80)
+        self.assert_undisturbed(readers)
+
+
+class SlowDisks(SlowCase):
+    def start_with_shim(self, settings):
+        self.make(settings)
+        self.slow = self.directory / "slow"
+        for member in self.ensemble:
+            member.environment.update(LD_PRELOAD=str(cases.options.shim.resolve()), PADDOCK_SLOW_FILE=str(self.slow))
+        self.start()
+
+    def test_reads_go_on_while_the_sync_of_a_lone_write_blocks(self):
+        self.start_with_shim({})
+        readers = [self.session(member) for member in self.ensemble]
+        writer = self.session(self.follower)
+        for _ in range(20):  # a standalone server would now sync on its event loop
+            writer.call("setData", set_body("/", b"x"))
+        proposals = self.follower.metrics()["learner_proposal_received_count"]
+        self.slow.touch()
+        writer.submit("setData", set_body("/", b"y"))
+        self.ensemble.wait_for("the proposal",
+                               lambda: self.follower.metrics()["learner_proposal_received_count"] != proposals)
+        self.assert_undisturbed(readers)
+        self.slow.unlink()
+        self.assertEqual(writer.reply()[2], 0)
+
+
+if __name__ == "__main__":
+    cases.main()
