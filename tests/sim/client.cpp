@@ -151,6 +151,7 @@ void Client::received(const std::string& bytes) {
 }
 
 void Client::disconnected() {
+  ++disconnects_;
   connection_.reset();
   session_->disconnected(now());
   work_off_events();

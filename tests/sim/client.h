@@ -41,6 +41,7 @@ class Client : public ClientEnd {
   std::optional<ServerId> server() const { return connection_ ? std::optional(server_) : std::nullopt; }
   size_t answered() const { return answered_; }
   size_t written() const { return written_; }
+  size_t disconnects() const { return disconnects_; }
 
   // --- ClientEnd
   void connected() override;
@@ -84,6 +85,7 @@ class Client : public ClientEnd {
   bool connecting_ = false;
   size_t answered_ = 0;
   size_t written_ = 0;
+  size_t disconnects_ = 0;
 };
 
 }  // namespace paddock::sim

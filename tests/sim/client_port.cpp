@@ -37,6 +37,7 @@ void ClientPort::bytes_arrived(const Connection* connection, std::string bytes) 
   for (auto& [id, client] : clients_) {
     if (client.connection.get() != connection) continue;
     client.inbox += bytes;
+    client.has_news = true;
     self_.input([this, id = id](replica::Replica& replica, Now now) {
       const auto found = clients_.find(id);
       if (found != clients_.end()) take_frames(id, found->second, replica, now);
@@ -63,6 +64,14 @@ bool ClientPort::take_frames(ConnectionId id, Client& client, replica::Replica& 
     client.dropped = !replica.client_frame(id, frame, now);
     if (!std::exchange(client.greeted, true) && client.waits_since && !client.dropped)
       world_.coverage.insert("a client waits for an election");
+    took = true;
+  }
+  // As server/net/clients/backlog_watch.h does.
+  const bool has_backlog = !client.dropped && !client.inbox.empty();
+  if (!has_backlog) client.has_news = false;
+  if (client.has_news && replica.is_rate_limited(id)) {
+    client.has_news = false;
+    replica.client_backlog(id, true, false, now);
     took = true;
   }
   return took;

@@ -51,6 +51,7 @@ class ClientPort {
     // Until its connect request is taken
     bool greeted = false;
     std::optional<Instant> waits_since;
+    bool has_news = false;  // bytes have arrived of which the replica has not heard
   };
   bool awaits_service(Client& client, const replica::Replica& replica, Now now);
   // True if a frame was taken.

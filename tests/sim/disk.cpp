@@ -101,7 +101,7 @@ void Disk::write_group() {
   if (pending_.empty()) return;
   // A group takes what was there when it began, or less of it.
   writing_ = random_.one_in(3) ? 1 + random_.below(pending_.size()) : pending_.size();
-  later(knobs_.sync.draw_ns(random_), [this] { group_written(); });
+  later(knobs_.sync.draw_ns(random_) + slowdown_ms_ * 1'000'000, [this] { group_written(); });
 }
 
 void Disk::apply_durably(const std::optional<store::LogWork>& piece, Zxid note) {

@@ -51,6 +51,8 @@ class Disk {
   void crash(bool lossy);
   // Nothing completes before `until`.
   void stall(Instant until) { stalled_until_ = until; }
+  // Each later sync takes so much longer.
+  void slow_down(int64_t ms) { slowdown_ms_ = ms; }
   // One of the next calls of the file system fails. Files only.
   void fail_soon();
   // Nothing more can be written into new space. Files only.
@@ -122,6 +124,7 @@ class Disk {
   std::map<uint64_t, OpenImage> images_;
   std::vector<store::HistoryRead> waiting_reads_;
   Instant stalled_until_;
+  int64_t slowdown_ms_ = 0;
 };
 
 }  // namespace paddock::sim

@@ -228,6 +228,12 @@ Knobs draw_knobs(Random random, int forced_voters) {
   return knobs;
 }
 
+Knobs with_congestion(Knobs knobs, Random random) {
+  if (random.one_in(5)) knobs.write_window_bytes = one_of<size_t>(random, {1, 100, 2000});
+  if (random.one_in(8)) knobs.link_bytes_per_s = between(random, 2000, 20'000) * 1000 / knobs.tick_ms;
+  return knobs;
+}
+
 Coverage Knobs::coverage() const {
   Coverage kinds{fmt::format("{} voters", voters)};
   if (observers > 0) kinds.insert("observers");
@@ -236,6 +242,8 @@ Coverage Knobs::coverage() const {
   if (drift_permille > 0) kinds.insert("clocks drift");
   if (!java_peers.empty()) kinds.insert("Java peers");
   if (max_packet_bytes > 0) kinds.insert("a size limit on links");
+  if (link_bytes_per_s > 0) kinds.insert("slow links");
+  if (write_window_bytes < Knobs().write_window_bytes) kinds.insert("a small write window");
   if (acls) kinds.insert("ACLs");
   if (real_log) kinds.insert("a real log");
   if (max_requests > 0) kinds.insert("requests that wait for others");
@@ -260,7 +268,7 @@ std::string Knobs::describe() const {
       "ms: "
       "crash {} power {} terminate {} blackout {} pause {} reset {} isolate {} cut {} stall {} disk {} "
       "client {} {} depose {} hurry {} interrupt {} forget {} disk error {} full {} wipe {} rot "
-      "{}{}{}{}{}{}{}{}{}",
+      "{}{}{}{}{}{}{}{}{}, a write window of {} bytes{}",
       kShapes[static_cast<int>(shape)], voters, observers, weights.empty() ? "" : " with weights",
       java_peers.size(), tick_ms, init_limit_ticks, sync_limit_ticks, history_count, first_zxid.value,
       last_counter, wire.typical_us, wire.worst_us, sync.typical_us, sync.worst_us, checkpoint_ms, kept_log,
@@ -274,7 +282,8 @@ std::string Knobs::describe() const {
       local_sessions ? ", local sessions" : "", linearizable_reads ? ", linearizable reads" : "",
       max_requests > 0 ? fmt::format(", {} requests at a time", max_requests) : "",
       most_syncs == 1 ? ", one sync at a time" : "", transparent_failover ? "" : ", failover as in ZooKeeper",
-      max_packet_bytes > 0 ? fmt::format(", packets of at most {} bytes", max_packet_bytes) : "");
+      max_packet_bytes > 0 ? fmt::format(", packets of at most {} bytes", max_packet_bytes) : "",
+      write_window_bytes, link_bytes_per_s > 0 ? fmt::format(", links of {} B/s", link_bytes_per_s) : "");
 }
 
 }  // namespace paddock::sim

@@ -58,6 +58,10 @@ struct Knobs {
   // paths and send requests near the limit. 0: no limit.
   size_t max_packet_bytes = 0;
   int64_t reconnect_ms = 50;   // between attempts of the election mesh
+  size_t write_window_bytes = 4 << 20;
+  int64_t link_bytes_per_s = 0;    // of each learner link during the safety phase; 0: no limit
+  bool has_urgent_packets = true;  // false: links are strictly FIFO, as with earlier versions of Paddock
+  size_t max_link_bytes = 0;       // a leader's link breaks when more than this waits for it; 0: no limit
   // The disk
   Delay sync;
   int64_t checkpoint_ms = 500;  // between checkpoints, about
@@ -77,6 +81,7 @@ struct Knobs {
   size_t in_flight = 4;
   int32_t session_timeout_ms = 2000;
   int paths = 3;
+  size_t value_bytes = 0;  // of half of the writes; 0: all values are small
   bool watches = true;
   bool ephemerals = true;
   bool multis = true;
@@ -129,5 +134,7 @@ struct Knobs {
 };
 
 Knobs draw_knobs(Random random, int forced_voters);
+// Gives some seeds slow links, and write windows that are small enough to fill.
+Knobs with_congestion(Knobs knobs, Random random);
 
 }  // namespace paddock::sim

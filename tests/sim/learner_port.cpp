@@ -5,6 +5,8 @@
 
 #include "protocol/base/check.h"
 #include "protocol/jute/codec.h"
+#include "protocol/jute/endian.h"
+#include "protocol/quorum/fragments.h"
 #include "tests/sim/election_mesh.h"
 #include "tests/sim/rules.h"
 #include "tests/sim/server.h"
@@ -28,7 +30,21 @@ quorum::QuorumPacket decode(const Bytes& bytes) {
   return packet;
 }
 
+SlowLink::Order order_of(const Bytes& packet, bool is_urgent) {
+  if (is_urgent) return SlowLink::Order::urgent;
+  const bool yields = quorum::may_be_overtaken(jute::load_int(packet.view().data()));
+  return yields ? SlowLink::Order::yields : SlowLink::Order::fixed;
+}
+
 }  // namespace
+
+size_t LearnerPort::queued_for_leader() const {
+  size_t bytes = 0;
+  for (const auto& [id, link] : links_) {
+    if (link.side == Side::first && link.output) bytes += link.output->queued_bytes();
+  }
+  return bytes;
+}
 
 ServerId LearnerPort::peer_of(LinkId link) const {
   const auto found = links_.find(link);
@@ -86,7 +102,7 @@ void LearnerPort::refused(LinkId link) {
 
 LinkId LearnerPort::accept(ServerId learner, std::shared_ptr<Connection> connection) {
   const LinkId link{kAccepted | ++accepted_};
-  links_[link] = {learner, Side::second, std::move(connection), {}};
+  links_[link] = {learner, Side::second, std::move(connection), {}, {}};
   attach(link);
   self_.input([link](replica::Replica& replica, Now now) { replica.engine().link_up(link, now); });
   return link;
@@ -94,6 +110,10 @@ LinkId LearnerPort::accept(ServerId learner, std::shared_ptr<Connection> connect
 
 void LearnerPort::attach(LinkId link) {
   Link& opened = links_.at(link);
+  opened.output =
+      std::make_shared<SlowLink>(world_.net, opened.connection, opened.side,
+                                 [&there = world_.server(opened.peer).learners(),
+                                  connection = opened.connection.get()] { there.receiving(connection); });
   opened.connection->listen(
       opened.side,
       [this, link] {
@@ -115,13 +135,13 @@ void LearnerPort::send(const zab::PacketOut& out) {
   link.stream_end.clear();
   const quorum::QuorumPacket packet = decode(out.packet);
   world_.rules->packet_sent(self_, out.link, link.peer, packet);
-  if (self_.java() == nullptr) return transmit(out.link, out.packet);
+  if (self_.java() == nullptr) return transmit(out.link, out.packet, out.is_urgent);
   for (const Bytes& bytes : self_.java()->outgoing(out.link, packet, out.packet, self_.mind())) {
     transmit(out.link, bytes);
   }
 }
 
-void LearnerPort::transmit(LinkId id, const Bytes& packet) {
+void LearnerPort::transmit(LinkId id, const Bytes& packet, bool is_urgent) {
   const auto found = links_.find(id);
   if (found == links_.end()) return;
   Link& link = found->second;
@@ -130,13 +150,28 @@ void LearnerPort::transmit(LinkId id, const Bytes& packet) {
   }
   // The other end knows the link by its own number, which it finds by the connection.
   LearnerPort& there = world_.server(link.peer).learners();
-  link.connection->send(
-      link.side, packet.size(),
+  link.output->send(
+      packet.size(), order_of(packet, is_urgent && world_.knobs.has_urgent_packets),
       [&there, connection = link.connection.get(), bytes = packet, sent = world_.scheduler.now()] {
         for (const auto& [at, held] : there.links_) {
           if (held.connection.get() == connection) return there.arrived(at, bytes, sent);
         }
       });
+  const size_t limit = world_.knobs.max_link_bytes;
+  if (limit == 0 || link.side == Side::first || link.output->queued_bytes() <= limit) return;
+  world_.tell("s{} drops the link to s{}, which has overflowed", self_.id().value, link.peer.value);
+  world_.coverage.insert("a link overflows");
+  link.connection->reset();
+}
+
+void LearnerPort::receiving(const Connection* connection) {
+  for (const auto& [id, link] : links_) {
+    if (link.connection.get() != connection) continue;
+    return self_.input([this, id = id](replica::Replica& replica, Now now) {
+      world_.rules->part_received(self_, peer_of(id));
+      replica.engine().link_receiving(id, now);
+    });
+  }
 }
 
 void LearnerPort::arrived(LinkId link, const Bytes& bytes, Instant sent) {
@@ -166,16 +201,16 @@ void LearnerPort::send(const zab::SnapshotOut& out) {
   if (size > kStreamEnd.size()) link.stream_end.erase(0, size - kStreamEnd.size());
   const bool last = link.stream_end == kStreamEnd;
   LearnerPort& there = world_.server(link.peer).learners();
-  link.connection->send(link.side, piece.size(),
-                        [&there, connection = link.connection.get(), bytes = piece, last] {
-                          for (const auto& [id, held] : there.links_) {
-                            if (held.connection.get() != connection) continue;
-                            there.self_.input([id = id, bytes, last](replica::Replica& replica, Now now) {
-                              replica.engine().receive_snapshot(id, bytes, last, now);
-                            });
-                            return;
-                          }
+  link.output->send(piece.size(), SlowLink::Order::fixed,
+                    [&there, connection = link.connection.get(), bytes = piece, last] {
+                      for (const auto& [id, held] : there.links_) {
+                        if (held.connection.get() != connection) continue;
+                        there.self_.input([id = id, bytes, last](replica::Replica& replica, Now now) {
+                          replica.engine().receive_snapshot(id, bytes, last, now);
                         });
+                        return;
+                      }
+                    });
 }
 
 // --- Closing
@@ -189,6 +224,7 @@ void LearnerPort::close(LinkId link) {
   const auto found = links_.find(link);
   if (found == links_.end()) return;
   forget(link);
+  if (found->second.output) found->second.output->flush();
   if (found->second.connection) found->second.connection->close(found->second.side);
   links_.erase(found);
 }

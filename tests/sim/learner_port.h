@@ -13,6 +13,7 @@
 #include "server/replica/replica.h"
 #include "server/zab/ready.h"
 #include "tests/sim/net.h"
+#include "tests/sim/slow_link.h"
 
 namespace paddock::sim {
 
@@ -27,7 +28,7 @@ class LearnerPort {
   void send(const zab::PacketOut& out);
   void send(const zab::SnapshotOut& out);
   // As it is, whatever the server is taken for.
-  void transmit(LinkId link, const Bytes& packet);
+  void transmit(LinkId link, const Bytes& packet, bool is_urgent = false);
   // The network breaks every connection of this server to its leader, or to its learners.
   void break_links();
   void process_ended(bool lossy);
@@ -35,6 +36,8 @@ class LearnerPort {
   void look_for_silence(replica::Replica& replica, Now now) const;
 
   bool listening() const { return listening_; }
+  // The bytes that wait for the bandwidth of the link to this server's leader.
+  size_t queued_for_leader() const;
   // The other server of a link; -1 if it is not there any more.
   ServerId peer_of(LinkId link) const;
 
@@ -44,6 +47,7 @@ class LearnerPort {
     Side side = Side::first;
     std::shared_ptr<Connection> connection;  // null while it is being opened
     std::string stream_end;                  // the last bytes of a snapshot that is being sent
+    std::shared_ptr<SlowLink> output;        // null while it is being opened
   };
 
   void connect(const zab::ConnectToLeader& command);
@@ -52,6 +56,7 @@ class LearnerPort {
   LinkId accept(ServerId learner, std::shared_ptr<Connection> connection);
   void attach(LinkId link);
   void arrived(LinkId link, const Bytes& packet, Instant sent);
+  void receiving(const Connection* connection);
   void close(LinkId link);
   void forget(LinkId link);
 

@@ -88,11 +88,12 @@ void print_summary(const Totals& totals) {
       totals.snapshots, totals.truncations, totals.hash, totals.first_hash);
 }
 
-int simulate(const SeedArguments& arguments, int servers, bool operators) {
+int simulate(const SeedArguments& arguments, int servers, bool operators, bool slow) {
   Totals totals;
   const std::clock_t start = std::clock();
   for (uint64_t seed = arguments.first; seed <= arguments.last; ++seed) {
-    const RunResult result = run({seed, servers, operators, arguments.live(), arguments.on_violation()});
+    const RunResult result =
+        run({seed, servers, operators, arguments.live(), arguments.on_violation(), slow});
     totals.add(result);
     if (arguments.reports_each()) print_seed(seed, result);
     if (!result.violation) continue;
@@ -115,9 +116,11 @@ int main(int argc, char** argv) {
   SeedArguments arguments;
   int servers = 0;
   bool operators = false;
+  bool slow = false;
   arguments.add_to(app);
   app.add_option("--servers", servers, "voters; 0: as each seed says");
   app.add_flag("--operators", operators, "every seed is one of operators and several histories");
+  app.add_flag("--slow", slow, "every seed has slow links or disks, and no faults");
   CLI11_PARSE(app, argc, argv);
-  return simulate(arguments, servers, operators);
+  return simulate(arguments, servers, operators, slow);
 }

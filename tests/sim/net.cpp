@@ -13,6 +13,7 @@ void Net::heal(Machine from, Machine to) {
 
 void Net::heal_all() {
   cuts_.clear();
+  limits_.clear();
   pump();
 }
 

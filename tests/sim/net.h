@@ -9,6 +9,7 @@
 
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -42,7 +43,14 @@ class Net {
 
   void cut(Machine from, Machine to) { cuts_.insert({from, to}); }
   void heal(Machine from, Machine to);
+  // Also removes the limits on bandwidth.
   void heal_all();
+  // Limits the learner links of one direction (slow_link.h). 0: no limit.
+  void limit(Machine from, Machine to, int64_t bytes_per_s) { limits_[{from, to}] = bytes_per_s; }
+  int64_t bytes_per_s(Machine from, Machine to) const {
+    const auto found = limits_.find({from, to});
+    return found == limits_.end() ? 0 : found->second;
+  }
   bool blocked(Machine from, Machine to) const { return cuts_.contains({from, to}); }
   bool any_cut() const { return !cuts_.empty(); }
 
@@ -58,6 +66,7 @@ class Net {
   const Knobs& knobs_;
   Random random_;
   std::set<std::pair<Machine, Machine>> cuts_;
+  std::map<std::pair<Machine, Machine>, int64_t> limits_;
   std::vector<std::weak_ptr<Connection>> connections_;
 };
 

@@ -438,6 +438,10 @@ void Rules::packet_received(Server& server, LinkId link, ServerId peer, const qu
   }
 }
 
+void Rules::part_received(Server& server, ServerId peer) {
+  staleness_.hears(server.id(), peer, server.now().monotonic);
+}
+
 void Rules::link_ended(Server& server, LinkId link) {
   syncs_.erase({server.id(), link});
   readmissions_.link_ended(server.id(), link);

@@ -66,6 +66,8 @@ class Rules {
   // `sent`: when, by the clock of the world.
   void packet_received(Server& server, LinkId link, ServerId peer, const quorum::QuorumPacket& packet,
                        Instant sent);
+  // A part of a packet has arrived.
+  void part_received(Server& server, ServerId peer);
   void link_ended(Server& server, LinkId link);
 
   // --- Clients' connections, at the server

@@ -11,6 +11,7 @@
 #include "tests/sim/operator_run.h"
 #include "tests/sim/rules.h"
 #include "tests/sim/server.h"
+#include "tests/sim/slow_run.h"
 #include "tests/sim/standing_run.h"
 #include "tests/sim/state_checker.h"
 #include "tests/sim/world.h"
@@ -20,12 +21,14 @@ namespace {
 
 constexpr int kMostAtOnce = 100'000;     // events
 constexpr uint64_t kOperatorsEvery = 5;  // of so many seeds one is of several histories
+constexpr uint64_t kSlowEvery = 16;      // and one is a slow run
 
 class Run {
  public:
   Run(const RunOptions& options, Random random)
       : trace_(options.trace),
-        world_(draw_knobs(Random(random.next()), options.voters), trace_, Random(random.next())) {
+        world_(with_congestion(draw_knobs(Random(random.next()), options.voters), Random(~options.seed)),
+               trace_, Random(random.next())) {
     world_.mesh = std::make_unique<ElectionMesh>(world_);
     world_.rules = std::make_unique<Rules>(world_);
     for (int server = 1; server <= world_.knobs.servers(); ++server) {
@@ -39,6 +42,10 @@ class Run {
 
   void safety() {
     world_.tell("{}", world_.knobs.describe());
+    for (const auto& from : world_.servers) {
+      for (const auto& to : world_.servers)
+        world_.net.limit(from->machine(), to->machine(), world_.knobs.link_bytes_per_s);
+    }
     for (const auto& server : world_.servers) server->start();
     for (const auto& client : clients_) client->start();
     nemesis_->start();
@@ -182,6 +189,8 @@ class Run {
 
 RunResult run(const RunOptions& options) {
   const bool operators = options.voters == 0 && options.seed % kOperatorsEvery == 0;
+  const bool is_slow = options.voters == 0 && options.seed % kSlowEvery == 1;
+  if (options.slow || (is_slow && !options.operators)) return run_slowly(options);
   if (options.operators || operators) return run_operators(options);
   Run run(options, Random(options.seed));
   const StandingRun standing(options.seed, run.trace());

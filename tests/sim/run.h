@@ -19,6 +19,7 @@ struct RunOptions {
   bool operators = false;      // a run of operator_run.h, whatever the seed
   std::FILE* trace = nullptr;  // where to tell it
   std::FILE* tail = nullptr;   // where to print the last of it when a rule is broken
+  bool slow = false;           // a run of slow_run.h, whatever the seed
 };
 
 struct RunResult {

@@ -47,6 +47,8 @@ TEST_CASE("among two hundred seeds everything that matters comes about") {
                            "clocks drift",
                            "jump clock",
                            "pause",
+                           "slow links",
+                           "a small write window",
                            "a real log",
                            "a call to the disk fails",
                            "fill disk",

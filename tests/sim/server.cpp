@@ -88,6 +88,7 @@ replica::ReplicaOptions Server::options() const {
   options.engine.lone_start_ms = knobs.java_peers.empty() ? knobs.tick_ms / 10 : INT32_MAX;
   options.tick_ms = knobs.tick_ms;
   options.request_throttle.max_requests = knobs.max_requests;
+  options.write_window_bytes = knobs.write_window_bytes;
   options.local_sessions = options.upgrade_local_sessions = knobs.local_sessions;
   options.linearizable_reads = knobs.linearizable_reads;
   options.transparent_failover = knobs.transparent_failover;
@@ -258,6 +259,7 @@ bool Server::timer() {
   replica_->tick(at);
   if (tick) {
     next_tick_ = at.monotonic.plus_ms(std::clamp<int64_t>(world_.knobs.tick_ms / 2, 1, kMaxTickMs));
+    if (replica_->is_braking()) replica_->let_braked_go(at);
     learners_.look_for_silence(*replica_, at);
     note_commit_point();
   }

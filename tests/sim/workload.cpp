@@ -120,6 +120,10 @@ Request Workload::read(OpCode type) {
 
 // At times it only reads for a while: no write that waits for a leader keeps a server from answering it.
 Request Workload::next() {
+  if (knobs_.value_bytes > 0 && random_.one_in(2)) {
+    const std::string content(knobs_.value_bytes, 'v');
+    return with_path(OpCode::set_data, "/", jute::encoded(client::SetDataRequest{"/", content, -1}));
+  }
   if (reads_left_ == 0 && random_.one_in(25)) reads_left_ = random_.below(20);
   const uint64_t kind = reads_left_ > 0 ? 99 : random_.below(100);
   if (reads_left_ > 0) --reads_left_;
