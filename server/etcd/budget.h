@@ -13,6 +13,7 @@ class Budget {
   static Budget unlimited() { return Budget(INT64_MAX); }
 
   bool is_spent() const { return left_ <= 0; }
+  int64_t left() const { return left_; }
   void spend(int64_t units = 1) { left_ -= units; }
   void spend_bytes(size_t bytes) { left_ -= static_cast<int64_t>(bytes >> 8); }
 

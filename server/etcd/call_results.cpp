@@ -9,14 +9,8 @@
 namespace paddock::etcd {
 namespace {
 
-LeaseLeasesResponse list_leases(const LeaseTable& table, const ResponseHeader& header) {
-  std::vector<std::pair<int64_t, int64_t>> by_deadline;
-  by_deadline.reserve(table.all().size());
-  for (const auto& [id, lease] : table.all()) by_deadline.emplace_back(lease.deadline_ms, id);
-  std::sort(by_deadline.begin(), by_deadline.end());
-  LeaseLeasesResponse response{header};
-  for (const auto& [deadline, id] : by_deadline) response.leases.push_back({id});
-  return response;
+Outcome compacted_while_sending() {
+  return {Error::timeout, "etcdserver: the revision was compacted while the response was being sent"};
 }
 
 AlarmResponse list_alarms(const Header& stored, AlarmType type, const ResponseHeader& header) {
@@ -38,7 +32,7 @@ void Calls::answer_read(Call& call) {
     return end(call, {error});
   switch (call.method) {
     case Method::lease_leases:
-      return reply(call, encode(list_leases(store.leases(), host_.response_header())));
+      return begin_listing(call, encode(LeaseLeasesResponse{host_.response_header()}), 0);
     case Method::member_list:
       return reply(call, encode(member_list(host_)));
     case Method::status:
@@ -112,6 +106,8 @@ void Calls::answer_time_to_live(Call& call, int64_t remaining_ms) {
   if (const Lease* lease = store.leases().find(request.id); lease != nullptr && remaining_ms >= 0) {
     response.ttl = remaining_ms / 1000;
     response.granted_ttl = lease->record.ttl_s;
+    if (request.keys && store.index().lease_size(request.id) > host_.options().slice_units / 16)
+      return begin_listing(call, encode(response), request.id);
     if (request.keys) response.keys = store.index().keys_of_lease(request.id, store.position());
     std::sort(response.keys.begin(), response.keys.end());
   }
@@ -127,15 +123,20 @@ void Calls::respond(Call& call, int64_t base) {
       return reply(call, std::move(*response));
   }
   call.response = std::make_unique<Response>(store.index(), header, base, store.header().compact_revision);
-  if (const Error error = call.response->begin(call.request, is_stream); error != Error::ok)
+  auto* txn = std::get_if<TxnRequest>(&call.request);
+  if (txn != nullptr && !call.is_write && compares_ranges(*txn)) {
+    call.comparisons = std::make_unique<SlicedComparisons>(*txn, end_of(base));
+  } else if (const Error error = call.response->begin(call.request, is_stream); error != Error::ok) {
     return end(call, {error});
-  if (call.done) return reply(call, call.response->whole());
+  }
   // A small response is sent at once. The rest of a long one takes turns with the others.
   Budget budget(host_.options().slice_units / 8);
   continue_response(call, budget);
 }
 
 void Calls::continue_response(Call& call, Budget& budget) {
+  if (call.listing) return continue_listing(call, budget);
+  if (call.comparisons) return continue_comparisons(call, budget);
   Response& response = *call.response;
   if (!response.is_intact()) {
     if (response.reads_history() && !call.is_write) return end(call, {Error::compacted});
@@ -146,14 +147,52 @@ void Calls::continue_response(Call& call, Budget& budget) {
                                                 "was being sent"});
   }
   const size_t sorted_before = response.sort_bytes();
-  const Response::Progress progress = response.send(host_.outbox(), call.id, budget);
+  // A caller inside the server gets the response in one piece.
+  const bool is_measured = call.done && response.measure(budget);
+  const Response::Progress progress =
+      call.done ? Response::Progress::more : response.send(host_.outbox(), call.id, budget);
   budget.spend();
   sort_bytes_ += response.sort_bytes() - sorted_before;
+  if (is_measured) return reply(call, response.whole());
   // A write has happened, so its response is not given up.
   if (progress == Response::Progress::more && !call.is_write && response.sort_bytes() > sorted_before &&
       sort_bytes_ > host_.options().max_pending_bytes) {
     return end(call, {Error::too_many_requests});
   }
+  follow_progress(call, progress, response.size());
+}
+
+void Calls::continue_comparisons(Call& call, Budget& budget) {
+  const Index& index = host_.store().index();
+  if (!index.is_intact(call.comparisons->position())) return end(call, compacted_while_sending());
+  if (!call.comparisons->advance(index, budget)) return follow_progress(call, Response::Progress::more, 0);
+  call.comparisons.reset();
+  if (const Error error = call.response->begin(call.request, false); error != Error::ok)
+    return end(call, {error});
+  continue_response(call, budget);
+}
+
+// It begins in work(), because its first step copies all leases, and many calls can arrive together.
+void Calls::begin_listing(Call& call, std::string head, int64_t lease) {
+  call.listing = std::make_unique<LeaseListing>(host_.store(), std::move(head), lease);
+  follow_progress(call, Response::Progress::more, 0);
+}
+
+void Calls::continue_listing(Call& call, Budget& budget) {
+  LeaseListing& listing = *call.listing;
+  if (!listing.is_intact()) return end(call, compacted_while_sending());
+  const size_t sorted_before = listing.sort_bytes();
+  const Response::Progress progress = listing.send(host_.outbox(), call.id, budget);
+  budget.spend();
+  sort_bytes_ += listing.sort_bytes() - sorted_before;
+  if (progress == Response::Progress::more && listing.sort_bytes() > sorted_before &&
+      sort_bytes_ > host_.options().max_pending_bytes) {
+    return end(call, {Error::too_many_requests});
+  }
+  follow_progress(call, progress, listing.size());
+}
+
+void Calls::follow_progress(Call& call, Response::Progress progress, size_t response_bytes) {
   switch (progress) {
     case Response::Progress::more:
       call.stage = Stage::responding;
@@ -162,7 +201,7 @@ void Calls::continue_response(Call& call, Budget& budget) {
       call.stage = Stage::blocked;
       return blocked_[call.id.connection].push_back(call.id);
     case Response::Progress::done:
-      release(call, false, response.size());
+      release(call, false, response_bytes);
   }
 }
 

@@ -303,7 +303,7 @@ void Calls::server_changed() {
 void Calls::unloading() {
   std::vector<Call*> responding;
   for (const auto& [id, call] : calls_) {
-    if (call->response) responding.push_back(call.get());
+    if (call->response || call->listing) responding.push_back(call.get());
   }
   for (Call* call : responding) end(*call, {Error::leader_changed});
 }
@@ -386,6 +386,7 @@ std::unique_ptr<Call> Calls::release(Call& call, bool has_failed, size_t respons
   calls_.erase(found);
   pending_bytes_ -= call.bytes;
   if (call.response) sort_bytes_ -= call.response->sort_bytes();
+  if (call.listing) sort_bytes_ -= call.listing->sort_bytes();
   if (has_failed && !call.done) ++failed_[static_cast<size_t>(call.method)];
   if (streams_requests(call.method)) {
     stream_ended_(call.id);

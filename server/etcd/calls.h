@@ -23,6 +23,8 @@
 #include <vector>
 
 #include "protocol/base/random.h"
+#include "server/etcd/evaluate.h"
+#include "server/etcd/lease_listing.h"
 #include "server/etcd/response.h"
 #include "server/etcd/stats.h"
 #include "server/etcd/stream_host.h"
@@ -61,7 +63,9 @@ struct Call {
   size_t bytes = 0;  // that it counts as pending
   replica::Ticket ticket = 0;
   std::unique_ptr<Response> response;
-  Completion done;  // only of a call from an extension
+  std::unique_ptr<SlicedComparisons> comparisons;  // of a read; `response` begins when they are evaluated
+  std::unique_ptr<LeaseListing> listing;           // instead of `response`
+  Completion done;                                 // only of a call from an extension
 };
 
 class Calls {
@@ -128,6 +132,10 @@ class Calls {
   void answer_time_to_live(Call& call, int64_t remaining_ms);
   void respond(Call& call, int64_t base);
   void continue_response(Call& call, Budget& budget);
+  void continue_comparisons(Call& call, Budget& budget);
+  void begin_listing(Call& call, std::string head, int64_t lease);
+  void continue_listing(Call& call, Budget& budget);
+  void follow_progress(Call& call, Response::Progress progress, size_t response_bytes);
   void check_sweeping();
   void audit(const Call& call, replica::AuditRecord::Result result, int64_t base = 0);
 

@@ -1,18 +1,47 @@
 // The decisions of a transaction. The leader makes them when it plans a request, and the server that
-// received the request makes them again, on the same state, to write the response. All functions are pure.
+// received the request makes them again, on the same state, to write the response. It is pure.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <string>
 #include <variant>
+#include <vector>
 
 #include "protocol/etcd/errors.h"
 #include "protocol/etcd/messages.h"
+#include "server/etcd/budget.h"
 #include "server/etcd/index.h"
 
 namespace paddock::etcd {
 
 // Whether all comparisons hold for a read at `at`.
 bool comparisons_hold(const TxnRequest& txn, const Index& index, Position at);
+
+// Whether a comparison at any depth covers a range, and so can take time in proportion to the keyspace.
+bool compares_ranges(const TxnRequest& txn);
+
+// Evaluates the comparisons on a transaction's path of execution in slices. It replaces them in the request
+// with comparisons that have the same result and take no time, so the other functions here become cheap.
+class SlicedComparisons {
+ public:
+  static constexpr int64_t kUnitsPerKey = 2;
+
+  // `txn` must stay at its place.
+  SlicedComparisons(TxnRequest& txn, Position at) : at_(at), pending_{&txn} {}
+
+  Position position() const { return at_; }
+  // Returns true when all are replaced. Only keys of ranges count against the budget. Requires: always the
+  // same index, intact at position().
+  bool advance(const Index& index, Budget& budget);
+
+ private:
+  const Position at_;
+  std::vector<TxnRequest*> pending_;  // the last one is being evaluated
+  size_t passed_ = 0;                 // of its comparisons
+  std::string resume_;                // where the next one goes on; empty at its start
+  bool has_found_key_ = false;
+};
 
 // Whether a range may read at `wanted`.
 inline Error check_read_revision(int64_t wanted, int64_t current, int64_t compact_revision) {

@@ -67,11 +67,13 @@ void Housekeeping::request_ended(replica::Ticket ticket, ErrorCode code) {
     *own = 0;
     is_backing_off_ = is_backing_off_ || code != ErrorCode::ok;
   }
-  if (expiries_.erase(ticket) > 0 && expiries_.empty()) check_leases();
+  if (expiries_.erase(ticket) == 0) return;
+  is_expiry_paced_ = is_expiry_paced_ || code == kRefusalNotReady;
+  if (expiries_.empty() && !is_expiry_paced_) check_leases();
 }
 
 void Housekeeping::tick() {
-  is_backing_off_ = false;
+  is_backing_off_ = is_expiry_paced_ = false;
   if (!store_.is_ready() || !store_.has_root()) return;
   auto_compact();
   check_leases();

@@ -48,7 +48,8 @@ class Housekeeping {
 
   ExtensionHost& host_;
   Store& store_;
-  bool is_backing_off_ = false;  // until the next tick, after a refusal
+  bool is_backing_off_ = false;   // until the next tick, after a refusal
+  bool is_expiry_paced_ = false;  // likewise, after the refusal of an expiry
   bool is_refused_ = false;
   replica::Ticket announce_ = 0;
   replica::Ticket sweep_ = 0;

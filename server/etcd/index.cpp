@@ -13,8 +13,10 @@ constexpr uint32_t kStripThreshold = 256;
 // Bounds the changes without garbage that one call of collect_garbage() passes over.
 constexpr int kMaxChangesScanned = 8192;
 // The keys of a lease are deleted in key order. For many of them a scan of the tree is cheaper than a sort.
-constexpr size_t kMaxSortedKeys = 1024;
-constexpr int64_t kVisitsPerSortedKey = 16;
+constexpr int64_t kUnitsPerSortedKey = 16;
+constexpr int64_t kScannedKeysPerUnit = 2;
+constexpr size_t kMinKeysForBounds = 64;
+constexpr size_t kRevivalPrefetch = 16;
 
 int64_t cost_of(const Version& version) {
   return version.size + Index::kVersionOverhead;
@@ -32,6 +34,12 @@ bool needs_strip(const Version* ended) {
 
 }  // namespace
 
+const Key* Deletion::first_from(std::string_view name) const {
+  const auto found =
+      std::partition_point(keys.begin(), keys.end(), [&](const Key* key) { return key->name() < name; });
+  return found == keys.end() ? nullptr : *found;
+}
+
 // --- Reads
 
 const Version* Index::get(std::string_view name, Position at) const {
@@ -43,27 +51,55 @@ bool Index::has_any(const KeyRange& range, Position at) const {
   return !for_each(range, at, [](const Version&) { return false; });
 }
 
+// --- The keys of a lease
+
 std::vector<std::string_view> Index::keys_of_lease(int64_t lease, Position at) const {
   std::vector<std::string_view> names;
   if (const auto found = leased_.find(lease); found != leased_.end()) {
-    for (const Key* key : found->second) {
-      if (key->newest().begin < at) names.push_back(key->name());
+    for (const Key* key : found->second.keys) {
+      if (key->at(at) == &key->newest()) names.push_back(key->name());
     }
   }
-  // The versions that planned changes have ended.
-  const auto add_ended = [&](const Key& key, Position position) {
-    const Version* ended = key.at(position);
-    if (ended != nullptr && ended->begin < at && ended->decoded().lease == lease) names.push_back(key.name());
-  };
-  for (auto change = log_from(at); change != log_.end(); ++change) {
-    if (!change->deletion) {
-      add_ended(*change->key, change->position);
-      continue;
-    }
-    for (const Key* key : change->deletion->keys) add_ended(*key, change->position);
+  std::vector<const Key*> replaced = keys_put_from(at);
+  std::sort(replaced.begin(), replaced.end());
+  replaced.erase(std::unique(replaced.begin(), replaced.end()), replaced.end());
+  for (const Key* key : replaced) {
+    if (lease != 0 && key->lease_at(at) == lease) names.push_back(key->name());
   }
   return names;
 }
+
+bool Index::has_keys(int64_t lease) const {
+  const auto found = leased_.find(lease);
+  return found != leased_.end() && std::any_of(found->second.keys.begin(), found->second.keys.end(),
+                                               [](const Key* key) { return key->newest().is_live(); });
+}
+
+int64_t Index::lease_size(int64_t lease) const {
+  const auto found = leased_.find(lease);
+  return found == leased_.end() ? 0 : static_cast<int64_t>(found->second.keys.size());
+}
+
+std::optional<std::pair<std::string_view, std::string_view>> Index::lease_bounds(int64_t lease) const {
+  const auto found = leased_.find(lease);
+  if (found == leased_.end() || !found->second.bounds) return std::nullopt;
+  return std::pair<std::string_view, std::string_view>(*found->second.bounds);
+}
+
+std::vector<const Key*> Index::keys_put_from(Position at) const {
+  std::vector<const Key*> keys;
+  for (auto change = log_from(at); change != log_.end(); ++change) {
+    if (!change->deletion) keys.push_back(change->key);
+  }
+  return keys;
+}
+
+int64_t Index::revocation_units(int64_t lease) const {
+  const int64_t size = lease_size(lease);
+  return std::min(size * kUnitsPerSortedKey, std::max(size, keys_.live()) / kScannedKeysPerUnit);
+}
+
+// --- The log
 
 // Most callers look for a recent change, so the search begins at the end.
 Index::Log::const_iterator Index::log_from(Position position) const {
@@ -88,12 +124,30 @@ int64_t Index::size_bytes(int64_t compact_revision) const {
 
 // --- Changes
 
-void Index::leave_lease(Key& key) {
-  if (key.lease == 0) return;
-  const auto found = leased_.find(key.lease);
-  if (found == leased_.end()) return;
-  found->second.erase(&key);
-  if (found->second.empty()) leased_.erase(found);
+void Index::set_lease(Key& key, int64_t lease) {
+  if (key.lease == lease) return;
+  if (key.lease != 0) {
+    const auto left = leased_.find(key.lease);
+    left->second.keys.erase(&key);
+    if (left->second.keys.empty()) leased_.erase(left);
+  }
+  key.lease = lease;
+  if (lease == 0) return;
+  LeasedKeys& joined = leased_[lease];
+  joined.keys.insert(&key);
+  const auto widen = [&](std::string_view name) {
+    if (name < joined.bounds->first) joined.bounds->first = name;
+    if (name > joined.bounds->second) joined.bounds->second = name;
+  };
+  if (joined.bounds) return widen(key.name());
+  if (joined.keys.size() < kMinKeysForBounds) return;
+  joined.bounds = std::make_unique<std::pair<std::string, std::string>>(key.name(), key.name());
+  for (const Key* other : joined.keys) widen(other->name());
+}
+
+void Index::erase_key(Key& key) {
+  set_lease(key, 0);
+  keys_.erase(key);
 }
 
 void Index::end_version(Key& key, Position position) {
@@ -101,15 +155,12 @@ void Index::end_version(Key& key, Position position) {
   version.end = position;
   live_bytes_ -= cost_of(version);
   history_bytes_ += cost_of(version);
-  leave_lease(key);
 }
 
 void Index::revive(Key& key) {
   Version& version = key.newest();
   version.end = kNever;
   live_bytes_ += cost_of(version);
-  key.lease = version.decoded().lease;
-  if (key.lease != 0) leased_[key.lease].insert(&key);
 }
 
 void Index::put(Position position, std::string_view data, const KeyValue& kv, Key* key) {
@@ -126,8 +177,7 @@ void Index::put(Position position, std::string_view data, const KeyValue& kv, Ke
     }
     key->push(version);
   }
-  key->lease = kv.lease;
-  if (kv.lease != 0) leased_[kv.lease].insert(key);
+  set_lease(*key, kv.lease);
   live_bytes_ += cost_of(version);
   log_.push_back({position, key, nullptr, history_before});
 }
@@ -141,7 +191,7 @@ void Index::erase(Position position, const Tombstone& tombstone) {
   // Neighbours share a leaf, so its ancestors are updated once for all of them.
   KeyLeaf* leaf = nullptr;
   int64_t deleted = 0;
-  const auto erase_key = [&](Key& key) {
+  const auto delete_key = [&](Key& key) {
     if (!key.newest().is_live() || (tombstone.lease != 0 && key.lease != tombstone.lease)) return true;
     if (key.leaf != leaf) {
       if (leaf != nullptr) KeyTree::note_change(*leaf, -deleted, position);
@@ -154,19 +204,24 @@ void Index::erase(Position position, const Tombstone& tombstone) {
     return true;
   };
   if (tombstone.lease == 0) {
-    keys_.for_each(tombstone.range, position, false, erase_key);
+    if (!tombstone.range.is_single()) {
+      Budget budget = Budget::unlimited();
+      int64_t count = 0;
+      keys_.count(tombstone.range, position, budget, count);
+      keys.reserve(static_cast<size_t>(count));
+    }
+    keys_.for_each(tombstone.range, position, false, delete_key);
   } else if (const auto found = leased_.find(tombstone.lease); found != leased_.end()) {
-    const boost::unordered_flat_set<Key*> leased = std::move(found->second);
-    leased_.erase(found);
-    if (leased.size() > kMaxSortedKeys &&
-        static_cast<int64_t>(leased.size()) * kVisitsPerSortedKey > keys_.live()) {
-      keys_.for_each({kZeroByte, kZeroByte}, position, false, erase_key);
+    const boost::unordered_flat_set<Key*>& leased = found->second.keys;
+    if (revocation_units(tombstone.lease) < static_cast<int64_t>(leased.size()) * kUnitsPerSortedKey) {
+      keys.reserve(std::min(leased.size(), static_cast<size_t>(keys_.live())));
+      keys_.for_each({kZeroByte, kZeroByte}, position, false, delete_key);
     } else {
       std::vector<std::pair<std::string_view, Key*>> named;
       named.reserve(leased.size());
       for (Key* key : leased) named.emplace_back(key->name(), key);
       std::sort(named.begin(), named.end());
-      for (const auto& [name, key] : named) erase_key(*key);
+      for (const auto& [name, key] : named) delete_key(*key);
     }
   }
   if (leaf != nullptr) KeyTree::note_change(*leaf, -deleted, position);
@@ -204,28 +259,37 @@ std::string_view Index::plan_deletion(Position position, const Tombstone& tombst
 }
 
 void Index::roll_back(Position position) {
-  for (; !planned_.empty() && log_.back().position >= position; planned_.pop_back(), log_.pop_back()) {
+  if (planned_.empty()) return;
+  const Position first = std::max(position, log_[log_.size() - planned_.size()].position);
+  for (; !planned_.empty() && log_.back().position >= first; planned_.pop_back(), log_.pop_back()) {
     const Change& change = log_.back();
     history_bytes_ = change.history_before;
     if (change.deletion) {
-      for (Key* key : change.deletion->keys) {
-        revive(*key);
-        KeyTree::note_change(*key->leaf, 1, 0);
+      const std::vector<Key*>& keys = change.deletion->keys;
+      for (size_t i = 0, revived = 1; i < keys.size(); ++i, ++revived) {
+        if (i + kRevivalPrefetch < keys.size()) {
+          __builtin_prefetch(keys[i + kRevivalPrefetch]);
+          __builtin_prefetch(&keys[i + kRevivalPrefetch]->leaf);
+        }
+        revive(*keys[i]);
+        if (i + 1 < keys.size() && keys[i + 1]->leaf == keys[i]->leaf) continue;
+        KeyTree::note_undo(*keys[i]->leaf, static_cast<int64_t>(std::exchange(revived, 0)), first);
       }
       continue;
     }
     Key& key = *change.key;
     live_bytes_ -= cost_of(key.newest());
-    leave_lease(key);
     if (!key.has_older()) {
-      keys_.erase(key);
+      KeyTree::note_undo(*key.leaf, 0, first);
+      erase_key(key);
       continue;
     }
     key.pop_newest();
+    set_lease(key, key.newest().decoded().lease);
     if (key.newest().end == change.position) {
       revive(key);
     } else {
-      KeyTree::note_change(*key.leaf, -1, 0);
+      KeyTree::note_undo(*key.leaf, -1, first);
     }
   }
 }
@@ -257,7 +321,6 @@ bool Index::remove(Position position, std::string_view data) {
   drop_log_before(end);
   if (end == kNever) {
     live_bytes_ -= cost_of(key->newest());
-    leave_lease(*key);
   } else {
     swept_ = std::max(swept_, end);
     if (log_.empty() || log_.front().position != end) return false;
@@ -269,7 +332,7 @@ bool Index::remove(Position position, std::string_view data) {
   if (key->has_older()) {
     key->pop_oldest();
   } else {
-    keys_.erase(*key);
+    erase_key(*key);
   }
   return true;
 }

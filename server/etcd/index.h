@@ -11,6 +11,8 @@
 // 2. Nodes are removed in the order of collect_garbage(): for each change, first the versions that it ended,
 //    and then the change itself if it is a tombstone. In any other order a rebuild revives deleted keys.
 // 3. A pointer to a key stays valid while a read at an intact position can see the key.
+// 4. A key is filed under the lease of its newest version, also after its deletion. A deletion therefore
+//    touches only the Key objects, which takes about as long as counting them.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -20,8 +22,10 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "server/etcd/budget.h"
@@ -31,6 +35,9 @@
 namespace paddock::etcd {
 
 struct Deletion {
+  // The first key that is not below `name`, or null. Requires: swept == 0.
+  const Key* first_from(std::string_view name) const;
+
   std::vector<Key*> keys;  // in key order
   size_t swept = 0;        // so many of the first keys are no longer valid
 };
@@ -62,11 +69,22 @@ class Index {
     });
   }
   bool has_any(const KeyRange& range, Position at) const;
-  // In no order. Requires: `at` is above all applied changes.
+
+  // --- The keys of a lease
+  // In no order. It takes time in proportion to lease_size(). Requires: `at` is above all applied changes.
   std::vector<std::string_view> keys_of_lease(int64_t lease, Position at) const;
   // With the planned changes.
-  bool has_keys(int64_t lease) const { return leased_.contains(lease); }
+  bool has_keys(int64_t lease) const;
+  // The number of keys that are filed under the lease, live or not.
+  int64_t lease_size(int64_t lease) const;
+  // The lowest and the highest name that these keys can have. Nothing for a lease with few keys.
+  std::optional<std::pair<std::string_view, std::string_view>> lease_bounds(int64_t lease) const;
+  // The keys with a put from `at` on, which may have had another lease before it.
+  std::vector<const Key*> keys_put_from(Position at) const;
+  // The work of deleting the keys of the lease, in the units of a Budget.
+  int64_t revocation_units(int64_t lease) const;
 
+  // --- The log
   // The changes that are not yet swept, with the planned ones.
   const Log& log() const { return log_; }
   // The first change at or above `position`.
@@ -114,11 +132,17 @@ class Index {
     size_t item = 0;
   };
 
+  struct LeasedKeys {
+    boost::unordered_flat_set<Key*> keys;                         // not empty
+    std::unique_ptr<std::pair<std::string, std::string>> bounds;  // they never shrink
+  };
+
   void put(Position position, std::string_view data, const KeyValue& kv, Key* key);
   void erase(Position position, const Tombstone& tombstone);
   void end_version(Key& key, Position position);
   void revive(Key& key);
-  void leave_lease(Key& key);
+  void set_lease(Key& key, int64_t lease);
+  void erase_key(Key& key);
   void drop_log_before(Position position);
   // Calls visit(cursor, version or null) for the changes of the revision, from `stripped_` on.
   template <class Visit>
@@ -127,7 +151,7 @@ class Index {
   KeyTree keys_;
   Log log_;
   std::deque<std::string> planned_;  // the data of the last changes of the log
-  boost::unordered_flat_map<int64_t, boost::unordered_flat_set<Key*>> leased_;  // live keys only
+  boost::unordered_flat_map<int64_t, LeasedKeys> leased_;
   Position log_floor_ = 0;
   Position swept_ = 0;  // the highest end of a version that was removed or stripped
   Cursor stripped_;

@@ -58,13 +58,19 @@ class Key {
     return version != nullptr && version->begin == position ? version : nullptr;
   }
   Version* put_at(Position position);
+  // The lease of the version that a read at `position` sees, or 0.
+  int64_t lease_at(Position position) const {
+    const Version* version = at(position);
+    if (version == nullptr) return 0;
+    return version == &newest_ ? lease : version->decoded().lease;
+  }
 
   void push(const Version& version);
   // Both require has_older().
   void pop_newest();
   void pop_oldest();
 
-  int64_t lease = 0;        // of the newest version
+  int64_t lease = 0;        // of the newest version, also if that is deleted
   KeyLeaf* leaf = nullptr;  // set by KeyTree
 
  private:

@@ -93,6 +93,14 @@ void KeyTree::note_change(KeyLeaf& leaf, int64_t count, Position position) {
   }
 }
 
+// A `changed` that stayed too high would make later requests scan the subtree instead of skipping it.
+void KeyTree::note_undo(KeyLeaf& leaf, int64_t count, Position first) {
+  for (KeyNode* node = &leaf; node != nullptr; node = node->parent) {
+    node->live += count;
+    node->changed = std::min(node->changed, first - 1);
+  }
+}
+
 Key& KeyTree::insert(std::unique_ptr<Key> key) {
   Key& added = *key;
   KeyLeaf& leaf = leaf_for(added.name());

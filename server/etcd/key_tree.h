@@ -73,6 +73,8 @@ class KeyTree {
   void erase(Key& key);
   // `count` keys of the leaf were created (above 0) or deleted (below 0) at `position`.
   static void note_change(KeyLeaf& leaf, int64_t count, Position position);
+  // Like note_change() for a change that is taken back, together with all changes from `first` on.
+  static void note_undo(KeyLeaf& leaf, int64_t count, Position first);
 
   int64_t live() const { return root_->live; }
 

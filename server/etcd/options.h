@@ -17,6 +17,8 @@ struct ServiceOptions {
   int64_t quota_bytes = int64_t{2} << 30;  // 0: no quota
   size_t max_request_bytes = size_t{1536} << 10;
   size_t max_txn_ops = 128;
+  // The keys that the range comparisons of a write may visit. The leader cannot evaluate a write in slices.
+  int64_t max_compared_keys = 100'000;
   // Three limits of this size: on the unanswered requests, on the watchers, and on the ranges being sorted.
   size_t max_pending_bytes = size_t{256} << 20;
 

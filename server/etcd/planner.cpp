@@ -12,6 +12,9 @@ namespace {
 
 constexpr size_t kMaxSweepBytes = size_t{256} << 10;
 constexpr size_t kSweepChangeBytes = 80;
+// Twice the time that a slice takes.
+constexpr int64_t kPauseNsPerSlice = 400'000;
+constexpr int64_t kMaxUnpaidPauseMs = 30;
 // These bound the header.
 constexpr size_t kMaxAlarms = 512;
 constexpr size_t kMaxClientUrlBytes = 1024;
@@ -70,6 +73,24 @@ void Planner::note_lease(int64_t id, int64_t ttl_s) {
   lease_order_.emplace_back(last_proposed_, id);
 }
 
+// --- Pacing
+
+bool Planner::is_busy() const {
+  return scans_paid_at_ > host_.now().monotonic.plus_ms(kMaxUnpaidPauseMs);
+}
+
+bool Planner::admit_scan(int64_t units) {
+  scan_units_ += units;
+  return scan_units_ <= free_scan_units() || !is_busy();
+}
+
+void Planner::charge_scans() {
+  const int64_t units = std::exchange(scan_units_, 0);
+  if (units <= free_scan_units() || is_busy()) return;
+  scans_paid_at_ = std::max(scans_paid_at_, host_.now().monotonic);
+  scans_paid_at_.ns += units * kPauseNsPerSlice / host_.options().slice_units;
+}
+
 // --- One transaction
 
 ErrorCode Planner::plan(std::string_view request, replica::Proposer& proposer) {
@@ -85,6 +106,7 @@ ErrorCode Planner::plan(std::string_view request, replica::Proposer& proposer) {
   proposer_ = nullptr;
   changes_.clear();
   kept_.clear();
+  charge_scans();
   return error ? refusal_for(*error) : ErrorCode::unimplemented;
 }
 
@@ -193,7 +215,7 @@ Error Planner::plan_client(Method method, const Proposal& proposal) {
   Error error = Error::ok;
   if (const auto* put_request = std::get_if<PutRequest>(&request)) error = put(*put_request);
   if (const auto* deletion = std::get_if<DeleteRangeRequest>(&request)) error = delete_range(*deletion);
-  if (const auto* txn_request = std::get_if<TxnRequest>(&request)) error = txn(*txn_request);
+  if (auto* txn_request = std::get_if<TxnRequest>(&request)) error = txn(*txn_request);
   if (const auto* compaction = std::get_if<CompactionRequest>(&request)) return compact(compaction->revision);
   if (const auto* lease = std::get_if<LeaseGrantRequest>(&request)) return grant(*lease);
   if (const auto* lease = std::get_if<LeaseStatus>(&request)) return revoke(lease->id);
@@ -226,11 +248,23 @@ Error Planner::delete_range(const DeleteRangeRequest& deletion) {
   if (deletion.key.empty()) return Error::malformed_request;
   if ((next_ & kMaxSub) == kMaxSub) return Error::request_too_large;
   const KeyRange range{deletion.key, deletion.range_end};
-  if (store_.index().has_any(range, next_)) add_change(store_.index().plan_deletion(next_, {range}));
+  Budget budget = Budget::unlimited();
+  int64_t count = 0;
+  store_.index().keys().count(range, next_, budget, count);
+  if (!range.is_single() && !admit_scan(count / 2)) return Error::not_leader;
+  if (count > 0) add_change(store_.index().plan_deletion(next_, {range}));
   return Error::ok;
 }
 
-Error Planner::txn(const TxnRequest& txn) {
+Error Planner::txn(TxnRequest& txn) {
+  if (compares_ranges(txn)) {
+    const int64_t most = host_.options().max_compared_keys * SlicedComparisons::kUnitsPerKey;
+    const int64_t allowed = is_busy() ? std::min(most, free_scan_units()) : most;
+    Budget budget(allowed);
+    const bool is_evaluated = SlicedComparisons(txn, end_of(revision_)).advance(store_.index(), budget);
+    if (!admit_scan(allowed - budget.left()) || (!is_evaluated && allowed < most)) return Error::not_leader;
+    if (!is_evaluated) return Error::request_too_large;
+  }
   return for_each_executed(txn, store_.index(), end_of(revision_), [this](const RequestOp& op) {
     if (const auto* request = std::get_if<PutRequest>(&op.request)) return put(*request);
     if (const auto* request = std::get_if<DeleteRangeRequest>(&op.request)) return delete_range(*request);
@@ -331,6 +365,7 @@ Error Planner::grant(const LeaseGrantRequest& request) {
 
 Error Planner::revoke(int64_t id) {
   if (!has_lease(id)) return Error::lease_not_found;
+  if (!admit_scan(store_.index().revocation_units(id))) return Error::not_leader;
   if (store_.index().has_keys(id)) add_change(store_.index().plan_deletion(next_, {.lease = id}));
   add(Kind::remove, store_.paths().lease(id));
   const Error error = propose_added();

@@ -8,6 +8,8 @@
 // 2. Planning begins only when nothing is outstanding and the store is ready. Until then requests are refused
 //    with kRefusalNotReady, and their senders repeat them.
 // 3. At most one transaction of the sweep is outstanding, because it is derived from the applied state.
+// 4. Requests that scan many keys take at most half of the leader's time, however many arrive together. The
+//    others are refused with kRefusalNotReady. This also paces the servers that apply them.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -72,11 +74,17 @@ class Planner final : private Plan {
   void add_lease_record(Kind kind, int64_t id, int64_t ttl_s);
   Error propose_added(const Header* header = nullptr);
 
+  // Accounts for a scan of the current request, in the units of a Budget. False: the request must wait.
+  [[nodiscard]] bool admit_scan(int64_t units);
+  int64_t free_scan_units() const { return host_.options().slice_units / 16; }
+  bool is_busy() const;
+  void charge_scans();
+
   std::optional<Error> plan_operation(const Proposal& proposal);
   Error plan_client(Method method, const Proposal& proposal);
   Error put(const PutRequest& put);
   Error delete_range(const DeleteRangeRequest& deletion);
-  Error txn(const TxnRequest& txn);
+  Error txn(TxnRequest& txn);
   Error compact(int64_t revision);
   Error alarm(const AlarmRequest& request);
   Error grant(const LeaseGrantRequest& request);
@@ -91,6 +99,7 @@ class Planner final : private Plan {
   Extensions& extensions_;
   Random random_;
   int64_t leases_expired_ = 0;
+  Instant scans_paid_at_;  // when the pause that the earlier scans have earned is over
 
   // The planned state, apart from what the index holds.
   bool is_active_ = false;
@@ -106,6 +115,7 @@ class Planner final : private Plan {
   // The request that is being planned.
   replica::Proposer* proposer_ = nullptr;
   Position next_ = 0;  // of its next change
+  int64_t scan_units_ = 0;
   std::vector<znode::ReservedChange> changes_;
   std::deque<std::string> kept_;  // what the changes point to
 };

@@ -12,6 +12,9 @@
 namespace paddock::etcd {
 namespace {
 
+// Nesting multiplies etcd's limit on the operations, and all of them are planned and applied in one step.
+constexpr size_t kMaxNestedOps = 8192;
+
 template <class Message>
 Error decode_as(std::string_view bytes, Request& request) {
   return decode(bytes, request.emplace<Message>());
@@ -50,6 +53,17 @@ Error check_txn(const TxnRequest& txn, size_t max_ops) {
     }
   }
   return Error::ok;
+}
+
+// The comparisons and the operations of all branches, at any depth.
+size_t total_ops(const TxnRequest& txn) {
+  size_t total = txn.compare.size() + txn.success.size() + txn.failure.size();
+  for (const auto* branch : {&txn.success, &txn.failure}) {
+    for (const RequestOp& op : *branch) {
+      if (const auto* nested = std::get_if<TxnRequest>(&op.request)) total += total_ops(*nested);
+    }
+  }
+  return total;
 }
 
 // The keys that a branch puts and deletes, for etcd's rule against duplicate keys.
@@ -231,6 +245,7 @@ Error validate(const Request& request, size_t max_txn_ops) {
   const auto* txn = std::get_if<TxnRequest>(&request);
   if (txn == nullptr) return Error::ok;
   if (const Error error = check_txn(*txn, max_txn_ops); error != Error::ok) return error;
+  if (total_ops(*txn) > std::max(kMaxNestedOps, 3 * max_txn_ops)) return Error::too_many_ops;
   return has_duplicates(txn->success) || has_duplicates(txn->failure) ? Error::duplicate_key : Error::ok;
 }
 

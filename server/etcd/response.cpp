@@ -111,10 +111,14 @@ Error Response::add(const PutRequest& put, const ResponseHeader* header) {
 }
 
 Error Response::add(const DeleteRangeRequest& deletion, const ResponseHeader* header) {
-  const Change* change = nullptr;
-  if (index_.has_any({deletion.key, deletion.range_end}, next_)) {
-    change = take_change();
-    if (change == nullptr || !change->deletion) return Error::corrupt;
+  // If the next change deletes a key of the range, it is this operation's. A search for keys in the range
+  // could pass over a million deleted ones.
+  const Change* change = take_change();
+  if (change != nullptr &&
+      (!change->deletion || change->deletion->keys.empty() ||
+       !KeyRange{deletion.key, deletion.range_end}.contains(change->deletion->keys.front()->name()))) {
+    --next_;
+    change = nullptr;
   }
   const size_t deleted = change == nullptr ? 0 : change->deletion->keys.size();
   add_bytes(encode(

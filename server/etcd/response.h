@@ -45,6 +45,8 @@ class Response {
   };
   // Requires: is_intact().
   Progress send(Outbox& outbox, CallId call, Budget& budget);
+  // Returns true when the size is known. send() calls it too. Requires: is_intact().
+  bool measure(Budget& budget);
   // The whole response at once, for a caller inside the server. Requires: it is not a stream.
   std::string whole();
   size_t size() const { return size_; }
@@ -74,7 +76,6 @@ class Response {
   Error add(const DeleteRangeRequest& deletion, const ResponseHeader* header);
   Error add(const TxnRequest& txn, const ResponseHeader* header);
   const Change* take_change();
-  bool measure(Budget& budget);
   bool write(std::string& out, size_t limit, Budget& budget);
   Progress send_stream_piece(Outbox& outbox, CallId call, size_t limit, Budget& budget);
 

@@ -1,14 +1,22 @@
 #include "server/etcd/auth/access.h"
 
+#include <algorithm>
+#include <string>
 #include <utility>
 #include <variant>
 
 #include "server/etcd/key_range.h"
 
 namespace paddock::etcd {
+namespace {
 
-Access::Access(const AuthStore& store, const Identity& identity, KeysOfLease keys_of_lease)
-    : keys_of_lease_(std::move(keys_of_lease)) {
+// Reading the name of a key costs as much as passing over this many keys of the tree.
+constexpr int64_t kVisitsPerCheckedName = 16;
+
+}  // namespace
+
+Access::Access(const AuthStore& store, const Identity& identity, const Index* index, Position at)
+    : index_(index), at_(at) {
   if (!store.settings().enabled) {
     is_unrestricted_ = true;
     return;
@@ -42,24 +50,60 @@ Error Access::check_range(Grant grant, std::string_view key, std::string_view ra
   return is_granted ? Error::ok : Error::permission_denied;
 }
 
-Error Access::check_lease(Grant grant, int64_t lease) const {
-  if (is_unrestricted_ || login_ != Error::ok || lease == 0) return login_;
-  if (check_range(grant, kZeroByte, kZeroByte) == Error::ok) return Error::ok;
-  for (const std::string_view key : keys_of_lease_(lease)) {
-    if (const Error error = check_range(grant, key, {}); error != Error::ok) return error;
+template <class IsChecked>
+Error Access::check_other_keys(Grant grant, const IsChecked& is_checked) const {
+  static const KeyRanges nothing;
+  for (const auto& [key, range_end] : (rights_ != nullptr ? rights_->*grant : nothing).gaps()) {
+    const bool is_free = index_->keys().for_each({key, range_end}, at_, false, [&](const Key& other) {
+      const int64_t lease = other.lease_at(at_);
+      return lease == 0 || !is_checked(lease);
+    });
+    if (!is_free) return Error::permission_denied;
+  }
+  return Error::ok;
+}
+
+// A lease can have a million keys, and each put and keep-alive on it is checked. Usually the caller's rights
+// cover the bounds of its keys. Otherwise this takes the cheaper of two ways: the keys of the leases, or one
+// pass over the keys outside the rights.
+Error Access::check_leases(Grant grant, std::vector<int64_t> leases) const {
+  std::erase(leases, 0);
+  if (is_unrestricted_ || login_ != Error::ok || leases.empty()) return login_;
+  std::sort(leases.begin(), leases.end());
+  leases.erase(std::unique(leases.begin(), leases.end()), leases.end());
+  const auto is_checked = [&](int64_t lease) {
+    return std::binary_search(leases.begin(), leases.end(), lease);
+  };
+  const auto is_denied = [&](const Key* key) {
+    return is_checked(key->lease_at(at_)) && check_range(grant, key->name(), {}) != Error::ok;
+  };
+  if (std::ranges::any_of(index_->keys_put_from(at_), is_denied)) return Error::permission_denied;
+  std::erase_if(leases, [&](int64_t lease) {
+    const auto bounds = index_->lease_bounds(lease);
+    return bounds && check_range(grant, bounds->first, std::string(bounds->second) + '\0') == Error::ok;
+  });
+  int64_t names = 0;
+  for (const int64_t lease : leases) names += index_->lease_size(lease);
+  if (names * kVisitsPerCheckedName > index_->keys().live()) return check_other_keys(grant, is_checked);
+  for (const int64_t lease : leases) {
+    for (const std::string_view key : index_->keys_of_lease(lease, at_)) {
+      if (const Error error = check_range(grant, key, {}); error != Error::ok) return error;
+    }
   }
   return Error::ok;
 }
 
 Error Access::check_lease_read(int64_t lease) const {
-  return check_lease(&Rights::readable, lease);
+  return check_leases(&Rights::readable, {lease});
 }
 
 Error Access::check_lease_write(int64_t lease) const {
-  if (lease == writable_lease_) return login_;
-  const Error error = check_lease(&Rights::writable, lease);
-  if (error == Error::ok) writable_lease_ = lease;
-  return error;
+  return check_leases(&Rights::writable, {lease});
+}
+
+Error Access::check_all_leases_read() const {
+  if (is_unrestricted_ || login_ != Error::ok) return login_;
+  return check_other_keys(&Rights::readable, [](int64_t) { return true; });
 }
 
 Error Access::check(const RangeRequest& range) const {
@@ -68,11 +112,16 @@ Error Access::check(const RangeRequest& range) const {
 
 // A key on a lease prevents its revocation by users who cannot write that key. So only a caller who could
 // revoke the lease may add a key to it.
+Error Access::check_keys(const PutRequest& put, std::vector<int64_t>& leases) const {
+  if (put.lease != 0) leases.push_back(put.lease);
+  const Error error = check_range(&Rights::writable, put.key, {});
+  return error == Error::ok && put.prev_kv ? check_range(&Rights::readable, put.key, {}) : error;
+}
+
 Error Access::check(const PutRequest& put) const {
-  Error error = check_range(&Rights::writable, put.key, {});
-  if (error == Error::ok) error = check_lease_write(put.lease);
-  if (error == Error::ok && put.prev_kv) error = check_range(&Rights::readable, put.key, {});
-  return error;
+  std::vector<int64_t> leases;
+  const Error error = check_keys(put, leases);
+  return error == Error::ok && !leases.empty() ? check_leases(&Rights::writable, std::move(leases)) : error;
 }
 
 Error Access::check(const DeleteRangeRequest& deletion) const {
@@ -83,6 +132,12 @@ Error Access::check(const DeleteRangeRequest& deletion) const {
 
 Error Access::check(const TxnRequest& txn) const {
   if (is_unrestricted_ || login_ == Error::invalid_auth_token) return login_;
+  std::vector<int64_t> leases;
+  const Error error = check_keys(txn, leases);
+  return error == Error::ok && !leases.empty() ? check_leases(&Rights::writable, std::move(leases)) : error;
+}
+
+Error Access::check_keys(const TxnRequest& txn, std::vector<int64_t>& leases) const {
   for (const Compare& compare : txn.compare) {
     if (const Error error = check_range(&Rights::readable, compare.key, compare.range_end);
         error != Error::ok)
@@ -92,9 +147,9 @@ Error Access::check(const TxnRequest& txn) const {
     for (const RequestOp& op : *branch) {
       Error error = Error::ok;
       if (const auto* range = std::get_if<RangeRequest>(&op.request)) error = check(*range);
-      if (const auto* put = std::get_if<PutRequest>(&op.request)) error = check(*put);
+      if (const auto* put = std::get_if<PutRequest>(&op.request)) error = check_keys(*put, leases);
       if (const auto* deletion = std::get_if<DeleteRangeRequest>(&op.request)) error = check(*deletion);
-      if (const auto* nested = std::get_if<TxnRequest>(&op.request)) error = check(*nested);
+      if (const auto* nested = std::get_if<TxnRequest>(&op.request)) error = check_keys(*nested, leases);
       if (error != Error::ok) return error;
     }
   }

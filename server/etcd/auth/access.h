@@ -3,13 +3,13 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <string_view>
 #include <vector>
 
 #include "protocol/etcd/errors.h"
 #include "protocol/etcd/messages.h"
 #include "server/etcd/auth/auth_store.h"
+#include "server/etcd/index.h"
 #include "server/etcd/request.h"
 
 namespace paddock::etcd {
@@ -28,10 +28,8 @@ inline constexpr std::string_view kUnverifiedPrefix = "unverified:";
 
 class Access {
  public:
-  using KeysOfLease = std::function<std::vector<std::string_view>(int64_t lease)>;
-
-  // `identity` must outlive it.
-  Access(const AuthStore& store, const Identity& identity, KeysOfLease keys_of_lease = {});
+  // `identity` and `index` must outlive it. The checks of leases need the index, and read it at `at`.
+  Access(const AuthStore& store, const Identity& identity, const Index* index = nullptr, Position at = 0);
 
   // Empty unless the caller is authenticated.
   std::string_view user() const { return user_; }
@@ -47,19 +45,27 @@ class Access {
   // The caller may read, or write, every key of the lease.
   Error check_lease_read(int64_t lease) const;
   Error check_lease_write(int64_t lease) const;
+  // The caller may read every key that has a lease.
+  Error check_all_leases_read() const;
 
  private:
   using Grant = KeyRanges Rights::*;
 
   Error check_range(Grant grant, std::string_view key, std::string_view range_end) const;
-  Error check_lease(Grant grant, int64_t lease) const;
+  // These two add the leases that the caller must be able to revoke to `leases`, without checking them.
+  Error check_keys(const PutRequest& put, std::vector<int64_t>& leases) const;
+  Error check_keys(const TxnRequest& txn, std::vector<int64_t>& leases) const;
+  Error check_leases(Grant grant, std::vector<int64_t> leases) const;
+  // Searches the keys that the grant does not cover for one whose lease `is_checked`.
+  template <class IsChecked>
+  Error check_other_keys(Grant grant, const IsChecked& is_checked) const;
 
-  const KeysOfLease keys_of_lease_;
+  const Index* const index_;
+  const Position at_;
   std::string_view user_;
   const Rights* rights_ = nullptr;  // null also for a certificate that names no user
   Error login_ = Error::ok;
   bool is_unrestricted_ = false;
-  mutable int64_t writable_lease_ = 0;  // the puts of a transaction usually share their lease
 };
 
 }  // namespace paddock::etcd

@@ -93,9 +93,7 @@ class AuthService final : public Authentication {
     const AuthStore& store = plan != nullptr ? planned() : applied_;
     if (!store.settings().enabled) return Error::ok;
     const Position position = plan != nullptr ? end_of(plan->revision()) : host_.store().position();
-    const Access access(store, identity, [this, position](int64_t lease) {
-      return host_.store().index().keys_of_lease(lease, position);
-    });
+    const Access access(store, identity, &host_.store().index(), position);
     return access.is_unrestricted() ? Error::ok : check_restricted(access, method, request);
   }
 
@@ -166,11 +164,7 @@ class AuthService final : public Authentication {
       return alarm->action == AlarmAction::get ? Error::ok : access.require_root();
     if (method == Method::lease_grant || method == Method::member_list || method == Method::status)
       return Error::ok;
-    if (method != Method::lease_leases) return access.require_root();
-    for (const auto& [id, lease] : host_.store().leases().all()) {
-      if (const Error error = access.check_lease_read(id); error != Error::ok) return error;
-    }
-    return Error::ok;
+    return method == Method::lease_leases ? access.check_all_leases_read() : access.require_root();
   }
 
   Error propose_changes(const std::vector<AuthChange>& changes, Plan& plan) {

@@ -44,4 +44,15 @@ bool KeyRanges::covers(std::string_view key, std::string_view range_end) const {
   return around.begin < range_end && (around.end.empty() || range_end <= around.end);
 }
 
+std::vector<KeyRanges::Range> KeyRanges::gaps() const {
+  std::vector<Range> gaps;
+  std::string_view from = kOpenRangeEnd;  // which is also the lowest key
+  for (const Interval& interval : intervals_) {
+    if (from < interval.begin) gaps.emplace_back(from, interval.begin);
+    from = interval.end;
+  }
+  if (!from.empty()) gaps.emplace_back(from, kOpenRangeEnd);
+  return gaps;
+}
+
 }  // namespace paddock::etcd

@@ -21,6 +21,8 @@ class KeyRanges {
   static bool is_valid(std::string_view key, std::string_view range_end);
 
   bool covers(std::string_view key, std::string_view range_end) const;
+  // The ranges of all keys that it does not cover. They point into this object.
+  std::vector<Range> gaps() const;
 
  private:
   struct Interval {

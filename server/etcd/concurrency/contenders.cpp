@@ -54,6 +54,13 @@ class Contenders final : public Extension {
   void key_changed(const Change& change) override {
     if (watched_.empty() || !change.deletion) return;
     std::set<CallId> woken;
+    if (change.deletion->keys.size() > watched_.size()) {
+      for (const auto& [name, calls] : watched_) {
+        const Key* const key = change.deletion->first_from(name);
+        if (key != nullptr && key->name() == name) woken.insert(calls.begin(), calls.end());
+      }
+      return wake(woken);
+    }
     for (const Key* const key : change.deletion->keys) {
       if (const auto found = watched_.find(key->name()); found != watched_.end())
         woken.insert(found->second.begin(), found->second.end());

@@ -49,7 +49,15 @@ class ElectionObservers final : public Extension {
   void key_changed(const Change& change) override {
     if (observers_.empty()) return;
     if (!change.deletion) return notify(change.key->name(), change.key->put_at(change.position));
-    for (const Key* const key : change.deletion->keys) notify(key->name(), nullptr);
+    if (change.deletion->keys.size() <= observers_.size()) {
+      for (const Key* const key : change.deletion->keys) notify(key->name(), nullptr);
+      return;
+    }
+    for (auto& [call, observer] : observers_) {
+      const std::string_view prefix = observer.keys.prefix();
+      const Key* const key = change.deletion->first_from(observer.leader.empty() ? prefix : observer.leader);
+      if (key != nullptr && key->name().starts_with(prefix)) notify(observer, key->name(), nullptr);
+    }
   }
 
   void loaded() override {

@@ -42,11 +42,12 @@ struct AuthFixture {
     change(Method::role_grant_permission, encode(AuthRoleGrantPermissionRequest{"app", permission}));
   }
 
-  // Lease 1 has a key that alice may write, and lease 2 one that she may read.
-  Access access(const Identity& identity) const {
-    return {store, identity,
-            [](int64_t lease) { return std::vector<std::string_view>{lease == 1 ? "w1" : "r1"}; }};
+  void put(std::string_view key, int64_t lease) {
+    ++revision;
+    index.plan_put(position_of(revision), {key, 1, revision, 1, "v", lease}, index.keys().find(key));
   }
+
+  Access access(const Identity& identity) const { return {store, identity, &index, end_of(revision)}; }
 
   std::string token(int64_t zxid = 10) const {
     return Tokens::issue(store, *store.find_user("alice"), Zxid{zxid}, WallTime{0});
@@ -57,6 +58,8 @@ struct AuthFixture {
     return Access(store, identity).require_login();
   }
 
+  Index index;
+  int64_t revision = 1;
   AuthStore store;
   const Identity alice{"alice", 0, static_cast<uint8_t>(Proof::certificate)};
 };
@@ -124,7 +127,26 @@ TEST_CASE_METHOD(AuthFixture, "previous values, comparisons and both branches ne
 }
 
 TEST_CASE_METHOD(AuthFixture, "a lease is only as accessible as all of its keys") {
+  // The sizes select the way in which the keys of a lease are checked.
+  const int leased_keys = GENERATE(1, 100);
+  const int other_keys = GENERATE(0, 2000);
+  for (int i = 0; i < other_keys; ++i) put("z" + std::to_string(i), 0);
+  for (int i = 0; i < leased_keys; ++i) {
+    put("w/" + std::to_string(i), 1);
+    put("r/" + std::to_string(i), 2);
+    put("w3/" + std::to_string(i), 3);
+  }
+  put("a", 3);
   const Access checked = access(alice);
+  put("a", 0);
+  CHECK(checked.check_lease_write(3) == Error::permission_denied);
+  CHECK(access(alice).check_lease_write(3) == Error::ok);
+  CHECK(checked.check_lease_read(2) == Error::ok);
+  CHECK(checked.check_all_leases_read() == Error::permission_denied);
+  const RequestOp allowed{PutRequest{.key = "w1", .lease = 1}};
+  CHECK(checked.check(TxnRequest{{}, {allowed}, {allowed}}) == Error::ok);
+  CHECK(checked.check(TxnRequest{{}, {allowed}, {{PutRequest{.key = "w2", .lease = 2}}}}) ==
+        Error::permission_denied);
   CHECK(checked.check_lease_write(1) == Error::ok);
   CHECK(checked.check_lease_read(1) == Error::permission_denied);
   CHECK(checked.check_lease_write(2) == Error::permission_denied);

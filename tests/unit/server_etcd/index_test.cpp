@@ -124,6 +124,9 @@ TEST_CASE("keys are ordered as unsigned bytes, whatever prefixes they share") {
 TEST_CASE("a revocation deletes the keys of its lease in order, however many they are") {
   const int count = GENERATE(30, 3000);
   IndexedLog log;
+  for (int i = 0; i < 1000; ++i) log.put(fmt::format("other{}", i));
+  log.put("0002+", 7);
+  log.add(encode_tombstone({{"0002+"}}));
   std::vector<std::string> leased;
   for (int i = count; i > 0; --i) log.put(fmt::format("{:04}", i), i % 2 == 0 ? 7 : 8);
   for (int i = 2; i <= count; i += 2) leased.push_back(fmt::format("{:04}", i));
@@ -153,6 +156,14 @@ TEST_CASE("planned changes are invisible to reads, and can be taken back") {
   CHECK(index.get("a", end_of(9))->decoded().value == "v");
   CHECK(index.keys_of_lease(7, end_of(9)).size() == 2);
   CHECK(index.size_bytes(0) == size);
+}
+
+TEST_CASE("a deletion that was taken back leaves counts as cheap as they were") {
+  IndexedLog log;
+  for (int i = 0; i < 10'000; ++i) log.put(fmt::format("{:05}", i));
+  log.index.plan_deletion(position_of(log.revision + 1, 9), {{kZeroByte, kZeroByte}});
+  log.index.roll_back(0);
+  CHECK(log.count({"00500", "09500"}, log.revision, Budget(200)) == 9000);
 }
 
 TEST_CASE("the index refuses removals that would revive a key") {
