@@ -28,6 +28,7 @@ constexpr double kDiskWarning = 0.1;
 constexpr double kDiskCritical = 0.03;
 constexpr int64_t kAmpleDiskBytes = int64_t{16} << 30;  // enough, however large the disk is
 constexpr double kEtcdQuotaWarning = 0.8;
+constexpr double kEtcdMemoryWarning = 0.65;
 constexpr int64_t kDaySeconds = 86400;
 constexpr int64_t kCertificateWarningSeconds = 30 * kDaySeconds;
 
@@ -130,11 +131,40 @@ void check_history(const ServerReport& report, const ServerFindings& out) {
                                           : "Free disk space or enlarge the disk to keep more.");
 }
 
+// Returns true if memory is the reason why the server refuses etcd writes.
+bool check_etcd_memory(const ServerReport::EtcdMemory& memory, const ServerFindings& out) {
+  const std::string remedy =
+      "Delete etcd keys and compact the keyspace, or raise paddock.maxMemoryMiB and the container's memory "
+      "limit.";
+  const std::string use = fmt::format("{} MiB of its memory limit of {} MiB", memory.resident_bytes >> 20,
+                                      memory.limit_bytes >> 20);
+  if (memory.is_near_limit) {
+    out.add(Condition::etcd_space, Severity::critical, "near its memory limit",
+            fmt::format("uses {}, so etcd writes are refused", use), remedy);
+    return true;
+  }
+  if (!memory.alarmed_by.empty()) {
+    const std::string servers = fmt::format("server{} {}", memory.alarmed_by.size() > 1 ? "s" : "",
+                                            fmt::join(memory.alarmed_by, ", "));
+    out.add(Condition::etcd_space, Severity::critical, "etcd alarm NOSPACE of " + servers,
+            "refuses etcd writes because of the memory limit of " + servers,
+            remedy + " If that server is down, `etcdctl alarm disarm` clears its alarm.");
+    return true;
+  }
+  if (memory.limit_bytes > 0 && static_cast<double>(memory.resident_bytes) >=
+                                    kEtcdMemoryWarning * static_cast<double>(memory.limit_bytes)) {
+    out.add(Condition::etcd_space, Severity::warning, "little memory left for etcd keys",
+            fmt::format("uses {}, and will soon refuse etcd writes", use), remedy);
+  }
+  return false;
+}
+
 void check_etcd(const ServerReport& report, const ServerFindings& out) {
   if (!report.etcd) return;
-  const auto& [size, quota, has_alarm, problem] = *report.etcd;
+  const auto& [size, quota, has_alarm, problem, memory] = *report.etcd;
   const double share = quota > 0 ? static_cast<double>(size) / static_cast<double>(quota) : 0;
-  if (has_alarm) {
+  const bool is_short_of_memory = check_etcd_memory(memory, out);
+  if (has_alarm && !is_short_of_memory) {
     out.add(Condition::etcd_space, Severity::critical, "etcd alarm NOSPACE",
             "refuses etcd writes because the alarm NOSPACE is active",
             "Compact the keyspace or raise its quota, then run `etcdctl alarm disarm`.");

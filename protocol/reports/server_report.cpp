@@ -59,6 +59,14 @@ void parse_more(std::string_view text, ServerReport& report) {
   if (const auto size = count_of(text, "Etcd size: ")) {
     report.etcd = {*size, count_of(text, "Etcd quota: ").value_or(0),
                    value_of(text, "Etcd alarm: ") == "NOSPACE", text_of(text, "Etcd problem: ")};
+    ServerReport::EtcdMemory& memory = report.etcd->memory;
+    memory.resident_bytes = count_of(text, "Etcd memory used: ").value_or(0);
+    memory.limit_bytes = count_of(text, "Etcd memory limit: ").value_or(0);
+    memory.is_near_limit = value_of(text, "Etcd memory full: ") == "true";
+    if (const auto servers = value_of(text, "Etcd memory alarms: ")) {
+      for (const std::string_view id : parts_of(*servers, ','))
+        memory.alarmed_by.push_back(parse_number(id).value_or(-1));
+    }
   }
   std::string members = text_of(text, "Members: ");
   std::ranges::replace(members, ' ', '\n');
@@ -127,6 +135,14 @@ std::string more_of_srvr_text(const ServerReport& report) {
     line("Etcd quota", report.etcd->quota_bytes);
     if (report.etcd->has_space_alarm) line("Etcd alarm", "NOSPACE");
     if (!report.etcd->problem.empty()) line("Etcd problem", report.etcd->problem);
+    const ServerReport::EtcdMemory& memory = report.etcd->memory;
+    if (memory.limit_bytes > 0) {
+      line("Etcd memory used", memory.resident_bytes);
+      line("Etcd memory limit", memory.limit_bytes);
+    }
+    if (memory.is_near_limit) line("Etcd memory full", true);
+    if (!memory.alarmed_by.empty())
+      line("Etcd memory alarms", fmt::format("{}", fmt::join(memory.alarmed_by, ",")));
   }
   if (report.membership) {
     std::string members = report.membership->to_text();

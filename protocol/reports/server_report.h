@@ -27,12 +27,20 @@ struct ServerReport {
     int64_t reach_ms = 0;  // how far back the change history is complete
     std::string limit;     // what limits it: "none", "age", "size", "disk" or "gap"
   };
+  // The memory of the process, as it limits the etcd keyspace.
+  struct EtcdMemory {
+    int64_t resident_bytes = 0;
+    int64_t limit_bytes = 0;             // 0: none
+    bool is_near_limit = false;          // so this server refuses etcd writes
+    std::vector<int64_t> alarmed_by{};  // the voters that have raised NOSPACE for this reason
+  };
   // The etcd API of a server that has a port for it.
   struct Etcd {
     int64_t size_bytes = 0;  // of all kept versions, as the quota counts them
     int64_t quota_bytes = 0;
     bool has_space_alarm = false;
     std::string problem;  // why it refuses requests although the server has a leader; empty: it does not
+    EtcdMemory memory{};
   };
 
   std::string server;  // the name by which an operator knows it

@@ -189,7 +189,9 @@ void Calls::submit(Call& call) {
     call.ticket =
         replica.ask_leader(encode_numbers(std::array{static_cast<int64_t>(Question::remaining), lease}));
   } else {
-    if (replica.server().is_short_of_memory && adds_data(call.request)) return end(call, {Error::no_space});
+    // Only the leader knows for certain whether the alarm of another server is still raised.
+    if (host_.is_short_of_memory() && !host_.store().header().has_memory_alarm() && adds_data(call.request))
+      return end(call, {Error::no_space});
     const std::optional<Operation> operation = call.operation ? call.operation : operation_of(call.method);
     std::string proposal = encode_proposal(operation.value_or(Operation::put), call.identity, call.message);
     if (proposal.size() > replica.max_request_bytes()) return end(call, {Error::request_too_large});

@@ -60,6 +60,8 @@ class ExtensionHost {
   virtual const Store& store() const = 0;
   virtual Now now() const = 0;
   virtual ResponseHeader response_header() const = 0;
+  // Whether this server or any voter is near its memory limit. Nothing may grow then: use Error::no_space.
+  virtual bool is_short_of_memory() const = 0;
 
   // Null if the call has ended.
   virtual const Caller* caller_of(CallId call) const = 0;

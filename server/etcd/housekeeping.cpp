@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "protocol/etcd/codec.h"
+#include "server/etcd/planner.h"
 
 namespace paddock::etcd {
 namespace {
@@ -14,6 +15,8 @@ constexpr int64_t kLeaseClockIntervalMs = 5'000;
 constexpr size_t kMaxExpiriesInFlight = 256;
 constexpr int64_t kMinCompactionIntervalMs = 1'000;
 constexpr int64_t kMaxCompactionIntervalMs = 300'000;
+// The time that watchers have to read a large deletion at the compaction revision.
+constexpr int64_t kKeptDeletionMs = 2'000;
 
 }  // namespace
 
@@ -26,7 +29,7 @@ bool Housekeeping::leads() const {
 }
 
 void Housekeeping::state_changed() {
-  is_backing_off_ = is_refused_ = false;
+  is_backing_off_ = is_refused_ = are_alarms_refused_ = false;
   if (!leads()) {
     store_.leases().stop_leading();
     expiry_round_ = 0;
@@ -53,6 +56,11 @@ bool Housekeeping::wants_sweep() const {
 
 void Housekeeping::work() {
   if (wants_sweep()) sweep_ = submit(Operation::sweep);
+  if (const std::optional<AlarmChange> due = due_alarm()) {
+    const std::array<int64_t, 3> numbers{static_cast<int64_t>(due->member), static_cast<int64_t>(due->cause),
+                                         due->raises ? 1 : 0};
+    alarm_ = submit(Operation::own_alarm, encode_numbers(numbers));
+  }
   if (is_backing_off_ || !wants_announce()) return;
   const ServiceOptions& options = host_.options();
   Member member{.id = static_cast<uint64_t>(host_.replica().server().self.value)};
@@ -62,7 +70,8 @@ void Housekeeping::work() {
 
 void Housekeeping::request_ended(replica::Ticket ticket, ErrorCode code) {
   if (ticket == announce_ && code != ErrorCode::ok && code != kRefusalNotReady) is_refused_ = true;
-  for (replica::Ticket* own : {&announce_, &sweep_, &clock_, &compaction_}) {
+  if (ticket == alarm_ && code == ErrorCode::unimplemented) are_alarms_refused_ = true;
+  for (replica::Ticket* own : {&alarm_, &announce_, &sweep_, &clock_, &compaction_}) {
     if (*own != ticket) continue;
     *own = 0;
     is_backing_off_ = is_backing_off_ || code != ErrorCode::ok;
@@ -76,6 +85,7 @@ void Housekeeping::tick() {
   is_backing_off_ = is_expiry_paced_ = false;
   if (!store_.is_ready() || !store_.has_root()) return;
   auto_compact();
+  release_deleted_keys();
   check_leases();
   const LeaseTable& leases = store_.leases();
   if (leads() && clock_ == 0 && leases.has_long() &&
@@ -124,6 +134,80 @@ void Housekeeping::auto_compact() {
   }
   if (leads() && compaction_ == 0 && target > std::max<int64_t>(store_.header().compact_revision, 1)) {
     compaction_ = submit(Operation::auto_compact, encode_numbers(std::array{target}));
+  }
+}
+
+// The sweep leaves the keys that were deleted at the compaction revision, because a watcher can ask for their
+// events. Only a later compaction frees them. If nothing was written since, the leader adds an empty revision
+// to compact at, so that no state is lost. Otherwise the state at the compaction revision is lost, so it acts
+// only if space is short or the deleted keys outweigh the rest, and never passes a second large deletion.
+void Housekeeping::release_deleted_keys() {
+  const int64_t compacted = store_.header().compact_revision;
+  const Instant now = host_.now().monotonic;
+  if (std::exchange(seen_compaction_, compacted) != compacted) seen_compaction_since_ = now;
+  if (!leads() || compaction_ != 0 || compacted == 0) return;
+  const Index& index = store_.index();
+  const int64_t limit = host_.options().max_kept_deletion_bytes;
+  const int64_t kept = index.kept_bytes(compacted);
+  if (kept <= limit) return;
+  if (store_.revision() == compacted) {
+    compaction_ = submit(Operation::empty_revision);
+    return;
+  }
+  const bool is_urgent = kept > store_.size_bytes() || store_.header().has_alarm(AlarmType::no_space);
+  if (now >= seen_compaction_since_.plus_ms(kKeptDeletionMs) &&
+      (index.is_empty_revision(compacted + 1) || (is_urgent && index.kept_bytes(compacted + 1) <= limit))) {
+    compaction_ = submit(Operation::auto_compact, encode_numbers(std::array{compacted + 1}));
+  }
+}
+
+// --- Alarms
+
+void Housekeeping::note_memory(MemoryUse memory) {
+  memory_ = memory;
+  is_near_memory_limit_ =
+      memory.reaches(is_near_memory_limit_ ? MemoryUse::kRecoveredPercent : MemoryUse::kFullPercent);
+}
+
+bool Housekeeping::is_voter(uint64_t member) const {
+  const auto& members = host_.replica().membership().members;
+  if (members.empty()) return member == member_id_of(host_.replica().server().self);
+  return std::any_of(members.begin(), members.end(), [&](const auto& entry) {
+    return member_id_of(entry.first) == member && !entry.second.observer;
+  });
+}
+
+// The alarm of a voter that is down stays, because the voter must be able to load the keyspace again.
+std::optional<Housekeeping::AlarmChange> Housekeeping::due_alarm() const {
+  const std::vector<Alarm>& alarms = store_.header().alarms;
+  if (alarms.empty() && !is_near_memory_limit_) return std::nullopt;
+  const replica::ServerState& server = host_.replica().server();
+  if (alarm_ != 0 || is_backing_off_ || are_alarms_refused_ || !server.can_submit || !store_.is_ready() ||
+      !store_.has_root()) {
+    return std::nullopt;
+  }
+  const uint64_t self = member_id_of(server.self);
+  bool raises = is_near_memory_limit_ && is_voter(self);
+  for (const Alarm& alarm : alarms) {
+    if (alarm.alarm != AlarmType::no_space) continue;
+    const bool is_own = alarm.member_id == self;
+    if (is_own && alarm.cause != AlarmCause::quota) raises = false;
+    if (alarm.cause == AlarmCause::memory &&
+        ((is_own && !is_near_memory_limit_) || (leads() && !is_voter(alarm.member_id)))) {
+      return AlarmChange{alarm.member_id, AlarmCause::memory, false};
+    }
+  }
+  if (raises) return AlarmChange{self, AlarmCause::memory, true};
+  return std::nullopt;
+}
+
+void Housekeeping::add_to(ServiceStats& stats) const {
+  stats.memory = memory_;
+  stats.is_near_memory_limit = is_near_memory_limit_;
+  for (const Alarm& alarm : store_.header().alarms) {
+    if (alarm.cause != AlarmCause::memory) continue;
+    const bool is_zero = alarm.member_id == member_id_of(ServerId{0});
+    stats.servers_near_memory_limit.push_back(is_zero ? 0 : static_cast<int64_t>(alarm.member_id));
   }
 }
 

@@ -1,5 +1,6 @@
 // Housekeeping: the requests that a server makes by itself. Every server announces its client URL, which
-// also creates the root. The leader expires leases, records the lease clock, compacts and sweeps.
+// also creates the root. A voter keeps the alarm NOSPACE raised while it is near its memory limit. The leader
+// expires leases, records the lease clock, compacts and sweeps.
 //
 // Owner: Service. Nothing here survives a change of the leader, and nothing needs to: the next leader derives
 // the work from the replicated state.
@@ -8,10 +9,12 @@
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string_view>
 #include <utility>
 
 #include "server/etcd/extension.h"
+#include "server/etcd/stats.h"
 #include "server/etcd/store.h"
 #include "server/replica/front_end.h"
 
@@ -26,7 +29,7 @@ class Housekeeping {
   void state_changed();
   void tick();
   void work();
-  bool has_work() const { return wants_sweep() || (wants_announce() && !is_backing_off_); }
+  bool has_work() const { return wants_sweep() || (wants_announce() && !is_backing_off_) || due_alarm(); }
   void read_round_done(uint64_t round);
   // Ignores the tickets of others. A lost request ends with kRefusalNotReady.
   void request_ended(replica::Ticket ticket, ErrorCode code);
@@ -36,7 +39,17 @@ class Housekeeping {
   // Whether the current leader has refused this server's announcement.
   bool is_refused() const { return is_refused_; }
 
+  void note_memory(MemoryUse memory);
+  bool is_near_memory_limit() const { return is_near_memory_limit_; }
+  void add_to(ServiceStats& stats) const;
+
  private:
+  struct AlarmChange {
+    uint64_t member = 0;
+    AlarmCause cause = AlarmCause::memory;
+    bool raises = false;
+  };
+
   replica::Ticket submit(Operation operation, std::string_view body = {});
   bool leads() const;
   bool wants_to_be_listed() const;
@@ -45,12 +58,19 @@ class Housekeeping {
   void check_leases();
   void expire_overdue();
   void auto_compact();
+  void release_deleted_keys();
+  bool is_voter(uint64_t member) const;
+  std::optional<AlarmChange> due_alarm() const;
 
   ExtensionHost& host_;
   Store& store_;
   bool is_backing_off_ = false;   // until the next tick, after a refusal
   bool is_expiry_paced_ = false;  // likewise, after the refusal of an expiry
   bool is_refused_ = false;
+  bool are_alarms_refused_ = false;  // by a leader of an earlier version
+  MemoryUse memory_;
+  bool is_near_memory_limit_ = false;
+  replica::Ticket alarm_ = 0;
   replica::Ticket announce_ = 0;
   replica::Ticket sweep_ = 0;
   replica::Ticket clock_ = 0;
@@ -58,6 +78,8 @@ class Housekeeping {
   boost::unordered_flat_set<replica::Ticket> expiries_;
   uint64_t expiry_round_ = 0;
   Instant next_compaction_;
+  int64_t seen_compaction_ = 0;  // the compaction revision at the last tick
+  Instant seen_compaction_since_;
   std::deque<std::pair<Instant, int64_t>> revisions_;  // samples, oldest first
 };
 

@@ -22,6 +22,10 @@ int64_t cost_of(const Version& version) {
   return version.size + Index::kVersionOverhead;
 }
 
+int64_t cost_of_node(std::string_view data) {
+  return static_cast<int64_t>(data.size()) + Index::kVersionOverhead;
+}
+
 bool leaves_garbage(const Change& change) {
   return change.deletion || change.key->at(change.position) != nullptr;
 }
@@ -122,6 +126,20 @@ int64_t Index::size_bytes(int64_t compact_revision) const {
   return live_bytes_ + (first == log_.end() ? 0 : history_bytes_ - first->history_before);
 }
 
+int64_t Index::kept_bytes(int64_t revision) const {
+  int64_t bytes = 0;
+  for (auto change = log_from(position_of(revision));
+       change != log_.end() && change->position < end_of(revision); ++change) {
+    if (change->deletion) bytes += change->deletion->kept_bytes;
+  }
+  return bytes;
+}
+
+bool Index::is_empty_revision(int64_t revision) const {
+  const auto first = log_from(position_of(revision));
+  return log_from(end_of(revision)) - first == 1 && first->deletion && first->deletion->keys.empty();
+}
+
 // --- Changes
 
 void Index::set_lease(Key& key, int64_t lease) {
@@ -179,14 +197,16 @@ void Index::put(Position position, std::string_view data, const KeyValue& kv, Ke
   }
   set_lease(*key, kv.lease);
   live_bytes_ += cost_of(version);
+  stored_bytes_ += cost_of(version);
   log_.push_back({position, key, nullptr, history_before});
 }
 
-void Index::erase(Position position, const Tombstone& tombstone) {
+void Index::erase(Position position, const Tombstone& tombstone, std::string_view data) {
   auto deletion = std::make_unique<Deletion>();
   std::vector<Key*>& keys = deletion->keys;
   const int64_t history_before = history_bytes_;
-  history_bytes_ += kVersionOverhead;
+  history_bytes_ += cost_of_node(data);
+  stored_bytes_ += cost_of_node(data);
 
   // Neighbours share a leaf, so its ancestors are updated once for all of them.
   KeyLeaf* leaf = nullptr;
@@ -201,6 +221,8 @@ void Index::erase(Position position, const Tombstone& tombstone) {
     ++deleted;
     keys.push_back(&key);
     end_version(key, position);
+    const Version& ended = key.newest();
+    deletion->kept_bytes += needs_strip(&ended) ? ended.key_size + kVersionOverhead : cost_of(ended);
     return true;
   };
   if (tombstone.lease == 0) {
@@ -242,7 +264,7 @@ bool Index::add(Position position, std::string_view data) {
     return true;
   }
   const std::optional<Tombstone> tombstone = decode_tombstone(data);
-  if (tombstone) erase(position, *tombstone);
+  if (tombstone) erase(position, *tombstone, data);
   return tombstone.has_value();
 }
 
@@ -254,8 +276,9 @@ std::string_view Index::plan_put(Position position, const KeyValue& kv, Key* exi
 }
 
 std::string_view Index::plan_deletion(Position position, const Tombstone& tombstone) {
-  erase(position, tombstone);
-  return planned_.emplace_back(encode_tombstone(tombstone));
+  const std::string& data = planned_.emplace_back(encode_tombstone(tombstone));
+  erase(position, tombstone, data);
+  return data;
 }
 
 void Index::roll_back(Position position) {
@@ -264,6 +287,7 @@ void Index::roll_back(Position position) {
   for (; !planned_.empty() && log_.back().position >= first; planned_.pop_back(), log_.pop_back()) {
     const Change& change = log_.back();
     history_bytes_ = change.history_before;
+    stored_bytes_ -= cost_of_node(planned_.back());
     if (change.deletion) {
       const std::vector<Key*>& keys = change.deletion->keys;
       for (size_t i = 0, revived = 1; i < keys.size(); ++i, ++revived) {
@@ -304,6 +328,7 @@ void Index::drop_log_before(Position position) {
 }
 
 bool Index::remove(Position position, std::string_view data) {
+  stored_bytes_ -= cost_of_node(data);
   const std::optional<KeyValue> kv = decode_put(data);
   if (!kv) {
     const auto change = log_from(position);
@@ -347,6 +372,7 @@ bool Index::rebind(Position position, std::string_view data) {
   } else {
     swept_ = std::max(swept_, version->end);
   }
+  stored_bytes_ += static_cast<int64_t>(data.size()) - version->size;
   version->data = data.data();
   version->size = static_cast<uint32_t>(data.size());
   return true;

@@ -40,6 +40,7 @@ struct Deletion {
 
   std::vector<Key*> keys;  // in key order
   size_t swept = 0;        // so many of the first keys are no longer valid
+  int64_t kept_bytes = 0;  // the size of its versions while it is at the compaction revision
 };
 
 // A put, which has `key`, or a tombstone, which has `deletion`.
@@ -95,6 +96,12 @@ class Index {
   Position log_floor() const { return log_floor_; }
   // The size of the live versions and of the history above the compaction revision, with the planned changes.
   int64_t size_bytes(int64_t compact_revision) const;
+  // The size of all log nodes, also of those that the sweep has yet to remove.
+  int64_t stored_bytes() const { return stored_bytes_; }
+  // What the sweep must leave of the keys that this revision deleted, while it is the compaction revision.
+  int64_t kept_bytes(int64_t revision) const;
+  // Whether the revision exists in the log, and changes no key.
+  bool is_empty_revision(int64_t revision) const;
 
   // --- Applied changes. Each returns false if the data is malformed or the call breaks an invariant, and the
   // index must then be rebuilt.
@@ -138,7 +145,7 @@ class Index {
   };
 
   void put(Position position, std::string_view data, const KeyValue& kv, Key* key);
-  void erase(Position position, const Tombstone& tombstone);
+  void erase(Position position, const Tombstone& tombstone, std::string_view data);
   void end_version(Key& key, Position position);
   void revive(Key& key);
   void set_lease(Key& key, int64_t lease);
@@ -156,6 +163,7 @@ class Index {
   Position swept_ = 0;  // the highest end of a version that was removed or stripped
   Cursor stripped_;
   int64_t live_bytes_ = 0;
+  int64_t stored_bytes_ = 0;
   int64_t history_bytes_ = 0;  // only its differences to Change::history_before have a meaning
 };
 

@@ -24,7 +24,8 @@ enum HeaderField : uint32_t {
   kClientUrlField,
 };
 enum TombstoneField : uint32_t { kRangeKeyField = 2, kRangeEndField, kRevokedLeaseField };
-constexpr char kPutMarker = 0x0a;  // field 1, length-delimited
+constexpr uint32_t kAlarmCauseField = 15;  // added to etcd's AlarmMember
+constexpr char kPutMarker = 0x0a;          // field 1, length-delimited
 
 constexpr uint32_t number_field(uint32_t field) {
   return protozero::tag_and_type(field, protozero::pbf_wire_type::varint);
@@ -52,6 +53,23 @@ bool read_record(std::string_view data, Read read) {
   }
 }
 
+std::string encode_alarm(const Alarm& alarm) {
+  std::string data = encode(static_cast<const AlarmMember&>(alarm));
+  if (alarm.cause != AlarmCause::client)
+    protozero::pbf_writer(data).add_uint32(kAlarmCauseField, static_cast<uint32_t>(alarm.cause));
+  return data;
+}
+
+bool decode_alarm(std::string_view data, Alarm& alarm) {
+  if (decode(data, static_cast<AlarmMember&>(alarm)) != Error::ok) return false;
+  return read_record(data, [&](protozero::pbf_reader& reader) {
+    if (reader.tag_and_type() != number_field(kAlarmCauseField)) return false;
+    const uint32_t cause = reader.get_uint32();
+    if (cause <= static_cast<uint32_t>(AlarmCause::memory)) alarm.cause = static_cast<AlarmCause>(cause);
+    return true;
+  });
+}
+
 void append_hex(std::string& out, uint64_t number) {
   std::array<char, 16> digits{};
   out.append(digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), number, 16).ptr);
@@ -75,6 +93,11 @@ bool Header::has_alarm(AlarmType type) const {
                      [&](const AlarmMember& raised) { return raised.alarm == type; });
 }
 
+bool Header::has_memory_alarm() const {
+  return std::any_of(alarms.begin(), alarms.end(),
+                     [](const Alarm& raised) { return raised.cause == AlarmCause::memory; });
+}
+
 std::string encode_header(const Header& header) {
   std::string data;
   protozero::pbf_writer writer(data);
@@ -84,7 +107,7 @@ std::string encode_header(const Header& header) {
   writer.add_int64(kCompactField, header.compact_revision);
   writer.add_int64(kFloorField, header.revision_floor);
   writer.add_int64(kLeaseClockField, header.lease_clock_ms);
-  for (const AlarmMember& alarm : header.alarms) writer.add_bytes(kAlarmField, encode(alarm));
+  for (const Alarm& alarm : header.alarms) writer.add_bytes(kAlarmField, encode_alarm(alarm));
   for (const auto& [id, url] : header.client_urls) {
     writer.add_bytes(kClientUrlField, encode(Member{.id = static_cast<uint64_t>(id), .client_urls = {url}}));
   }
@@ -115,7 +138,7 @@ std::optional<Header> decode_header(std::string_view data) {
         header.lease_clock_ms = reader.get_int64();
         return true;
       case bytes_field(kAlarmField):
-        if (decode(next_bytes(reader), header.alarms.emplace_back()) != Error::ok) is_valid = false;
+        if (!decode_alarm(next_bytes(reader), header.alarms.emplace_back())) is_valid = false;
         return true;
       case bytes_field(kClientUrlField):
         if (Member member; decode(next_bytes(reader), member) == Error::ok && !member.client_urls.empty()) {

@@ -48,6 +48,18 @@ constexpr int64_t bucket_of(Position position) {
 
 inline constexpr uint32_t kLayoutVersion = 1;
 
+// Who raised an alarm. The numbers are stored. An earlier version stores no cause, and drops the causes when
+// it writes the header, so an alarm without one counts as a client's and stays until a client clears it.
+enum class AlarmCause : uint8_t {
+  client = 0,
+  quota = 1,   // the leader, because a write would have exceeded the quota
+  memory = 2,  // the member itself, because it is near its memory limit
+};
+
+struct Alarm : AlarmMember {
+  AlarmCause cause = AlarmCause::client;
+};
+
 struct Header {
   uint32_t layout_version = kLayoutVersion;
   uint64_t cluster_id = 0;
@@ -55,10 +67,11 @@ struct Header {
   int64_t compact_revision = 0;  // 0: never compacted
   int64_t revision_floor = 1;    // the current revision is this or that of the newest log node
   int64_t lease_clock_ms = 0;    // see LeaseRecord
-  std::vector<AlarmMember> alarms{};
+  std::vector<Alarm> alarms{};   // at most one of each member and type
   std::map<int64_t, std::string> client_urls{};  // by server id
 
   bool has_alarm(AlarmType type) const;
+  bool has_memory_alarm() const;
 };
 std::string encode_header(const Header& header);
 // Nothing if the bytes are malformed, inconsistent, or of a later layout.

@@ -15,6 +15,9 @@ struct ServiceOptions {
   std::string client_url;  // of this server, for MemberList: "http://host:2379"
 
   int64_t quota_bytes = int64_t{2} << 30;  // 0: no quota
+  // A compaction keeps the keys that were deleted at its revision, for watchers. Above this size the leader
+  // frees them by compacting one revision further.
+  int64_t max_kept_deletion_bytes = int64_t{1} << 20;
   size_t max_request_bytes = size_t{1536} << 10;
   size_t max_txn_ops = 128;
   // The keys that the range comparisons of a write may visit. The leader cannot evaluate a write in slices.

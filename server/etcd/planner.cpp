@@ -15,6 +15,8 @@ constexpr size_t kSweepChangeBytes = 80;
 // Twice the time that a slice takes.
 constexpr int64_t kPauseNsPerSlice = 400'000;
 constexpr int64_t kMaxUnpaidPauseMs = 30;
+// How far writers may get ahead of the sweep, unless a quarter of the quota is less.
+constexpr int64_t kMaxBytesAheadOfSweep = int64_t{64} << 20;
 // These bound the header.
 constexpr size_t kMaxAlarms = 512;
 constexpr size_t kMaxClientUrlBytes = 1024;
@@ -30,6 +32,7 @@ bool Planner::resume() {
   is_active_ = true;
   header_ = store_.header();
   revision_ = store_.revision();
+  set_stored_ceiling();
   bucket_ = -1;
   leases_.clear();
   lease_order_.clear();
@@ -89,6 +92,20 @@ void Planner::charge_scans() {
   if (units <= free_scan_units() || is_busy()) return;
   scans_paid_at_ = std::max(scans_paid_at_, host_.now().monotonic);
   scans_paid_at_.ns += units * kPauseNsPerSlice / host_.options().slice_units;
+}
+
+void Planner::set_stored_ceiling() {
+  const int64_t quota = host_.options().quota_bytes > 0 ? host_.options().quota_bytes : INT64_MAX;
+  stored_ceiling_ =
+      std::min(quota, store_.index().stored_bytes() + std::min(kMaxBytesAheadOfSweep, quota / 4));
+}
+
+bool Planner::is_ahead_of_sweep() {
+  const Index& index = store_.index();
+  if (index.sweep_state(header_.compact_revision) != Index::SweepState::done)
+    return index.stored_bytes() > stored_ceiling_;
+  set_stored_ceiling();
+  return false;
 }
 
 // --- One transaction
@@ -177,6 +194,10 @@ std::optional<Error> Planner::plan_operation(const Proposal& proposal) {
       return sweep();
     case Operation::auto_compact:
       return compact(first_number());
+    case Operation::empty_revision:
+      return empty_revision();
+    case Operation::own_alarm:
+      return own_alarm(decode_numbers(proposal.body));
     case Operation::record_clock: {
       Header header = header_;
       header.lease_clock_ms = store_.leases().lease_clock_ms();
@@ -204,13 +225,14 @@ Error Planner::plan_client(Method method, const Proposal& proposal) {
   if (header_.has_alarm(AlarmType::corrupt)) return Error::corrupt;
   if (revision_ >= kMaxRevision) return Error::no_space;
   if (adds_data(request)) {
-    const replica::ServerState& server = host_.replica().server();
-    if (header_.has_alarm(AlarmType::no_space) || server.is_short_of_memory) return Error::no_space;
+    if (header_.has_alarm(AlarmType::no_space) || host_.is_short_of_memory()) return Error::no_space;
     const int64_t quota = host_.options().quota_bytes;
     // The request's transaction raises the alarm. Its sender finds the alarm, and reports the error.
     if (quota > 0 && store_.size_bytes() + static_cast<int64_t>(proposal.body.size()) > quota) {
-      return alarm({AlarmAction::activate, member_id_of(server.self), AlarmType::no_space});
+      const uint64_t self = member_id_of(host_.replica().server().self);
+      return raise_alarm({{self, AlarmType::no_space}, AlarmCause::quota});
     }
+    if (method != Method::lease_grant && is_ahead_of_sweep()) return Error::not_leader;
   }
   Error error = Error::ok;
   if (const auto* put_request = std::get_if<PutRequest>(&request)) error = put(*put_request);
@@ -283,6 +305,13 @@ Error Planner::compact(int64_t revision) {
   return propose_added(&header);
 }
 
+// A tombstone of an empty range. Earlier versions apply it like any other.
+Error Planner::empty_revision() {
+  if (revision_ >= kMaxRevision) return Error::no_space;
+  add_change(store_.index().plan_deletion(next_, {{"a", "a"}}));
+  return propose_added();
+}
+
 Error Planner::sweep() {
   const znode::State& state = host_.replica().state();
   if (state.last_applied() < last_sweep_) return Error::not_leader;
@@ -321,14 +350,42 @@ Error Planner::sweep() {
 
 Error Planner::alarm(const AlarmRequest& request) {
   if (request.alarm != AlarmType::no_space && request.alarm != AlarmType::corrupt) return Error::ok;
+  if (request.action == AlarmAction::activate)
+    return raise_alarm({{request.member_id, request.alarm}, AlarmCause::client});
   Header header = header_;
-  const size_t cleared = std::erase_if(header.alarms, [&](const AlarmMember& raised) {
+  const size_t cleared = std::erase_if(header.alarms, [&](const Alarm& raised) {
     return raised.member_id == request.member_id && raised.alarm == request.alarm;
   });
-  const bool activates = request.action == AlarmAction::activate;
-  if (activates == (cleared > 0)) return Error::ok;
-  if (activates) header.alarms.push_back({request.member_id, request.alarm});
+  return cleared == 0 ? Error::ok : propose_added(&header);
+}
+
+// A member has one alarm of each type. A client's cause replaces a server's, and is never replaced.
+Error Planner::raise_alarm(const Alarm& alarm) {
+  Header header = header_;
+  const auto found = std::find_if(header.alarms.begin(), header.alarms.end(), [&](const Alarm& raised) {
+    return raised.member_id == alarm.member_id && raised.alarm == alarm.alarm;
+  });
+  if (found == header.alarms.end()) {
+    header.alarms.push_back(alarm);
+  } else if (found->cause == AlarmCause::client || found->cause == alarm.cause) {
+    return Error::ok;
+  } else {
+    found->cause = alarm.cause;
+  }
   return header.alarms.size() > kMaxAlarms ? Error::too_many_requests : propose_added(&header);
+}
+
+Error Planner::own_alarm(std::span<const int64_t> numbers) {
+  if (numbers.size() < 3) return Error::malformed_request;
+  const auto member = static_cast<uint64_t>(numbers[0]);
+  const auto cause = static_cast<AlarmCause>(numbers[1]);
+  if (cause != AlarmCause::quota && cause != AlarmCause::memory) return Error::malformed_request;
+  if (numbers[2] != 0) return raise_alarm({{member, AlarmType::no_space}, cause});
+  Header header = header_;
+  const size_t cleared = std::erase_if(header.alarms, [&](const Alarm& raised) {
+    return raised.member_id == member && raised.cause == cause;
+  });
+  return cleared == 0 ? Error::ok : propose_added(&header);
 }
 
 Error Planner::announce(std::string_view body) {

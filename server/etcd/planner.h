@@ -10,6 +10,8 @@
 // 3. At most one transaction of the sweep is outstanding, because it is derived from the applied state.
 // 4. Requests that scan many keys take at most half of the leader's time, however many arrive together. The
 //    others are refused with kRefusalNotReady. This also paces the servers that apply them.
+// 5. While the sweep has work, the log nodes grow by at most a fixed amount, and not beyond the quota.
+//    Further puts are refused with kRefusalNotReady, so writers go at the pace of the sweep.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -87,6 +89,11 @@ class Planner final : private Plan {
   Error txn(TxnRequest& txn);
   Error compact(int64_t revision);
   Error alarm(const AlarmRequest& request);
+  Error own_alarm(std::span<const int64_t> numbers);
+  Error raise_alarm(const Alarm& alarm);
+  Error empty_revision();
+  void set_stored_ceiling();
+  bool is_ahead_of_sweep();
   Error grant(const LeaseGrantRequest& request);
   Error revoke(int64_t id);
   Error renew(std::span<const int64_t> ids);
@@ -107,7 +114,8 @@ class Planner final : private Plan {
   Zxid last_sweep_;
   Header header_;
   int64_t revision_ = 1;
-  int64_t bucket_ = -1;  // known to exist
+  int64_t stored_ceiling_ = 0;  // for Index::stored_bytes(), while the sweep has work
+  int64_t bucket_ = -1;         // known to exist
   std::vector<std::string> missing_folders_;
   boost::unordered_flat_map<int64_t, PlannedLease> leases_;
   std::deque<std::pair<Zxid, int64_t>> lease_order_;

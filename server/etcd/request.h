@@ -55,12 +55,14 @@ enum class Operation : uint8_t {
   lease_revoke = 6,
   alarm = 7,
   // The servers' own requests.
-  announce = 32,      // a Member with its client URL. Creates the root if it is missing
-  renew = 33,         // numbers: lease ids
-  expire = 34,        // numbers: one lease id
-  sweep = 35,         // no body
-  record_clock = 36,  // no body
-  auto_compact = 37,  // numbers: one revision
+  announce = 32,        // a Member with its client URL. Creates the root if it is missing
+  renew = 33,           // numbers: lease ids
+  expire = 34,          // numbers: one lease id
+  sweep = 35,           // no body
+  record_clock = 36,    // no body
+  auto_compact = 37,    // numbers: one revision
+  empty_revision = 38,  // no body
+  own_alarm = 39,       // numbers: member id, AlarmCause, and 1 to raise NOSPACE or 0 to clear it
 };
 // This number and the higher ones belong to extensions.
 inline constexpr uint8_t kFirstExtensionOperation = 64;

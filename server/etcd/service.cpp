@@ -64,6 +64,11 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
     }
   }
 
+  bool note_memory(MemoryUse memory) {
+    housekeeping_.note_memory(memory);
+    return housekeeping_.is_near_memory_limit();
+  }
+
   std::vector<Job> take_jobs() { return std::exchange(jobs_, {}); }
 
   void job_done(uint64_t id, std::string result, Now now) {
@@ -88,7 +93,9 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
     stats.compact_revision = store_.header().compact_revision;
     stats.keys = store_.index().keys().live();
     stats.size_bytes = store_.size_bytes();
+    stats.stored_bytes = store_.index().stored_bytes();
     stats.quota_bytes = options_.quota_bytes;
+    housekeeping_.add_to(stats);
     stats.no_space_alarm = store_.header().has_alarm(AlarmType::no_space);
     stats.corrupt_alarm = store_.header().has_alarm(AlarmType::corrupt);
     stats.leases = static_cast<int64_t>(store_.leases().all().size());
@@ -242,6 +249,11 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
             store_.revision(), std::max<uint64_t>(server.epoch, 1)};
   }
 
+  bool is_short_of_memory() const override {
+    return housekeeping_.is_near_memory_limit() || replica_->server().is_short_of_memory ||
+           store_.header().has_memory_alarm();
+  }
+
   const Caller* caller_of(CallId call) const override { return calls_.caller_of(call); }
   void finish(CallId call, Outcome outcome) override { calls_.finish(call, std::move(outcome)); }
   Error authorize(CallId call, const Request& request) override { return calls_.authorize(call, request); }
@@ -298,6 +310,10 @@ void Service::on_event(CallEvent&& event, Now now) {
 
 Outbox& Service::outbox() {
   return impl_->outbox();
+}
+
+bool Service::note_memory(MemoryUse memory) {
+  return impl_->note_memory(memory);
 }
 
 std::vector<Job> Service::take_jobs() {

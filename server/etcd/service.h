@@ -45,6 +45,9 @@ class Service {
   void on_event(CallEvent&& event, Now now);
   Outbox& outbox();
 
+  // Call it whenever the memory may have changed noticeably. Returns whether this server is near its limit.
+  bool note_memory(MemoryUse memory);
+
   std::vector<Job> take_jobs();
   void job_done(uint64_t id, std::string result, Now now);
 

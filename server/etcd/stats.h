@@ -4,10 +4,25 @@
 #include <array>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "protocol/etcd/methods.h"
 
 namespace paddock::etcd {
+
+// The memory of the server's process.
+struct MemoryUse {
+  // The shares of the limit at which the server raises and clears NOSPACE. ZooKeeper's writes fail from 85 %.
+  static constexpr int64_t kFullPercent = 75;
+  static constexpr int64_t kRecoveredPercent = 70;
+
+  int64_t resident_bytes = 0;
+  int64_t limit_bytes = 0;  // 0: none
+
+  bool reaches(int64_t percent) const {
+    return limit_bytes > 0 && resident_bytes >= limit_bytes / 100 * percent;
+  }
+};
 
 struct ServiceStats {
   // Since the start of the process. Calls are indexed by Method.
@@ -25,7 +40,11 @@ struct ServiceStats {
   int64_t compact_revision = 0;
   int64_t keys = 0;
   int64_t size_bytes = 0;
+  int64_t stored_bytes = 0;  // of the keys, with the compacted history that is not yet removed
   int64_t quota_bytes = 0;
+  MemoryUse memory;
+  bool is_near_memory_limit = false;
+  std::vector<int64_t> servers_near_memory_limit;  // that have raised NOSPACE for this reason
   bool no_space_alarm = false;
   bool corrupt_alarm = false;
   int64_t leases = 0;

@@ -74,10 +74,23 @@ Status EtcdPort::start() {
 
 void EtcdPort::flush() {
   for (etcd::Job& job : service_.take_jobs()) run_in_background(std::move(job));
+  note_memory();
   log_changes();
   if (!server_) return;
   server_->send(service_.outbox().outputs());
   server_->set_draining(stopping_ || service_.is_drained());
+}
+
+void EtcdPort::note_memory() {
+  const etcd::Store& store = service_.store();
+  if (!store.has_root()) return;
+  const auto leases = static_cast<int64_t>(store.leases().all().size());
+  const auto use =
+      memory_gauge_.measure(store.index().stored_bytes() + leases * etcd::Index::kVersionOverhead);
+  if (!use) return;
+  const bool is_near = service_.note_memory(*use);
+  if (!std::exchange(was_near_memory_limit_, is_near) && is_near)
+    logging::warn("etcd_memory_limit", {{"bytes", use->resident_bytes}, {"limit", use->limit_bytes}});
 }
 
 void EtcdPort::log_changes() {
@@ -88,9 +101,12 @@ void EtcdPort::log_changes() {
       logging::error("etcd_unavailable", {{"reason", logged_problem_}});
   }
   const bool is_full = store.header().has_alarm(etcd::AlarmType::no_space);
-  if (!std::exchange(was_full_, is_full) && is_full) {
+  if (std::exchange(was_full_, is_full) == is_full) return;
+  if (is_full) {
     logging::warn("etcd_no_space",
                   {{"bytes", service_.stats().size_bytes}, {"quota", service_.stats().quota_bytes}});
+  } else {
+    logging::info("etcd_no_space_cleared", {{"bytes", service_.stats().size_bytes}});
   }
 }
 
@@ -107,7 +123,8 @@ void EtcdPort::run_in_background(etcd::Job job) {
   });
 }
 
-void EtcdPort::adjust(const Settings&) {
+void EtcdPort::adjust(const Settings& settings) {
+  set_memory_limit(settings.replica.limits.memory_bytes);
   if (server_ && server_->tls() != nullptr) server_->tls()->look();
 }
 
@@ -121,6 +138,8 @@ void EtcdPort::add_metrics(std::vector<admin::Metric>& metrics) const {
   metrics.push_back({"paddock_etcd_keys", stats.keys});
   metrics.push_back({"paddock_etcd_db_bytes", stats.size_bytes});
   metrics.push_back({"paddock_etcd_quota_bytes", stats.quota_bytes});
+  metrics.push_back({"paddock_etcd_stored_bytes", stats.stored_bytes});
+  metrics.push_back({"paddock_etcd_memory_limit_bytes", stats.memory.limit_bytes});
   metrics.push_back({"paddock_etcd_nospace", int64_t{stats.no_space_alarm}});
   metrics.push_back({"paddock_etcd_leases", stats.leases});
   metrics.push_back({"paddock_etcd_pending_calls", stats.pending_calls});
@@ -140,6 +159,8 @@ void EtcdPort::describe(reports::ServerReport& report) const {
   const etcd::ServiceStats stats = service_.stats();
   if (!server_ && !stats.has_root) return;
   report.etcd = {stats.size_bytes, stats.quota_bytes, stats.no_space_alarm, stats.problem};
+  report.etcd->memory = {stats.memory.resident_bytes, stats.memory.limit_bytes, stats.is_near_memory_limit,
+                         stats.servers_near_memory_limit};
   if (server_ && stats.problem.empty() && stats.is_leader_unsupported)
     report.etcd->problem = "the leader does not support the etcd API";
 }

@@ -14,6 +14,7 @@
 #include "server/etcd/service.h"
 #include "server/grpc/server.h"
 #include "server/main/front_end_port.h"
+#include "server/main/memory_gauge.h"
 #include "server/replica/replica.h"
 
 namespace paddock {
@@ -25,6 +26,8 @@ class EtcdPort final : public FrontEndPort {
   ~EtcdPort() override;
 
   etcd::Service& service() { return service_; }
+  // paddock.maxMemoryMiB, in bytes.
+  void set_memory_limit(int64_t bytes) { memory_gauge_.set_configured_limit(bytes); }
 
   Status start() override;
   void flush() override;
@@ -40,6 +43,7 @@ class EtcdPort final : public FrontEndPort {
     std::string value;
   };
 
+  void note_memory();
   void log_changes();
   void run_in_background(etcd::Job job);
 
@@ -50,6 +54,8 @@ class EtcdPort final : public FrontEndPort {
   bool stopping_ = false;
   std::string logged_problem_;
   bool was_full_ = false;
+  MemoryGauge memory_gauge_;
+  bool was_near_memory_limit_ = false;
   const std::shared_ptr<net::Mailbox<JobResult>> job_results_;
   std::atomic<bool> skips_jobs_ = false;
   size_t jobs_started_ = 0;

@@ -47,6 +47,7 @@ Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Repli
                 for (const auto& port : ports_) port->describe(report);
               }}) {
   auto etcd = std::make_unique<EtcdPort>(io_threads_, settings.etcd, replica, [this] { step(); });
+  etcd->set_memory_limit(settings.replica.limits.memory_bytes);
   admin_.accept_imports(etcd->service());
   ports_.push_back(std::move(etcd));
   if (settings.discovery.is_enabled())

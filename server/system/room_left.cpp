@@ -63,6 +63,20 @@ int64_t memory_left() {
   return left;
 }
 
+int64_t control_group_memory_limit() {
+  // The first version spells "no limit" as a huge number.
+  constexpr int64_t kUnlimitedFrom = int64_t{1} << 60;
+  int64_t lowest = INT64_MAX;
+  const std::string membership = config::text_of_kernel_file("/proc/self/cgroup");
+  for (const fs::path& group : config::control_groups("/sys/fs/cgroup", membership, "memory")) {
+    for (const Names& names : kNames) {
+      const int64_t limit = number_in(group / names.limit).value_or(0);
+      if (limit > 0 && limit < kUnlimitedFrom) lowest = std::min(lowest, limit);
+    }
+  }
+  return lowest;
+}
+
 int64_t disk_left(const std::string& directory) {
   const DiskSpace space = disk_space(directory);
   return space.bytes < 0 ? INT64_MAX : space.free_bytes;

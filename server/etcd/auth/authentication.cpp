@@ -107,6 +107,10 @@ class AuthService final : public Authentication {
     std::vector<AuthChange> changes;
     Error error = Access(planned(), identity).require_root();
     if (error == Error::ok) error = plan_auth_change(planned(), known->method, body, changes);
+    const bool grows = known->method == Method::user_add || known->method == Method::role_add ||
+                       known->method == Method::user_grant_role ||
+                       known->method == Method::role_grant_permission;
+    if (error == Error::ok && grows && host_.is_short_of_memory()) error = Error::no_space;
     return error != Error::ok || changes.empty() ? error : propose_changes(changes, plan);
   }
 

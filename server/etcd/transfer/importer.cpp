@@ -87,7 +87,7 @@ void report_import_outcome(const Outcome& outcome, const Importer::Done& done) {
   if (outcome.error == kImportNotEmpty)
     return report(ImportReply::refused, "The keyspace is not empty: a client has written to it meanwhile");
   if (outcome.error == Error::no_space)
-    return report(ImportReply::refused, "The leader is short of memory (paddock.maxMemoryMiB)");
+    return report(ImportReply::refused, "A server is near its memory limit; `paddock health` names it");
   const bool may_pass = code_of(outcome.error) == GrpcCode::unavailable && outcome.message.empty();
   report(may_pass ? ImportReply::interrupted : ImportReply::refused, "The ensemble cannot import: " + cause);
 }
@@ -188,7 +188,7 @@ Error Importer::plan_begin(int64_t id, Plan& plan) {
 }
 
 Error Importer::plan_records(const ImportRequest& request, Plan& plan) {
-  if (host_.replica().server().is_short_of_memory) return Error::no_space;
+  if (host_.is_short_of_memory()) return Error::no_space;
   if (request.records.empty()) return Error::ok;
   const Paths paths(staging_->generation);
   Position last = staging_->last_change;

@@ -166,6 +166,10 @@ TEST_CASE("health reports a nearly full etcd keyspace, its alarm, and an unavail
   CHECK(report({79, 100, false, ""}).empty());
   CHECK(report({85, 100, false, ""}) == Notes{"85 % of the etcd quota used"});
   CHECK(report({10, 100, false, "the leader is too old"}) == Notes{"etcd API unavailable"});
+  CHECK(report({10, 100, false, "", {64, 100, false, {}}}).empty());
+  CHECK(report({10, 100, false, "", {66, 100, false, {}}}) == Notes{"little memory left for etcd keys"});
+  CHECK(report({10, 100, true, "", {76, 100, true, {3}}}) == Notes{"near its memory limit"});
+  CHECK(report({10, 100, true, "", {0, 0, false, {1, 2}}}) == Notes{"etcd alarm NOSPACE of servers 1, 2"});
   CHECK(report({10, 100, true, ""}) == Notes{"etcd alarm NOSPACE"});
   CHECK(worst_of(ensemble.findings()) == Severity::critical);
 }

@@ -96,6 +96,8 @@ void check_rebuild(Node& node) {
   const Index::Log& log = node.store().index().log();
   const bool has_plans = !log.empty() && log.back().position >= node.store().position();
   require_rule(has_plans || rebuilt.size_bytes() == node.store().size_bytes(), "rebuild", "the sizes differ");
+  require_rule(has_plans || rebuilt.index().stored_bytes() == node.store().index().stored_bytes(), "rebuild",
+               "the stored bytes differ");
 }
 
 Checker::Checker(const History& history) : history_(history) {
@@ -104,6 +106,12 @@ Checker::Checker(const History& history) : history_(history) {
     const Proposal proposal = decode_proposal(transaction.request).value_or(Proposal{});
     if (const std::optional<Method> method = method_of(proposal.operation)) {
       answers_.emplace(proposal.body, model_.write(*method, proposal.body));
+    } else if (proposal.operation == Operation::empty_revision && transaction.has_changes) {
+      model_.add_empty_revision();
+    } else if (proposal.operation == Operation::auto_compact && transaction.has_changes) {
+      const CompactionRequest compaction{decode_numbers(proposal.body).at(0)};
+      require_rule(model_.write(Method::compact, encode(compaction)).error == Error::ok, "sweep",
+                   "the leader has compacted at an impossible revision");
     } else if (proposal.operation == Operation::expire && transaction.has_changes) {
       const int64_t lease = decode_numbers(proposal.body).at(0);
       expired_[lease] = transaction.committed.value_or(Instant{});

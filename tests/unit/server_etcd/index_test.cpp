@@ -180,8 +180,10 @@ TEST_CASE("the stored format does not change") {
   const Paths paths(3);
   CHECK(paths.change(position_of(0x12345, 17)) == "/paddock-etcd/3/log/12/12345.11");
   CHECK(paths.lease(-2) == "/paddock-etcd/3/leases/fffffffffffffffe");
-  CHECK(encode_header({1, 2, 3, 4, 5, 6, {{7, AlarmType::no_space}}, {{8, "u"}}}) ==
+  CHECK(encode_header({1, 2, 3, 4, 5, 6, {Alarm{{7, AlarmType::no_space}}}, {{8, "u"}}}) ==
         "\x08\x01\x10\x02\x18\x03\x20\x04\x28\x05\x30\x06\x3a\x04\x08\x07\x10\x01\x42\x05\x08\x08\x22\x01u");
+  CHECK(encode_header({.alarms = {Alarm{{7, AlarmType::no_space}, AlarmCause::memory}}})
+            .ends_with("\x3a\x06\x08\x07\x10\x01\x78\x02"));
   CHECK(encode_tombstone({{"k", "l"}}) == "\x12\x01k\x1a\x01l");
   CHECK(encode_tombstone({.lease = 9}) == "\x20\x09");
   CHECK(encode_lease({60, 61}) == "\x08\x3c\x10\x3d");

@@ -34,6 +34,7 @@ class Model {
   }
 
   Answer write(Method method, std::string_view request);
+  void add_empty_revision() { history_.push_back({history_.back().keys, {}}); }
   // A Range, or a Txn without writes, when `revision` was the current one. It ignores compaction.
   Answer read(Method method, std::string_view request, int64_t revision);
 

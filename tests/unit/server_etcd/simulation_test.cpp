@@ -18,6 +18,7 @@ ClusterOptions simulated_options(Random& random) {
   // Tiny slices and fragments, so that a few keys take the paths of millions.
   options.service.slice_units = random.one_in(4) ? 4096 : 4 + static_cast<int64_t>(random.below(24));
   options.service.max_request_bytes = 1200;
+  if (random.one_in(2)) options.service.max_kept_deletion_bytes = 0;
   options.service.progress_interval_ms = 500;
   return options;
 }

@@ -1,0 +1,140 @@
+// The quota, the memory limit, and the return of space after a compaction.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cluster.h"
+
+namespace paddock::etcd::testing {
+namespace {
+
+constexpr int64_t kTestMemoryLimit = 100'000'000;
+
+void use_memory(Cluster& cluster, Node& node, int64_t percent) {
+  node.service().note_memory({kTestMemoryLimit / 100 * percent, kTestMemoryLimit});
+  cluster.pass(100);
+}
+
+bool refuses_puts(Node& node) {
+  return node.call(Method::put, PutRequest{"probe", "v"}).failed_with(Error::no_space);
+}
+
+std::vector<AlarmMember> alarms_of(Node& node) {
+  return node.call(Method::alarm, AlarmRequest{}).response<AlarmResponse>().alarms;
+}
+
+int64_t put_and_delete(Cluster& cluster, Node& node, int count) {
+  for (int i = 0; i < count; ++i) node.open(Method::put, encode(PutRequest{fmt::format("k{}", i), "v"}));
+  cluster.run();
+  return node.call(Method::delete_range, DeleteRangeRequest{"k", "l"})
+      .response<DeleteRangeResponse>()
+      .header.revision;
+}
+
+}  // namespace
+
+TEST_CASE("a compaction at a large deletion frees its keys after watchers have had time to read them") {
+  ClusterOptions options;
+  options.service.max_kept_deletion_bytes = 10'000;
+  Cluster cluster(options);
+  Node& node = cluster.follower();
+  node.put("stays", "v");
+  const int64_t deleted = put_and_delete(cluster, node, 100);
+  node.call(Method::compact, CompactionRequest{deleted});
+  cluster.pass(1000);
+  CHECK(events_of(node.watch({.key = "k", .range_end = "l", .start_revision = deleted})).size() == 100);
+  cluster.pass(2000);
+  for (const auto& server : cluster.nodes()) CHECK(server->store().index().stored_bytes() < 1000);
+  CHECK(node.store().header().compact_revision == deleted + 1);
+
+  const Exchange& watch = node.watch({.key = "stays", .start_revision = deleted + 1});
+  node.put("stays", "w");
+  CHECK(events_of(watch) == std::vector<std::string>{fmt::format("PUT stays=w@{}", deleted + 2)});
+}
+
+TEST_CASE(
+    "the compaction revision stays readable after later writes, unless its deletion outweighs the rest") {
+  const bool outweighs = GENERATE(false, true);
+  ClusterOptions options{.voters = 1};
+  options.service.max_kept_deletion_bytes = 10'000;
+  Cluster cluster(options);
+  Node& node = cluster.leader();
+  const int64_t deleted = put_and_delete(cluster, node, 100);
+  node.put("later", std::string(outweighs ? 1 : 100'000, 'x'));
+  node.call(Method::compact, CompactionRequest{deleted});
+  cluster.pass(3000);
+  CHECK(node.store().header().compact_revision == deleted + (outweighs ? 1 : 0));
+  CHECK(node.store().revision() == deleted + 1);
+}
+
+TEST_CASE("writers wait while the sweep is behind, and go on when it has caught up") {
+  ClusterOptions options;
+  options.service.quota_bytes = 100'000;
+  Cluster cluster(options);
+  Node& leader = cluster.leader();
+  Node& node = cluster.follower();
+  const std::string value(5000, 'x');
+  leader.is_lazy = true;
+  const Exchange* put = nullptr;
+  for (int i = 0; i < 100; ++i) {
+    put = &node.call(Method::put, PutRequest{"a", value});
+    if (!put->is_over) break;
+    node.call(Method::compact, CompactionRequest{node.store().revision()});
+  }
+  CHECK_FALSE(put->is_over);
+  CHECK(node.store().index().stored_bytes() < 40'000);
+  node.call(Method::delete_range, DeleteRangeRequest{"a"}).response<DeleteRangeResponse>();
+  leader.is_lazy = false;
+  cluster.pass(300);
+  put->response<PutResponse>();
+}
+
+TEST_CASE("the quota counts the bounds of a deletion") {
+  Cluster cluster({.voters = 1});
+  Node& node = cluster.leader();
+  node.put("a", "v");
+  node.call(Method::delete_range, DeleteRangeRequest{"a", std::string(50'000, 'z')});
+  CHECK(node.store().size_bytes() > 50'000);
+}
+
+TEST_CASE("a voter near its memory limit stops growth on all servers until it has room again") {
+  Cluster cluster;
+  Node& full = cluster.follower();
+  Node& leader = cluster.leader();
+  leader.put("a", "v");
+  use_memory(cluster, full, 74);
+  CHECK_FALSE(refuses_puts(leader));
+  use_memory(cluster, full, 75);
+  CHECK(refuses_puts(leader));
+  CHECK(leader.call(Method::lease_grant, LeaseGrantRequest{5}).failed_with(Error::no_space));
+  CHECK(leader.call(Method::role_add, AuthRoleAddRequest{"role"}).failed_with(Error::no_space));
+  CHECK(leader.call(Method::delete_range, DeleteRangeRequest{"a"}).response<DeleteRangeResponse>().deleted ==
+        1);
+  CHECK(leader.service().stats().servers_near_memory_limit == std::vector<int64_t>{full.id()});
+
+  SECTION("a client cannot disarm it") {
+    const auto member = static_cast<uint64_t>(full.id());
+    leader.call(Method::alarm, AlarmRequest{AlarmAction::deactivate, member, AlarmType::no_space});
+    use_memory(cluster, full, 71);
+    CHECK(refuses_puts(leader));
+    use_memory(cluster, full, 69);
+  }
+  SECTION("a restart with more memory clears it") {
+    cluster.stop(full);
+    cluster.pass(500);
+    CHECK(refuses_puts(leader));
+    cluster.start(full);
+    cluster.serve();
+  }
+  CHECK_FALSE(refuses_puts(cluster.leader()));
+  CHECK(alarms_of(cluster.leader()).empty());
+}
+
+TEST_CASE("an observer near its memory limit refuses only the growth that it receives") {
+  Cluster cluster({.observers = 1});
+  use_memory(cluster, cluster.node(4), 80);
+  CHECK(refuses_puts(cluster.node(4)));
+  CHECK_FALSE(refuses_puts(cluster.leader()));
+}
+
+}  // namespace paddock::etcd::testing
