@@ -167,7 +167,8 @@ void check_etcd(const ServerReport& report, const ServerFindings& out) {
   if (has_alarm && !is_short_of_memory) {
     out.add(Condition::etcd_space, Severity::critical, "etcd alarm NOSPACE",
             "refuses etcd writes because the alarm NOSPACE is active",
-            "Compact the keyspace or raise its quota, then run `etcdctl alarm disarm`.");
+            "Compact the keyspace or raise its quota. The alarm ends below 80 % of the quota, or with "
+            "`etcdctl alarm disarm`.");
   } else if (share >= kEtcdQuotaWarning) {
     out.add(Condition::etcd_space, Severity::warning,
             fmt::format("{:.0f} % of the etcd quota used", share * 100),

@@ -17,6 +17,8 @@ constexpr int64_t kMinCompactionIntervalMs = 1'000;
 constexpr int64_t kMaxCompactionIntervalMs = 300'000;
 // The time that watchers have to read a large deletion at the compaction revision.
 constexpr int64_t kKeptDeletionMs = 2'000;
+constexpr int64_t kQuotaRecoveredPercent = 80;
+constexpr int64_t kMinQuotaAlarmMs = 1'000;
 
 }  // namespace
 
@@ -56,11 +58,7 @@ bool Housekeeping::wants_sweep() const {
 
 void Housekeeping::work() {
   if (wants_sweep()) sweep_ = submit(Operation::sweep);
-  if (const std::optional<AlarmChange> due = due_alarm()) {
-    const std::array<int64_t, 3> numbers{static_cast<int64_t>(due->member), static_cast<int64_t>(due->cause),
-                                         due->raises ? 1 : 0};
-    alarm_ = submit(Operation::own_alarm, encode_numbers(numbers));
-  }
+  if (const std::optional<AlarmChange> due = due_alarm()) change_alarm(*due);
   if (is_backing_off_ || !wants_announce()) return;
   const ServiceOptions& options = host_.options();
   Member member{.id = static_cast<uint64_t>(host_.replica().server().self.value)};
@@ -86,6 +84,7 @@ void Housekeeping::tick() {
   if (!store_.is_ready() || !store_.has_root()) return;
   auto_compact();
   release_deleted_keys();
+  clear_quota_alarm();
   check_leases();
   const LeaseTable& leases = store_.leases();
   if (leads() && clock_ == 0 && leases.has_long() &&
@@ -199,6 +198,26 @@ std::optional<Housekeeping::AlarmChange> Housekeeping::due_alarm() const {
   }
   if (raises) return AlarmChange{self, AlarmCause::memory, true};
   return std::nullopt;
+}
+
+void Housekeeping::change_alarm(const AlarmChange& change) {
+  const std::array<int64_t, 3> numbers{static_cast<int64_t>(change.member),
+                                       static_cast<int64_t>(change.cause), change.raises ? 1 : 0};
+  alarm_ = submit(Operation::own_alarm, encode_numbers(numbers));
+}
+
+// A single request can exceed the quota while the keyspace is far below it. The delay lets monitoring see
+// that alarm, and keeps a client that repeats the request from flooding the log.
+void Housekeeping::clear_quota_alarm() {
+  const std::vector<Alarm>& alarms = store_.header().alarms;
+  const auto raised = std::ranges::find(alarms, AlarmCause::quota, &Alarm::cause);
+  const Instant now = host_.now().monotonic;
+  if (raised == alarms.end()) last_without_quota_alarm_ = now;
+  if (raised == alarms.end() || !leads() || alarm_ != 0) return;
+  if (now < last_without_quota_alarm_.plus_ms(kMinQuotaAlarmMs)) return;
+  const int64_t quota = host_.options().quota_bytes;
+  if (quota <= 0 || store_.size_bytes() < quota / 100 * kQuotaRecoveredPercent)
+    change_alarm({raised->member_id, AlarmCause::quota, false});
 }
 
 void Housekeeping::add_to(ServiceStats& stats) const {

@@ -1,6 +1,6 @@
 // Housekeeping: the requests that a server makes by itself. Every server announces its client URL, which
 // also creates the root. A voter keeps the alarm NOSPACE raised while it is near its memory limit. The leader
-// expires leases, records the lease clock, compacts and sweeps.
+// expires leases, records the lease clock, compacts, sweeps, and clears the alarm of the quota.
 //
 // Owner: Service. Nothing here survives a change of the leader, and nothing needs to: the next leader derives
 // the work from the replicated state.
@@ -61,6 +61,8 @@ class Housekeeping {
   void release_deleted_keys();
   bool is_voter(uint64_t member) const;
   std::optional<AlarmChange> due_alarm() const;
+  void change_alarm(const AlarmChange& change);
+  void clear_quota_alarm();
 
   ExtensionHost& host_;
   Store& store_;
@@ -70,6 +72,7 @@ class Housekeeping {
   bool are_alarms_refused_ = false;  // by a leader of an earlier version
   MemoryUse memory_;
   bool is_near_memory_limit_ = false;
+  Instant last_without_quota_alarm_;
   replica::Ticket alarm_ = 0;
   replica::Ticket announce_ = 0;
   replica::Ticket sweep_ = 0;

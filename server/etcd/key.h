@@ -46,6 +46,7 @@ class Key {
   const Version& newest() const { return newest_; }
   const Version& oldest() const { return older_ ? older_->versions[older_->first] : newest_; }
   bool has_older() const { return older_ != nullptr; }
+  size_t version_count() const { return older_ ? older_->versions.size() - older_->first + 1 : 1; }
 
   // The version that a read at `position` sees, or null. Valid until the key changes.
   const Version* at(Position position) const {

@@ -17,6 +17,8 @@ constexpr int64_t kPauseNsPerSlice = 400'000;
 constexpr int64_t kMaxUnpaidPauseMs = 30;
 // How far writers may get ahead of the sweep, unless a quarter of the quota is less.
 constexpr int64_t kMaxBytesAheadOfSweep = int64_t{64} << 20;
+// The versions of kCompactorKey that are accepted without space. Kubernetes adds one every five minutes.
+constexpr size_t kMaxCompactorVersions = 1000;
 // These bound the header.
 constexpr size_t kMaxAlarms = 512;
 constexpr size_t kMaxClientUrlBytes = 1024;
@@ -233,6 +235,8 @@ Error Planner::plan_client(Method method, const Proposal& proposal) {
       return raise_alarm({{self, AlarmType::no_space}, AlarmCause::quota});
     }
     if (method != Method::lease_grant && is_ahead_of_sweep()) return Error::not_leader;
+  } else if (is_compactor_put(request) && !accepts_compactor_put()) {
+    return Error::no_space;
   }
   Error error = Error::ok;
   if (const auto* put_request = std::get_if<PutRequest>(&request)) error = put(*put_request);
@@ -242,6 +246,15 @@ Error Planner::plan_client(Method method, const Proposal& proposal) {
   if (const auto* lease = std::get_if<LeaseGrantRequest>(&request)) return grant(*lease);
   if (const auto* lease = std::get_if<LeaseStatus>(&request)) return revoke(lease->id);
   return error == Error::ok ? propose_added() : error;
+}
+
+// The exemption must not let a client that never compacts fill the memory.
+bool Planner::accepts_compactor_put() const {
+  const int64_t quota = host_.options().quota_bytes;
+  const bool is_full = header_.has_alarm(AlarmType::no_space) || host_.is_short_of_memory() ||
+                       (quota > 0 && store_.size_bytes() > quota);
+  const Key* key = store_.index().keys().find(kCompactorKey);
+  return !is_full || key == nullptr || key->version_count() < kMaxCompactorVersions;
 }
 
 // --- Keys

@@ -94,6 +94,7 @@ class Planner final : private Plan {
   Error empty_revision();
   void set_stored_ceiling();
   bool is_ahead_of_sweep();
+  bool accepts_compactor_put() const;
   Error grant(const LeaseGrantRequest& request);
   Error revoke(int64_t id);
   Error renew(std::span<const int64_t> ids);

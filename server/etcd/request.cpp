@@ -260,7 +260,20 @@ bool is_write(Method method, const Request& request) {
   return operation_of(method).has_value();
 }
 
+bool is_compactor_put(const Request& request) {
+  constexpr size_t kMaxNumberBytes = 20;
+  const auto* put = std::get_if<PutRequest>(&request);
+  if (const auto* txn = std::get_if<TxnRequest>(&request); txn != nullptr && txn->success.size() == 1) {
+    const auto is_read = [](const RequestOp& op) { return std::holds_alternative<RangeRequest>(op.request); };
+    if (!std::all_of(txn->failure.begin(), txn->failure.end(), is_read)) return false;
+    put = std::get_if<PutRequest>(&txn->success.front().request);
+  }
+  return put != nullptr && put->key == kCompactorKey && put->value.size() <= kMaxNumberBytes &&
+         put->lease == 0 && !put->ignore_value;
+}
+
 bool adds_data(const Request& request) {
+  if (is_compactor_put(request)) return false;
   if (const auto* txn = std::get_if<TxnRequest>(&request)) {
     return any_op(*txn, [](const RequestOp& op) { return std::holds_alternative<PutRequest>(op.request); });
   }

@@ -37,7 +37,12 @@ using Request = std::variant<Empty, RangeRequest, PutRequest, DeleteRangeRequest
 
 // Whether the leader must evaluate it.
 bool is_write(Method method, const Request& request);
-// Whether it is refused above the quota: a put, a transaction with a put in any branch, or a lease grant.
+// Kubernetes writes a revision to this key before each compaction, and does not compact if that fails.
+inline constexpr std::string_view kCompactorKey = "compact_rev_key";
+// Whether its only write is a put of at most a number to kCompactorKey, without a lease.
+bool is_compactor_put(const Request& request);
+// Whether it is refused above the quota: a put, a transaction with a put in any branch, or a lease grant. The
+// compactor's put is exempt.
 bool adds_data(const Request& request);
 // For a read: whether this server may answer without asking a quorum.
 bool is_local_read(Method method, const Request& request);

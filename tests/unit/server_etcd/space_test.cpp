@@ -137,4 +137,58 @@ TEST_CASE("an observer near its memory limit refuses only the growth that it rec
   CHECK_FALSE(refuses_puts(cluster.leader()));
 }
 
+TEST_CASE("Kubernetes compacts a full keyspace, and the alarm ends below 80 % of the quota") {
+  ClusterOptions options;
+  options.service.quota_bytes = 100'000;
+  Cluster cluster(options);
+  Node& node = cluster.follower();
+  const std::string value(9000, 'x');
+  for (int i = 0; i < 10; ++i) node.put("a", value);
+  REQUIRE(node.call(Method::put, PutRequest{"a", value}).failed_with(Error::no_space));
+  const auto compactor = [&](int64_t version, std::string_view number) -> Exchange& {
+    return node.call(Method::txn, TxnRequest{{{.key = kCompactorKey, .version = version}},
+                                             {{PutRequest{kCompactorKey, number}}},
+                                             {{RangeRequest{kCompactorKey}}}});
+  };
+  CHECK(compactor(0, value).failed_with(Error::no_space));
+  CHECK(compactor(0, "3").response<TxnResponse>().succeeded);
+  CHECK_FALSE(compactor(0, "3").response<TxnResponse>().succeeded);
+  node.call(Method::compact, CompactionRequest{3});
+  cluster.pass(2000);
+  CHECK(refuses_puts(node));
+
+  CHECK(compactor(1, "4").response<TxnResponse>().succeeded);
+  node.call(Method::compact, CompactionRequest{4});
+  cluster.pass(200);
+  CHECK(alarms_of(node).empty());
+  CHECK_FALSE(refuses_puts(node));
+}
+
+TEST_CASE("the compactor's put cannot grow a full keyspace without bound") {
+  Cluster cluster({.voters = 1});
+  Node& node = cluster.leader();
+  node.call(Method::alarm, AlarmRequest{AlarmAction::activate, 1, AlarmType::no_space});
+  for (int i = 0; i < 1000; ++i) node.open(Method::put, encode(PutRequest{kCompactorKey, "1"}));
+  CHECK(node.call(Method::put, PutRequest{kCompactorKey, "1"}).failed_with(Error::no_space));
+  node.call(Method::compact, CompactionRequest{node.store().revision()});
+  CHECK(node.put(kCompactorKey, "2") == 1002);
+}
+
+TEST_CASE("an alarm that a client raised stays, also if the server had raised it first") {
+  ClusterOptions options;
+  options.service.quota_bytes = 100'000;
+  Cluster cluster(options);
+  Node& leader = cluster.leader();
+  if (GENERATE(false, true))
+    REQUIRE(
+        leader.call(Method::put, PutRequest{"a", std::string(100'000, 'x')}).failed_with(Error::no_space));
+  const auto member = static_cast<uint64_t>(leader.id());
+  leader.call(Method::alarm, AlarmRequest{AlarmAction::activate, member, AlarmType::no_space});
+  use_memory(cluster, leader, 80);
+  use_memory(cluster, leader, 10);
+  cluster.pass(3000);
+  CHECK(alarms_of(leader).size() == 1);
+  CHECK(refuses_puts(leader));
+}
+
 }  // namespace paddock::etcd::testing
