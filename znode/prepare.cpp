@@ -1,5 +1,6 @@
 #include "znode/prepare.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "protocol/base/check.h"
@@ -212,10 +213,17 @@ ErrorCode Preparer::prepare_reserved(const ReservedWrite& write, std::span<const
   std::vector<QuotaExcess> none;
   Preparation preparation{impl_->state, impl_->overlay, impl_->scratch.acl, request,
                           kNobody,      write.zxid,     write.now,          none};
-  size_t bytes = txn::kHeaderBytes + txn::kDigestBytes + sizeof(int32_t);
-  for (const ReservedChange& change : changes)
-    bytes += change.path.size() + change.data.size() + kBytesPerChange;
-  if (changes.empty() || !txn_fits(bytes, preparation.options())) return ErrorCode::bad_arguments;
+  constexpr size_t kBytesPerTxn = txn::kHeaderBytes + txn::kDigestBytes + sizeof(int32_t);
+  size_t bytes = kBytesPerTxn;
+  size_t largest = 0;
+  for (const ReservedChange& change : changes) {
+    const size_t size = change.path.size() + change.data.size() + kBytesPerChange;
+    bytes += size;
+    largest = std::max(largest, size);
+  }
+  const bool is_large_allowed = write.may_be_large && bytes <= ReservedWrite::kMaxLargeBytes;
+  if (changes.empty() || !txn_fits(is_large_allowed ? kBytesPerTxn + largest : bytes, preparation.options()))
+    return ErrorCode::bad_arguments;
 
   txn.reserve(bytes);
   jute::Writer writer(txn);

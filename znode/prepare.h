@@ -10,6 +10,7 @@
 // 3. The predicted digest in the transaction is the tree's after all outstanding ones and this.
 // 4. No transaction exceeds Options::max_txn_bytes (rule "transactions fit"). A request that would is refused
 //    with BADARGUMENTS and changes nothing. A closeSession is never refused: it omits its paths instead.
+//    The one exception is ReservedWrite::may_be_large.
 #pragma once
 
 #include <memory>
@@ -62,6 +63,10 @@ struct ReservedWrite {
   Xid cxid;
   Zxid zxid;
   WallTime now;
+  // Only each change must fit Options::max_txn_bytes, and all of them kMaxLargeBytes. Paddock's learners
+  // accept such a multi, and Apache ZooKeeper's do not.
+  bool may_be_large = false;
+  static constexpr size_t kMaxLargeBytes = size_t{48} << 20;
 };
 
 class Preparer {

@@ -19,6 +19,8 @@ struct ServiceOptions {
   // frees them by compacting one revision further.
   int64_t max_kept_deletion_bytes = int64_t{1} << 20;
   size_t max_request_bytes = size_t{1536} << 10;
+  // The values that the puts of one request may copy with ignore_value, unless max_request_bytes is more.
+  size_t max_copied_bytes = size_t{8} << 20;
   size_t max_txn_ops = 128;
   // The keys that the range comparisons of a write may visit. The leader cannot evaluate a write in slices.
   int64_t max_compared_keys = 100'000;

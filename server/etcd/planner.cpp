@@ -19,6 +19,8 @@ constexpr int64_t kMaxUnpaidPauseMs = 30;
 constexpr int64_t kMaxBytesAheadOfSweep = int64_t{64} << 20;
 // The versions of kCompactorKey that are accepted without space. Kubernetes adds one every five minutes.
 constexpr size_t kMaxCompactorVersions = 1000;
+// A value is copied several times on its way to the log and the tree.
+constexpr size_t kCopiedBytesPerUnit = 32;
 // These bound the header.
 constexpr size_t kMaxAlarms = 512;
 constexpr size_t kMaxClientUrlBytes = 1024;
@@ -119,6 +121,7 @@ ErrorCode Planner::plan(std::string_view request, replica::Proposer& proposer) {
   if (!resume() || (!store_.has_root() && proposal->operation != Operation::announce))
     return kRefusalNotReady;
   proposer_ = &proposer;
+  copied_bytes_ = 0;
   next_ = end_of(revision_);
   const std::optional<Error> error = plan_operation(*proposal);
   if (error != Error::ok) store_.index().roll_back(end_of(revision_));
@@ -146,6 +149,13 @@ Error Planner::propose(std::span<const znode::ReservedChange> changes, const Hea
   return propose_added(header);
 }
 
+// Only Paddock announces a client URL.
+bool Planner::are_all_members_listed() const {
+  const auto& members = host_.replica().membership().members;
+  return std::all_of(members.begin(), members.end(),
+                     [this](const auto& member) { return header_.client_urls.contains(member.first.value); });
+}
+
 Error Planner::propose_added(const Header* header) {
   if (changes_.empty() && header == nullptr) return Error::ok;
   for (auto folder = missing_folders_.rbegin(); folder != missing_folders_.rend(); ++folder) {
@@ -156,8 +166,10 @@ Error Planner::propose_added(const Header* header) {
     changes_.insert(changes_.begin(), {kind, znode::kReservedRoot, keep(encode_header(*header))});
   }
   const Zxid zxid = proposer_->zxid();
-  const ErrorCode code = proposer_->propose(changes_);
+  ErrorCode code = proposer_->propose(changes_);
+  if (code == ErrorCode::bad_arguments && are_all_members_listed()) code = proposer_->propose_large(changes_);
   changes_.clear();
+  if (code == kRefusalNotReady) return Error::not_leader;
   if (code != ErrorCode::ok)
     return code == ErrorCode::bad_arguments ? Error::request_too_large : Error::corrupt;
 
@@ -274,6 +286,13 @@ Error Planner::put(const PutRequest& put) {
     if (put.ignore_lease) kv.lease = previous.lease;
   } else if (put.ignore_value || put.ignore_lease) {
     return Error::key_not_found;
+  }
+  if (put.ignore_value) {
+    const ServiceOptions& options = host_.options();
+    copied_bytes_ += kv.value.size();
+    if (copied_bytes_ > std::max(options.max_copied_bytes, options.max_request_bytes))
+      return Error::request_too_large;
+    if (!admit_scan(static_cast<int64_t>(kv.value.size() / kCopiedBytesPerUnit))) return Error::not_leader;
   }
   add_change(index.plan_put(next_, kv, key));
   return Error::ok;

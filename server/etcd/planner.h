@@ -74,6 +74,7 @@ class Planner final : private Plan {
   std::string_view keep(std::string bytes) { return kept_.emplace_back(std::move(bytes)); }
   void add_change(std::string_view data);
   void add_lease_record(Kind kind, int64_t id, int64_t ttl_s);
+  bool are_all_members_listed() const;
   Error propose_added(const Header* header = nullptr);
 
   // Accounts for a scan of the current request, in the units of a Budget. False: the request must wait.
@@ -125,6 +126,7 @@ class Planner final : private Plan {
   replica::Proposer* proposer_ = nullptr;
   Position next_ = 0;  // of its next change
   int64_t scan_units_ = 0;
+  size_t copied_bytes_ = 0;  // by ignore_value
   std::vector<znode::ReservedChange> changes_;
   std::deque<std::string> kept_;  // what the changes point to
 };

@@ -82,6 +82,10 @@ class Proposer {
   // transaction would be too large for the followers. Requires: no earlier call for this request has
   // succeeded.
   virtual ErrorCode propose(std::span<const znode::ReservedChange> changes) = 0;
+  // Like propose(), but the transaction may have up to 48 MiB if each change alone would fit. No Apache
+  // server can receive it, so the caller must know that every member runs Paddock. operation_timeout: a
+  // connected learner is not known to, perhaps because it is still synchronizing.
+  virtual ErrorCode propose_large(std::span<const znode::ReservedChange> changes) = 0;
 
  protected:
   ~Proposer() = default;

@@ -147,6 +147,14 @@ Result<std::string> etcd_client_url(const config::Config& config, const AdminSet
 
 }  // namespace
 
+int64_t default_extra_packet_bytes(const config::Config& config, int64_t max_buffer) {
+  constexpr int64_t kBytesBeyondRequest = 64 << 10;  // the user's name, the path and the headers
+  if (!config.property("paddock.etcd.maxRequestBytes")) return max_buffer;
+  Numbers numbers(config);  // etcd_settings() reports a fault
+  const auto request_bytes = static_cast<int64_t>(etcd_service_options(numbers).max_request_bytes);
+  return std::max(max_buffer, request_bytes + kBytesBeyondRequest - max_buffer);
+}
+
 Result<EtcdSettings> etcd_settings(const config::Config& config, const AdminSettings& admin) {
   Numbers numbers(config);
   EtcdSettings settings{etcd_service_options(numbers), std::nullopt};

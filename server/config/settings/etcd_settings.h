@@ -16,6 +16,10 @@ struct EtcdSettings {
   std::optional<grpc::ServerOptions> port;  // if paddock.etcd.port is set
 };
 
+// The default of jute.maxbuffer.extrasize. It is `max_buffer`, unless paddock.etcd.maxRequestBytes is set so
+// high that its requests would not fit into a packet between servers.
+int64_t default_extra_packet_bytes(const config::Config& config, int64_t max_buffer);
+
 // A fault names the setting that is wrong, or the other setting that uses the same port.
 Result<EtcdSettings> etcd_settings(const config::Config& config, const AdminSettings& admin);
 

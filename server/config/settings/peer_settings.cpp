@@ -53,7 +53,8 @@ Result<PeerSettings> peer_settings_of(const config::Config& config, std::vector<
   const zab::Member& self = config.membership.members.at(ServerId{config.server_id});
   const auto max_buffer = config.number_in("jute.maxbuffer", 0xfffff, 1, Numbers::kIntMax);
   if (!max_buffer) return max_buffer.fault();
-  const auto extra = config.number_in("jute.maxbuffer.extrasize", *max_buffer, 0, Numbers::kIntMax);
+  const int64_t usual_extra = default_extra_packet_bytes(config, *max_buffer);
+  const auto extra = config.number_in("jute.maxbuffer.extrasize", usual_extra, 0, Numbers::kIntMax);
   if (!extra) return extra.fault();
   const auto connect_ms = config.number_in("cnxTimeout", 5000, 1, Numbers::kIntMax);
   if (!connect_ms) return connect_ms.fault();

@@ -44,8 +44,9 @@ znode::Options znode_options(const config::Config& config, Numbers& numbers) {
   options.reconfig_enabled = config.reconfig_enabled;
   options.standalone = config.is_standalone();
   const int64_t max_buffer = numbers.get("jute.maxbuffer", 0xfffff, 1, kIntMax);
+  const int64_t usual_extra = default_extra_packet_bytes(config, max_buffer);
   options.max_txn_bytes =
-      znode::max_txn_bytes_for(max_buffer, numbers.get("jute.maxbuffer.extrasize", max_buffer, 0, kIntMax));
+      znode::max_txn_bytes_for(max_buffer, numbers.get("jute.maxbuffer.extrasize", usual_extra, 0, kIntMax));
   options.close_session_lists_paths = config.flag("closeSessionTxn.enabled", true);
   return options;
 }

@@ -47,13 +47,20 @@ znode::ReconfigAnswer answer_to_reconfig(const zab::Engine& engine, std::string_
 
 class ReservedProposer final : public Proposer {
  public:
-  ReservedProposer(znode::Preparer& preparer, const znode::ReservedWrite& write)
-      : preparer_(preparer), write_(write) {}
+  ReservedProposer(const zab::Engine& engine, znode::Preparer& preparer, const znode::ReservedWrite& write)
+      : engine_(engine), preparer_(preparer), write_(write) {}
 
   Zxid zxid() const override { return write_.zxid; }
   ErrorCode propose(std::span<const znode::ReservedChange> changes) override {
     PADDOCK_CHECK(txn_.empty(), "a front end proposes twice for one request");
     return preparer_.prepare_reserved(write_, changes, txn_);
+  }
+  ErrorCode propose_large(std::span<const znode::ReservedChange> changes) override {
+    PADDOCK_CHECK(txn_.empty(), "a front end proposes twice for one request");
+    if (engine_.learners_of_ours().size() != engine_.status().learners) return ErrorCode::operation_timeout;
+    znode::ReservedWrite large = write_;
+    large.may_be_large = true;
+    return preparer_.prepare_reserved(large, changes, txn_);
   }
   std::string take_txn(ErrorCode refusal) {
     if (!txn_.empty()) return std::move(txn_);
@@ -63,6 +70,7 @@ class ReservedProposer final : public Proposer {
   }
 
  private:
+  const zab::Engine& engine_;
   znode::Preparer& preparer_;
   const znode::ReservedWrite write_;
   std::string txn_;
@@ -193,7 +201,8 @@ void WritePipeline::propose(const Submission& submission, Now now) {
 
 // A learner forwards any opcode that one of its clients sends, so the session decides who asked.
 void WritePipeline::plan(const Submission& submission, Now now) {
-  ReservedProposer proposer(preparer_, {submission.session, submission.cxid, engine_.next_zxid(), now.wall});
+  ReservedProposer proposer(engine_, preparer_,
+                            {submission.session, submission.cxid, engine_.next_zxid(), now.wall});
   const ErrorCode outcome = is_front_end_session(submission.session)
                                 ? front_ends_->plan(submission.body, proposer, now)
                                 : ErrorCode::unimplemented;
@@ -202,7 +211,7 @@ void WritePipeline::plan(const Submission& submission, Now now) {
 
 // Ending the process costs one election. Logging the transaction would stop the ensemble.
 void WritePipeline::hand_to_engine(Origin origin, std::string txn) {
-  PADDOCK_CHECK(znode::txn_fits(txn.size(), state_.options()),
+  PADDOCK_CHECK(znode::txn_fits(txn.size(), state_.options()) || is_front_end_session(origin.session),
                 "{:#x} has {} bytes, which no follower accepts", origin.zxid.value, txn.size());
   origin.bytes = txn.size();
   (origin.source == Source::expiry ? expiry_bytes_ : proposed_bytes_) += origin.bytes;

@@ -21,6 +21,11 @@ class WatchedProposer final : public replica::Proposer {
     has_changes = code == ErrorCode::ok;
     return code;
   }
+  ErrorCode propose_large(std::span<const znode::ReservedChange> changes) override {
+    const ErrorCode code = real_.propose_large(changes);
+    has_changes = code == ErrorCode::ok;
+    return code;
+  }
 
   bool has_changes = false;
 
