@@ -1,5 +1,7 @@
 #include "server/config/settings/etcd_settings.h"
 
+#include <algorithm>
+
 #include "protocol/base/host_port.h"
 #include "protocol/base/text.h"
 #include "server/config/settings/numbers.h"

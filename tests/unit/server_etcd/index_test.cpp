@@ -161,7 +161,8 @@ TEST_CASE("planned changes are invisible to reads, and can be taken back") {
 TEST_CASE("a deletion that was taken back leaves counts as cheap as they were") {
   IndexedLog log;
   for (int i = 0; i < 10'000; ++i) log.put(fmt::format("{:05}", i));
-  log.index.plan_deletion(position_of(log.revision + 1, 9), {{kZeroByte, kZeroByte}});
+  log.index.plan_deletion(position_of(log.revision + 1), {{"00000"}});
+  log.index.plan_deletion(position_of(log.revision + 1, 1), {{kZeroByte, kZeroByte}});
   log.index.roll_back(0);
   CHECK(log.count({"00500", "09500"}, log.revision, Budget(200)) == 9000);
 }

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "cluster.h"
+#include "server/etcd/request.h"
 
 namespace paddock::etcd::testing {
 namespace {
