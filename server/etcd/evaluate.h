@@ -25,7 +25,7 @@ bool compares_ranges(const TxnRequest& txn);
 // with comparisons that have the same result and take no time, so the other functions here become cheap.
 class SlicedComparisons {
  public:
-  static constexpr int64_t kUnitsPerKey = 2;
+  static constexpr int64_t kUnitsPerKey = 4;
 
   // `txn` must stay at its place.
   SlicedComparisons(TxnRequest& txn, Position at) : at_(at), pending_{&txn} {}

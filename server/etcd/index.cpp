@@ -75,8 +75,13 @@ std::vector<std::string_view> Index::keys_of_lease(int64_t lease, Position at) c
 
 bool Index::has_keys(int64_t lease) const {
   const auto found = leased_.find(lease);
-  return found != leased_.end() && std::any_of(found->second.keys.begin(), found->second.keys.end(),
-                                               [](const Key* key) { return key->newest().is_live(); });
+  if (found == leased_.end()) return false;
+  const boost::unordered_flat_set<Key*>& leased = found->second.keys;
+  if (static_cast<int64_t>(leased.size()) <= keys_.live())
+    return std::any_of(leased.begin(), leased.end(), [](const Key* key) { return key->newest().is_live(); });
+  // Most of its keys may be deleted, and the tree skips those.
+  return !keys_.for_each({kZeroByte, kZeroByte}, kNever, false,
+                         [&](const Key& key) { return key.lease != lease || !key.newest().is_live(); });
 }
 
 int64_t Index::lease_size(int64_t lease) const {
@@ -186,7 +191,7 @@ void Index::put(Position position, std::string_view data, const KeyValue& kv, Ke
                         static_cast<uint32_t>(kv.key.size())};
   const int64_t history_before = history_bytes_;
   if (key == nullptr) {
-    key = &keys_.insert(std::make_unique<Key>(version));
+    key = &keys_.insert(version);
   } else {
     if (key->newest().is_live()) {
       end_version(*key, position);
@@ -291,10 +296,7 @@ void Index::roll_back(Position position) {
     if (change.deletion) {
       const std::vector<Key*>& keys = change.deletion->keys;
       for (size_t i = 0, revived = 1; i < keys.size(); ++i, ++revived) {
-        if (i + kRevivalPrefetch < keys.size()) {
-          __builtin_prefetch(keys[i + kRevivalPrefetch]);
-          __builtin_prefetch(&keys[i + kRevivalPrefetch]->leaf);
-        }
+        if (i + kRevivalPrefetch < keys.size()) __builtin_prefetch(keys[i + kRevivalPrefetch]);
         revive(*keys[i]);
         if (i + 1 < keys.size() && keys[i + 1]->leaf == keys[i]->leaf) continue;
         KeyTree::note_undo(*keys[i]->leaf, static_cast<int64_t>(std::exchange(revived, 0)), first);

@@ -101,7 +101,8 @@ void KeyTree::note_undo(KeyLeaf& leaf, int64_t count, Position first) {
   }
 }
 
-Key& KeyTree::insert(std::unique_ptr<Key> key) {
+Key& KeyTree::insert(const Version& first) {
+  KeyPool::Owner key = pool_.make(first);
   Key& added = *key;
   KeyLeaf& leaf = leaf_for(added.name());
   const size_t rank = leaf.rank(added.name());

@@ -19,6 +19,7 @@
 
 #include "server/etcd/budget.h"
 #include "server/etcd/key.h"
+#include "server/etcd/key_pool.h"
 #include "server/etcd/key_range.h"
 
 namespace paddock::etcd {
@@ -52,7 +53,7 @@ struct KeyLeaf : KeyNode {
   // keys. So a search compares hints: the four bytes of each name after a prefix that all of them share.
   std::string prefix;
   std::array<uint32_t, kFanOut> hints{};
-  std::array<std::unique_ptr<Key>, kFanOut> keys;
+  std::array<KeyPool::Owner, kFanOut> keys;
 };
 
 struct KeyBranch : KeyNode {
@@ -68,8 +69,8 @@ class KeyTree {
   KeyTree() : root_(std::make_unique<KeyLeaf>()) {}
 
   Key* find(std::string_view name) const;
-  // Requires: the key is live, and its name is new.
-  Key& insert(std::unique_ptr<Key> key);
+  // Requires: the version is live, and its key is new.
+  Key& insert(const Version& first);
   void erase(Key& key);
   // `count` keys of the leaf were created (above 0) or deleted (below 0) at `position`.
   static void note_change(KeyLeaf& leaf, int64_t count, Position position);
@@ -112,10 +113,8 @@ class KeyTree {
         return leaf.keys[descending ? high - 1 - (step - low) : step].get();
       };
       for (size_t step = low, fetched = low; step < high; ++step) {
-        for (; fetched < high && fetched < step + kPrefetchedKeys; ++fetched) {
+        for (; fetched < high && fetched < step + kPrefetchedKeys; ++fetched)
           __builtin_prefetch(key_at(fetched));
-          __builtin_prefetch(&key_at(fetched)->leaf);
-        }
         if (!visit(*key_at(step))) return false;
       }
       return true;
@@ -140,6 +139,7 @@ class KeyTree {
   void merge_with_sibling(KeyLeaf& leaf);
   void remove_node(KeyNode& node);
 
+  KeyPool pool_;
   std::unique_ptr<KeyNode> root_;
 };
 

@@ -23,7 +23,7 @@ struct ServiceOptions {
   size_t max_copied_bytes = size_t{8} << 20;
   size_t max_txn_ops = 128;
   // The keys that the range comparisons of a write may visit. The leader cannot evaluate a write in slices.
-  int64_t max_compared_keys = 100'000;
+  int64_t max_compared_keys = 50'000;
   // Three limits of this size: on the unanswered requests, on the watchers, and on the ranges being sorted.
   size_t max_pending_bytes = size_t{256} << 20;
 

@@ -96,7 +96,7 @@ class Space(EtcdCase):
         (client,) = self.start()
         lease = client.grant(600)
         fill(client, 2000, lease=lease)
-        compares = [{**prefix_range("/k/"), "target": "VERSION", "result": "GREATER", "version": 0}] * 51
+        compares = [{**prefix_range("/k/"), "target": "VERSION", "result": "GREATER", "version": 0}] * 26
         self.assertTrue(client.txn(compares, [{"request_range": {"key": b"a"}}])["succeeded"])
         self.assert_refused(TOO_LARGE, client.txn, compares, [put_op("a")])
         self.assertTrue(client.txn(compares[1:], [put_op("a")])["succeeded"])

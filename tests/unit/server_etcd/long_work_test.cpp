@@ -96,7 +96,7 @@ TEST_CASE("the leader spreads writes that scan many keys over time, and serves o
   std::vector<const Exchange*> scans;
   while (scans.size() < 20) scans.push_back(&node.open(Method::txn, request));
   cluster.run();
-  CHECK(std::ranges::count(scans, true, &Exchange::is_over) == 3);
+  CHECK(std::ranges::count(scans, true, &Exchange::is_over) == 2);
   node.put("b", "v");
   cluster.pass(2000);
   for (const Exchange* scan : scans) CHECK(scan->response<TxnResponse>().succeeded);
