@@ -68,7 +68,7 @@ class Space(EtcdCase):
         # Freed buffers can end the alarm for a moment. With this limit it lasts.
         self.set_memory_limit(full, self.resident_mebibytes(full))
         self.cluster.wait_for("NOSPACE", lambda: not accepts_puts(client))
-        self.assertIn(f"memory limit of server {full}", self.paddock("health", server=leader, code=1))
+        self.assertIn(f"NOSPACE of server {full}", self.paddock("health", server=leader, code=1))
         self.assert_refused(NO_SPACE, client.call, "auth/user/add", {"name": "new", "password": "secret"})
         self.set_memory_limit(full, 4 * self.resident_mebibytes(full))
         self.cluster.wait_for("the end of the alarm", lambda: accepts_puts(client))
