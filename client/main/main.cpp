@@ -1,9 +1,12 @@
 // The program `paddock`: the shell, and the tools that come with it.
+#include "client/shell/backups/backup_restore.h"
 #include "client/shell/command.h"
 #include "client/shell/shell_main.h"
 #include "client/tools/file_commands.h"
+#include "client/tools/offline_restore.h"
 
 int main(int argc, char** argv) {
   paddock::client::shell::add_commands(paddock::client::tools::file_commands());
+  paddock::client::shell::set_offline_restore(paddock::client::tools::restore_offline);
   return paddock::client::shell::shell_main(std::vector<std::string>(argv + 1, argv + argc));
 }

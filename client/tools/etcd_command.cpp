@@ -7,10 +7,12 @@
 #include <vector>
 
 #include "client/shell/backups/backup_download.h"
+#include "client/shell/backups/flags.h"
 #include "client/shell/commands/consent.h"
 #include "client/shell/ensemble/attendance.h"
 #include "client/shell/input/interrupt.h"
 #include "client/shell/output/progress.h"
+#include "client/tools/etcd_restore_command.h"
 #include "client/tools/etcd_snapshot_file.h"
 #include "client/tools/file_commands.h"
 #include "protocol/jute/codec.h"
@@ -269,7 +271,12 @@ class EtcdImport {
 };
 
 ExitCode run_etcd(Shell& shell, const Arguments& arguments) {
-  if (arguments.at(0) != "import") return shell.wrong_usage("expected: etcd import SNAPSHOT");
+  if (arguments.at(0) == "restore") return run_etcd_restore(shell, arguments);
+  if (arguments.at(0) != "import" || arguments.count() != 2)
+    return shell.wrong_usage("expected: etcd import SNAPSHOT, or etcd restore");
+  for (const char* const flag : {"--from", "--at", "--bump-revision", "--admin"}) {
+    if (arguments.has(flag)) return shell.wrong_usage(fmt::format("{} belongs to etcd restore", flag));
+  }
   const auto target = parse_connect_string(shell.options().servers);
   if (!target) return shell.wrong_usage(target.fault().message);
   if (!target->chroot.empty())
@@ -287,14 +294,18 @@ ExitCode run_etcd(Shell& shell, const Arguments& arguments) {
 shell::Command etcd_command() {
   return {
       .name = "etcd",
-      .parameters = "import SNAPSHOT",
-      .summary = "load a file from `etcdctl snapshot save` into the ensemble's empty etcd keyspace",
+      .parameters = "import SNAPSHOT|restore",
+      .summary = "import a file from `etcdctl snapshot save`, or restore etcd's keys and leave znodes alone",
       .flags = {{"--yes", "", "do not ask for confirmation"},
                 {"--dry-run", "", "only verify the file and show what would be imported"},
                 {"--skip-hash-check", "", "accept a file without a checksum, such as etcd's member/snap/db"},
+                {"--from", "DIR", "restore from a backup in DIR"},
+                {"--at", "WHEN", "with --from: the backup of that time, zxid or name; default: the last one"},
+                shell::kBumpRevisionFlag,
+                shell::kAdminFlag,
                 shell::kDigestFlag},
-      .examples = {"etcd import snapshot.db"},
-      .least = 2,
+      .examples = {"etcd import snapshot.db", "etcd restore --from /backups/paddock"},
+      .least = 1,
       .most = 2,
       .paths = 0,
       .needs_session = false,

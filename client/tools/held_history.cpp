@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "server/etcd/layout.h"
 #include "server/inspect/overlay_env.h"
 #include "server/inspect/stored_tree.h"
 #include "server/store/directory/epoch_file.h"
@@ -50,6 +51,7 @@ Status read_into(HeldHistory& held, const std::string& data_dir, const std::stri
   held.last = held.account.committed = tree->state->last_applied();
   held.nodes = static_cast<int64_t>(tree->state->tree().node_count()) + 1;
   held.written_ms = znode::last_change_ms(tree->state->tree());
+  if (etcd::read_header(*tree->state)) held.etcd_revision = etcd::current_revision(*tree->state);
   inspect::OverlayEnv env;
   const auto epochs = store::read_epochs(env, tree->place.directory);
   if (!epochs.ok()) return epochs.fault();

@@ -21,6 +21,7 @@ struct HeldHistory {
   Zxid last;  // committed
   int64_t nodes = 0;
   int64_t written_ms = 0;  // wall clock; 0: never
+  int64_t etcd_revision = 0;  // 0: there is no keyspace, or it is not known
   std::string reason;      // why it does not serve, if that is its history
 };
 

@@ -1,6 +1,8 @@
 // histories: which histories there are, and what an operator decides about them.
 #include <fmt/chrono.h>
 
+#include "client/shell/backups/backup_choice.h"
+#include "client/shell/backups/flags.h"
 #include "client/shell/ensemble/ensemble.h"
 #include "client/shell/ensemble/four_letter.h"
 #include "client/shell/output/json_forms.h"
@@ -159,6 +161,8 @@ std::string loss_of(const std::optional<zab::Membership>& voters, const HeldHist
 }
 
 ExitCode go_on(Shell& shell, const Arguments& arguments) {
+  const auto bump = shell::revision_bump_of(arguments);
+  if (!bump.ok()) return shell.wrong_usage(bump.fault().message);
   const ServerPlace place = place_of(arguments);
   const HeldHistory held = read_held_history(place.data_dir, place.log_dir);
   const auto voters = servers_of_history(place);
@@ -166,15 +170,23 @@ ExitCode go_on(Shell& shell, const Arguments& arguments) {
   const std::string what = fmt::format("{} holds {}. {}. The ensemble goes on from here without them",
                                        place.data_dir, account_of(held), loss_of(*voters, held));
   if (!is_agreed(shell, arguments, what)) return not_agreed(shell);
-  if (Status done = go_on_alone(place); !done.ok())
-    return shell.fail(ExitCode::refused, done.fault().message);
+  const auto revision = go_on_alone(place, *bump);
+  if (!revision.ok()) return shell.fail(ExitCode::refused, revision.fault().message);
+  Json report = {{"zxid", shell::hex_text(held.last.value)}};
+  if (*revision) {
+    shell.complain(
+        fmt::format("etcd's keyspace continues at revision {}, and is compacted there", **revision));
+    report["revision"] = **revision;
+  }
   shell.out().show("Start this server, and the others of its ensemble without data: they take this history",
-                   {{"zxid", shell::hex_text(held.last.value)}});
+                   report);
   return ExitCode::ok;
 }
 
 ExitCode run_histories(Shell& shell, const Arguments& arguments) {
   const std::string what = arguments.count() == 0 ? "show" : arguments.at(0);
+  if (what != "continue" && arguments.has(shell::kBumpRevisionFlag.name))
+    return shell.wrong_usage("--bump-revision belongs to histories continue");
   if (what == "show") return show_histories(shell, arguments);
   if (what != "aside" && what != "back" && what != "continue")
     return shell.wrong_usage(fmt::format("histories: show, aside, back or continue, not '{}'", what));
@@ -198,6 +210,7 @@ shell::Command histories_command() {
       .parameters = "[show|aside|back|continue] [DATADIR] [NAME]",
       .summary = "show which cluster each server's data belongs to, quarantine data, or force recovery",
       .flags = {{"--log-dir", "DIR", "the server's dataLogDir, if it differs from DATADIR"},
+                shell::kBumpRevisionFlag,
                 {"--yes", "", "do not ask for confirmation"}},
       .examples = {"histories", "histories show /var/lib/paddock", "histories aside /var/lib/paddock old",
                    "histories back /var/lib/paddock old", "histories continue /var/lib/paddock"},

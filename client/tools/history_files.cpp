@@ -4,6 +4,9 @@
 #include <filesystem>
 #include <memory>
 
+#include "client/tools/held_history.h"
+#include "client/tools/stopped_store.h"
+#include "server/etcd/transfer/restored_header.h"
 #include "server/store/directory/base.h"
 #include "server/store/directory/epoch_file.h"
 #include "server/store/directory/lineage_file.h"
@@ -123,15 +126,36 @@ Status change_lineage(const std::string& directory, Change&& change) {
   return store::note_lineage(env, directory, {{}, **epochs, zab::encode_lineage(lineage)});
 }
 
-// The lost servers may have begun epochs that the survivor has never seen. If it used their numbers again,
-// one zxid, and so one stream position or fencing token, would stand for two transactions.
 Status skip_epochs(const std::string& directory) {
-  constexpr uint32_t kSkippedEpochs = 1000;
   const auto epochs = store::read_epochs(store::posix_env(), directory);
   if (!epochs.ok()) return epochs.fault();
   if (!*epochs) return make_fault("{} holds no epochs, so it has no history", directory);
   return store::write_epochs(store::posix_env(), directory,
                              {(*epochs)->accepted + kSkippedEpochs, (*epochs)->current});
+}
+
+// Requires: this process holds no lock there.
+Result<std::optional<int64_t>> raise_revision(const ServerPlace& place, const std::string& suffix,
+                                              int64_t seen, int64_t extra) {
+  if (Status own = expect_own_log(place, suffix); !own.ok()) return own.fault();
+  const auto is_used = store::posix_env().exists(place.data_dir + suffix + "/FORMAT");
+  if (!is_used.ok()) return is_used.fault();
+  if (!*is_used) return std::optional<int64_t>();
+  auto revision = raise_stored_revision(place, suffix.substr(1), seen, extra);
+  give_to_owner(place, suffix.substr(1));
+  return revision;
+}
+
+// A member of an ensemble takes its leader's revision. A standalone server would serve its own again.
+Status raise_above_replaced(const ServerPlace& place, const std::string& suffix) {
+  const int64_t seen = read_held_history(place.data_dir, place.log_dir).etcd_revision;
+  if (seen == 0) return ok_status();
+  const HeldHistory held =
+      read_held_history(place.data_dir + suffix, place.log_dir.empty() ? "" : place.log_dir + suffix);
+  if (!zab::stood_alone(held.account)) return ok_status();
+  // The replaced log may end with acknowledged writes that it does not yet mark as committed.
+  const auto raised = raise_revision(place, suffix, etcd::raised_revision(seen, seen, {}), 0);
+  return raised.ok() ? ok_status() : raised.fault();
 }
 
 }  // namespace
@@ -176,6 +200,7 @@ Result<std::string> bring_back(const ServerPlace& place, const std::string& name
   const auto wanted = store::posix_env().exists(place.data_dir + suffix);
   if (!wanted.ok()) return wanted.fault();
   if (!*wanted) return make_fault("{}: there is no such history", place.data_dir + suffix);
+  if (Status raised = raise_above_replaced(place, suffix); !raised.ok()) return raised.fault();
   // The locks move with their directories, so no server starts on a half-restored pair.
   const auto locks = lock_stopped(place, suffix);
   if (!locks.ok()) return locks.fault();
@@ -209,15 +234,21 @@ Result<std::optional<zab::Membership>> servers_of_history(const ServerPlace& pla
   return zab::decode_lineage(*lineage).voters;
 }
 
-Status go_on_alone(const ServerPlace& place) {
+Result<std::optional<int64_t>> go_on_alone(const ServerPlace& place, int64_t extra_revisions) {
+  auto revision = raise_revision(place, kOwn, 0, extra_revisions);
+  if (!revision.ok()) return revision;
   const auto lock = lock_history(place);
   if (!lock.ok()) return lock.fault();
-  if (Status skipped = skip_epochs(place.data_dir + kOwn); !skipped.ok()) return skipped;
-  const Status done = change_lineage(place.data_dir + kOwn, [](zab::Lineage& lineage) {
-    lineage.voters.emplace();
-    lineage.owner.reset();
-  });
-  return done.ok() ? store::note_place(store::posix_env(), place.data_dir + kOwn) : done;
+  Status done = *revision ? ok_status() : skip_epochs(place.data_dir + kOwn);
+  if (done.ok()) {
+    done = change_lineage(place.data_dir + kOwn, [](zab::Lineage& lineage) {
+      lineage.voters.emplace();
+      lineage.owner.reset();
+    });
+  }
+  if (done.ok()) done = store::note_place(store::posix_env(), place.data_dir + kOwn);
+  give_to_owner(place);
+  return done.ok() ? revision : done.fault();
 }
 
 }  // namespace paddock::client::tools

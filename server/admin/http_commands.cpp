@@ -88,6 +88,7 @@ constexpr auto kCommands = std::to_array<HttpCommand>({
      "POST",
      true,
      fault_in_new_limit},
+    {"backup_done", {}, false, nullptr, "POST", true},
     {"configuration",
      {"conf", "config"},
      true,
@@ -155,6 +156,9 @@ constexpr auto kCommands = std::to_array<HttpCommand>({
      true,
      fault_in_old_limit},
     {"restore", {"rest"}, true, nullptr, "POST", true},
+    // Not parameters of `restore`, which an earlier version would ignore.
+    {"restore_etcd", {}, true, nullptr, "POST", true},
+    {"restore_znodes", {}, true, nullptr, "POST", true},
     {"ruok", {}, true, [](const Context&) { return nothing(); }},
     {"server_stats",
      {"srvr"},
@@ -246,8 +250,14 @@ http::Response command_fault(const std::string& name, const std::string& reason,
   return failed(name, reason, status)();
 }
 
-http::Response restore_answer(Zxid last) {
-  return command_answer(Json{{"last_zxid", last.value}}, "restore");
+bool is_restore_command(std::string_view name) {
+  return name == "restore" || name == "restore_etcd" || name == "restore_znodes";
+}
+
+http::Response restore_answer(const std::string& name, Zxid last, std::optional<int64_t> revision) {
+  Json answer{{"last_zxid", last.value}};
+  if (revision) append(answer, "revision", *revision);
+  return command_answer(std::move(answer), name);
 }
 
 HttpCommands::HttpCommands(std::string url, std::string version, ServerView& view, int64_t& trace_mask)
@@ -277,7 +287,7 @@ http::AnswerMaker HttpCommands::take(const http::Request& request,
 // Only a restore ends the wait for one.
 bool HttpCommands::is_running(std::string_view name) const {
   const replica::ServerStatus status = view_.server();
-  return status.serving || (status.restoring && name == "restore");
+  return status.serving || (status.restoring && (name == "restore" || name == "restore_znodes"));
 }
 
 http::AnswerMaker HttpCommands::refuse(const http::Request& request) const {
@@ -306,8 +316,8 @@ http::AnswerMaker HttpCommands::refuse_caller(std::string_view name, const http:
     return failed(name, "Not authenticated", 401, challenge);
   const Caller caller = caller_of(view_, request);
   if (!view_.permits(caller, Permission::operate)) return failed(name, "Not authorized", 403);
-  const bool restores = name == "restore";
-  if (name != "snapshot" && !restores) return nullptr;
+  const bool restores = is_restore_command(name);
+  if (name != "snapshot" && name != "backup_done" && !restores) return nullptr;
   if (view_.permits(caller, restores ? Permission::restore : Permission::see_everything)) {
     if (view_.permits(caller, Permission::bypass_etcd_auth)) return nullptr;
     return failed(

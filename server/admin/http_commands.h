@@ -6,6 +6,7 @@
 // Owner: the admin service. Threads: the replica's thread, except for what take() returns.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -20,8 +21,10 @@ http::Response command_answer(const std::string& name, int status = 200);
 http::AnswerMaker command_answer(const std::string& name, const Report& report);
 // Of one that failed, for this reason.
 http::Response command_fault(const std::string& name, const std::string& reason, int status);
-// Of `restore`.
-http::Response restore_answer(Zxid last);
+// Whether `name` is `restore`, `restore_etcd` or `restore_znodes`.
+bool is_restore_command(std::string_view name);
+// Of these commands. Only `restore_etcd` has a `revision`.
+http::Response restore_answer(const std::string& name, Zxid last, std::optional<int64_t> revision);
 
 // The sender of a request. Without a valid login it is known by its address only.
 Caller caller_of(const ServerView& view, const http::Request& request);
@@ -33,7 +36,7 @@ class HttpCommands {
 
   // The main name of the command that the request asks for; empty if there is none.
   std::string_view command_in(const http::Request& request) const;
-  // Null: the command may run. `snapshot` and `restore` are checked here and carried out by the caller.
+  // Null: the command may run. Those for backups and restores are carried out by the caller.
   http::AnswerMaker refuse(const http::Request& request) const;
   // Runs a command, and copies what its response needs. Null: the request is not for the url or below it.
   // `watches`: all watches, if the caller has gathered them already.

@@ -116,6 +116,8 @@ constexpr auto kMetricHelp = std::to_array<MetricHelp>({
     {"paddock_io_thread_late_closes_total",
      "Client connections closed because their I/O thread stalled before it wrote a response."},
     {"paddock_io_threads", "Number of I/O threads."},
+    {"paddock_last_backup_timestamp_seconds",
+     "Unix time of the last complete backup from this server, or 0 if there was none."},
     {"paddock_last_election_ms", "Duration of the last leader election in milliseconds."},
     {"paddock_last_log_sync_us", "Duration of the last sync of the transaction log in microseconds."},
     {"paddock_last_synchronization_ms",

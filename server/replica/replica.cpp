@@ -280,9 +280,9 @@ zab::Engine& Replica::engine() {
   return impl_->replica.engine;
 }
 
-bool Replica::restore(std::unique_ptr<znode::State> snapshot, Zxid newest, ReservedRootData reserved_data) {
+bool Replica::restore(std::unique_ptr<znode::State> snapshot, Zxid newest, RestoreOptions options) {
   if (impl_->restore.busy()) return false;
-  impl_->restore.begin(std::move(snapshot), newest, reserved_data);
+  impl_->restore.begin(std::move(snapshot), newest, std::move(options));
   return true;
 }
 bool Replica::wants_turn() const {

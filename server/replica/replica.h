@@ -15,6 +15,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -109,9 +110,13 @@ struct Restored {
   std::unique_ptr<znode::State> snapshot;  // it takes a while to take apart
 };
 
-// The data that a restore gives the root of the reserved subtree. Nothing: that of the snapshot.
-using ReservedRootData = std::optional<std::string> (*)(const znode::State& snapshot,
-                                                        const znode::State& live);
+struct RestoreOptions {
+  // The data that a restore gives the root of the reserved subtree. Null or nothing: that of the snapshot.
+  std::function<std::optional<std::string>(const znode::State& snapshot, const znode::State& live)>
+      reserved_data = nullptr;
+  bool skips_reserved = false;  // the reserved subtree stays as it is. Requires: no reserved_data
+  bool is_forced = false;       // also if the tree equals the snapshot's
+};
 
 // Where the reply to an admin request goes: to a client's connection, or, if `query` is not 0, back along the
 // links between the servers (roles/load_questions.h).
@@ -207,7 +212,7 @@ class Replica {
   // The tree of the whole ensemble is to become that of `snapshot`, and all sessions end (restore_step.h).
   // `newest`: the highest zxid that it names. HostWork::restored says when. False: another one is under way.
   [[nodiscard]] bool restore(std::unique_ptr<znode::State> snapshot, Zxid newest,
-                             ReservedRootData reserved_data = nullptr);
+                             RestoreOptions options = {});
   // A restore or a front end wants take_ready() to be called again, whatever else comes in.
   bool wants_turn() const;
 

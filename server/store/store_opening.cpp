@@ -11,6 +11,7 @@
 #include "server/store/directory/format_file.h"
 #include "server/store/directory/lineage_file.h"
 #include "server/store/directory/place_file.h"
+#include "server/store/directory/seeding.h"
 #include "server/store/java/java_continuation.h"
 #include "server/store/java/java_export_note.h"
 #include "server/store/java/java_guard.h"
@@ -30,23 +31,26 @@ constexpr char kAdvice[] =
 
 class Opening {
  public:
-  Opening(Env& env, const StoreOptions& options, znode::State& state, OpenFor purpose)
+  Opening(Env& env, const StoreOptions& options, znode::State& state, OpenFor purpose,
+          const std::string& name)
       : env_(env), options_(options), state_(state), exporting_(purpose == OpenFor::exporting) {
     if (exporting_) options_.ensemble = false;
     const std::string& log = options.data_log_dir.empty() ? options.data_dir : options.data_log_dir;
-    store_.directories = {options.data_dir + "/paddock", log + "/paddock"};
+    store_.directories = {options.data_dir + "/" + name, log + "/" + name};
     java_ = {options.data_dir + "/version-2", log + "/version-2"};
   }
 
   Result<OpenedStore> run() {
     if (Status done = look_for_directories(); !done.ok()) return done.fault();
     if (Status done = lock(); !done.ok()) return done.fault();
+    if (Status done = expect_no_seeding(env_, store_.directories.data); !done.ok()) return done.fault();
     if (Status done = expect_no_late_writes(); !done.ok()) return done.fault();
     // After a disk-full exit this file may hold the space that the next steps need.
     if (Status done = SpareSegment::discard(env_, store_.directories.log); !done.ok()) return done.fault();
     if (Status done = look_at_data_format(); !done.ok()) return done.fault();
     const uint64_t failures = env_.failures();
     Status done = recover();
+    if (!done.ok() && env_.failures() == failures) done = with_hint_at_copy(done.fault());
     if (!done.ok() && options_.ensemble && env_.failures() == failures && !java_data_beside_) {
       done = begin_anew(done.fault().message);
     }
@@ -102,6 +106,18 @@ class Opening {
       if (Status done = (this->*step)(); !done.ok()) return done;
     }
     return ok_status();
+  }
+
+  // Not every file system reveals a copy. A member of an ensemble repairs itself, and needs no guess.
+  Fault with_hint_at_copy(const Fault& fault) {
+    const auto copied = is_copy(env_, store_.directories.data);
+    const bool is_known = copied.ok() && *copied;
+    if (!is_known && options_.ensemble) return fault;
+    return make_fault(
+        "{}. {} while the server was running (tar, rsync, cp), that is the cause: such a copy is "
+        "inconsistent. Back up with `paddock backup` or an atomic volume snapshot",
+        fault.message,
+        is_known ? "This directory is a copy. If it was made" : "If this directory was copied");
   }
 
   void close_what_was_recovered() {
@@ -400,8 +416,9 @@ class Opening {
 
 }  // namespace
 
-Result<OpenedStore> open_store(Env& env, const StoreOptions& options, znode::State& state, OpenFor purpose) {
-  return Opening(env, options, state, purpose).run();
+Result<OpenedStore> open_store(Env& env, const StoreOptions& options, znode::State& state, OpenFor purpose,
+                               const std::string& name) {
+  return Opening(env, options, state, purpose, name).run();
 }
 
 }  // namespace paddock::store

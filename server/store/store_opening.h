@@ -34,7 +34,8 @@ struct OpenedStore {
 // leaves ZooKeeper's data where it is, and leaves a copied directory marked as a copy.
 enum class OpenFor { serving, exporting };
 
+// `name`: of the subdirectory in dataDir and dataLogDir. Quarantined data has another one.
 Result<OpenedStore> open_store(Env& env, const StoreOptions& options, znode::State& state,
-                               OpenFor purpose = OpenFor::serving);
+                               OpenFor purpose = OpenFor::serving, const std::string& name = "paddock");
 
 }  // namespace paddock::store

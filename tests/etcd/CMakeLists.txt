@@ -31,6 +31,8 @@ paddock_etcd_go_test(kubernetes_imported kube_apiserver.py --shell $<TARGET_FILE
 paddock_etcd_go_test(manual etcd_manual.py --shell $<TARGET_FILE:paddock>)
 paddock_etcd_test(kubernetes kube_apiserver.py Serving)
 set_tests_properties(etcd_kubernetes PROPERTIES PROCESSORS 2)
+paddock_etcd_test(kubernetes_recovery kube_recovery.py --shell $<TARGET_FILE:paddock>)
+set_tests_properties(etcd_kubernetes_recovery PROPERTIES PROCESSORS 2)
 paddock_etcd_test(patroni patroni_cluster.py)
 paddock_etcd_test(jetcd libraries.py Java)
 paddock_etcd_test(aetcd libraries.py Python)

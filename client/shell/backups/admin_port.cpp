@@ -166,7 +166,7 @@ ExitCode AdminPort::fetch_snapshot(int64_t& zxid, const TakePiece& take) {
 
 ExitCode AdminPort::try_snapshot(int64_t& zxid, const TakePiece& take) {
   if (const Status connected = connect(); !connected) return unreachable(connected.fault());
-  Error error = send_head("GET", "snapshot", 0);
+  Error error = send_head("GET", "snapshot?confirm=true", 0);
   http::response_parser<http::buffer_body> parser;
   parser.body_limit(boost::none);
   if (!error) http::read_header(stream_, buffer_, parser, error);
@@ -196,9 +196,17 @@ ExitCode AdminPort::try_snapshot(int64_t& zxid, const TakePiece& take) {
   return is_snapshot ? ExitCode::ok : refused(answer.result_int(), refusal);
 }
 
-ExitCode AdminPort::restore(uint64_t bytes, const NextPiece& next, int64_t& zxid) {
+void AdminPort::confirm_backup() {
+  if (!connect() || send_head("POST", "backup_done", 0)) return;
+  http::response<http::string_body> answer;
+  Error ignored;
+  http::read(stream_, buffer_, answer, ignored);
+}
+
+ExitCode AdminPort::restore(std::string_view command, uint64_t bytes, const NextPiece& next,
+                            Restored& restored) {
   if (const Status connected = connect(); !connected) return unreachable(connected.fault());
-  Error error = send_head("POST", "restore", bytes);
+  Error error = send_head("POST", command, bytes);
   std::string piece;
   for (uint64_t sent = 0; !error && sent < bytes;) {
     // A request that breaks off changes nothing.
@@ -219,7 +227,9 @@ ExitCode AdminPort::restore(uint64_t bytes, const NextPiece& next, int64_t& zxid
   const bool is_done = answer.result() == http::status::ok && told.is_object() &&
                        told.contains("last_zxid") && told["last_zxid"].is_number_integer();
   if (!is_done) return refused(answer.result_int(), answer.body());
-  zxid = told["last_zxid"].get<int64_t>();
+  restored.zxid = told["last_zxid"].get<int64_t>();
+  if (told.contains("revision") && told["revision"].is_number_integer())
+    restored.revision = told["revision"].get<int64_t>();
   return ExitCode::ok;
 }
 

@@ -34,11 +34,19 @@ class AdminPort {
   using TakePiece = std::function<ExitCode(std::string_view piece)>;
   ExitCode fetch_snapshot(int64_t& zxid, const TakePiece& take);
 
-  // Gives the ensemble a snapshot of `bytes` bytes. `next`: the next piece of it, never empty. `zxid`: where
-  // the restored tree begins. If the rate limit refuses it, nothing is reported and is_rate_limited() is
-  // true.
+  // Tells the server that its last snapshot is stored as a backup. Errors are ignored: only a metric depends
+  // on it, and other servers do not have the command.
+  void confirm_backup();
+
+  // Gives the ensemble a snapshot of `bytes` bytes. `command`: one that restores, with its parameters.
+  // `next`: the next piece, never empty. If the rate limit refuses it, nothing is reported and
+  // is_rate_limited() is true.
+  struct Restored {
+    int64_t zxid = 0;      // where the restored tree begins
+    int64_t revision = 0;  // after restore_etcd
+  };
   using NextPiece = std::function<ExitCode(std::string& piece)>;
-  ExitCode restore(uint64_t bytes, const NextPiece& next, int64_t& zxid);
+  ExitCode restore(std::string_view command, uint64_t bytes, const NextPiece& next, Restored& restored);
 
   bool is_rate_limited() const { return is_rate_limited_; }
   // Sleeps until the request that was rate limited is worth repeating. Gives up after 15 minutes, unless the

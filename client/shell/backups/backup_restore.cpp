@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "client/shell/backups/admin_discovery.h"
+#include "client/shell/backups/backup_choice.h"
 #include "client/shell/backups/backup_download.h"
 #include "client/shell/backups/flags.h"
 #include "client/shell/commands/consent.h"
-#include "client/shell/input/interrupt.h"
 #include "client/shell/output/json_forms.h"
 #include "client/shell/output/progress.h"
 #include "client/shell/trees/subtree.h"
@@ -22,6 +22,22 @@ namespace paddock::client::shell {
 namespace {
 
 constexpr size_t kPathsShown = 20;  // of each kind
+
+enum class RestoreScope { all, znodes, etcd };
+
+ExitCode (*offline_restore)(Shell&, const Arguments&) = nullptr;
+
+const char* consequences_of(RestoreScope scope) {
+  if (scope == RestoreScope::etcd) {
+    return "Watchers of etcd's keys are told that their revision is compacted. Znodes and ZooKeeper sessions "
+           "are not affected";
+  }
+  if (scope == RestoreScope::znodes) {
+    return "The backup replaces all znodes, and etcd's keyspace stays as it is. All sessions expire, and no "
+           "client is served until it is done";
+  }
+  return "The backup replaces the whole tree. All sessions expire, and no client is served until it is done";
+}
 
 // The changes of `all` that `known` does not have.
 RestoreForecast further_changes(const RestoreForecast& all, const RestoreForecast& known) {
@@ -34,21 +50,28 @@ RestoreForecast further_changes(const RestoreForecast& all, const RestoreForecas
 
 class RestoreFromBackup {
  public:
-  RestoreFromBackup(Shell& shell, const Arguments& arguments)
-      : shell_(shell), arguments_(arguments), folder_(arguments.text(kFromFlag.name)), port_(shell) {}
+  RestoreFromBackup(Shell& shell, const Arguments& arguments, RestoreScope scope)
+      : shell_(shell),
+        arguments_(arguments),
+        scope_(scope),
+        folder_(arguments.text(kFromFlag.name)),
+        choice_(shell, folder_),
+        port_(shell) {}
   ~RestoreFromBackup() { folder_.discard(); }
   RestoreFromBackup(const RestoreFromBackup&) = delete;
   RestoreFromBackup& operator=(const RestoreFromBackup&) = delete;
 
   ExitCode run() {
+    const auto bump = revision_bump_of(arguments_);
+    if (!bump.ok()) return shell_.wrong_usage(bump.fault().message);
+    bump_ = *bump;
     for (const auto part : {&RestoreFromBackup::choose, &RestoreFromBackup::verify,
                             &RestoreFromBackup::prepare, &RestoreFromBackup::look_at_present}) {
       if (const ExitCode code = (this->*part)(); code != ExitCode::ok) return code;
     }
     if (is_restored()) return nothing_to_do();
     if (changes_) show(*changes_);
-    shell_.complain(
-        "The backup replaces the whole tree. All sessions expire, and no client is served until it is done");
+    shell_.complain(consequences_of(scope_));
     if (const ExitCode code = confirm(); code != ExitCode::ok) return code;
     while (!is_restored()) {
       keep_present();
@@ -63,80 +86,15 @@ class RestoreFromBackup {
  private:
   // --- The backup
 
-  ExitCode choose() {
-    const auto catalog = folder_.catalog(clock_ms());
-    const auto names = folder_.names(clock_ms());
-    if (!catalog.ok() || !names.ok())
-      return shell_.fail(ExitCode::refused, (catalog.ok() ? names.fault() : catalog.fault()).message);
-    const bool has_point = arguments_.has(kAtFlag.name);
-    if (has_point && std::ranges::find(*names, arguments_.text(kAtFlag.name)) != names->end())
-      return open(arguments_.text(kAtFlag.name));
-    if (has_point && parse_backup_name(arguments_.text(kAtFlag.name)))
-      return shell_.fail(ExitCode::refused, "There is no backup of that name; backup --list shows them");
-    if (has_point) {
-      if (const ExitCode code = point_of(shell_, arguments_, point_); code != ExitCode::ok) return code;
-    }
-    const auto found = select_backup(*catalog, point_, clock_ms());
-    if (found.empty())
-      return shell_.fail(ExitCode::refused,
-                         has_point ? "There is no backup that is as old" : "There is no backup");
-    if (found.size() > 1) {
-      for (const CatalogEntry* const entry : found)
-        shell_.complain(fmt::format("{}: --at {}", backup_text(entry->time_ms, entry->zxid), entry->name));
-      return shell_.fail(ExitCode::usage, "--at: the clock passed that time more than once; choose a backup");
-    }
-    if (const ExitCode code = open(found.front()->name); code != ExitCode::ok) return code;
-    if (!has_point) mention_alternatives(*catalog, *found.front());
-    return ExitCode::ok;
-  }
-
-  ExitCode open(const std::string& name) {
-    auto found = folder_.read(name);
-    if (!found.ok()) return refuse_damaged(found.fault());
-    name_ = name;
-    backup_ = std::move(*found);
-    shell_.complain(
-        fmt::format("The backup of {}: {} nodes", backup_text(backup_.time_ms, backup_.zxid), backup_.nodes));
-    return ExitCode::ok;
-  }
-
-  // A cron job also saves the empty tree of an ensemble that has lost its disks.
-  void mention_alternatives(const Catalog& catalog, const CatalogEntry& newest) {
-    const CatalogEntry* highest = &newest;
-    const CatalogEntry* latest = &newest;
-    for (const CatalogEntry& entry : catalog) {
-      if (entry.is_pre_restore) continue;
-      if (entry.zxid > highest->zxid) highest = &entry;
-      if (entry.time_ms > latest->time_ms) latest = &entry;
-    }
-    if (highest != &newest) {
-      shell_.complain(
-          fmt::format("An earlier backup has a higher zxid, so the ensemble may have lost its data "
-                      "in between; --at {} selects that one",
-                      highest->name));
-    }
-    if (latest != &newest) {
-      shell_.complain(fmt::format("The backup {} has a later time, but was taken earlier: a clock was wrong",
-                                  latest->name));
-    }
-  }
-
-  ExitCode refuse_damaged(const Fault& fault) {
-    shell_.complain(fault.message);
-    return shell_.fail(ExitCode::refused, "That backup cannot be restored; --at chooses an earlier one");
-  }
+  ExitCode choose() { return choice_.choose(arguments_); }
 
   ExitCode verify() {
-    Progress progress("blocks verified", backup_.blocks.size());
-    for (const BackupBlock& block : backup_.blocks) {
-      if (interrupt::requested()) return shell_.interrupted();
-      const auto bytes = folder_.read(block);
-      if (!bytes.ok()) return refuse_damaged(bytes.fault());
-      if (const Status done = then_.add(*bytes); !done.ok()) return refuse_damaged(done.fault());
-      progress.add(1);
-    }
-    const Status whole = then_.finish();
-    return whole.ok() ? ExitCode::ok : refuse_damaged(whole.fault());
+    const ExitCode code = choice_.read([this](std::string_view block) { return then_.add(block); });
+    if (code != ExitCode::ok) return code;
+    if (const Status whole = then_.finish(); !whole.ok()) return choice_.refuse_damaged(whole.fault());
+    if (scope_ == RestoreScope::etcd && then_.etcd_hash() == 0)
+      return shell_.fail(ExitCode::refused, "That backup has no etcd keyspace. Nothing was changed");
+    return ExitCode::ok;
   }
 
   // --- The present tree
@@ -145,11 +103,27 @@ class RestoreFromBackup {
     if (const ExitCode code = find_admin_port(shell_, arguments_, AdminUse::restore, port_);
         code != ExitCode::ok)
       return code;
+    if (const ExitCode code = check_support(); code != ExitCode::ok) return code;
     if (const Status writable = folder_.begin_writing(); !writable.ok()) give_up_keeping(writable.fault());
     // A pre-restore backup with the time of --at would be selected by the next run of this command.
-    if (const int64_t now_ms = clock_ms(); now_ms / 1000 == point_.ms / 1000)
+    if (const int64_t now_ms = clock_ms(); now_ms / 1000 == choice_.point().ms / 1000)
       std::this_thread::sleep_for(std::chrono::milliseconds(1000 - now_ms % 1000));
     return ExitCode::ok;
+  }
+
+  // The commands for one keyspace came together with the parameter bump_revision.
+  ExitCode check_support() {
+    if (scope_ == RestoreScope::all && bump_ == 0) return ExitCode::ok;
+    const Result<Json> answer = port_.query("restore_etcd");
+    if (!answer.ok()) return shell_.fail(ExitCode::unreachable, answer.fault().message);
+    const auto error = answer->find("error");
+    if (error != answer->end() && error->is_string() &&
+        !error->get<std::string>().starts_with("Unknown command"))
+      return ExitCode::ok;
+    return shell_.fail(ExitCode::refused,
+                       fmt::format("This server cannot {}; upgrade it first. Nothing was changed",
+                                   scope_ == RestoreScope::all ? "apply --bump-revision"
+                                                               : "restore one keyspace without the other"));
   }
 
   void give_up_keeping(const Fault& fault) {
@@ -169,6 +143,8 @@ class RestoreFromBackup {
     if (code != ExitCode::ok) return code;
     if (present_.write_fault) give_up_keeping(*present_.write_fault);
     changes_ = forecast(then_, now);
+    if (scope_ == RestoreScope::znodes) changes_->replaces_etcd = false;
+    if (scope_ == RestoreScope::etcd) changes_ = RestoreForecast{{}, {}, {}, changes_->replaces_etcd};
     return ExitCode::ok;
   }
 
@@ -190,7 +166,7 @@ class RestoreFromBackup {
     return arguments_.has("--yes") ? ExitCode::ok : look_again();
   }
 
-  bool is_restored() const { return changes_ && changes_->is_empty(); }
+  bool is_restored() const { return changes_ && changes_->is_empty() && bump_ == 0; }
 
   ExitCode nothing_to_do() {
     shell_.out().show("Nothing has to be done", {{"restored", false}});
@@ -213,6 +189,8 @@ class RestoreFromBackup {
   }
 
   void show(const RestoreForecast& changes) {
+    if (scope_ == RestoreScope::etcd)
+      return shell_.complain("All of etcd's keys, leases, users and roles are replaced with the backup's");
     show_paths('+', changes.created);
     show_paths('~', changes.changed);
     show_paths('-', changes.deleted);
@@ -233,37 +211,53 @@ class RestoreFromBackup {
 
   // --- The restore
 
-  ExitCode send_blocks(int64_t& zxid) {
+  std::string request() const {
+    if (scope_ == RestoreScope::znodes) return "restore_znodes";
+    const std::optional<int64_t> age_ms = age_ms_of(choice_.backup());
+    return fmt::format("{}?bump_revision={}{}", scope_ == RestoreScope::etcd ? "restore_etcd" : "restore",
+                       bump_, age_ms ? fmt::format("&age_ms={}", *age_ms) : "");
+  }
+
+  ExitCode send_blocks(AdminPort::Restored& restored) {
+    const Backup& backup = choice_.backup();
     size_t sent = 0;
-    Progress progress("blocks uploaded", backup_.blocks.size());
+    Progress progress("blocks uploaded", backup.blocks.size());
     const auto next = [&](std::string& piece) {
-      auto bytes = folder_.read(backup_.blocks.at(sent++));
+      auto bytes = folder_.read(backup.blocks.at(sent++));
       if (!bytes.ok()) return shell_.fail(ExitCode::refused, bytes.fault().message);
       piece = std::move(*bytes);
       progress.add(1);
       return ExitCode::ok;
     };
-    return port_.restore(backup_.bytes(), next, zxid);
+    return port_.restore(request(), backup.bytes(), next, restored);
   }
 
   ExitCode upload() {
-    int64_t zxid = 0;
-    if (const ExitCode code = send_blocks(zxid); code != ExitCode::ok) {
-      if (!port_.is_rate_limited()) shell_.complain("To try the same backup again: --at " + name_);
+    AdminPort::Restored restored;
+    if (const ExitCode code = send_blocks(restored); code != ExitCode::ok) {
+      if (!port_.is_rate_limited()) shell_.complain("To try the same backup again: --at " + choice_.name());
       return code;
     }
-    shell_.out().show(fmt::format("Restored {} nodes; the tree begins at zxid 0x{:x}", backup_.nodes, zxid),
-                      {{"restored", true}, {"nodes", backup_.nodes}, {"zxid", hex_text(zxid)}});
+    const uint64_t nodes = scope_ == RestoreScope::znodes ? then_.by_path().size() : choice_.backup().nodes;
+    const std::string zxid = hex_text(restored.zxid);
+    if (scope_ == RestoreScope::etcd) {
+      shell_.out().show(fmt::format("Restored etcd's keyspace; it is at revision {}", restored.revision),
+                        {{"restored", true}, {"revision", restored.revision}, {"zxid", zxid}});
+    } else {
+      shell_.out().show(
+          fmt::format("Restored {} nodes; the tree begins at zxid 0x{:x}", nodes, restored.zxid),
+          {{"restored", true}, {"nodes", nodes}, {"zxid", zxid}});
+    }
     return ExitCode::ok;
   }
 
   Shell& shell_;
   const Arguments& arguments_;
+  const RestoreScope scope_;
+  int64_t bump_ = 0;
   BackupFolder folder_;
+  BackupChoice choice_;
   AdminPort port_;
-  PastPoint point_;
-  std::string name_;
-  Backup backup_;
   StoredTree then_{true};
 
   std::optional<RestoreForecast> changes_;  // nothing: the server does not serve, so its tree is unknown
@@ -278,7 +272,25 @@ class RestoreFromBackup {
 ExitCode restore_from_backup(Shell& shell, const Arguments& arguments) {
   if (arguments.count() > 0 || arguments.has("--missing"))
     return shell.wrong_usage("restore --from restores the whole tree, and takes neither PATH nor --missing");
-  return RestoreFromBackup(shell, arguments).run();
+  const bool is_znodes_only = arguments.has(kZnodesOnlyFlag.name);
+  if (is_znodes_only && arguments.has(kBumpRevisionFlag.name))
+    return shell.wrong_usage("--znodes-only leaves etcd's revision as it is, and takes no --bump-revision");
+  if (arguments.has(kDataDirFlag.name)) {
+    if (is_znodes_only)
+      return shell.wrong_usage("--data-dir restores both keyspaces, and takes no --znodes-only");
+    if (offline_restore == nullptr) return shell.wrong_usage("This program cannot restore offline");
+    return offline_restore(shell, arguments);
+  }
+  if (arguments.has(kLogDirFlag.name)) return shell.wrong_usage("--log-dir needs --data-dir");
+  return RestoreFromBackup(shell, arguments, is_znodes_only ? RestoreScope::znodes : RestoreScope::all).run();
+}
+
+ExitCode restore_etcd_from_backup(Shell& shell, const Arguments& arguments) {
+  return RestoreFromBackup(shell, arguments, RestoreScope::etcd).run();
+}
+
+void set_offline_restore(ExitCode (*restore)(Shell& shell, const Arguments& arguments)) {
+  offline_restore = restore;
 }
 
 }  // namespace paddock::client::shell

@@ -8,5 +8,10 @@ namespace paddock::client::shell {
 inline constexpr FlagSpec kFromFlag{"--from", "DIR", "restore the whole tree from a backup in DIR"};
 inline constexpr FlagSpec kAdminFlag{
     "--admin", "HOST:PORT", "the admin port, with https:// for TLS; default: the one that --server reports"};
+inline constexpr FlagSpec kBumpRevisionFlag{"--bump-revision", "N", "raise etcd's revision by N more"};
+inline constexpr FlagSpec kZnodesOnlyFlag{"--znodes-only", "", "with --from: leave etcd's keyspace as it is"};
+inline constexpr FlagSpec kDataDirFlag{
+    "--data-dir", "DIR", "with --from: restore offline, into the empty dataDir of a server that is stopped"};
+inline constexpr FlagSpec kLogDirFlag{"--log-dir", "DIR", "with --data-dir: that server's dataLogDir"};
 
 }  // namespace paddock::client::shell

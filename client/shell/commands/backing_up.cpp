@@ -158,6 +158,7 @@ ExitCode backup(Shell& shell, const Arguments& arguments) {
   if (taken.write_fault) {
     code = tell_fault(shell, *taken.write_fault);
   } else {
+    port.confirm_backup();
     Json document = backup_json(taken.backup.name(), taken.backup);
     document["new_bytes"] = taken.new_bytes;
     shell.out().show(fmt::format("{}, {} of it new", summary_of(taken.backup), mebibytes(taken.new_bytes)),

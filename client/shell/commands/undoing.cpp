@@ -149,6 +149,10 @@ class Restore {
 
 ExitCode restore(Shell& shell, const Arguments& arguments) {
   if (arguments.has(kFromFlag.name)) return restore_from_backup(shell, arguments);
+  for (const FlagSpec& flag : {kZnodesOnlyFlag, kBumpRevisionFlag, kDataDirFlag, kLogDirFlag}) {
+    if (arguments.has(flag.name))
+      return shell.wrong_usage(fmt::format("restore: {} needs --from", flag.name));
+  }
   if (arguments.count() == 0) return shell.wrong_usage("restore: PATH is missing");
   if (const ExitCode code = shell.ensure_session(); code != ExitCode::ok) return code;
   return Restore(shell, arguments).run();
@@ -166,13 +170,18 @@ Command restore_command() {
           {{kAtFlag.name, kAtFlag.value,
             "the point in time: \"10 min ago\", 14:30, \"2026-11-22 14:30\", a zxid, or a backup's name"},
            kFromFlag,
+           kZnodesOnlyFlag,
+           kDataDirFlag,
+           kLogDirFlag,
+           kBumpRevisionFlag,
            {"--missing", "", "only create deleted nodes; do not change existing ones"},
            {"--all", "", "show every step, not only the first 20 of each kind"},
            {"--yes", "", "do not ask for confirmation"},
            kAdminFlag,
            kDigestFlag},
       .examples = {"restore --at \"10 min ago\" /app", "restore --at 0x100004f2a --missing --yes /app",
-                   "restore --from /backups/paddock"},
+                   "restore --from /backups/paddock",
+                   "restore --from /backups/paddock --data-dir /var/lib/paddock"},
       .least = 0,
       .most = 1,
       .needs_session = false,  // with --from, no server may be able to open one

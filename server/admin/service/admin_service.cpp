@@ -76,6 +76,7 @@ void AdminService::start() {
 
 void AdminService::accept_imports(const etcd::Service& service) {
   Impl& self = *impl_;
+  self.restore.accept_keyspaces(importer_of(service).restore());
   self.etcd_imports.emplace(self.parts, self.server, service, store_directories(self.parts.settings.store));
 }
 

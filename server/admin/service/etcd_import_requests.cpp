@@ -16,6 +16,8 @@ namespace {
 using etcd_snapshot::ImportReply;
 using etcd_snapshot::ImportRequest;
 
+}  // namespace
+
 etcd::Importer& importer_of(const etcd::Service& service) {
   etcd::Importer* importer = nullptr;
   for (const auto& extension : service.extensions()) {
@@ -24,8 +26,6 @@ etcd::Importer& importer_of(const etcd::Service& service) {
   PADDOCK_CHECK(importer != nullptr, "the etcd service has no importer");
   return *importer;
 }
-
-}  // namespace
 
 void EtcdImportRequests::take(const replica::AdminRequest& request, const admin::Caller& caller) {
   if (!server_.permits(caller, admin::Permission::import_etcd)) {

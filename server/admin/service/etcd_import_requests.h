@@ -12,8 +12,11 @@
 #include "server/admin/server_view.h"
 #include "server/admin/service/server_parts.h"
 #include "server/etcd/service.h"
+#include "server/etcd/transfer/importer.h"
 
 namespace paddock {
+
+etcd::Importer& importer_of(const etcd::Service& service);
 
 class EtcdImportRequests {
  public:

@@ -3,6 +3,7 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
+#include "protocol/base/text.h"
 #include "server/admin/details.h"
 #include "server/admin/probes.h"
 #include "server/admin/prometheus_text.h"
@@ -74,11 +75,11 @@ std::string user_of(const admin::Caller& caller) {
   return caller.user.empty() ? "anonymous" : caller.user;
 }
 
-http::AnswerMaker status_only(const char* command, int status) {
+http::AnswerMaker status_only(const std::string& command, int status) {
   return [command, status] { return admin::command_answer(command, status); };
 }
 
-http::AnswerMaker too_soon(const char* command, int64_t wait_ms) {
+http::AnswerMaker too_soon(const std::string& command, int64_t wait_ms) {
   return [command, wait_ms] {
     http::Response response = admin::command_answer(command, 429);
     response.headers = {{"Retry-After", std::to_string((wait_ms + 999) / 1000)}};
@@ -88,6 +89,21 @@ http::AnswerMaker too_soon(const char* command, int64_t wait_ms) {
 
 int64_t time_to_wait_ms(const std::optional<Instant>& last, int64_t pause_ms) {
   return last ? last->plus_ms(pause_ms).ms() - now().monotonic.ms() : 0;
+}
+
+Result<SnapshotRestore::Order> restore_order(const std::string& command, const http::Target& target) {
+  using Scope = SnapshotRestore::Scope;
+  SnapshotRestore::Order order;
+  if (command != "restore") order.scope = command == "restore_etcd" ? Scope::etcd : Scope::znodes;
+  for (const auto& [name, text] : target.parameters) {
+    if (name != "age_ms" && name != "bump_revision") continue;
+    const std::optional<int64_t> number = parse_number(text);
+    if (!number || *number < 0) return make_fault("{} must be a whole number that is not negative", name);
+    if (order.scope == Scope::znodes) return make_fault("{} does not apply to {}", name, command);
+    if (name == "age_ms") order.age_ms = number;
+    if (name == "bump_revision") order.extra_revisions = *number;
+  }
+  return order;
 }
 
 }  // namespace
@@ -145,11 +161,16 @@ void HttpEndpoints::execute(const http::Request& request, const http::Reply& rep
   if (command == "watches" || command == "watches_by_path")
     return gather_watches(request, reply, std::make_shared<replica::WatchList>(), 0);
   const bool is_for_all = admin::needs_all_servers(command, request.target);
-  if (command != "snapshot" && command != "restore" && !is_for_all)
+  const bool restores = admin::is_restore_command(command);
+  if (command != "snapshot" && command != "backup_done" && !restores && !is_for_all)
     return reply(respond(request, is_admin_port));
   if (auto refused = commands_.refuse(request)) return reply(refused);
   if (command == "snapshot") return take_snapshot(request, reply);
-  if (command == "restore") return restore(request, reply);
+  if (restores) return restore(command, request, reply);
+  if (command == "backup_done") {
+    backends_.server.last_backup().record(now().wall);
+    return reply(status_only(command, 200));
+  }
   ask_all_servers(backends_.queries, backends_.server, command, request.target,
                   admin::caller_of(backends_.server, request), [command, reply](const admin::Report& report) {
                     reply(admin::command_answer(command, report));
@@ -190,8 +211,11 @@ void HttpEndpoints::take_snapshot(const http::Request& request, const http::Repl
     return reply(too_soon("snapshot", ms));
   const bool is_streamed = request.target.parameter("streaming").value_or("true") == "true";
   const admin::Caller caller = admin::caller_of(backends_.server, request);
+  // Such a client sends `backup_done` if and when it has stored the snapshot as a backup.
+  const bool is_confirmed = request.target.parameter("confirm") == "true";
   const bool begun =
-      backends_.snapshot.begin([reply, is_streamed, caller](const LiveSnapshot::Opened& opened) {
+      backends_.snapshot.begin([this, reply, is_streamed, is_confirmed, caller](LiveSnapshot::Opened opened) {
+        if (!is_confirmed) opened.pieces = recording_backup(std::move(opened.pieces));
         if (is_streamed) {
           logging::info("snapshot_download", {{"address", logging::word(caller.address)},
                                               {"user", user_of(caller)},
@@ -210,25 +234,40 @@ void HttpEndpoints::take_snapshot(const http::Request& request, const http::Repl
   last_snapshot_ = now().monotonic;
 }
 
-void HttpEndpoints::restore(const http::Request& request, const http::Reply& reply) {
-  if (!settings_.restores) return reply(status_only("restore", 503));
+// LiveSnapshot delivers on the loop thread.
+http::Chunks HttpEndpoints::recording_backup(http::Chunks pieces) {
+  return [this, pieces = std::move(pieces)](std::function<void(http::Chunk)> deliver) {
+    pieces([this, deliver = std::move(deliver)](http::Chunk piece) {
+      if (piece.last && !piece.broken) backends_.server.last_backup().record(now().wall);
+      deliver(std::move(piece));
+    });
+  };
+}
+
+void HttpEndpoints::restore(const std::string& command, const http::Request& request,
+                            const http::Reply& reply) {
+  if (!settings_.restores) return reply(status_only(command, 503));
+  const auto order = restore_order(command, request.target);
+  if (!order)
+    return reply([command, why = order.fault().message] { return admin::command_fault(command, why, 400); });
   if (const int64_t ms = time_to_wait_ms(last_restore_, settings_.restore_pause_ms); ms > 0) {
     backends_.restore.note_too_soon();
-    return reply(too_soon("restore", ms));
+    return reply(too_soon(command, ms));
   }
   const admin::Caller caller = admin::caller_of(backends_.server, request);
-  const bool begun = backends_.restore.begin(request.upload, [this, reply](SnapshotRestore::Outcome outcome) {
-    if (outcome.restored) last_restore_ = now().monotonic;
-    reply([restored = std::move(outcome.restored), remains = std::move(outcome.remains)] {
-      return restored ? admin::restore_answer(*restored)
-                      : admin::command_fault("restore", restored.fault().message, 500);
-    });
-  });
+  const bool begun = backends_.restore.begin(
+      request.upload, *order, [this, command, reply](SnapshotRestore::Outcome outcome) {
+        if (outcome.restored) last_restore_ = now().monotonic;
+        reply([command, outcome = std::move(outcome)] {
+          return outcome.restored ? admin::restore_answer(command, *outcome.restored, outcome.revision)
+                                  : admin::command_fault(command, outcome.restored.fault().message, 500);
+        });
+      });
   if (begun)
     return logging::warn("restore_requested",
                          {{"address", logging::word(caller.address)}, {"user", user_of(caller)}});
   backends_.restore.note_too_soon();
-  reply(status_only("restore", 429));
+  reply(status_only(command, 429));
 }
 
 http::AnswerMaker HttpEndpoints::metrics(const http::Request& request) const {

@@ -47,7 +47,8 @@ class HttpEndpoints {
   void gather_watches(const http::Request& request, const http::Reply& reply,
                       const std::shared_ptr<replica::WatchList>& list, size_t first);
   void take_snapshot(const http::Request& request, const http::Reply& reply);
-  void restore(const http::Request& request, const http::Reply& reply);
+  http::Chunks recording_backup(http::Chunks pieces);
+  void restore(const std::string& command, const http::Request& request, const http::Reply& reply);
   http::AnswerMaker metrics(const http::Request& request) const;
 
   boost::asio::io_context& io_;

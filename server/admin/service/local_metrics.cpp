@@ -113,6 +113,7 @@ std::vector<admin::Metric> LocalServer::extra_metrics() const {
       {"restore_time", admin::Distribution{restores_.times_ms}},
       counter("restore_error_count", restores_.failed),
       counter("restore_rate_limited_count", restores_.too_soon),
+      gauge("paddock_last_backup_timestamp_seconds", last_backup_.seconds()),
       {"dbinittime", once(parts_.start.load_ms)},
       {"startup_txns_loaded", once(parts_.start.txns_loaded)},
   };

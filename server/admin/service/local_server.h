@@ -11,6 +11,7 @@
 
 #include "server/admin/server_view.h"
 #include "server/admin/service/disk_monitor.h"
+#include "server/admin/service/last_backup.h"
 #include "server/admin/service/server_parts.h"
 #include "server/admin/service/snapshot_restore.h"
 #include "server/admin/service/telemetry.h"
@@ -30,6 +31,7 @@ class LocalServer final : public admin::ServerView {
   void uncount_word() { --words_received_; }
   // The admin port is open. Any thread.
   void set_admin_port(uint16_t port) { admin_port_ = port; }
+  LastBackup& last_backup() { return last_backup_; }
 
   replica::ServerStatus server() const override;
   reports::ServerReport report() const override;
@@ -76,6 +78,7 @@ class LocalServer final : public admin::ServerView {
   const RestoreCounters& restores_;
   const std::string instance_;
   DiskMonitor disks_;
+  LastBackup last_backup_{parts_.io.get_executor(), parts_.settings.store.data_dir + "/paddock"};
   std::atomic<uint16_t> admin_port_ = 0;  // 0: not open
   int64_t words_received_ = 0;
   ConnectionId word_connection_;  // whose word is being answered

@@ -12,6 +12,7 @@
 #include "server/system/clock.h"
 #include "server/system/process.h"
 #include "server/system/room_left.h"
+#include "znode/last_change.h"
 #include "znode/reserved.h"
 
 namespace paddock {
@@ -44,6 +45,18 @@ Status check_data_sizes(const znode::State& state, size_t max_buffer) {
   return ok_status();
 }
 
+std::shared_ptr<const znode::State> shared_remains(std::unique_ptr<znode::State> snapshot) {
+  return {snapshot.release(), [](const znode::State* state) {
+            delete state;
+            trim_memory();  // what it took is more than the server will need again
+          }};
+}
+
+const char* scope_name(SnapshotRestore::Scope scope) {
+  if (scope == SnapshotRestore::Scope::all) return "all";
+  return scope == SnapshotRestore::Scope::etcd ? "etcd" : "znodes";
+}
+
 }  // namespace
 
 // On the HTTP server's thread until it is done.
@@ -51,9 +64,10 @@ class SnapshotRestore::Upload : public std::enable_shared_from_this<Upload> {
  public:
   using OnRead = std::function<void(std::shared_ptr<Upload>, Status)>;
 
-  Upload(http::Chunks pieces, const znode::Options& options, int32_t max_buffer, OnRead on_read)
+  Upload(http::Chunks pieces, const znode::Options& options, int32_t max_buffer, Scope scope, OnRead on_read)
       : pieces_(std::move(pieces)),
         on_read_(std::move(on_read)),
+        scope_(scope),
         max_buffer_(static_cast<size_t>(max_buffer)),
         intake_(options, static_cast<int32_t>(std::max(max_buffer_, options.max_txn_bytes))) {}
 
@@ -62,6 +76,8 @@ class SnapshotRestore::Upload : public std::enable_shared_from_this<Upload> {
   }
   store::JavaSnapshotIntake& intake() { return intake_; }
   std::unique_ptr<znode::State> take_state() { return std::move(state_); }
+  int64_t changed_ms() const { return changed_ms_; }
+  int64_t keyspace_bytes() const { return keyspace_bytes_; }
 
  private:
   void take(const http::Chunk& piece) {
@@ -69,7 +85,8 @@ class SnapshotRestore::Upload : public std::enable_shared_from_this<Upload> {
     if (Status fed = intake_.feed(piece.bytes, piece.last); !fed) return end(std::move(fed));
     if (piece.last) {
       state_ = intake_.take_state();
-      return end(check_data_sizes(*state_, max_buffer_));
+      changed_ms_ = znode::last_change_ms(state_->tree());
+      return end(scope_ == Scope::etcd ? verify_keyspace() : check_data_sizes(*state_, max_buffer_));
     }
     if (intake_.bytes() >= look_at_) {
       look_at_ = intake_.bytes() + kBytesBetweenLooks;
@@ -78,6 +95,12 @@ class SnapshotRestore::Upload : public std::enable_shared_from_this<Upload> {
     }
     read_on();
   }
+  Status verify_keyspace() {
+    const Result<int64_t> bytes = etcd::verify_keyspace(*state_);
+    if (!bytes) return bytes.fault();
+    keyspace_bytes_ = *bytes;
+    return ok_status();
+  }
   void end(Status read) {
     pieces_ = nullptr;
     std::exchange(on_read_, nullptr)(shared_from_this(), std::move(read));
@@ -85,10 +108,13 @@ class SnapshotRestore::Upload : public std::enable_shared_from_this<Upload> {
 
   http::Chunks pieces_;
   OnRead on_read_;
+  const Scope scope_;
   const size_t max_buffer_;
   store::JavaSnapshotIntake intake_;
   std::unique_ptr<znode::State> state_;
   uint64_t look_at_ = kBytesBetweenLooks;
+  int64_t changed_ms_ = 0;
+  int64_t keyspace_bytes_ = 0;  // only for Scope::etcd
 };
 
 SnapshotRestore::SnapshotRestore(boost::asio::io_context& io, replica::Replica& replica, int32_t max_buffer,
@@ -99,15 +125,16 @@ SnapshotRestore::SnapshotRestore(boost::asio::io_context& io, replica::Replica& 
       directories_(std::move(directories)),
       step_(std::move(step)) {}
 
-bool SnapshotRestore::begin(http::Chunks upload, OnDone on_done) {
+bool SnapshotRestore::begin(http::Chunks upload, const Order& order, OnDone on_done) {
   if (on_done_) return false;
+  order_ = order;
   on_done_ = std::move(on_done);
   began_ms_ = now().monotonic.ms();
   if (Status there = find_own_files(); !there) {
     tell({there.fault(), nullptr});
     return true;
   }
-  std::make_shared<Upload>(std::move(upload), replica_.state().options(), max_buffer_,
+  std::make_shared<Upload>(std::move(upload), replica_.state().options(), max_buffer_, order.scope,
                            [this](std::shared_ptr<Upload> read, Status status) {
                              boost::asio::post(
                                  io_, [this, read = std::move(read), status = std::move(status)]() mutable {
@@ -134,8 +161,10 @@ void SnapshotRestore::take(std::shared_ptr<Upload> upload, const Status& read) {
   if (!read) return tell({read.fault(), std::move(upload)});
   store::JavaSnapshotIntake& intake = upload->intake();
   std::unique_ptr<znode::State> wanted = upload->take_state();
-  if (Status room = find_room(*wanted); !room)
-    return tell({room.fault(), std::shared_ptr<const znode::State>(std::move(wanted))});
+  const int64_t unchanged_ms = upload->changed_ms() > 0 ? now().wall.ms - upload->changed_ms() : 0;
+  const etcd::RevisionBump bump{order_.age_ms.value_or(unchanged_ms), order_.extra_revisions};
+  if (Status possible = check(*wanted, bump, upload->keyspace_bytes()); !possible)
+    return tell({possible.fault(), shared_remains(std::move(wanted))});
   if (intake.is_fuzzy()) {
     logging::warn(
         "restore",
@@ -143,20 +172,57 @@ void SnapshotRestore::take(std::shared_ptr<Upload> upload, const Status& read) {
   }
   logging::info("restore_begins", {{"nodes", wanted->tree().node_count()},
                                    {"bytes", intake.bytes()},
-                                   {"newest", logging::hex(intake.newest().value)}});
-  const bool begun = replica_.restore(std::move(wanted), intake.newest(), etcd::restored_header);
+                                   {"newest", logging::hex(intake.newest().value)},
+                                   {"scope", logging::word(scope_name(order_.scope))}});
+  if (order_.scope == Scope::etcd) return restore_keyspace(std::move(wanted), bump);
+  replica::RestoreOptions options{.skips_reserved = order_.scope == Scope::znodes,
+                                  .is_forced = bump.extra > 0};
+  if (!options.skips_reserved) {
+    options.reserved_data = [bump](const znode::State& snapshot, const znode::State& live) {
+      return etcd::restored_header(snapshot, live, bump);
+    };
+  }
+  const bool begun = replica_.restore(std::move(wanted), intake.newest(), std::move(options));
   PADDOCK_CHECK(begun, "the replica restores two snapshots at once");
   step_();
 }
 
+// The replica is in the middle of a batch when the etcd service completes a request.
+void SnapshotRestore::restore_keyspace(std::unique_ptr<znode::State> wanted, const etcd::RevisionBump& bump) {
+  std::shared_ptr<const znode::State> snapshot = shared_remains(std::move(wanted));
+  const znode::State& state = *snapshot;
+  keyspaces_->begin(
+      state, bump, [this, snapshot = std::move(snapshot)](const Result<int64_t>& revision) mutable {
+        Outcome outcome{replica_.state().last_applied(), std::move(snapshot)};
+        if (revision) {
+          outcome.revision = *revision;
+        } else {
+          outcome.restored = revision.fault();
+        }
+        boost::asio::post(io_, [this, outcome = std::move(outcome)]() mutable { tell(std::move(outcome)); });
+      });
+  step_();
+}
+
+Status SnapshotRestore::check(const znode::State& wanted, const etcd::RevisionBump& bump,
+                              int64_t keyspace_bytes) const {
+  const znode::State& live = replica_.state();
+  if (Status fits = etcd::check_bump(etcd::current_revision(wanted), etcd::current_revision(live), bump);
+      !fits)
+    return fits;
+  if (order_.scope != Scope::etcd) return find_room(size_of(live), size_of(wanted));
+  if (znode::find_reserved_root(live.tree(), live.acls()) == znode::kNoNode)
+    return make_fault("no server serves the etcd API; set paddock.etcd.port and restart the servers");
+  // The present keyspace stays until the restored one is complete.
+  return find_room(0, keyspace_bytes);
+}
+
 // The log gets both, what is removed and what is made, and the checkpoint follows it.
-Status SnapshotRestore::find_room(const znode::State& wanted) const {
-  const int64_t present = size_of(replica_.state());
-  const int64_t coming = size_of(wanted);
-  const int64_t memory = std::max<int64_t>(0, coming - present) + kSpareBytes;
+Status SnapshotRestore::find_room(int64_t replaced_bytes, int64_t coming_bytes) const {
+  const int64_t memory = std::max<int64_t>(0, coming_bytes - replaced_bytes) + kSpareBytes;
   if (memory_left() < memory)
     return make_fault("its tree takes {} MiB of memory more than there are", (memory - memory_left()) >> 20);
-  const int64_t disk = 2 * (present + coming) + kSpareBytes;
+  const int64_t disk = 2 * (replaced_bytes + coming_bytes) + kSpareBytes;
   for (const std::string& directory : directories_) {
     if (disk_left(directory) < disk)
       return make_fault("it takes up to {} MiB in {}, and {} are free", disk >> 20, directory,
@@ -166,10 +232,7 @@ Status SnapshotRestore::find_room(const znode::State& wanted) const {
 }
 
 void SnapshotRestore::finish(replica::Restored restored) {
-  std::shared_ptr<const znode::State> remains(restored.snapshot.release(), [](const znode::State* state) {
-    delete state;
-    trim_memory();  // what it took is more than the server will need again
-  });
+  std::shared_ptr<const znode::State> remains = shared_remains(std::move(restored.snapshot));
   if (!restored.fault.empty()) return tell({Fault{std::move(restored.fault)}, std::move(remains)});
   tell({restored.zxid, std::move(remains)});
 }

@@ -28,8 +28,6 @@ constexpr uint8_t kImportOperation = 96;
 constexpr uint8_t kCollectOperation = 97;
 
 // The leader's refusals must be errors that refusal_for() knows.
-constexpr Error kImportUnknown = Error::lease_not_found;
-constexpr Error kImportReplaced = Error::lease_exists;
 constexpr Error kImportNotEmpty = Error::user_exists;
 
 constexpr int64_t kImportIdleMs = 60'000;
@@ -150,6 +148,7 @@ std::string Importer::obstacle(const Manifest& manifest) const {
 
 std::optional<Error> Importer::plan(uint8_t operation, const Identity&, std::string_view body, Plan& plan) {
   if (operation == kCollectOperation) return plan_collection(plan);
+  if (operation == kRestoreOperation) return plan_restore(body, plan);
   if (operation != kImportOperation) return std::nullopt;
   const auto request = jute::decoded<ImportRequest>(body);
   if (!request) return Error::malformed_request;
@@ -238,6 +237,33 @@ Error Importer::plan_commit(const Manifest& manifest, Plan& plan) {
   batch.create(Paths(header.generation).auth() + '/' + std::string(kSettingsNodeName),
                encode_auth_settings(settings));
   return plan.propose(batch.changes(), &header);
+}
+
+// The sender has verified the nodes. It learns of each refusal, and then does not commit.
+Error Importer::plan_restore(std::string_view body, Plan& plan) {
+  const auto request = jute::decoded<RestoreRequest>(body);
+  if (!request) return Error::malformed_request;
+  if (request->step == RestoreRequest::begin) return plan_begin(request->id, plan);
+  if (!staging_) return kImportUnknown;
+  if (staging_->id != request->id) return kImportReplaced;
+  staging_->heard = host_.now().monotonic;
+  if (request->step == RestoreRequest::add) {
+    if (host_.replica().server().is_short_of_memory) return Error::no_space;
+    const Paths paths(staging_->generation);
+    ImportBatch batch;
+    for (const RestoredNode& node : request->nodes)
+      batch.create(paths.generation() + node.path.str(), node.data.str());
+    return plan.propose(batch.changes(), nullptr);
+  }
+  if (request->step != RestoreRequest::commit || request->revision < 1 || request->revision > kMaxRevision)
+    return Error::malformed_request;
+  Header header = plan.header();
+  header.generation = std::exchange(staging_, std::nullopt)->generation;
+  header.revision_floor = header.compact_revision =
+      raised_revision(request->revision, plan.revision(), {request->age_ms, request->extra});
+  header.lease_clock_ms = request->lease_clock_ms;
+  header.alarms.clear();
+  return decode_header(encode_header(header)) ? plan.propose({}, &header) : Error::malformed_request;
 }
 
 // --- Abandoned and replaced generations

@@ -1,15 +1,16 @@
 // Importer: the servers' side of `paddock etcd import` (protocol/etcd_snapshot/import_messages.h). The leader
 // writes the records into a new generation of the keyspace, which no client sees. The commit is one
-// transaction, which makes the header name that generation.
+// transaction, which makes the header name that generation. A restore of the keyspace is staged in
+// the same way (keyspace_restore.h).
 //
 // Owner: Service.
 //
 // Invariants
-// 1. The commit succeeds only if the leader has planned every record, and the planned keyspace has no keys,
-//    users or roles.
-// 2. One import at a time: a new one replaces the one in progress.
+// 1. The commit of an import succeeds only if the leader has planned every record, and the planned keyspace
+//    has no keys, users or roles.
+// 2. One import or restore at a time: a new one replaces the one in progress.
 // 3. The leader deletes every generation that is neither live nor being imported.
-// 4. It stores only what the store can load, whatever it is sent.
+// 4. An import stores only what the store can load, whatever it is sent.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +23,7 @@
 #include "protocol/etcd_snapshot/import_messages.h"
 #include "server/etcd/auth/authentication.h"
 #include "server/etcd/extension.h"
+#include "server/etcd/transfer/keyspace_restore.h"
 
 namespace paddock::etcd {
 
@@ -32,10 +34,11 @@ class Importer final : public Extension {
 
   // Both must outlive it.
   Importer(ExtensionHost& host, const Authentication& authentication)
-      : host_(host), authentication_(authentication) {}
+      : host_(host), authentication_(authentication), restore_(host) {}
 
   // Executes a request on any server. The caller has checked the operator's permissions.
   void execute(const etcd_snapshot::ImportRequest& request, Done done);
+  KeyspaceRestore& restore() { return restore_; }
 
   std::optional<Error> plan(uint8_t operation, const Identity& identity, std::string_view body,
                             Plan& plan) override;
@@ -58,6 +61,7 @@ class Importer final : public Extension {
   Error plan_begin(int64_t id, Plan& plan);
   Error plan_records(const etcd_snapshot::ImportRequest& request, Plan& plan);
   Error plan_commit(const etcd_snapshot::Manifest& manifest, Plan& plan);
+  Error plan_restore(std::string_view body, Plan& plan);
 
   void collect_garbage();
   Error plan_collection(Plan& plan);
@@ -66,6 +70,7 @@ class Importer final : public Extension {
 
   ExtensionHost& host_;
   const Authentication& authentication_;
+  KeyspaceRestore restore_;
   std::optional<Staging> staging_;
   int64_t newest_generation_ = 0;  // that this leader has planned
   bool is_collecting_ = false;

@@ -19,6 +19,8 @@ using znode::NodeKind;
 constexpr std::string_view kZookeeper = "/zookeeper";
 constexpr std::string_view kBelowQuotas = "/zookeeper/quota/";
 constexpr std::string_view kPlaceholder = "paddock-restore";
+constexpr std::string_view kPartialMark = "/paddock-etcd/restoring";
+static_assert(znode::is_reserved_path(kPartialMark));
 constexpr int kMostRepeats = 3;
 
 std::string child_path(const std::string& parent, std::string_view name) {
@@ -31,10 +33,18 @@ int32_t reachable(int32_t cversion) {
   return cversion < 0 ? INT32_MAX : cversion;
 }
 
+bool has_reserved_root(const znode::State& state) {
+  return znode::find_reserved_root(state.tree(), state.acls()) != kNoNode;
+}
+
 }  // namespace
 
+bool has_partial_reserved_subtree(const znode::State& state) {
+  return has_reserved_root(state) && state.tree().find(kPartialMark) != kNoNode;
+}
+
 RestorePlan::RestorePlan(const znode::State& wanted, const znode::State& live,
-                         std::optional<std::string> reserved_data)
+                         std::optional<std::string> reserved_data, bool skips_reserved)
     : wanted_(wanted),
       live_(live),
       tree_(wanted.tree()),
@@ -42,7 +52,8 @@ RestorePlan::RestorePlan(const znode::State& wanted, const znode::State& live,
       quota_(tree_.find(znode::kQuotaRoot)),
       config_(tree_.find(znode::kConfigNode)),
       reserved_data_(std::move(reserved_data)),
-      keeps_reserved_root_(reserved_data_ && znode::find_reserved_root(live.tree(), live.acls()) != kNoNode),
+      keeps_reserved_root_(reserved_data_ && has_reserved_root(live)),
+      skips_reserved_(skips_reserved && (has_reserved_root(live) || has_reserved_root(wanted))),
       compared_at_(live.last_applied()) {}
 
 bool RestorePlan::is_given(NodeIndex node) const {
@@ -57,6 +68,7 @@ bool RestorePlan::is_reserved_root(NodeIndex node) const {
 // TTL nodes are known by an owner that looks like a session's, and a snapshot may come from a server that has
 // them to one that has not.
 bool RestorePlan::lasts(NodeIndex node) const {
+  if (skips_reserved_ && is_reserved_root(node)) return false;
   const int64_t owner = tree_.owner(node);
   if (owner == 0) return true;
   const znode::OwnerRules all(true, wanted_.options().emulate_353_ttl);
@@ -172,6 +184,8 @@ std::vector<RestoreChange> RestorePlan::next(size_t changes, size_t bytes) {
     if (changes_.empty()) stage_ = Stage::making;
   }
   if (stage_ == Stage::making || stage_ == Stage::making_quotas) make_some(changes, bytes);
+  if (stage_ == Stage::done && std::exchange(is_marked_, false))
+    add(OpCode::remove, 0, txn::DeleteTxn{kPartialMark});
   return std::exchange(changes_, {});
 }
 
@@ -179,6 +193,13 @@ void RestorePlan::preserve_reserved_root() {
   if (!keeps_reserved_root_) return;
   const client::StatPersisted stat = live_.tree().persisted(live_.tree().find(znode::kReservedRoot));
   add(OpCode::set_data, stat.mtime, txn::SetDataTxn{znode::kReservedRoot, *reserved_data_, stat.version});
+  mark_partial();
+}
+
+void RestorePlan::mark_partial() {
+  is_marked_ = true;
+  if (!has_partial_reserved_subtree(live_))
+    add(OpCode::create, 0, txn::CreateTxn{kPartialMark, "", znode::reserved_acl(), false, 0});
 }
 
 // Quotas first, or each removal would be counted.
@@ -200,7 +221,8 @@ void RestorePlan::remove_below(std::string_view parent, size_t changes) {
   for (NodeIndex top = tree.first_child(above); top != kNoNode; top = tree.next_sibling(top)) {
     const std::string path = tree.path(top);
     if (path == kZookeeper || path == znode::kQuotaRoot || path == znode::kConfigNode) continue;
-    if (keeps_reserved_root_ && path == znode::kReservedRoot) continue;
+    if (keeps_reserved_root_ && (path == znode::kReservedRoot || path == kPartialMark)) continue;
+    if (skips_reserved_ && path == znode::kReservedRoot && has_reserved_root(live_)) continue;
     for (NodeIndex node = deepest(top);;) {
       if (changes_.size() >= changes) return;
       add(OpCode::remove, 0, txn::DeleteTxn{tree.path(node)});
@@ -250,6 +272,7 @@ void RestorePlan::make(NodeIndex node) {
     const int64_t ttl_ms = znode::ttl_ms_of_owner(stat.ephemeral_owner);
     add(OpCode::create_ttl, stat.ctime, txn::CreateTtlTxn{path, first_data, acl, parents, ttl_ms});
   }
+  if (reserved_data_ && is_reserved_root(node)) mark_partial();
   if (was_set) add(OpCode::set_data, stat.mtime, txn::SetDataTxn{path, data, stat.version});
   if (stat.aversion != 0) add(OpCode::set_acl, stat.mtime, txn::SetAclTxn{path, acl, stat.aversion});
   raise_cversion(node, path);

@@ -6,7 +6,8 @@
 //
 // The root of the reserved subtree holds a front end's counters, which must never go back. So the caller can
 // give it other data than the wanted tree has. The plan then writes that data first and never deletes the
-// node, so that the counters also survive an interrupted restore.
+// node, so that the counters also survive an interrupted restore. It also marks the subtree as partial
+// until its last change. Alternatively, the caller can have the whole subtree left as it is.
 #pragma once
 
 #include <cstddef>
@@ -28,11 +29,14 @@ struct RestoreChange {
   std::string record;  // the transaction's
 };
 
+// Whether a plan has begun to replace the reserved subtree, and has not finished.
+bool has_partial_reserved_subtree(const znode::State& state);
+
 class RestorePlan {
  public:
   // Both must outlive the plan; `wanted` stays as it is.
   RestorePlan(const znode::State& wanted, const znode::State& live,
-              std::optional<std::string> reserved_data = std::nullopt);
+              std::optional<std::string> reserved_data = std::nullopt, bool skips_reserved = false);
 
   // Looks at up to `nodes` more of the wanted ones. `same`: they are all there, and no others. A live tree
   // that changes meanwhile is looked at again, and is different if it goes on changing.
@@ -68,6 +72,7 @@ class RestorePlan {
   size_t live_nodes() const;
 
   void preserve_reserved_root();
+  void mark_partial();
   void remove_some(size_t changes);
   void remove_below(std::string_view parent, size_t changes);
   void make_some(size_t changes, size_t bytes);
@@ -84,6 +89,7 @@ class RestorePlan {
   const NodeIndex config_;
   const std::optional<std::string> reserved_data_;
   const bool keeps_reserved_root_;
+  const bool skips_reserved_;  // and one of the trees has that subtree
 
   // Size check
   NodeIndex checked_ = znode::kRoot;
@@ -98,6 +104,7 @@ class RestorePlan {
   NodeIndex at_ = znode::kRoot;
   std::vector<RestoreChange> changes_;
   size_t bytes_ = 0;
+  bool is_marked_ = false;
 };
 
 }  // namespace paddock::replica

@@ -27,11 +27,11 @@ RestoreRun::RestoreRun(ReplicaState& replica, Random random) : replica_(replica)
   replica_.restore.asked = replica_.restore.answered = static_cast<int32_t>(random.next() >> 34);
 }
 
-void RestoreRun::begin(std::unique_ptr<znode::State> wanted, Zxid newest, ReservedRootData reserved_data) {
+void RestoreRun::begin(std::unique_ptr<znode::State> wanted, Zxid newest, RestoreOptions options) {
   PADDOCK_CHECK(!busy(), "a restore begins while another one is under way");
   wanted_ = std::move(wanted);
   newest_ = newest;
-  reserved_data_ = reserved_data;
+  options_ = std::move(options);
   stage_ = Stage::waiting;
   left_in_ = Stage::idle;
   unserved_since_.reset();
@@ -78,14 +78,16 @@ void RestoreRun::go_on() {
     case Stage::waiting:
       return now_.monotonic >= wake_ ? ask() : void();
     case Stage::asking:
-      plan_.emplace(*wanted_, *replica_.state);
+      plan_.emplace(*wanted_, *replica_.state, std::nullopt, options_.skips_reserved);
       stage_ = Stage::comparing;
       return compare();
     case Stage::comparing:
       return compare();
     case Stage::beginning:
+      if (refuses_partial_subtree()) return;
       plan_.emplace(*wanted_, *replica_.state,
-                    reserved_data_ != nullptr ? reserved_data_(*wanted_, *replica_.state) : std::nullopt);
+                    options_.reserved_data ? options_.reserved_data(*wanted_, *replica_.state) : std::nullopt,
+                    options_.skips_reserved);
       stage_ = Stage::changing;
       return change();
     case Stage::changing:
@@ -116,13 +118,14 @@ void RestoreRun::compare() {
   if (!replica_.restore.open && left_in_ == Stage::ending) return end({});
   if (!replica_.restore.open && left_in_ == Stage::changing)
     return end("another restore has taken its place");
-  if (!plan_->check_sizes(kNodesCompared)) return;
+  if (refuses_partial_subtree() || !plan_->check_sizes(kNodesCompared)) return;
   if (!plan_->oversized().empty()) {
     return end(
         fmt::format("the node {:.200} does not fit into a transaction; raise jute.maxbuffer on all servers",
                     plan_->oversized()));
   }
-  const Verdict verdict = replica_.restore.open ? Verdict::different : plan_->compare(kNodesCompared);
+  const bool is_due = replica_.restore.open || options_.is_forced;
+  const Verdict verdict = is_due ? Verdict::different : plan_->compare(kNodesCompared);
   if (verdict == Verdict::open) return;
   if (verdict == Verdict::same) return end({});
   const uint32_t epoch = replica_.engine.epochs().accepted;
@@ -134,6 +137,13 @@ void RestoreRun::compare() {
   }
   stage_ = Stage::beginning;
   submit(RestoreStep::Kind::begin, {}, epochs_to_pass());
+}
+
+// The end of this restore would let clients see what an interrupted one has left in the reserved subtree.
+bool RestoreRun::refuses_partial_subtree() {
+  if (!options_.skips_reserved || !has_partial_reserved_subtree(*replica_.state)) return false;
+  end("a restore of the whole tree was interrupted, and only another one can complete etcd's keyspace");
+  return true;
 }
 
 // So that nobody is turned away who has seen more than this ensemble has done by now.

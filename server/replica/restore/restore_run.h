@@ -28,7 +28,7 @@ class RestoreRun {
 
   bool busy() const { return wanted_ != nullptr; }
   // Requires: !busy().
-  void begin(std::unique_ptr<znode::State> wanted, Zxid newest, ReservedRootData reserved_data);
+  void begin(std::unique_ptr<znode::State> wanted, Zxid newest, RestoreOptions options);
   // Goes on with what has come. True: more was submitted, and the engine may have something to say.
   [[nodiscard]] bool work(Now now);
   // It waits for nothing but its next turn.
@@ -50,6 +50,7 @@ class RestoreRun {
   void wait();
   void ask();
   void compare();
+  bool refuses_partial_subtree();
   void change();
   void submit(RestoreStep::Kind kind, const RestoreChange& change = {}, int32_t last_epoch = 0);
   void end(std::string fault);
@@ -58,7 +59,7 @@ class RestoreRun {
   ReplicaState& replica_;
   std::unique_ptr<znode::State> wanted_;
   std::optional<RestorePlan> plan_;
-  ReservedRootData reserved_data_ = nullptr;
+  RestoreOptions options_;
   Zxid newest_;  // that the snapshot names
   Stage stage_ = Stage::idle;
   Stage left_in_ = Stage::idle;  // that changes the tree, when the role ended

@@ -158,7 +158,11 @@ TEST_CASE("the reserved root gets its new data first, and is never deleted") {
       live.apply(change.type, change.time_ms, change.record, 77);
       if (is_live || root_data() != "missing") REQUIRE(root_data() == "raised");
     }
+    // The next restore must not leave a subtree alone that is neither the old one nor the new one.
+    if (is_wanted && is_live && tree.find("/paddock-etcd/saved") == znode::kNoNode)
+      REQUIRE(has_partial_reserved_subtree(live.state()));
   }
+  CHECK_FALSE(has_partial_reserved_subtree(live.state()));
   CHECK(root_data() == (is_wanted || is_live ? "raised" : "missing"));
   CHECK((tree.find("/paddock-etcd/saved") != znode::kNoNode) == is_wanted);
   CHECK(tree.find("/paddock-etcd/later") == znode::kNoNode);

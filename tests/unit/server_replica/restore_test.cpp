@@ -179,6 +179,34 @@ TEST_CASE("a restore that is interrupted shows nobody half of it") {
   test.check_all();
 }
 
+TEST_CASE("a restore without the reserved subtree does not complete one that was replacing it") {
+  Restoring test;
+  const auto reserve = [&](const std::string& path) {
+    const txn::TxnHeader header{0, 0, test.snapshot->last_applied().next().value, 5,
+                                static_cast<int32_t>(client::OpCode::create)};
+    test.snapshot->apply({header, txn::CreateTxn{path, "saved", znode::reserved_acl()}, {}});
+  };
+  reserve("/paddock-etcd");
+  for (int i = 0; i < 3000; ++i) reserve("/paddock-etcd/" + std::to_string(i));
+  const RestoreOptions whole{
+      [](const znode::State&, const znode::State&) { return std::optional<std::string>("raised"); }};
+  Member& through = test.ensemble.follower();
+  Member& other = test.ensemble.other_follower();
+  const auto is_partial = [&] { return has_partial_reserved_subtree(other.replica().state()); };
+  REQUIRE(through.replica().restore(copy_of(*test.snapshot), test.newest, whole));
+  for (int i = 0; i < 1'000'000 && !is_partial(); ++i) test.ensemble.run(1);
+  test.ensemble.stop(through);
+  test.ensemble.pass(20'000);
+  REQUIRE(is_partial());
+
+  REQUIRE(other.replica().restore(copy_of(*test.snapshot), test.newest, {.skips_reserved = true}));
+  CHECK(test.outcome(other).fault.find("was interrupted") != std::string::npos);
+  CHECK(other.replica().status(test.ensemble.now()).restoring);
+  REQUIRE(other.replica().restore(copy_of(*test.snapshot), test.newest, whole));
+  CHECK(test.outcome(other).fault.empty());
+  CHECK_FALSE(is_partial());
+}
+
 TEST_CASE("whatever dies while clients write, the last restore is what all hold") {
   for (uint64_t seed = 1; seed <= 3; ++seed) {
     INFO("seed " << seed);

@@ -1,0 +1,103 @@
+#include "client/shell/backups/backup_choice.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "client/shell/backups/backup_download.h"
+#include "client/shell/backups/flags.h"
+#include "client/shell/input/interrupt.h"
+#include "client/shell/output/progress.h"
+#include "client/shell/trees/zk_past.h"
+
+namespace paddock::client::shell {
+
+ExitCode BackupChoice::choose(const Arguments& arguments) {
+  const auto catalog = folder_.catalog(clock_ms());
+  const auto names = folder_.names(clock_ms());
+  if (!catalog.ok() || !names.ok())
+    return shell_.fail(ExitCode::refused, (catalog.ok() ? names.fault() : catalog.fault()).message);
+  const bool has_point = arguments.has(kAtFlag.name);
+  if (has_point && std::ranges::find(*names, arguments.text(kAtFlag.name)) != names->end())
+    return open(arguments.text(kAtFlag.name));
+  if (has_point && parse_backup_name(arguments.text(kAtFlag.name)))
+    return shell_.fail(ExitCode::refused, "There is no backup of that name; backup --list shows them");
+  if (has_point) {
+    if (const ExitCode code = point_of(shell_, arguments, point_); code != ExitCode::ok) return code;
+  }
+  const auto found = select_backup(*catalog, point_, clock_ms());
+  if (found.empty())
+    return shell_.fail(ExitCode::refused,
+                       has_point ? "There is no backup that is as old" : "There is no backup");
+  if (found.size() > 1) {
+    for (const CatalogEntry* const entry : found)
+      shell_.complain(fmt::format("{}: --at {}", backup_text(entry->time_ms, entry->zxid), entry->name));
+    return shell_.fail(ExitCode::usage, "--at: the clock passed that time more than once; choose a backup");
+  }
+  if (const ExitCode code = open(found.front()->name); code != ExitCode::ok) return code;
+  if (!has_point) mention_alternatives(*catalog, *found.front());
+  return ExitCode::ok;
+}
+
+ExitCode BackupChoice::open(const std::string& name) {
+  auto found = folder_.read(name);
+  if (!found.ok()) return refuse_damaged(found.fault());
+  name_ = name;
+  backup_ = std::move(*found);
+  shell_.complain(
+      fmt::format("The backup of {}: {} nodes", backup_text(backup_.time_ms, backup_.zxid), backup_.nodes));
+  return ExitCode::ok;
+}
+
+// A cron job also saves the empty tree of an ensemble that has lost its disks.
+void BackupChoice::mention_alternatives(const Catalog& catalog, const CatalogEntry& newest) {
+  const CatalogEntry* highest = &newest;
+  const CatalogEntry* latest = &newest;
+  for (const CatalogEntry& entry : catalog) {
+    if (entry.is_pre_restore) continue;
+    if (entry.zxid > highest->zxid) highest = &entry;
+    if (entry.time_ms > latest->time_ms) latest = &entry;
+  }
+  if (highest != &newest) {
+    shell_.complain(
+        fmt::format("An earlier backup has a higher zxid, so the ensemble may have lost its data "
+                    "in between; --at {} selects that one",
+                    highest->name));
+  }
+  if (latest != &newest) {
+    shell_.complain(fmt::format("The backup {} has a later time, but was taken earlier: a clock was wrong",
+                                latest->name));
+  }
+}
+
+ExitCode BackupChoice::refuse_damaged(const Fault& fault) {
+  shell_.complain(fault.message);
+  return shell_.fail(ExitCode::refused, "That backup cannot be restored; --at chooses an earlier one");
+}
+
+ExitCode BackupChoice::read(const std::function<Status(std::string_view block)>& take) {
+  Progress progress("blocks verified", backup_.blocks.size());
+  for (const BackupBlock& block : backup_.blocks) {
+    if (interrupt::requested()) return shell_.interrupted();
+    const auto bytes = folder_.read(block);
+    if (!bytes.ok()) return refuse_damaged(bytes.fault());
+    if (const Status done = take(*bytes); !done.ok()) return refuse_damaged(done.fault());
+    progress.add(1);
+  }
+  return ExitCode::ok;
+}
+
+std::optional<int64_t> age_ms_of(const Backup& backup) {
+  const int64_t now_ms = clock_ms();
+  if (backup.time_ms > now_ms) return std::nullopt;
+  return now_ms - std::max<int64_t>(backup.time_ms, 0);
+}
+
+Result<int64_t> revision_bump_of(const Arguments& arguments) {
+  const auto given = arguments.number(kBumpRevisionFlag.name);
+  if (!given.ok()) return given.fault();
+  const int64_t bump = given->value_or(0);
+  if (bump >= 0 && bump < int64_t{1} << 47) return bump;
+  return make_fault("--bump-revision: expected a number from 0 to below 2^47, where etcd's revisions end");
+}
+
+}  // namespace paddock::client::shell

@@ -1,0 +1,237 @@
+#include "client/tools/offline_restore.h"
+
+#include <algorithm>
+#include <cmath>
+#include <filesystem>
+#include <fstream>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "client/shell/backups/backup_choice.h"
+#include "client/shell/backups/flags.h"
+#include "client/shell/input/interrupt.h"
+#include "client/shell/output/json_forms.h"
+#include "client/shell/trees/zk_past.h"
+#include "client/tools/stopped_store.h"
+#include "server/etcd/transfer/restored_header.h"
+#include "server/store/directory/seeding.h"
+#include "server/store/java/java_snapshot_intake.h"
+#include "znode/last_change.h"
+#include "znode/nodes/tree_walk.h"
+
+namespace paddock::client::tools {
+namespace {
+
+using shell::ExitCode;
+
+constexpr uint32_t kMaxRestoredEpoch = 1 << 30;
+
+// A second restore of the same backup must pass the zxids of the first, or the clients of that one are
+// rejected. Epochs are too few to grow in proportion to the age: this adds about 9,000 for a day, and 180,000
+// for a year.
+uint32_t epochs_to_skip(int64_t age_ms) {
+  constexpr double kMaxEpochsForAge = 400'000;
+  return kSkippedEpochs +
+         static_cast<uint32_t>(std::min(std::sqrt(static_cast<double>(age_ms)), kMaxEpochsForAge));
+}
+
+// A snapshot is not older than its last change.
+int64_t estimated_age_ms(const znode::State& state) {
+  const int64_t changed_ms = znode::last_change_ms(state.tree());
+  return changed_ms > 0 ? std::max<int64_t>(0, shell::clock_ms() - changed_ms) : 0;
+}
+
+// Each change is a transaction after state.last_applied().
+void end_sessions(znode::State& state) {
+  const auto apply = [&](SessionId session, OpCode type, const txn::TxnBody& body) {
+    const Zxid zxid = state.last_applied().next();
+    state.apply({{session.value, 0, zxid.value, shell::clock_ms(), static_cast<int32_t>(type)}, body, {}});
+  };
+  std::set<SessionId> sessions;
+  state.for_each_session([&](SessionId session, int32_t /*timeout_ms*/) { sessions.insert(session); });
+  // A snapshot of Apache ZooKeeper can have an ephemeral node without its session.
+  const znode::Tree& tree = state.tree();
+  const znode::OwnerRules old_ttl_nodes(true, true);
+  std::vector<std::string> ephemerals;
+  znode::for_each_below(tree, znode::kRoot, [&](znode::NodeIndex node) {
+    const int64_t owner = tree.owner(node);
+    const bool is_ephemeral = tree.kind(node) == znode::NodeKind::ephemeral &&
+                              znode::kind_of_owner(owner, old_ttl_nodes) == znode::NodeKind::ephemeral;
+    if (is_ephemeral || (owner != 0 && sessions.contains(SessionId{owner})))
+      ephemerals.push_back(tree.path(node));
+  });
+  for (const std::string& path : ephemerals) apply({}, OpCode::remove, txn::DeleteTxn{path});
+  for (const SessionId session : sessions) apply(session, OpCode::close_session, txn::CloseSessionTxn{});
+}
+
+class OfflineRestore {
+ public:
+  OfflineRestore(shell::Shell& shell, const shell::Arguments& arguments)
+      : shell_(shell),
+        arguments_(arguments),
+        from_(arguments.text(shell::kFromFlag.name)),
+        place_{arguments.text(shell::kDataDirFlag.name), arguments.text(shell::kLogDirFlag.name)} {}
+
+  ExitCode run() {
+    const auto extra = shell::revision_bump_of(arguments_);
+    if (!extra) return shell_.wrong_usage(extra.fault().message);
+    if (place_.data_dir.empty()) return shell_.wrong_usage("--data-dir: the name is empty");
+    if (const Status vacant = store::expect_seedable(store::posix_env(), place_.data_dir, place_.log_dir);
+        !vacant) {
+      return refuse(vacant.fault());
+    }
+    std::error_code unknown;
+    const bool is_file = std::filesystem::is_regular_file(from_, unknown);
+    if (const ExitCode code = is_file ? load_file() : load_backup(); code != ExitCode::ok) return code;
+    if (const Status prepared = prepare(*extra); !prepared) return refuse(prepared.fault());
+    if (shell::interrupt::requested()) return shell_.interrupted();
+    return write();
+  }
+
+ private:
+  ExitCode refuse(const Fault& fault) {
+    shell_.complain(fault.message);
+    return shell_.fail(ExitCode::refused, "Nothing was changed");
+  }
+
+  // --- The source
+
+  ExitCode load_backup() {
+    const shell::BackupFolder folder(from_);
+    shell::BackupChoice choice(shell_, folder);
+    if (const ExitCode code = choice.choose(arguments_); code != ExitCode::ok) return code;
+    note_later_backups(folder, choice.name());
+    store::JavaSnapshotIntake intake(options_for_any_tree(), INT32_MAX);
+    const ExitCode code = choice.read([&](std::string_view block) { return intake.feed(block, false); });
+    if (code != ExitCode::ok) return code;
+    if (const Status whole = intake.feed({}, true); !whole) return choice.refuse_damaged(whole.fault());
+    newest_ = std::max(newest_, Zxid{choice.backup().zxid});
+    take(intake, shell::age_ms_of(choice.backup()));
+    return ExitCode::ok;
+  }
+
+  // Clients have also seen the zxids and revisions of the other backups, which a recovery in between has
+  // raised by any amount.
+  void note_later_backups(const shell::BackupFolder& folder, const std::string& chosen) {
+    const auto catalog = folder.catalog(shell::clock_ms());
+    if (!catalog) return;
+    const shell::CatalogEntry* highest = nullptr;
+    for (const shell::CatalogEntry& entry : *catalog) {
+      if (highest == nullptr || entry.zxid >= highest->zxid) highest = &entry;
+    }
+    if (highest == nullptr || highest->name == chosen) return;
+    newest_ = Zxid{highest->zxid};
+    const Status noted = note_revision(folder, highest->name);
+    if (noted) return;
+    shell_.complain(
+        fmt::format("The later backup {} cannot be read: {}. If etcd's revision was raised in between, add "
+                    "that amount with --bump-revision",
+                    highest->name, noted.fault().message));
+  }
+
+  Status note_revision(const shell::BackupFolder& folder, const std::string& name) {
+    const auto backup = folder.read(name);
+    if (!backup) return backup.fault();
+    store::JavaSnapshotIntake intake(options_for_any_tree(), INT32_MAX);
+    for (const shell::BackupBlock& block : backup->blocks) {
+      const auto bytes = folder.read(block);
+      if (!bytes) return bytes.fault();
+      if (Status fed = intake.feed(*bytes, false); !fed) return fed;
+    }
+    if (Status whole = intake.feed({}, true); !whole) return whole;
+    const std::unique_ptr<znode::State> state = intake.take_state();
+    if (etcd::read_header(*state)) {
+      seen_ =
+          etcd::raised_revision(etcd::current_revision(*state), 0, {shell::age_ms_of(*backup).value_or(0)});
+    }
+    return ok_status();
+  }
+
+  ExitCode load_file() {
+    if (arguments_.has(shell::kAtFlag.name))
+      return shell_.wrong_usage("--at selects one of a directory's backups, but --from names a file");
+    std::ifstream file(from_, std::ios::binary);
+    store::JavaSnapshotIntake intake(options_for_any_tree(), INT32_MAX);
+    for (std::string piece(size_t{1} << 20, '\0'); !file.eof();) {
+      if (shell::interrupt::requested()) return shell_.interrupted();
+      file.read(piece.data(), static_cast<std::streamsize>(piece.size()));
+      if (file.fail() && !file.eof()) return refuse(make_fault("{} cannot be read", from_));
+      const Status fed = intake.feed({piece.data(), static_cast<size_t>(file.gcount())}, file.eof());
+      if (!fed) return refuse(make_fault("{}: {}", from_, fed.fault().message));
+    }
+    if (intake.is_fuzzy())
+      shell_.complain("The snapshot was taken while transactions went on, and may hold a part of some");
+    take(intake, std::nullopt);
+    return ExitCode::ok;
+  }
+
+  void take(store::JavaSnapshotIntake& intake, std::optional<int64_t> age_ms) {
+    state_ = intake.take_state();
+    newest_ = std::max(newest_, intake.newest());
+    age_ms_ = age_ms ? *age_ms : estimated_age_ms(*state_);
+  }
+
+  // --- The target
+
+  Status prepare(int64_t extra) {
+    if (newest_.epoch() > kMaxRestoredEpoch)
+      return make_fault("The backup names epoch {}, which no ensemble reaches", newest_.epoch());
+    auto header = etcd::recovered_header(*state_, seen_, {age_ms_, extra});
+    if (!header) return header.fault();
+    state_->advance_to(Zxid::of(newest_.epoch() + epochs_to_skip(age_ms_), 1));
+    end_sessions(*state_);
+    state_->set_config_node("", 0, WallTime{shell::clock_ms()});
+    if (!*header) return ok_status();
+    (*header)->client_urls.clear();
+    (*header)->alarms.clear();
+    revision_ = (*header)->revision_floor;
+    const std::string bytes = header_txn(*state_, **header, state_->last_applied().next());
+    state_->apply(*txn::decode_txn(bytes));
+    return ok_status();
+  }
+
+  ExitCode write() {
+    const Zxid zxid = state_->last_applied();
+    const Status seeded =
+        store::seed_directories(store::posix_env(), place_.data_dir, place_.log_dir, *state_,
+                                encode_lineage(lone_lineage({}, zxid.epoch(), {})));
+    give_to_owner(place_);
+    if (!seeded) {
+      shell_.complain(seeded.fault().message);
+      return shell_.fail(ExitCode::refused, "The restore is incomplete, and the command can be repeated");
+    }
+    const size_t nodes = state_->tree().node_count();
+    std::string text = fmt::format("Restored {} nodes; the tree begins at zxid 0x{:x}", nodes, zxid.value);
+    shell::Json report = {{"restored", true}, {"nodes", nodes}, {"zxid", shell::hex_text(zxid.value)}};
+    if (revision_) {
+      text += fmt::format(", and etcd's keyspace at revision {}", *revision_);
+      report["revision"] = *revision_;
+    }
+    shell_.out().show(text, report);
+    shell_.complain(
+        "Start this server, and the other servers with empty data directories: they copy its data");
+    return ExitCode::ok;
+  }
+
+  shell::Shell& shell_;
+  const shell::Arguments& arguments_;
+  const std::string from_;
+  const ServerPlace place_;
+  std::unique_ptr<znode::State> state_;
+  int64_t age_ms_ = 0;
+  // The highest that clients are known or assumed to have seen
+  Zxid newest_;
+  int64_t seen_ = 0;  // a revision; 0: none
+  std::optional<int64_t> revision_;
+};
+
+}  // namespace
+
+ExitCode restore_offline(shell::Shell& shell, const shell::Arguments& arguments) {
+  return OfflineRestore(shell, arguments).run();
+}
+
+}  // namespace paddock::client::tools

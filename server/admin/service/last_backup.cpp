@@ -1,0 +1,33 @@
+#include "server/admin/service/last_backup.h"
+
+#include <optional>
+#include <utility>
+
+#include "protocol/base/text.h"
+#include "server/store/directory/durable_file.h"
+
+namespace paddock {
+namespace {
+
+constexpr char kLastBackupFile[] = "BACKUP";
+
+}  // namespace
+
+LastBackup::LastBackup(const boost::asio::any_io_executor& executor, std::string directory)
+    : directory_(std::move(directory)), errands_(executor) {
+  const auto text = store::read_whole_file(store::posix_env(), directory_ + "/" + kLastBackupFile);
+  if (text) seconds_ = parse_number(*text).value_or(0);
+}
+
+void LastBackup::record(WallTime now) {
+  using Answer = errands::Errands::Answer;
+  if (std::exchange(seconds_, now.ms / 1000) == now.ms / 1000) return;
+  errands_.run(
+      [directory = directory_, text = std::to_string(seconds_)]() -> Answer {
+        (void)store::write_whole_file(store::posix_env(), directory, kLastBackupFile, text);
+        return std::optional<std::string>();
+      },
+      [](const Answer& /*written*/) {});
+}
+
+}  // namespace paddock
