@@ -77,3 +77,12 @@ groups:
         annotations:
           summary: "{{ $labels.subject }} expires in {{ $value | humanize }} days ({{ $labels.instance }}, {{ $labels.store }})"
           description: Replace the file with the renewed certificate. The server loads it without a restart.
+
+      # Any server may provide the backup, and that server may be down or replaced. An ensemble that has never had
+      # a backup reports 0, and does not fire.
+      - alert: ZooKeeperBackupOld
+        expr: time() - (max by (job) (max_over_time(paddock_last_backup_timestamp_seconds[7d])) > 0) > 26 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "The last complete backup of {{ $labels.job }} is {{ $value | humanizeDuration }} old"
+          description: Check the log of the job that runs `paddock backup`, and the free space of its directory.

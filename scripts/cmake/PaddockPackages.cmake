@@ -8,6 +8,8 @@ function(paddock_system_file file destination)  # ARGN: RENAME name
 endfunction()
 paddock_system_file("${CMAKE_SOURCE_DIR}/conf/zoo.cfg" /etc/paddock)
 paddock_system_file("${debian}/paddockd.service" /lib/systemd/system)
+paddock_system_file("${debian}/paddock-backup.service" /lib/systemd/system)
+paddock_system_file("${debian}/paddock-backup.timer" /lib/systemd/system)
 paddock_system_file("${debian}/logrotate" /etc/logrotate.d RENAME paddock)
 paddock_system_file("${debian}/needrestart" /etc/needrestart/conf.d RENAME paddock.conf)
 # Where zkServer.sh looks for its configuration and writes its log.

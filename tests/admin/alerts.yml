@@ -218,3 +218,20 @@ tests:
             exp_annotations:
               summary: CN=old expires in 7 days (p1, ssl.keyStore)
               description: Replace the file with the renewed certificate. The server loads it without a restart.
+
+  - name: backups that have stopped
+    interval: 1h
+    input_series:
+      - {series: 'paddock_last_backup_timestamp_seconds{job="stopped", instance="p1"}', values: '3600x30'}
+      - {series: 'paddock_last_backup_timestamp_seconds{job="moved", instance="p1"}', values: '3600x30'}
+      - {series: 'paddock_last_backup_timestamp_seconds{job="moved", instance="p2"}', values: '0x23 86400x2 stale'}
+      - {series: 'paddock_last_backup_timestamp_seconds{job="never", instance="p1"}', values: '0x30'}
+    alert_rule_test:
+      - {eval_time: 26h, alertname: ZooKeeperBackupOld, exp_alerts: []}
+      - eval_time: 28h
+        alertname: ZooKeeperBackupOld
+        exp_alerts:
+          - exp_labels: {severity: warning, job: stopped}
+            exp_annotations:
+              summary: The last complete backup of stopped is 1d 3h 0m 0s old
+              description: Check the log of the job that runs `paddock backup`, and the free space of its directory.

@@ -113,6 +113,7 @@ class Installed(cases.ServerCase):
         self.assertIn("./usr/share/zookeeper/bin/zkServer.sh", theirs)
         self.assertIn("./usr/share/paddock/bin/zkServer.sh", ours)
         self.assertIn("./usr/share/paddock/monitoring/alerts.yml", ours)
+        self.assertIn("./lib/systemd/system/paddock-backup.timer", ours)
         self.assertEqual(ours & theirs, set())
 
 

@@ -1,0 +1,60 @@
+# Daily backups of the servers of paddock.yaml. The job is off until you set `suspend` to false (docs/backup.md).
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: paddock-backups
+  labels: {app.kubernetes.io/name: paddock-backup}
+spec:
+  accessModes: [ReadWriteOnce]
+  resources:
+    requests: {storage: 20Gi}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: paddock-backup
+  labels: {app.kubernetes.io/name: paddock-backup}
+spec:
+  suspend: true
+  schedule: "0 2 * * *"
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 3
+      activeDeadlineSeconds: 21600
+      template:
+        metadata:
+          # Not the servers' label, or their Service would send clients here.
+          labels: {app.kubernetes.io/name: paddock-backup}
+        spec:
+          restartPolicy: Never
+          enableServiceLinks: false
+          securityContext:
+            runAsNonRoot: true
+            runAsUser: 1000
+            runAsGroup: 1000
+            fsGroup: 1000
+            fsGroupChangePolicy: OnRootMismatch
+            seccompProfile: {type: RuntimeDefault}
+          containers:
+            - name: backup
+              image: paddock
+              # With etcd keys or protected znodes, add `--digest, super` and put the password into the Secret below.
+              command: [paddock, backup, --keep, "30", /backups/paddock]
+              env:
+                - name: PADDOCK_SERVER
+                  value: paddock-0.paddock-headless:2181,paddock-1.paddock-headless:2181,paddock-2.paddock-headless:2181
+                - name: PADDOCK_PASSWORD
+                  valueFrom:
+                    secretKeyRef: {name: paddock-backup, key: password, optional: true}
+              resources:
+                requests: {cpu: 100m, memory: 128Mi}
+              securityContext:
+                allowPrivilegeEscalation: false
+                readOnlyRootFilesystem: true
+                capabilities: {drop: [ALL]}
+              volumeMounts:
+                - {name: backups, mountPath: /backups}
+          volumes:
+            - name: backups
+              persistentVolumeClaim: {claimName: paddock-backups}
