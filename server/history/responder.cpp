@@ -11,6 +11,7 @@
 #include "server/history/change_list.h"
 #include "server/history/hashes.h"
 #include "server/history/node_lookup.h"
+#include "server/history/stamp_lookup.h"
 
 namespace paddock::history {
 namespace {
@@ -316,10 +317,20 @@ class Responder {
   std::shared_ptr<const Query> next_;  // for the second round
 };
 
+Result<Response> report_clock(const Timeline& timeline, const Query& query) {
+  const auto spans = timeline.clock_spans();
+  if (!spans.ok()) return spans.fault();
+  const std::string clock = encode_clock(*spans, query.pending_step);
+  client::PastAnswer answer;
+  answer.names.items.emplace_back(clock);
+  return Response{query.connection, ErrorCode::ok, jute::encoded(answer)};
+}
+
 }  // namespace
 
 Result<Response> respond(const Timeline& timeline, const Query& query, const znode::Options& options,
                          const Retention& retention, const WindowLimits& limits) {
+  if (query.task == kReadClockTask) return report_clock(timeline, query);
   return Responder(timeline, query, options, retention, limits).run();
 }
 

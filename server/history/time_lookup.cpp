@@ -94,15 +94,52 @@ std::vector<Excursion> find_excursions(std::vector<ClockRun>& runs) {
 }
 
 // The first read error is kept and ends the lookup.
+class RecordedTimes final : public ChangeTimes {
+ public:
+  explicit RecordedTimes(const Timeline& timeline) : timeline_(timeline) {}
+
+  Zxid last_until(const ClockSpan& span, int64_t ms) override {
+    Zxid point = span.after;
+    keep(timeline_.walk_forward(span.after, span.until, {}, [&](const Record& record, const auto&) {
+      const bool is_backdated = record.author.session == kRestoreSession && span.first_ms > record.time_ms;
+      if ((is_backdated ? span.last_ms : record.time_ms) > ms) return false;
+      point = record.zxid;
+      return true;
+    }));
+    return point;
+  }
+
+  bool has_changes(Zxid after, Zxid until) override {
+    bool found = std::ranges::any_of(timeline_.gaps(),
+                                     [&](const Span& gap) { return after < gap.until && gap.after < until; });
+    if (found) return true;
+    keep(timeline_.walk_forward(after, until, {}, [&](const Record&, const auto&) {
+      found = true;
+      return false;
+    }));
+    return found;
+  }
+
+  const Status& status() const { return status_; }
+
+ private:
+  void keep(Status status) {
+    if (status_.ok()) status_ = std::move(status);
+  }
+
+  const Timeline& timeline_;
+  Status status_ = ok_status();
+};
+
 class TimeLookup {
  public:
-  TimeLookup(const Timeline& timeline, ClockSpans spans)
-      : timeline_(timeline),
+  TimeLookup(ChangeTimes& changes, ClockSpans spans)
+      : changes_(changes),
         spans_(std::move(spans)),
         runs_(runs_of(spans_)),
         excursions_(find_excursions(runs_)) {}
 
-  Result<std::vector<TimeCandidate>> resolve(int64_t ms) {
+  std::vector<TimeCandidate> resolve(int64_t ms) {
     // By falling precedence: the clock passed the time, an excursion showed it, a step skipped it.
     std::vector<TimeCandidate> passed, shown, skipped;
     for (const ClockRun& run : runs_) {
@@ -124,9 +161,7 @@ class TimeLookup {
       const Zxid point = point_in(excursion.begin, excursion.end, ms + excursion.error_ms);
       passed.push_back(outside_gaps(excursion, point));
     }
-    auto candidates = distinct(!passed.empty() ? passed : !shown.empty() ? shown : skipped);
-    if (!status_.ok()) return status_.fault();
-    return candidates;
+    return distinct(!passed.empty() ? passed : !shown.empty() ? shown : skipped);
   }
 
  private:
@@ -134,15 +169,7 @@ class TimeLookup {
   Zxid point_in(size_t begin, size_t end, int64_t ms) {
     while (begin + 1 < end && spans_[begin].last_ms <= ms) ++begin;
     const ClockSpan& span = spans_[begin];
-    if (span.last_ms <= ms) return span.until;
-    Zxid point = span.after;
-    keep(timeline_.walk_forward(span.after, span.until, {}, [&](const Record& record, const auto&) {
-      const bool is_backdated = record.author.session == kRestoreSession && span.first_ms > record.time_ms;
-      if ((is_backdated ? span.last_ms : record.time_ms) > ms) return false;
-      point = record.zxid;
-      return true;
-    }));
-    return point;
+    return span.last_ms <= ms ? span.until : changes_.last_until(span, ms);
   }
 
   // A time at the edge of an excursion may belong to a gap next to it.
@@ -157,20 +184,9 @@ class TimeLookup {
   bool divides_excursion(const ClockRun& run, Zxid point) {
     return std::ranges::any_of(excursions_, [&](const Excursion& excursion) {
       return excursion.begin <= run.begin && run.begin < excursion.end &&
-             has_changes(spans_[excursion.begin].after, point) &&
-             has_changes(point, spans_[excursion.end - 1].until);
+             changes_.has_changes(spans_[excursion.begin].after, point) &&
+             changes_.has_changes(point, spans_[excursion.end - 1].until);
     });
-  }
-
-  bool has_changes(Zxid after, Zxid until) {
-    bool found = std::ranges::any_of(timeline_.gaps(),
-                                     [&](const Span& gap) { return after < gap.until && gap.after < until; });
-    if (found) return true;
-    keep(timeline_.walk_forward(after, until, {}, [&](const Record&, const auto&) {
-      found = true;
-      return false;
-    }));
-    return found;
   }
 
   // Candidates without a change between them are the same state.
@@ -178,7 +194,7 @@ class TimeLookup {
     std::ranges::sort(all, {}, &TimeCandidate::zxid);
     std::vector<TimeCandidate> states;
     for (const TimeCandidate& candidate : all) {
-      if (states.empty() || has_changes(states.back().zxid, candidate.zxid)) {
+      if (states.empty() || changes_.has_changes(states.back().zxid, candidate.zxid)) {
         states.push_back(candidate);
       } else {
         states.back().is_in_gap = states.back().is_in_gap || candidate.is_in_gap;
@@ -187,15 +203,10 @@ class TimeLookup {
     return states;
   }
 
-  void keep(Status status) {
-    if (status_.ok()) status_ = std::move(status);
-  }
-
-  const Timeline& timeline_;
+  ChangeTimes& changes_;
   const ClockSpans spans_;
   std::vector<ClockRun> runs_;
   const std::vector<Excursion> excursions_;
-  Status status_ = ok_status();
 };
 
 }  // namespace
@@ -208,7 +219,14 @@ Result<std::vector<TimeCandidate>> resolve_time(const Timeline& timeline, int64_
     const Zxid end = spans->back().until;
     spans->push_back({end, end, pending->to_ms, pending->to_ms, Link::measured, pending->from_ms});
   }
-  return TimeLookup(timeline, std::move(*spans)).resolve(ms);
+  RecordedTimes changes(timeline);
+  std::vector<TimeCandidate> candidates = resolve_time(changes, std::move(*spans), ms);
+  if (!changes.status().ok()) return changes.status().fault();
+  return candidates;
+}
+
+std::vector<TimeCandidate> resolve_time(ChangeTimes& changes, ClockSpans spans, int64_t ms) {
+  return TimeLookup(changes, std::move(spans)).resolve(ms);
 }
 
 Result<std::optional<Horizon>> find_horizon(const Timeline& timeline, int64_t now_ms, int64_t max_age_ms) {

@@ -26,6 +26,19 @@ struct TimeCandidate {
 Result<std::vector<TimeCandidate>> resolve_time(const Timeline& timeline, int64_t ms,
                                                 const std::optional<ClockStep>& pending = std::nullopt);
 
+// The changes among which a time is resolved.
+class ChangeTimes {
+ public:
+  // The last change of the span before the first one that is later than `ms`, or `span.after`.
+  virtual Zxid last_until(const ClockSpan& span, int64_t ms) = 0;
+  virtual bool has_changes(Zxid after, Zxid until) = 0;
+
+ protected:
+  ~ChangeTimes() = default;
+};
+// The same for other changes than a timeline's. Requires: there is a span.
+std::vector<TimeCandidate> resolve_time(ChangeTimes& changes, ClockSpans spans, int64_t ms);
+
 // The changes up to `zxid` are older than the retention time, which ends at `ms`.
 struct Horizon {
   Zxid zxid;

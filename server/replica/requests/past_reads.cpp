@@ -8,6 +8,7 @@
 #include "protocol/client/past_records.h"
 #include "protocol/jute/codec.h"
 #include "server/history/responder.h"
+#include "server/history/stamp_lookup.h"
 #include "server/replica/clients/operator_rights.h"
 #include "server/replica/restore/restore_step.h"
 
@@ -27,7 +28,8 @@ bool is_path_of_node(std::string_view path) {
 
 bool is_well_formed(const client::PastRequest& request) {
   const client::PastOptions options = request.options.value_or(client::PastOptions{});
-  return request.task >= 0 && request.task <= static_cast<int32_t>(PastTask::purge) &&
+  const auto task = static_cast<PastTask>(request.task);
+  return ((task >= PastTask::nodes && task <= PastTask::purge) || task == history::kReadClockTask) &&
          !request.paths.empty() && request.paths.size() <= client::kMostPastPaths &&
          request.data_bytes >= 0 && request.at_zxid >= 0 && request.at_ms >= 0 && request.before_zxid >= 0 &&
          options.most_changes >= 0 && options.skip_changes >= 0;
