@@ -5,6 +5,7 @@
 #include "server/etcd/audit.h"
 #include "server/etcd/calls.h"
 #include "server/etcd/cluster.h"
+#include "server/etcd/undo.h"
 
 namespace paddock::etcd {
 namespace {
@@ -207,7 +208,7 @@ void Calls::follow_progress(Call& call, Response::Progress progress, size_t resp
 
 void Calls::audit(const Call& call, replica::AuditRecord::Result result, int64_t base) {
   replica::FrontEndHost& replica = host_.replica();
-  if (!call.is_write || !replica.is_audited()) return;
+  if (!call.is_write || !replica.is_audited() || is_undo_write(call.identity)) return;
   replica::AuditRecord about;
   if (!call.identity.user.empty()) about.user = "etcd:" + call.identity.user;
   if (call.caller) about.address = call.caller->address;

@@ -5,6 +5,7 @@
 
 #include "protocol/etcd/codec.h"
 #include "server/etcd/cluster.h"
+#include "server/etcd/undo.h"
 
 namespace paddock::etcd {
 namespace {
@@ -98,9 +99,10 @@ bool Calls::check(Call& call) {
     return false;
   }
   Error error = decode_request(call.method, call.message, call.request);
-  if (error == Error::ok) error = validate(call.request, host_.options().max_txn_ops);
+  const bool is_limited = !is_undo_write(call.identity);
+  if (error == Error::ok) error = validate(call.request, is_limited ? host_.options().max_txn_ops : SIZE_MAX);
   call.is_write = error == Error::ok && is_write(call.method, call.request);
-  if (call.is_write && call.message.size() > host_.options().max_request_bytes)
+  if (call.is_write && is_limited && call.message.size() > host_.options().max_request_bytes)
     error = Error::request_too_large;
   if (const auto* probe = std::get_if<ProbeRequest>(&call.request); probe != nullptr && !call.done) {
     error = probe_error(host_, *probe);

@@ -6,6 +6,7 @@
 #include "server/etcd/concurrency/contenders.h"
 #include "server/etcd/concurrency/election_observers.h"
 #include "server/etcd/transfer/importer.h"
+#include "server/etcd/undo.h"
 
 namespace paddock::etcd {
 
@@ -14,6 +15,7 @@ Extensions make_extensions(ExtensionHost& host) {
   auto importer = std::make_unique<Importer>(host, *authentication);
   Extensions extensions;
   extensions.push_back(std::move(authentication));
+  extensions.push_back(std::make_unique<Undo>(host));
   extensions.push_back(make_contenders(host));
   extensions.push_back(make_election_observers(host));
   extensions.push_back(std::move(importer));

@@ -23,6 +23,7 @@ enum HeaderField : uint32_t {
   kAlarmField,
   kClientUrlField,
 };
+enum FloorStampField : uint32_t { kStampedFloorField = 20, kFloorZxidField, kFloorTimeField };
 enum TombstoneField : uint32_t { kRangeKeyField = 2, kRangeEndField, kRevokedLeaseField };
 constexpr uint32_t kAlarmCauseField = 15;  // added to etcd's AlarmMember
 constexpr char kPutMarker = 0x0a;          // field 1, length-delimited
@@ -111,6 +112,11 @@ std::string encode_header(const Header& header) {
   for (const auto& [id, url] : header.client_urls) {
     writer.add_bytes(kClientUrlField, encode(Member{.id = static_cast<uint64_t>(id), .client_urls = {url}}));
   }
+  if (header.floor_stamp.revision != 0) {
+    writer.add_int64(kStampedFloorField, header.floor_stamp.revision);
+    writer.add_int64(kFloorZxidField, header.floor_stamp.zxid);
+    writer.add_int64(kFloorTimeField, header.floor_stamp.time_ms);
+  }
   return data;
 }
 
@@ -136,6 +142,15 @@ std::optional<Header> decode_header(std::string_view data) {
         return true;
       case number_field(kLeaseClockField):
         header.lease_clock_ms = reader.get_int64();
+        return true;
+      case number_field(kStampedFloorField):
+        header.floor_stamp.revision = reader.get_int64();
+        return true;
+      case number_field(kFloorZxidField):
+        header.floor_stamp.zxid = reader.get_int64();
+        return true;
+      case number_field(kFloorTimeField):
+        header.floor_stamp.time_ms = reader.get_int64();
         return true;
       case bytes_field(kAlarmField):
         if (!decode_alarm(next_bytes(reader), header.alarms.emplace_back())) is_valid = false;

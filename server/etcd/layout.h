@@ -60,6 +60,13 @@ struct Alarm : AlarmMember {
   AlarmCause cause = AlarmCause::client;
 };
 
+// When a revision floor took effect: the time before which `paddock etcd restore --at` cannot go back.
+struct FloorStamp {
+  int64_t revision = 0;  // the floor. The stamp has no meaning for a header with another one
+  int64_t zxid = 0;
+  int64_t time_ms = 0;
+};
+
 struct Header {
   uint32_t layout_version = kLayoutVersion;
   uint64_t cluster_id = 0;
@@ -69,6 +76,7 @@ struct Header {
   int64_t lease_clock_ms = 0;    // see LeaseRecord
   std::vector<Alarm> alarms{};   // at most one of each member and type
   std::map<int64_t, std::string> client_urls{};  // by server id
+  FloorStamp floor_stamp{};                      // earlier versions drop it
 
   bool has_alarm(AlarmType type) const;
   bool has_memory_alarm() const;

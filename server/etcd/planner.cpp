@@ -146,7 +146,13 @@ void Planner::add_change(std::string_view data) {
 
 Error Planner::propose(std::span<const znode::ReservedChange> changes, const Header* header) {
   changes_.assign(changes.begin(), changes.end());
-  return propose_added(header);
+  if (header == nullptr ||
+      (header->generation == header_.generation && header->revision_floor == header_.revision_floor)) {
+    return propose_added(header);
+  }
+  Header stamped = *header;
+  stamped.floor_stamp = {stamped.revision_floor, zxid().value, host_.now().wall.ms};
+  return propose_added(&stamped);
 }
 
 // Only Paddock announces a client URL.

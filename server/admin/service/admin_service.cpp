@@ -5,6 +5,7 @@
 #include "protocol/errands/errands.h"
 #include "server/admin/four_letter_words.h"
 #include "server/admin/service/etcd_import_requests.h"
+#include "server/admin/service/etcd_undo_requests.h"
 #include "server/admin/service/http_endpoints.h"
 #include "server/system/clock.h"
 #include "server/system/version.h"
@@ -29,6 +30,8 @@ struct AdminService::Impl {
     const admin::Caller caller = caller_of(request.who);
     if (etcd_imports && request.command == etcd_snapshot::kImportCommand)
       return etcd_imports->take(request, caller);
+    if (etcd_undos && request.command == etcd_snapshot::kUndoCommand)
+      return etcd_undos->take(request, caller);
     const auto target = admin::target_of(request.parameters);
     if (target && admin::needs_all_servers(request.command, *target))
       return ask_all_servers(queries, server, request.command, *target, caller, reply);
@@ -53,6 +56,7 @@ struct AdminService::Impl {
                           store_directories(parts.settings.store), parts.step};
   LocalServer server{parts, telemetry, restore.counters()};
   std::optional<EtcdImportRequests> etcd_imports;
+  std::optional<EtcdUndoRequests> etcd_undos;
   admin::FourLetterWords words{parts.settings.four_letter_whitelist, parts.settings.read_only_mode,
                                std::string(zookeeper_version()), server};
   ConsoleSessions console_sessions{parts.io, parts.replica, parts.step};
@@ -77,6 +81,7 @@ void AdminService::start() {
 void AdminService::accept_imports(const etcd::Service& service) {
   Impl& self = *impl_;
   self.restore.accept_keyspaces(importer_of(service).restore());
+  self.etcd_undos.emplace(self.parts, self.server, service);
   self.etcd_imports.emplace(self.parts, self.server, service, store_directories(self.parts.settings.store));
 }
 

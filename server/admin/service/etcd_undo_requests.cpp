@@ -1,0 +1,108 @@
+#include "server/admin/service/etcd_undo_requests.h"
+
+#include <algorithm>
+#include <boost/asio/post.hpp>
+#include <utility>
+
+#include "protocol/etcd_snapshot/import_messages.h"
+#include "protocol/jute/codec.h"
+#include "server/etcd/auth/authentication.h"
+#include "server/etcd/undo.h"
+#include "server/logging/logger.h"
+#include "server/system/clock.h"
+
+namespace paddock {
+namespace {
+
+using etcd_snapshot::UndoReply;
+using etcd_snapshot::UndoRequest;
+
+etcd::Undo& undo_of(const etcd::Service& service) {
+  etcd::Undo* undo = nullptr;
+  for (const auto& extension : service.extensions()) {
+    if (undo == nullptr) undo = dynamic_cast<etcd::Undo*>(extension.get());
+  }
+  PADDOCK_CHECK(undo != nullptr, "the etcd service cannot undo");
+  return *undo;
+}
+
+replica::AuditRecord undo_author(const admin::Caller& caller) {
+  replica::AuditRecord author;
+  author.user = caller.user;
+  author.address = caller.address;
+  return author;
+}
+
+}  // namespace
+
+// Any server may have the keys, so one without an etcd port assumes that the others protect theirs.
+bool EtcdUndoRequests::are_keys_protected() const {
+  const auto& port = parts_.settings.etcd.port;
+  if (!port || etcd::is_auth_enabled(parts_.replica.state())) return true;
+  return port->tls && !port->accepts_plain &&
+         port->tls->peer_certificate == net::TlsOptions::PeerCertificate::demanded;
+}
+
+// The command reads and writes any key, as a backup and a restore do. But the client port reaches further
+// than the admin port, and its clients can often give themselves all permissions on "/".
+std::string_view EtcdUndoRequests::denial(const admin::Caller& caller) const {
+  if (!server_.permits(caller, admin::Permission::bypass_etcd_auth) ||
+      !server_.permits(caller, admin::Permission::see_everything) ||
+      !server_.permits(caller, admin::Permission::restore)) {
+    return "Not authorized: restoring etcd's keys needs the permissions of a backup and a restore. Log in "
+           "with --digest as the super user";
+  }
+  const AdminSettings& admin = parts_.settings.admin;
+  const bool could_use_backups = caller.is_local && admin.commands && admin.snapshots && admin.restores;
+  const bool is_super =
+      std::ranges::any_of(caller.identities, [](const auto& identity) { return identity.first == "super"; });
+  if (is_super || could_use_backups || !are_keys_protected()) return {};
+  return "Not authorized: etcd's keys are protected by users or client certificates. Log in with --digest as "
+         "the super user, or run the command on a server whose admin port allows backups and restores";
+}
+
+void EtcdUndoRequests::take(const replica::AdminRequest& request, const admin::Caller& caller) {
+  const replica::AdminTicket& ticket = request.ticket;
+  if (const std::string_view reason = denial(caller); !reason.empty()) {
+    undo_of(service_).audit_denial(undo_author(caller));
+    return reply(ticket, {UndoReply::denied, reason});
+  }
+  const auto fragment = jute::decoded<etcd_snapshot::ImportFragment>(request.parameters);
+  if (!fragment) return reply(ticket, {UndoReply::refused, "The request is malformed"});
+  if (fragment->offset == 0 && fragment->is_last) return execute(ticket, fragment->bytes.str(), caller);
+  if (fragment->offset == 0) {
+    sender_ = ticket.connection;
+    fragments_.clear();
+  }
+  if (sender_ != ticket.connection || fragment->offset != static_cast<int64_t>(fragments_.size()))
+    return reply(ticket, {UndoReply::interrupted, "The connection has changed"});
+  if (fragments_.size() + fragment->bytes.size() > parts_.settings.znode.max_txn_bytes)
+    return reply(ticket, {UndoReply::refused, "The request exceeds jute.maxbuffer"});
+  fragments_ += fragment->bytes.view();
+  if (!fragment->is_last) return reply(ticket, {});
+  execute(ticket, std::exchange(fragments_, {}), caller);
+}
+
+void EtcdUndoRequests::execute(const replica::AdminTicket& ticket, std::string bytes,
+                               const admin::Caller& caller) {
+  if (jute::decoded<int32_t>(bytes) == UndoRequest::begin) {
+    logging::info("etcd_prefix_restore_begins", {{"address", logging::word(caller.address)},
+                                                 {"user", caller.user.empty() ? "anonymous" : caller.user}});
+  }
+  undo_of(service_).execute(std::move(bytes), undo_author(caller),
+                            [this, ticket](const UndoReply& result) { reply(ticket, result); });
+  boost::asio::post(parts_.io, parts_.step);
+}
+
+// The replica is in the middle of a batch when the etcd service completes a request.
+void EtcdUndoRequests::reply(const replica::AdminTicket& ticket, UndoReply reply) {
+  constexpr int64_t kEnvelopeBytes = 256;
+  constexpr int64_t kLargestFragment = 512 << 10;
+  reply.max_fragment_bytes = std::min(parts_.settings.clients.max_frame - kEnvelopeBytes, kLargestFragment);
+  boost::asio::post(parts_.io, [this, ticket, body = jute::encoded(reply)] {
+    parts_.replica.admin_reply({ticket, ServerId{parts_.settings.server_id}, body}, now());
+    parts_.step();
+  });
+}
+
+}  // namespace paddock
