@@ -14,6 +14,7 @@
 #include "client/shell/output/progress.h"
 #include "client/tools/etcd_restore_command.h"
 #include "client/tools/etcd_snapshot_file.h"
+#include "client/tools/etcd_undo.h"
 #include "client/tools/file_commands.h"
 #include "protocol/jute/codec.h"
 
@@ -274,7 +275,8 @@ ExitCode run_etcd(Shell& shell, const Arguments& arguments) {
   if (arguments.at(0) == "restore") return run_etcd_restore(shell, arguments);
   if (arguments.at(0) != "import" || arguments.count() != 2)
     return shell.wrong_usage("expected: etcd import SNAPSHOT, or etcd restore");
-  for (const char* const flag : {"--from", "--at", "--bump-revision", "--admin"}) {
+  for (const char* const flag :
+       {"--from", "--at", "--bump-revision", "--admin", "--prefix", "--all-keys", "--missing", "--all"}) {
     if (arguments.has(flag)) return shell.wrong_usage(fmt::format("{} belongs to etcd restore", flag));
   }
   const auto target = parse_connect_string(shell.options().servers);
@@ -297,14 +299,19 @@ shell::Command etcd_command() {
       .parameters = "import SNAPSHOT|restore",
       .summary = "import a file from `etcdctl snapshot save`, or restore etcd's keys and leave znodes alone",
       .flags = {{"--yes", "", "do not ask for confirmation"},
-                {"--dry-run", "", "only verify the file and show what would be imported"},
+                {"--dry-run", "", "only show what would be imported, or restored with --prefix"},
                 {"--skip-hash-check", "", "accept a file without a checksum, such as etcd's member/snap/db"},
                 {"--from", "DIR", "restore from a backup in DIR"},
-                {"--at", "WHEN", "with --from: the backup of that time, zxid or name; default: the last one"},
+                {"--at", "WHEN", "a time or a revision; with --from, a backup's time, zxid or name"},
+                kPrefixFlag,
+                kAllKeysFlag,
+                kMissingKeysFlag,
+                kAllStepsFlag,
                 shell::kBumpRevisionFlag,
                 shell::kAdminFlag,
                 shell::kDigestFlag},
-      .examples = {"etcd import snapshot.db", "etcd restore --from /backups/paddock"},
+      .examples = {"etcd import snapshot.db", "etcd restore --from /backups/paddock",
+                   "etcd restore --prefix /registry/ --at \"5 min ago\""},
       .least = 1,
       .most = 2,
       .paths = 0,

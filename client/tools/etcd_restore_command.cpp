@@ -3,17 +3,23 @@
 #include "client/shell/backups/backup_restore.h"
 #include "client/shell/backups/flags.h"
 #include "client/shell/shell.h"
+#include "client/tools/etcd_undo.h"
 
 namespace paddock::client::tools {
 
 shell::ExitCode run_etcd_restore(shell::Shell& shell, const shell::Arguments& arguments) {
   if (arguments.count() > 1)
     return shell.wrong_usage(fmt::format("etcd restore: unexpected argument '{}'", arguments.at(1)));
-  for (const char* const flag : {"--dry-run", "--skip-hash-check"}) {
-    if (arguments.has(flag)) return shell.wrong_usage(fmt::format("{} belongs to etcd import", flag));
+  if (arguments.has("--skip-hash-check"))
+    return shell.wrong_usage("--skip-hash-check belongs to etcd import");
+  if (arguments.has(kPrefixFlag.name) || arguments.has(kAllKeysFlag.name))
+    return restore_etcd_prefix(shell, arguments);
+  for (const char* const flag : {"--dry-run", "--missing", "--all"}) {
+    if (arguments.has(flag)) return shell.wrong_usage(fmt::format("etcd restore: {} needs --prefix", flag));
   }
   if (!arguments.has(shell::kFromFlag.name))
-    return shell.wrong_usage("etcd restore: --from is missing; give the directory of the backups");
+    return shell.wrong_usage(
+        "etcd restore: give --prefix and --at, or the directory of the backups with --from");
   return shell::restore_etcd_from_backup(shell, arguments);
 }
 

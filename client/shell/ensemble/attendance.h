@@ -49,6 +49,7 @@ class Attendance {
   ExitCode refuse(ErrorCode err);
   // The connection cannot be used again.
   bool has_ended() const { return connection_.ended(); }
+  Connection& connection() { return connection_; }
   const std::string& name() const { return connection_.servers(); }
 
  private:
