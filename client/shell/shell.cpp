@@ -10,6 +10,7 @@
 #include "client/shell/output/errors.h"
 #include "client/shell/output/standard_output.h"
 #include "client/shell/output/text_forms.h"
+#include "client/shell/trees/etcd_paths.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -246,8 +247,12 @@ ExitCode Shell::refuse(ErrorCode err, std::string_view path, std::string_view ad
   const ExitCode code = exit_code_of(err);
   const bool is_node = path.starts_with('/');
   ErrorReport report{static_cast<int>(code), error_text(err, path), err, std::string(is_node ? path : "")};
+  const bool is_unseen = connection_ && (err == ErrorCode::no_node || err == ErrorCode::no_auth);
+  const std::string about_etcd = is_unseen ? etcd_advice(*this, path) : "";
+  if (!about_etcd.empty()) advice = about_etcd;
   if (advice.empty()) advice = setting_advice(err);
-  if (const std::string chroot = err == ErrorCode::no_node ? missing_chroot() : ""; !chroot.empty()) {
+  if (const std::string chroot = err == ErrorCode::no_node && about_etcd.empty() ? missing_chroot() : "";
+      !chroot.empty()) {
     report.message = fmt::format("Node does not exist: {}, the chroot of {}", chroot, options_.servers);
   } else if (!advice.empty()) {
     report.message += fmt::format(" ({})", advice);

@@ -247,6 +247,8 @@ class Page(AdminCase):
         self.click("Undo this change …")
         self.click("Create")
         self.wait("the node again", lambda: client.exists("/config"))
+        self.open("#/tree/paddock-etcd/config?show=history")
+        self.wait_text("This path stands for etcd's keys")
 
     def test_logins_open_what_the_acl_says(self):
         client = self.client(self.start())

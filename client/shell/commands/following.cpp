@@ -11,6 +11,7 @@
 #include "client/shell/output/standard_output.h"
 #include "client/shell/output/text_forms.h"
 #include "client/shell/programs/program.h"
+#include "client/shell/trees/etcd_paths.h"
 #include "client/shell/trees/zk_past.h"
 
 namespace paddock::client::shell {
@@ -104,9 +105,11 @@ ExitCode follow_changes(Shell& shell, const Arguments& arguments, int64_t limit,
   const std::string& path = arguments.at(0);
   const auto from = parse_when(arguments.text(kFromPointFlag.name), clock_ms());
   if (!from) return shell.wrong_usage("--from: " + from.fault().message);
+  if (const ExitCode code = check_history_covers(shell, path); code != ExitCode::ok) return code;
   PastView view;
   if (const ExitCode code = locate(shell, *from, view); code != ExitCode::ok) return code;
   int64_t position = view.zxid;
+  if (path == "/") note_history_lacks_etcd(shell, path);
   shell.complain(fmt::format("Following {} from zxid {}; Ctrl-C ends it", path, hex_text(position)));
   {
     Following following(shell, path, {position, 0});

@@ -3,6 +3,7 @@
 
 #include "client/shell/output/json_forms.h"
 #include "client/shell/shell.h"
+#include "client/shell/trees/etcd_paths.h"
 #include "client/shell/trees/subtree.h"
 #include "client/shell/trees/tree_drawing.h"
 #include "client/shell/trees/zk_past.h"
@@ -72,6 +73,7 @@ ExitCode tree(Shell& shell, const Arguments& arguments) {
   const auto children = arguments.count_of("-n", kChildrenShown);
   if (!children) return shell.wrong_usage(children.fault().message);
   const WalkLimits limits{*depth, *children};
+  if (!arguments.has(kAtFlag.name)) note_walk_lacks_etcd(shell, path);
   ExitCode told = ExitCode::ok;
   const auto found = arguments.has(kAtFlag.name) ? walk_past(shell, arguments, path, limits, told)
                                                  : walk(shell.zk(), path, limits);

@@ -5,6 +5,7 @@
 #include "client/shell/output/json_forms.h"
 #include "client/shell/output/text_forms.h"
 #include "client/shell/shell.h"
+#include "client/shell/trees/etcd_paths.h"
 #include "client/shell/trees/subtree.h"
 #include "client/shell/trees/zk_past.h"
 #include "protocol/base/base64.h"
@@ -13,6 +14,7 @@ namespace paddock::client::shell {
 namespace {
 
 ExitCode list_recursively(Shell& shell, const std::string& path) {
+  note_walk_lacks_etcd(shell, path);
   const auto found = list_subtree(shell.zk(), path);
   if (!found) return shell.refuse(found.err, failed_path(found, path));
   for (const std::string& node : found.value) shell.out().row(node, {{"path", node}});

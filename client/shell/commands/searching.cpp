@@ -6,6 +6,7 @@
 #include "client/shell/commands/pattern.h"
 #include "client/shell/output/json_forms.h"
 #include "client/shell/shell.h"
+#include "client/shell/trees/etcd_paths.h"
 #include "client/shell/trees/subtree.h"
 #include "client/shell/trees/usage.h"
 #include "protocol/base/paths.h"
@@ -23,6 +24,7 @@ ExitCode find(Shell& shell, const Arguments& arguments) {
   if (!bytes) return shell.wrong_usage(bytes.fault().message);
   const std::string glob = arguments.has("-name") ? arguments.text("-name") : "*";
   const int flags = arguments.has("-i") ? FNM_CASEFOLD : 0;
+  note_walk_lacks_etcd(shell, path);
   const auto found = walk(shell.zk(), path, {*depth, SIZE_MAX});
   if (!found) return shell.refuse(found.err, failed_path(found, path));
   bool any = false;
@@ -69,6 +71,7 @@ ExitCode grep(Shell& shell, const Arguments& arguments) {
   const std::string path = arguments.count() > 1 ? shell.resolve(arguments.at(1)) : shell.here();
   const auto pattern = Pattern::compile(arguments.at(0), arguments.has("-F"), arguments.has("-i"));
   if (!pattern) return shell.wrong_usage("grep: " + pattern.fault().message);
+  note_walk_lacks_etcd(shell, path);
   const auto found = walk(shell.zk(), path);
   if (!found) return shell.refuse(found.err, failed_path(found, path));
   bool any = false;
@@ -86,6 +89,7 @@ ExitCode du(Shell& shell, const Arguments& arguments) {
   if (!depth) return shell.wrong_usage(depth.fault().message);
   const auto limit = arguments.count_of("-n", kRowsOfUsage);
   if (!limit) return shell.wrong_usage(limit.fault().message);
+  note_walk_lacks_etcd(shell, path);
   const auto found = walk(shell.zk(), path);
   if (!found) return shell.refuse(found.err, failed_path(found, path));
   std::vector<Usage> rows = usage_of(path, found.value, *depth);

@@ -16,6 +16,7 @@
 #include "client/shell/output/json_forms.h"
 #include "client/shell/output/progress.h"
 #include "client/shell/output/text_forms.h"
+#include "client/shell/trees/etcd_paths.h"
 #include "client/shell/trees/subtree.h"
 #include "client/shell/trees/zk_past.h"
 
@@ -284,6 +285,7 @@ ExitCode list_changes(Shell& shell, const Arguments& arguments, const std::strin
   if (found.hidden)
     shell.complain("Changes are left out: the ACLs since then do not let you read the node of that time");
   if (changes.empty() && !found.hidden) shell.complain("Nothing has changed there since the history begins");
+  if (path == "/" || (changes.empty() && !found.hidden)) note_history_lacks_etcd(shell, path);
   const bool is_limited = found.last.details.limit != static_cast<int32_t>(PastLimit::none);
   const bool lacks_creation = changes.size() < *most && (changes.empty() || exists(changes.back().before));
   if (is_limited || lacks_creation || ::isatty(STDERR_FILENO) != 0) shell.complain(reach_text(found.last));
@@ -397,6 +399,7 @@ ExitCode tell_history(Shell& shell, const Arguments& arguments) {
   if (const ExitCode code = present_digest(shell, arguments); code != ExitCode::ok) return code;
   if (arguments.count() == 0 || arguments.has(kReachFlag.name)) return show_reach(shell);
   const std::string path = shell.resolve(typed);
+  if (const ExitCode code = check_history_covers(shell, path); code != ExitCode::ok) return code;
   return is_purge ? purge_history(shell, arguments, path) : list_changes(shell, arguments, path);
 }
 

@@ -8,6 +8,7 @@
 #include "client/shell/output/standard_output.h"
 #include "client/shell/output/text_forms.h"
 #include "client/shell/shell.h"
+#include "client/shell/trees/etcd_paths.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -32,6 +33,7 @@ Outcome<Nothing> remove(Shell& shell, const std::string& path, WatcherType type)
 ExitCode add_watch(Shell& shell, const Arguments& arguments) {
   const auto mode = mode_of(arguments);
   if (!mode) return shell.wrong_usage(mode.fault().message);
+  if (const ExitCode code = check_watchable(shell, arguments.at(0)); code != ExitCode::ok) return code;
   const auto added = add(shell, arguments.at(0), mode.value());
   return added ? ExitCode::ok : shell.refuse(added.err, arguments.at(0));
 }
@@ -109,6 +111,8 @@ ExitCode watch(Shell& shell, const Arguments& arguments) {
       return shell.wrong_usage("--from and -m exclude each other: it tells of all that is below");
     return follow_changes(shell, arguments, most, arguments.text("--exec"));
   }
+  if (const ExitCode code = check_watchable(shell, path); code != ExitCode::ok) return code;
+  note_walk_lacks_etcd(shell, path);
   Arrivals arrivals(shell);
   if (const auto added = add(shell, path, mode.value()); !added) return shell.refuse(added.err, path);
   shell.complain(fmt::format("Watching {}; Ctrl-C ends it", path));

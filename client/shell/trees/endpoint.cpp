@@ -1,6 +1,7 @@
 #include "client/shell/trees/endpoint.h"
 
 #include "client/shell/trees/directory_tree.h"
+#include "client/shell/trees/etcd_paths.h"
 #include "client/shell/trees/json_tree.h"
 #include "client/shell/trees/zk_tree.h"
 
@@ -37,6 +38,7 @@ std::unique_ptr<TreeSource> Endpoint::source(bool recursive, bool acl, JsonTreeR
     case Place::Kind::directory:
       return std::make_unique<DirectorySource>(shell_, place_.path, acl);
     default:
+      if (recursive && !elsewhere_) note_walk_lacks_etcd(shell_, place_.path);
       return std::make_unique<ZkSource>(shell_, connection(), place_.path, ZkTreeOptions{recursive, acl});
   }
 }

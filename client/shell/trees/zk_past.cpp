@@ -10,6 +10,7 @@
 #include "client/shell/output/json_forms.h"
 #include "client/shell/output/progress.h"
 #include "client/shell/output/text_forms.h"
+#include "client/shell/trees/etcd_paths.h"
 #include "client/shell/trees/subtree.h"
 
 namespace paddock::client::shell {
@@ -60,6 +61,11 @@ ExitCode refuse_reach(Shell& shell, const PastView& view) {
       return shell.fail(ExitCode::refused, "This server keeps no history: paddock.history.hours is 0 there");
   }
   return ExitCode::refused;
+}
+
+ExitCode refuse_absent(Shell& shell, const std::string& path) {
+  note_history_lacks_etcd(shell, path);
+  return shell.refuse(ErrorCode::no_node, path);
 }
 
 // Reads the nodes of one level, and leaves out those that did not exist.
@@ -216,6 +222,7 @@ ExitCode point_of(Shell& shell, const Arguments& arguments, PastPoint& point) {
 }
 
 ExitCode node_at(Shell& shell, const PastPoint& point, const std::string& path, NodeData& node) {
+  if (const ExitCode code = check_history_covers(shell, path); code != ExitCode::ok) return code;
   PastView view;
   PastQuery query;
   query.at = point;
@@ -223,7 +230,7 @@ ExitCode node_at(Shell& shell, const PastPoint& point, const std::string& path, 
   if (const ExitCode code = ask_past(shell, std::move(query), view); code != ExitCode::ok) return code;
   if (view.nodes.empty()) return shell.refuse(ErrorCode::marshalling_error, path);
   NodeVersion& version = view.nodes.front();
-  if (version.presence == Presence::absent) return shell.refuse(ErrorCode::no_node, path);
+  if (version.presence == Presence::absent) return refuse_absent(shell, path);
   if (version.purged) return shell.fail(ExitCode::refused, "That value was purged from the history: " + path);
   if (version.presence == Presence::hidden) return shell.refuse(ErrorCode::no_auth, path);
   node = {version.data.value_or(""), !version.data, version.stat};
@@ -231,6 +238,7 @@ ExitCode node_at(Shell& shell, const PastPoint& point, const std::string& path, 
 }
 
 ExitCode children_at(Shell& shell, const PastPoint& point, const std::string& path, Children& children) {
+  if (const ExitCode code = check_history_covers(shell, path); code != ExitCode::ok) return code;
   PastQuery query;
   query.task = PastTask::children;
   query.at = point;
@@ -240,7 +248,7 @@ ExitCode children_at(Shell& shell, const PastPoint& point, const std::string& pa
     if (const ExitCode code = ask_past(shell, query, view); code != ExitCode::ok) return code;
     if (view.nodes.empty()) return shell.refuse(ErrorCode::marshalling_error, path);
     const NodeVersion& version = view.nodes.front();
-    if (version.presence == Presence::absent) return shell.refuse(ErrorCode::no_node, path);
+    if (version.presence == Presence::absent) return refuse_absent(shell, path);
     if (version.presence == Presence::hidden && !version.purged)
       return shell.refuse(ErrorCode::no_auth, path);
     children.stat = version.stat;
@@ -252,6 +260,7 @@ ExitCode children_at(Shell& shell, const PastPoint& point, const std::string& pa
 }
 
 ExitCode tree_at(Shell& shell, const PastPoint& point, const std::string& root, PastTree& tree) {
+  if (const ExitCode code = check_history_covers(shell, root); code != ExitCode::ok) return code;
   PastView view;
   PastQuery query;
   query.at = point;
@@ -272,6 +281,8 @@ ExitCode tree_at(Shell& shell, const PastPoint& point, const std::string& root, 
   }
   std::sort(tree.nodes.begin(), tree.nodes.end(),
             [](const PastFound& a, const PastFound& b) { return tree_less(a.path, b.path); });
+  const bool is_past = point.zxid != 0 || point.ms != 0;
+  if (is_past && (root == "/" || tree.nodes.empty())) note_history_lacks_etcd(shell, root);
   return ExitCode::ok;
 }
 

@@ -31,8 +31,17 @@ function entry(one, node, path, again) {
     h('span', {class: 'more mono'}, one.zxid)), shownDifference, isCut && h('p', {class: 'soft'}, 'The value is long, so only its beginning is compared.'), back);
 }
 
+// Load statistics and the audit log show etcd's keys below this path.
+export const isEtcdPath = (path) => `${path}/`.startsWith('/paddock-etcd/');
+
+export const etcdNotice = (path) => [
+  h('p', {role: 'alert'}, "This path stands for etcd's keys, which are not znodes. Neither the tree nor the change history shows them."),
+  h('p', {class: 'soft'}, 'Read them with etcdctl get, and earlier values with its option --rev. This command undoes their recent changes. It shows a preview first.'),
+  command('etcd', 'restore', '--prefix', path.slice('/paddock-etcd'.length) || '/', '--at', '5 min ago')];
+
 // `node`: as it is now; null: it is gone.
 export async function history(node, path, query, again) {
+  if (isEtcdPath(path)) return etcdNotice(path);
   const answer = await ask('history', {query: {path, count: 30, ...(query.before && {before: query.before})}});
   if (!answer.kept) return h('p', null, 'This server keeps no change history (paddock.history.hours is 0).');
   const {changes} = answer;

@@ -4,7 +4,7 @@ import {ask} from './api.js';
 import {change} from './change.js';
 import {dataView, forms, fromBase64, textOf} from './data.js';
 import {bytes, command, complaint, count, h, moment, shown, table} from './dom.js';
-import {history} from './history.js';
+import {etcdNotice, history, isEtcdPath} from './history.js';
 import {recipe} from './recipes.js';
 import {join, link} from './route.js';
 import {deleteSubtree, exportSubtree} from './subtree.js';
@@ -66,6 +66,7 @@ async function children(path, route, isCurrent, above) {
 // --- The node itself
 
 function dataTab(node, path, query) {
+  if (node.data_error === 'NoAuth' && isEtcdPath(path)) return etcdNotice(path);
   if (node.data_error) return h('p', null, node.data_error === 'NoAuth' ? 'The ACL of this node does not let you read its data.' : node.data_error);
   const data = fromBase64(node.data);
   const possible = forms(data);
@@ -127,6 +128,7 @@ export function tree(view, route) {
       node.acl && action('Edit the ACL', () => editAcl(path, node, again)), !node.data_error && action('Export', () => exportSubtree(path)),
       isDeletable && (node.stat.numChildren === 0 ? button('Delete', 'delete') : action('Delete recursively', () => deleteSubtree(path, again)))].filter(Boolean));
   }).catch(async (error) => {
+    if (isEtcdPath(path) && ['NoNode', 'NoAuth'].includes(error.name)) return isCurrent() && about.replaceChildren(...etcdNotice(path));
     if (error.name !== 'NoNode') return problem(about)(error);
     // A deleted node has a past, and can come back.
     const past = await history(null, path, query, again).catch(() => null);
