@@ -70,6 +70,7 @@ if(TARGET paddockd)
   endforeach()
   paddock_process_test(change_history "${process}/change_history.py" ${server} --shell $<TARGET_FILE:paddock>
     --shim "${clock_shim}")
+  paddock_process_test(etcd_undo "${process}/etcd_undo.py" ${server} --shell $<TARGET_FILE:paddock> --shim "${clock_shim}")
   paddock_process_test(followed "${process}/followed.py" ${server} --shell $<TARGET_FILE:paddock>)
   paddock_process_test(backups "${process}/backups.py" ${server} --shell $<TARGET_FILE:paddock>)
   foreach(name etcd_auth etcd_locks etcd_import etcd_backups recovery)
