@@ -83,14 +83,20 @@ void Calls::answer_write(Call& call, bool has_changed, int64_t base) {
 }
 
 void Calls::check_sweeping() {
+  // A follower cannot tell a sweep that waits for the leader's readers from a slow one, except by this pause.
+  constexpr int64_t kSweepPauseMs = 2'000;
   const Store& store = host_.store();
   if (!store.is_ready()) return;
-  const int64_t compact_revision = store.header().compact_revision;
-  const bool is_done = store.index().sweep_state(compact_revision) == Index::SweepState::done;
+  // A compaction does not wait for the reads that hold its history.
+  const bool is_done = store.index().sweep_state(store.sweep_revision()) == Index::SweepState::done;
+  const bool is_follower = host_.replica().server().can_submit && !host_.replica().server().is_leader;
   for (const CallId id : std::exchange(sweeping_, {})) {
     Call* call = find(id);
     if (call == nullptr) continue;
-    if (is_done || store.index().log_floor() > end_of(std::get<CompactionRequest>(call->request).revision)) {
+    const bool has_paused =
+        is_follower && host_.now().monotonic >= std::max(last_sweep_, call->received).plus_ms(kSweepPauseMs);
+    if (is_done || has_paused ||
+        store.index().log_floor() > end_of(std::get<CompactionRequest>(call->request).revision)) {
       reply(*call, encode(HeaderResponse{host_.response_header()}));
     } else {
       sweeping_.push_back(id);
@@ -155,6 +161,7 @@ void Calls::continue_response(Call& call, Budget& budget) {
   budget.spend();
   sort_bytes_ += response.sort_bytes() - sorted_before;
   if (is_measured) return reply(call, response.whole());
+  hold_revision(call, response.oldest(), progress);
   // A write has happened, so its response is not given up.
   if (progress == Response::Progress::more && !call.is_write && response.sort_bytes() > sorted_before &&
       sort_bytes_ > host_.options().max_pending_bytes) {
@@ -166,7 +173,10 @@ void Calls::continue_response(Call& call, Budget& budget) {
 void Calls::continue_comparisons(Call& call, Budget& budget) {
   const Index& index = host_.store().index();
   if (!index.is_intact(call.comparisons->position())) return end(call, compacted_while_sending());
-  if (!call.comparisons->advance(index, budget)) return follow_progress(call, Response::Progress::more, 0);
+  if (!call.comparisons->advance(index, budget)) {
+    hold_revision(call, call.comparisons->position(), Response::Progress::more);
+    return follow_progress(call, Response::Progress::more, 0);
+  }
   call.comparisons.reset();
   if (const Error error = call.response->begin(call.request, false); error != Error::ok)
     return end(call, {error});
@@ -176,6 +186,7 @@ void Calls::continue_comparisons(Call& call, Budget& budget) {
 // It begins in work(), because its first step copies all leases, and many calls can arrive together.
 void Calls::begin_listing(Call& call, std::string head, int64_t lease) {
   call.listing = std::make_unique<LeaseListing>(host_.store(), std::move(head), lease);
+  hold_revision(call, call.listing->oldest(), Response::Progress::more);
   follow_progress(call, Response::Progress::more, 0);
 }
 
@@ -190,6 +201,7 @@ void Calls::continue_listing(Call& call, Budget& budget) {
       sort_bytes_ > host_.options().max_pending_bytes) {
     return end(call, {Error::too_many_requests});
   }
+  hold_revision(call, listing.oldest(), progress);
   follow_progress(call, progress, listing.size());
 }
 
@@ -204,6 +216,15 @@ void Calls::follow_progress(Call& call, Response::Progress progress, size_t resp
     case Response::Progress::done:
       release(call, false, response_bytes);
   }
+}
+
+// `oldest`: the lowest position at which the call reads.
+void Calls::hold_revision(Call& call, Position oldest, Response::Progress progress) {
+  if (progress == Response::Progress::done || oldest == kNever) return;
+  // A read within a revision needs the state before it.
+  const int64_t revision = revision_of(oldest) - 1;
+  if (!call.hold && revision >= host_.store().sweep_revision()) call.hold.emplace(host_.holds(), revision);
+  if (call.hold && progress == Response::Progress::more) call.hold->note_progress();
 }
 
 void Calls::audit(const Call& call, replica::AuditRecord::Result result, int64_t base) {

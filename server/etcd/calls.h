@@ -65,6 +65,7 @@ struct Call {
   std::unique_ptr<Response> response;
   std::unique_ptr<SlicedComparisons> comparisons;  // of a read; `response` begins when they are evaluated
   std::unique_ptr<LeaseListing> listing;           // instead of `response`
+  std::optional<RevisionHold> hold;
   Completion done;                                 // only of a call from an extension
 };
 
@@ -97,6 +98,7 @@ class Calls {
   void read_round_done(uint64_t round);
   void server_changed();
   void unloading();
+  void sweep_advanced() { last_sweep_ = host_.now().monotonic; }
   // Parked calls try again in the next work().
   void wake() { is_woken_ = true; }
   void tick();
@@ -137,6 +139,7 @@ class Calls {
   void continue_listing(Call& call, Budget& budget);
   void follow_progress(Call& call, Response::Progress progress, size_t response_bytes);
   void check_sweeping();
+  void hold_revision(Call& call, Position oldest, Response::Progress progress);
   void audit(const Call& call, replica::AuditRecord::Result result, int64_t base = 0);
 
   // Each of these destroys the call.
@@ -159,6 +162,7 @@ class Calls {
   size_t sort_bytes_ = 0;  // of all responses
   uint32_t last_internal_ = 0;
   std::optional<Instant> leaderless_since_;
+  Instant last_sweep_;
   bool is_woken_ = false;
 
   // These may name calls that have ended.

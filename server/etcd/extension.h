@@ -58,6 +58,8 @@ class ExtensionHost {
   virtual const ServiceOptions& options() const = 0;
   virtual replica::FrontEndHost& replica() = 0;
   virtual const Store& store() const = 0;
+  // For a read that takes more than one slice.
+  virtual RevisionHolds& holds() = 0;
   virtual Now now() const = 0;
   virtual ResponseHeader response_header() const = 0;
   // Whether this server or any voter is near its memory limit. Nothing may grow then: use Error::no_space.

@@ -52,8 +52,8 @@ bool Housekeeping::wants_to_be_listed() const {
 }
 
 bool Housekeeping::wants_sweep() const {
-  return sweep_ == 0 && !is_backing_off_ && leads() &&
-         store_.index().sweep_state(store_.header().compact_revision) == Index::SweepState::has_garbage;
+  return sweep_ == 0 && !is_backing_off_ && leads() && !store_.holds().has_delayed() &&
+         store_.index().sweep_state(store_.sweep_revision()) == Index::SweepState::has_garbage;
 }
 
 void Housekeeping::work() {

@@ -26,6 +26,8 @@ class LeaseListing {
 
   // False: the sweep has removed keys that it needs.
   bool is_intact() const { return lease_ == 0 || store_.index().is_intact(at_); }
+  // The position at which it reads keys; kNever if it reads none.
+  Position oldest() const { return lease_ == 0 ? kNever : at_; }
   // Requires: is_intact().
   Response::Progress send(Outbox& outbox, CallId call, Budget& budget);
   size_t size() const { return size_; }

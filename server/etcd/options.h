@@ -32,6 +32,10 @@ struct ServiceOptions {
   int64_t auto_compaction_ms = 0;
   int64_t auto_compaction_revisions = 0;
 
+  // After a compaction has passed its revision, a read may pause for so long, and go on for so long.
+  int64_t hold_stall_ms = 60'000;
+  int64_t hold_limit_ms = 3'600'000;
+
   int64_t progress_interval_ms = 600'000;
   int64_t request_timeout_ms = 7'000;
   // Streams with `hasleader` end after this long without a leader. Other calls with it, and new streams, fail

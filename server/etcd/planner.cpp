@@ -106,7 +106,7 @@ void Planner::set_stored_ceiling() {
 
 bool Planner::is_ahead_of_sweep() {
   const Index& index = store_.index();
-  if (index.sweep_state(header_.compact_revision) != Index::SweepState::done)
+  if (index.sweep_state(store_.sweep_revision()) != Index::SweepState::done)
     return index.stored_bytes() > stored_ceiling_;
   set_stored_ceiling();
   return false;
@@ -354,7 +354,7 @@ Error Planner::sweep() {
   const znode::State& state = host_.replica().state();
   if (state.last_applied() < last_sweep_) return Error::not_leader;
   const Paths& paths = store_.paths();
-  const int64_t compact_revision = store_.header().compact_revision;
+  const int64_t compact_revision = store_.sweep_revision();
   const size_t max_bytes = std::min(kMaxSweepBytes, host_.replica().max_request_bytes() / 2);
   // With the default, one transaction takes about a millisecond to apply.
   const auto max_changes = static_cast<size_t>(host_.options().slice_units / 4);

@@ -30,8 +30,8 @@ bool RangeReader::passes_filters(const Version& version) const {
 }
 
 bool RangeReader::precedes(const Entry& a, const Entry& b) const {
-  const auto value_of = [](const Entry& entry) {
-    return std::string_view(entry.data + (entry.rank >> 32), static_cast<uint32_t>(entry.rank));
+  const auto value_of = [this](const Entry& entry) {
+    return encoded_of(entry).substr(static_cast<size_t>(entry.rank >> 32), static_cast<uint32_t>(entry.rank));
   };
   const auto order =
       request_.sort_target == SortTarget::value ? value_of(a) <=> value_of(b) : a.rank <=> b.rank;
@@ -73,7 +73,7 @@ bool RangeReader::scan(const Index& index, Budget& budget, Visit visit) {
     if (!budget.is_spent()) {
       budget.spend(request_.keys_only ? 3 : 1);
       const Version* version = key.at(at_);
-      if (version == nullptr || visit(*version)) return true;
+      if (version == nullptr || visit(key, *version)) return true;
     }
     next = key.name();
     return false;
@@ -104,12 +104,12 @@ bool RangeReader::measure(const Index& index, Budget& budget) {
 }
 
 void RangeReader::select(const Index& index, Budget& budget) {
-  const bool is_complete = scan(index, budget, [&](const Version& version) {
+  const bool is_complete = scan(index, budget, [&](const Key& key, const Version& version) {
     ++count_;
     if (!passes_filters(version)) return true;
     if (is_sorted()) {
       budget.spend(kUnitsPerHeapStep);
-      add_entry(version);
+      add_entry(key, version);
       return true;
     }
     has_more_ = request_.limit > 0 && selected_ == request_.limit;
@@ -127,7 +127,7 @@ void RangeReader::select(const Index& index, Budget& budget) {
   }
 }
 
-void RangeReader::add_entry(const Version& version) {
+void RangeReader::add_entry(const Key& key, const Version& version) {
   const KeyValue kv = version.decoded();
   int64_t rank = kv.mod_revision;
   if (request_.sort_target == SortTarget::version) rank = kv.version;
@@ -137,7 +137,7 @@ void RangeReader::add_entry(const Version& version) {
         kv.value.empty() ? 0 : (kv.value.data() - version.data) << 32 | static_cast<int64_t>(kv.value.size());
   }
   const auto order = [this](const Entry& a, const Entry& b) { return precedes(a, b); };
-  entries_.push_back({rank, version.data, version.size, static_cast<uint32_t>(count_)});
+  entries_.push_back({rank, &key, static_cast<uint32_t>(count_)});
   std::push_heap(entries_.begin(), entries_.end(), order);
   if (request_.limit <= 0 || selected_ < request_.limit) {
     ++selected_;
@@ -154,8 +154,7 @@ void RangeReader::sort(Budget& budget) {
   for (; unsorted_ > 0; budget.spend(kUnitsPerHeapStep)) {
     if (budget.is_spent()) return;
     std::pop_heap(entries_.begin(), entries_.begin() + static_cast<ptrdiff_t>(unsorted_), order);
-    const Entry& last = entries_[--unsorted_];
-    size_ += size_of({last.data, last.size});
+    size_ += size_of(encoded_of(entries_[--unsorted_]));
   }
   enter(Phase::measured);
 }
@@ -169,11 +168,10 @@ bool RangeReader::write(const Index& index, std::string& out, size_t limit, Budg
   };
   if (is_sorted()) {
     for (; written_ < selected_ && out.size() < limit && !budget.is_spent(); budget.spend()) {
-      const Entry& entry = entries_[static_cast<size_t>(written_)];
-      write_one({entry.data, entry.size});
+      write_one(encoded_of(entries_[static_cast<size_t>(written_)]));
     }
   } else if (written_ < selected_) {
-    scan(index, budget, [&](const Version& version) {
+    scan(index, budget, [&](const Key&, const Version& version) {
       if (written_ == selected_ || out.size() >= limit) return false;
       if (passes_filters(version)) write_one(version.encoded());
       return true;

@@ -36,13 +36,13 @@ class RangeReader {
  private:
   enum class Phase : uint8_t { select, count, sort, measured };
   struct Entry {
-    int64_t rank;  // what the result is sorted by; for a value, its offset and size
-    const char* data;
-    uint32_t size;
+    int64_t rank;      // what the result is sorted by; for a value, its offset and size
+    const Key* key;    // not its data, which moves when the sweep is delayed
     uint32_t ordinal;  // in key order, which breaks ties
   };
 
   bool is_sorted() const { return request_.sort_target != SortTarget::key; }
+  std::string_view encoded_of(const Entry& entry) const { return entry.key->at(at_)->encoded(); }
   bool passes_filters(const Version& version) const;
   bool precedes(const Entry& a, const Entry& b) const;
   KeyValue without_value(std::string_view encoded) const;
@@ -52,7 +52,7 @@ class RangeReader {
   template <class Visit>
   bool scan(const Index& index, Budget& budget, Visit visit);
   void select(const Index& index, Budget& budget);
-  void add_entry(const Version& version);
+  void add_entry(const Key& key, const Version& version);
   void sort(Budget& budget);
   void enter(Phase phase);
 

@@ -36,6 +36,8 @@ class Response {
 
   // False: the sweep has removed versions that the response needs, so it cannot go on.
   bool is_intact() const { return index_.is_intact(oldest_); }
+  // The lowest position at which it reads, or kNever.
+  Position oldest() const { return oldest_; }
   bool reads_history() const { return reads_history_; }
 
   enum class Progress : uint8_t {

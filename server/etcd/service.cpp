@@ -94,6 +94,7 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
     stats.keys = store_.index().keys().live();
     stats.size_bytes = store_.size_bytes();
     stats.stored_bytes = store_.index().stored_bytes();
+    stats.held_bytes = store_.holds().held_bytes(store_.index(), store_.header().compact_revision);
     stats.quota_bytes = options_.quota_bytes;
     housekeeping_.add_to(stats);
     stats.no_space_alarm = store_.header().has_alarm(AlarmType::no_space);
@@ -169,6 +170,7 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
 
   void tick(Now now) override {
     set_time(now);
+    store_.holds().expire(store_.index(), store_.header().compact_revision, options_, now.monotonic);
     housekeeping_.tick();
     calls_.tick();
     watches_.tick();
@@ -224,6 +226,7 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
   void before_sweep() override {
     Budget budget(2 * options_.slice_units);
     watches_.work(budget);
+    calls_.sweep_advanced();
   }
 
   void key_changed(const Change& change) override {
@@ -239,6 +242,7 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
 
   const ServiceOptions& options() const override { return options_; }
   replica::FrontEndHost& replica() override { return *replica_; }
+  RevisionHolds& holds() override { return store_.holds(); }
   Now now() const override { return now_; }
   bool can_serve() const override { return store_.is_ready() && !housekeeping_.is_creating_root(); }
 

@@ -83,6 +83,7 @@ void Store::unload(Stage stage) {
   problem_.clear();
   index_ = std::make_unique<Index>();
   leases_.clear();
+  holds_.clear();
   buckets_ = {};
   listed_ = {};
   created_ = {};
@@ -196,12 +197,18 @@ void Store::finish_load() {
 void Store::work(Budget& budget) {
   if (stage_ == Stage::stale) begin_load();
   if (stage_ == Stage::loading) load(budget);
-  if (has_work() && is_ready()) index_->trim(header_.compact_revision, budget);
+  if (holds_.has_delayed()) continue_delayed_sweep(budget);
+  if (has_work() && is_ready()) index_->trim(sweep_revision(), budget);
+}
+
+void Store::continue_delayed_sweep(Budget& budget) {
+  const auto data_at = [this](Position position) { return data_of(paths_.change(position)); };
+  if (!holds_.work(*index_, data_at, budget)) unload(Stage::stale);
 }
 
 bool Store::has_work() const {
   if (!is_ready()) return stage_ == Stage::stale || stage_ == Stage::loading;
-  return index_->sweep_state(header_.compact_revision) == Index::SweepState::needs_trim;
+  return holds_.has_work() || index_->sweep_state(sweep_revision()) == Index::SweepState::needs_trim;
 }
 
 // --- Transactions
@@ -231,8 +238,10 @@ bool Store::prepare(const ReservedChange& change) {
   const std::optional<Position> position = rest ? position_in_log(*rest) : std::nullopt;
   if (!position || !is_loaded(*position)) return true;
   if (revision_of(*position) >= header_.compact_revision) return false;  // not the sweep
-  if (change.kind == Kind::set_data) return index_->rebind(*position, change.data);
   const std::optional<std::string_view> data = data_of(change.path);
+  if (data && holds_.delay(*index_, header_.compact_revision, *position, *data, change.kind == Kind::remove))
+    return true;
+  if (change.kind == Kind::set_data) return index_->rebind(*position, change.data);
   return data && index_->remove(*position, *data);
 }
 
@@ -287,7 +296,7 @@ bool Store::follow_log(const ReservedChange& change, std::string_view name) {
   }
   const std::optional<std::string_view> data = data_of(change.path);
   if (!data) return false;
-  if (change.kind == Kind::set_data) return index_->rebind(*position, *data);
+  if (change.kind == Kind::set_data) return holds_.has_copy(*position) || index_->rebind(*position, *data);
   if (!is_ready() || revision_of(*position) < revision_) return false;
   revision_ = revision_of(*position);
   return index_->add(*position, *data);

@@ -5,7 +5,8 @@
 // Owner: Service.
 //
 // Invariants
-// 1. While it is ready, its applied content is a function of the subtree alone.
+// 1. While it is ready, its applied content is a function of the subtree alone. Only the index may also have
+//    compacted history that reads hold.
 // 2. A subtree that it cannot read stops the etcd service, not the server. It tries again after the next
 //    change of the subtree.
 #pragma once
@@ -23,6 +24,7 @@
 #include "server/etcd/index.h"
 #include "server/etcd/layout.h"
 #include "server/etcd/lease_table.h"
+#include "server/etcd/revision_holds.h"
 #include "znode/reserved.h"
 #include "znode/state.h"
 
@@ -73,6 +75,10 @@ class Store {
   Index& index() { return *index_; }
   const LeaseTable& leases() const { return leases_; }
   LeaseTable& leases() { return leases_; }
+  const RevisionHolds& holds() const { return holds_; }
+  RevisionHolds& holds() { return holds_; }
+  // The compaction revision, or the lower one that a read holds.
+  int64_t sweep_revision() const { return holds_.sweep_revision(header_.compact_revision); }
 
  private:
   enum class Stage : uint8_t { closed, stale, loading, ready, broken };
@@ -86,6 +92,7 @@ class Store {
   void load_change(Position position);
   void load_lease();
   void finish_load();
+  void continue_delayed_sweep(Budget& budget);
 
   bool is_following() const { return stage_ == Stage::loading || stage_ == Stage::ready; }
   bool is_loaded(Position position) const { return stage_ == Stage::ready || position <= loaded_; }
@@ -108,6 +115,7 @@ class Store {
   int64_t revision_ = 1;
   std::unique_ptr<Index> index_ = std::make_unique<Index>();
   LeaseTable leases_;
+  RevisionHolds holds_;
   std::vector<znode::ReservedChange> changes_;  // of the transaction between before() and applied()
 
   // While it is loading.

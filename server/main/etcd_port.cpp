@@ -137,6 +137,7 @@ void EtcdPort::add_metrics(std::vector<admin::Metric>& metrics) const {
   metrics.push_back({"paddock_etcd_compact_revision", stats.compact_revision});
   metrics.push_back({"paddock_etcd_keys", stats.keys});
   metrics.push_back({"paddock_etcd_db_bytes", stats.size_bytes});
+  metrics.push_back({"paddock_etcd_held_bytes", stats.held_bytes});
   metrics.push_back({"paddock_etcd_quota_bytes", stats.quota_bytes});
   metrics.push_back({"paddock_etcd_stored_bytes", stats.stored_bytes});
   metrics.push_back({"paddock_etcd_memory_limit_bytes", stats.memory.limit_bytes});

@@ -65,6 +65,7 @@ TEST_CASE("a huge range is sent as its client reads, from one revision, and dela
   CHECK_FALSE(node.get("k099"));
 
   SECTION("to the end") {
+    if (GENERATE(false, true)) node.call(Method::compact, CompactionRequest{node.store().revision()});
     range.is_stalled = false;
     cluster.run();
     REQUIRE((range.is_over && range.code == GrpcCode::ok));
@@ -79,8 +80,9 @@ TEST_CASE("a huge range is sent as its client reads, from one revision, and dela
     CHECK(last.count == 100);
     CHECK(last.header.revision == 101);
   }
-  SECTION("until its revision is swept") {
+  SECTION("until its client pauses for too long after a compaction") {
     node.call(Method::compact, CompactionRequest{node.store().revision()});
+    cluster.pass(ServiceOptions{}.hold_stall_ms + 1000);
     range.is_stalled = false;
     cluster.run();
     CHECK(range.code == GrpcCode::unavailable);
