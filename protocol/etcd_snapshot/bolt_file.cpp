@@ -2,21 +2,14 @@
 
 #include <utility>
 
+#include "protocol/etcd_snapshot/bolt_format.h"
+
 namespace paddock::etcd_snapshot {
 namespace {
 
-constexpr uint32_t kBoltMagic = 0xED0CDAED;
-constexpr uint32_t kBoltVersion = 2;
 constexpr uint64_t kSmallestPage = 1024;
 constexpr uint64_t kLargestPage = 16 << 20;
-
-constexpr size_t kPageHeaderBytes = 16;    // id (8), type (2), elements (2), overflow pages (4)
-constexpr size_t kElementBytes = 16;       // of a leaf and of a branch
-constexpr size_t kBucketHeaderBytes = 16;  // root page (8), sequence (8)
 constexpr size_t kMetaBytes = 64;
-constexpr uint64_t kBranchPage = 1;
-constexpr uint64_t kLeafPage = 2;
-constexpr uint64_t kBucketElement = 1;
 // A branch has at least two children, so no file has a deeper tree.
 constexpr int kMaxDepth = 48;
 
@@ -25,12 +18,6 @@ uint64_t little_endian(std::string_view bytes, size_t offset, size_t width) {
   uint64_t value = 0;
   for (size_t i = width; i-- > 0;) value = value << 8 | static_cast<unsigned char>(bytes[offset + i]);
   return value;
-}
-
-uint64_t fnv1a(std::string_view bytes) {
-  uint64_t hash = 0xcbf29ce484222325;
-  for (const char byte : bytes) hash = (hash ^ static_cast<unsigned char>(byte)) * 0x100000001b3;
-  return hash;
 }
 
 struct BoltMeta {

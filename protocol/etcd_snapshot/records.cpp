@@ -157,6 +157,27 @@ bool is_corruption_alarm(std::string_view bytes) {
          }) == kCorrupt;
 }
 
+std::string encode(const StoredVersion& version) {
+  std::string bytes;
+  protozero::pbf_writer writer(bytes);
+  writer.add_bytes(1, version.key.data(), version.key.size());
+  if (version.create_revision != 0) writer.add_int64(2, version.create_revision);
+  if (version.mod_revision != 0) writer.add_int64(3, version.mod_revision);
+  if (version.version != 0) writer.add_int64(4, version.version);
+  if (!version.value.empty()) writer.add_bytes(5, version.value.data(), version.value.size());
+  if (version.lease != 0) writer.add_int64(6, version.lease);
+  return bytes;
+}
+
+std::string encode(const StoredLease& lease) {
+  std::string bytes;
+  protozero::pbf_writer writer(bytes);
+  writer.add_int64(1, lease.id);
+  writer.add_int64(2, lease.ttl);
+  if (lease.remaining != 0) writer.add_int64(3, lease.remaining);
+  return bytes;
+}
+
 std::string encode(const StoredUser& user) {
   std::string bytes;
   protozero::pbf_writer writer(bytes);

@@ -59,6 +59,8 @@ std::optional<StoredRole> decode_role(std::string_view bytes);
 // Whether an etcdserverpb.AlarmMember reports corruption.
 bool is_corruption_alarm(std::string_view bytes);
 
+std::string encode(const StoredVersion& version);
+std::string encode(const StoredLease& lease);
 std::string encode(const StoredUser& user);
 std::string encode(const StoredRole& role);
 

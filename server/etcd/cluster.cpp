@@ -82,11 +82,7 @@ std::string_view unimplemented_text(Method method) {
     case Method::member_promote:
       return "Paddock does not change its members through the etcd API; use `paddock reconfig`";
     case Method::hash:
-    case Method::hash_kv:
-      return "Paddock compares the data of its servers continuously; use `paddock health` to see the result";
-    case Method::snapshot:
-      return "Paddock does not write etcd's snapshot format; use `paddock backup`, which includes the etcd "
-             "keys";
+      return "Paddock has no database file to hash; use `etcdctl endpoint hashkv` or `paddock health`";
     case Method::move_leader:
       return "Paddock does not transfer leadership through the etcd API; use `paddock drain` on the leader";
     case Method::downgrade:

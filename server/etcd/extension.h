@@ -99,6 +99,9 @@ class Extension {
   virtual void cancelled(CallId /*call*/) {}
   // Outbox::room() may have grown for the calls of the connection.
   virtual void drained(uint64_t /*connection*/) {}
+  // As in replica::FrontEnd. The store may not be ready.
+  virtual void work(Budget& /*budget*/) {}
+  virtual bool has_work() const { return false; }
 
   // --- Permissions. The store is ready during these calls.
   // Called once for each call. A stream keeps its identity.

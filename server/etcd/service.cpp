@@ -189,9 +189,14 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
     keep_alives_.work();
     Budget response_budget(options_.slice_units);
     calls_.work(response_budget);
+    Budget extension_budget(2 * options_.slice_units);
+    for (const auto& extension : extensions_) extension->work(extension_budget);
   }
 
   bool has_work() const override {
+    for (const auto& extension : extensions_) {
+      if (extension->has_work()) return true;
+    }
     return calls_.has_work() || watches_.has_work() || keep_alives_.has_work() || store_.has_work() ||
            housekeeping_.has_work();
   }

@@ -65,6 +65,8 @@ class AuthService final : public Authentication {
     return !planned().users().empty() || !planned().roles().empty();
   }
 
+  const AuthStore& applied() const override { return applied_; }
+
   bool serves(Method method) const override {
     return method >= Method::auth_enable && method <= Method::role_revoke_permission;
   }

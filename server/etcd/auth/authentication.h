@@ -15,10 +15,14 @@
 
 namespace paddock::etcd {
 
+class AuthStore;
+
 class Authentication : public Extension {
  public:
   // On the leader this includes the planned ones. Requires: the store is ready.
   virtual bool has_users_or_roles() const = 0;
+  // Requires: the store is ready.
+  virtual const AuthStore& applied() const = 0;
 };
 
 std::unique_ptr<Authentication> make_authentication(ExtensionHost& host);

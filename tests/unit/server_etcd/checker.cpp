@@ -6,6 +6,8 @@
 
 #include "server/etcd/request.h"
 
+#include "saved_snapshot.h"
+
 namespace paddock::etcd::testing {
 namespace {
 
@@ -171,6 +173,29 @@ void Checker::check_read(const UnaryCall& call) {
                describe(call));
   const bool is_current = revision >= call.seen_revision && (wanted == 0 || wanted >= call.seen_compaction);
   require_rule(!is_linearizable || is_current, "linearizable", describe(call));
+}
+
+void Checker::check_exports() {
+  for (const Exchange* exchange : history_.snapshots) {
+    if (has_unknown_result(*exchange) || exchange->failed_with(Error::too_many_requests)) continue;
+    const SavedSnapshot saved = saved_snapshot(*exchange);
+    const int64_t revision = saved.manifest.revision;
+    const Model::Answer all =
+        model_.read(Method::range, encode(RangeRequest{kZeroByte, kZeroByte}), revision);
+    std::map<std::string, std::string> keys;
+    for (const KeyValue& kv : parsed<RangeResponse>(all.response).kvs) {
+      keys.emplace(kv.key, encode(kv));
+      require_rule(kv.lease == 0 || saved.leases.contains(kv.lease), "snapshot", "a lease is missing");
+    }
+    require_rule(keys == saved.keys, "snapshot", fmt::format("the keys at revision {} differ", revision));
+  }
+  std::map<std::pair<int64_t, int64_t>, uint32_t> hashes;
+  for (const Exchange* exchange : history_.hashes) {
+    if (exchange->code != GrpcCode::ok) continue;
+    const auto response = exchange->response<HashKvResponse>();
+    const auto first = hashes.try_emplace({response.compact_revision, response.hash_revision}, response.hash);
+    require_rule(first.first->second == response.hash, "snapshot", "two hashes of one history differ");
+  }
 }
 
 void Checker::check_watches() {

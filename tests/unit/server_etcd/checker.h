@@ -47,6 +47,8 @@ struct Transaction {
 struct History {
   std::map<Zxid, Transaction> planned;
   std::deque<UnaryCall> calls;
+  std::deque<const Exchange*> snapshots;
+  std::deque<const Exchange*> hashes;
   std::deque<WatchCall> watches;
   std::deque<KeepAliveCall> keep_alives;
 };
@@ -65,6 +67,8 @@ class Checker {
   void check_calls();
   // Checks "events" and "progress". A watcher that is still open must have got all of its events.
   void check_watches();
+  // Check "snapshot": the files and the hashes.
+  void check_exports();
   // Check "expiry".
   void check_leases();
 

@@ -187,9 +187,9 @@ TEST_CASE("every server lists all members with their client URLs, and reports th
     CHECK(status.errors.empty());
   }
   cluster.node(4).call(Method::defragment, Empty{}).response<HeaderResponse>();
-  const Exchange& snapshot = cluster.node(4).call(Method::snapshot, Empty{});
-  CHECK(snapshot.code == GrpcCode::unimplemented);
-  CHECK_THAT(snapshot.error, Catch::Contains("paddock backup"));
+  const Exchange& removal = cluster.node(4).call(Method::member_remove, Empty{});
+  CHECK(removal.code == GrpcCode::unimplemented);
+  CHECK_THAT(removal.error, Catch::Contains("paddock reconfig"));
 }
 
 TEST_CASE("a rate limit delays etcd's calls and rejects none") {

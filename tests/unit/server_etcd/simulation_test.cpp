@@ -103,6 +103,16 @@ class Simulation {
       renew(node);
     } else if (action < 19) {
       use_watch(node);
+    } else if (random_.one_in(3)) {
+      export_keyspace(node);
+    }
+  }
+
+  void export_keyspace(Node& node) {
+    history_.snapshots.push_back(&node.open(Method::snapshot));
+    for (const auto& other : cluster_.nodes()) {
+      if (!other->is_up()) continue;
+      history_.hashes.push_back(&other->open(Method::hash_kv, encode(HashKvRequest{workload_.revision})));
     }
   }
 
@@ -159,6 +169,7 @@ class Simulation {
     Checker checker(history_);
     checker.check_calls();
     checker.check_watches();
+    checker.check_exports();
     checker.check_leases();
 
     const Model& model = checker.model();
