@@ -11,6 +11,9 @@ namespace {
 // A response ends with the revision that reaches this size. A larger revision is a LargeRevision.
 constexpr size_t kEventBatchBytes = size_t{256} << 10;
 constexpr int64_t kUnitsPerEvent = 2;
+// A watcher reads the log by itself while at least one in so many changes is an event for it.
+constexpr int64_t kChangesPerEvent = 16;
+constexpr int64_t kUnitsPerSpan = 4;
 // The size of a fragment without its events.
 constexpr size_t kFragmentHeadBytes = 64;
 
@@ -39,6 +42,7 @@ void Watches::catch_up(Watcher& watcher, Position next) {
   watcher.next = next;
   watcher.is_behind = next < watcher.until;
   if (watcher.is_behind) watcher.stream->behind.push_back(watcher.id);
+  if (watcher.scanned != 0 && (next >= watcher.scanned || !watcher.is_behind)) scan_.forget(watcher);
 }
 
 void Watches::deliver(Watcher& watcher, Budget& budget) {
@@ -54,11 +58,35 @@ void Watches::deliver(Watcher& watcher, Budget& budget) {
     events_sent_ += batch_->count;
     watcher.had_events = true;
   }
-  if (!batch_->is_before_large) return catch_up(watcher, batch_->next);
+  if (!batch_->is_before_large && !batch_->is_sparse) return catch_up(watcher, batch_->next);
   watcher.next = batch_->next;
+  if (batch_->is_sparse) {
+    ++stream.parked;
+    return scan_.park(watcher);
+  }
   const int64_t revision = revision_of(watcher.next);
   stream.large = LargeRevision{
       watcher.id, revision, {watcher.next}, host_.store().index().is_intact(position_of(revision))};
+}
+
+// A shorter distance is not worth waiting for the WatchScan.
+bool Watches::is_far_behind(Position next, Position until) const {
+  const Index& index = host_.store().index();
+  return index.log_from(until) - index.log_from(next) > host_.options().slice_units;
+}
+
+// Like for_each_event() up to `watcher.scanned`.
+void Watches::read_found(const Watcher& watcher, EventCursor& cursor, Budget& budget,
+                         const EventVisitor& visit) const {
+  const auto first = std::partition_point(watcher.found.begin(), watcher.found.end(),
+                                          [&](const Span& span) { return span.until <= watcher.next; });
+  for (auto span = first; span != watcher.found.end(); ++span, budget.spend(kUnitsPerSpan)) {
+    cursor = {std::max(span->from, watcher.next)};
+    if (span != first && budget.is_spent()) return;
+    for_each_event(host_.store().index(), watcher.filter, cursor, span->until, budget, visit);
+    if (cursor.position < span->until) return;
+  }
+  cursor = {watcher.scanned};
 }
 
 void Watches::read_batch(const Watcher& watcher, Budget& budget) {
@@ -74,24 +102,40 @@ void Watches::read_batch(const Watcher& watcher, Budget& budget) {
   size_t size_before = 0;
   int64_t count_before = 0;
   int64_t revision_before = 0;
-  for_each_event(host_.store().index(), watcher.filter, cursor, watcher.until, budget,
-                 [&](const Event& event) {
-                   const size_t size = event_size(event);
-                   if (event.kv.mod_revision != batch.revision) {
-                     if (batch.count > 0 && events.size() + size > limit) return false;
-                     size_before = events.size();
-                     count_before = batch.count;
-                     revision_before = std::exchange(batch.revision, event.kv.mod_revision);
-                     batch.next = cursor.position;
-                   } else if (events.size() - size_before + size > limit) {
-                     batch.is_before_large = true;
-                     return false;
-                   }
-                   append_event(events, event);
-                   ++batch.count;
-                   spend_on_event(budget, size);
-                   return true;
-                 });
+  bool is_full = false;
+  const EventVisitor add = [&](const Event& event) {
+    const size_t size = event_size(event);
+    if (event.kv.mod_revision != batch.revision) {
+      is_full = batch.count > 0 && events.size() + size > limit;
+      if (is_full) return false;
+      size_before = events.size();
+      count_before = batch.count;
+      revision_before = std::exchange(batch.revision, event.kv.mod_revision);
+      batch.next = cursor.position;
+    } else if (events.size() - size_before + size > limit) {
+      is_full = batch.is_before_large = true;
+      return false;
+    }
+    append_event(events, event);
+    ++batch.count;
+    spend_on_event(budget, size);
+    return true;
+  };
+  if (watcher.next < watcher.scanned) {
+    read_found(watcher, cursor, budget, add);
+  } else {
+    const int64_t stretch = std::max<int64_t>(host_.options().slice_units / 16, 1);
+    do {
+      const int64_t earlier_events = batch.count;
+      Budget changes(stretch);
+      for_each_event(host_.store().index(), watcher.filter, cursor, watcher.until, changes, add);
+      const int64_t passed = stretch - changes.left();
+      budget.spend(passed);
+      if (is_full || cursor.position >= watcher.until) break;
+      batch.is_sparse = (batch.count - earlier_events) * kChangesPerEvent < passed &&
+                        is_far_behind(cursor.position, watcher.until);
+    } while (!batch.is_sparse && !budget.is_spent());
+  }
   if (batch.is_before_large) {
     events.resize(size_before);
     batch.count = count_before;

@@ -35,7 +35,8 @@ bool visit_change(const Index& index, const EventFilter& filter, const Change& c
   if (!change.deletion) {
     if (filter.no_put || !range.contains(change.key->name())) return true;
     const std::string_view encoded = change.key->put_at(change.position)->encoded();
-    return visit_key(*change.key, {EventType::put, {.mod_revision = revision, .encoded = encoded}});
+    const KeyValue kv{.key = change.key->name(), .mod_revision = revision, .encoded = encoded};
+    return visit_key(*change.key, {EventType::put, kv});
   }
   if (filter.no_delete) return true;
   const std::vector<Key*>& keys = change.deletion->keys;
@@ -75,10 +76,16 @@ size_t event_size(const Event& event) {
 void WatcherSet::add(Watcher& watcher) {
   const KeyRange range = watcher.filter.range();
   const std::string_view prefix = filing_prefix(range);
-  std::vector<Watcher*>& bucket = (range.is_single() ? singles_ : ranges_)[std::string(prefix)];
-  if (bucket.empty() && !range.is_single()) ++prefix_lengths_[prefix.size()];
-  watcher.slot = bucket.size();
-  bucket.push_back(&watcher);
+  Bucket& bucket = (range.is_single() ? singles_ : ranges_)[std::string(prefix)];
+  if (!range.is_single()) {
+    const bool is_first = bucket.watchers.empty();
+    if (is_first) ++prefix_lengths_[prefix.size()];
+    if (is_first || range.key < bucket.key) bucket.key = range.key;
+    if (is_first || range.is_open() || (bucket.range_end != kZeroByte && range.end > bucket.range_end))
+      bucket.range_end = range.end;
+  }
+  watcher.*slot_ = bucket.watchers.size();
+  bucket.watchers.push_back(&watcher);
   ++size_;
 }
 
@@ -87,9 +94,9 @@ void WatcherSet::remove(Watcher& watcher) {
   const std::string_view prefix = filing_prefix(range);
   Buckets& buckets = range.is_single() ? singles_ : ranges_;
   const auto found = buckets.find(prefix);
-  std::vector<Watcher*>& bucket = found->second;
-  bucket[watcher.slot] = bucket.back();
-  bucket.back()->slot = watcher.slot;
+  std::vector<Watcher*>& bucket = found->second.watchers;
+  bucket[watcher.*slot_] = bucket.back();
+  bucket.back()->*slot_ = watcher.*slot_;
   bucket.pop_back();
   --size_;
   if (!bucket.empty()) return;

@@ -31,6 +31,12 @@ struct EventFilter {
   friend bool operator==(const EventFilter&, const EventFilter&) = default;
 };
 
+// The changes from a watcher's first event in one revision to its last.
+struct Span {
+  Position from = 0;
+  Position until = 0;
+};
+
 struct Watcher {
   WatchStream* stream = nullptr;
   int64_t id = 0;
@@ -47,6 +53,14 @@ struct Watcher {
   Position until = 0;
 
   size_t slot = 0;  // in its bucket of the WatcherSet
+
+  // These belong to WatchScan. The watcher's events in [next, scanned) lie in `found`.
+  enum class Parking : uint8_t { none, waiting, scanning };
+  Parking parking = Parking::none;
+  std::multimap<Position, Watcher*>::iterator entry;
+  size_t scan_slot = 0;
+  std::vector<Span> found;
+  Position scanned = 0;
 };
 
 // The next event: the change, and the number of the key if the change is a deletion.
@@ -57,7 +71,8 @@ struct EventCursor {
 
 // Calls visit(const Event&) for the events from `cursor` up to `until`, and advances the cursor. Stops before
 // an event for which `visit` returns false, and between two revisions when the budget is spent. The views of
-// an event are valid until the index changes. Requires: the sweep has not passed the cursor.
+// an event are valid until the index changes. Of a put's KeyValue only `key`, `mod_revision` and `encoded`
+// are set. Requires: the sweep has not passed the cursor.
 void for_each_event(const Index& index, const EventFilter& filter, EventCursor& cursor, Position until,
                     Budget& budget, const std::function<bool(const Event&)>& visit);
 // The number of bytes that append_event() appends for an event of for_each_event().
@@ -67,31 +82,41 @@ size_t event_size(const Event& event);
 // A lookup costs one probe for each prefix length that is in use.
 class WatcherSet {
  public:
+  // `slot`: where a watcher keeps its place in this set.
+  explicit WatcherSet(size_t Watcher::*slot) : slot_(slot) {}
+
   // The watcher must not move or change its range until it is removed.
   void add(Watcher& watcher);
   void remove(Watcher& watcher);
   size_t size() const { return size_; }
 
+  // Returns the number of buckets and watchers that it has examined.
   template <class Visit>
-  void for_each_of(std::string_view key, const Visit& visit) const {
+  size_t for_each_of(std::string_view key, const Visit& visit) const {
+    size_t examined = 0;
     if (const auto found = singles_.find(key); found != singles_.end()) {
-      for (Watcher* watcher : found->second) visit(*watcher);
+      for (Watcher* watcher : found->second.watchers) visit(*watcher);
+      examined += found->second.watchers.size();
     }
     for (const auto& [length, count] : prefix_lengths_) {
-      if (length > key.size()) return;
+      if (length > key.size()) break;
+      ++examined;
       const auto found = ranges_.find(key.substr(0, length));
-      if (found == ranges_.end()) continue;
-      for (Watcher* watcher : found->second) {
+      if (found == ranges_.end() || !KeyRange{found->second.key, found->second.range_end}.contains(key))
+        continue;
+      for (Watcher* watcher : found->second.watchers) {
         if (watcher->filter.range().contains(key)) visit(*watcher);
       }
+      examined += found->second.watchers.size();
     }
+    return examined;
   }
 
   template <class Visit>
   void for_each(const Visit& visit) const {
     for (const Buckets* buckets : {&singles_, &ranges_}) {
-      for (const auto& [prefix, watchers] : *buckets) {
-        for (Watcher* watcher : watchers) visit(*watcher);
+      for (const auto& [prefix, bucket] : *buckets) {
+        for (Watcher* watcher : bucket.watchers) visit(*watcher);
       }
     }
   }
@@ -100,8 +125,15 @@ class WatcherSet {
   struct Hash : std::hash<std::string_view> {
     using is_transparent = void;
   };
-  using Buckets = boost::unordered_flat_map<std::string, std::vector<Watcher*>, Hash, std::equal_to<>>;
+  struct Bucket {
+    std::vector<Watcher*> watchers;
+    // Of ranges: one that includes them all. It does not shrink.
+    std::string key;
+    std::string range_end;
+  };
+  using Buckets = boost::unordered_flat_map<std::string, Bucket, Hash, std::equal_to<>>;
 
+  size_t Watcher::*slot_;
   Buckets singles_;
   Buckets ranges_;
   std::map<size_t, size_t> prefix_lengths_;  // and the number of buckets of each

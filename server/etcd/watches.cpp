@@ -16,10 +16,20 @@ constexpr int kResponsesPerTurn = 16;
 constexpr int64_t kWholeStream = -1;  // as a watch id
 
 size_t memory_of(const Watcher& watcher) {
-  return sizeof(Watcher) + 2 * watcher.filter.key.size() + watcher.filter.range_end.size() + 128;
+  return sizeof(Watcher) + 3 * watcher.filter.key.size() + 2 * watcher.filter.range_end.size() + 192;
 }
 
 }  // namespace
+
+Watches::Watches(StreamHost& host)
+    : host_(host),
+      scan_(
+          host, [this](Position position) { return is_swept(position); },
+          [this](Watcher& watcher, Position next) {
+            --watcher.stream->parked;
+            catch_up(watcher, next);
+            enqueue(*watcher.stream);
+          }) {}
 
 // --- Streams
 
@@ -47,13 +57,17 @@ void Watches::message(CallId call, std::string bytes) {
   enqueue(stream);
 }
 
+void Watches::forget(Watcher& watcher) {
+  if (watcher.parking != Watcher::Parking::none) --watcher.stream->parked;
+  scan_.forget(watcher);
+  watchers_.remove(watcher);
+  watcher_bytes_ -= memory_of(watcher);
+}
+
 void Watches::close(CallId call) {
   const auto found = streams_.find(call);
   if (found == streams_.end()) return;
-  for (auto& [id, watcher] : found->second.watchers) {
-    watchers_.remove(watcher);
-    watcher_bytes_ -= memory_of(watcher);
-  }
+  for (auto& [id, watcher] : found->second.watchers) forget(watcher);
   if (found->second.state == WatchStream::State::blocked) {
     std::vector<CallId>& blocked = blocked_[call.connection];
     std::erase(blocked, call);
@@ -85,6 +99,10 @@ void Watches::enqueue(WatchStream& stream) {
 
 void Watches::work(Budget& budget) {
   if (!has_work()) return;
+  if (scan_.has_work()) {
+    Budget scan_budget = budget;
+    scan_.work(scan_budget);
+  }
   while (!queue_.empty() && !budget.is_spent()) {
     const auto found = streams_.find(queue_.front());
     queue_.pop_front();
@@ -92,16 +110,13 @@ void Watches::work(Budget& budget) {
     WatchStream& stream = found->second;
     if (!serve(stream, budget) || stream.state == WatchStream::State::blocked) continue;
     stream.state = WatchStream::State::idle;
-    if (stream.large || !stream.requests.empty() || !stream.behind.empty() || stream.wants_progress) {
-      enqueue(stream);
-    }
+    if (stream.has_work()) enqueue(stream);
   }
   batch_.reset();
 }
 
 bool Watches::serve(WatchStream& stream, Budget& budget) {
-  for (int turn = 0; turn < kResponsesPerTurn && !budget.is_spent(); ++turn) {
-    if (!stream.large && stream.requests.empty() && stream.behind.empty() && !stream.wants_progress) break;
+  for (int turn = 0; turn < kResponsesPerTurn && !budget.is_spent() && stream.has_work(); ++turn) {
     if (host_.outbox().room(stream.call) == 0) {
       stream.state = WatchStream::State::blocked;
       blocked_[stream.call.connection].push_back(stream.call);
@@ -117,7 +132,7 @@ bool Watches::serve(WatchStream& stream, Budget& budget) {
       deliver(watcher, budget);
     }
     // Under a steady load this is the only moment at which no watcher is behind.
-    if (stream.wants_progress && !stream.large && stream.behind.empty()) answer_progress(stream);
+    if (stream.wants_progress && stream.is_caught_up()) answer_progress(stream);
     budget.spend(kUnitsPerWatchResponse);
   }
   return true;
@@ -151,7 +166,7 @@ bool Watches::take_request(WatchStream& stream) {
   }
   if (std::holds_alternative<WatchProgressRequest>(request.request)) {
     stream.wants_progress = true;
-    if (stream.behind.empty()) answer_progress(stream);
+    if (stream.is_caught_up()) answer_progress(stream);
   }
   return true;
 }
@@ -217,8 +232,7 @@ void Watches::cancel(Watcher& watcher, int64_t compact_revision, std::string rea
                    .canceled = true,
                    .compact_revision = compact_revision,
                    .cancel_reason = std::move(reason)});
-  watchers_.remove(watcher);
-  watcher_bytes_ -= memory_of(watcher);
+  forget(watcher);
   stream.watchers.erase(id);
 }
 
@@ -279,7 +293,10 @@ void Watches::key_changed(const Change& change) {
     if (change.deletion ? watcher.filter.no_delete : watcher.filter.no_put) return;
     fall_behind(watcher, change.position, change.position + 1);
   };
-  if (!change.deletion) return watchers_.for_each_of(change.key->name(), notify);
+  if (!change.deletion) {
+    watchers_.for_each_of(change.key->name(), notify);
+    return;
+  }
   const std::vector<Key*>& keys = change.deletion->keys;
   if (keys.size() <= 8) {
     for (const Key* key : keys) watchers_.for_each_of(key->name(), notify);
@@ -296,6 +313,7 @@ void Watches::key_changed(const Change& change) {
 void Watches::unloading() {
   unloaded_revision_ = host_.store().revision();
   unloaded_generation_ = host_.store().header().generation;
+  scan_.stop();
   std::vector<WatchStream*> interrupted;
   for (auto& [call, stream] : streams_) {
     if (stream.large && stream.large->has_begun) interrupted.push_back(&stream);
@@ -304,6 +322,7 @@ void Watches::unloading() {
   }
   for (WatchStream* stream : interrupted) end(*stream, {Error::leader_changed});
   watchers_.for_each([&](Watcher& watcher) {
+    scan_.forget(watcher);
     if (!watcher.is_behind) watcher.next = std::max(watcher.next, end_of(unloaded_revision_));
   });
 }
@@ -339,7 +358,8 @@ void Watches::add_to(ServiceStats& stats) const {
   stats.watch_streams = static_cast<int64_t>(streams_.size());
   stats.watchers = static_cast<int64_t>(watchers_.size());
   for (const auto& [call, stream] : streams_) {
-    stats.slow_watchers += static_cast<int64_t>(stream.behind.size()) + (stream.large ? 1 : 0);
+    stats.slow_watchers +=
+        static_cast<int64_t>(stream.behind.size() + stream.parked) + (stream.large ? 1 : 0);
   }
 }
 

@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -22,6 +23,7 @@
 #include "protocol/base/bytes.h"
 #include "server/etcd/stats.h"
 #include "server/etcd/stream_host.h"
+#include "server/etcd/watch_scan.h"
 #include "server/etcd/watcher.h"
 
 namespace paddock::etcd {
@@ -51,14 +53,20 @@ struct WatchStream {
   std::map<int64_t, Watcher> watchers;
   std::deque<std::string> requests;
   size_t request_bytes = 0;
-  std::deque<int64_t> behind;  // the watchers that are behind, apart from that of `large`
+  std::deque<int64_t> behind;  // the watchers that are behind, apart from that of `large` and the parked ones
   std::optional<LargeRevision> large;
+  size_t parked = 0;  // watchers that wait for the WatchScan
+
+  bool is_caught_up() const { return !large && behind.empty() && parked == 0; }
+  bool has_work() const {
+    return large || !requests.empty() || !behind.empty() || (wants_progress && parked == 0);
+  }
 };
 
 class Watches {
  public:
   // `host` must outlive it.
-  explicit Watches(StreamHost& host) : host_(host) {}
+  explicit Watches(StreamHost& host);
 
   // The methods that take a call ignore those of others.
   void open(CallId call);
@@ -72,7 +80,7 @@ class Watches {
 
   void tick();
   void work(Budget& budget);
-  bool has_work() const { return !queue_.empty() && host_.can_serve(); }
+  bool has_work() const { return (!queue_.empty() || scan_.has_work()) && host_.can_serve(); }
   void add_to(ServiceStats& stats) const;
 
  private:
@@ -86,11 +94,13 @@ class Watches {
     int64_t count = 0;
     int64_t revision = 0;          // of the last event
     bool is_before_large = false;  // `next` is in a revision that does not fit
+    bool is_sparse = false;        // it ends in a stretch with few events, far from `until`
   };
 
   void enqueue(WatchStream& stream);
   void fall_behind(Watcher& watcher, Position from, Position until);
   void catch_up(Watcher& watcher, Position next);
+  void forget(Watcher& watcher);
   // These return false if the stream has ended.
   bool serve(WatchStream& stream, Budget& budget);
   bool take_request(WatchStream& stream);
@@ -104,6 +114,10 @@ class Watches {
   bool is_swept(Position position) const;
   void deliver(Watcher& watcher, Budget& budget);
   void read_batch(const Watcher& watcher, Budget& budget);
+  using EventVisitor = std::function<bool(const Event&)>;
+  void read_found(const Watcher& watcher, EventCursor& cursor, Budget& budget,
+                  const EventVisitor& visit) const;
+  bool is_far_behind(Position next, Position until) const;
   void continue_fragments(Watcher& watcher, LargeRevision& large, Budget& budget);
   void continue_message(Watcher& watcher, LargeRevision& large, Budget& budget);
   std::string head_of(const Watcher& watcher, int64_t revision, bool is_fragment) const;
@@ -113,7 +127,8 @@ class Watches {
 
   StreamHost& host_;
   std::unordered_map<CallId, WatchStream> streams_;
-  WatcherSet watchers_;
+  WatcherSet watchers_{&Watcher::slot};
+  WatchScan scan_;
   size_t watcher_bytes_ = 0;
   std::deque<CallId> queue_;
   std::unordered_map<uint64_t, std::vector<CallId>> blocked_;  // by connection

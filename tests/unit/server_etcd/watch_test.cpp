@@ -105,4 +105,120 @@ TEST_CASE("progress notifications go to idle watchers that asked for them") {
   CHECK(silent.messages.empty());
 }
 
+namespace {
+
+// 4,000 changes of the keys busy/0 to busy/19 in 200 revisions. Every tenth revision changes rare/N too.
+void write_busy_history(Node& node) {
+  for (int revision = 0; revision < 200; ++revision) {
+    std::deque<std::string> keys;
+    TxnRequest txn;
+    for (int i = 0; i < 20; ++i)
+      txn.success.push_back({PutRequest{keys.emplace_back(fmt::format("busy/{}", i)), "v"}});
+    if (revision % 10 == 0)
+      txn.success.push_back({PutRequest{keys.emplace_back(fmt::format("rare/{}", revision % 30)), "v"}});
+    node.call(Method::txn, txn);
+  }
+}
+
+Exchange& open_watch(Node& node, const WatchCreateRequest& request) {
+  Exchange& stream = node.open(Method::watch);
+  node.send(stream, encode(WatchRequest{request}));
+  return stream;
+}
+
+}  // namespace
+
+TEST_CASE("watchers that resume together share one reading of the history") {
+  ClusterOptions options{.voters = 1};
+  options.service.slice_units = 256;
+  Cluster cluster(options);
+  Node& node = cluster.leader();
+  write_busy_history(node);
+  constexpr int kWatchers = 300;
+  for (int i = 0; i < kWatchers; ++i) node.put(fmt::format("quiet/{:03}", i), "");
+
+  node.is_lazy = true;
+  std::vector<const Exchange*> streams;
+  for (int i = 0; i < kWatchers; ++i) {
+    const std::string key = fmt::format("quiet/{:03}", i);
+    const std::string ends[] = {"", key + "x", fmt::format("quiet/{:03}", i + 1)};
+    streams.push_back(&open_watch(node, {key, ends[i % 3], 2 + i * 7 % 100}));
+  }
+  int slices = 0;
+  for (; node.service().front_end().has_work(); ++slices) node.work();
+  // Alone, each watcher would take six.
+  CHECK(slices < kWatchers);
+  cluster.run();
+  for (int i = 0; i < kWatchers; ++i) {
+    CHECK(events_of(*streams[static_cast<size_t>(i)]) ==
+          std::vector<std::string>{fmt::format("PUT quiet/{:03}=@{}", i, 202 + i)});
+  }
+}
+
+TEST_CASE("a watcher that shares a reading gets the events that a live watcher got") {
+  ClusterOptions options{.voters = 1};
+  options.service.slice_units = GENERATE(4, 256);
+  Cluster cluster(options);
+  Node& node = cluster.leader();
+  std::vector<WatchCreateRequest> requests = {
+      {.key = "rare/10", .prev_kv = true},
+      {.key = "busy/7"},
+      {.key = "busy/", .range_end = "busy0"},
+      {.key = "rare/", .range_end = "rare0", .filters = {WatchFilter::no_put}},
+      {.key = "rare/1", .range_end = std::string(kZeroByte), .filters = {WatchFilter::no_delete}},
+      {.key = "busy/9", .range_end = "rare/1"}};
+  std::vector<const Exchange*> live;
+  live.reserve(requests.size());
+  for (const WatchCreateRequest& request : requests) live.push_back(&node.watch(request));
+  write_busy_history(node);
+  node.call(Method::delete_range, DeleteRangeRequest{"a", "z"});
+
+  std::vector<const Exchange*> resumed;
+  for (WatchCreateRequest& request : requests) {
+    request.start_revision = 2;
+    resumed.push_back(&open_watch(node, request));
+    node.send(*resumed.back(), encode(WatchRequest{WatchProgressRequest{}}));
+  }
+  node.put("rare/10", "meanwhile");
+  cluster.pass(1000);
+  for (size_t i = 0; i < requests.size(); ++i) {
+    CHECK((events_of(*resumed[i]) == events_of(*live[i])));
+    CHECK(std::ranges::count_if(resumed[i]->messages, [](const std::string& message) {
+            return parsed<WatchResponse>(message).watch_id == -1;
+          }) == 1);
+  }
+  CHECK(node.service().stats().slow_watchers == 0);
+}
+
+TEST_CASE("a watcher that waits for a shared reading can be cancelled, closed or compacted") {
+  ClusterOptions options{.voters = 1};
+  options.service.slice_units = 64;
+  Cluster cluster(options);
+  Node& node = cluster.leader();
+  // Changes that leave no garbage are dropped from the log faster than they are read.
+  for (int i = 0; i < 1000; ++i) node.open(Method::put, encode(PutRequest{std::to_string(i)}));
+  cluster.run();
+  node.is_lazy = true;
+  Exchange& stream = open_watch(node, {"quiet", "", 3});
+  node.send(stream, encode(WatchRequest{WatchProgressRequest{}}));
+  for (int slices = GENERATE(1, 3); slices > 0; --slices) node.work();
+  cluster.run();
+  REQUIRE(stream.messages.size() == 1);
+
+  SECTION("cancelled") {
+    node.send(stream, encode(WatchRequest{WatchCancelRequest{0}}));
+  }
+  SECTION("closed") {
+    node.cancel(stream);
+  }
+  SECTION("compacted") {
+    node.call(Method::compact, CompactionRequest{1000});
+  }
+  node.is_lazy = false;
+  cluster.pass(1000);
+  CHECK((stream.is_over || parsed<WatchResponse>(stream.messages.back()).canceled));
+  CHECK(node.service().stats().watchers == 0);
+  CHECK(node.service().stats().slow_watchers == 0);
+}
+
 }  // namespace paddock::etcd::testing
