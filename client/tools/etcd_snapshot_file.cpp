@@ -21,6 +21,10 @@ bool is_key_change(const etcd_snapshot::Record& record) {
   return record.kind == etcd_snapshot::Record::put || record.kind == etcd_snapshot::Record::deletion;
 }
 
+std::string placeholder_of(std::string_view key) {
+  return etcd_snapshot::encode(etcd_snapshot::StoredVersion{key, {}, 1, 1, 1, 0});
+}
+
 int64_t modification_ns(const struct stat& status) {
   return int64_t{status.st_mtim.tv_sec} * 1'000'000'000 + status.st_mtim.tv_nsec;
 }
@@ -42,9 +46,28 @@ EtcdSnapshotFile::~EtcdSnapshotFile() {
 }
 
 Status EtcdSnapshotFile::scan(const etcd_snapshot::RecordVisitor& visit) const {
-  const auto scanned = scan_kept(visit);
+  bool has_placeholders = false;
+  const auto scanned = scan_kept([&](const etcd_snapshot::Record& record) {
+    if (!is_key_change(record)) return visit(record);
+    if (!std::exchange(has_placeholders, true)) {
+      if (Status visited = visit_placeholders(visit); !visited) return visited;
+    }
+    return visit(record);
+  });
   if (const Status same = expect_unmodified(); !same) return unusable(same.fault());
   return scanned ? ok_status() : unusable(scanned.fault());
+}
+
+// etcd's compaction keeps the deletions of its revision for watchers, but not the versions that they ended. A
+// deletion in Paddock has events only for keys that exist. They are therefore created at revision 1, at which
+// etcd has no changes, and which is compacted.
+Status EtcdSnapshotFile::visit_placeholders(const etcd_snapshot::RecordVisitor& visit) const {
+  int64_t sub = 0;
+  for (const std::string& key : deleted_keys_) {
+    const std::string bytes = placeholder_of(key);
+    if (Status visited = visit({etcd_snapshot::Record::put, 1, sub++, bytes}); !visited) return visited;
+  }
+  return ok_status();
 }
 
 Status EtcdSnapshotFile::verify(etcd_snapshot::Checksum checksum) {
@@ -69,15 +92,22 @@ Status EtcdSnapshotFile::summarize() {
   std::unordered_set<std::string> keys;
   shell::Progress progress("records verified", 0);
   summary_ = {};
+  deleted_keys_.clear();
+  int64_t deleted_at = 0;
+  bool uses_first_revision = false;
   const auto info = scan_kept([&](const Record& record) {
     std::string_view key;
     if (is_key_change(record)) {
       if (record.sub >= etcd_snapshot::kMaxImportedChanges) summary_.cutoff = record.revision;
       key = etcd_snapshot::decode_version(record.bytes.view())->key;
       ++summary_.changes;
+      uses_first_revision = uses_first_revision || record.revision == 1;
     }
     if (record.kind == Record::put) keys.emplace(key);
-    if (record.kind == Record::deletion) keys.erase(std::string(key));
+    if (record.kind == Record::deletion && keys.erase(std::string(key)) == 0) {
+      if (std::exchange(deleted_at, record.revision) != record.revision) deleted_keys_.clear();
+      deleted_keys_.emplace_back(key);
+    }
     if (record.kind == Record::lease) ++summary_.leases;
     if (record.kind == Record::user) ++summary_.users;
     if (record.kind == Record::role) ++summary_.roles;
@@ -90,6 +120,11 @@ Status EtcdSnapshotFile::summarize() {
   });
   if (!info) return info.fault();
   summary_.info = *info;
+  if (deleted_at != info->manifest.compacted || uses_first_revision) deleted_keys_.clear();
+  for (const std::string& key : deleted_keys_) {
+    ++summary_.info.manifest.records;
+    summary_.info.manifest.bytes += static_cast<int64_t>(placeholder_of(key).size());
+  }
   summary_.keys = static_cast<int64_t>(keys.size());
   return ok_status();
 }

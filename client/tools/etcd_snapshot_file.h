@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "protocol/base/result.h"
 #include "protocol/etcd_snapshot/snapshot_reader.h"
@@ -45,6 +46,7 @@ class EtcdSnapshotFile {
   Status verify(etcd_snapshot::Checksum checksum);
   Status summarize();
   Status find_survivors();
+  Status visit_placeholders(const etcd_snapshot::RecordVisitor& visit) const;
   // Visits the records to import.
   Result<etcd_snapshot::SnapshotInfo> scan_kept(const etcd_snapshot::RecordVisitor& visit) const;
   Result<std::string> read(uint64_t offset, size_t size) const;
@@ -59,6 +61,8 @@ class EtcdSnapshotFile {
   Summary summary_;
   int64_t cutoff_ = 0;
   std::set<std::pair<int64_t, int64_t>> survivors_;  // revision and position of the puts that are live there
+  // The keys whose deletion is the oldest change that the file has of them, at the compaction revision.
+  std::vector<std::string> deleted_keys_;
 };
 
 }  // namespace paddock::client::tools

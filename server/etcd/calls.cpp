@@ -18,10 +18,14 @@ bool streams_requests(Method method) {
   return method == Method::watch || method == Method::lease_keep_alive;
 }
 
-bool is_plain_range(const RangeRequest& range) {
-  const bool is_in_key_order = range.sort_target == SortTarget::key && range.sort_order != SortOrder::descend;
-  return is_in_key_order && range.min_mod_revision == 0 && range.max_mod_revision == 0 &&
-         range.min_create_revision == 0 && range.max_create_revision == 0;
+// etcd's reason for refusing the range as a stream, or nothing. It accepts any sort target without an order.
+std::string_view why_not_streamed(const RangeRequest& range) {
+  const bool is_in_key_order = range.sort_target == SortTarget::key && range.sort_order == SortOrder::ascend;
+  if (range.sort_order != SortOrder::none && !is_in_key_order)
+    return "RangeStream does not support custom sort orders";
+  const bool has_filter = range.min_mod_revision != 0 || range.max_mod_revision != 0 ||
+                          range.min_create_revision != 0 || range.max_create_revision != 0;
+  return has_filter ? "RangeStream does not support revision filters" : "";
 }
 
 Outcome unavailable_store(const Store& store) {
@@ -111,9 +115,11 @@ bool Calls::check(Call& call) {
     end(call, {error});
     return false;
   }
-  if (call.method == Method::range_stream && !is_plain_range(std::get<RangeRequest>(call.request))) {
-    end_unimplemented(call, "RangeStream supports neither sorting nor revision filters; use Range");
-    return false;
+  if (call.method == Method::range_stream) {
+    if (const std::string_view text = why_not_streamed(std::get<RangeRequest>(call.request)); !text.empty()) {
+      end_unimplemented(call, text);
+      return false;
+    }
   }
   if (auto* grant = std::get_if<LeaseGrantRequest>(&call.request)) {
     grant->ttl = std::max(grant->ttl, kMinLeaseTtlS);

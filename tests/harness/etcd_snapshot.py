@@ -54,10 +54,11 @@ class _Pages:
         return level[0][1]
 
 
-def write(path, changes):
+def write(path, changes, compacted=0):
     """`changes` come from put() and deletion(), in the order of their revisions."""
     pages = _Pages()
-    buckets = [(name, struct.pack("<QQ", pages.tree(items), 0)) for name, items in ((b"key", changes), (b"meta", []))]
+    compaction = [(b"finishedCompactRev", struct.pack(">qcq", compacted, b"_", 0))] if compacted else []
+    buckets = [(name, struct.pack("<QQ", pages.tree(items), 0)) for name, items in ((b"key", changes), (b"meta", compaction))]
     root = pages.tree(buckets, flags=1)
     for number in 0, 1:
         meta = struct.pack("<IIIIQQQQQ", 0xED0CDAED, 2, PAGE, 0, root, 0, 2**64 - 1, len(pages.data) // PAGE, number)

@@ -160,6 +160,21 @@ class Import(EtcdCase):
         found = self.everything(client, revision=701)
         self.assertEqual(([kv["key"] for kv in found["kvs"]], found["header"]["revision"]), (["last", "old"], 705))
 
+    def test_watchers_get_the_deletions_at_the_compaction_revision(self):
+        changes = [etcd_snapshot.put(2, 0, b"/kept", b"1"), etcd_snapshot.deletion(5, 0, b"/a"), etcd_snapshot.deletion(5, 1, b"/b"),
+                   etcd_snapshot.put(6, 0, b"/a", b"again")]
+        client, = self.start()
+        path = etcd_snapshot.write(self.directory / "compacted.db", changes, compacted=5)
+        self.assertIn("2 keys, with a history of 4 changes", self.load(path))
+        for _ in "imported", "restarted":
+            with client.watch("/", prefix=True, start_revision=5, prev_kv=True) as watch:
+                events = [(event.get("type"), event["kv"]["key"], event.get("prev_kv")) for event in watch.events(3)]
+            self.assertEqual(events, [("DELETE", "/a", None), ("DELETE", "/b", None), (None, "/a", None)])
+            self.assertEqual(client.items("/", revision=5), {"/kept": "1"})
+            self.assert_refused("compacted", client.get, "/a", revision=1)
+            self.cluster.kill()
+            self.cluster.start().wait_etcd()
+
     def test_the_quota_and_the_permissions_of_the_root_apply(self):
         self.start(settings={"paddock.etcd.quotaBytes": 1 << 20})
         self.assertIn("paddock.etcd.quotaBytes", self.load(self.recorded("3.7.4")[0], code=1))

@@ -89,6 +89,28 @@ TEST_CASE("a huge range is sent as its client reads, from one revision, and dela
   }
 }
 
+TEST_CASE("RangeStream accepts a sort target without an order, and refuses what etcd refuses") {
+  Cluster cluster({.voters = 1});
+  Node& node = cluster.leader();
+  for (const char* key : {"c", "a", "b"}) node.put(key, "");
+  const auto stream = [&](SortOrder order, SortTarget target, int64_t min_mod_revision = 0) {
+    RangeRequest range{.key = "a", .range_end = "z", .sort_order = order, .sort_target = target};
+    range.min_mod_revision = min_mod_revision;
+    const Exchange& exchange = node.call(Method::range_stream, range);
+    std::string keys;
+    for (const std::string& message : exchange.messages) {
+      const RangeResponse response = parsed<RangeStreamResponse>(message).range_response;
+      for (const KeyValue& kv : response.kvs) keys += kv.key;
+    }
+    return exchange.code == GrpcCode::unimplemented ? exchange.error : keys;
+  };
+  CHECK(stream(SortOrder::none, SortTarget::create) == "cab");
+  CHECK(stream(SortOrder::ascend, SortTarget::key) == "abc");
+  CHECK(stream(SortOrder::ascend, SortTarget::mod) == "RangeStream does not support custom sort orders");
+  CHECK(stream(SortOrder::descend, SortTarget::key) == "RangeStream does not support custom sort orders");
+  CHECK(stream(SortOrder::none, SortTarget::key, 3) == "RangeStream does not support revision filters");
+}
+
 TEST_CASE("small responses that a client does not read stay within the limit of its connection") {
   const bool is_put = GENERATE(false, true);
   Cluster cluster({.voters = 1});
