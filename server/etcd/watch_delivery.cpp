@@ -67,6 +67,9 @@ void Watches::deliver(Watcher& watcher, Budget& budget) {
   const int64_t revision = revision_of(watcher.next);
   stream.large = LargeRevision{
       watcher.id, revision, {watcher.next}, host_.store().index().is_intact(position_of(revision))};
+  // A message that has begun cannot be taken back.
+  if (revision > host_.store().sweep_revision())
+    stream.large->hold = std::make_unique<RevisionHold>(host_.holds(), revision - 1);
 }
 
 // A shorter distance is not worth waiting for the WatchScan.
@@ -149,6 +152,7 @@ void Watches::read_batch(const Watcher& watcher, Budget& budget) {
 bool Watches::continue_large(WatchStream& stream, Budget& budget) {
   LargeRevision& large = *stream.large;
   Watcher& watcher = stream.watchers.at(large.watcher);
+  if (large.hold) large.hold->note_progress();
   const bool lost_prev_kv = watcher.filter.prev_kv_from <= watcher.next && large.was_intact &&
                             !host_.store().index().is_intact(position_of(large.revision));
   if (lost_prev_kv || is_swept(watcher.next)) {

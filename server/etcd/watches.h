@@ -15,6 +15,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <unordered_map>
@@ -39,6 +40,7 @@ struct LargeRevision {
   bool has_begun = false;  // something was sent
   size_t size = 0;
   std::string events{};  // of the fragment that is being filled
+  std::unique_ptr<RevisionHold> hold{};
 };
 
 struct WatchStream {

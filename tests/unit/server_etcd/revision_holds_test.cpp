@@ -76,6 +76,19 @@ TEST_CASE("the response to a deletion keeps its previous values through a compac
   check_all_swept(cluster);
 }
 
+TEST_CASE("a watcher gets the rest of a large revision after a compaction") {
+  Cluster cluster;
+  Node& node = cluster.follower();
+  fill_for_reading(node, 'a');
+  Exchange& watch = node.watch({.key = "k", .range_end = "l", .prev_kv = true});
+  watch.is_stalled = true;
+  delete_and_sweep(node);
+  REQUIRE(watch.messages.empty());
+  resume_read(cluster, watch);
+  CHECK(events_of(watch).size() == kHeldKeys);
+  check_all_swept(cluster);
+}
+
 TEST_CASE("a follower that becomes the leader keeps the history of its read, and then sweeps") {
   Cluster cluster;
   fill_for_reading(cluster.leader(), 'a');
