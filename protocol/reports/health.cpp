@@ -215,6 +215,11 @@ bool is_comparable(const ServerReport& report) {
   return report.source == Source::server && report.error.empty() && !report.is_dedicated_leader;
 }
 
+// The same on all kinds and versions of server.
+int64_t stored_nodes(const ServerReport& report) {
+  return report.nodes + report.reserved_nodes.value_or(0);
+}
+
 Baseline baseline_of(const Reports& reports) {
   Baseline baseline;
   std::vector<int64_t> nodes;
@@ -223,7 +228,7 @@ Baseline baseline_of(const Reports& reports) {
   for (const ServerReport& report : reports) {
     if (!is_comparable(report)) continue;
     baseline.newest_zxid = std::max(baseline.newest_zxid, report.zxid);
-    nodes.push_back(report.nodes);
+    nodes.push_back(stored_nodes(report));
     responses.push_back(report.response_ms);
     ++versions[report.version];
   }
@@ -254,9 +259,9 @@ void compare(const ServerReport& report, const Baseline& baseline, size_t server
     out.add(Condition::lagging, kWarning, fmt::format("{} transactions behind", lag),
             fmt::format("is {} transactions behind", lag), "Check its disk, its CPU and its network.");
   }
-  if (std::abs(report.nodes - baseline.nodes) > std::max<int64_t>(100, baseline.nodes / 100)) {
+  if (std::abs(stored_nodes(report) - baseline.nodes) > std::max<int64_t>(100, baseline.nodes / 100)) {
     out.add(Condition::node_count_differs, kWarning, "another number of nodes",
-            fmt::format("has {} nodes, and most servers have {}", report.nodes, baseline.nodes),
+            fmt::format("has {} nodes, and most servers have {}", stored_nodes(report), baseline.nodes),
             "It may be catching up. If this lasts, compare the servers with `paddock histories`.");
   }
   if (report.version != baseline.version) {

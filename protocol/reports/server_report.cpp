@@ -39,6 +39,7 @@ void parse_more(std::string_view text, ServerReport& report) {
   report.id = count_of(text, "Server id: ");
   report.instance = text_of(text, "Instance: ");
   report.sessions = count_of(text, "Sessions: ");
+  report.reserved_nodes = count_of(text, "Reserved nodes: ");
   report.answered = count_of(text, "Answered: ");
   report.latency_us = count_of(text, "Latency sum us: ");
   report.disk_free = count_of(text, "Disk free: ");
@@ -113,6 +114,7 @@ std::string more_of_srvr_text(const ServerReport& report) {
   };
   number("Server id", report.id);
   number("Sessions", report.sessions);
+  number("Reserved nodes", report.reserved_nodes);
   number("Answered", report.answered);
   number("Latency sum us", report.latency_us);
   number("Disk free", report.disk_free);

@@ -67,6 +67,8 @@ struct ServerReport {
   std::optional<int64_t> id;
   std::string instance;               // a random name of the process
   std::optional<int64_t> sessions;    // of the ensemble
+  // The znodes of the etcd keyspace. Apache ZooKeeper and earlier versions count them in `nodes` instead.
+  std::optional<int64_t> reserved_nodes;
   std::optional<int64_t> answered;    // requests since the start
   std::optional<int64_t> latency_us;  // the sum of their latencies
   std::optional<int64_t> disk_free;   // bytes, on the fuller of the data disk and the log disk

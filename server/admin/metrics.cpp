@@ -114,6 +114,7 @@ void add_later_ones(MetricList& to, const ServerStatus& status) {
                          {"paddock_failover_writes_resubmitted", stats.failover.writes_resubmitted}});
   to.add(Kind::counter, {{"paddock_writes_delayed", stats.writes_delayed}});
   to.add(Kind::gauge, {{"paddock_writes_in_flight_bytes", stats.writes_in_flight_bytes}});
+  if (status.reserved_nodes > 0) to.add(Kind::gauge, {{"paddock_etcd_znodes", status.reserved_nodes}});
 }
 
 // There is no cache of answers here, no watch outlives its connection, and a server that meets an error that

@@ -102,6 +102,7 @@ struct ServerStatus {
   Zxid last_zxid;
   int64_t proposed = 0;    // and not committed
   int64_t node_count = 0;  // as ZooKeeper counts: the root twice
+  int64_t reserved_nodes = 0;  // that hold the etcd keyspace; not part of node_count
   int64_t watch_count = 0;
   int64_t ephemeral_count = 0;
   int64_t data_bytes = 0;

@@ -44,7 +44,7 @@ class Import(EtcdCase):
         return reply.text()
 
     def node_count(self):
-        return int(self.cluster.wait_etcd(1)[1].srvr("Node count"))
+        return int(self.cluster.wait_etcd(1)[1].metrics()["paddock_etcd_znodes"])
 
     def test_every_server_serves_what_etcd_served_and_zookeeper_clients_notice_nothing(self):
         for version in "3.4.23", "3.7.4":

@@ -87,6 +87,7 @@ reports::ServerReport LocalServer::report() const {
   report.id = parts_.settings.server_id;
   report.instance = instance_;
   report.sessions = status.sessions + status.local_sessions;
+  if (status.reserved_nodes > 0) report.reserved_nodes = status.reserved_nodes;
   report.answered = status.stats.read_latency_us.count() + status.stats.update_latency_us.count();
   report.latency_us = status.stats.read_latency_us.sum() + status.stats.update_latency_us.sum();
   report.drained = status.drained;

@@ -256,6 +256,10 @@ bool FrontEndLink::admit(const RequestInfo& request, bool is_retry, Now now) {
 void FrontEndLink::observe(const RequestInfo& request, Now now) {
   if (!limits_.empty() && request.kind == insight::Kind::read)
     limits_.charge(limits_.for_request(*request.client, shown_path(request.key)), request.bytes);
+  if (request.kind != insight::Kind::event) {
+    const int64_t latency_us = (now.monotonic.ns - request.received.ns) / 1000;
+    replica_.counters.note_etcd_call(request.kind == insight::Kind::write, latency_us);
+  }
   replica_.observation.front_end_request(request, &shown_path, now.monotonic);
 }
 

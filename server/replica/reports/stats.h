@@ -88,6 +88,15 @@ struct ServerCounters {
   int64_t ensembles_right = 0;     // it was this ensemble's,
   int64_t ensembles_wrong = 0;     // or another's
   int64_t outstanding = 0;         // requests accepted and not yet answered
+  Summary etcd_reads_us;
+  Summary etcd_writes_us;
+
+  void note_etcd_call(bool is_write, int64_t latency_us) {
+    ++received;
+    ++sent;
+    latency.add(latency_us / 1000);
+    (is_write ? etcd_writes_us : etcd_reads_us).add(latency_us);
+  }
 };
 
 // "GETD", "CREA", ...: what `cons` calls the last operation (docs/protocol/admin.md 3.3).

@@ -8,13 +8,17 @@
 namespace paddock::replica {
 namespace {
 
-void report_answered(const OperationTimes& answered, ServerStats& stats) {
-  answered.for_each([&](std::string_view name, bool is_update, const Summary& times_us) {
+void report_answered(const ServerCounters& counters, ServerStats& stats) {
+  const auto add = [&](std::string_view name, bool is_update, const Summary& times_us) {
     (is_update ? stats.update_latency_us : stats.read_latency_us).add(times_us);
     if (name.empty()) return;
     stats.answered.emplace_back(name, times_us.count());
     if (times_us.count() > 0) stats.latencies_us.emplace_back(name, times_us);
-  });
+  };
+  counters.answered.for_each(add);
+  if (counters.etcd_reads_us.count() + counters.etcd_writes_us.count() == 0) return;
+  add("etcd_read", false, counters.etcd_reads_us);
+  add("etcd_write", true, counters.etcd_writes_us);
 }
 
 ServerStats report_counters(const ServerCounters& counters) {
@@ -42,7 +46,7 @@ ServerStats report_counters(const ServerCounters& counters) {
   stats.stale_dropped = counters.stale_dropped;
   stats.writes_delayed = counters.writes_delayed;
   stats.failover = counters.failover;
-  report_answered(counters.answered, stats);
+  report_answered(counters, stats);
   stats.ensemble_auth_skipped = counters.ensembles_unproved;
   stats.ensemble_auth_succeeded = counters.ensembles_right;
   stats.ensemble_auth_failed = counters.ensembles_wrong;
@@ -147,7 +151,9 @@ ServerStatus report_server(const ReplicaState& replica) {
   if (!replica.options.standalone) report_ensemble(replica, status);
   status.last_zxid = state.last_applied();
   status.proposed = static_cast<int64_t>(replica.engine.outstanding());
-  status.node_count = static_cast<int64_t>(state.tree().node_count()) + 1;
+  if (const znode::NodeIndex root = state.hidden_child(znode::kRoot); root != znode::kNoNode)
+    status.reserved_nodes = static_cast<int64_t>(state.acls().references(state.tree().acl(root)));
+  status.node_count = static_cast<int64_t>(state.tree().node_count()) + 1 - status.reserved_nodes;
   status.watch_count = static_cast<int64_t>(replica.watches.count());
   status.ephemeral_count = static_cast<int64_t>(state.tree().ephemeral_count());
   status.data_bytes = state.tree().data_bytes();

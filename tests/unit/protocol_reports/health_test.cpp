@@ -55,6 +55,14 @@ TEST_CASE("a healthy ensemble has no findings") {
   CHECK(Ensemble(1).summary() == "This server is healthy.");
 }
 
+TEST_CASE("servers agree whether or not their node count includes the etcd keyspace") {
+  Ensemble three(3);
+  three[1].nodes = 5;
+  CHECK(three.notes(1) == Notes{"another number of nodes"});
+  three[1].reserved_nodes = 995;
+  CHECK(three.findings().empty());
+}
+
 TEST_CASE("a missing voter is a warning that says how many more may be lost") {
   Ensemble three(3);
   three.stop(3);
