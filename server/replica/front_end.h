@@ -113,6 +113,10 @@ class FrontEndHost {
   // share a round. Rounds survive elections, and work under every kind of leader.
   virtual uint64_t start_read_round() = 0;
 
+  // On the leader: begins to transfer the leadership, and holds clients' requests meanwhile. False: nothing
+  // happens, because `successor` cannot lead, or has not been heard from since `asked_at`.
+  [[nodiscard]] virtual bool transfer_leadership(ServerId successor, Instant asked_at) = 0;
+
   // False: a limit of `paddock limit` delays the request. Ask again later, at the latest on the next tick,
   // with `is_retry` set. It costs one comparison while there is no limit.
   virtual bool admit(const RequestInfo& request, bool is_retry, Now now) = 0;

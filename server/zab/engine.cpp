@@ -209,6 +209,11 @@ void Engine::stop_leading() {
   impl_->roles.stop();
 }
 
+bool Engine::hand_over_to(ServerId successor, Instant asked_at) {
+  Leading* const leading = impl_->roles.leading();
+  return leading != nullptr && leading->hand_over_to(successor, asked_at);
+}
+
 void Engine::hand_over() {
   if (Leading* leading = impl_->roles.leading()) leading->hand_over();
 }

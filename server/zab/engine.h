@@ -31,6 +31,7 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/random.h"
 #include "protocol/base/result.h"
+#include "protocol/base/summary.h"
 #include "protocol/base/time.h"
 #include "protocol/membership/membership.h"
 #include "protocol/quorum/records.h"
@@ -112,6 +113,7 @@ struct EngineStatus {
     ServerId server;
     int64_t round_trip_us = 0;      // of the last PING that it answered
     std::optional<int64_t> behind;  // proposals that it has not acknowledged; none: it does not vote
+    Summary round_trips_us{};       // of all PINGs on its link
   };
   std::vector<Peer> peers;  // of a leader: that take part
 };
@@ -215,6 +217,10 @@ class Engine {
   // The same, but this server follows the next leader. Nothing happens if it does not lead, or no other
   // server could.
   void hand_over();
+  // The same with a chosen successor. It must be a Paddock follower that may lead, is not drained, and has
+  // answered a PING sent at `asked_at` or later, which proves that it runs and keeps up. False: nothing
+  // happens.
+  [[nodiscard]] bool hand_over_to(ServerId successor, Instant asked_at);
   // It is about to be stopped, or is not any more. A learner tells its leader, whose answer comes as a
   // FromLeader of type leave; one that is none of ours, or an earlier version, gives none.
   void set_leaving(bool leaves);

@@ -51,6 +51,9 @@ class FrontEndLink final : public FrontEndHost {
   Ticket ask_leader(std::string question) override;
   bool withdraw(Ticket ticket) override;
   uint64_t start_read_round() override;
+  bool transfer_leadership(ServerId successor, Instant asked_at) override {
+    return replica_.engine.hand_over_to(successor, asked_at);
+  }
   bool admit(const RequestInfo& request, bool is_retry, Now now) override;
   void observe(const RequestInfo& request, Now now) override;
   bool is_audited() const override { return replica_.audit.has_value(); }

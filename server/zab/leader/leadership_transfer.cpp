@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "protocol/jute/codec.h"
@@ -15,8 +16,8 @@ constexpr int64_t kDepartureMs = 500;
 
 }  // namespace
 
-std::optional<ServerId> LeadershipTransfer::choose() const {
-  std::optional<std::pair<bool, ServerId>> best;
+std::optional<ServerId> LeadershipTransfer::choose(std::optional<ServerId> preferred) const {
+  std::optional<std::tuple<bool, bool, ServerId>> best;
   std::set<ServerId> followers;
   if (!stops_) followers.insert(state_.options.self);
   links_.for_each([&](const LearnerHandle& link) {
@@ -24,14 +25,22 @@ std::optional<ServerId> LeadershipTransfer::choose() const {
     followers.insert(link.server);
     // One that is about to be stopped is the last choice.
     if (state_.configs.may_lead(link.server))
-      best = std::max(best, std::optional(std::pair(!link.leaves, link.server)));
+      best = std::max(best, std::optional(std::tuple(!link.leaves, link.server == preferred, link.server)));
   });
   if (!best || !state_.configs.is_quorum_for_epoch(followers)) return std::nullopt;
-  return best->second;
+  return std::get<ServerId>(*best);
+}
+
+bool LeadershipTransfer::hand_over_to(ServerId successor, Instant asked_at) {
+  const LearnerHandle* const link = links_.of_server(successor);
+  if (link == nullptr || link->leaves || link->followed_at < asked_at || choose(successor) != successor)
+    return false;
+  preferred_ = successor;
+  return hands_over_ = true;
 }
 
 bool LeadershipTransfer::name_next_leader() {
-  const auto next = choose();
+  const auto next = choose(preferred_);
   if (!next) return false;
   if (!stops_) successor_ = next;
   const std::string word = jute::encoded(quorum::HandOver{next->value});

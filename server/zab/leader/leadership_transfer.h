@@ -34,6 +34,8 @@ class LeadershipTransfer {
   void stop() { stops_ = true; }
   // It follows the next leader. Nothing happens if no other server could lead.
   void hand_over() { hands_over_ = hands_over_ || remainder_without(state_.options.self).has_quorum; }
+  // See Engine::hand_over_to(). If the successor is lost before it is named, another server leads.
+  [[nodiscard]] bool hand_over_to(ServerId successor, Instant asked_at);
   bool is_wanted() const { return stops_ || hands_over_; }
 
   // --- Under way
@@ -58,13 +60,14 @@ class LeadershipTransfer {
   [[nodiscard]] bool take_leave(LearnerHandle& link, const quorum::QuorumPacket& packet);
 
  private:
-  std::optional<ServerId> choose() const;
+  std::optional<ServerId> choose(std::optional<ServerId> preferred) const;
 
   EngineState& state_;
   Learners& links_;
   const QuorumWatch& watch_;
   bool stops_ = false;
   bool hands_over_ = false;
+  std::optional<ServerId> preferred_;
   std::optional<Instant> named_at_;
   std::optional<ServerId> successor_;
 };

@@ -460,7 +460,7 @@ void Leading::report(EngineStatus& status) const {
   links_.report(status);
   links_.for_each([&](const LearnerHandle& link) {
     if (!link.is_active()) return;
-    EngineStatus::Peer peer{link.server, link.round_trip_us, {}};
+    EngineStatus::Peer peer{link.server, link.round_trip_us, {}, link.round_trips_us};
     if (link.counts && broadcast_) peer.behind = broadcast_->not_acknowledged(link);
     status.peers.push_back(peer);
   });

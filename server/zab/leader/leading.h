@@ -85,6 +85,9 @@ class Leading {
   void stop();
   // The same, if another server could lead.
   void hand_over();
+  [[nodiscard]] bool hand_over_to(ServerId successor, Instant asked_at) {
+    return may_propose() && transfer_.hand_over_to(successor, asked_at);
+  }
   Remainder remainder_without(ServerId server) const { return transfer_.remainder_without(server); }
   void give_up() { over_ = true; }
   // Commits what can be committed, and ends the epoch if that was its last.

@@ -22,6 +22,7 @@
 
 #include "protocol/base/bytes.h"
 #include "protocol/base/ids.h"
+#include "protocol/base/summary.h"
 #include "protocol/base/time.h"
 #include "server/zab/engine_state.h"
 #include "server/zab/leader/backing.h"
@@ -83,6 +84,7 @@ struct LearnerHandle {
   Instant followed_at;        // when the last PING left that it has answered
   int64_t round_trip_us = 0;  // of that PING
   Zxid acknowledged;          // of what was proposed since it came; 0: nothing yet
+  Summary round_trips_us;
 
   bool is_active() const { return stage == Stage::active; }
   bool is_serving() const { return is_active() || renewing; }
@@ -91,6 +93,7 @@ struct LearnerHandle {
     if (pings_answered == pings_sent) return false;
     followed_at = pings.got(++pings_answered).value_or(followed_at);
     round_trip_us = (now.ns - followed_at.ns) / 1000;
+    round_trips_us.add(round_trip_us);
     return true;
   }
   // Takes part in the broadcast, maybe from behind its queue.
