@@ -67,6 +67,9 @@ struct CallEvent {
   std::string token{};          // without "Bearer "
   std::shared_ptr<const Caller> caller{};
 
+  // For `cancel`: the status with which the transport has ended the call.
+  GrpcCode code = GrpcCode::cancelled;
+
   // For `drained`: the bytes that have left the transport since its last report.
   size_t call_bytes = 0;
   size_t connection_bytes = 0;

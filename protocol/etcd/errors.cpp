@@ -56,6 +56,10 @@ ErrorInfo error_info(Error error) {
       return {GrpcCode::failed_precondition, "etcdserver: lease already exists"};
     case Error::not_leader:
       return {GrpcCode::failed_precondition, "etcdserver: not leader"};
+    case Error::bad_leader_transferee:
+      return {GrpcCode::failed_precondition, "etcdserver: bad leader transferee"};
+    case Error::leader_transfer_timeout:
+      return {GrpcCode::unknown, "etcdserver: request timed out, leader transfer took too long"};
     case Error::not_supported_for_learner:
       return {GrpcCode::failed_precondition, "etcdserver: rpc not supported for learner"};
     case Error::auth_not_enabled:
@@ -141,6 +145,10 @@ constexpr CodeInfo kCodes[] = {
 };
 
 }  // namespace
+
+std::string_view name_of(GrpcCode code) {
+  return kCodes[static_cast<size_t>(code)].name;
+}
 
 GrpcCode code_of(Error error) {
   return error_info(error).code;

@@ -1,6 +1,7 @@
 // etcd's errors with their gRPC status codes. Clients recognize an error by its exact text.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -50,6 +51,8 @@ enum class Error : uint8_t {
   too_many_requests,
   lease_exists,
   not_leader,
+  bad_leader_transferee,
+  leader_transfer_timeout,
   not_supported_for_learner,
   auth_not_enabled,
   root_user_missing,
@@ -77,6 +80,10 @@ enum class Error : uint8_t {
   deadline_exceeded,
   malformed_request,
 };
+
+inline constexpr size_t kGrpcCodeCount = static_cast<size_t>(GrpcCode::unauthenticated) + 1;
+// As Go prints it, such as "DeadlineExceeded".
+std::string_view name_of(GrpcCode code);
 
 GrpcCode code_of(Error error);
 // The complete message, such as "etcdserver: no leader". Empty for Error::ok.

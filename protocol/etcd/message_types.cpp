@@ -237,6 +237,7 @@ MethodTypes types_of(Method method) {
       return types<LeaderRequest, LeaderResponse>();
     case Method::resign:
       return types<ResignRequest, HeaderResponse>();
+    case Method::metrics:
     case Method::probe:
       break;
   }

@@ -73,6 +73,7 @@ constexpr MethodInfo kMethods[] = {
     {Method::leader, "Leader", "/v3electionpb.Election/Leader", "election/leader", Streaming::none},
     {Method::observe, "Observe", "/v3electionpb.Election/Observe", "election/observe", Streaming::responses},
     {Method::resign, "Resign", "/v3electionpb.Election/Resign", "election/resign", Streaming::none},
+    {Method::metrics, "Metrics", "", "", Streaming::none},
     {Method::probe, "Probe", "", "", Streaming::none},
 };
 static_assert(std::size(kMethods) == kMethodCount);

@@ -58,6 +58,8 @@ enum class Method : uint8_t {
   leader,
   observe,
   resign,
+  // GET /metrics. The host answers it with the text of the page, and never passes it to the service.
+  metrics,
   // The check behind GET /health, /livez and /readyz. It takes a ProbeRequest and needs no authentication.
   // The service ends the call with Error::ok after a read, or with the reason why it is unhealthy: no_leader,
   // no_space or corrupt for an alarm, or any other error. The transport ignores a response message.

@@ -270,6 +270,7 @@ bool Calls::applied(replica::Ticket ticket, const txn::Txn& txn, int64_t base) {
 bool Calls::lost(replica::Ticket ticket) {
   Call* call = take_ticket(ticket);
   if (call == nullptr) return false;
+  ++failed_writes_;
   audit(*call, replica::AuditRecord::Result::invoked);
   end(*call, {Error::timeout_leader_failure});
   return true;
@@ -437,6 +438,7 @@ void Calls::abort(Call& call, std::optional<Outcome> outcome) {
   if (call.ticket != 0) {
     const bool is_void = host_.replica().withdraw(call.ticket);
     take_ticket(call.ticket);
+    if (call.is_write) ++failed_writes_;
     audit(call, is_void ? replica::AuditRecord::Result::failure : replica::AuditRecord::Result::invoked);
   }
   const CallId id = call.id;
@@ -467,6 +469,9 @@ bool Calls::is_idle() const {
 void Calls::add_to(ServiceStats& stats) const {
   stats.calls = opened_;
   stats.failed_calls = failed_;
+  stats.failed_writes = failed_writes_;
+  stats.pending_writes = std::count_if(tickets_.begin(), tickets_.end(),
+                                       [](const auto& entry) { return entry.second->is_write; });
   stats.pending_calls = std::count_if(calls_.begin(), calls_.end(),
                                       [](const auto& entry) { return entry.second->stage != Stage::open; });
 }

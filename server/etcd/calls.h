@@ -175,6 +175,7 @@ class Calls {
 
   std::array<int64_t, kMethodCount> opened_{};
   std::array<int64_t, kMethodCount> failed_{};
+  int64_t failed_writes_ = 0;
 };
 
 }  // namespace paddock::etcd

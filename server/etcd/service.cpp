@@ -78,6 +78,7 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
 
   bool is_idle() const { return calls_.is_idle(); }
   bool is_drained() const { return replica_->server().is_drained; }
+  const replica::ServerState& server() const { return replica_->server(); }
   const Extensions& extensions() const { return extensions_; }
 
   ServiceStats stats() const {
@@ -85,6 +86,7 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
     calls_.add_to(stats);
     watches_.add_to(stats);
     stats.leases_expired = planner_.leases_expired();
+    stats.transactions = transactions_;
     stats.is_ready = store_.is_ready();
     stats.problem = store_.problem();
     stats.has_root = store_.has_root();
@@ -126,6 +128,7 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
   }
 
   void applied(const txn::Txn& txn, replica::Ticket ticket, Now /*now*/) override {
+    ++transactions_;
     const int64_t base = store_.revision();
     store_.applied(txn);
     planner_.applied(txn.zxid());
@@ -300,6 +303,7 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
   Watches watches_;
   KeepAlives keep_alives_;
   Calls calls_;
+  int64_t transactions_ = 0;
   uint64_t last_job_ = 0;
   std::vector<Job> jobs_;
   std::map<uint64_t, std::function<void(std::string)>> running_jobs_;
@@ -343,6 +347,10 @@ bool Service::is_drained() const {
 
 const Extensions& Service::extensions() const {
   return impl_->extensions();
+}
+
+const replica::ServerState& Service::server() const {
+  return impl_->server();
 }
 
 ServiceStats Service::stats() const {

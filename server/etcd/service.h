@@ -55,6 +55,7 @@ class Service {
   bool is_idle() const;
   // Whether `paddock drain` wants clients to use other servers.
   bool is_drained() const;
+  const replica::ServerState& server() const;
   ServiceStats stats() const;
   const Store& store() const;
   const std::vector<std::unique_ptr<Extension>>& extensions() const;

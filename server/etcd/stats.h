@@ -31,6 +31,8 @@ struct ServiceStats {
   int64_t events_sent = 0;
   int64_t watchers_compacted = 0;  // cancelled because their next revision was compacted
   int64_t leases_expired = 0;      // while this server was the leader
+  int64_t transactions = 0;        // applied, whichever client made them
+  int64_t failed_writes = 0;       // submitted to the leader, and ended without its answer
 
   bool is_ready = false;  // false while the index is rebuilt, or if there is a problem
   std::string problem;    // why the keyspace cannot be served; empty if there is none
@@ -50,6 +52,7 @@ struct ServiceStats {
   bool corrupt_alarm = false;
   int64_t leases = 0;
   int64_t pending_calls = 0;
+  int64_t pending_writes = 0;  // submitted to the leader, and not yet applied
   int64_t watch_streams = 0;
   int64_t watchers = 0;
   int64_t slow_watchers = 0;  // that have undelivered events

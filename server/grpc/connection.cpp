@@ -93,6 +93,8 @@ void Connection::flush_soon() {
 void Connection::flush() {
   flush_pending_ = false;
   if (!session_) return;
+  if (!state_.rejection.empty())
+    worker_.remark_rejection(*state_.caller, std::exchange(state_.rejection, {}));
   if (awaits_room_) {
     // A client that has broken the protocol and does not read gets no explanation.
     if (!session_->failure().empty()) close(session_->failure());

@@ -51,11 +51,14 @@ void RequestHead::add(std::string_view name, std::string_view value) {
   constexpr std::string_view kBearer = "Bearer ";
   if (name.starts_with(kMetadata)) name.remove_prefix(kMetadata.size());
   if (name == ":path") {
+    // Proxies may send the absolute form, http://host/path (RFC 9112, section 3.2.2).
+    if (value.starts_with("http://") || value.starts_with("https://"))
+      value.remove_prefix(std::min(value.size(), value.find('/', value.find("//") + 2)));
     target = value;
   } else if (name == ":method") {
     method = value;
   } else if (name == "content-type") {
-    is_grpc = value == "application/grpc" || value.starts_with("application/grpc+") ||
+    is_grpc = is_grpc || value == "application/grpc" || value.starts_with("application/grpc+") ||
               value.starts_with("application/grpc;");
   } else if (name == "grpc-timeout") {
     timeout_ms = grpc_timeout_ms(value);
@@ -88,6 +91,8 @@ std::unique_ptr<Exchange> Exchange::start(ConnectionState& connection, uint32_t 
   std::unique_ptr<Exchange> exchange;
   if (head.method == "POST" && head.is_grpc) {
     exchange = start_grpc(connection, stream, head);
+  } else if (head.method == "OPTIONS") {
+    exchange = start_status_page(connection, stream, head);
   } else if (const auto method =
                  etcd::method_of_json_path(std::string_view(head.target).substr(0, head.target.find('?')))) {
     exchange = start_gateway(connection, stream, head, *method);
@@ -113,15 +118,15 @@ Exchange::Exchange(ConnectionState& connection, uint32_t stream, const RequestHe
 }
 
 Exchange::~Exchange() {
-  leave_service();
+  leave_service(etcd::GrpcCode::cancelled);
   connection_.note_drained(unsent_credit_);
 }
 
 void Exchange::receive(std::string_view body) {
   if (ended_) return;
   on_body(body);
-  // A stream may be silent between its requests.
-  const bool may_be_silent = ended_ || (streams_requests_ && incomplete_bytes_ == 0);
+  // A call may be silent after a complete request.
+  const bool may_be_silent = ended_ || (in_service_ && incomplete_bytes_ == 0);
   body_deadline_ = may_be_silent ? kNever : connection_.thread.now.plus_ms(limits().body_timeout_ms);
 }
 
@@ -161,10 +166,9 @@ void Exchange::open(etcd::Method method, std::string message) {
   if (connection_.request_bytes > limits().max_request_bytes_per_connection)
     return end(etcd::Error::too_many_requests);
 
-  const etcd::Streaming streaming = etcd::info_of(method).streaming;
-  streams_requests_ = streaming == etcd::Streaming::both;
-  long_lived_ = streams_requests_ || method == etcd::Method::observe || method == etcd::Method::lock ||
-                method == etcd::Method::campaign;
+  long_lived_ = etcd::info_of(method).streaming == etcd::Streaming::both || method == etcd::Method::observe ||
+                method == etcd::Method::lock || method == etcd::Method::campaign;
+  if (long_lived_ && stopping_) return end(etcd::Error::stopped);
   in_service_ = true;
   body_deadline_ = kNever;
   etcd::CallEvent& event = connection_.add_event(etcd::CallEvent::Kind::open, stream_);
@@ -229,7 +233,8 @@ void Exchange::expire() {
 }
 
 void Exchange::stop_if_long_lived() {
-  if (long_lived_ || !in_service_) end(etcd::Error::stopped);
+  stopping_ = true;
+  if (long_lived_) end(etcd::Error::stopped);
 }
 
 void Exchange::end(etcd::Error error) {
@@ -243,7 +248,7 @@ void Exchange::end_too_large(size_t size) {
 
 void Exchange::end(etcd::GrpcCode code, std::string error) {
   if (std::exchange(ended_, true)) return;
-  leave_service();
+  leave_service(code);
   deadline_ = body_deadline_ = kNever;
   paused_ = false;
   std::string().swap(token_);
@@ -252,8 +257,9 @@ void Exchange::end(etcd::GrpcCode code, std::string error) {
   on_end();
 }
 
-void Exchange::leave_service() {
-  if (std::exchange(in_service_, false)) connection_.add_event(etcd::CallEvent::Kind::cancel, stream_);
+void Exchange::leave_service(etcd::GrpcCode code) {
+  if (std::exchange(in_service_, false))
+    connection_.add_event(etcd::CallEvent::Kind::cancel, stream_).code = code;
   connection_.request_bytes -= std::exchange(request_bytes_, 0);
   connection_.thread.incomplete_bytes -= std::exchange(incomplete_bytes_, 0);
 }

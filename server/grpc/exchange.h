@@ -46,6 +46,7 @@ struct ConnectionState {
   std::shared_ptr<const etcd::Caller> caller{};
   size_t request_bytes = 0;
   size_t drained_bytes = 0;  // not yet reported
+  std::string rejection{};   // why a stream was reset; not yet logged
 
   etcd::CallEvent& add_event(etcd::CallEvent::Kind kind, uint32_t stream);
   void note_drained(size_t bytes);
@@ -92,7 +93,8 @@ class Exchange {
   void expire();
   // Restarts the timeout for the body, for a session that is itself holding the request back.
   void extend_body_timeout();
-  // For a shutdown: ends the call with Unavailable if it could otherwise stay open indefinitely.
+  // For a shutdown: ends the call with Unavailable if it could otherwise stay open indefinitely, now or once
+  // its request has arrived.
   void stop_if_long_lived();
 
   // ---- The response
@@ -141,11 +143,12 @@ class Exchange {
   std::string_view content_type_;
   bool broken_ = false;
   bool require_leader_;
+  bool long_lived_ = false;
 
  private:
   static constexpr size_t kPauseInputBytes = size_t{1} << 20;
 
-  void leave_service();
+  void leave_service(etcd::GrpcCode code);
 
   ConnectionState& connection_;
   const uint32_t stream_;
@@ -158,8 +161,7 @@ class Exchange {
   size_t unsent_credit_ = 0;
   size_t drained_credit_ = 0;  // not yet reported for the call
   bool in_service_ = false;
-  bool streams_requests_ = false;
-  bool long_lived_ = false;
+  bool stopping_ = false;
   bool paused_ = false;
   bool ended_ = false;
   etcd::GrpcCode code_ = etcd::GrpcCode::ok;
@@ -169,7 +171,7 @@ class Exchange {
 std::unique_ptr<Exchange> start_grpc(ConnectionState& connection, uint32_t stream, const RequestHead& head);
 std::unique_ptr<Exchange> start_gateway(ConnectionState& connection, uint32_t stream, const RequestHead& head,
                                         etcd::Method method);
-// /version, the health checks, and errors for everything else.
+// /version, /metrics, the health checks, and errors for everything else.
 std::unique_ptr<Exchange> start_status_page(ConnectionState& connection, uint32_t stream,
                                             const RequestHead& head);
 

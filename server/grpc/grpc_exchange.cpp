@@ -56,10 +56,7 @@ class GrpcExchange final : public Exchange {
 
  private:
   void on_body(std::string_view body) override {
-    while (!body.empty() && !has_ended()) {
-      if (complete_)
-        return end(etcd::GrpcCode::internal,
-                   "cardinality violation: received multiple request messages for non-client-streaming RPC");
+    while (!body.empty() && !has_ended() && !complete_) {
       if (prefix_size_ < kPrefixBytes && !read_prefix(body)) break;
       const std::string_view part = body.substr(0, length_ - message_.size());
       message_ += part;
@@ -95,13 +92,15 @@ class GrpcExchange final : public Exchange {
       message_ = std::move(*plain);
     }
     if (streams_) return send_request(std::exchange(message_, {}));
+    // As in gRPC-Go, the call begins without waiting for the end of the request, and the rest is ignored.
     complete_ = true;
+    open(method_, std::exchange(message_, {}));
   }
 
   void on_body_end() override {
     if (prefix_size_ != 0) return end(etcd::GrpcCode::internal, "unexpected EOF");
     if (streams_) return half_close();
-    if (complete_) return open(method_, std::move(message_));
+    if (complete_) return;
     end(etcd::GrpcCode::internal,
         "cardinality violation: received no request message from non-client-streaming RPC");
   }
@@ -125,7 +124,7 @@ class GrpcExchange final : public Exchange {
   const etcd::Method method_;
   const bool streams_;
   const bool gzip_;
-  bool complete_ = false;  // the request of a unary call is in message_
+  bool complete_ = false;  // the request of a unary call has arrived
   std::array<char, kPrefixBytes> prefix_{};
   size_t prefix_size_ = 0;
   size_t length_ = 0;
@@ -138,6 +137,7 @@ class LocalGrpcExchange final : public Exchange {
   LocalGrpcExchange(ConnectionState& connection, uint32_t stream, const RequestHead& head)
       : Exchange(connection, stream, head, kGrpcContentType),
         is_watch_(head.target == "/grpc.health.v1.Health/Watch") {
+    long_lived_ = is_watch_;
     if (is_watch_ || head.target == "/grpc.health.v1.Health/Check") return;
     const std::string_view path = std::string_view(head.target).substr(0, 256);
     const size_t slash = path.rfind('/');

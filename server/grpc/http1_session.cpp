@@ -18,6 +18,9 @@ namespace beast = boost::beast;
 
 // Input is read ahead up to this size, so that the session notices when the client of a watch disconnects.
 constexpr size_t kReadAheadBytes = 64 << 10;
+// HTTP/1.1 can announce the end of a connection only in a response. A draining connection therefore waits
+// this long after its last response, because a busy client may have sent its next request already.
+constexpr int64_t kNextRequestMs = 500;
 
 // Collects the head, and the body that each put() yields.
 class RequestParser final : public beast::http::basic_parser<true> {
@@ -34,7 +37,7 @@ class RequestParser final : public beast::http::basic_parser<true> {
   void on_request_impl(beast::http::verb, beast::string_view method, beast::string_view target, int version,
                        Error&) override {
     head.method = view(method);
-    head.target = view(target);
+    head.add(":path", view(target));
     is_http10 = version < 11;
   }
   void on_field_impl(beast::http::field, beast::string_view name, beast::string_view value, Error&) override {
@@ -75,9 +78,12 @@ class Http1Session final : public Session {
   bool tick() override;
 
   void drain() override {
-    keep_alive_ = false;
-    if (exchange_) return exchange_->stop_if_long_lived();
-    closing_ = true;
+    draining_ = true;
+    if (exchange_) {
+      if (exchange_->is_stream()) keep_alive_ = false;
+      exchange_->stop_if_long_lived();
+    }
+    close_if_drained();
   }
 
   bool wants_input() const override { return !closing_ && input_.size() < kReadAheadBytes; }
@@ -88,6 +94,7 @@ class Http1Session final : public Session {
 
   const Limits& limits() const { return connection_.thread.limits; }
   void next_request();
+  void close_if_drained();
   void parse();
   void begin_exchange();
   void reject(int status, const std::string& reason);
@@ -100,10 +107,12 @@ class Http1Session final : public Session {
   std::unique_ptr<Exchange> exchange_;
   uint32_t number_ = 0;  // of the request, which serves as its stream id
   Instant head_due_ = kNever;
+  Instant idle_since_;
   std::string own_output_;  // what is not part of an exchange's response
   Framing framing_ = Framing::none;
   size_t chunk_left_ = 0;
   bool keep_alive_ = true;
+  bool draining_ = false;
   bool closing_ = false;
 };
 
@@ -114,11 +123,17 @@ std::string status_line(int status) {
 
 void Http1Session::next_request() {
   exchange_.reset();
+  idle_since_ = connection_.thread.now;
   framing_ = Framing::none;
   parser_.emplace();
   parser_->header_limit(static_cast<uint32_t>(limits().max_header_bytes));
   parser_->body_limit(std::numeric_limits<uint64_t>::max());  // the exchange has the limit
   if (++number_ == std::numeric_limits<uint32_t>::max()) keep_alive_ = false;
+}
+
+void Http1Session::close_if_drained() {
+  const bool is_idle = !exchange_ && head_due_ == kNever && input_.empty();
+  if (draining_ && is_idle && connection_.thread.now >= idle_since_.plus_ms(kNextRequestMs)) closing_ = true;
 }
 
 void Http1Session::parse() {
@@ -148,6 +163,7 @@ void Http1Session::begin_exchange() {
   if (!parser_->keep_alive() || parser_->is_http10) keep_alive_ = false;
   parser_->head.is_grpc = false;
   exchange_ = Exchange::start(connection_, number_, parser_->head);
+  if (draining_) exchange_->stop_if_long_lived();
   if (parser_->expects_continue && !parser_->is_http10 && !exchange_->has_response())
     own_output_ = "HTTP/1.1 100 Continue\r\n\r\n";
 }
@@ -190,7 +206,7 @@ void Http1Session::write_head(std::string& out) {
     framing_ = parser_->is_http10 ? Framing::until_close : Framing::chunked;
     if (framing_ == Framing::chunked) out += "Transfer-Encoding: chunked\r\n";
   }
-  if (exchange_->has_ended() && !parser_->is_done()) keep_alive_ = false;
+  if (draining_ || (exchange_->has_ended() && !parser_->is_done())) keep_alive_ = false;
   out += keep_alive_ ? "\r\n" : "Connection: close\r\n\r\n";
 }
 
@@ -213,7 +229,9 @@ void Http1Session::write_body(std::string& out, size_t limit) {
 }
 
 bool Http1Session::tick() {
-  if (closing_ || connection_.thread.now < (exchange_ ? exchange_->due() : head_due_)) return false;
+  if (closing_) return false;
+  close_if_drained();
+  if (connection_.thread.now < (exchange_ ? exchange_->due() : head_due_)) return closing_;
   if (exchange_) {
     exchange_->expire();
   } else {

@@ -7,9 +7,18 @@
 //
 // Output: streams with a backlog take turns frame by frame. gRPC clients send a PING after each response to
 // estimate the bandwidth. Its acknowledgement waits for the next response or tick, which saves a system call.
+//
+// Headers: nghttp2's checks of HTTP messages are off, because gRPC-Go's server makes few of them and clients
+// depend on that. etcd's Go client 3.5.0, for example, sends an `:authority` that is no host name.
+//
+// Draining follows RFC 9113, section 6.8. A first GOAWAY only tells the client to open no more streams. The
+// acknowledgement of a PING after it proves that all of its streams have arrived, and the second GOAWAY
+// follows.
 #include <fmt/format.h>
 #include <nghttp2/nghttp2.h>
 
+#include <algorithm>
+#include <array>
 #include <deque>
 #include <new>
 #include <unordered_map>
@@ -33,6 +42,17 @@ constexpr int kMaxIdleFrames = 2000;
 // nghttp2's default of 33 a second would disconnect an ordinary client whose calls time out.
 constexpr uint64_t kResetBurst = 20'000;
 constexpr uint64_t kResetsPerSecond = 2000;
+constexpr std::array<uint8_t, 8> kDrainPing = {'d', 'r', 'a', 'i', 'n', 'i', 'n', 'g'};
+// The longest wait for its acknowledgement. The second GOAWAY lets a slower client repeat its calls safely.
+constexpr int64_t kDrainPingTimeoutMs = 1000;
+// A draining connection stays open this long after its last response, unless the client closes it. If the
+// process exited at once, the client's next frame would cause a TCP reset that discards unsent data.
+constexpr int64_t kDrainLingerMs = 500;
+
+// Those that a request must have come first.
+constexpr std::array<std::string_view, 5> kPseudoHeaders = {":method", ":path", ":scheme", ":authority",
+                                                            ":protocol"};
+constexpr unsigned kRequiredPseudoHeaders = 0b11;
 
 // `name` must be a literal, and `value` too unless `copy` is set.
 nghttp2_nv header_field(std::string_view name, std::string_view value, bool copy = false) {
@@ -58,6 +78,40 @@ std::string_view text_at(const uint8_t* bytes, size_t size) {
   return {reinterpret_cast<const char*>(bytes), size};
 }
 
+const uint8_t* bytes_of(std::string_view text) {
+  return reinterpret_cast<const uint8_t*>(text.data());
+}
+
+// Checks the fields of one header block, in their order.
+class HeaderCheck {
+ public:
+  // Returns what is wrong with the field, or null.
+  const char* add(std::string_view name, std::string_view value) {
+    constexpr size_t kFieldOverhead = 32;  // RFC 9113, section 6.5.2
+    bytes_ += name.size() + value.size() + kFieldOverhead;
+    if (nghttp2_check_header_value(bytes_of(value), value.size()) == 0) return "has a control character";
+    if (!name.starts_with(':')) {
+      has_regular_field_ = true;
+      if (name == "connection") return "is not allowed in HTTP/2";
+      const bool is_valid = nghttp2_check_header_name(bytes_of(name), name.size()) != 0;
+      return is_valid ? nullptr : "has an upper-case letter or an invalid character in its name";
+    }
+    const auto* const known = std::find(kPseudoHeaders.begin(), kPseudoHeaders.end(), name);
+    if (known == kPseudoHeaders.end()) return "is not a pseudo-header of requests";
+    if (has_regular_field_) return "follows a regular header";
+    const unsigned bit = 1U << (known - kPseudoHeaders.begin());
+    return (std::exchange(pseudo_headers_, pseudo_headers_ | bit) & bit) != 0 ? "is repeated" : nullptr;
+  }
+
+  size_t bytes() const { return bytes_; }
+  bool is_request() const { return (pseudo_headers_ & kRequiredPseudoHeaders) == kRequiredPseudoHeaders; }
+
+ private:
+  size_t bytes_ = 0;
+  unsigned pseudo_headers_ = 0;  // bits by the index in kPseudoHeaders
+  bool has_regular_field_ = false;
+};
+
 class Http2Session final : public Session {
  public:
   explicit Http2Session(ConnectionState& connection);
@@ -81,11 +135,13 @@ class Http2Session final : public Session {
            nghttp2_session_get_outbound_queue_size(session_) < 1000 + size_t{3} * limits().max_streams;
   }
   bool is_finished() const override {
-    return aborted_ ||
-           (nghttp2_session_want_read(session_) == 0 && nghttp2_session_want_write(session_) == 0);
+    return aborted_ || (connection_.thread.now >= linger_until_ && nghttp2_session_want_read(session_) == 0 &&
+                        nghttp2_session_want_write(session_) == 0);
   }
 
  private:
+  enum class Drain : uint8_t { none, announced, final };
+
   struct Stream {
     int32_t id = 0;
     std::unique_ptr<Exchange> exchange;
@@ -105,9 +161,12 @@ class Http2Session final : public Session {
   const Limits& limits() const { return connection_.thread.limits; }
   Stream* find(int32_t id);
   void terminate(uint32_t code, std::string reason);
+  void reject(int32_t id, uint32_t code, std::string reason);
+  bool open_stream(int32_t id);
+  void send_final_goaway();
 
   void on_begin_frame(const nghttp2_frame_hd& frame);
-  int on_header(std::string_view name, std::string_view value);
+  int on_header(int32_t id, std::string_view name, std::string_view value);
   void on_frame(const nghttp2_frame& frame);
   void on_data(int32_t id, std::string_view data);
   void on_frame_sent(const nghttp2_frame& frame);
@@ -126,7 +185,7 @@ class Http2Session final : public Session {
   std::unordered_map<int32_t, Stream> streams_;
   Stream* recent_ = nullptr;
   RequestHead head_;  // header blocks cannot interleave, so one is enough
-  size_t head_bytes_ = 0;
+  HeaderCheck head_check_;
   std::deque<int32_t> awaiting_admission_;
   size_t admitted_bytes_ = 0;
   Instant settings_due_;
@@ -136,7 +195,9 @@ class Http2Session final : public Session {
   bool sent_data_ = false;  // since the last PING
   int idle_frames_ = 0;
   bool client_is_leaving_ = false;
-  bool draining_ = false;
+  Drain drain_ = Drain::none;
+  Instant final_goaway_due_ = kNever;
+  Instant linger_until_;
   bool aborted_ = false;
   std::string* out_ = nullptr;  // during produce()
   size_t out_limit_ = 0;
@@ -152,13 +213,21 @@ const nghttp2_session_callbacks* Http2Session::callbacks() {
           return 0;
         });
     nghttp2_session_callbacks_set_on_header_callback(
-        table, [](nghttp2_session*, const nghttp2_frame*, const uint8_t* name, size_t name_size,
+        table, [](nghttp2_session*, const nghttp2_frame* frame, const uint8_t* name, size_t name_size,
                   const uint8_t* value, size_t value_size, uint8_t, void* user) {
-          return self(user).on_header(text_at(name, name_size), text_at(value, value_size));
+          return self(user).on_header(frame->hd.stream_id, text_at(name, name_size),
+                                      text_at(value, value_size));
         });
     nghttp2_session_callbacks_set_on_frame_recv_callback(
         table, [](nghttp2_session*, const nghttp2_frame* frame, void* user) {
           self(user).on_frame(*frame);
+          return 0;
+        });
+    nghttp2_session_callbacks_set_on_invalid_frame_recv_callback(
+        table, [](nghttp2_session*, const nghttp2_frame* frame, int error, void* user) {
+          // nghttp2 has reset the stream, unless the error ends the connection.
+          if (frame->hd.stream_id != 0 && nghttp2_session_want_read(self(user).session_) != 0)
+            self(user).connection_.rejection = nghttp2_strerror(error);
           return 0;
         });
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(
@@ -193,6 +262,7 @@ Http2Session::Http2Session(ConnectionState& connection)
   if (nghttp2_option_new(&option) != 0) throw std::bad_alloc();
   nghttp2_option_set_no_auto_window_update(option, 1);
   nghttp2_option_set_no_closed_streams(option, 1);
+  nghttp2_option_set_no_http_messaging(option, 1);
   nghttp2_option_set_stream_reset_rate_limit(option, kResetBurst, kResetsPerSecond);
   const int result = nghttp2_session_server_new2(&session_, table, this, option);
   nghttp2_option_del(option);
@@ -217,12 +287,16 @@ void Http2Session::terminate(uint32_t code, std::string reason) {
   nghttp2_session_terminate_session(session_, code);
 }
 
+void Http2Session::reject(int32_t id, uint32_t code, std::string reason) {
+  nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, code);
+  connection_.rejection = std::move(reason);
+}
+
 // ---- Input
 
 void Http2Session::receive(std::string_view bytes) {
   if (aborted_) return;
-  const ssize_t result =
-      nghttp2_session_mem_recv(session_, reinterpret_cast<const uint8_t*>(bytes.data()), bytes.size());
+  const ssize_t result = nghttp2_session_mem_recv(session_, bytes_of(bytes), bytes.size());
   if (result >= 0) return;
   failure_ = fmt::format("HTTP/2: {}", nghttp2_strerror(static_cast<int>(result)));
   aborted_ = true;
@@ -231,7 +305,7 @@ void Http2Session::receive(std::string_view bytes) {
 void Http2Session::on_begin_frame(const nghttp2_frame_hd& frame) {
   if (frame.type == NGHTTP2_HEADERS) {
     head_.clear();
-    head_bytes_ = 0;
+    head_check_ = {};
     return;
   }
   if (frame.type == NGHTTP2_GOAWAY) client_is_leaving_ = true;
@@ -242,33 +316,53 @@ void Http2Session::on_begin_frame(const nghttp2_frame_hd& frame) {
     terminate(NGHTTP2_ENHANCE_YOUR_CALM, "HTTP/2: too many control frames");
 }
 
-int Http2Session::on_header(std::string_view name, std::string_view value) {
-  constexpr size_t kFieldOverhead = 32;  // RFC 9113, section 6.5.2
-  head_bytes_ += name.size() + value.size() + kFieldOverhead;
-  if (head_bytes_ > limits().max_header_bytes) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
-  head_.add(name, value);
-  return 0;
+int Http2Session::on_header(int32_t id, std::string_view name, std::string_view value) {
+  const char* const problem = head_check_.add(name, value);
+  if (head_check_.bytes() > limits().max_header_bytes) {
+    reject(id, NGHTTP2_FRAME_SIZE_ERROR,
+           fmt::format("its headers exceed the limit of {} bytes", limits().max_header_bytes));
+  } else if (problem != nullptr) {
+    // The value stays out of the log, because it may be a token.
+    reject(id, NGHTTP2_PROTOCOL_ERROR,
+           fmt::format("the header '{}' {}", percent_encoded(name.substr(0, 64)), problem));
+  } else {
+    head_.add(name, value);
+    return 0;
+  }
+  return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+}
+
+bool Http2Session::open_stream(int32_t id) {
+  ThreadState& thread = connection_.thread;
+  if (drain_ == Drain::final) {
+    nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_REFUSED_STREAM);
+  } else if (!head_check_.is_request()) {
+    reject(id, NGHTTP2_PROTOCOL_ERROR, "the header ':method' or ':path' is missing");
+  } else if (thread.open_streams >= thread.max_open_streams && streams_.size() >= kAssuredStreams) {
+    reject(id, NGHTTP2_REFUSED_STREAM,
+           fmt::format("the limit of {} open streams on one thread is reached", thread.max_open_streams));
+  } else {
+    ++thread.open_streams;
+    recent_ = &streams_[id];
+    recent_->id = id;
+    recent_->is_head = head_.method == std::string_view("HEAD");
+    recent_->exchange = Exchange::start(connection_, static_cast<uint32_t>(id), head_);
+    if (drain_ != Drain::none) recent_->exchange->stop_if_long_lived();
+    return true;
+  }
+  return false;
 }
 
 void Http2Session::on_frame(const nghttp2_frame& frame) {
   if (frame.hd.type == NGHTTP2_SETTINGS) settings_due_ = kNever;
   const bool is_ping = frame.hd.type == NGHTTP2_PING && (frame.hd.flags & NGHTTP2_FLAG_ACK) == 0;
   if (is_ping && std::exchange(sent_data_, false)) ++delayed_acks_;
+  if (frame.hd.type == NGHTTP2_PING && !is_ping && std::ranges::equal(frame.ping.opaque_data, kDrainPing))
+    send_final_goaway();
   if (frame.hd.type != NGHTTP2_HEADERS && frame.hd.type != NGHTTP2_DATA) return;
   const int32_t id = frame.hd.stream_id;
-  if (frame.hd.type == NGHTTP2_HEADERS && frame.headers.cat == NGHTTP2_HCAT_REQUEST) {
-    const bool is_full = connection_.thread.open_streams >= connection_.thread.max_open_streams &&
-                         streams_.size() >= kAssuredStreams;
-    if (draining_ || is_full) {
-      nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_REFUSED_STREAM);
-      return;
-    }
-    ++connection_.thread.open_streams;
-    recent_ = &streams_[id];
-    recent_->id = id;
-    recent_->is_head = head_.method == std::string_view("HEAD");
-    recent_->exchange = Exchange::start(connection_, static_cast<uint32_t>(id), head_);
-  }
+  if (frame.hd.type == NGHTTP2_HEADERS && frame.headers.cat == NGHTTP2_HCAT_REQUEST && !open_stream(id))
+    return;
   Stream* const stream = find(id);
   if (stream == nullptr) return;
   if ((frame.hd.flags & NGHTTP2_FLAG_END_STREAM) != 0) {
@@ -424,6 +518,9 @@ void Http2Session::produce(std::string& out, size_t limit) {
 }
 
 void Http2Session::on_frame_sent(const nghttp2_frame& frame) {
+  // nghttp2 sends a PING before all other frames, so it cannot be submitted together with the GOAWAY.
+  if (frame.hd.type == NGHTTP2_GOAWAY && drain_ == Drain::announced)
+    nghttp2_submit_ping(session_, NGHTTP2_FLAG_NONE, kDrainPing.data());
   // Go clients close with a GOAWAY frame that nghttp2 considers invalid, which is not worth a warning.
   if (frame.hd.type == NGHTTP2_GOAWAY && frame.goaway.error_code != NGHTTP2_NO_ERROR && failure_.empty() &&
       !client_is_leaving_) {
@@ -445,6 +542,7 @@ void Http2Session::on_stream_closed(int32_t id) {
   if (found->second.awaits_admission) std::erase(awaiting_admission_, id);
   if (found->second.responding && !found->second.deferred) --sending_streams_;
   --connection_.thread.open_streams;
+  if (drain_ != Drain::none) linger_until_ = connection_.thread.now.plus_ms(kDrainLingerMs);
   recent_ = nullptr;
   streams_.erase(found);
   admitted_bytes_ -= admitted;
@@ -460,7 +558,8 @@ bool Http2Session::tick() {
     failure_ = "HTTP/2: the client sent no SETTINGS frame";
     return aborted_ = true;
   }
-  if (now < next_due_) return delayed_acks_ > 0;
+  if (now >= final_goaway_due_) send_final_goaway();
+  if (now < next_due_) return delayed_acks_ > 0 || drain_ == Drain::final;
   next_due_ = kNever;
   for (auto& [id, stream] : streams_) {
     if (stream.awaits_admission) stream.exchange->extend_body_timeout();
@@ -471,13 +570,21 @@ bool Http2Session::tick() {
 }
 
 void Http2Session::drain() {
-  if (std::exchange(draining_, true)) return;
-  nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE, nghttp2_session_get_last_proc_stream_id(session_),
-                        NGHTTP2_NO_ERROR, nullptr, 0);
+  if (drain_ != Drain::none) return;
+  drain_ = Drain::announced;
+  final_goaway_due_ = connection_.thread.now.plus_ms(kDrainPingTimeoutMs);
+  nghttp2_submit_shutdown_notice(session_);
   for (auto& [id, stream] : streams_) {
     stream.exchange->stop_if_long_lived();
     advance(stream);
   }
+}
+
+void Http2Session::send_final_goaway() {
+  if (drain_ != Drain::announced) return;
+  drain_ = Drain::final;
+  nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE, nghttp2_session_get_last_proc_stream_id(session_),
+                        NGHTTP2_NO_ERROR, nullptr, 0);
 }
 
 }  // namespace

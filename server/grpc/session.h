@@ -23,7 +23,8 @@ class Session {
   virtual void produce(std::string& out, size_t limit) = 0;
   // Enforces timeouts. Returns true if there may be new output.
   virtual bool tick() = 0;
-  // Accepts no new calls and ends the long-lived ones. The session finishes when the others are answered.
+  // Tells the client to leave, and ends the long-lived calls. The session finishes when it has answered the
+  // others, including those that the client sent before it could know.
   virtual void drain() = 0;
 
   // False if a call of produce() can wait until after the next deliver() or tick().

@@ -1,4 +1,4 @@
-// GET /version, /health, /livez and /readyz in etcd's formats, and the errors for unknown paths.
+// /version, /metrics, /health, /livez and /readyz in etcd's formats, and the errors for unknown paths.
 #include <fmt/format.h>
 
 #include <utility>
@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::string_view kJsonPage = "application/json";
 constexpr std::string_view kTextPage = "text/plain; charset=utf-8";
+constexpr std::string_view kMetricsPage = "text/plain; version=0.0.4; charset=utf-8";
 
 // A response that is known from the head of the request. It waits for the end of the body, so that the
 // connection can be used again.
@@ -118,6 +119,27 @@ class HealthPage final : public Exchange {
   const HealthCheck check_;
 };
 
+class MetricsPage final : public Exchange {
+ public:
+  MetricsPage(ConnectionState& connection, uint32_t stream, const RequestHead& head)
+      : Exchange(connection, stream, head, kMetricsPage) {}
+
+ private:
+  void on_body(std::string_view) override {}
+  void on_body_end() override { open(etcd::Method::metrics, {}); }
+
+  void on_output(etcd::CallOutput&& output) override {
+    const size_t size = output.size();
+    output_.push({}, std::move(output.head), std::move(output.shared), size);
+  }
+
+  void on_end() override {
+    if (code() == etcd::GrpcCode::ok) return;
+    http_status_ = etcd::http_status_of(code());
+    output_.push({}, error() + '\n', {}, 0);
+  }
+};
+
 }  // namespace
 
 std::unique_ptr<Exchange> start_status_page(ConnectionState& connection, uint32_t stream,
@@ -125,6 +147,8 @@ std::unique_ptr<Exchange> start_status_page(ConnectionState& connection, uint32_
   const auto fixed = [&](int status, std::string_view type, std::string body) {
     return std::make_unique<FixedPage>(connection, stream, head, status, type, std::move(body));
   };
+  // As in etcd, whatever the path. This is the default health check of HAProxy.
+  if (head.method == "OPTIONS") return fixed(200, kTextPage, "");
   const std::string_view target = head.target;
   const std::string_view path = target.substr(0, target.find('?'));
   auto check = health_check_of(path, target.substr(std::min(target.size(), path.size() + 1)));
@@ -141,9 +165,7 @@ std::unique_ptr<Exchange> start_status_page(ConnectionState& connection, uint32_
   if (etcd::method_of_grpc_path(path)) {
     return fixed(415, kTextPage, "gRPC requires HTTP/2, POST and the content type application/grpc\n");
   }
-  if (path == "/metrics") {
-    return fixed(404, kTextPage, "Paddock serves its metrics on the port set by metricsProvider.httpPort\n");
-  }
+  if (path == "/metrics") return std::make_unique<MetricsPage>(connection, stream, head);
   return fixed(404, kTextPage, "404 page not found\n");
 }
 

@@ -47,6 +47,12 @@ void Worker::remark(const etcd::Caller& caller, const std::string& reason) {
     remark_ = fmt::format("closed the connection from {} port {}: {}", caller.address, caller.port, reason);
 }
 
+void Worker::remark_rejection(const etcd::Caller& caller, const std::string& reason) {
+  if (!remark_pace_.allows()) return;
+  remark_ = fmt::format("rejected a stream from {} port {}: {}", caller.address, caller.port, reason);
+  schedule_round_end();
+}
+
 // ---- Input
 
 boost::asio::mutable_buffer Worker::read_buffer() {
@@ -148,6 +154,7 @@ void Worker::for_each_connection(void (Connection::*method)()) {
 
 void Worker::set_draining(bool draining) {
   draining_ = draining;
+  read_clock();
   if (draining) for_each_connection(&Connection::drain);
 }
 

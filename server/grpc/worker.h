@@ -63,6 +63,7 @@ class Worker : public std::enable_shared_from_this<Worker> {
   // Reports the events and flushes, after the handlers that are ready now.
   void schedule_round_end();
   void remark(const etcd::Caller& caller, const std::string& reason);
+  void remark_rejection(const etcd::Caller& caller, const std::string& reason);
   void closed(uint64_t id);
 
  private:

@@ -49,7 +49,9 @@ EtcdPort::EtcdPort(net::IoThreads& threads, const EtcdSettings& settings, replic
   if (!settings.port) return;
   const auto on_events = [this](std::vector<etcd::CallEvent>& events) {
     const Now received = now();
-    for (etcd::CallEvent& event : events) service_.on_event(std::move(event), received);
+    for (etcd::CallEvent& event : events) {
+      if (!metrics_->intercept(event, received.monotonic)) service_.on_event(std::move(event), received);
+    }
     step_();
   };
   server_.emplace(threads, *settings.port, on_events, [](std::string_view text) {
@@ -61,6 +63,10 @@ EtcdPort::~EtcdPort() {
   skips_jobs_ = true;
   job_results_->close();
   job_threads_.clear();
+}
+
+void EtcdPort::serve_metrics(const EtcdMetrics::Sources& sources) {
+  if (server_) metrics_ = std::make_unique<EtcdMetrics>(sources, service_, step_);
 }
 
 Status EtcdPort::start() {
@@ -77,6 +83,7 @@ void EtcdPort::flush() {
   note_memory();
   log_changes();
   if (!server_) return;
+  metrics_->flush();
   server_->send(service_.outbox().outputs());
   server_->set_draining(stopping_ || service_.is_drained());
 }

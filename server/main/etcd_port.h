@@ -13,6 +13,7 @@
 
 #include "server/etcd/service.h"
 #include "server/grpc/server.h"
+#include "server/main/etcd_metrics.h"
 #include "server/main/front_end_port.h"
 #include "server/main/memory_gauge.h"
 #include "server/replica/replica.h"
@@ -28,6 +29,8 @@ class EtcdPort final : public FrontEndPort {
   etcd::Service& service() { return service_; }
   // paddock.maxMemoryMiB, in bytes.
   void set_memory_limit(int64_t bytes) { memory_gauge_.set_configured_limit(bytes); }
+  // Must be called before start().
+  void serve_metrics(const EtcdMetrics::Sources& sources);
 
   Status start() override;
   void flush() override;
@@ -51,6 +54,7 @@ class EtcdPort final : public FrontEndPort {
   const std::string client_url_;
   etcd::Service service_;
   std::optional<grpc::Server> server_;
+  std::unique_ptr<EtcdMetrics> metrics_;  // if there is a port
   bool stopping_ = false;
   std::string logged_problem_;
   bool was_full_ = false;

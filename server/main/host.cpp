@@ -16,6 +16,7 @@ namespace paddock {
 namespace {
 
 constexpr int64_t kDrainMs = 5000;
+constexpr int64_t kPortDrainMs = 2000;
 constexpr int64_t kMemoryMs = 1000;  // how much is used is looked at
 // In a row: among many clients, too, it happens that one append follows another.
 constexpr int kLoneAppends = 8;
@@ -49,6 +50,7 @@ Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Repli
   auto etcd = std::make_unique<EtcdPort>(io_threads_, settings.etcd, replica, [this] { step(); });
   etcd->set_memory_limit(settings.replica.limits.memory_bytes);
   admin_.accept_imports(etcd->service());
+  etcd->serve_metrics({io, replica.engine(), store, peers_.get()});
   ports_.push_back(std::move(etcd));
   if (settings.discovery.is_enabled())
     ports_.push_back(make_discovery_port(io, settings_, replica, [this] { step(); }));
@@ -152,10 +154,9 @@ bool Host::is_tick_overdue() {
 
 void Host::drain() {
   logging::info("draining", {{"connections", clients_.size()}});
-  drain_deadline_ = now().monotonic.plus_ms(kDrainMs);
+  port_drain_deadline_ = now().monotonic.plus_ms(kPortDrainMs);
   clients_.stop_accepting();
   for (const auto& port : ports_) port->drain();
-  replica_.drain(now());
   step();
 }
 
@@ -285,9 +286,16 @@ void Host::note_memory() {
 }
 
 void Host::end_if_drained() {
-  if (!drain_deadline_) return;
-  const bool done = replica_.idle() && clients_.output_bytes() == 0 &&
-                    std::ranges::all_of(ports_, [](const auto& port) { return port->is_idle(); });
+  if (!port_drain_deadline_) return;
+  const bool are_ports_idle = std::ranges::all_of(ports_, [](const auto& port) { return port->is_idle(); });
+  if (!drain_deadline_) {
+    // Calls that are still on their way to a port need this server in its role.
+    if (!are_ports_idle && now().monotonic < *port_drain_deadline_) return;
+    drain_deadline_ = now().monotonic.plus_ms(kDrainMs);
+    replica_.drain(now());
+    return step();
+  }
+  const bool done = replica_.idle() && clients_.output_bytes() == 0 && are_ports_idle;
   if (!done && now().monotonic < *drain_deadline_) return;
   if (!done) logging::warn("drain_given_up", {{"after_ms", kDrainMs}});
   io_.stop();

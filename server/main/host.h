@@ -123,7 +123,8 @@ class Host : public net::ClientHandler {
   bool trimmed_ = false;
   bool turn_posted_ = false;
   Instant memory_noted_;
-  std::optional<Instant> drain_deadline_;
+  std::optional<Instant> port_drain_deadline_;  // the ports of the front ends drain first,
+  std::optional<Instant> drain_deadline_;       // and then the replica
   std::vector<std::unique_ptr<FrontEndPort>> ports_;
   AdminService admin_;  // last, so that its threads stop first
 };

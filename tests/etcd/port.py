@@ -15,6 +15,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
+from harness.etcd import PATIENT, start_cluster
 from harness.etcd_gateway import EtcdError, Gateway
 from harness.keys import Keys
 from harness.servers import free_port
@@ -30,9 +31,9 @@ def frame(kind, flags=0, stream=0, payload=b""):
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS)
 
 
-def request_head(stream, method="KV/Put", flags=END_HEADERS):
+def request_head(stream, method="KV/Put", flags=END_HEADERS, more=None):
     fields = {":method": "POST", ":scheme": "http", ":authority": "test", ":path": f"/etcdserverpb.{method}",
-              "content-type": "application/grpc"}
+              "content-type": "application/grpc", **(more or {})}
     return frame(HEADERS, flags, stream, b"".join(
         bytes([0, len(name)]) + name.encode() + bytes([len(value)]) + value.encode() for name, value in fields.items()))
 
@@ -120,6 +121,17 @@ class BadInput(PortCase):
         self.assertLess(self.peak_memory() - before, 64 << 20)
         self.server.wait_logged("event=etcd_client .*ZooKeeper clients must use the client port")
 
+    def test_rejected_streams_are_logged_at_a_limited_rate(self):
+        self.configure({"paddock.ioThreads": 1}).start()
+        connection = self.connect()
+        malformed = b"".join(request_head(stream, more={"Token": "secret"}) for stream in range(1, 400, 2))
+        connection.sendall(PREFACE + malformed + call(401, field(1, b"key")))
+        self.assertNotEqual(response_of(connection, 401), b"")
+        self.server.wait_logged("event=etcd_client .*rejected a stream from 127.0.0.1 .*'Token' has an upper-case letter")
+        log = self.server.log_path.read_text()
+        self.assertLess(log.count("rejected a stream"), 20)
+        self.assertNotIn("secret", log)
+
     def test_a_bad_request_gets_an_error_and_its_connection_goes_on(self):
         self.configure().start()
         nested = b""
@@ -150,6 +162,27 @@ class Lifecycle(PortCase):
             watch.next()
         self.assertIn(GOAWAY, [kind for kind, *_ in frames_of(idle)])
         self.assertNotIn("drain_given_up", self.server.log_path.read_text())
+
+    def test_a_leader_that_is_stopped_commits_the_call_that_is_still_arriving(self):
+        cluster = start_cluster(self, cases.options.server, settings=PATIENT)
+        leader = cluster.wait_leader()
+        self.address = cluster.etcd_addresses[leader]
+        connection = self.connect()
+        frames = frames_of(connection)
+        head, request = request_head(1), call(1, field(1, b"key") + field(2, b"value"))
+        connection.sendall(PREFACE + head + frame(PING, payload=bytes(8)))
+        next(kind for kind, *_ in frames if kind == PING)
+        cluster[leader].process.send_signal(signal.SIGTERM)
+        seen = []
+        for kind, _, _, payload in frames:
+            seen.append((kind, payload[:4] if kind == GOAWAY else None))
+            if kind == PING:
+                connection.sendall(request.removeprefix(head) + frame(PING, 1, payload=payload))
+        self.assertEqual([step for step in seen if step[0] in (GOAWAY, PING)],
+                         [(GOAWAY, b"\x7f\xff\xff\xff"), (PING, None), (GOAWAY, b"\0\0\0\1")])
+        self.assertIn((DATA, None), seen)
+        self.assertEqual(cluster[leader].wait(), 0)
+        self.assertEqual(cluster.gateway(cluster.others(leader)[0]).get("key"), "value")
 
     def test_an_exceeded_quota_is_logged(self):
         self.configure({"paddock.etcd.quotaBytes": 10_000}).start()

@@ -42,19 +42,6 @@ http::OnOpened log_opening(const char* what, const http::HttpPort& port, const c
   };
 }
 
-// By the names that Prometheus' own clients have for them.
-std::vector<admin::Metric> process_metrics() {
-  using Kind = admin::Metric::Kind;
-  return {
-      {"process_cpu_seconds_total", processor_seconds(), Kind::counter},
-      {"process_start_time_seconds", start_seconds()},
-      {"process_open_fds", open_file_descriptors()},
-      {"process_max_fds", max_file_descriptors()},
-      {"process_virtual_memory_bytes", virtual_bytes()},
-      {"process_resident_memory_bytes", resident_bytes()},
-  };
-}
-
 std::vector<std::pair<const char*, std::string>> directories_of(const admin::ServerView::Settings& settings) {
   return {{"data", settings.data_dir}, {"log", settings.data_log_dir}};
 }

@@ -86,6 +86,17 @@ void add_findings(const std::vector<reports::Finding>& findings, std::vector<adm
 
 }  // namespace
 
+std::vector<admin::Metric> process_metrics() {
+  return {
+      {"process_cpu_seconds_total", processor_seconds(), Kind::counter},
+      {"process_start_time_seconds", start_seconds()},
+      {"process_open_fds", open_file_descriptors()},
+      {"process_max_fds", max_file_descriptors()},
+      {"process_virtual_memory_bytes", virtual_bytes()},
+      {"process_resident_memory_bytes", resident_bytes()},
+  };
+}
+
 std::vector<admin::Metric> LocalServer::extra_metrics() const {
   const net::ClientServerCounters counters = parts_.clients.counters();
   const store::StoreStatus disk = parts_.store.status();

@@ -21,6 +21,9 @@ namespace paddock {
 // `who`: the identities of a connection on the client port.
 admin::Caller caller_of(const znode::Identities& who);
 
+// The process_* metrics of Prometheus' client libraries. It reads /proc, and may be called on any thread.
+std::vector<admin::Metric> process_metrics();
+
 class LocalServer final : public admin::ServerView {
  public:
   // All arguments must outlive it.

@@ -25,6 +25,13 @@ class PeerStatus {
   // "/10.0.0.1:41000"; empty if the link is unknown.
   virtual std::string remote(LinkId link) const = 0;
   virtual std::vector<net::CertificateEnd> certificate_ends() const = 0;
+
+  // Bytes of the packets and snapshots between leaders and learners since the start, without TLS.
+  struct Traffic {
+    int64_t sent = 0;
+    int64_t received = 0;
+  };
+  virtual Traffic traffic() const = 0;
 };
 
 // What the start has cost.

@@ -21,6 +21,14 @@ std::vector<net::PeerAddress> at_port(std::vector<net::PeerAddress> addresses, i
   return addresses;
 }
 
+// On the wire: type, zxid, and the lengths of the data and of the list, each with its content.
+size_t packet_size(const quorum::QuorumPacket& packet) {
+  size_t size = 4 + 8 + 4 + packet.data.view().size() + 4;
+  for (const auto& identity : packet.authinfo.items)
+    size += 4 + identity.scheme.view().size() + 4 + identity.id.view().size();
+  return size;
+}
+
 template <class Options>
 Options guarded(Options options, const std::shared_ptr<net::PeerSecurity>& security,
                 const std::shared_ptr<const net::PeerLogins>& logins) {
@@ -80,6 +88,11 @@ void Peers::carry_out(zab::Ready& ready) {
   for (const zab::MessageOut& message : ready.messages) std::visit(each, message);
   for (const zab::LinkCommand& command : ready.links) std::visit(each, command);
   links_.flush();
+}
+
+void Peers::send(LinkId link, const Bytes& bytes, bool is_urgent) {
+  traffic_.sent += static_cast<int64_t>(bytes.size());
+  links_.send(link, bytes, is_urgent);
 }
 
 void Peers::pace_sync(const store::Store& store) {
@@ -202,11 +215,13 @@ void Peers::on_link_down(LinkId link) {
 }
 
 void Peers::on_packet(LinkId link, const quorum::QuorumPacket& packet) {
+  traffic_.received += static_cast<int64_t>(packet_size(packet));
   engine_.receive(link, packet, clock_.now());
 }
 
 void Peers::on_snapshot(LinkId link, Bytes piece, bool last) {
   receives_snapshot_ = !last;
+  traffic_.received += static_cast<int64_t>(piece.size());
   engine_.receive_snapshot(link, std::move(piece), last, clock_.now());
 }
 

@@ -46,6 +46,7 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   // "/10.0.0.1:41000": a learner's, or our leader's; empty if unknown.
   std::string remote(LinkId link) const override { return links_.remote(link); }
   std::vector<net::CertificateEnd> certificate_ends() const override;
+  Traffic traffic() const override { return traffic_; }
   // Every 100 ms: whose machine gives no sign, and a quorum port that could not be opened is tried again.
   void tick();
 
@@ -66,15 +67,14 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   // --- both
   void on_batch_end() override { on_batch_end_(); }
 
-  void carry_out(const zab::PacketOut& message) {
-    links_.send(message.link, message.packet, message.is_urgent);
-  }
-  void carry_out(const zab::SnapshotOut& message) { links_.send(message.link, message.piece); }
+  void carry_out(const zab::PacketOut& message) { send(message.link, message.packet, message.is_urgent); }
+  void carry_out(const zab::SnapshotOut& message) { send(message.link, message.piece); }
   void carry_out(const zab::NotificationOut& message) { mesh_.send(message.to, message.message); }
   void carry_out(const zab::ConnectToLeader& command);
   void carry_out(const zab::CloseLink& command);
   void carry_out(const zab::ListenForLearners& command);
   void carry_out(const zab::ElectionPeers& command);
+  void send(LinkId link, const Bytes& bytes, bool is_urgent = false);
   void listen_for_learners();
   void pause_sync(bool paused);
 
@@ -87,6 +87,7 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   net::LearnerLinks links_;
   std::vector<net::PeerAddress> election_address_;
   std::vector<net::PeerAddress> quorum_address_;
+  Traffic traffic_;
   bool receives_snapshot_ = false;
   bool is_sync_paused_ = false;
   bool has_logged_lone_start_ = false;

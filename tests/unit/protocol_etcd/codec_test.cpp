@@ -85,7 +85,7 @@ TEST_CASE("nesting and the number of elements are limited") {
 }
 
 TEST_CASE("every method is found by its paths") {
-  for (size_t i = 0; i + 1 < kMethodCount; ++i) {
+  for (size_t i = 0; i < static_cast<size_t>(Method::metrics); ++i) {
     const MethodInfo& info = info_of(static_cast<Method>(i));
     CHECK(method_of_grpc_path(info.grpc_path) == static_cast<Method>(i));
     if (!info.json_path.empty())

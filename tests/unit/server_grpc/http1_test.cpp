@@ -106,6 +106,26 @@ TEST_CASE("a request that stalls is timed out, and an idle connection is not") {
   CHECK_FALSE(idle.session->is_finished());
 }
 
+TEST_CASE("the probes of load balancers are answered") {
+  const std::string line = GENERATE("OPTIONS / HTTP/1.0", "OPTIONS /health HTTP/1.1", "OPTIONS * HTTP/1.1",
+                                    "OPTIONS /v3/kv/range HTTP/1.1", "GET http://etcd:2379/version HTTP/1.1");
+  Http1Pair pair;
+  CHECK_THAT(pair.send(line + "\r\n\r\n"), StartsWith("HTTP/1.1 200"));
+}
+
+TEST_CASE("a draining connection answers the next request of a busy client, and then closes") {
+  Http1Pair busy, idle;
+  const std::string request = post("kv/put", "{}");
+  for (Http1Pair* pair : {&busy, &idle}) pair->session->drain();
+  busy.send(request.substr(0, 10));
+  for (Http1Pair* pair : {&busy, &idle}) pair->pass_time(500);
+  CHECK(idle.session->is_finished());
+  busy.send(request.substr(10));
+  busy.outbox.reply(busy.events.at(0).call, etcd::encode(etcd::PutResponse{}));
+  CHECK_THAT(busy.produce(), StartsWith("HTTP/1.1 200") && Contains("Connection: close"));
+  CHECK(busy.session->is_finished());
+}
+
 TEST_CASE("the health pages report the service's verdict in etcd's words") {
   const auto [target, error, needs_leader, body] =
       GENERATE(table<std::string, etcd::Error, bool, std::string>({

@@ -99,7 +99,6 @@ TEST_CASE("a bad call gets gRPC's error and never reaches the service") {
        {},
        "8 grpc: received message larger than max (4294967295 vs. 2097152)"},
       {kPut, "", {}, "13 cardinality"},
-      {kPut, framed("a") + framed("b"), {}, "13 cardinality"},
       {kPut, length_prefix(9), {}, "13 unexpected EOF"},
       {kPut, length_prefix(0, 1), {}, "13 grpc: compressed flag"},
       {kPut, framed("a"), {{"grpc-encoding", "zstd"}}, "12 grpc: Decompressor"},
@@ -276,17 +275,117 @@ TEST_CASE("the invalid GOAWAY frame of a closing Go client is not reported as a 
   CHECK(pair.session->failure().empty());
 }
 
+Headers put_headers(const Headers& more) {
+  Headers headers = {{":method", "POST"}, {":path", kPut}};
+  headers.insert(headers.end(), more.begin(), more.end());
+  headers.emplace_back("content-type", "application/grpc");
+  return headers;
+}
+
+TEST_CASE("headers that gRPC-Go's server accepts are accepted") {
+  const Headers more = GENERATE(values<Headers>({
+      {{":scheme", "http"}, {":authority", "#initially=[http://10.0.0.1:2379;http://10.0.0.2:2379]"}},
+      {{":scheme", "http"}, {":authority", "http://10.0.0.1:2379"}},
+      {{":scheme", "unix socket"}, {":authority", "/run/etcd sockets/\xc3\xa4.sock"}},
+      {{":authority", ""}},
+      {{"host", "a b"}},
+      {{"te", "gzip, trailers"}, {"keep-alive", "5"}, {"upgrade", "h2c"}, {"transfer-encoding", "chunked"}},
+      {{"content-length", "1"}, {"content-length", "many"}},
+      {{"user-agent", " padded\t"}},
+  }));
+  Http2Pair pair;
+  const int32_t id = pair.client.start_with(put_headers(more), framed("request"));
+  pair.exchange();
+  REQUIRE(pair.events.size() == 1);
+  pair.outbox.reply(call_id(id), "response");
+  pair.exchange();
+  CHECK(pair.client.status(id) == "0");
+  CHECK(pair.connection.rejection.empty());
+}
+
+TEST_CASE("a unary call begins with its first message, even if the client never ends the request") {
+  Http2Pair pair;
+  const int32_t id = pair.call(kPut, framed("first") + framed("ignored"), {}, false);
+  pair.pass_time(Limits{}.body_timeout_ms);
+  pair.outbox.reply(call_id(id), "response");
+  pair.exchange();
+  REQUIRE(pair.events.size() == 1);
+  CHECK(pair.events[0].message == "first");
+  CHECK(pair.client.status(id) == "0");
+  CHECK(pair.client.calls[id].closed);
+}
+
+TEST_CASE("a malformed request is reset with a reason for the log, and its connection goes on") {
+  const auto [headers, reason] = GENERATE(table<Headers, std::string>({
+      {put_headers({{"connection", "close"}}), "'connection' is not allowed"},
+      {put_headers({{"token", "secret\n"}}), "'token' has a control character"},
+      {put_headers({{"a\nb", "c"}}), "'a%0Ab' has an upper-case letter or an invalid character"},
+      {put_headers({{":path", kWatch}}), "':path' is repeated"},
+      {put_headers({{":other", "a"}}), "':other' is not a pseudo-header"},
+      {put_headers({{"a", "b"}, {":authority", "c"}}), "':authority' follows a regular header"},
+      {put_headers({{"token", std::string(40'000, 'x')}}), "exceed the limit of 32768 bytes"},
+      {Headers{{":method", "POST"}, {":scheme", "http"}}, "':path' is missing"},
+  }));
+  Http2Pair pair;
+  const int32_t id = pair.client.start_with(headers, framed("request"));
+  pair.exchange();
+  CHECK(pair.client.calls[id].reset_code != NGHTTP2_NO_ERROR);
+  CHECK_THAT(pair.connection.rejection, Catch::Matchers::Contains(reason));
+  CHECK(pair.events.empty());
+  pair.call(kPut, framed("next"));
+  CHECK(pair.count(Kind::open) == 1);
+}
+
 TEST_CASE("draining ends streams, answers unary calls, and then finishes") {
   Http2Pair pair;
   const int32_t watch = pair.call(kWatch, "", {}, false);
+  const int32_t health = pair.call("/grpc.health.v1.Health/Watch", framed(""));
   const int32_t put = pair.call(kPut, framed("a"));
   pair.session->drain();
   pair.exchange();
   CHECK(pair.client.status(watch) == "14 etcdserver: server stopped");
+  CHECK(pair.client.status(health) == "14 etcdserver: server stopped");
+  pair.pass_time(5000);
   CHECK_FALSE(pair.session->is_finished());
   pair.outbox.reply(call_id(put), "done");
   pair.exchange();
   CHECK(pair.client.status(put) == "0");
+  pair.pass_time(500);
+  CHECK(pair.session->is_finished());
+}
+
+TEST_CASE("draining serves the calls that are on their way or incomplete") {
+  Http2Pair pair;
+  const int32_t incomplete = pair.call(kPut, length_prefix(2) + "a", {}, false);
+  const int32_t crossing = pair.client.start(kPut, framed("b"));
+  const int32_t lock = pair.client.start("/v3lockpb.Lock/Lock", framed(""));
+  const std::string on_its_way = pair.client.produce();
+  pair.session->drain();
+  pair.client.receive(pair.produce());
+  CHECK(nghttp2_session_check_request_allowed(pair.client.session) == 0);
+  pair.session->receive(on_its_way);
+  pair.exchange();
+  pair.client.calls[incomplete].request += "a";
+  pair.client.calls[incomplete].ends_request = true;
+  nghttp2_session_resume_data(pair.client.session, incomplete);
+  pair.exchange();
+  REQUIRE(pair.count(Kind::open) == 2);
+  for (const int32_t id : {incomplete, crossing}) pair.outbox.reply(call_id(id), "done");
+  pair.exchange();
+  CHECK(pair.client.status(incomplete) == "0");
+  CHECK(pair.client.status(crossing) == "0");
+  CHECK(pair.client.status(lock) == "14 etcdserver: server stopped");
+  pair.pass_time(500);
+  CHECK(pair.session->is_finished());
+}
+
+TEST_CASE("draining does not wait long for a client that is silent") {
+  Http2Pair pair;
+  pair.session->drain();
+  pair.produce();
+  CHECK_FALSE(pair.session->is_finished());
+  pair.pass_time(1000);
+  pair.produce();
   CHECK(pair.session->is_finished());
 }
 

@@ -39,6 +39,7 @@ class Http2Client {
     std::map<std::string, std::string> headers;
     std::string body;
     bool closed = false;
+    uint32_t reset_code = 0;
   };
 
   Http2Client() {
@@ -59,8 +60,9 @@ class Http2Client {
           return 0;
         });
     nghttp2_session_callbacks_set_on_stream_close_callback(
-        callbacks, [](nghttp2_session*, int32_t id, uint32_t, void* user) {
+        callbacks, [](nghttp2_session*, int32_t id, uint32_t code, void* user) {
           call_of(user, id).closed = true;
+          call_of(user, id).reset_code = code;
           return 0;
         });
     nghttp2_option* option = nullptr;
@@ -80,6 +82,11 @@ class Http2Client {
     Headers headers = {{":method", "POST"}, {":scheme", "http"}, {":authority", "test"}, {":path", path}};
     if (!path.starts_with("/v3/")) headers.emplace_back("content-type", "application/grpc");
     headers.insert(headers.end(), more.begin(), more.end());
+    return start_with(std::move(headers), std::move(body), ends_request);
+  }
+
+  // Sends exactly these headers.
+  int32_t start_with(Headers headers, std::string body, bool ends_request = true) {
     std::vector<nghttp2_nv> fields;
     for (auto& [name, value] : headers) {
       fields.push_back({reinterpret_cast<uint8_t*>(name.data()), reinterpret_cast<uint8_t*>(value.data()),
