@@ -83,8 +83,6 @@ std::string_view unimplemented_text(Method method) {
       return "Paddock does not change its members through the etcd API; use `paddock reconfig`";
     case Method::hash:
       return "Paddock has no database file to hash; use `etcdctl endpoint hashkv` or `paddock health`";
-    case Method::move_leader:
-      return "Paddock does not transfer leadership through the etcd API; use `paddock drain` on the leader";
     case Method::downgrade:
       return "Paddock needs no downgrade procedure; use `paddock drain` and restart each server with the "
              "earlier "

@@ -5,6 +5,7 @@
 #include "server/etcd/auth/authentication.h"
 #include "server/etcd/concurrency/contenders.h"
 #include "server/etcd/concurrency/election_observers.h"
+#include "server/etcd/move_leader.h"
 #include "server/etcd/transfer/exporter.h"
 #include "server/etcd/transfer/importer.h"
 #include "server/etcd/undo.h"
@@ -15,9 +16,11 @@ Extensions make_extensions(ExtensionHost& host) {
   std::unique_ptr<Authentication> authentication = make_authentication(host);
   auto importer = std::make_unique<Importer>(host, *authentication);
   std::unique_ptr<Extension> exporter = make_exporter(host, *authentication);
+  std::unique_ptr<Extension> move_leader = make_move_leader(host, *authentication);
   Extensions extensions;
   extensions.push_back(std::move(authentication));
   extensions.push_back(std::make_unique<Undo>(host));
+  extensions.push_back(std::move(move_leader));
   extensions.push_back(make_contenders(host));
   extensions.push_back(make_election_observers(host));
   extensions.push_back(std::move(exporter));
