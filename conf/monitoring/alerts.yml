@@ -86,3 +86,61 @@ groups:
         annotations:
           summary: "The last complete backup of {{ $labels.job }} is {{ $value | humanizeDuration }} old"
           description: Check the log of the job that runs `paddock backup`, and the free space of its directory.
+
+  # Only servers with an etcd port or a discovery port have these metrics.
+  - name: paddock-etcd-and-discovery
+    rules:
+      - alert: EtcdKeyspaceFills
+        expr: max by (job) (paddock_etcd_db_bytes / (paddock_etcd_quota_bytes > 0)) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The etcd keyspace of {{ $labels.job }} uses {{ $value | humanizePercentage }} of its quota"
+          description: Compact the keyspace, or raise paddock.etcd.quotaBytes.
+
+      - alert: EtcdKeyspaceFull
+        expr: max by (job) (paddock_etcd_nospace) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The etcd keyspace of {{ $labels.job }} is full: puts and lease grants fail"
+          description: paddock health shows the cause. Compact the keyspace, or raise the quota or the memory limit.
+
+      - alert: EtcdSlowCalls
+        expr: histogram_quantile(0.99, rate(paddock_request_ms_bucket{operation=~"etcd_.*"}[5m])) > 500
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "1% of the {{ $labels.operation }} calls on {{ $labels.instance }} of {{ $labels.job }} take over 500 ms"
+          description: The console and paddock top show the slow requests and their clients.
+
+      - alert: EtcdSlowWatchers
+        expr: paddock_etcd_slow_watchers > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} etcd watchers on {{ $labels.instance }} of {{ $labels.job }} do not keep up"
+          description: Find the client that reads too slowly. A compaction will cancel its watchers.
+
+      - alert: EtcdManyLeases
+        expr: max by (job) (paddock_etcd_leases) > 100000
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has {{ $value | humanize }} etcd leases"
+          description: A client may grant leases that it never revokes. Look at some with etcdctl lease list.
+
+      - alert: DiscoveryRejectsQueries
+        expr: rate(paddock_discovery_refused_queries_total[10m]) > 0.05
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.job }} rejects blocking queries for service discovery"
+          description: Too many queries wait on this server. Spread the clients over all servers.
+
+      - alert: DiscoverySkipsInstances
+        expr: max by (job) (paddock_discovery_skipped_instances) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Service discovery of {{ $labels.job }} skips {{ $value }} znodes that are not valid instances"
+          description: Clients cannot find these instances. Correct the program that registers them.

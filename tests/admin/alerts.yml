@@ -235,3 +235,36 @@ tests:
             exp_annotations:
               summary: The last complete backup of stopped is 1d 3h 0m 0s old
               description: Check the log of the job that runs `paddock backup`, and the free space of its directory.
+
+  - name: the etcd keyspace fills, clients are slow, and discovery rejects queries; the job calm has none of that
+    interval: 1m
+    input_series:
+      - {series: 'paddock_etcd_db_bytes{job="paddock", instance="p1"}', values: '500x9 900x50'}
+      - {series: 'paddock_etcd_quota_bytes{job="paddock", instance="p1"}', values: '1000x60'}
+      - {series: 'paddock_etcd_nospace{job="paddock", instance="p1"}', values: '0x29 1x30'}
+      - {series: 'paddock_etcd_slow_watchers{job="paddock", instance="p1"}', values: '3x60'}
+      - {series: 'paddock_etcd_leases{job="paddock", instance="p1"}', values: '200000x60'}
+      - {series: 'paddock_request_ms_bucket{job="paddock", instance="p1", operation="etcd_read", le="262"}', values: '0+90x60'}
+      - {series: 'paddock_request_ms_bucket{job="paddock", instance="p1", operation="etcd_read", le="1048"}', values: '0+100x60'}
+      - {series: 'paddock_request_ms_bucket{job="paddock", instance="p1", operation="etcd_read", le="+Inf"}', values: '0+100x60'}
+      - {series: 'paddock_discovery_refused_queries_total{job="paddock", instance="p1"}', values: '0+60x60'}
+      - {series: 'paddock_discovery_skipped_instances{job="paddock", instance="p1"}', values: '2x60'}
+      - {series: 'paddock_etcd_db_bytes{job="calm", instance="c1"}', values: '900x60'}
+      - {series: 'paddock_etcd_quota_bytes{job="calm", instance="c1"}', values: '0x60'}
+      - {series: 'paddock_etcd_slow_watchers{job="calm", instance="c1"}', values: '0x34 3x2 0x22'}
+      - {series: 'paddock_etcd_leases{job="calm", instance="c1"}', values: '5000x60'}
+      - {series: 'paddock_request_ms_bucket{job="calm", instance="c1", operation="etcd_read", le="262"}', values: '0+100x60'}
+      - {series: 'paddock_request_ms_bucket{job="calm", instance="c1", operation="etcd_read", le="+Inf"}', values: '0+100x60'}
+      - {series: 'paddock_discovery_refused_queries_total{job="calm", instance="c1"}', values: '7x60'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'ALERTS{alertname=~"EtcdKeyspace.*"}', exp_samples: []}
+      - eval_time: 40m
+        expr: count by (job, alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{job="paddock", alertname="EtcdKeyspaceFills"}', value: 1}
+          - {labels: '{job="paddock", alertname="EtcdKeyspaceFull"}', value: 1}
+          - {labels: '{job="paddock", alertname="EtcdSlowCalls"}', value: 1}
+          - {labels: '{job="paddock", alertname="EtcdSlowWatchers"}', value: 1}
+          - {labels: '{job="paddock", alertname="EtcdManyLeases"}', value: 1}
+          - {labels: '{job="paddock", alertname="DiscoveryRejectsQueries"}', value: 1}
+          - {labels: '{job="paddock", alertname="DiscoverySkipsInstances"}', value: 1}

@@ -16,6 +16,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.cases import ServerCase
 from harness.ensemble import Ensemble
+from harness.etcd import PATIENT
+from harness.etcd_gateway import Gateway
 from harness.keys import Keys
 from harness.servers import free_port
 from kazoo.client import KazooClient
@@ -92,6 +94,7 @@ class Watched(ServerCase):
         self.ports = {member.number: free_port() for member in self.ensemble}
         for member in self.ensemble:
             member.settings["metricsProvider.httpPort"] = self.ports[member.number]
+            member.settings |= {"paddock.etcd.port": free_port(), "paddock.discovery.httpPort": free_port(), **PATIENT}
         self.ensemble.start()
         self.leader = self.ensemble.wait_leader()
         for member in self.ensemble:
@@ -102,6 +105,7 @@ class Watched(ServerCase):
         client.start()
         client.create(f"/{member.number}", b"x")
         client.get(f"/{member.number}")
+        Gateway(("127.0.0.1", member.settings["paddock.etcd.port"])).put("key")
         client.stop()
         client.close()
 
