@@ -93,8 +93,6 @@ void Connection::flush_soon() {
 void Connection::flush() {
   flush_pending_ = false;
   if (!session_) return;
-  if (!state_.rejection.empty())
-    worker_.remark_rejection(*state_.caller, std::exchange(state_.rejection, {}));
   if (awaits_room_) {
     // A client that has broken the protocol and does not read gets no explanation.
     if (!session_->failure().empty()) close(session_->failure());
@@ -103,6 +101,8 @@ void Connection::flush() {
   if (!unsent_.empty() && !write(std::exchange(unsent_, {}))) return;
   std::string& out = worker_.write_buffer();
   session_->produce(out, kWriteBytes);
+  if (!state_.rejection.empty())
+    worker_.remark_rejection(*state_.caller, std::exchange(state_.rejection, {}));
   if (!out.empty() && !write(out)) return;
   if (out.size() >= kWriteBytes) return await_room();
   if (session_->is_finished()) return finish();

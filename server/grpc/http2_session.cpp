@@ -194,6 +194,7 @@ class Http2Session final : public Session {
   size_t delayed_acks_ = 0;
   bool sent_data_ = false;  // since the last PING
   int idle_frames_ = 0;
+  std::pair<int32_t, int> invalid_frame_;  // the stream and nghttp2's error, of the last one
   bool client_is_leaving_ = false;
   Drain drain_ = Drain::none;
   Instant final_goaway_due_ = kNever;
@@ -225,9 +226,7 @@ const nghttp2_session_callbacks* Http2Session::callbacks() {
         });
     nghttp2_session_callbacks_set_on_invalid_frame_recv_callback(
         table, [](nghttp2_session*, const nghttp2_frame* frame, int error, void* user) {
-          // nghttp2 has reset the stream, unless the error ends the connection.
-          if (frame->hd.stream_id != 0 && nghttp2_session_want_read(self(user).session_) != 0)
-            self(user).connection_.rejection = nghttp2_strerror(error);
+          self(user).invalid_frame_ = {frame->hd.stream_id, error};
           return 0;
         });
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(
@@ -518,6 +517,8 @@ void Http2Session::produce(std::string& out, size_t limit) {
 }
 
 void Http2Session::on_frame_sent(const nghttp2_frame& frame) {
+  if (frame.hd.type == NGHTTP2_RST_STREAM && frame.hd.stream_id == invalid_frame_.first)
+    connection_.rejection = nghttp2_strerror(std::exchange(invalid_frame_, {}).second);
   // nghttp2 sends a PING before all other frames, so it cannot be submitted together with the GOAWAY.
   if (frame.hd.type == NGHTTP2_GOAWAY && drain_ == Drain::announced)
     nghttp2_submit_ping(session_, NGHTTP2_FLAG_NONE, kDrainPing.data());

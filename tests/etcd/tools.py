@@ -40,7 +40,7 @@ def samples_of(cluster, number):
 def call_counters(cluster):
     """The gRPC counters of server 1. etcd's page has lines that scrape() does not accept."""
     text = cluster.gateway().http("GET", "/metrics")[1].decode()
-    return {sample: float(value) for sample, value in re.findall(r"^(grpc_server_(?:started|handled)_total\S+) (\S+)$", text, re.M)}
+    return {sample: float(value) for sample, value in re.findall(r"^(grpc_server_(?:started|handled)_total\S+) (\S+)$", text, re.MULTILINE)}
 
 
 class Metrics(cases.ServerCase):

@@ -336,6 +336,17 @@ TEST_CASE("a malformed request is reset with a reason for the log, and its conne
   CHECK(pair.count(Kind::open) == 1);
 }
 
+TEST_CASE("a stream that nghttp2 refuses has a reason for the log") {
+  Limits limits;
+  limits.max_streams = 1;
+  SessionUnderTest server(make_http2_session, limits);
+  Http2Client client;
+  for (int i = 0; i < 2; ++i) client.start(kWatch, "", {}, false);
+  server.session->receive(client.produce());
+  server.produce();
+  CHECK(server.connection.rejection == nghttp2_strerror(NGHTTP2_ERR_REFUSED_STREAM));
+}
+
 TEST_CASE("draining ends streams, answers unary calls, and then finishes") {
   Http2Pair pair;
   const int32_t watch = pair.call(kWatch, "", {}, false);
