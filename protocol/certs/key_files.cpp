@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <sstream>
 
@@ -61,20 +62,67 @@ Result<KeyAndChain> arrange(KeyPtr key, Certificates pool) {
   return result;
 }
 
-Certificates pem_certificates(const std::string& bytes) {
-  const BioPtr bio = bio_of(bytes);
+// OpenSSL finds a marker only on a line of its own. Files that were joined with cat may lack the newline
+// between them, and each may begin with a byte order mark.
+std::string with_separated_blocks(std::string_view bytes) {
+  constexpr std::string_view kEnd = "-----END ";
+  constexpr std::string_view kDashes = "-----";
+  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+  std::string text;
+  text.reserve(bytes.size());
+  while (!bytes.empty()) {
+    if (bytes.starts_with(kByteOrderMark)) bytes.remove_prefix(kByteOrderMark.size());
+    size_t length = 0;
+    if (bytes.starts_with(kEnd)) {
+      length = bytes.find(kDashes, kEnd.size());
+      if (length != std::string_view::npos) length += kDashes.size();
+    } else {
+      length = bytes.find('\n');
+    }
+    const std::string_view line = bytes.substr(0, length);
+    bytes.remove_prefix(line.size());
+    for (const char end : {'\r', '\n'}) {
+      if (bytes.starts_with(end)) bytes.remove_prefix(1);
+    }
+    text.append(line).push_back('\n');
+  }
+  return text;
+}
+
+// A damaged certificate is a fault, because it would hide those after it.
+Result<Certificates> pem_certificates(const std::string& bytes) {
+  const std::string text = with_separated_blocks(bytes);
+  const BioPtr bio = bio_of(text);
   Certificates list;
+  ERR_clear_error();
   while (CertificatePtr each{PEM_read_bio_X509_AUX(bio.get(), nullptr, nullptr, nullptr)})
     list.push_back(std::move(each));
+  if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) {
+    return make_fault("the PEM block after {} certificates is damaged or truncated: {}", list.size(),
+                      take_openssl_reason());
+  }
   ERR_clear_error();  // the end of the file is one
   return list;
 }
 
-Result<KeyAndChain> read_pem_key(const std::string& bytes, const std::string& password) {
-  const BioPtr bio = bio_of(bytes);
+Result<KeyPtr> pem_private_key(const std::string& bytes, const std::string& password) {
+  const std::string text = with_separated_blocks(bytes);
+  const BioPtr bio = bio_of(text);
   KeyPtr key(PEM_read_bio_PrivateKey(bio.get(), nullptr, give_password, const_cast<std::string*>(&password)));
   if (!key) return make_fault("no private key can be read from it: {}", take_openssl_reason());
-  return arrange(std::move(key), pem_certificates(bytes));
+  return key;
+}
+
+Result<KeyAndChain> with_pem_certificates(KeyPtr key, const std::string& bytes) {
+  auto certificates = pem_certificates(bytes);
+  if (!certificates) return certificates.fault();
+  return arrange(std::move(key), std::move(*certificates));
+}
+
+Result<KeyAndChain> read_pem_key(const std::string& bytes, const std::string& password) {
+  auto key = pem_private_key(bytes, password);
+  if (!key) return key.fault();
+  return with_pem_certificates(std::move(*key), bytes);
 }
 
 Result<KeyAndChain> read_pkcs12_key(const std::string& bytes, const std::string& password) {
@@ -195,8 +243,29 @@ Result<Certificates> read_trusted(const std::string& bytes, const std::string& p
   return make_fault("it is neither PEM, JKS nor PKCS12");
 }
 
+std::string separate_key_location(const KeyFile& file) {
+  if (!file.key_location.empty() || file.location.empty()) return file.key_location;
+  return std::filesystem::path(file.location).replace_extension(".key");
+}
+
 Result<KeyAndChain> load_key(const KeyFile& file, const std::string& setting) {
-  return load(file, setting, read_key);
+  return load(file, setting, [&](const std::string& bytes, const std::string& password) -> Result<KeyAndChain> {
+    const bool is_pem = format_of(bytes) == Format::pem;
+    const bool has_key = !is_pem || bytes.find("PRIVATE KEY-----") != std::string::npos;
+    if (has_key && file.key_location.empty()) return read_key(bytes, password);
+    if (!is_pem) return make_fault("a separate key file needs a certificate file in PEM format");
+    const std::string key_location = separate_key_location(file);
+    const auto key_bytes = contents({key_location, "", ""});
+    auto key = key_bytes ? pem_private_key(*key_bytes, password) : Result<KeyPtr>(key_bytes.fault());
+    if (!key && file.key_location.empty()) {
+      return make_fault("no private key can be read from it, nor from {}: {}", key_location,
+                        key.fault().message);
+    }
+    if (!key) return make_fault("its key {}: {}", key_location, key.fault().message);
+    auto loaded = with_pem_certificates(std::move(*key), bytes);
+    if (!loaded) return make_fault("with the key {}: {}", key_location, loaded.fault().message);
+    return loaded;
+  });
 }
 
 Result<Certificates> load_trusted(const KeyFile& file, const std::string& setting) {

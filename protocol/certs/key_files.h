@@ -16,7 +16,13 @@ struct KeyFile {
   std::string type;  // as configured; empty: by the name's end. Only BCFKS makes a difference
   // Not empty: the password is its first line, and is read whenever the store is.
   std::string password_file = {};
+  // A PEM file with the private key, if `location` holds only certificates. If it is empty, such a key is in
+  // the file of the same name with the extension .key.
+  std::string key_location = {};
 };
+
+// Where load_key() looks for a private key that is not in `location`. The file need not exist.
+std::string separate_key_location(const KeyFile& file);
 
 struct KeyAndChain {
   KeyPtr key;

@@ -186,7 +186,8 @@ std::string TlsContexts::fingerprint() const {
   const certs::KeyFile& keys = options_.keys;
   const certs::KeyFile& trusted = options_.trusted;
   for (const std::string& path :
-       {keys.location, keys.password_file, trusted.location, trusted.password_file}) {
+       {keys.location, certs::separate_key_location(keys), keys.password_file, trusted.location,
+        trusted.password_file}) {
     struct stat status {};
     if (path.empty() || stat(path.c_str(), &status) != 0) {
       text += "-;";

@@ -111,3 +111,40 @@ TEST_CASE("every truncation of a JKS store is refused") {
     CHECK_FALSE(parse_java_key_store(std::string_view(whole).substr(0, length), ""));
   }
 }
+
+TEST_CASE("PEM files that were joined without a newline, or with byte order marks, are read whole") {
+  const Authority one("one");
+  const Authority two("two");
+  const auto cut = [](std::string text) { return text.substr(0, text.size() - 1); };
+  CHECK(read_trusted(cut(one.pem()) + cut(two.pem()) + cut(one.pem()), "")->size() == 3);
+  CHECK(read_trusted("\xef\xbb\xbf" + cut(one.pem()) + "\xef\xbb\xbf" + two.pem(), "")->size() == 2);
+  std::string store = one.pem() + one.issue({{"CN", "server"}}).pem();
+  for (size_t at = 0; (at = store.find("-\n-")) != std::string::npos;) store.erase(at + 1, 1);
+  CHECK(subject_of(read_key(store, "")) == "server issued by 1");
+}
+
+TEST_CASE("a damaged certificate in a bundle is a fault, and does not hide those after it") {
+  const Authority authority;
+  const std::string whole = authority.pem();
+  CHECK_THAT(fault_of(read_trusted(whole + whole.substr(0, 200) + "\n" + whole, "")),
+             Catch::Contains("after 1 certificates is damaged"));
+}
+
+TEST_CASE("a key is read from a file of its own, and must belong to the certificate") {
+  const TemporaryDirectory directory;
+  const Authority authority;
+  const auto block = [](const std::string& pem, const std::string& label) {
+    const size_t begin = pem.find("-----BEGIN " + label);
+    return pem.substr(begin, pem.find('\n', pem.find("-----END " + label)) - begin + 1);
+  };
+  const std::string issued = authority.issue({{"CN", "server"}}).pem();
+  const std::string certificate = directory.write("tls.crt", block(issued, "CERTIFICATE") + authority.pem());
+  CHECK_THAT(fault_of(load_key({certificate, "", ""}, "keys")), Catch::Contains("tls.key: cannot be read"));
+  const std::string key = directory.write("private.pem", block(issued, "PRIVATE KEY"));
+  CHECK(subject_of(load_key({certificate, "", "", "", key}, "keys")) == "server issued by 1");
+  directory.write("tls.key", block(issued, "PRIVATE KEY"));
+  CHECK(subject_of(load_key({certificate, "", ""}, "keys")) == "server issued by 1");
+  directory.write("private.pem", block(authority.issue({{"CN", "renewed"}}).pem(), "PRIVATE KEY"));
+  CHECK_THAT(fault_of(load_key({certificate, "", "", "", key}, "keys")),
+             Catch::Contains("there is no certificate for the private key"));
+}
