@@ -44,6 +44,9 @@ struct Caller {
   uint16_t port = 0;
   std::string common_name{};  // of a verified client certificate; as in etcd, empty for the JSON gateway
   bool tls = false;
+  // What its listener serves besides the status pages.
+  bool has_grpc = true;
+  bool has_gateway = true;
 };
 
 struct CallEvent {

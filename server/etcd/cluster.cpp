@@ -10,17 +10,28 @@ namespace paddock::etcd {
 namespace {
 
 Member describe_member(ExtensionHost& host, ServerId id) {
-  Member member{.id = member_id_of(id), .name = fmt::format("paddock-{}", id.value)};
-  const auto& urls = host.store().header().client_urls;
-  if (id == host.replica().server().self) {
-    if (!host.options().client_url.empty()) member.client_urls = {host.options().client_url};
-  } else if (const auto url = urls.find(id.value); url != urls.end()) {
-    member.client_urls = {url->second};
+  const ServiceOptions& options = host.options();
+  const bool is_self = id == host.replica().server().self;
+  Member member = is_self ? own_announcement(host) : host.store().header().announced(id.value);
+  member.id = member_id_of(id);
+  if (member.name.empty()) {
+    const auto name = options.member_names.find(id.value);
+    member.name = name == options.member_names.end() ? fmt::format("paddock-{}", id.value) : name->second;
   }
+  if (is_self && !options.lone_peer_url.empty()) member.peer_urls = {options.lone_peer_url};
   return member;
 }
 
 }  // namespace
+
+Member own_announcement(ExtensionHost& host) {
+  const ServiceOptions& options = host.options();
+  Member member{.id = static_cast<uint64_t>(host.replica().server().self.value), .name = options.name};
+  if (!options.enabled || options.client_url.empty()) return member;
+  member.client_urls = options.further_client_urls;
+  member.client_urls.insert(member.client_urls.begin(), options.client_url);
+  return member;
+}
 
 MemberListResponse member_list(ExtensionHost& host) {
   MemberListResponse response{host.response_header()};
@@ -29,7 +40,8 @@ MemberListResponse member_list(ExtensionHost& host) {
     Member& member = response.members.emplace_back(describe_member(host, id));
     member.is_learner = server.observer;
     for (const zab::Address& address : server.quorum) {
-      member.peer_urls.push_back("tcp://" + join_host_port(address.host, address.port));
+      member.peer_urls.push_back((host.options().has_peer_tls ? "https://" : "http://") +
+                                 join_host_port(address.host, address.port));
     }
   }
   if (response.members.empty())

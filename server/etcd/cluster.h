@@ -7,6 +7,8 @@
 
 namespace paddock::etcd {
 
+// The name and client URLs that this server wants in the header. The id is its server id.
+Member own_announcement(ExtensionHost& host);
 MemberListResponse member_list(ExtensionHost& host);
 // Also while the store is not ready.
 StatusResponse server_status(ExtensionHost& host);

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "protocol/etcd/codec.h"
+#include "server/etcd/cluster.h"
 #include "server/etcd/planner.h"
 
 namespace paddock::etcd {
@@ -31,7 +32,7 @@ bool Housekeeping::leads() const {
 }
 
 void Housekeeping::state_changed() {
-  is_backing_off_ = is_refused_ = are_alarms_refused_ = false;
+  is_backing_off_ = is_refused_ = are_alarms_refused_ = has_announced_ = false;
   if (!leads()) {
     store_.leases().stop_leading();
     expiry_round_ = 0;
@@ -48,7 +49,15 @@ bool Housekeeping::wants_to_be_listed() const {
   const auto& urls = store_.header().client_urls;
   const auto listed = urls.find(server.self.value);
   if (!options.enabled || options.client_url.empty()) return listed != urls.end();
-  return listed == urls.end() || listed->second != options.client_url || store_.header().cluster_id == 0;
+  if (listed == urls.end() || listed->second != options.client_url || store_.header().cluster_id == 0)
+    return true;
+  // A leader of an earlier version accepts the details without storing them, so each leader is asked once.
+  if (has_announced_) return false;
+  const auto& all = store_.header().member_details;
+  const auto details = all.find(server.self.value);
+  if (details == all.end()) return !options.name.empty() || !options.further_client_urls.empty();
+  return details->second.name != options.name ||
+         details->second.further_client_urls != options.further_client_urls;
 }
 
 bool Housekeeping::wants_sweep() const {
@@ -60,14 +69,12 @@ void Housekeeping::work() {
   if (wants_sweep()) sweep_ = submit(Operation::sweep);
   if (const std::optional<AlarmChange> due = due_alarm()) change_alarm(*due);
   if (is_backing_off_ || !wants_announce()) return;
-  const ServiceOptions& options = host_.options();
-  Member member{.id = static_cast<uint64_t>(host_.replica().server().self.value)};
-  if (options.enabled && !options.client_url.empty()) member.client_urls = {options.client_url};
-  announce_ = submit(Operation::announce, encode(member));
+  announce_ = submit(Operation::announce, encode(own_announcement(host_)));
 }
 
 void Housekeeping::request_ended(replica::Ticket ticket, ErrorCode code) {
   if (ticket == announce_ && code != ErrorCode::ok && code != kRefusalNotReady) is_refused_ = true;
+  if (ticket == announce_ && code == ErrorCode::ok) has_announced_ = true;
   if (ticket == alarm_ && code == ErrorCode::unimplemented) are_alarms_refused_ = true;
   for (replica::Ticket* own : {&alarm_, &announce_, &sweep_, &clock_, &compaction_}) {
     if (*own != ticket) continue;

@@ -1,4 +1,4 @@
-// Housekeeping: the requests that a server makes by itself. Every server announces its client URL, which
+// Housekeeping: the requests that a server makes by itself. Every server announces its name and URLs, which
 // also creates the root. A voter keeps the alarm NOSPACE raised while it is near its memory limit. The leader
 // expires leases, records the lease clock, compacts, sweeps, and clears the alarm of the quota.
 //
@@ -69,6 +69,7 @@ class Housekeeping {
   bool is_backing_off_ = false;   // until the next tick, after a refusal
   bool is_expiry_paced_ = false;  // likewise, after the refusal of an expiry
   bool is_refused_ = false;
+  bool has_announced_ = false;  // to the current leader
   bool are_alarms_refused_ = false;  // by a leader of an earlier version
   MemoryUse memory_;
   bool is_near_memory_limit_ = false;

@@ -89,6 +89,28 @@ std::optional<uint64_t> parse_hex(std::string_view text) {
 
 }  // namespace
 
+Member Header::announced(int64_t server) const {
+  Member member{.id = static_cast<uint64_t>(server)};
+  const auto url = client_urls.find(server);
+  if (url == client_urls.end()) return member;
+  if (const auto details = member_details.find(server); details != member_details.end()) {
+    member.name = details->second.name;
+    member.client_urls = details->second.further_client_urls;
+  }
+  member.client_urls.insert(member.client_urls.begin(), url->second);
+  return member;
+}
+
+void Header::announce(const Member& member) {
+  const auto server = static_cast<int64_t>(member.id);
+  client_urls.erase(server);
+  member_details.erase(server);
+  if (member.client_urls.empty()) return;
+  client_urls[server] = member.client_urls.front();
+  MemberDetails details{member.name, {member.client_urls.begin() + 1, member.client_urls.end()}};
+  if (details != MemberDetails{}) member_details[server] = std::move(details);
+}
+
 bool Header::has_alarm(AlarmType type) const {
   return std::any_of(alarms.begin(), alarms.end(),
                      [&](const AlarmMember& raised) { return raised.alarm == type; });
@@ -109,8 +131,8 @@ std::string encode_header(const Header& header) {
   writer.add_int64(kFloorField, header.revision_floor);
   writer.add_int64(kLeaseClockField, header.lease_clock_ms);
   for (const Alarm& alarm : header.alarms) writer.add_bytes(kAlarmField, encode_alarm(alarm));
-  for (const auto& [id, url] : header.client_urls) {
-    writer.add_bytes(kClientUrlField, encode(Member{.id = static_cast<uint64_t>(id), .client_urls = {url}}));
+  for (const auto& listed : header.client_urls) {
+    writer.add_bytes(kClientUrlField, encode(header.announced(listed.first)));
   }
   if (header.floor_stamp.revision != 0) {
     writer.add_int64(kStampedFloorField, header.floor_stamp.revision);
@@ -156,9 +178,7 @@ std::optional<Header> decode_header(std::string_view data) {
         if (!decode_alarm(next_bytes(reader), header.alarms.emplace_back())) is_valid = false;
         return true;
       case bytes_field(kClientUrlField):
-        if (Member member; decode(next_bytes(reader), member) == Error::ok && !member.client_urls.empty()) {
-          header.client_urls[static_cast<int64_t>(member.id)] = member.client_urls.front();
-        }
+        if (Member member; decode(next_bytes(reader), member) == Error::ok) header.announce(member);
         return true;
       default:
         return false;

@@ -67,6 +67,14 @@ struct FloorStamp {
   int64_t time_ms = 0;
 };
 
+// What a server has announced besides its first client URL. A leader of an earlier version drops it whenever
+// it writes the header.
+struct MemberDetails {
+  std::string name{};
+  std::vector<std::string> further_client_urls{};
+  friend bool operator==(const MemberDetails&, const MemberDetails&) = default;
+};
+
 struct Header {
   uint32_t layout_version = kLayoutVersion;
   uint64_t cluster_id = 0;
@@ -77,7 +85,12 @@ struct Header {
   std::vector<Alarm> alarms{};   // at most one of each member and type
   std::map<int64_t, std::string> client_urls{};  // by server id
   FloorStamp floor_stamp{};                      // earlier versions drop it
+  std::map<int64_t, MemberDetails> member_details{};  // for the ids of `client_urls`
 
+  // The name and client URLs of a server. Both are empty if it has announced nothing.
+  Member announced(int64_t server) const;
+  // `member.id` is a server id. A member without client URLs is removed.
+  void announce(const Member& member);
   bool has_alarm(AlarmType type) const;
   bool has_memory_alarm() const;
 };

@@ -5,7 +5,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
+#include <vector>
 
 namespace paddock::etcd {
 
@@ -13,6 +15,12 @@ struct ServiceOptions {
   // Whether this server has an etcd port. A server without one still does a leader's work when it leads.
   bool enabled = false;
   std::string client_url;  // of this server, for MemberList: "http://host:2379"
+  std::vector<std::string> further_client_urls{};
+  std::string name{};  // of this server; empty: not configured
+  // By server id, for the servers that have not announced a name.
+  std::map<int64_t, std::string> member_names{};
+  bool has_peer_tls = false;    // the scheme of the members' peer URLs is https
+  std::string lone_peer_url{};  // of a standalone server, whose membership has no address
 
   int64_t quota_bytes = int64_t{2} << 30;  // 0: no quota
   // A compaction keeps the keys that were deleted at its revision, for watchers. Above this size the leader

@@ -431,13 +431,10 @@ Error Planner::announce(std::string_view body) {
   if (body.size() > kMaxClientUrlBytes || decode(body, member) != Error::ok) return Error::malformed_request;
   Header header = header_;
   while (header.cluster_id == 0) header.cluster_id = random_.next();
-  const auto id = static_cast<int64_t>(member.id);
-  if (member.client_urls.empty()) {
-    header.client_urls.erase(id);
-  } else {
-    header.client_urls[id] = member.client_urls.front();
-  }
-  const bool is_known = header.cluster_id == header_.cluster_id && header.client_urls == header_.client_urls;
+  header.announce(member);
+  const bool is_known = header.cluster_id == header_.cluster_id &&
+                        header.client_urls == header_.client_urls &&
+                        header.member_details == header_.member_details;
   return is_known ? Error::ok : propose_added(&header);
 }
 

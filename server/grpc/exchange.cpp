@@ -89,7 +89,10 @@ void ConnectionState::note_drained(size_t bytes) {
 std::unique_ptr<Exchange> Exchange::start(ConnectionState& connection, uint32_t stream,
                                           const RequestHead& head) {
   std::unique_ptr<Exchange> exchange;
-  if (head.method == "POST" && head.is_grpc) {
+  const bool is_grpc = head.method == "POST" && head.is_grpc;
+  if (!(is_grpc ? connection.caller->has_grpc : connection.caller->has_gateway)) {
+    exchange = start_status_page(connection, stream, head);
+  } else if (is_grpc) {
     exchange = start_grpc(connection, stream, head);
   } else if (head.method == "OPTIONS") {
     exchange = start_status_page(connection, stream, head);

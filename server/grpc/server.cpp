@@ -10,14 +10,21 @@
 #include "server/net/tls/tls_accept.h"
 
 namespace paddock::grpc {
+namespace {
+
+// Probes must still get through when clients have used up the limit on connections.
+constexpr size_t kSpareStatusConnections = 64;
+
+}  // namespace
 
 Server::Server(net::IoThreads& threads, ServerOptions options, EventHandler on_events,
                RemarkHandler on_remark)
     : threads_(threads),
       options_(std::move(options)),
       on_events_(std::move(on_events)),
-      on_remark_(std::move(on_remark)),
-      listener_(threads.loop(), net::PortKind::etcd) {
+      on_remark_(std::move(on_remark)) {
+  while (listeners_.size() < options_.listeners.size())
+    listeners_.push_back(std::make_unique<net::Listener>(threads.loop(), net::PortKind::etcd));
   Limits limits = options_.limits;
   limits.max_incomplete_bytes = std::max(limits.max_incomplete_bytes / std::max<size_t>(threads.size(), 1),
                                          limits.max_request_bytes_per_connection);
@@ -68,19 +75,35 @@ Status Server::listen() {
     tls_ = std::move(contexts);
     threads_.start_handshake_threads();
   }
-  const auto on_socket = [this](boost::asio::ip::tcp::socket socket) { accept(std::move(socket)); };
-  if (options_.address.empty()) return listener_.open_any(static_cast<uint16_t>(options_.port), 0, on_socket);
-  constexpr std::chrono::seconds kLookupTimeout{10};
-  const auto endpoint = net::resolve_local(options_.address, options_.port, kLookupTimeout);
-  return endpoint ? listener_.open(*endpoint, 0, on_socket) : endpoint.fault();
+  for (size_t i = 0; i < listeners_.size(); ++i) {
+    if (listeners_[i]->is_open()) continue;
+    const ListenerOptions& options = options_.listeners[i];
+    if (auto opened = open(*listeners_[i], options); !opened)
+      return make_fault("{}: {}", options.setting, opened.fault().message);
+  }
+  return ok_status();
 }
 
-void Server::accept(boost::asio::ip::tcp::socket socket) {
+Status Server::open(net::Listener& listener, const ListenerOptions& options) {
+  const auto on_socket = [this, &options](boost::asio::ip::tcp::socket socket) {
+    accept(std::move(socket), options);
+  };
+  if (options.address.empty()) return listener.open_any(static_cast<uint16_t>(options.port), 0, on_socket);
+  constexpr std::chrono::seconds kLookupTimeout{10};
+  const auto endpoint = net::resolve_local(options.address, options.port, kLookupTimeout);
+  return endpoint ? listener.open(*endpoint, 0, on_socket) : endpoint.fault();
+}
+
+void Server::accept(boost::asio::ip::tcp::socket socket, const ListenerOptions& listener) {
   boost::system::error_code error;
   const auto remote = socket.remote_endpoint(error);
-  if (error || draining_) return;
+  // A drained server must pass its liveness probe.
+  if (error || (draining_ && !listener.is_status_only)) return;
   etcd::Caller caller{net::address_text(remote.address()), remote.port()};
-  if (options_.max_connections != 0 && connections_ >= options_.max_connections) {
+  caller.has_grpc = !listener.is_status_only;
+  caller.has_gateway = caller.has_grpc && options_.has_gateway;
+  const size_t spare = listener.is_status_only ? kSpareStatusConnections : 0;
+  if (options_.max_connections != 0 && connections_ >= options_.max_connections + spare) {
     return remark(
         fmt::format("rejected a connection from {}: the limit paddock.etcd.maxConnections={} is reached",
                     caller.address, options_.max_connections));
@@ -88,7 +111,7 @@ void Server::accept(boost::asio::ip::tcp::socket socket) {
   ++connections_;
   const uint64_t id = ++last_connection_;
   const std::shared_ptr<Worker>& worker = lanes_[id % lanes_.size()].worker;
-  if (!tls_) {
+  if (listener.transport == ListenerOptions::Transport::plain) {
     return boost::asio::post(worker->io(), [weak = std::weak_ptr(worker), id, caller = std::move(caller),
                                             stream = net::Stream(std::move(socket)).detach()]() mutable {
       if (const auto target = weak.lock())
@@ -97,16 +120,16 @@ void Server::accept(boost::asio::ip::tcp::socket socket) {
   }
   net::HandshakeOptions handshake;
   handshake.timeout = std::chrono::milliseconds(options_.handshake_timeout_ms);
-  handshake.accepts_plain = options_.accepts_plain;
+  handshake.accepts_plain = listener.transport == ListenerOptions::Transport::either;
   handshake.protocols = {"h2", "http/1.1"};
   net::accept_tls(threads_, tls_, std::move(socket), std::move(handshake), worker->io(),
-                  [weak = std::weak_ptr(worker), id,
+                  [weak = std::weak_ptr(worker), id, is_user = options_.has_certificate_users,
                    caller = std::move(caller)](Result<net::AcceptedStream> accepted) mutable {
                     const auto target = weak.lock();
                     if (!target) return;
                     if (accepted) {
                       caller.tls = accepted->stream.tls() != nullptr;
-                      caller.common_name = std::move(accepted->common_name);
+                      if (is_user) caller.common_name = std::move(accepted->common_name);
                       return target->adopt(id, std::move(accepted->stream), std::move(caller));
                     }
                     // A TCP health check connects and closes.

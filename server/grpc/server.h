@@ -1,6 +1,6 @@
 // Server: the etcd port. It serves gRPC over HTTP/2 and the JSON gateway over HTTP/1.1 and HTTP/2, with or
-// without TLS. The loop accepts connections and gives each to a Worker on an I/O thread. Calls reach the loop
-// as the events of protocol/etcd/call.h.
+// without TLS. The loop accepts connections on one or more listeners and gives each to a Worker on an I/O
+// thread. Calls reach the loop as the events of protocol/etcd/call.h.
 //
 // Owner: the host, which must destroy it before the IoThreads. Threads: the loop thread. The handlers are
 // never called from within a method of this class, nor after its destruction.
@@ -38,9 +38,10 @@ class Server {
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  // Loads the certificates and opens the port. It may be called again after a fault.
+  // Loads the certificates and opens all listeners. It may be called again after a fault.
   Status listen();
-  uint16_t port() const { return listener_.port(); }
+  // `listener` is an index into ServerOptions::listeners.
+  uint16_t port(size_t listener = 0) const { return listeners_.at(listener)->port(); }
   size_t connections() const { return connections_; }
   // Null without TLS.
   net::TlsContexts* tls() const { return tls_.get(); }
@@ -60,7 +61,8 @@ class Server {
   };
 
   void add_lane(boost::asio::io_context& io, const Limits& limits);
-  void accept(boost::asio::ip::tcp::socket socket);
+  Status open(net::Listener& listener, const ListenerOptions& options);
+  void accept(boost::asio::ip::tcp::socket socket, const ListenerOptions& listener);
   void receive(size_t lane, WorkerReport& report);
   void remark(std::string_view text);
 
@@ -68,7 +70,7 @@ class Server {
   const ServerOptions options_;
   const EventHandler on_events_;
   const RemarkHandler on_remark_;
-  net::Listener listener_;
+  std::vector<std::unique_ptr<net::Listener>> listeners_;
   std::shared_ptr<net::TlsContexts> tls_;
   std::vector<Lane> lanes_;  // a connection's lane is its id modulo their number
   uint64_t last_connection_ = 0;

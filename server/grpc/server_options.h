@@ -4,17 +4,28 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "server/grpc/limits.h"
 #include "server/net/tls/tls_options.h"
 
 namespace paddock::grpc {
 
+struct ListenerOptions {
+  enum class Transport : uint8_t { plain, tls, either };
+
+  std::string setting{};  // the key that configured it, for messages
+  std::string address{};  // empty: all addresses
+  int32_t port = 0;       // 0: chosen by the system
+  Transport transport = Transport::plain;
+  bool is_status_only = false;  // it serves /metrics, /version and the health checks, and no call
+};
+
 struct ServerOptions {
-  std::string address;  // empty: all addresses
-  int32_t port = 0;     // 0: chosen by the system
-  std::optional<net::TlsOptions> tls;
-  bool accepts_plain = false;  // also with `tls`
+  std::vector<ListenerOptions> listeners;  // at least one; those for clients come first
+  std::optional<net::TlsOptions> tls;      // required unless all listeners are plain
+  bool has_gateway = true;
+  bool has_certificate_users = true;  // the Common Name of a client's certificate is its user
   int64_t handshake_timeout_ms = 5000;
   size_t max_connections = 10'000;  // 0: no limit
   Limits limits;

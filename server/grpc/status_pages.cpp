@@ -162,7 +162,7 @@ std::unique_ptr<Exchange> start_status_page(ConnectionState& connection, uint32_
   if (path.starts_with("/v3/") || path.starts_with("/v3beta/")) {
     return fixed(404, kJsonPage, R"({"error":"Not Found","code":5,"message":"Not Found"})");
   }
-  if (etcd::method_of_grpc_path(path)) {
+  if (connection.caller->has_grpc && etcd::method_of_grpc_path(path)) {
     return fixed(415, kTextPage, "gRPC requires HTTP/2, POST and the content type application/grpc\n");
   }
   if (path == "/metrics") return std::make_unique<MetricsPage>(connection, stream, head);

@@ -12,6 +12,7 @@
 #include "server/logging/logger.h"
 #include "server/system/clock.h"
 #include "server/system/processors.h"
+#include "server/system/service_manager.h"
 #include "server/system/start_patience.h"
 
 namespace paddock {
@@ -71,9 +72,7 @@ void EtcdPort::serve_metrics(const EtcdMetrics::Sources& sources) {
 
 Status EtcdPort::start() {
   if (!server_) return ok_status();
-  if (auto listening = listen_patiently([this] { return server_->listen(); }); !listening) {
-    return make_fault("paddock.etcd.port: {}", listening.fault().message);
-  }
+  if (auto listening = listen_patiently([this] { return server_->listen(); }); !listening) return listening;
   logging::info("etcd_listening", {{"port", server_->port()}, {"url", client_url_}});
   return ok_status();
 }
@@ -106,6 +105,11 @@ void EtcdPort::log_changes() {
     logged_problem_ = store.problem();
     if (server_ && !logged_problem_.empty())
       logging::error("etcd_unavailable", {{"reason", logged_problem_}});
+  }
+  if (server_ && store.is_ready() && store.has_root() && !std::exchange(was_ready_, true)) {
+    // Testcontainers and test fixtures wait for these words of etcd.
+    logging::info("etcd_ready", {{"remark", "ready to serve client requests"}});
+    notify_service_manager("READY=1");
   }
   const bool is_full = store.header().has_alarm(etcd::AlarmType::no_space);
   if (std::exchange(was_full_, is_full) == is_full) return;

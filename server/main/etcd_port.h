@@ -1,5 +1,5 @@
 // EtcdPort: joins the etcd service to its port, and runs the service's background jobs. The service exists on
-// every server, because any server may become the leader. The port exists only if paddock.etcd.port is set.
+// every server, because any server may become the leader. The port exists only if it is configured.
 //
 // Owner: Host, which destroys it before the I/O threads. Threads: the loop thread.
 #pragma once
@@ -57,6 +57,7 @@ class EtcdPort final : public FrontEndPort {
   std::unique_ptr<EtcdMetrics> metrics_;  // if there is a port
   bool stopping_ = false;
   std::string logged_problem_;
+  bool was_ready_ = false;
   bool was_full_ = false;
   MemoryGauge memory_gauge_;
   bool was_near_memory_limit_ = false;

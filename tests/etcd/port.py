@@ -219,6 +219,18 @@ class Lifecycle(PortCase):
         self.server.process.send_signal(signal.SIGHUP)
         self.wait_for("the new certificate", has_new_certificate, 60)
 
+    def test_check_prints_the_settings_and_reports_a_port_that_the_server_would_only_retry(self):
+        discovery = free_port()
+        server = self.configure({"paddock.etcd.name": "north", "paddock.discovery.httpPort": discovery,
+                                 "admin.enableServer": "true", "admin.serverPort": discovery})
+        server.directory.mkdir()
+        server.write_config(self.directory / "zoo.cfg")
+        said = subprocess.run([server.program, "--check", self.directory / "zoo.cfg"], capture_output=True, text=True,
+                              timeout=60, check=True).stdout
+        for line in (f"paddock.etcd.port={self.address[1]}", "paddock.etcd.name=north", f"paddock.discovery.httpPort={discovery}",
+                     f"admin.serverPort, because {discovery} is already used as paddock.discovery.httpPort: without effect"):
+            self.assertIn(line, said.splitlines())
+
     def test_a_mistake_in_the_settings_is_named(self):
         server = self.configure()
         server.directory.mkdir()
@@ -228,6 +240,14 @@ class Lifecycle(PortCase):
             ({"paddock.etcd.port": 70000}, "paddock.etcd.port"),
             ({"paddock.etcd.address": "http://127.0.0.1:2379"}, "without a scheme and a port"),
             ({"paddock.etcd.advertiseClientUrl": "http://0.0.0.0:2379"}, "that clients can reach"),
+            ({"paddock.etcd.address": "127.0.0.1,127.0.0.2"}, "set paddock.etcd.listenUrls"),
+            ({"paddock.etcd.advertiseClientUrl": "http://${POD_NAME}.etcd:2379"}, "is not a host name"),
+            ({"paddock.etcd.listenUrls": "http://127.0.0.1:2379"}, "replaces this key"),
+            ({"paddock.etcd.metricsUrls": f"http://0.0.0.0:{self.address[1]}"}, "already used as paddock.etcd.port"),
+            ({"paddock.discovery.httpPort": self.address[1]}, "already used as paddock.discovery.httpPort"),
+            ({"paddock.discovery.dnsPort": free_port(), "paddock.discovery.address": "a,b"}, "paddock.discovery.address"),
+            ({"paddock.etcd.ssl.clientAuth": "need"}, "set paddock.etcd.ssl.keyStore.location"),
+            ({"paddock.etcd.ssl.clientAuth": "need", "paddock.etcd.tls": "false"}, "accepts only plaintext"),
             ({"paddock.etcd.tls": "yes"}, "not true, false or optional"),
             ({"paddock.etcd.tls": "true"}, "set paddock.etcd.ssl.keyStore.location"),
             ({"paddock.etcd.ssl.keyStore.location": "missing.pem"}, "client certificates need a CA"),

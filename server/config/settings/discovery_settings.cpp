@@ -6,6 +6,7 @@
 #include "protocol/base/paths.h"
 #include "protocol/base/text.h"
 #include "server/config/settings/numbers.h"
+#include "server/config/urls.h"
 #include "znode/reserved.h"
 
 namespace paddock {
@@ -77,6 +78,10 @@ Result<discovery::DiscoveryOptions> discovery_settings(const config::Config& con
   if (options.address.starts_with('[') && options.address.ends_with(']'))
     options.address = options.address.substr(1, options.address.size() - 2);
   if (is_wildcard_host(options.address)) options.address.clear();
+  if (options.is_enabled() && !options.address.empty() && !config::is_host(options.address)) {
+    return make_fault("paddock.discovery.address: '{}' is not one host name or IP address without a port",
+                      options.address);
+  }
   options.base_path = discovery_text(config, "paddock.discovery.basePath", options.base_path);
   if (options.base_path.size() > 1 && options.base_path.ends_with('/')) options.base_path.pop_back();
   options.datacenter = to_lower(discovery_text(config, "paddock.discovery.datacenter", options.datacenter));

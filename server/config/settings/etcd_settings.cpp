@@ -6,6 +6,7 @@
 #include "protocol/base/text.h"
 #include "server/config/settings/numbers.h"
 #include "server/config/settings/tls_settings.h"
+#include "server/config/urls.h"
 
 namespace paddock {
 namespace {
@@ -14,6 +15,14 @@ constexpr const char* kEtcdPort = "paddock.etcd.port";
 constexpr const char* kEtcdTls = "paddock.etcd.tls";
 constexpr const char* kEtcdUrl = "paddock.etcd.advertiseClientUrl";
 constexpr const char* kEtcdStores = "paddock.etcd.ssl.";
+constexpr const char* kEtcdAddress = "paddock.etcd.address";
+constexpr const char* kEtcdListenUrls = "paddock.etcd.listenUrls";
+constexpr const char* kEtcdMetricsUrls = "paddock.etcd.metricsUrls";
+constexpr const char* kEtcdClientAuth = "paddock.etcd.ssl.clientAuth";
+// Of a server's name and client URLs. Leaders of all versions accept an announcement of this size.
+constexpr size_t kMaxAnnouncedBytes = 960;
+
+using Transport = grpc::ListenerOptions::Transport;
 
 std::string etcd_text(const config::Config& config, const std::string& key) {
   return std::string(trim(config.property(key).value_or("")));
@@ -50,38 +59,6 @@ const zab::Member* own_member(const config::Config& config) {
   return config.is_standalone() || self == config.membership.members.end() ? nullptr : &self->second;
 }
 
-Status check_etcd_port_is_free(const config::Config& config, const AdminSettings& admin,
-                               const grpc::ServerOptions& port) {
-  std::vector<std::pair<std::string, zab::Address>> used = {
-      {"clientPort", {config.client_port_address, config.client_port}},
-      {"secureClientPort", {config.secure_client_port_address, config.secure_client_port}},
-  };
-  const auto add = [&](const char* name, const std::optional<http::HttpPort>& other) {
-    if (other) used.push_back({name, {other->address, other->port}});
-  };
-  add("admin.serverPort", admin.commands);
-  add("metricsProvider.httpPort", admin.metrics);
-  add("metricsProvider.httpsPort", admin.secure_metrics);
-  if (const zab::Member* self = own_member(config)) {
-    for (const zab::Address& address : self->quorum) used.emplace_back("this server's quorum port", address);
-    for (const zab::Address& address : self->election)
-      used.emplace_back("this server's election port", address);
-    const auto master = config.number("observerMasterPort", 0);
-    if (master) used.push_back({"observerMasterPort", {"", static_cast<int32_t>(*master)}});
-  }
-  for (const auto& [name, other] : used) {
-    const bool overlaps =
-        other.host == port.address || is_wildcard_host(other.host) || is_wildcard_host(port.address);
-    if (other.port == port.port && overlaps) {
-      return etcd_fault(
-          config, kEtcdPort,
-          fmt::format("{} is already used as {}; the etcd API needs a port of its own, usually 2379",
-                      port.port, name));
-    }
-  }
-  return ok_status();
-}
-
 // Each store that paddock.etcd.ssl.* names replaces that of the client port.
 Result<net::TlsOptions> etcd_tls_options(const config::Config& config) {
   auto tls = tls_options(config, kClientTls);
@@ -91,7 +68,7 @@ Result<net::TlsOptions> etcd_tls_options(const config::Config& config) {
   if (!own->keys.location.empty()) tls->keys = own->keys;
   if (!own->trusted.location.empty()) tls->trusted = own->trusted;
   if (!own->keys.location.empty() || !own->trusted.location.empty()) tls->prefix = kEtcdStores;
-  if (config.property("paddock.etcd.ssl.clientAuth")) tls->peer_certificate = own->peer_certificate;
+  if (config.property(kEtcdClientAuth)) tls->peer_certificate = own->peer_certificate;
   if (tls->keys.location.empty()) {
     return etcd_fault(
         config, kEtcdTls,
@@ -106,45 +83,179 @@ Result<net::TlsOptions> etcd_tls_options(const config::Config& config) {
   return tls;
 }
 
-// By default the port is as secure as the client port, so that it never opens a way around TLS.
-Status set_etcd_tls(const config::Config& config, grpc::ServerOptions& port) {
-  std::string mode = to_lower(etcd_text(config, kEtcdTls));
-  if (mode.empty()) {
-    const bool has_stores = config.property("paddock.etcd.ssl.keyStore.location") ||
-                            config.property("paddock.etcd.ssl.trustStore.location");
-    mode = has_stores || config.client_port < 0 ? "true" : "false";
+// Returns a key of paddock.etcd.ssl.* that needs TLS, or nothing.
+std::string etcd_key_needing_tls(const config::Config& config) {
+  const std::string client_auth = to_lower(etcd_text(config, kEtcdClientAuth));
+  if (!client_auth.empty() && client_auth != "none") return kEtcdClientAuth;
+  for (const char* key : {"paddock.etcd.ssl.keyStore.location", "paddock.etcd.ssl.keyStore.keyLocation",
+                          "paddock.etcd.ssl.trustStore.location"}) {
+    if (config.property(key)) return key;
   }
-  if (mode == "false") return ok_status();
-  if (mode != "true" && mode != "optional")
-    return etcd_fault(config, kEtcdTls, fmt::format("'{}' is not true, false or optional", mode));
-  auto tls = etcd_tls_options(config);
-  if (!tls) return tls.fault();
-  port.tls = std::move(*tls);
-  port.accepts_plain = mode == "optional";
+  return "";
+}
+
+// By default the port is as secure as the client port, so that it never opens a way around TLS.
+Result<Transport> etcd_transport(const config::Config& config) {
+  const std::string mode = to_lower(etcd_text(config, kEtcdTls));
+  if (mode.empty())
+    return !etcd_key_needing_tls(config).empty() || config.client_port < 0 ? Transport::tls
+                                                                           : Transport::plain;
+  if (mode == "true") return Transport::tls;
+  if (mode == "false") return Transport::plain;
+  if (mode == "optional") return Transport::either;
+  return etcd_fault(config, kEtcdTls, fmt::format("'{}' is not true, false or optional", mode));
+}
+
+Status add_etcd_port(const config::Config& config, int32_t number, grpc::ServerOptions& port) {
+  const auto transport = etcd_transport(config);
+  if (!transport) return transport.fault();
+  std::string host = config.client_port >= 0 ? config.client_port_address : config.secure_client_port_address;
+  if (const std::string address = etcd_text(config, kEtcdAddress); !address.empty()) {
+    const bool has_brackets = address.starts_with('[') && address.ends_with(']');
+    host = has_brackets ? address.substr(1, address.size() - 2) : address;
+    if (!config::is_host(host)) {
+      return etcd_fault(config, kEtcdAddress,
+                        fmt::format("'{}' is not one host name or IP address without a scheme and a port; "
+                                    "for several addresses, set {}",
+                                    address, kEtcdListenUrls));
+    }
+  }
+  port.listeners.push_back({kEtcdPort, host, number, *transport});
   return ok_status();
 }
 
-Result<std::string> etcd_client_url(const config::Config& config, const AdminSettings& admin,
-                                    const grpc::ServerOptions& port) {
-  std::string url = etcd_text(config, kEtcdUrl);
-  if (url.empty()) {
-    std::string host = port.address;
-    const zab::Member* const self = own_member(config);
-    if (is_wildcard_host(host) && self != nullptr && !self->quorum.empty()) host = self->quorum.front().host;
-    if (is_wildcard_host(host)) host = admin.host_name.empty() ? "localhost" : admin.host_name;
-    return (port.tls && !port.accepts_plain ? "https://" : "http://") + join_host_port(host, port.port);
+// As in etcd, an address that is listed with both schemes accepts both.
+Status add_etcd_listeners(const config::Config& config, const char* key, bool is_status_only,
+                          grpc::ServerOptions& port) {
+  const auto urls = config::parse_urls(etcd_text(config, key));
+  if (!urls) return etcd_fault(config, key, urls.fault().message);
+  for (const config::Url& url : *urls) {
+    const std::string address = is_wildcard_host(url.host) ? "" : url.host;
+    const Transport transport = url.has_tls ? Transport::tls : Transport::plain;
+    const auto same = std::ranges::find_if(port.listeners, [&](const grpc::ListenerOptions& other) {
+      return other.setting == key && other.address == address && other.port == url.port;
+    });
+    if (same == port.listeners.end()) {
+      port.listeners.push_back({key, address, url.port, transport, is_status_only});
+    } else if (same->transport != transport) {
+      same->transport = Transport::either;
+    }
   }
-  if (url.ends_with('/')) url.pop_back();
-  const bool has_scheme = url.starts_with("http://") || url.starts_with("https://");
-  const auto address =
-      has_scheme ? split_host_port(std::string_view(url).substr(url.find('/') + 2)) : std::nullopt;
-  if (!address || !address->port || parse_port_number(*address->port).value_or(0) == 0 ||
-      is_wildcard_host(address->host)) {
+  return ok_status();
+}
+
+Status set_etcd_listeners(const config::Config& config, int32_t number, grpc::ServerOptions& port) {
+  const bool has_urls = !parts_of(etcd_text(config, kEtcdListenUrls), ',').empty();
+  for (const char* key : {kEtcdPort, kEtcdAddress, kEtcdTls}) {
+    if (has_urls && !etcd_text(config, key).empty())
+      return etcd_fault(config, key,
+                        fmt::format("{} replaces this key; remove one of them", kEtcdListenUrls));
+  }
+  Status added = has_urls ? add_etcd_listeners(config, kEtcdListenUrls, false, port)
+                          : add_etcd_port(config, number, port);
+  return added ? add_etcd_listeners(config, kEtcdMetricsUrls, true, port) : added;
+}
+
+Status set_etcd_tls(const config::Config& config, grpc::ServerOptions& port,
+                    std::vector<std::string>& ignored) {
+  const auto is_plain = [](const grpc::ListenerOptions& each) { return each.transport == Transport::plain; };
+  const std::string key = etcd_key_needing_tls(config);
+  const bool needs_certificate = to_lower(etcd_text(config, kEtcdClientAuth)) == "need";
+  bool has_secure_clients = false;
+  for (const grpc::ListenerOptions& listener : port.listeners) {
+    if (listener.is_status_only) continue;
+    has_secure_clients = has_secure_clients || !is_plain(listener);
+    if (needs_certificate && listener.transport != Transport::tls) {
+      ignored.push_back(fmt::format(
+          "{}=need, for plaintext clients of {}", kEtcdClientAuth,
+          join_host_port(listener.address.empty() ? "0.0.0.0" : listener.address, listener.port)));
+    }
+  }
+  if (needs_certificate && !has_secure_clients) {
+    return etcd_fault(
+        config, kEtcdClientAuth,
+        "client certificates need TLS, but the etcd port accepts only plaintext; enable TLS, or "
+        "remove this key");
+  }
+  if (std::ranges::all_of(port.listeners, is_plain)) {
+    if (!key.empty()) ignored.push_back(key + ", because the etcd port accepts only plaintext");
+    return ok_status();
+  }
+  auto tls = etcd_tls_options(config);
+  if (!tls) return tls.fault();
+  port.tls = std::move(*tls);
+  return ok_status();
+}
+
+Result<std::vector<config::Url>> etcd_client_urls(const config::Config& config, const AdminSettings& admin,
+                                                  const grpc::ListenerOptions& listener) {
+  auto urls = config::parse_urls(etcd_text(config, kEtcdUrl));
+  if (!urls) return etcd_fault(config, kEtcdUrl, urls.fault().message);
+  for (const config::Url& url : *urls) {
+    // Many configurations of etcd advertise their listen URLs, and etcd accepts that.
+    if (listener.setting == kEtcdListenUrls || (url.port != 0 && !is_wildcard_host(url.host))) continue;
     return etcd_fault(
         config, kEtcdUrl,
-        fmt::format("'{}' is not one URL that clients can reach, such as http://host:2379", url));
+        fmt::format("'{}' is not a URL that clients can reach, such as http://host:2379", url.text()));
   }
-  return url;
+  if (!urls->empty()) return urls;
+  std::string host = listener.address;
+  const zab::Member* const self = own_member(config);
+  if (is_wildcard_host(host) && self != nullptr && !self->quorum.empty()) host = self->quorum.front().host;
+  if (is_wildcard_host(host)) host = admin.host_name.empty() ? "localhost" : admin.host_name;
+  urls->push_back({listener.transport == Transport::tls, host, listener.port});
+  return urls;
+}
+
+Status set_etcd_names(const config::Config& config, etcd::ServiceOptions& options) {
+  constexpr const char* kNames = "paddock.etcd.memberNames";
+  options.name = etcd_text(config, "paddock.etcd.name");
+  const std::string names = etcd_text(config, kNames);
+  for (const std::string_view entry : parts_of(names, ',')) {
+    const size_t equals = entry.find('=');
+    const auto id = parse_number(trim(entry.substr(0, equals)));
+    if (!id || equals == std::string_view::npos || equals + 1 == entry.size())
+      return etcd_fault(config, kNames,
+                        fmt::format("'{}' is not a server id and a name, such as 1=a", entry));
+    options.member_names[*id] = trim(entry.substr(equals + 1));
+  }
+  return ok_status();
+}
+
+Status set_etcd_peer_urls(const config::Config& config, etcd::ServiceOptions& options,
+                          std::vector<std::string>& ignored) {
+  constexpr const char* kPeerUrl = "paddock.etcd.advertisePeerUrl";
+  options.has_peer_tls = config.flag("sslQuorum", false);
+  const auto urls = config::parse_urls(etcd_text(config, kPeerUrl));
+  if (!urls) return etcd_fault(config, kPeerUrl, urls.fault().message);
+  if (urls->size() > 1) return etcd_fault(config, kPeerUrl, "it takes one URL");
+  if (!config.is_standalone()) {
+    if (!urls->empty()) ignored.push_back(fmt::format("{}, because the server.N line applies", kPeerUrl));
+    return ok_status();
+  }
+  config::Url url{false, "localhost", 2380};  // etcd's default
+  if (!urls->empty()) {
+    url = urls->front();
+  } else if (!config.membership.members.empty()) {
+    const zab::Address& address = config.membership.members.begin()->second.quorum.front();
+    url = {options.has_peer_tls, address.host, address.port};
+  }
+  options.lone_peer_url = url.text();
+  return ok_status();
+}
+
+Status set_etcd_client_urls(const config::Config& config, const std::vector<config::Url>& urls,
+                            etcd::ServiceOptions& options) {
+  constexpr size_t kFieldBytes = 3;
+  size_t bytes = options.name.size();
+  for (const config::Url& url : urls) {
+    (options.client_url.empty() ? options.client_url : options.further_client_urls.emplace_back()) =
+        url.text();
+    bytes += url.text().size() + kFieldBytes;
+  }
+  if (bytes <= kMaxAnnouncedBytes) return ok_status();
+  return etcd_fault(config, kEtcdUrl,
+                    fmt::format("the URLs and the server's name exceed {} bytes", kMaxAnnouncedBytes));
 }
 
 }  // namespace
@@ -157,11 +268,17 @@ int64_t default_extra_packet_bytes(const config::Config& config, int64_t max_buf
   return std::max(max_buffer, request_bytes + kBytesBeyondRequest - max_buffer);
 }
 
-Result<EtcdSettings> etcd_settings(const config::Config& config, const AdminSettings& admin) {
+bool has_etcd_port(const config::Config& config) {
+  const auto port = config.number(kEtcdPort, 0);
+  return !port || *port != 0 || !parts_of(etcd_text(config, kEtcdListenUrls), ',').empty();
+}
+
+Result<EtcdSettings> etcd_settings(const config::Config& config, const AdminSettings& admin,
+                                   std::vector<std::string>& ignored) {
   Numbers numbers(config);
   EtcdSettings settings{etcd_service_options(numbers), std::nullopt};
   grpc::ServerOptions port;
-  port.port = static_cast<int32_t>(numbers.get(kEtcdPort, 0, 0, 65'535));
+  const auto number = static_cast<int32_t>(numbers.get(kEtcdPort, 0, 0, 65'535));
   port.max_connections = static_cast<size_t>(numbers.get(
       "paddock.etcd.maxConnections", static_cast<int64_t>(port.max_connections), 0, Numbers::kIntMax));
   port.limits.max_streams =
@@ -169,27 +286,25 @@ Result<EtcdSettings> etcd_settings(const config::Config& config, const AdminSett
   port.handshake_timeout_ms =
       numbers.get("ssl.handshakeDetectionTimeoutMillis", port.handshake_timeout_ms, 1, Numbers::kIntMax);
   if (!numbers.status()) return numbers.status().fault();
-  if (port.port == 0) return settings;
+  if (!has_etcd_port(config)) {
+    if (config.property(kEtcdMetricsUrls))
+      ignored.push_back(fmt::format("{}, because there is no etcd port", kEtcdMetricsUrls));
+    return settings;
+  }
 
   // As in etcd, a request that is a little too large reaches the service and gets its clearer error.
   port.limits.max_message_bytes = settings.service.max_request_bytes + (512 << 10);
-  port.address = config.client_port >= 0 ? config.client_port_address : config.secure_client_port_address;
-  if (const std::string address = etcd_text(config, "paddock.etcd.address"); !address.empty()) {
-    const bool is_bare_ipv6 = !address.starts_with('[') && address.find(':') != address.rfind(':');
-    const auto parts = is_bare_ipv6 ? HostPortText{address, std::nullopt} : split_host_port(address);
-    if (!parts || parts->port || address.find('/') != std::string::npos) {
-      return etcd_fault(
-          config, "paddock.etcd.address",
-          fmt::format("'{}' is not a host name or an IP address without a scheme and a port", address));
-    }
-    port.address = parts->host;
-  }
-  if (auto available = check_etcd_port_is_free(config, admin, port); !available) return available.fault();
-  if (auto secured = set_etcd_tls(config, port); !secured) return secured.fault();
-  auto url = etcd_client_url(config, admin, port);
-  if (!url) return url.fault();
+  port.has_gateway = config.flag("paddock.etcd.gateway", true);
+  port.has_certificate_users = config.flag("paddock.etcd.certificateUsers", true);
+  Status done = set_etcd_listeners(config, number, port);
+  if (done) done = set_etcd_tls(config, port, ignored);
+  if (done) done = set_etcd_names(config, settings.service);
+  if (done) done = set_etcd_peer_urls(config, settings.service, ignored);
+  if (!done) return done.fault();
+  const auto urls = etcd_client_urls(config, admin, port.listeners.front());
+  if (!urls) return urls.fault();
+  if (auto fits = set_etcd_client_urls(config, *urls, settings.service); !fits) return fits.fault();
   settings.service.enabled = true;
-  settings.service.client_url = std::move(*url);
   settings.port = std::move(port);
   return settings;
 }

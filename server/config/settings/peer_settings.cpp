@@ -1,10 +1,12 @@
 // What an operator wrote about the ports between servers.
 #include <algorithm>
 
+#include "protocol/base/text.h"
 #include "server/config/settings/numbers.h"
 #include "server/config/settings/peer_login_settings.h"
 #include "server/config/settings/settings.h"
 #include "server/config/settings/tls_settings.h"
+#include "server/config/urls.h"
 #include "server/net/descriptor_budget.h"
 #include "server/zab/ready.h"
 
@@ -39,6 +41,19 @@ Result<std::optional<net::PeerSecurityOptions>> security_of(const config::Config
   return Found(std::move(options));
 }
 
+Result<std::string> peer_listen_host(const config::Config& config, const zab::Member& self) {
+  const std::string host(trim(config.property("paddock.peerListenAddress").value_or("")));
+  if (host.empty()) return host;
+  if (!config::is_host(host))
+    return make_fault("paddock.peerListenAddress: '{}' is not one host name or IP address", host);
+  if (self.quorum.size() > 1 || config.flag("quorumListenOnAllIPs", false)) {
+    return make_fault(
+        "paddock.peerListenAddress cannot be combined with quorumListenOnAllIPs, or with several addresses "
+        "in this server's line");
+  }
+  return host;
+}
+
 }  // namespace
 
 std::vector<net::PeerAddress> peer_addresses(const std::vector<zab::Address>& addresses) {
@@ -65,6 +80,8 @@ Result<PeerSettings> peer_settings_of(const config::Config& config, std::vector<
   if (!security) return security.fault();
   auto logins = peer_logins_of(config, ignored);
   if (!logins) return logins.fault();
+  const auto listen_host = peer_listen_host(config, self);
+  if (!listen_host) return listen_host.fault();
 
   PeerSettings settings;
   settings.security = std::move(*security);
@@ -80,6 +97,7 @@ Result<PeerSettings> peer_settings_of(const config::Config& config, std::vector<
   settings.learners.max_half_open = settings.election.max_half_open;
   settings.learners.own = peer_addresses(self.quorum);
   settings.learners.listen_on_all = settings.election.listen_on_all;
+  settings.learners.listen_host = settings.election.listen_host = *listen_host;
   settings.learners.connect_timeout_ms = *connect_ms;
   settings.learners.low_water_bytes = zab::kMaxLowWaterBytes;
   settings.learners.keep_alive = settings.election.keep_alive;

@@ -10,6 +10,7 @@
 #include "server/config/settings/discovery_settings.h"
 #include "server/config/settings/limit_settings.h"
 #include "server/config/settings/numbers.h"
+#include "server/config/settings/port_conflicts.h"
 #include "server/config/settings/shown_settings.h"
 #include "server/config/settings/tls_settings.h"
 #include "server/system/processors.h"
@@ -233,7 +234,7 @@ Status check_digest_algorithm(const std::string& name) {
 }
 
 Status refuse_what_cannot_be(const config::Config& config) {
-  if (config.client_port < 0 && config.secure_client_port < 0) {
+  if (config.client_port < 0 && config.secure_client_port < 0 && !has_etcd_port(config)) {
     return make_fault("neither clientPort nor secureClientPort is set, so no client could connect");
   }
   if (config.flag("paddock.linearizableReads", false) && config.flag("readonlymode.enabled", false)) {
@@ -296,7 +297,7 @@ Result<Settings> settings_of(const config::Config& config) {
   auto admin = admin_settings(config);
   if (!admin) return admin.fault();
   settings.admin = std::move(*admin);
-  auto etcd = etcd_settings(config, settings.admin);
+  auto etcd = etcd_settings(config, settings.admin, settings.ignored);
   if (!etcd) return etcd.fault();
   settings.etcd = std::move(*etcd);
   auto discovery = discovery_settings(config);
@@ -321,6 +322,8 @@ Result<Settings> settings_of(const config::Config& config) {
     if (!peers) return peers.fault();
     settings.peers = std::move(*peers);
   }
+  if (auto distinct = check_port_conflicts(config, settings, settings.ignored); !distinct)
+    return distinct.fault();
   if (auto able = zab::can_run(settings.replica.engine); !able) return able.fault();
   return settings;
 }

@@ -84,6 +84,10 @@ Result<net::TlsOptions> tls_options(const config::Config& config, const std::str
   net::TlsOptions options;
   options.prefix = prefix;
   options.keys = reader.file("keyStore");
+  options.keys.key_location = reader.text("keyStore.keyLocation");
+  if (options.keys.location.empty() && !options.keys.key_location.empty()) {
+    reader.refuse("keyStore.keyLocation", "set " + prefix + "keyStore.location to the key's certificate");
+  }
   options.trusted = reader.file("trustStore");
   options.peer_certificate = reader.peer_certificate();
   options.check_client_address = clients && reader.flag("hostnameVerification", true) &&

@@ -40,6 +40,7 @@ std::optional<std::string> restored_header(const znode::State& wanted, const zno
   // These describe the ensemble, which keeps its members.
   if (present) header.cluster_id = present->cluster_id;
   header.client_urls = present.value_or(Header{}).client_urls;
+  header.member_details = present.value_or(Header{}).member_details;
   header.alarms.clear();
   header.revision_floor = header.compact_revision =
       raised_revision(current_revision(wanted), current_revision(live), bump);

@@ -9,6 +9,7 @@
 #include "server/config/deployment_advice.h"
 #include "server/config/settings/settings.h"
 #include "server/main/commands/data_to_take_over.h"
+#include "server/main/commands/front_end_check.h"
 #include "server/main/startup/start_checks.h"
 #include "server/net/tls/tls_context.h"
 #include "server/system/process.h"
@@ -67,7 +68,8 @@ void add_address(std::string& text, const char* key, const std::string& host, in
   text += fmt::format("{}={}\n{}Address={}\n", key, port, key, host.empty() ? "0.0.0.0" : host);
 }
 
-std::string understood(const config::Config& config, const AdminSettings& admin) {
+std::string understood(const config::Config& config, const Settings& settings) {
+  const AdminSettings& admin = settings.admin;
   std::string text = fmt::format("dataDir={}\ndataLogDir={}\n", config.data_dir, config.data_log_dir);
   add_address(text, "clientPort", config.client_port_address, config.client_port);
   add_address(text, "secureClientPort", config.secure_client_port_address, config.secure_client_port);
@@ -77,6 +79,7 @@ std::string understood(const config::Config& config, const AdminSettings& admin)
     add_address(text, "metricsProvider.httpPort", admin.metrics->address, admin.metrics->port);
   if (admin.secure_metrics)
     add_address(text, "metricsProvider.httpsPort", admin.secure_metrics->address, admin.secure_metrics->port);
+  text += front_end_settings(settings);
   if (config.is_standalone()) return text + "a server that stands alone\n";
   text += fmt::format("initLimit={}\nsyncLimit={}\n{}\n", config.init_limit_ticks, config.sync_limit_ticks,
                       config.membership.to_text());
@@ -101,11 +104,12 @@ CheckOutcome check_configuration(const config::CommandLine& command_line) {
   if (!settings) return refused(settings.fault());
   for (const std::string& option : settings->ignored) outcome.text += option + ": without effect\n";
   if (const auto keys = check_keys(*settings); !keys) return refused(keys.fault());
+  if (const auto local = check_front_end_addresses(*settings); !local) return refused(local.fault());
   const auto data = data_to_take_over(settings->store);
   if (!data) return refused(data.fault());
   for (const std::string& advice : config::deployment_advice(*config, this_machine(*config)))
     outcome.text += "advice: " + advice + "\n";
-  outcome.text += understood(*config, settings->admin);
+  outcome.text += understood(*config, *settings);
   if (!data->empty()) outcome.text += *data + "\n";
   outcome.starts = true;
   return outcome;

@@ -8,6 +8,7 @@
 
 #include "client/four_letter/four_letter_client.h"
 #include "server/config/settings/admin_settings.h"
+#include "server/config/settings/etcd_settings.h"
 
 namespace paddock {
 namespace {
@@ -36,6 +37,13 @@ Result<ProbedPort> port_to_probe(const config::Config& config) {
   if (!admin) return admin.fault();
   for (const auto& port : {admin->commands, admin->metrics}) {
     if (port && port->plain) return ProbedPort{host_to_ask(port->address), port->port, true};
+  }
+  std::vector<std::string> ignored;
+  if (const auto etcd = etcd_settings(config, *admin, ignored); etcd && etcd->port) {
+    for (const grpc::ListenerOptions& listener : etcd->port->listeners) {
+      if (listener.transport != grpc::ListenerOptions::Transport::tls)
+        return ProbedPort{host_to_ask(listener.address), listener.port, true};
+    }
   }
   return make_fault("there is neither a clientPort without TLS nor an admin port to ask at");
 }

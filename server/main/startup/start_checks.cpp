@@ -39,12 +39,13 @@ Status reserve_client_port(net::PortReservation& ports, const char* setting, con
   return listen_patiently([&] { return ports.reserve(*endpoint); });
 }
 
-Status reserve_peer_ports(net::PortReservation& ports, const char* kind,
-                          const std::vector<net::PeerAddress>& addresses, bool on_all_addresses) {
-  for (const net::PeerAddress& address : addresses) {
-    const auto endpoint = on_all_addresses
+template <class PortOptions>
+Status reserve_peer_ports(net::PortReservation& ports, const char* kind, const PortOptions& options) {
+  for (const net::PeerAddress& address : options.own) {
+    const std::string& host = options.listen_host.empty() ? address.host : options.listen_host;
+    const auto endpoint = options.listen_on_all
                               ? Result<TcpEndpoint>(wildcard_endpoint(address.port))
-                              : net::resolve_local(address.host, address.port, net::kOwnNamePatience);
+                              : net::resolve_local(host, address.port, net::kOwnNamePatience);
     // A server starts before its own name resolves, as in a new Kubernetes pod.
     if (!endpoint) continue;
     Status reserved = listen_patiently([&]() -> Status {
@@ -85,16 +86,17 @@ Status check_tls_keys(const Settings& settings) {
 Status reserve_ports(const Settings& settings, net::PortReservation& ports) {
   if (settings.peers) {
     const PeerSettings& peers = *settings.peers;
-    Status done = reserve_peer_ports(ports, "quorum", peers.learners.own, peers.learners.listen_on_all);
-    if (done) done = reserve_peer_ports(ports, "election", peers.election.own, peers.election.listen_on_all);
+    Status done = reserve_peer_ports(ports, "quorum", peers.learners);
+    if (done) done = reserve_peer_ports(ports, "election", peers.election);
     if (!done) return done;
   }
   const net::ClientServerOptions& clients = settings.clients;
   const bool imports = is_import_pending(settings.store);
   if (const auto& etcd = settings.etcd.port) {
-    const Status done =
-        reserve_client_port(ports, "paddock.etcd.address", etcd->address, etcd->port, imports);
-    if (!done) return make_fault("paddock.etcd.port: {}", done.fault().message);
+    for (const grpc::ListenerOptions& listener : etcd->listeners) {
+      const Status done = reserve_client_port(ports, "the address", listener.address, listener.port, imports);
+      if (!done) return make_fault("{}: {}", listener.setting, done.fault().message);
+    }
   }
   if (auto done = reserve_client_port(ports, "clientPortAddress", clients.address, clients.port, imports);
       !done) {

@@ -110,7 +110,8 @@ struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl
 // --- Listening
 
 Status ElectionMesh::Impl::listen() {
-  for (const PeerAddress& address : options_.own) {
+  for (PeerAddress address : options_.own) {
+    if (!options_.listen_host.empty()) address.host = options_.listen_host;
     Status listening = ok_status();
     if (options_.listen_on_all) {
       listening = listen_on(std::nullopt, address);

@@ -40,6 +40,7 @@ struct ElectionMeshOptions {
   // on.
   std::vector<PeerAddress> own;
   bool listen_on_all = false;         // quorumListenOnAllIPs
+  std::string listen_host = {};       // not empty: listened on instead of the host in `own`
   int64_t connect_timeout_ms = 5000;  // also for what was sent and is not taken
   int64_t hello_timeout_ms = 10000;
   int64_t first_rest_ms = 100;  // between two dials that led to no connection; later rests are longer

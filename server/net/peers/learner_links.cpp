@@ -126,7 +126,8 @@ struct LearnerLinks::Impl : LearnerLinkOwner, std::enable_shared_from_this<Impl>
 
 Status LearnerLinks::Impl::listen() {
   if (!listeners_.empty()) return ok_status();
-  for (const PeerAddress& address : options_.own) {
+  for (PeerAddress address : options_.own) {
+    if (!options_.listen_host.empty()) address.host = options_.listen_host;
     if (auto opened = open(address); !opened) {
       listeners_.clear();
       return make_fault("quorum port: {}", opened.fault().message);

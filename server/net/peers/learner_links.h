@@ -41,6 +41,7 @@ inline constexpr uint64_t kFirstInboundLink = uint64_t{1} << 63;
 struct LearnerLinksOptions {
   std::vector<PeerAddress> own;  // to listen on
   bool listen_on_all = false;    // quorumListenOnAllIPs
+  std::string listen_host = {};  // not empty: listened on instead of the host in `own`
   int32_t max_buffer = 0xfffff + 1024;
   int64_t connect_timeout_ms = 5000;
   size_t low_water_bytes = 256 << 10;

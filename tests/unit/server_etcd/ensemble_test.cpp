@@ -192,6 +192,22 @@ TEST_CASE("every server lists all members with their client URLs, and reports th
   CHECK_THAT(removal.error, Catch::Contains("paddock reconfig"));
 }
 
+TEST_CASE("every server lists the name and all client URLs that a member has announced") {
+  Cluster cluster({.service = {.enabled = true,
+                               .client_url = {},
+                               .further_client_urls = {"https://other:2379"},
+                               .name = "configured",
+                               .secure_random = {}}});
+  const auto list =
+      cluster.leader().call(Method::member_list, MemberListRequest{}).response<MemberListResponse>();
+  for (const Member& member : list.members) {
+    CHECK(member.name == "configured");
+    CHECK(member.client_urls ==
+          std::vector<std::string>{fmt::format("http://host{}:2379", member.id), "https://other:2379"});
+  }
+  CHECK(list.members.size() == 3);
+}
+
 TEST_CASE("a rate limit delays etcd's calls and rejects none") {
   Cluster cluster;
   Node& node = cluster.follower();

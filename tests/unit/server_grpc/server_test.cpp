@@ -13,7 +13,7 @@ using boost::asio::ip::tcp;
 struct EchoPort {
   explicit EchoPort(size_t io_threads, size_t max_connections = 0) : threads(loop, io_threads) {
     ServerOptions options;
-    options.address = "127.0.0.1";
+    options.listeners = {{.address = "127.0.0.1"}};
     options.max_connections = max_connections;
     server.emplace(
         threads, options, [this](std::vector<etcd::CallEvent>& events) { serve(events); },

@@ -1,0 +1,106 @@
+#include "server/main/commands/front_end_check.h"
+
+#include <fmt/ranges.h>
+
+#include <boost/asio/io_context.hpp>
+#include <chrono>
+
+#include "server/config/urls.h"
+#include "server/net/listener.h"
+#include "server/net/port_reservation.h"
+
+namespace paddock {
+namespace {
+
+std::string listen_urls_of(const grpc::ServerOptions& port, bool is_status_only) {
+  using Transport = grpc::ListenerOptions::Transport;
+  std::vector<std::string> urls;
+  for (const grpc::ListenerOptions& listener : port.listeners) {
+    if (listener.is_status_only != is_status_only) continue;
+    const std::string host = listener.address.empty() ? "0.0.0.0" : listener.address;
+    if (listener.transport != Transport::tls) urls.push_back(config::Url{false, host, listener.port}.text());
+    if (listener.transport != Transport::plain) urls.push_back(config::Url{true, host, listener.port}.text());
+  }
+  return fmt::format("{}", fmt::join(urls, ","));
+}
+
+const char* client_auth_of(const net::TlsOptions& tls) {
+  using PeerCertificate = net::TlsOptions::PeerCertificate;
+  if (tls.peer_certificate == PeerCertificate::demanded) return "need";
+  return tls.peer_certificate == PeerCertificate::taken ? "want" : "none";
+}
+
+std::string etcd_setting_lines(const etcd::ServiceOptions& service, const grpc::ServerOptions& port) {
+  std::string text;
+  const auto add = [&](const char* key, const auto& value) {
+    const std::string shown = fmt::format("{}", value);
+    if (!shown.empty()) text += fmt::format("paddock.etcd.{}={}\n", key, shown);
+  };
+  if (const grpc::ListenerOptions& first = port.listeners.front(); first.setting == "paddock.etcd.port")
+    add("port", first.port);
+  add("listenUrls", listen_urls_of(port, false));
+  add("metricsUrls", listen_urls_of(port, true));
+  std::string advertised = service.client_url;
+  for (const std::string& url : service.further_client_urls) advertised += "," + url;
+  add("advertiseClientUrl", advertised);
+  add("name", service.name);
+  if (port.tls) {
+    add("ssl.keyStore.location", port.tls->keys.location);
+    add("ssl.keyStore.keyLocation", port.tls->keys.key_location);
+    add("ssl.trustStore.location", port.tls->trusted.location);
+    add("ssl.clientAuth", client_auth_of(*port.tls));
+  }
+  add("gateway", port.has_gateway);
+  add("quotaBytes", service.quota_bytes);
+  add("autoCompactionSeconds", service.auto_compaction_ms / 1000);
+  add("autoCompactionRevisions", service.auto_compaction_revisions);
+  add("maxRequestBytes", service.max_request_bytes);
+  add("maxTxnOps", service.max_txn_ops);
+  add("maxConnections", port.max_connections);
+  return text;
+}
+
+std::string discovery_setting_lines(const discovery::DiscoveryOptions& options) {
+  std::string text;
+  const auto add = [&](const char* key, const auto& value) {
+    text += fmt::format("paddock.discovery.{}={}\n", key, value);
+  };
+  if (options.http_port != 0) add("httpPort", options.http_port);
+  if (options.dns_port != 0) add("dnsPort", options.dns_port);
+  add("address", options.address.empty() ? "0.0.0.0" : options.address);
+  add("basePath", options.base_path);
+  add("datacenter", options.datacenter);
+  add("domain", options.domain);
+  return text;
+}
+
+Status check_local_address(const std::string& setting, const std::string& address) {
+  constexpr std::chrono::seconds kLookupTimeout{10};
+  if (address.empty()) return ok_status();
+  const auto endpoint = net::resolve_local(address, 0, kLookupTimeout);
+  if (!endpoint) return make_fault("{}: {}", setting, endpoint.fault().message);
+  boost::asio::io_context io;
+  if (net::PortReservation(io).reserve(*endpoint)) return ok_status();
+  return make_fault("{}: {} is not an address of this machine", setting, address);
+}
+
+}  // namespace
+
+std::string front_end_settings(const Settings& settings) {
+  std::string text;
+  if (settings.etcd.port) text += etcd_setting_lines(settings.etcd.service, *settings.etcd.port);
+  if (settings.discovery.is_enabled()) text += discovery_setting_lines(settings.discovery);
+  return text;
+}
+
+Status check_front_end_addresses(const Settings& settings) {
+  if (settings.etcd.port) {
+    for (const grpc::ListenerOptions& listener : settings.etcd.port->listeners) {
+      if (auto local = check_local_address(listener.setting, listener.address); !local) return local;
+    }
+  }
+  if (!settings.discovery.is_enabled()) return ok_status();
+  return check_local_address("paddock.discovery.address", settings.discovery.address);
+}
+
+}  // namespace paddock
