@@ -1,4 +1,4 @@
-# An image that takes the place of ZooKeeper's official one: docker build -t paddock .
+# An image that takes the place of ZooKeeper's official one, or of etcd's: docker build -t paddock .
 # docs/installing.md says what it understands.
 FROM debian:12 AS build
 COPY . /paddock
@@ -22,11 +22,11 @@ ENV ZOO_CONF_DIR=/conf \
     ZOOCFGDIR=/conf \
     PATH=/usr/share/paddock/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 
-# What probes and scripts of charts call: nc, openssl, getent, curl. What logins by Kerberos load: libsasl2.
+# What probes and scripts of charts call: nc, openssl, getent, curl, etcdctl. What logins by Kerberos load: libsasl2.
 COPY --from=build /paddock/build/packages/paddockd_*.deb /paddock/build/packages/paddock_*.deb /packages/
 RUN apt-get update && \
     DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /packages/*.deb \
-      ca-certificates curl libsasl2-modules-gssapi-mit netcat-openbsd openssl tini && \
+      ca-certificates curl etcd-client libsasl2-modules-gssapi-mit netcat-openbsd openssl tini && \
     rm -rf /packages /var/lib/apt/lists/*
 
 # Any user may run it, so everybody may write in its folders.
@@ -53,6 +53,11 @@ RUN for name in /docker-entrypoint.sh /entrypoint.sh /run.sh /opt/bitnami/script
     chmod 0755 /opt/bitnami/scripts/zookeeper/healthcheck.sh && \
     ln -s /conf /opt/bitnami/zookeeper/conf && \
     ln -s /usr/share/paddock/bin /opt/bitnami/zookeeper/bin
+
+# The programs and directories of etcd's image and of Bitnami's.
+RUN ln -s /usr/libexec/paddock/etcd /usr/bin/etcdctl /usr/local/bin/ && \
+    mkdir -p /var/etcd /var/lib/etcd /bitnami/etcd && \
+    chmod 0777 /var/etcd /var/lib/etcd /bitnami/etcd
 
 WORKDIR /usr/share/paddock
 VOLUME ["/data", "/datalog", "/logs"]

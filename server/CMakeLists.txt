@@ -24,6 +24,7 @@ set_source_files_properties("${CMAKE_SOURCE_DIR}/server/store/checksum.cpp" PROP
 paddock_room(server/inspect LINKS protocol/base protocol/jute protocol/client protocol/quorum protocol/txn znode
   server/store)
 paddock_room(server/config LINKS protocol/base protocol/config server/zab)
+paddock_room(server/etcd_entry LINKS protocol/base protocol/config protocol/membership server/config yaml)
 paddock_headers(server/http messages.h)
 paddock_room(server/admin LINKS protocol/base protocol/reports server/insight server/replica/status server/replica/audit_record
   server/http/messages server/logging nlohmann_json::nlohmann_json)

@@ -7,8 +7,11 @@
 #   ZOO_MAX_CLIENT_CNXNS, ZOO_STANDALONE_ENABLED, ZOO_ADMINSERVER_ENABLED, ZOO_AUTOPURGE_PURGEINTERVAL,
 #   ZOO_AUTOPURGE_SNAPRETAINCOUNT, ZOO_4LW_COMMANDS_WHITELIST, ZOO_CFG_EXTRA ("key=value key=value")
 #   NAME_FILE names a file that holds the value of NAME
+#
+# With etcd's command, flags or variables it becomes the etcd entry point instead (as-etcd.sh).
 set -e
 . "$(dirname "$(readlink -f "$0")")/other-images.sh"
+. "$(dirname "$(readlink -f "$0")")/as-etcd.sh"
 
 ZOO_CONF_DIR=${ZOO_CONF_DIR:-/conf}
 ZOO_DATA_DIR=${ZOO_DATA_DIR:-/data}
@@ -66,6 +69,8 @@ write_configuration() {  # into file $1
   set +f
   (umask 027 && printf '%s\n' "${lines[@]}" >"$1")  # there may be passwords in it
 }
+
+! is_for_etcd "$@" || start_etcd "$@"
 
 # Other images name a script of theirs that starts the server; here each is a link to this one.
 case $1 in

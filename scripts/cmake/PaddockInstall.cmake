@@ -38,6 +38,11 @@ install(FILES "${CMAKE_BINARY_DIR}/paddock-config.cmake" "${CMAKE_BINARY_DIR}/pa
 set(shared "${CMAKE_INSTALL_DATADIR}/paddock")
 if(TARGET paddockd)
   install(TARGETS paddockd RUNTIME DESTINATION "${CMAKE_INSTALL_BINDIR}" COMPONENT server)
+  # Under this name paddockd takes etcd's flags. It stays outside of the PATH, where it could hide a real etcd.
+  file(RELATIVE_PATH server_link "${CMAKE_INSTALL_FULL_LIBEXECDIR}/paddock" "${CMAKE_INSTALL_FULL_BINDIR}/paddockd")
+  file(MAKE_DIRECTORY "${CMAKE_BINARY_DIR}/libexec")
+  file(CREATE_LINK "${server_link}" "${CMAKE_BINARY_DIR}/libexec/etcd" SYMBOLIC)
+  install(FILES "${CMAKE_BINARY_DIR}/libexec/etcd" DESTINATION "${CMAKE_INSTALL_LIBEXECDIR}/paddock" COMPONENT server)
   foreach(script zkServer.sh zkServer-initialize.sh zkCleanup.sh)
     install(PROGRAMS "${CMAKE_SOURCE_DIR}/scripts/bin/${script}" DESTINATION "${shared}/bin" COMPONENT server)
   endforeach()

@@ -27,7 +27,7 @@ void Worker::read_clock() {
 }
 
 void Worker::adopt(uint64_t id, net::Stream stream, etcd::Caller caller) {
-  if (closed_ || draining_) return closed(id);
+  if (closed_ || (draining_ && caller.has_grpc)) return closed(id);
   read_clock();
   const auto connection = std::make_shared<Connection>(*this, std::move(stream), id, std::move(caller));
   connections_.emplace(id, connection);

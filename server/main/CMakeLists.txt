@@ -6,7 +6,10 @@ paddock_large_units(paddockd)
 target_precompile_headers(paddockd REUSE_FROM paddock_pch_asio)
 paddock_export_path(paddockd PRIVATE server/main)
 paddock_link(paddockd PRIVATE server/admin/service server/config/settings server/confinement server/discovery server/etcd
-  server/grpc server/logging server/net server/replica server/store server/system)
+  server/etcd_entry server/grpc server/logging server/net server/replica server/store server/system)
 if(PADDOCK_SANITIZE)
   target_compile_definitions(paddockd PRIVATE PADDOCK_SYSTEM_ALLOCATOR)  # see allocation.cpp
 endif()
+# Under this name the program takes etcd's flags (docs/etcd-entry-point.md).
+add_custom_command(TARGET paddockd POST_BUILD
+  COMMAND "${CMAKE_COMMAND}" -E create_symlink paddockd "$<TARGET_FILE_DIR:paddockd>/etcd")

@@ -19,6 +19,7 @@
 #include "server/confinement/confinement.h"
 #include "server/logging/logger.h"
 #include "server/main/commands/check_command.h"
+#include "server/main/commands/etcd_command.h"
 #include "server/main/commands/export_command.h"
 #include "server/main/commands/probe_command.h"
 #include "server/main/history_files.h"
@@ -50,6 +51,7 @@ usage: paddockd [-Dkey=value...] ZOO_CFG
        paddockd --check [-Dkey=value...] ZOO_CFG
        paddockd --probe live|ready [ZOO_CFG]
        paddockd --export ZOO_CFG|DATADIR TARGET
+       paddockd --etcd [ETCD_FLAG...]
 
 ZOO_CFG is a ZooKeeper configuration file. -D options set properties as in ZooKeeper and take precedence over the
 file. The server also reads -D options from SERVER_JVMFLAGS and JVMFLAGS, in the environment or in java.env next
@@ -60,6 +62,7 @@ to ZOO_CFG.
   --probe    Run a liveness or readiness check against the server that uses ZOO_CFG. Exits with 0 if the check
              passes, and with 1 otherwise. The default is zoo.cfg in $ZOO_CONF_DIR or /conf, or else port 2181.
   --export   Write the data of a stopped server to TARGET/version-2, in Apache ZooKeeper's format.
+  --etcd     Take etcd's flags, variables or configuration file, as under the name etcd. See --etcd --help.
   --help     Print this text.
   --version  Print the version.
 
@@ -139,6 +142,7 @@ void log_remarks(const config::Config& config) {
 // ZooKeeper's words, which Testcontainers and similar tools wait for.
 std::string binding_text(const Settings& settings, const Host& host) {
   const bool is_plain = settings.clients.port >= 0;
+  if (!is_plain && settings.clients.secure_port < 0) return "there is no port for ZooKeeper's clients";
   const std::string& address = is_plain ? settings.clients.address : settings.clients.secure_address;
   return fmt::format("binding to port {}/{}:{}", address.empty() ? "0.0.0.0" : "",
                      address.empty() ? "0.0.0.0" : address,
@@ -371,17 +375,8 @@ int probe(std::vector<std::string> arguments) {
   return outcome->well ? kFinished : kUnexpected;
 }
 
-int run(std::vector<std::string> arguments) {
-  if (!arguments.empty() && arguments[0] == "--probe") return probe(std::move(arguments));
-  if (!arguments.empty() && arguments[0] == "--export") return export_data(std::move(arguments));
-  if (!arguments.empty() && arguments[0] == "--check") return check(std::move(arguments));
-  for (const std::string& argument : arguments) {
-    if (argument == "--help" || argument == "-h") return tell(kHelp);
-    if (argument == "--version") {
-      return tell(fmt::format("paddockd {} ({})\n", paddock_version(), zookeeper_version()));
-    }
-  }
-  const config::CommandLine command_line = command_line_of(std::move(arguments));
+// `log_notices` is called once the log is open.
+int start(const config::CommandLine& command_line, const std::function<void()>& log_notices) {
   const auto config = config::load_config(command_line);
   if (!config) {
     logging::print_to_terminal(config.fault().message + "\nTry paddockd --help.");
@@ -392,11 +387,33 @@ int run(std::vector<std::string> arguments) {
     logging::print_to_terminal(started.fault().message);
     return kBadInvocation;
   }
+  log_notices();
   log_remarks(*config);
   AuditLog* const audit = open_audit_log(*config);
   const auto settings = settings_of(*config);
   if (!settings) refuse(kBadInvocation, settings.fault(), audit);
   return serve(*settings, audit, {command_line, *config});
+}
+
+int run_as_etcd(const std::vector<std::string>& arguments) {
+  const EtcdStart prepared = prepare_etcd_start(arguments);
+  if (prepared.exit_code) return *prepared.exit_code;
+  return start({{prepared.config_file}, "", "", recorded_server_id}, [&] { log_etcd_notices(prepared); });
+}
+
+int run(std::string_view program, std::vector<std::string> arguments) {
+  if (is_etcd_program(program)) return run_as_etcd(arguments);
+  if (!arguments.empty() && arguments[0] == "--etcd") return run_as_etcd({arguments.begin() + 1, arguments.end()});
+  if (!arguments.empty() && arguments[0] == "--probe") return probe(std::move(arguments));
+  if (!arguments.empty() && arguments[0] == "--export") return export_data(std::move(arguments));
+  if (!arguments.empty() && arguments[0] == "--check") return check(std::move(arguments));
+  for (const std::string& argument : arguments) {
+    if (argument == "--help" || argument == "-h") return tell(kHelp);
+    if (argument == "--version") {
+      return tell(fmt::format("paddockd {} ({})\n", paddock_version(), zookeeper_version()));
+    }
+  }
+  return start(command_line_of(std::move(arguments)), [] {});
 }
 
 }  // namespace
@@ -405,7 +422,7 @@ int run(std::vector<std::string> arguments) {
 int main(int argc, char** argv) {
   paddock::prepare_process();
   try {
-    const int code = paddock::run(std::vector<std::string>(argv + 1, argv + argc));
+    const int code = paddock::run(argv[0], std::vector<std::string>(argv + 1, argv + argc));
     paddock::end(static_cast<paddock::ExitCode>(code));
   } catch (const std::exception& error) {
     std::fprintf(stderr, "paddockd: unexpected: %s\n", error.what());

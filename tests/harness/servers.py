@@ -239,6 +239,14 @@ def free_ports_in_a_row(count, first, last):
     raise RuntimeError(f"no {count} free ports in a row in {first}-{last}")
 
 
+def free_port_pair(distance, first, last):
+    """A port that is free, as is the one `distance` above it. Both are claimed as free_port claims one."""
+    while True:
+        port = free_port(first, last - distance)
+        if port + distance not in _claims and _claim(port + distance):
+            return port
+
+
 def _claim(port):
     claim = socket.socket(socket.AF_UNIX)
     try:

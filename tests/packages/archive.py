@@ -34,6 +34,7 @@ class Unpacked(cases.ServerCase):
         def run(program, *words, **more):
             return machine.run(f"/tmp/my programs/bin/{program}", *words, user=PERSON, **more)
 
+        self.assertIn("etcd Version: 3.7", run("../libexec/paddock/etcd", "--version"))
         self.assertIn("STARTED", run("zkServer.sh", "start"))
         try:
             self.assertEqual(run("paddock", "create", "/a", "b"), "Created /a\n")

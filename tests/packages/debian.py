@@ -74,6 +74,7 @@ class Installed(cases.ServerCase):
         server = self.start_service()
         self.assertEqual(self.machine.run("paddock", "create", "/tour", "hello world"), "Created /tour\n")
         self.assertEqual(self.machine.run("/usr/share/paddock/bin/zkCli.sh", "-server", "localhost:2181", "get", "/tour"), "hello world\n")
+        self.assertIn("etcd Version: 3.7", self.machine.run("/usr/libexec/paddock/etcd", "--version"))
         self.assertIn("standalone", self.machine.run("paddock", "health"))
         with open(self.root / "etc/paddock/zoo.cfg", "a") as config:
             config.write("# mine\n")
@@ -112,6 +113,7 @@ class Installed(cases.ServerCase):
         theirs = {file for package in packages if "zookeeper" in package for file in files(package)}
         self.assertIn("./usr/share/zookeeper/bin/zkServer.sh", theirs)
         self.assertIn("./usr/share/paddock/bin/zkServer.sh", ours)
+        self.assertNotIn("./usr/bin/etcd", ours)
         self.assertIn("./usr/share/paddock/monitoring/alerts.yml", ours)
         self.assertIn("./lib/systemd/system/paddock-backup.timer", ours)
         self.assertEqual(ours & theirs, set())

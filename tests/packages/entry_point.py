@@ -68,6 +68,14 @@ class EntryPoint(cases.ServerCase):
         text = (self.directory / "conf" / "zoo.cfg").read_text()
         return dict(line.split("=", 1) for line in text.splitlines())
 
+    def test_etcds_command_flags_or_variables_start_the_etcd_entry_point(self):
+        for words in (("etcd", "--version"), ("/usr/local/bin/etcd", "--version"), ("--version",)):
+            self.assertIn("etcd Version", self.run_one(*words))
+        refused = {"ETCD_ADVERTISE_CLIENT_URLS": "http://127.0.0.1:2379", "ETCD_DATA_DIR": f"{self.directory}/data", "ETCD_PROXY": "on"}
+        self.assertIn("ETCD_PROXY is not supported", self.run_one("zkServer.sh", "start-foreground", code=1, **refused))
+        self.assertEqual(list((self.directory / "conf").iterdir()), [])
+        self.assertIn("dataDir", self.made(**refused))
+
     def start(self, **variables):
         with open(self.directory / "log.txt", "wb") as log:
             server = subprocess.Popen(self.command("zkServer.sh", "start-foreground"), stdout=log, stderr=log,

@@ -126,6 +126,16 @@ class Image(cases.ServerCase):
         self.assertEqual(list((self.machine.root / "conf").iterdir()), [])
         self.stop(container)
 
+    def test_in_the_place_of_etcd(self):
+        url = "http://127.0.0.1:2379"
+        flags = ("--data-dir=/data/etcd", f"--listen-client-urls={url}", f"--advertise-client-urls={url}")
+        for words, variables in (((*self.settings["ENTRYPOINT"], "etcd", *flags), {}), (("/usr/local/bin/etcd", *flags), {}),
+                                 ((), {"ALLOW_NONE_AUTHENTICATION": "yes", "ETCD_DATA_DIR": "/data/etcd"})):
+            container = self.start(*words, **variables)
+            self.wait_until("/usr/local/bin/etcdctl endpoint health")
+            self.stop(container)
+        self.assertEqual((self.directory / "log").read_text().count("event=stopped"), 3)
+
     def test_as_bitnamis_chart_calls_it(self):
         script = "[[ -f /bitnami/zookeeper/data/myid ]] || export ZOO_SERVER_ID=1; exec /entrypoint.sh /run.sh"
         container = self.start("bash", "-ec", script, user=1001, ZOO_DATA_LOG_DIR="", ZOO_PORT_NUMBER="2181", ALLOW_ANONYMOUS_LOGIN="yes",

@@ -1,0 +1,204 @@
+#include "server/etcd_entry/cluster.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "protocol/base/host_port.h"
+#include "protocol/base/text.h"
+#include "server/config/urls.h"
+
+namespace paddock::etcd_entry {
+namespace {
+
+constexpr const char* kInitialCluster = "initial-cluster";
+constexpr const char* kAdvertisePeerUrls = "initial-advertise-peer-urls";
+constexpr const char* kOffsetVariable = "PADDOCK_ELECTION_PORT_OFFSET";
+constexpr const char* kIdsVariable = "PADDOCK_SERVER_IDS";
+// Members on one host usually have peer ports that are 1, 2, 10, 100, 1000 or 10000 apart.
+constexpr int32_t kDefaultElectionOffset = 111;
+constexpr int32_t kMaxPort = 65535;
+constexpr int64_t kMaxServerId = 254;
+
+// Shorter names come first, so that adding etcd-10 does not change the id of etcd-2.
+struct NameOrder {
+  bool operator()(const std::string& left, const std::string& right) const {
+    return left.size() == right.size() ? left < right : left.size() < right.size();
+  }
+};
+using PeerUrls = std::map<std::string, std::set<config::Url>, NameOrder>;
+
+// The ports of a member's URLs, and whether they use TLS. Hosts may be spelled differently.
+std::set<std::pair<bool, int32_t>> ports_of(const auto& urls) {
+  std::set<std::pair<bool, int32_t>> ports;
+  for (const config::Url& url : urls) ports.emplace(url.has_tls, url.port);
+  return ports;
+}
+
+Result<PeerUrls> peer_urls_of(const Flags& flags, const std::string& name) {
+  const auto own = config::parse_urls(flags.text(kAdvertisePeerUrls, "http://localhost:2380"));
+  if (!own) return flags.fault(kAdvertisePeerUrls, own.fault().message);
+  if (own->empty()) return flags.fault(kAdvertisePeerUrls, "it lists no URL");
+  const std::string listed = flags.text(kInitialCluster);
+  PeerUrls members;
+  if (listed.empty()) {
+    members[name].insert(own->begin(), own->end());
+    return members;
+  }
+  for (const std::string_view entry : parts_of(listed, ',')) {
+    const size_t equals = entry.find('=');
+    if (equals == std::string_view::npos || equals == 0)
+      return flags.fault(kInitialCluster, fmt::format("'{}' does not have the form NAME=URL", entry));
+    const auto url = config::parse_url(trim(entry.substr(equals + 1)));
+    if (!url) return flags.fault(kInitialCluster, url.fault().message);
+    members[std::string(trim(entry.substr(0, equals)))].insert(*url);
+  }
+  const auto self = members.find(name);
+  if (self == members.end()) {
+    return flags.fault(kInitialCluster,
+                       fmt::format("it has no member named '{}'; check {}", name, flags.source("name")));
+  }
+  if (!flags.text(kAdvertisePeerUrls).empty() && ports_of(*own) != ports_of(self->second)) {
+    return flags.fault(kInitialCluster, fmt::format("its URLs for '{}' are not those of {}", name,
+                                                    flags.source(kAdvertisePeerUrls)));
+  }
+  return members;
+}
+
+Result<std::map<std::string, int64_t>> server_ids_of(const PeerUrls& members,
+                                                     const Environment& environment) {
+  std::map<std::string, int64_t> ids;
+  const std::string given = variable_of(environment, kIdsVariable);
+  if (given.empty()) {
+    int64_t last = 0;
+    for (const auto& member : members) ids[member.first] = ++last;
+    if (last > kMaxServerId) return make_fault("a cluster can have at most {} members", kMaxServerId);
+    return ids;
+  }
+  std::set<int64_t> used;
+  for (const std::string_view entry : parts_of(given, ',')) {
+    const size_t equals = entry.find('=');
+    const auto id = equals == std::string_view::npos ? std::nullopt : parse_number(entry.substr(equals + 1));
+    if (!id || *id < 1 || *id > kMaxServerId || !used.insert(*id).second) {
+      return make_fault("{}: '{}' is not NAME=ID with an id of its own from 1 to {}", kIdsVariable, entry,
+                        kMaxServerId);
+    }
+    ids[std::string(entry.substr(0, equals))] = *id;
+  }
+  for (const auto& member : members) {
+    if (!ids.contains(member.first))
+      return make_fault("{}: it has no id for '{}'", kIdsVariable, member.first);
+  }
+  return ids;
+}
+
+Result<int32_t> election_offset(const Environment& environment) {
+  const std::string given = variable_of(environment, kOffsetVariable);
+  if (given.empty()) return kDefaultElectionOffset;
+  const auto offset = parse_number(given);
+  if (!offset || *offset < 1 || *offset > kMaxPort / 2)
+    return make_fault("{}: '{}' is not a number from 1 to {}", kOffsetVariable, given, kMaxPort / 2);
+  return static_cast<int32_t>(*offset);
+}
+
+zab::Member member_of(int64_t id, const std::set<config::Url>& urls, int32_t offset) {
+  zab::Member member;
+  member.id = ServerId{id};
+  for (const config::Url& url : urls) {
+    // A connection to the wildcard address reaches this host.
+    const std::string host = is_wildcard_host(url.host) ? "127.0.0.1" : url.host;
+    member.quorum.push_back({host, url.port});
+    member.election.push_back({host, url.port + offset > kMaxPort ? url.port - offset : url.port + offset});
+  }
+  return member;
+}
+
+Status check_distinct_ports(const Flags& flags, const zab::Membership& membership) {
+  std::set<std::string> used;
+  const auto is_new = [&](const zab::Address& address) {
+    return used.insert(join_host_port(address.host == "localhost" ? "127.0.0.1" : address.host, address.port))
+        .second;
+  };
+  for (const auto& entry : membership.members) {
+    for (const zab::Address& address : entry.second.quorum) {
+      if (address.port != 0 && is_new(address)) continue;
+      return flags.fault(kInitialCluster, fmt::format("each peer URL needs a port of its own, unlike {}",
+                                                      join_host_port(address.host, address.port)));
+    }
+  }
+  for (const auto& entry : membership.members) {
+    for (const zab::Address& address : entry.second.election) {
+      if (is_new(address)) continue;
+      return flags.fault(kInitialCluster,
+                         fmt::format("the election port {} is also the port of another member; set {} to "
+                                     "another value on all members",
+                                     join_host_port(address.host, address.port), kOffsetVariable));
+    }
+  }
+  return ok_status();
+}
+
+Result<Cluster> cluster_of_flags(const Flags& flags, const Environment& environment) {
+  const std::string name = flags.text("name", "default");
+  const auto members = peer_urls_of(flags, name);
+  if (!members) return members.fault();
+  const auto ids = server_ids_of(*members, environment);
+  if (!ids) return ids.fault();
+  const auto offset = election_offset(environment);
+  if (!offset) return offset.fault();
+
+  Cluster cluster;
+  cluster.self = ids->at(name);
+  const config::Url& own = *members->at(name).begin();
+  cluster.has_peer_tls = own.has_tls;
+  for (const auto& [member, urls] : *members) {
+    const int64_t id = ids->at(member);
+    cluster.membership.members[ServerId{id}] = member_of(id, urls, *offset);
+    if (members->size() == 1) continue;
+    cluster.member_names += fmt::format("{}{}={}", cluster.member_names.empty() ? "" : ",", id, member);
+    if (std::ranges::any_of(urls, [&](const config::Url& url) { return url.has_tls != own.has_tls; }))
+      return flags.fault(kInitialCluster, "the peer URLs must all use http or all use https");
+  }
+  if (cluster.is_alone()) {
+    cluster.lone_peer_url = own.text();
+  } else if (auto distinct = check_distinct_ports(flags, cluster.membership); !distinct) {
+    return distinct.fault();
+  }
+  return cluster;
+}
+
+}  // namespace
+
+Result<Cluster> choose_cluster(const Flags& flags, const Environment& environment,
+                               const DataDirectory& directory, std::vector<std::string>& notices) {
+  const bool is_listed = !flags.text(kInitialCluster).empty();
+  auto wanted = cluster_of_flags(flags, environment);
+  const std::optional<Cluster>& stored = directory.cluster;
+  // Until a member has data, corrected flags replace those of a start that failed.
+  if (stored && (directory.has_data || !is_listed)) {
+    // The address of a lone member matters to nobody else, so it may change.
+    if (stored->is_alone() && wanted && wanted->is_alone()) return wanted;
+    const bool is_same = wanted && wanted->self == stored->self &&
+                         wanted->member_names == stored->member_names &&
+                         wanted->membership.members == stored->membership.members;
+    if (is_listed && !is_same) {
+      notices.push_back(fmt::format(
+          "{} differs from the members in the data directory, which apply; `paddock reconfig` changes them",
+          flags.source(kInitialCluster)));
+    }
+    return *stored;
+  }
+  if (!wanted || !directory.has_data || !directory.server_id) return wanted;
+  if (!is_listed || wanted->self != *directory.server_id) {
+    return make_fault(
+        "the data directory belongs to server {} of an ensemble; set --initial-cluster to its members, and "
+        "{} to their ids",
+        *directory.server_id, kIdsVariable);
+  }
+  return wanted;
+}
+
+}  // namespace paddock::etcd_entry

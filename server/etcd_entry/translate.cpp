@@ -1,0 +1,469 @@
+#include "server/etcd_entry/translate.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <limits>
+#include <utility>
+
+#include "protocol/base/host_port.h"
+#include "protocol/base/text.h"
+#include "protocol/membership/membership_lines.h"
+#include "server/config/config.h"
+#include "server/config/urls.h"
+
+namespace paddock::etcd_entry {
+namespace {
+
+using Urls = std::vector<config::Url>;
+
+constexpr int64_t kMaxInt = std::numeric_limits<int32_t>::max();
+constexpr int64_t kMaxSize = int64_t{1} << 50;
+constexpr int64_t kTickMs = 2000;
+
+std::string comma_separated(const std::vector<std::string>& texts) {
+  return fmt::format("{}", fmt::join(texts, ","));
+}
+
+bool has_https(const Urls& urls) {
+  return std::ranges::any_of(urls, &config::Url::has_tls);
+}
+
+bool is_loopback(const std::string& host) {
+  return host == "localhost" || host == "::1" || host.starts_with("127.");
+}
+
+std::string listen_text(const Urls& urls) {
+  std::string text;
+  for (config::Url url : urls) {
+    // Go listens on the IPv4 address, whichever the resolver returns first.
+    if (url.host == "localhost") url.host = "127.0.0.1";
+    text += (text.empty() ? "" : ",") + url.text();
+  }
+  return text;
+}
+
+// Each step adds the settings of one subject to the result.
+class Translator {
+ public:
+  Translator(const Flags& flags, const Environment& environment, const DataDirectory& directory)
+      : flags_(flags), environment_(environment), directory_(directory) {}
+
+  Result<Translation> run() {
+    for (const auto step :
+         {&Translator::add_own_variables, &Translator::add_members, &Translator::add_client_urls,
+          &Translator::add_peer_ports, &Translator::add_tls_parameters, &Translator::add_limits,
+          &Translator::add_compaction, &Translator::add_log, &Translator::check_other_flags,
+          &Translator::check_values}) {
+      if (auto done = (this->*step)(); !done) return done.fault();
+    }
+    return std::move(result_);
+  }
+
+ private:
+  // PADDOCK_SETTINGS is added first, and so takes precedence.
+  void set(const std::string& key, const auto& value) {
+    result_.settings.try_emplace(key, fmt::format("{}", value));
+  }
+
+  void set_within(const char* key, const char* flag, int64_t value, int64_t least, int64_t most) {
+    const int64_t limited = std::clamp(value, least, most);
+    if (limited != value) notice(flag, fmt::format("it is out of range, so {} is {}", key, limited));
+    set(key, limited);
+  }
+
+  void notice(std::string_view flag, std::string_view text) {
+    result_.notices.push_back(flags_.fault(flag, text).message);
+  }
+
+  Result<Urls> urls_of(const char* flag, std::string_view otherwise = "") const {
+    auto urls = config::parse_urls(flags_.text(flag, otherwise));
+    if (!urls) return flags_.fault(flag, urls.fault().message);
+    if (urls->empty() && !otherwise.empty()) return flags_.fault(flag, "it lists no URL");
+    return urls;
+  }
+
+  bool has_peers() const {
+    if (!result_.cluster.is_alone()) return true;
+    const auto standalone = result_.settings.find("standaloneEnabled");
+    return standalone != result_.settings.end() && to_lower(standalone->second) == "false";
+  }
+
+  Status add_own_port(const char* variable, const char* port_key, const char* address_key) {
+    const std::string value = variable_of(environment_, variable);
+    if (value.empty()) return ok_status();
+    auto address = split_host_port(value);
+    if (address && !address->port) address = HostPortText{"127.0.0.1", address->host};
+    const auto port = address ? parse_port_number(*address->port) : std::nullopt;
+    if (!port || !config::is_host(address->host))
+      return make_fault("{}: '{}' does not have the form PORT or HOST:PORT", variable, value);
+    set(port_key, *port);
+    set(address_key, address->host);
+    return ok_status();
+  }
+
+  Status add_own_variables() {
+    for (const std::string& word : config::split_options(variable_of(environment_, "PADDOCK_SETTINGS"))) {
+      const std::string key = word.substr(0, word.find('='));
+      if (key == word || !config::is_host(key) || key.find(':') != std::string::npos)
+        return make_fault("PADDOCK_SETTINGS: '{}' does not have the form KEY=VALUE", word);
+      if (zab::MembershipLines::is_mine(key) || key == "dynamicConfigFile" || key == "dataDir" ||
+          key == "dataLogDir") {
+        return make_fault("PADDOCK_SETTINGS: {} can be set only through etcd's flags", key);
+      }
+      result_.settings[key] = word.substr(key.size() + 1);
+    }
+    // Bitnami's scripts enable authentication if one of these is set.
+    for (const char* variable : {"ETCD_ROOT_PASSWORD", "ETCD_ROOT_PASSWORD_FILE"}) {
+      if (variable_of(environment_, variable).empty()) continue;
+      return make_fault("{} is not supported; unset it, and enable authentication with etcdctl", variable);
+    }
+    Status added = add_own_port("PADDOCK_CLIENT_ADDRESS", "clientPort", "clientPortAddress");
+    if (added) added = add_own_port("PADDOCK_ADMIN_ADDRESS", "admin.serverPort", "admin.serverAddress");
+    set("admin.enableServer", result_.settings.contains("admin.serverPort"));
+    return added;
+  }
+
+  Status add_members() {
+    constexpr const char* kState = "initial-cluster-state";
+    const std::string state = flags_.text(kState, "new");
+    if (state != "new" && state != "existing")
+      return flags_.fault(kState, fmt::format("'{}' is neither new nor existing", state));
+    auto chosen = choose_cluster(flags_, environment_, directory_, result_.notices);
+    if (!chosen) return chosen.fault();
+    const Cluster& cluster = result_.cluster = std::move(*chosen);
+    if (!directory_.has_data && state == "existing") {
+      if (cluster.is_alone())
+        return flags_.fault(kState, "the data directory is empty, and there is no other member to join");
+      set("db.autocreate", false);
+    }
+    result_.may_bootstrap = !directory_.has_data && state == "new" && !cluster.is_alone();
+
+    set("dataDir", data_dir_of(flags_));
+    if (const std::string wal = flags_.text("wal-dir"); !wal.empty()) set("dataLogDir", wal);
+    set("paddock.etcd.name", flags_.text("name", "default"));
+    if (!cluster.member_names.empty()) set("paddock.etcd.memberNames", cluster.member_names);
+    if (!cluster.dynamic_file.empty()) set("dynamicConfigFile", cluster.dynamic_file);
+    set("standaloneEnabled", cluster.is_alone());
+    if (!has_peers() && !cluster.lone_peer_url.empty())
+      set("paddock.etcd.advertisePeerUrl", cluster.lone_peer_url);
+    return ok_status();
+  }
+
+  // `group` is "" for the flags of the client port and "peer-" for those of the peer ports.
+  Status add_key_files(const std::string& group, const std::string& prefix) {
+    const std::string certificate = flags_.text(group + "cert-file");
+    const std::string key = flags_.text(group + "key-file");
+    if (certificate.empty() && key.empty() && flags_.is_on(group + "auto-tls")) {
+      return flags_.fault(
+          group + "auto-tls",
+          fmt::format("Paddock generates no certificates; set --{0}cert-file and --{0}key-file", group));
+    }
+    if (certificate.empty() || key.empty())
+      return make_fault("https URLs need --{0}cert-file and --{0}key-file", group);
+    set(prefix + "keyStore.location", certificate);
+    set(prefix + "keyStore.keyLocation", key);
+    const std::string authorities = flags_.text(group + "trusted-ca-file");
+    if (authorities.empty() && flags_.is_on(group + "client-cert-auth")) {
+      return flags_.fault(
+          group + "client-cert-auth",
+          fmt::format("it needs --{}trusted-ca-file, because the system's CAs are not trusted", group));
+    }
+    if (!authorities.empty()) set(prefix + "trustStore.location", authorities);
+    // As in etcd, a CA alone makes certificates mandatory.
+    set(prefix + "clientAuth", authorities.empty() ? "none" : "need");
+    return ok_status();
+  }
+
+  Status check_plaintext(const std::string& group, const char* urls_flag) {
+    const std::string reason = fmt::format("{} has no https URL", flags_.source(urls_flag));
+    if (flags_.is_on(group + "client-cert-auth"))
+      return flags_.fault(group + "client-cert-auth", "no certificate can be required, because " + reason);
+    for (const std::string& flag : {group + "cert-file", group + "trusted-ca-file", group + "auto-tls"}) {
+      const std::string value = flags_.text(flag);
+      if (!value.empty() && value != "false") notice(flag, "the traffic is not protected, because " + reason);
+    }
+    return ok_status();
+  }
+
+  Status add_client_urls() {
+    constexpr const char* kListen = "listen-client-urls";
+    constexpr const char* kAdvertise = "advertise-client-urls";
+    auto listen = urls_of(kListen, "http://localhost:2379");
+    const auto http = urls_of("listen-client-http-urls");
+    const auto metrics = urls_of("listen-metrics-urls");
+    const auto advertised = urls_of(kAdvertise, flags_.has(kListen) ? "" : "http://localhost:2379");
+    for (const auto* urls : {&std::as_const(listen), &http, &metrics, &advertised}) {
+      if (!*urls) return urls->fault();
+    }
+    listen->insert(listen->end(), http->begin(), http->end());
+    set("paddock.etcd.listenUrls", listen_text(*listen));
+    if (!metrics->empty()) set("paddock.etcd.metricsUrls", listen_text(*metrics));
+    std::vector<std::string> texts;
+    for (const config::Url& url : *advertised) {
+      texts.push_back(url.text());
+      if (is_wildcard_host(url.host)) notice(kAdvertise, "other hosts cannot reach " + url.text());
+    }
+    if (!texts.empty()) set("paddock.etcd.advertiseClientUrl", comma_separated(texts));
+    if (flags_.text("enable-grpc-gateway") == "false") set("paddock.etcd.gateway", false);
+
+    if (!has_https(*listen)) {
+      if (auto plain = check_plaintext("", kListen); !plain || !has_https(*metrics)) return plain;
+    }
+    set("paddock.etcd.certificateUsers", flags_.is_on("client-cert-auth"));
+    return add_key_files("", "paddock.etcd.ssl.");
+  }
+
+  // The ports are those of the advertised URLs. --listen-peer-urls chooses only the address.
+  Status add_peer_address(const zab::Member& self, const Urls& listen) {
+    constexpr const char* kListen = "listen-peer-urls";
+    const config::Url* chosen = nullptr;
+    const auto rank = [&](const config::Url& url) {
+      if (is_wildcard_host(url.host)) return 3;
+      return url.host == self.quorum.front().host ? 2 : is_loopback(url.host) ? 0 : 1;
+    };
+    for (const config::Url& url : listen) {
+      if (url.port == self.quorum.front().port && (chosen == nullptr || rank(url) > rank(*chosen)))
+        chosen = &url;
+    }
+    if (chosen == nullptr) {
+      return flags_.fault(
+          kListen, fmt::format("it has no URL with this member's peer port {}", self.quorum.front().port));
+    }
+    if (self.quorum.size() > 1) {
+      notice(kListen, "a member with several peer URLs listens on the addresses that it advertises");
+    } else if (is_wildcard_host(chosen->host)) {
+      set("quorumListenOnAllIPs", true);
+    } else {
+      if (chosen->host != self.quorum.front().host)
+        set("paddock.peerListenAddress", chosen->host == "localhost" ? "127.0.0.1" : chosen->host);
+      if (listen.size() > 1) notice(kListen, "only " + chosen->text() + " is opened");
+    }
+    return ok_status();
+  }
+
+  Status add_peer_ports() {
+    constexpr const char* kListen = "listen-peer-urls";
+    // A lone member does not listen for peers, so test fixtures may name a Unix socket.
+    if (!has_peers() && flags_.text(kListen).starts_with("unix")) return ok_status();
+    const auto listen = urls_of(kListen, "http://localhost:2380");
+    if (!listen) return listen.fault();
+    if (!has_peers()) return ok_status();
+    set("tickTime", kTickMs);
+    // Paddock's defaults correspond to etcd's default of 1000 ms.
+    const int64_t timeout_ms =
+        std::clamp<int64_t>(flags_.number("election-timeout").value_or(0), 1000, 50'000);
+    set("paddock.unreachableMs", timeout_ms / 2);
+    set("paddock.leaderStallMs", timeout_ms * 3 / 2);
+    const int64_t sync_ticks = std::max<int64_t>(5, 2 * timeout_ms / kTickMs);
+    set("syncLimit", sync_ticks);
+    set("initLimit", std::max<int64_t>(30, sync_ticks));
+
+    const Cluster& cluster = result_.cluster;
+    const auto self = cluster.membership.members.find(ServerId{cluster.self});
+    if (self == cluster.membership.members.end())
+      return make_fault("server {} has been removed from the cluster in the data directory", cluster.self);
+    if (auto added = add_peer_address(self->second, *listen); !added) return added;
+    // The scheme may change on a restart, but leaving out the flag must not turn TLS off.
+    const bool has_tls = directory_.has_data && directory_.cluster && flags_.has(kListen)
+                             ? has_https(*listen)
+                             : cluster.has_peer_tls;
+    if (std::ranges::any_of(*listen, [&](const config::Url& url) { return url.has_tls != has_tls; }))
+      return flags_.fault(kListen, "the listen and peer URLs must all use http or all use https");
+    if (!has_tls) return check_plaintext("peer-", kListen);
+
+    set("sslQuorum", true);
+    for (const char* file : {"cert-file", "key-file"}) {
+      const std::string flag = fmt::format("peer-client-{}", file);
+      const std::string own = flags_.text(fmt::format("peer-{}", file));
+      if (flags_.text(flag, own) != own)
+        return flags_.fault(flag, "a member uses one certificate for incoming and outgoing peer connections");
+    }
+    if (flags_.is_on("peer-skip-client-san-verification"))
+      set("ssl.quorum.clientHostnameVerification", false);
+    return add_key_files("peer-", "ssl.quorum.");
+  }
+
+  Status add_tls_parameters() {
+    const std::string least = flags_.text("tls-min-version", "TLS1.2");
+    const std::string most = flags_.text("tls-max-version", "TLS1.3");
+    for (const char* flag : {"tls-min-version", "tls-max-version"}) {
+      const std::string version = flags_.text(flag, "TLS1.2");
+      if (version != "TLS1.2" && version != "TLS1.3")
+        return flags_.fault(flag, fmt::format("'{}' is neither TLS1.2 nor TLS1.3", version));
+    }
+    if (least > most) return flags_.fault("tls-min-version", "it is greater than the maximum version");
+    const std::string listed = flags_.text("cipher-suites");
+    std::vector<std::string> suites;
+    for (const std::string_view suite : parts_of(listed, ',')) {
+      // Go has short names for the ChaCha20 suites.
+      if (suite.find("_WITH_") != std::string_view::npos || !suite.starts_with("TLS_"))
+        suites.push_back(fmt::format("{}{}", suite, suite.ends_with("_POLY1305") ? "_SHA256" : ""));
+    }
+    if (!listed.empty() && least == "TLS1.3")
+      return flags_.fault("cipher-suites", "cipher suites cannot be configured when only TLS1.3 is enabled");
+    // In Go the list does not restrict TLS 1.3.
+    if (most == "TLS1.3")
+      suites.emplace_back("TLS_AES_128_GCM_SHA256,TLS_AES_256_GCM_SHA384,TLS_CHACHA20_POLY1305_SHA256");
+    if (!listed.empty() && suites.empty()) return flags_.fault("cipher-suites", "it has no suite for TLS1.2");
+    for (const std::string prefix : {"ssl.", "ssl.quorum."}) {
+      if (least == most) set(prefix + "enabledProtocols", least == "TLS1.2" ? "TLSv1.2" : "TLSv1.3");
+      if (!listed.empty()) set(prefix + "ciphersuites", comma_separated(suites));
+    }
+    return ok_status();
+  }
+
+  Status add_limits() {
+    struct Limit {
+      const char* flag;
+      const char* key;
+      int64_t least;
+      int64_t most;
+    };
+    constexpr auto kLimits = std::to_array<Limit>({
+        {"max-request-bytes", "paddock.etcd.maxRequestBytes", 1024, 16 << 20},
+        {"max-txn-ops", "paddock.etcd.maxTxnOps", 1, 16'384},
+        {"max-concurrent-streams", "paddock.etcd.maxStreams", 1, 1'000'000},
+        {"auth-token-ttl", "paddock.etcd.tokenTtlSeconds", 1, 31'536'000},
+        {"bcrypt-cost", "paddock.etcd.bcryptCost", 4, 31},
+    });
+    // 0 stands for the default.
+    for (const Limit& limit : kLimits) {
+      if (const int64_t value = flags_.number(limit.flag).value_or(0); value != 0)
+        set_within(limit.key, limit.flag, value, limit.least, limit.most);
+    }
+    // Members with different request limits must still accept each other's largest transactions.
+    set("jute.maxbuffer.extrasize", 32 << 20);
+    if (const int64_t quota = flags_.number("quota-backend-bytes").value_or(0); quota != 0)
+      set("paddock.etcd.quotaBytes", std::clamp<int64_t>(quota, 0, kMaxSize));
+    constexpr const char* kProgress = "watch-progress-notify-interval";
+    if (const int64_t interval_ms = parse_duration_ms(flags_.text(kProgress)).value_or(0); interval_ms > 0)
+      set_within("paddock.etcd.progressIntervalMs", kProgress, interval_ms, 100, kMaxInt);
+    if (flags_.is_on("unsafe-no-fsync")) set("forceSync", "no");
+    return ok_status();
+  }
+
+  Status add_compaction() {
+    constexpr const char* kRetention = "auto-compaction-retention";
+    const std::string mode = flags_.text("auto-compaction-mode", "periodic");
+    if (mode != "periodic" && mode != "revision")
+      return flags_.fault("auto-compaction-mode", fmt::format("'{}' is neither periodic nor revision", mode));
+    const std::string retention = flags_.text(kRetention, "0");
+    const auto count = parse_number(retention);
+    const auto ms =
+        count ? std::clamp<int64_t>(*count, -1, kMaxInt) * 3'600'000 : parse_duration_ms(retention);
+    if (!ms || *ms < 0)
+      return flags_.fault(kRetention, fmt::format("'{}' is neither a number nor a duration", retention));
+    if (*ms == 0) return ok_status();
+    if (mode == "periodic") {
+      set_within("paddock.etcd.autoCompactionSeconds", kRetention, (*ms + 999) / 1000, 1, kMaxInt);
+    } else if (count) {
+      set_within("paddock.etcd.autoCompactionRevisions", kRetention, *count, 1, kMaxSize);
+    } else {
+      // etcd reads the nanoseconds as revisions, which amounts to the same.
+      notice(kRetention, "nothing is compacted, because the mode revision needs a number of revisions");
+    }
+    return ok_status();
+  }
+
+  Status add_log() {
+    const std::map<std::string, const char*> levels = {
+        {"debug", "debug"}, {"info", "info"},       {"warn", "warning"},   {"warning", "warning"},
+        {"error", "error"}, {"dpanic", "critical"}, {"panic", "critical"}, {"fatal", "critical"}};
+    const std::string level = flags_.text("log-level", flags_.is_on("debug") ? "debug" : "info");
+    const auto found = levels.find(to_lower(level));
+    if (found == levels.end()) {
+      return flags_.fault("log-level",
+                          fmt::format("'{}' is not debug, info, warn, error, panic or fatal", level));
+    }
+    set("paddock.log.level", found->second);
+    const std::string listed = flags_.text("log-outputs");
+    const std::vector<std::string_view> outputs = parts_of(listed, ',');
+    if (outputs.empty()) return ok_status();
+    const std::string_view output = outputs.front();
+    if (outputs.size() > 1) notice("log-outputs", fmt::format("the log goes only to {}", output));
+    result_.logs_to_stdout = output == "stdout";
+    if (output != "stdout" && output != "stderr" && output != "default" && output != "systemd/journal")
+      set("paddock.log.file", output);
+    return ok_status();
+  }
+
+  Status check_other_flags() {
+    using Handling = FlagSpec::Handling;
+    for (const FlagSpec& flag : flag_specs()) {
+      if (flag.handling == Handling::translated || !flags_.has(flag.name)) continue;
+      const std::string value = flags_.text(flag.name);
+      const bool is_off = value.empty() || value == flag.harmless ||
+                          (flag.type == FlagSpec::Type::boolean && value == "false");
+      if (flag.handling == Handling::ignored ||
+          (flag.handling == Handling::refused_with_peers && !has_peers())) {
+        result_.ignored_flags.push_back(fmt::format("--{}", flag.name));
+      } else if (!is_off) {
+        return make_fault("{} is not supported: {}", flags_.source(flag.name), flag.description);
+      }
+    }
+    return ok_status();
+  }
+
+  // A zoo.cfg cannot hold every value.
+  Status check_values() {
+    for (const auto& [key, value] : result_.settings) {
+      const bool has_control = std::ranges::any_of(value, [](unsigned char byte) { return byte < ' '; });
+      if (has_control || trim(value) != value)
+        return make_fault("the value for {} has a control character, or a space at its start or end", key);
+    }
+    return ok_status();
+  }
+
+  const Flags& flags_;
+  const Environment& environment_;
+  const DataDirectory& directory_;
+  Translation result_;
+};
+
+}  // namespace
+
+std::string Translation::config_text() const {
+  std::string text =
+      "# Written at each start from etcd's flags. Only the members are kept from the last start.\n";
+  for (const auto& [key, value] : settings) {
+    text += key + "=";
+    for (const char byte : value) text.append(byte == '\\' ? 2 : 1, byte);
+    text += '\n';
+  }
+  const bool has_members = cluster.dynamic_file.empty() && !cluster.membership.members.empty();
+  return has_members ? text + cluster.membership.to_text() + "\n" : text;
+}
+
+std::string data_dir_of(const Flags& flags) {
+  return flags.text("data-dir", flags.text("name", "default") + ".etcd");
+}
+
+Result<Translation> translate(const Flags& flags, const Environment& environment,
+                              const DataDirectory& directory) {
+  return Translator(flags, environment, directory).run();
+}
+
+Result<Cluster> cluster_in(std::string_view config_text) {
+  const auto lines = config::parse_properties(config_text);
+  if (!lines) return lines.fault();
+  Cluster cluster;
+  zab::MembershipLines members;
+  for (const config::PropertyLine& line : *lines) {
+    if (line.key == "paddock.etcd.memberNames") cluster.member_names = line.value;
+    if (line.key == "paddock.etcd.advertisePeerUrl") cluster.lone_peer_url = line.value;
+    if (line.key == "sslQuorum") cluster.has_peer_tls = line.value == "true";
+    if (line.key == "dynamicConfigFile") cluster.dynamic_file = line.value;
+    if (!zab::MembershipLines::is_mine(line.key)) continue;
+    if (auto added = members.add(line.key, line.value); !added) return added.fault();
+  }
+  auto membership = members.finish();
+  if (!membership) return membership.fault();
+  if (membership->members.empty() && cluster.dynamic_file.empty()) return make_fault("it lists no members");
+  cluster.membership = std::move(*membership);
+  return cluster;
+}
+
+}  // namespace paddock::etcd_entry

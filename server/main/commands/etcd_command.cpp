@@ -1,0 +1,209 @@
+#include "server/main/commands/etcd_command.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <filesystem>
+
+#include "protocol/base/text.h"
+#include "protocol/config/text_file.h"
+#include "protocol/etcd/messages.h"
+#include "protocol/membership/membership_lines.h"
+#include "server/config/atomic_file.h"
+#include "server/etcd_entry/config_file.h"
+#include "server/etcd_entry/translate.h"
+#include "server/logging/logger.h"
+#include "server/main/startup/recorded_id.h"
+#include "server/main/startup/start_checks.h"
+#include "server/store/directory/epoch_file.h"
+#include "server/system/start_patience.h"
+#include "server/system/version.h"
+
+namespace paddock {
+namespace {
+
+constexpr int kEtcdFailure = 1;
+constexpr int kEtcdUsageError = 2;
+
+etcd_entry::Environment process_environment() {
+  etcd_entry::Environment variables;
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::string_view text = *entry;
+    const size_t equals = text.find('=');
+    if (equals != std::string_view::npos) variables.emplace(text.substr(0, equals), text.substr(equals + 1));
+  }
+  return variables;
+}
+
+Result<etcd_entry::Flags> flags_of_file(const std::string& file, std::vector<std::string>& notices) {
+  std::error_code unknown;
+  if (const uintmax_t size = std::filesystem::file_size(file, unknown);
+      !unknown && size > etcd_entry::kMaxConfigFileBytes) {
+    return make_fault("{}: it has more than {} bytes", file, etcd_entry::kMaxConfigFileBytes);
+  }
+  const auto text = config::read_text(file);
+  if (!text) return text.fault();
+  notices.push_back(fmt::format("{} replaces all other flags and ETCD_* variables", file));
+  return etcd_entry::parse_config_file(*text, file, notices);
+}
+
+Result<etcd_entry::Flags> effective_flags(etcd_entry::Flags flags, const etcd_entry::Environment& environment,
+                                          std::vector<std::string>& notices) {
+  const std::string file =
+      flags.text("config-file", etcd_entry::variable_of(environment, "ETCD_CONFIG_FILE"));
+  if (!file.empty()) return flags_of_file(file, notices);
+  if (auto added = etcd_entry::add_variables(environment, flags, notices); !added) return added.fault();
+  // etcd does not require this of a configuration file.
+  if (flags.has("listen-client-urls") && !flags.has("advertise-client-urls"))
+    return make_fault("--advertise-client-urls is required when --listen-client-urls is set explicitly");
+  return flags;
+}
+
+// A directory that cannot be listed counts as holding something.
+bool has_entry(const std::string& directory, std::string_view extension = "") {
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(directory, error)) {
+    if (extension.empty() || entry.path().extension() == extension) return true;
+  }
+  return error && error != std::errc::no_such_file_or_directory && error != std::errc::not_a_directory;
+}
+
+Status expect_no_etcd_data(const std::string& data_dir, const std::string& wal_dir) {
+  for (const std::string& directory : {data_dir, wal_dir}) {
+    if (access(directory.c_str(), R_OK | X_OK) == 0 || errno == ENOENT) continue;
+    return make_fault("{} cannot be opened: {}", directory, std::strerror(errno));
+  }
+  const bool has_member = has_entry(data_dir + "/member");
+  if (!has_member && (wal_dir.empty() || !has_entry(wal_dir, ".wal"))) return ok_status();
+  return make_fault(
+      "{} holds etcd's own data, which Paddock neither opens nor changes. Start with an empty directory and "
+      "PADDOCK_CLIENT_ADDRESS=2181, and then run `paddock etcd import` with a snapshot of etcd, or: paddock "
+      "etcd import --skip-hash-check {}/member/snap/db",
+      has_member ? data_dir : wal_dir, data_dir);
+}
+
+Result<etcd_entry::Cluster> stored_cluster(const std::string& data_dir, const std::string& config_file) {
+  const auto text = config::read_text(config_file);
+  if (!text) return text.fault();
+  auto cluster = etcd_entry::cluster_in(*text);
+  if (!cluster) return make_fault("{}: {}", config_file, cluster.fault().message);
+  const auto myid = config::read_text(data_dir + "/myid");
+  const auto id = myid ? parse_number(trim(*myid)) : recorded_server_id(data_dir);
+  if (!id && !cluster->is_alone()) return make_fault("{}/myid does not hold this member's id", data_dir);
+  cluster->self = id.value_or(1);
+  if (cluster->dynamic_file.empty()) return cluster;
+
+  // The volume may be mounted at another path now.
+  cluster->dynamic_file = std::filesystem::path(config_file)
+                              .replace_filename(std::filesystem::path(cluster->dynamic_file).filename());
+  const auto lines = config::read_text(cluster->dynamic_file);
+  if (!lines) return lines.fault();
+  auto membership = zab::parse_membership(*lines);
+  if (!membership) return make_fault("{}: {}", cluster->dynamic_file, membership.fault().message);
+  cluster->membership = std::move(*membership);
+  return cluster;
+}
+
+Result<etcd_entry::DataDirectory> inspect_data_dir(const std::string& data_dir,
+                                                   const std::string& config_file) {
+  etcd_entry::DataDirectory directory;
+  const auto epoch = store::noted_epoch(store::posix_env(), data_dir + "/paddock");
+  directory.has_data = !epoch || *epoch != 0;
+  if (directory.has_data) directory.server_id = recorded_server_id(data_dir);
+  if (!std::filesystem::exists(config_file)) return directory;
+  auto cluster = stored_cluster(data_dir, config_file);
+  if (!cluster) return cluster.fault();
+  directory.cluster = std::move(*cluster);
+  return directory;
+}
+
+// Only the owner may enter it, as with etcd's directories. The settings may hold passwords.
+Status make_private_directory(const std::string& path) {
+  std::error_code error;
+  if (std::filesystem::create_directories(path, error))
+    std::filesystem::permissions(path, std::filesystem::perms::owner_all, error);
+  return error ? make_fault("cannot create {}: {}", path, error.message()) : ok_status();
+}
+
+Status write_start_files(const std::string& data_dir, const std::string& config_file,
+                         const etcd_entry::Translation& translation) {
+  Status done = make_private_directory(data_dir);
+  if (done) done = make_private_directory(std::filesystem::path(config_file).parent_path());
+  if (done)
+    done = config::write_atomically(data_dir + "/myid", fmt::format("{}\n", translation.cluster.self));
+  if (done) done = config::write_atomically(config_file, translation.config_text());
+  if (!done) return done;
+  if (translation.may_bootstrap) return config::write_atomically(data_dir + "/initialize", "");
+  // A start as a new member may have failed and left it behind.
+  std::error_code absent;
+  std::filesystem::remove(data_dir + "/initialize", absent);
+  return ok_status();
+}
+
+Result<EtcdStart> prepare_data_dir(const etcd_entry::Flags& given) {
+  EtcdStart start;
+  const etcd_entry::Environment environment = process_environment();
+  const auto flags = effective_flags(given, environment, start.notices);
+  if (!flags) return flags.fault();
+  store::StoreOptions store;
+  store.data_dir = etcd_entry::data_dir_of(*flags);
+  store.data_log_dir = flags->text("wal-dir");
+  store.lock_patience = {kStartPatience, [](std::string_view) {}};
+  if (auto foreign = expect_no_etcd_data(store.data_dir, store.data_log_dir); !foreign)
+    return foreign.fault();
+  if (store.data_log_dir.empty()) store.data_log_dir = store.data_dir;
+  if (auto unused = expect_unused_directories(store); !unused) return unused.fault();
+
+  start.config_file = store.data_dir + "/etcd-entry/zoo.cfg";
+  const auto directory = inspect_data_dir(store.data_dir, start.config_file);
+  if (!directory) return directory.fault();
+  const auto translation = etcd_entry::translate(*flags, environment, *directory);
+  if (!translation) return translation.fault();
+  if (auto written = write_start_files(store.data_dir, start.config_file, *translation); !written)
+    return written.fault();
+  if (translation->logs_to_stdout) dup2(STDOUT_FILENO, STDERR_FILENO);
+  // A relative path that begins with "-" must not look like an option.
+  start.config_file = std::filesystem::absolute(start.config_file);
+  start.ignored_flags = translation->ignored_flags;
+  start.notices.insert(start.notices.end(), translation->notices.begin(), translation->notices.end());
+  return start;
+}
+
+EtcdStart exit_with(int code, const std::string& text) {
+  std::FILE* const output = code == 0 ? stdout : stderr;
+  const bool is_written = std::fputs(text.c_str(), output) >= 0 && std::fflush(output) == 0;
+  return {code == 0 && !is_written ? kEtcdFailure : code};
+}
+
+}  // namespace
+
+bool is_etcd_program(std::string_view program) {
+  return program.substr(program.rfind('/') + 1).starts_with("etcd");
+}
+
+EtcdStart prepare_etcd_start(const std::vector<std::string>& arguments) {
+  const auto parsed = etcd_entry::parse_arguments(arguments);
+  if (!parsed) return exit_with(kEtcdUsageError, parsed.fault().message + "\nTry etcd --help.\n");
+  if (parsed->wants_help) return exit_with(0, etcd_entry::help_text());
+  if (parsed->operand)
+    return exit_with(kEtcdFailure, fmt::format("etcd: \"{}\" is not a valid flag\n", *parsed->operand));
+  if (parsed->flags.is_on("version")) {
+    return exit_with(
+        0, fmt::format("etcd Version: {}\nPaddock Version: {}\n", etcd::kServerVersion, paddock_version()));
+  }
+  auto start = prepare_data_dir(parsed->flags);
+  return start ? std::move(*start)
+               : exit_with(kEtcdFailure, fmt::format("etcd: {}\n", start.fault().message));
+}
+
+void log_etcd_notices(const EtcdStart& start) {
+  if (!start.ignored_flags.empty())
+    logging::warn("etcd_flags_ignored", {{"flags", fmt::format("{}", fmt::join(start.ignored_flags, ","))}});
+  for (const std::string& notice : start.notices) logging::warn("etcd_flag", {{"remark", notice}});
+}
+
+}  // namespace paddock

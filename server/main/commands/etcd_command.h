@@ -1,0 +1,34 @@
+// The etcd entry point: reads etcd's flags, variables or configuration file, and prepares the data directory
+// so that the server can start from an ordinary zoo.cfg:
+//
+//   DATA_DIR/etcd-entry/zoo.cfg   the translation, written again at each start
+//   DATA_DIR/myid
+//   DATA_DIR/initialize           for a new member of a new cluster
+//
+// It writes nothing if a flag is wrong, if the directory holds etcd's own data, or if a server is using it.
+// Threads: the main thread, before the log is opened. Blocks.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace paddock {
+
+struct EtcdStart {
+  // If it is set, no server starts, and the help, the version or the error has been printed. The codes are
+  // etcd's.
+  std::optional<int> exit_code{};
+  std::string config_file{};
+  std::vector<std::string> ignored_flags{};
+  std::vector<std::string> notices{};
+};
+
+// `program` is argv[0]. Names such as etcd-3.7 count too.
+bool is_etcd_program(std::string_view program);
+EtcdStart prepare_etcd_start(const std::vector<std::string>& arguments);
+// Requires: the log is open.
+void log_etcd_notices(const EtcdStart& start);
+
+}  // namespace paddock

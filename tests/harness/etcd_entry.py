@@ -1,0 +1,66 @@
+"""Members that are started through the etcd entry point, with nothing but etcd's flags."""
+import os
+import subprocess
+from pathlib import Path
+
+from .etcd import PORTS, EtcdCluster, _EtcdMember
+from .servers import free_port, free_port_pair
+
+ELECTION_PORT_OFFSET = 111
+
+
+def entry_program(server):
+    """`server` is a paddockd in a build directory."""
+    return Path(server).resolve().with_name("etcd")
+
+
+class EntryMember(_EtcdMember):
+    """`flags` and `variables` apply at the next start."""
+
+    def __init__(self, program, directory, flags=None, variables=None):
+        super().__init__([program], directory)
+        self.directory, self.flags, self.variables = directory, flags or {}, variables or {}
+
+    def start(self):
+        inherited = {name: value for name, value in os.environ.items() if not name.startswith("ETCD_")}
+        command = self.command + [f"--{name}={value}" for name, value in self.flags.items()]
+        with open(self.log_path, "ab") as log:
+            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd=self.directory,
+                                            env=inherited | self.variables)
+
+    def log(self):
+        return self.log_path.read_text(errors="replace")
+
+    def terminate(self):
+        self.process.terminate()
+        return self.process.wait(120)
+
+
+class EntryCluster(EtcdCluster):
+    """Members on one host. Each lists --initial-cluster in another order."""
+
+    def __init__(self, server, directory, names, scheme="http"):
+        self.etcd_addresses = {number: ("127.0.0.1", free_port(*PORTS)) for number in range(1, len(names) + 1)}
+        self.peer_urls = {name: f"{scheme}://127.0.0.1:{free_port_pair(ELECTION_PORT_OFFSET, *PORTS)}" for name in names}
+        listed = [f"{name}={url}" for name, url in self.peer_urls.items()]
+        self.members = {}
+        for number, name in enumerate(names, 1):
+            own, url = Path(directory) / name, self.endpoints(number, scheme=f"{scheme}://")
+            self.members[number] = EntryMember(entry_program(server), own, {
+                "name": name, "data-dir": own / "data", "listen-client-urls": url, "advertise-client-urls": url,
+                "listen-peer-urls": self.peer_urls[name], "initial-advertise-peer-urls": self.peer_urls[name],
+                "initial-cluster": ",".join(listed[number:] + listed[:number])})
+
+    def member_list(self, number):
+        return {member["name"]: member for member in self.gateway(number).call("cluster/member/list")["members"]}
+
+    def wait_leader(self, among=None):
+        """Returns the number of the leader. Needs no metrics."""
+        def find():
+            for number in among or self.members:
+                if self[number].is_running:
+                    status = self.gateway(number).call("maintenance/status")
+                    if status.get("leader") == status["header"]["member_id"]:
+                        return number
+            return None
+        return self.wait_for("a leader", find, pause_s=0.2)

@@ -1,0 +1,198 @@
+#include "server/etcd_entry/translate.h"
+
+#include <catch2/catch.hpp>
+
+#include "server/config/config.h"
+
+namespace paddock::etcd_entry {
+namespace {
+
+constexpr const char* kThree =
+    " --initial-cluster=a=http://h1:2380,b=http://h2:2380,c=http://h3:2380 "
+    "--listen-peer-urls=http://0.0.0.0:2380";
+constexpr const char* kThreeWithTls =
+    " --initial-cluster=a=https://h1:2380,b=https://h2:2380,c=https://h3:2380 --name=a"
+    " --listen-peer-urls=https://10.0.0.1:2380 --peer-cert-file=p.crt --peer-key-file=p.key";
+
+Result<Translation> translated(const std::string& line, const Environment& environment = {},
+                               const DataDirectory& directory = {}) {
+  return translate(parse_arguments(config::split_options(line))->flags, environment, directory);
+}
+
+std::string refusal(const std::string& line, const Environment& environment = {},
+                    const DataDirectory& directory = {}) {
+  const auto result = translated(line, environment, directory);
+  return result ? "accepted" : result.fault().message;
+}
+
+// As the server reads it.
+config::Config config_of(const std::string& line, const Environment& environment = {},
+                         const DataDirectory& directory = {}) {
+  REQUIRE(refusal(line, environment, directory) == "accepted");
+  const auto config =
+      config::parse_config(translated(line, environment, directory)->config_text(), "cfg", {});
+  REQUIRE(config);
+  CHECK(config->unknown_keys.empty());
+  CHECK(config->remarks.empty());
+  return *config;
+}
+
+DataDirectory after_running(const std::string& line) {
+  const Translation first = *translated(line);
+  Cluster cluster = *cluster_in(first.config_text());
+  cluster.self = first.cluster.self;
+  return {true, cluster.self, cluster};
+}
+
+TEST_CASE("without flags a lone member listens on localhost and opens no other port") {
+  const config::Config config = config_of("");
+  CHECK(config.data_dir == "default.etcd");
+  CHECK(config.is_standalone());
+  CHECK(config.client_port == -1);
+  CHECK(!config.flag("admin.enableServer", true));
+  CHECK(config.property("paddock.etcd.listenUrls") == "http://127.0.0.1:2379");
+  CHECK(config.property("paddock.etcd.advertiseClientUrl") == "http://localhost:2379");
+  CHECK(config.property("paddock.etcd.advertisePeerUrl") == "http://localhost:2380");
+  CHECK(config_of("'--data-dir=a\\b = c'").data_dir == "a\\b = c");
+  CHECK(
+      config_of("--listen-peer-urls=unix://peer:0 --peer-auto-tls --peer-cert-allowed-cn=x").is_standalone());
+}
+
+TEST_CASE("Paddock's own variables open its ports and override settings") {
+  const config::Config config =
+      config_of("--log-level=warn", {{"PADDOCK_CLIENT_ADDRESS", "2181"},
+                                     {"PADDOCK_ADMIN_ADDRESS", "[::1]:8080"},
+                                     {"PADDOCK_SETTINGS", "paddock.log.level=trace"}});
+  CHECK(config.client_port == 2181);
+  CHECK(config.client_port_address == "127.0.0.1");
+  CHECK(config.flag("admin.enableServer", false));
+  CHECK(config.property("admin.serverAddress") == "::1");
+  CHECK(config.property("paddock.log.level") == "trace");
+  CHECK_THAT(refusal("", {{"PADDOCK_CLIENT_ADDRESS", "yes"}}), Catch::Contains("PADDOCK_CLIENT_ADDRESS"));
+  CHECK_THAT(refusal("", {{"PADDOCK_SETTINGS", "server.2=a:1:2"}}), Catch::Contains("only through"));
+  CHECK_THAT(refusal("", {{"ETCD_ROOT_PASSWORD", "secret"}}), Catch::Contains("enable authentication"));
+}
+
+TEST_CASE("ids and ports do not depend on the order of --initial-cluster") {
+  const std::string own = " --name=etcd-10 --listen-peer-urls=http://0.0.0.0:65500 --initial-cluster=";
+  const auto first = translated(own + "etcd-2=http://h:2380,etcd-10=http://h:65500,etcd-1=http://h:2381");
+  const auto second = translated(own + "etcd-10=http://h:65500,etcd-1=http://h:2381,etcd-2=http://h:2380");
+  CHECK(first->config_text() == second->config_text());
+  CHECK(first->cluster.self == 3);
+  CHECK(first->cluster.member_names == "1=etcd-1,2=etcd-2,3=etcd-10");
+  CHECK(first->cluster.membership.members.at(ServerId{2}).election.front().port == 2491);
+  CHECK(first->cluster.membership.members.at(ServerId{3}).election.front().port == 65389);
+  CHECK(translated(std::string("--name=a") + kThree, {{"PADDOCK_SERVER_IDS", "b=1,c=2,a=7"}})->cluster.self ==
+        7);
+
+  const std::string close = "--name=a --initial-cluster=a=http://localhost:2380,b=http://127.0.0.1:2491";
+  CHECK_THAT(refusal(close), Catch::Contains("PADDOCK_ELECTION_PORT_OFFSET"));
+  CHECK(refusal(close, {{"PADDOCK_ELECTION_PORT_OFFSET", "1"}}) == "accepted");
+}
+
+TEST_CASE("only a new member of a new cluster may bootstrap") {
+  const std::string line = std::string("--name=b") + kThree;
+  CHECK(translated(line)->may_bootstrap);
+  CHECK(!translated(line, {}, after_running(line))->may_bootstrap);
+  const std::string existing = line + " --initial-cluster-state=existing";
+  CHECK(!translated(existing)->may_bootstrap);
+  CHECK(config_of(existing).property("db.autocreate") == "false");
+  CHECK(!config_of(existing, {}, after_running(line)).property("db.autocreate"));
+  CHECK_THAT(refusal("--initial-cluster-state=existing"), Catch::Contains("no other member"));
+  CHECK(refusal("--initial-cluster-state=existing", {}, after_running("")) == "accepted");
+}
+
+TEST_CASE("a member with data keeps its cluster, whatever the initial flags say") {
+  const std::string line = std::string("--name=b") + kThree;
+  DataDirectory directory = after_running(line);
+  CHECK(translated(line, {}, directory)->notices.empty());
+  const std::string listen = "--name=b --listen-peer-urls=http://0.0.0.0:2380";
+  CHECK(translated(listen, {}, directory)->config_text() == translated(line)->config_text());
+  const std::string alone = listen + " --initial-cluster=b=http://h2:2380";
+  CHECK(translated(alone, {}, directory)->cluster.membership.members.size() == 3);
+  CHECK_THAT(translated(alone, {}, directory)->notices.at(0), Catch::Contains("differs from the members"));
+  CHECK(translated(line, {}, after_running("--name=b"))->cluster.is_alone());
+
+  directory.has_data = false;
+  CHECK(translated(alone, {}, directory)->cluster.is_alone());
+  CHECK_THAT(refusal(listen, {}, {true, 2, std::nullopt}), Catch::Contains("belongs to server 2"));
+  CHECK_THAT(refusal("--name=a", {}, after_running(kThreeWithTls)), Catch::Contains("all use https"));
+}
+
+TEST_CASE("TLS flags protect the client port and both peer ports") {
+  const std::string clients =
+      " --listen-client-urls=https://h:2379,http://localhost:2379 --cert-file=s.crt --key-file=s.key";
+  const config::Config config =
+      config_of(kThreeWithTls + clients +
+                " --trusted-ca-file=ca.crt --peer-trusted-ca-file=peers.crt --tls-max-version=TLS1.2"
+                " --cipher-suites=TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305");
+  CHECK(config.property("paddock.etcd.listenUrls") == "https://h:2379,http://127.0.0.1:2379");
+  CHECK(config.property("paddock.etcd.ssl.keyStore.keyLocation") == "s.key");
+  CHECK(config.property("paddock.etcd.ssl.clientAuth") == "need");
+  CHECK(config.property("paddock.etcd.certificateUsers") == "false");
+  CHECK(config.flag("sslQuorum", false));
+  CHECK(config.property("ssl.quorum.clientAuth") == "need");
+  CHECK(config.property("ssl.quorum.trustStore.location") == "peers.crt");
+  CHECK(config.property("ssl.quorum.enabledProtocols") == "TLSv1.2");
+  CHECK(config.property("ssl.ciphersuites") == "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
+  CHECK(config.property("paddock.peerListenAddress") == "10.0.0.1");
+  CHECK(config_of(clients).property("paddock.etcd.ssl.clientAuth") == "none");
+  CHECK_THAT(*config_of(clients + " --cipher-suites=TLS_A_WITH_B").property("ssl.ciphersuites"),
+             Catch::StartsWith("TLS_A_WITH_B,TLS_AES_128_GCM_SHA256"));
+}
+
+TEST_CASE("a flag for security or membership that cannot be honored is a fault that names it") {
+  const std::string secure = "--listen-client-urls=https://h:2379 ";
+  const std::string three = kThree + std::string(" --name=a ");
+  const std::string peers = kThreeWithTls + std::string(" ");
+  const std::vector<std::pair<std::string, std::string>> cases = {
+      {"--force-new-cluster", "--force-new-cluster"},
+      {"--discovery-srv=example.org", "--discovery-srv"},
+      {"--proxy=on", "--proxy"},
+      {"--auth-token=jwt,priv-key=a", "--auth-token"},
+      {"--client-crl-file=a", "--client-crl-file"},
+      {"--host-whitelist=a", "--host-whitelist"},
+      {"--client-cert-auth", "--client-cert-auth"},
+      {"--listen-client-urls=unix://socket:0", "Unix sockets"},
+      {"--listen-peer-urls=localhost:2380", "--listen-peer-urls"},
+      {secure, "--cert-file"},
+      {secure + "--auto-tls", "--auto-tls"},
+      {secure + "--cert-file=a --key-file=b --client-cert-auth", "--trusted-ca-file"},
+      {three + "--peer-client-cert-auth", "--peer-client-cert-auth"},
+      {three + "--name=d", "no member named 'd'"},
+      {three + "--listen-peer-urls=http://0.0.0.0:2390", "peer port 2380"},
+      {three + "--initial-advertise-peer-urls=http://h1:2390", "--initial-advertise-peer-urls"},
+      {three + "--initial-cluster=a=http://h1:2380,b=https://h2:2380", "all use https"},
+      {three + "--initial-cluster=a=http://h1:2380,b=http://h1:2380", "a port of its own"},
+      {peers + "--listen-peer-urls=http://0.0.0.0:2380", "all use https"},
+      {peers + "--peer-cert-allowed-cn=etcd", "--peer-cert-allowed-cn"},
+      {peers + "--peer-client-cert-file=other.crt", "--peer-client-cert-file"},
+      {"'--name=a\nb'", "control character"},
+  };
+  for (const auto& mistake : cases) CHECK_THAT(refusal(mistake.first), Catch::Contains(mistake.second));
+  CHECK(
+      refusal("--force-new-cluster=false --proxy=off --auth-token=simple --discovery= --host-whitelist=*") ==
+      "accepted");
+}
+
+TEST_CASE("limits and compaction keep etcd's units, and tuning flags are listed once") {
+  const auto setting = [](const std::string& line, const std::string& key) {
+    return config_of(line).property("paddock.etcd." + key).value_or("unset");
+  };
+  CHECK(setting("--auto-compaction-retention=2", "autoCompactionSeconds") == "7200");
+  CHECK(setting("--auto-compaction-retention=5m", "autoCompactionSeconds") == "300");
+  CHECK(setting("--auto-compaction-retention=0", "autoCompactionSeconds") == "unset");
+  CHECK(setting("--auto-compaction-mode=revision --auto-compaction-retention=1000",
+                "autoCompactionRevisions") == "1000");
+  CHECK(setting("--quota-backend-bytes=0", "quotaBytes") == "unset");
+  CHECK(setting("--quota-backend-bytes=-1", "quotaBytes") == "0");
+  CHECK(setting("--max-request-bytes=33554432", "maxRequestBytes") == "16777216");
+  CHECK(translated("--max-request-bytes=33554432")->notices.size() == 1);
+  CHECK(setting("--experimental-watch-progress-notify-interval=5s", "progressIntervalMs") == "5000");
+  CHECK(translated("--snapshot-count=1 --snapshot-count=2 --name=a --experimental-initial-corrupt-check")
+            ->ignored_flags ==
+        std::vector<std::string>{"--experimental-initial-corrupt-check", "--snapshot-count"});
+}
+
+}  // namespace
+}  // namespace paddock::etcd_entry
