@@ -79,8 +79,9 @@ class SlowRun {
     pass(1000, [] {});
     world_.quiet = false;
     slow_down();
+    const size_t committed = world_.rules->chronicle().log().size();
     pass(concerns_minority(slowness_) ? kSlowPhaseMs / 3 : kSlowPhaseMs, [this] { check(); });
-    require(writes() > 0, "Z13", "no write was answered");
+    require(world_.rules->chronicle().log().size() > committed, "Z13", "nothing was committed");
     world_.quiet = true;
     world_.net.heal_all();
     for (const auto& server : world_.servers) server->disk().slow_down(0);
