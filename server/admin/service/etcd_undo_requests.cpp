@@ -39,8 +39,11 @@ replica::AuditRecord undo_author(const admin::Caller& caller) {
 bool EtcdUndoRequests::are_keys_protected() const {
   const auto& port = parts_.settings.etcd.port;
   if (!port || etcd::is_auth_enabled(parts_.replica.state())) return true;
-  return port->tls && !port->accepts_plain &&
-         port->tls->peer_certificate == net::TlsOptions::PeerCertificate::demanded;
+  if (!port->tls || port->tls->peer_certificate != net::TlsOptions::PeerCertificate::demanded) return false;
+  // A further listener in plain text is usually for loopback only.
+  return std::ranges::any_of(port->listeners, [](const grpc::ListenerOptions& listener) {
+    return listener.transport == grpc::ListenerOptions::Transport::tls;
+  });
 }
 
 // The command reads and writes any key, as a backup and a restore do. But the client port reaches further
