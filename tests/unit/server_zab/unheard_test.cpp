@@ -213,6 +213,22 @@ TEST_CASE("a follower whose request arrives slowly is not silent") {
   CHECK(leader.closed(BackedLeader::link(2)));
 }
 
+TEST_CASE("syncLimit drops a voter that lags behind the quorum, but not one that the quorum waits for") {
+  BackedLeader leader;
+  for (uint32_t counter = 1; counter <= 6; ++counter) leader->propose(Zxid::of(kEpoch, counter), Bytes("x"));
+  for (uint32_t counter = 1; counter <= 6; ++counter) {
+    for (int beat = 0; beat < 30; ++beat) {
+      leader.pass(100);
+      for (const int64_t id : {1, 2}) leader.say(BackedLeader::link(id), PacketType::ack, Zxid{});
+    }
+    leader.persist();
+    leader.say(BackedLeader::link(1), PacketType::ack, Zxid::of(kEpoch, counter));
+  }
+  CHECK(leader->last_committed() == Zxid::of(kEpoch, 6));
+  CHECK_FALSE(leader.closed(BackedLeader::link(1)));
+  CHECK(leader.closed(BackedLeader::link(2)));
+}
+
 TEST_CASE("a learner reports a backlog when its disk is far behind the broadcast") {
   Follower follower;
   const std::string txn(1 << 20, 'x');
