@@ -110,6 +110,7 @@ void Server::accept(boost::asio::ip::tcp::socket socket, const ListenerOptions& 
   }
   ++connections_;
   const uint64_t id = ++last_connection_;
+  if (listener.is_status_only) status_connections_.insert(id);
   const std::shared_ptr<Worker>& worker = lanes_[id % lanes_.size()].worker;
   if (listener.transport == ListenerOptions::Transport::plain) {
     return boost::asio::post(worker->io(), [weak = std::weak_ptr(worker), id, caller = std::move(caller),
@@ -142,7 +143,9 @@ void Server::accept(boost::asio::ip::tcp::socket socket, const ListenerOptions& 
 void Server::receive(size_t lane, WorkerReport& report) {
   if (!report.remark.empty()) remark(report.remark);
   for (const etcd::CallEvent& event : report.events) {
-    if (event.kind == etcd::CallEvent::Kind::disconnected) --connections_;
+    if (event.kind != etcd::CallEvent::Kind::disconnected) continue;
+    --connections_;
+    status_connections_.erase(event.call.connection);
   }
   if (!report.events.empty()) on_events_(report.events);
   lanes_[lane].worker->acknowledge(report.weight);

@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <string_view>
+#include <unordered_set>
 #include <vector>
 
 #include "protocol/base/result.h"
@@ -43,6 +44,8 @@ class Server {
   // `listener` is an index into ServerOptions::listeners.
   uint16_t port(size_t listener = 0) const { return listeners_.at(listener)->port(); }
   size_t connections() const { return connections_; }
+  // Ignores the listeners that serve only status pages, because they stay open while the server drains.
+  bool has_clients() const { return connections_ > status_connections_.size(); }
   // Null without TLS.
   net::TlsContexts* tls() const { return tls_.get(); }
 
@@ -75,6 +78,7 @@ class Server {
   std::vector<Lane> lanes_;  // a connection's lane is its id modulo their number
   uint64_t last_connection_ = 0;
   size_t connections_ = 0;  // including those in a TLS handshake
+  std::unordered_set<uint64_t> status_connections_;
   net::RemarkPace remark_pace_;
   bool draining_ = false;
 };

@@ -35,7 +35,7 @@ class EtcdPort final : public FrontEndPort {
   Status start() override;
   void flush() override;
   void drain() override { stopping_ = true; }
-  bool is_idle() const override { return !server_ || server_->connections() == 0; }
+  bool is_idle() const override { return !server_ || !server_->has_clients(); }
   void adjust(const Settings& settings) override;
   void add_metrics(std::vector<admin::Metric>& metrics) const override;
   void describe(reports::ServerReport& report) const override;
