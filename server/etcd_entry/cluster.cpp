@@ -38,11 +38,17 @@ std::set<std::pair<bool, int32_t>> ports_of(const auto& urls) {
   return ports;
 }
 
+// As in etcd, the flag's default value counts as not set, so it need not be changed together with the name.
+std::string listed_members(const Flags& flags) {
+  const std::string listed = flags.text(kInitialCluster);
+  return listed == "default=http://localhost:2380" ? "" : listed;
+}
+
 Result<PeerUrls> peer_urls_of(const Flags& flags, const std::string& name) {
   const auto own = config::parse_urls(flags.text(kAdvertisePeerUrls, "http://localhost:2380"));
   if (!own) return flags.fault(kAdvertisePeerUrls, own.fault().message);
   if (own->empty()) return flags.fault(kAdvertisePeerUrls, "it lists no URL");
-  const std::string listed = flags.text(kInitialCluster);
+  const std::string listed = listed_members(flags);
   PeerUrls members;
   if (listed.empty()) {
     members[name].insert(own->begin(), own->end());
@@ -174,7 +180,7 @@ Result<Cluster> cluster_of_flags(const Flags& flags, const Environment& environm
 
 Result<Cluster> choose_cluster(const Flags& flags, const Environment& environment,
                                const DataDirectory& directory, std::vector<std::string>& notices) {
-  const bool is_listed = !flags.text(kInitialCluster).empty();
+  const bool is_listed = !listed_members(flags).empty();
   auto wanted = cluster_of_flags(flags, environment);
   const std::optional<Cluster>& stored = directory.cluster;
   // Until a member has data, corrected flags replace those of a start that failed.

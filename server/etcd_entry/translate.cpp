@@ -298,9 +298,13 @@ class Translator {
     const std::string listed = flags_.text("cipher-suites");
     std::vector<std::string> suites;
     for (const std::string_view suite : parts_of(listed, ',')) {
-      // Go has short names for the ChaCha20 suites.
-      if (suite.find("_WITH_") != std::string_view::npos || !suite.starts_with("TLS_"))
+      const auto has = [&](std::string_view part) { return suite.find(part) != std::string_view::npos; };
+      if (has("_WITH_3DES_") || has("_WITH_RC4_")) {
+        notice("cipher-suites", fmt::format("{} is left out, because it is insecure", suite));
+      } else if (has("_WITH_") || !suite.starts_with("TLS_")) {
+        // Go has short names for the ChaCha20 suites.
         suites.push_back(fmt::format("{}{}", suite, suite.ends_with("_POLY1305") ? "_SHA256" : ""));
+      }
     }
     if (!listed.empty() && least == "TLS1.3")
       return flags_.fault("cipher-suites", "cipher suites cannot be configured when only TLS1.3 is enabled");
@@ -327,12 +331,17 @@ class Translator {
         {"max-txn-ops", "paddock.etcd.maxTxnOps", 1, 16'384},
         {"max-concurrent-streams", "paddock.etcd.maxStreams", 1, 1'000'000},
         {"auth-token-ttl", "paddock.etcd.tokenTtlSeconds", 1, 31'536'000},
-        {"bcrypt-cost", "paddock.etcd.bcryptCost", 4, 31},
     });
     // 0 stands for the default.
     for (const Limit& limit : kLimits) {
       if (const int64_t value = flags_.number(limit.flag).value_or(0); value != 0)
         set_within(limit.key, limit.flag, value, limit.least, limit.most);
+    }
+    // As in etcd, the default replaces an invalid cost. The nearest valid one would be weak, or take days.
+    if (const int64_t cost = flags_.number("bcrypt-cost").value_or(0); cost >= 4 && cost <= 31) {
+      set("paddock.etcd.bcryptCost", cost);
+    } else if (cost != 0) {
+      notice("bcrypt-cost", "it is not from 4 to 31, so the default applies");
     }
     // Members with different request limits must still accept each other's largest transactions.
     set("jute.maxbuffer.extrasize", 32 << 20);

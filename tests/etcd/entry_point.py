@@ -5,6 +5,7 @@
 """
 import base64
 import hashlib
+import http.client
 import os
 import socket
 import ssl
@@ -135,8 +136,43 @@ class OneMember(EntryCase):
         os.replace(keys.store("second", "signed"), keys.store("first", "signed"))
         cluster.wait_for("the new certificate", lambda: served() == "second", pause_s=0.2)
 
+    def test_unusual_flags_that_etcd_accepts_start_the_member(self):
+        keys = Keys(self.directory / "keys")
+        for name in ("server", "client"):
+            keys.issue(name, f"/CN={name}")
+        cluster = self.cluster("solo")
+        metrics = ("127.0.0.1", free_port(*PORTS))
+        cluster[1].flags |= {"initial-cluster": "default=http://localhost:2380", "bcrypt-cost": 100,
+                             "cipher-suites": "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,TLS_RSA_WITH_3DES_EDE_CBC_SHA",
+                             "listen-metrics-urls": f"https://127.0.0.1:{metrics[1]}", "trusted-ca-file": keys.ca,
+                             "cert-file": keys.store("server", "signed"), "key-file": keys.store("server", "key")}
+        cluster.start()
+        cluster.gateway().add_user("app", "password", "app/")
+        self.assertEqual(list(cluster.member_list(1)), ["solo"])
+        self.assertEqual(Gateway(metrics, context=keys.context("client")).http("GET", "/metrics")[0], 200)
+        with self.assertRaises(OSError):
+            Gateway(metrics, context=keys.context()).http("GET", "/metrics")
+
 
 class Ensemble(EntryCase):
+    def test_a_drained_member_answers_probes_and_their_open_connection_does_not_delay_its_stop(self):
+        cluster = self.cluster("a", "b", "c")
+        member, shell_address, metrics_port = cluster[1], f"127.0.0.1:{free_port(*PORTS)}", free_port(*PORTS)
+        member.variables = {"PADDOCK_CLIENT_ADDRESS": shell_address}
+        member.flags["listen-metrics-urls"] = f"http://127.0.0.1:{metrics_port}"
+        cluster.start()
+        cluster.wait_for("the drain", lambda: subprocess.run([cases.options.shell, "-s", shell_address, "drain", shell_address],
+                                                             capture_output=True, timeout=120, check=False).returncode == 0, pause_s=0.5)
+        connection = http.client.HTTPConnection("127.0.0.1", metrics_port, timeout=120)
+        self.addCleanup(connection.close)
+        for path, status in {"/livez": 200, "/readyz": 503, "/metrics": 200}.items():
+            connection.request("GET", path)
+            response = connection.getresponse()
+            response.read()
+            self.assertEqual(response.status, status, path)
+        self.assertEqual(member.terminate(), 0)
+        self.assertNotIn("drain_given_up", member.log())
+
     def test_a_majority_bootstraps_and_members_keep_their_cluster_without_the_initial_flags(self):
         cluster = self.cluster("north", "east", "south")
         cluster[1].flags["listen-peer-urls"] = cluster.peer_urls["north"].replace("127.0.0.1", "0.0.0.0")

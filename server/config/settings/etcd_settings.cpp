@@ -161,23 +161,21 @@ Status set_etcd_tls(const config::Config& config, grpc::ServerOptions& port,
   const auto is_plain = [](const grpc::ListenerOptions& each) { return each.transport == Transport::plain; };
   const std::string key = etcd_key_needing_tls(config);
   const bool needs_certificate = to_lower(etcd_text(config, kEtcdClientAuth)) == "need";
-  bool has_secure_clients = false;
+  const bool has_tls = !std::ranges::all_of(port.listeners, is_plain);
   for (const grpc::ListenerOptions& listener : port.listeners) {
-    if (listener.is_status_only) continue;
-    has_secure_clients = has_secure_clients || !is_plain(listener);
-    if (needs_certificate && listener.transport != Transport::tls) {
+    if (needs_certificate && !listener.is_status_only && listener.transport != Transport::tls) {
       ignored.push_back(fmt::format(
           "{}=need, for plaintext clients of {}", kEtcdClientAuth,
           join_host_port(listener.address.empty() ? "0.0.0.0" : listener.address, listener.port)));
     }
   }
-  if (needs_certificate && !has_secure_clients) {
+  if (needs_certificate && !has_tls) {
     return etcd_fault(
         config, kEtcdClientAuth,
         "client certificates need TLS, but the etcd port accepts only plaintext; enable TLS, or "
         "remove this key");
   }
-  if (std::ranges::all_of(port.listeners, is_plain)) {
+  if (!has_tls) {
     if (!key.empty()) ignored.push_back(key + ", because the etcd port accepts only plaintext");
     return ok_status();
   }
