@@ -109,6 +109,7 @@ void RangeReader::select(const Index& index, Budget& budget) {
     if (!passes_filters(version)) return true;
     if (is_sorted()) {
       budget.spend(kUnitsPerHeapStep);
+      if (request_.sort_target == SortTarget::value) budget.spend_bytes(version.encoded().size());
       add_entry(key, version);
       return true;
     }
@@ -153,6 +154,7 @@ void RangeReader::sort(Budget& budget) {
   const auto order = [this](const Entry& a, const Entry& b) { return precedes(a, b); };
   for (; unsorted_ > 0; budget.spend(kUnitsPerHeapStep)) {
     if (budget.is_spent()) return;
+    if (request_.sort_target == SortTarget::value) budget.spend_bytes(encoded_of(entries_.front()).size());
     std::pop_heap(entries_.begin(), entries_.begin() + static_cast<ptrdiff_t>(unsorted_), order);
     size_ += size_of(encoded_of(entries_[--unsorted_]));
   }

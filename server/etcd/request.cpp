@@ -14,6 +14,8 @@ namespace {
 
 // Nesting multiplies etcd's limit on the operations, and all of them are planned and applied in one step.
 constexpr size_t kMaxNestedOps = 8192;
+// The response repeats the comparisons after the puts, and each put can add a leaf to every compared range.
+constexpr size_t kMaxRangeComparisonsTimesPuts = 8192;
 
 template <class Message>
 Error decode_as(std::string_view bytes, Request& request) {
@@ -64,6 +66,28 @@ size_t total_ops(const TxnRequest& txn) {
     }
   }
   return total;
+}
+
+struct ScanFactors {
+  size_t range_comparisons = 0;
+  size_t puts = 0;
+
+  // Of all branches, at any depth.
+  void add(const TxnRequest& txn) {
+    for (const Compare& compare : txn.compare) range_comparisons += compare.range_end.empty() ? 0 : 1;
+    for (const auto* branch : {&txn.success, &txn.failure}) {
+      for (const RequestOp& op : *branch) {
+        if (std::holds_alternative<PutRequest>(op.request)) ++puts;
+        if (const auto* nested = std::get_if<TxnRequest>(&op.request)) add(*nested);
+      }
+    }
+  }
+};
+
+bool scans_too_much(const TxnRequest& txn) {
+  ScanFactors factors;
+  factors.add(txn);
+  return factors.range_comparisons * factors.puts > kMaxRangeComparisonsTimesPuts;
 }
 
 // The keys that a branch puts and deletes, for etcd's rule against duplicate keys.
@@ -245,6 +269,7 @@ Error validate(const Request& request, size_t max_txn_ops) {
   const auto* txn = std::get_if<TxnRequest>(&request);
   if (txn == nullptr) return Error::ok;
   if (const Error error = check_txn(*txn, max_txn_ops); error != Error::ok) return error;
+  if (scans_too_much(*txn)) return Error::too_many_ops;
   if (total_ops(*txn) > std::max(kMaxNestedOps, 3 * max_txn_ops)) return Error::too_many_ops;
   return has_duplicates(txn->success) || has_duplicates(txn->failure) ? Error::duplicate_key : Error::ok;
 }

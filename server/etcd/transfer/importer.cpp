@@ -248,7 +248,10 @@ Error Importer::plan_restore(std::string_view body, Plan& plan) {
   if (staging_->id != request->id) return kImportReplaced;
   staging_->heard = host_.now().monotonic;
   if (request->step == RestoreRequest::add) {
-    if (host_.replica().server().is_short_of_memory) return Error::no_space;
+    if (host_.replica().server().is_short_of_memory) {
+      staging_.reset();  // ZooKeeper's writes need the memory of the staged nodes
+      return Error::no_space;
+    }
     const Paths paths(staging_->generation);
     ImportBatch batch;
     for (const RestoredNode& node : request->nodes)

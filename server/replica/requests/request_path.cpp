@@ -14,6 +14,7 @@
 #include "protocol/jute/reader.h"
 #include "server/replica/requests/long_reads.h"
 #include "server/replica/requests/read_rounds.h"
+#include "server/replica/sessions/response_gate.h"
 #include "server/replica/sessions/session_claim.h"
 #include "znode/writes/eager_check.h"
 
@@ -117,7 +118,7 @@ ErrorCode RequestPath::check_session(ClientConnection& connection, Now now) {
                            : replica_.local_sessions->touch(connection.session, connection.timeout_ms, now));
   const ErrorCode session =
       local ? ErrorCode::ephemeral_on_local_session : replica_.service->admit(connection, now);
-  if (session != ErrorCode::session_expired && !connection.is_stale) connection.touched_at = now.monotonic;
+  if (session != ErrorCode::session_expired && !connection.is_stale) note_touch(replica_, connection, now);
   return session;
 }
 

@@ -18,12 +18,26 @@ bool is_too_old(int64_t age_ms, int32_t timeout_ms) {
   return age_ms * 10 > int64_t{timeout_ms} * 3;
 }
 
+bool is_long_ago(Instant renewed_at, int32_t timeout_ms, Now now) {
+  return ms_since(renewed_at, now) * 3 > int64_t{timeout_ms} * 2;
+}
+
 // The time until is_too_old(), but at least the margin between three tenths and one third of the timeout.
 int32_t output_valid_ms(int64_t age_ms, int32_t timeout_ms) {
   return static_cast<int32_t>(std::max<int64_t>(int64_t{timeout_ms} * 3 / 10 - age_ms, timeout_ms / 30 + 1));
 }
 
 }  // namespace
+
+// The touch counts like that of a response, so a client whose responses wait for slow writes has no gap.
+void note_touch(const ReplicaState& replica, ClientConnection& connection, Now now) {
+  connection.touched_at = now.monotonic;
+  const int32_t timeout_ms = connection.timeout_ms;
+  if (now.monotonic < connection.renewed_at.plus_ms(timeout_ms / 100)) return;
+  if (is_long_ago(connection.renewed_at, timeout_ms, now)) return;
+  const auto backed_at = replica.engine.backed_at();
+  if (!backed_at || !is_too_old(ms_since(*backed_at, now), timeout_ms)) connection.renewed_at = now.monotonic;
+}
 
 void ResponseGate::service_began(bool is_learner, bool is_new_leader, Now now) {
   is_learner_ = is_learner;
@@ -100,7 +114,7 @@ std::optional<int64_t> ResponseGate::timer_age_ms(ClientConnection& connection, 
 
 bool ResponseGate::renew(ClientConnection& connection, Now now) {
   const int32_t timeout_ms = connection.timeout_ms;
-  const bool has_gap = is_learner_ && ms_since(connection.renewed_at, now) * 3 > int64_t{timeout_ms} * 2;
+  const bool has_gap = is_learner_ && is_long_ago(connection.renewed_at, timeout_ms, now);
   // Between roles, the last leader waits for this learner's report, and the next one restarts the timer.
   if (replica_.service == nullptr) return !has_gap;
   if (has_gap || is_too_old(ms_since(connection.touched_at, now), timeout_ms)) {

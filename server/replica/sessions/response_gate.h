@@ -36,6 +36,9 @@ namespace paddock::replica {
 // Stands for the connection of the gate's syncs. No connection has this id.
 inline constexpr ConnectionId kSessionRenewal{UINT64_MAX - 2};
 
+// A request of the connection has touched its session.
+void note_touch(const ReplicaState& replica, ClientConnection& connection, Now now);
+
 class ResponseGate {
  public:
   // `replica` must outlive the gate.

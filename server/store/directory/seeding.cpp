@@ -37,7 +37,7 @@ Result<std::vector<std::string>> list_if_there(Env& env, const std::string& dire
 
 bool is_beside_the_data(const std::string& name) {
   return name == "myid" || name == "lost+found" || name == "conf" || name == "zookeeper_server.pid" ||
-         name.starts_with("zoo.cfg") || name.starts_with("zookeeper_audit.log") ||
+         name == "etcd-entry" || name.starts_with("zoo.cfg") || name.starts_with("zookeeper_audit.log") ||
          name.starts_with("paddock-") || name.starts_with("version-2.imported");
 }
 

@@ -10,6 +10,7 @@
 #include <variant>
 #include <vector>
 
+#include "protocol/base/time.h"
 #include "protocol/quorum/records.h"
 #include "server/zab/ready.h"
 
