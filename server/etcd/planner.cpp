@@ -15,7 +15,7 @@ constexpr size_t kSweepChangeBytes = 80;
 // Twice the time that a slice takes.
 constexpr int64_t kPauseNsPerSlice = 400'000;
 constexpr int64_t kMaxUnpaidPauseMs = 30;
-// How far writers may get ahead of the sweep, unless a quarter of the quota is less.
+// How far writers may get ahead of the sweep, unless a sixteenth of the quota is less.
 constexpr int64_t kMaxBytesAheadOfSweep = int64_t{64} << 20;
 // The versions of kCompactorKey that are accepted without space. Kubernetes adds one every five minutes.
 constexpr size_t kMaxCompactorVersions = 1000;
@@ -101,7 +101,7 @@ void Planner::charge_scans() {
 void Planner::set_stored_ceiling() {
   const int64_t quota = host_.options().quota_bytes > 0 ? host_.options().quota_bytes : INT64_MAX;
   stored_ceiling_ =
-      std::min(quota, store_.index().stored_bytes() + std::min(kMaxBytesAheadOfSweep, quota / 4));
+      std::min(quota, store_.index().stored_bytes() + std::min(kMaxBytesAheadOfSweep, quota / 16));
 }
 
 bool Planner::is_ahead_of_sweep() {

@@ -98,6 +98,8 @@ void check_rebuild(Node& node) {
   const Index::Log& log = node.store().index().log();
   const bool has_plans = !log.empty() && log.back().position >= node.store().position();
   require_rule(has_plans || rebuilt.size_bytes() == node.store().size_bytes(), "rebuild", "the sizes differ");
+  // A follower keeps swept history in its index while a read holds it.
+  if (node.store().holds().has_delayed()) return;
   require_rule(has_plans || rebuilt.index().stored_bytes() == node.store().index().stored_bytes(), "rebuild",
                "the stored bytes differ");
 }

@@ -122,7 +122,8 @@ TEST_CASE("a silent session expires before the requests that wait, unless one of
   for (size_t i = logged; i < server.log().size(); ++i)
     types.push_back(static_cast<OpCode>(txn::decode_txn(server.log()[i].txn.view())->header.type));
   CHECK((types == std::vector{OpCode::create, OpCode::close_session, OpCode::create_session}));
-  CHECK(silent.heard() == Heard{"1 ok", "closed"});
+  // A response would make the client trust a session that is ending.
+  CHECK(silent.heard() == Heard{"closed"});
   CHECK(joining.heard() == Heard{"session"});
 }
 
