@@ -90,14 +90,11 @@ std::unique_ptr<Exchange> Exchange::start(ConnectionState& connection, uint32_t 
                                           const RequestHead& head) {
   std::unique_ptr<Exchange> exchange;
   const bool is_grpc = head.method == "POST" && head.is_grpc;
-  if (!(is_grpc ? connection.caller->has_grpc : connection.caller->has_gateway)) {
-    exchange = start_status_page(connection, stream, head);
-  } else if (is_grpc) {
+  const bool may_be_gateway = !is_grpc && connection.caller->has_gateway && head.method != "OPTIONS";
+  const std::string_view path = std::string_view(head.target).substr(0, head.target.find('?'));
+  if (is_grpc && connection.caller->has_grpc) {
     exchange = start_grpc(connection, stream, head);
-  } else if (head.method == "OPTIONS") {
-    exchange = start_status_page(connection, stream, head);
-  } else if (const auto method =
-                 etcd::method_of_json_path(std::string_view(head.target).substr(0, head.target.find('?')))) {
+  } else if (const auto method = may_be_gateway ? etcd::method_of_json_path(path) : std::nullopt) {
     exchange = start_gateway(connection, stream, head, *method);
   } else {
     exchange = start_status_page(connection, stream, head);
