@@ -66,7 +66,7 @@ struct Call {
   std::unique_ptr<SlicedComparisons> comparisons;  // of a read; `response` begins when they are evaluated
   std::unique_ptr<LeaseListing> listing;           // instead of `response`
   std::optional<RevisionHold> hold;
-  Completion done;                                 // only of a call from an extension
+  Completion done;  // only of a call from an extension
 };
 
 class Calls {

@@ -83,8 +83,8 @@ struct Header {
   int64_t revision_floor = 1;    // the current revision is this or that of the newest log node
   int64_t lease_clock_ms = 0;    // see LeaseRecord
   std::vector<Alarm> alarms{};   // at most one of each member and type
-  std::map<int64_t, std::string> client_urls{};  // by server id
-  FloorStamp floor_stamp{};                      // earlier versions drop it
+  std::map<int64_t, std::string> client_urls{};       // by server id
+  FloorStamp floor_stamp{};                           // earlier versions drop it
   std::map<int64_t, MemberDetails> member_details{};  // for the ids of `client_urls`
 
   // The name and client URLs of a server. Both are empty if it has announced nothing.

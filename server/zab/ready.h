@@ -11,6 +11,7 @@
 
 #include "protocol/base/bytes.h"
 #include "protocol/base/ids.h"
+#include "protocol/base/time.h"
 #include "protocol/membership/membership.h"
 #include "protocol/quorum/records.h"
 #include "server/store/contract.h"

@@ -52,6 +52,8 @@ bool BrakeQueue::must_wait(const ClientConnection& connection, const RequestHead
 }
 
 bool BrakeQueue::resume(Now now) {
+  if (std::exchange(services_ended_, replica_.services_ended) != replica_.services_ended)
+    served_since_ = now.monotonic;
   const Zxid applied = replica_.state->last_applied();
   if (std::exchange(applied_, applied) != applied) applied_at_ = now.monotonic;
   if (!awaits_window_ || replica_.service == nullptr || is_window_full(replica_)) return false;
@@ -60,8 +62,13 @@ bool BrakeQueue::resume(Now now) {
   return true;
 }
 
+// The wait for a failover does not count. It is short, and ZooKeeper never sends an unrequested ping response.
 bool BrakeQueue::is_kept_waiting(const ClientConnection& connection, Instant now) const {
-  return has_waited(connection, connection.timeout_ms / 12, now);
+  const int64_t wait_ms = connection.timeout_ms / 12;
+  if (!has_waited(connection, wait_ms, now) || now < served_since_.plus_ms(wait_ms)) return false;
+  const auto backed_at = replica_.engine.backed_at();
+  return services_ended_ == replica_.services_ended &&
+         (!backed_at || now < backed_at->plus_ms(connection.timeout_ms / 4));
 }
 
 // If the ensemble commits nothing, the client must time out and try another server. Without the leader's

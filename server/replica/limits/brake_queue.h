@@ -115,6 +115,8 @@ class BrakeQueue {
   bool awaits_window_ = false;  // the first request of some queue does
   Zxid applied_;
   Instant applied_at_;  // when `applied_` last changed
+  uint64_t services_ended_ = 0;
+  Instant served_since_;  // in the current role
 };
 
 }  // namespace paddock::replica

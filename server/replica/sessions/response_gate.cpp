@@ -63,11 +63,11 @@ void ResponseGate::touches_reported(Now now) {
   leader_seen_at_ = now.monotonic;
   if (wanted_round_ <= started_round_) return;
   ++started_round_;
-  static const std::string kRoot = jute::encoded(client::PathRecord{"/"});
+  static const std::string root = jute::encoded(client::PathRecord{"/"});
   Submission sync;
   sync.connection = kSessionRenewal;
   sync.type = client::OpCode::sync;
-  sync.body = kRoot;
+  sync.body = root;
   replica_.service->submit(sync, now);
 }
 

@@ -10,7 +10,6 @@
 #include <variant>
 #include <vector>
 
-#include "protocol/base/time.h"
 #include "protocol/quorum/records.h"
 #include "server/zab/ready.h"
 

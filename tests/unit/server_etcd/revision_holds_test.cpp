@@ -56,7 +56,7 @@ TEST_CASE("a read that has begun finishes after its keys are deleted and swept")
   const std::string expected = node.call(Method::range, range).messages.at(0);
   Exchange& read = open_stalled_read(cluster, node, range);
   delete_and_sweep(node);
-  CHECK(node.service().stats().held_bytes > kHeldKeys * 40'000);
+  CHECK(node.service().stats().held_bytes > int64_t{kHeldKeys} * 40'000);
   CHECK(node.call(Method::range, RangeRequest{.key = "k00", .revision = 41}).failed_with(Error::compacted));
   resume_read(cluster, read);
   CHECK((read.messages.at(0) == expected));

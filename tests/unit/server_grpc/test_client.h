@@ -86,11 +86,14 @@ class Http2Client {
   }
 
   // Sends exactly these headers.
-  int32_t start_with(Headers headers, std::string body, bool ends_request = true) {
+  int32_t start_with(const Headers& headers, std::string body, bool ends_request = true) {
     std::vector<nghttp2_nv> fields;
-    for (auto& [name, value] : headers) {
-      fields.push_back({reinterpret_cast<uint8_t*>(name.data()), reinterpret_cast<uint8_t*>(value.data()),
-                        name.size(), value.size(), 0});
+    // nghttp2 only copies the fields.
+    const auto bytes = [](const std::string& text) {
+      return reinterpret_cast<uint8_t*>(const_cast<char*>(text.data()));
+    };
+    for (const auto& [name, value] : headers) {
+      fields.push_back({bytes(name), bytes(value), name.size(), value.size(), 0});
     }
     nghttp2_data_provider provider{};
     provider.read_callback = [](nghttp2_session*, int32_t id, uint8_t* to, size_t space, uint32_t* flags,
