@@ -97,7 +97,10 @@ bool BrakeQueue::has_waited(const ClientConnection& connection, int64_t wait_ms,
 bool BrakeQueue::keep_alive(ClientConnection& connection, std::string_view frame, Now now) {
   const auto head = RequestHead::of(frame);
   const bool is_ping = head && head->type == OpCode::ping;
-  const bool is_overdue = is_ping && connection.counters.last_response != Instant{};
+  // The next ping may come too late, so a ping does not wait until responses are lacking.
+  const bool lacks = lacks_responses(connection, now.monotonic);
+  if (!is_ping && !lacks) return false;
+  const bool is_overdue = is_ping && lacks && connection.counters.last_response != Instant{};
   if (is_overdue ? !has_waited(connection, 0, now.monotonic) : !is_kept_waiting(connection, now.monotonic))
     return false;
   if (!connection.has_backlog) connection.heard_at = now.monotonic;

@@ -40,7 +40,8 @@ class BrakeQueue {
 
   // As RequestPath::request(), now or later.
   bool request(ClientConnection& connection, std::string_view frame, Now now) {
-    if (lacks_responses(connection, now.monotonic) && keep_alive(connection, frame, now)) return true;
+    const bool is_quiet = now.monotonic >= connection.counters.last_response.plus_ms(connection.timeout_ms / 12);
+    if (is_quiet && keep_alive(connection, frame, now)) return true;
     if (brakes_.empty() && queues_.empty() && !is_window_full(replica_))
       return next_.request(connection, frame, now);
     return weigh(connection, frame, now);

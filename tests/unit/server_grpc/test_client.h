@@ -82,7 +82,7 @@ class Http2Client {
     Headers headers = {{":method", "POST"}, {":scheme", "http"}, {":authority", "test"}, {":path", path}};
     if (!path.starts_with("/v3/")) headers.emplace_back("content-type", "application/grpc");
     headers.insert(headers.end(), more.begin(), more.end());
-    return start_with(std::move(headers), std::move(body), ends_request);
+    return start_with(headers, std::move(body), ends_request);
   }
 
   // Sends exactly these headers.
