@@ -45,7 +45,8 @@ Knobs slow_knobs(Slowness slowness, Random& random) {
   knobs.clients = 3 + static_cast<int>(random.below(4));
   knobs.in_flight = 1 + random.below(10);
   knobs.think_ms = concerns_minority(slowness) ? 150 : 50;
-  knobs.session_timeout_ms = 4000 + 2000 * static_cast<int32_t>(random.below(4));
+  // With 4 s, a client that pings late can still miss a response while one value takes 2.5 s.
+  knobs.session_timeout_ms = 6000 + 2000 * static_cast<int32_t>(random.below(4));
   knobs.value_bytes = kSlowValueBytes;
   knobs.write_window_bytes = kSlowValueBytes * (1 + random.below(3));
   knobs.max_link_bytes = 16 * knobs.write_window_bytes;

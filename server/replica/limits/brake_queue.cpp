@@ -100,7 +100,9 @@ bool BrakeQueue::keep_alive(ClientConnection& connection, std::string_view frame
   // The next ping may come too late, so a ping does not wait until responses are lacking.
   const bool lacks = lacks_responses(connection, now.monotonic);
   if (!is_ping && !lacks) return false;
-  const bool is_overdue = is_ping && lacks && connection.counters.last_response != Instant{};
+  // A write that has only just left this queue has waited since before the last ping response.
+  const bool was_kept_alive = connection.counters.last_op == OpCode::ping;
+  const bool is_overdue = is_ping && (lacks || was_kept_alive) && connection.counters.last_response != Instant{};
   if (is_overdue ? !has_waited(connection, 0, now.monotonic) : !is_kept_waiting(connection, now.monotonic))
     return false;
   if (!connection.has_backlog) connection.heard_at = now.monotonic;
