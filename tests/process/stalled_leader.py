@@ -73,7 +73,7 @@ class StalledLeader(cases.ServerCase):
     def test_a_failover_logs_why_it_closes_connections(self):
         self.start(1500)
         self.ensemble.wait_leader()
-        survivor = self.ensemble.followers()[0]
+        survivor = self.ensemble[self.ensemble.followers()[0]]
         client = Session(survivor.address)
         self.addCleanup(client.close)
         self.ensemble.kill(*[member.number for member in self.ensemble if member is not survivor])
