@@ -275,7 +275,8 @@ class Partitions(Case):
                 wanted = 3
                 for _ in range(3):
                     self.await_true(lambda: occupancy.shares >= wanted)
-                    wanted = occupancy.shares + 3  # each loses what it has, and gets a share again
+                    # Each loses its share and gets a new one. In an ensemble, all may stay connected and keep theirs.
+                    wanted = occupancy.shares + (3 if len(self.service.addresses) == 1 else 0)
                     self.service.kill_and_revive()
                 self.await_true(lambda: occupancy.shares >= wanted)
             finally:
