@@ -87,8 +87,10 @@ bool KeepAlive::is_kept_waiting(const ClientConnection& connection, Instant now)
 }
 
 bool KeepAlive::may_answer(const ClientConnection& connection, Instant now) const {
-  return parts_.sessions.is_serving() &&
-         (connection.waiting.empty() || connection.braked > 0 || is_kept_waiting(connection, now));
+  if (!parts_.sessions.is_serving()) return false;
+  if (connection.waiting.empty() || connection.braked > 0) return true;
+  // No library gives up this early, so a failover leaves the responses in order.
+  return now >= connection.sent_at.plus_ms(connection.timeout_ms / 3) && is_kept_waiting(connection, now);
 }
 
 // A client that is still connected after the deadline has no read timeout. One that has been silent for half

@@ -5,7 +5,8 @@
 //
 // Invariants
 // 1. Each ping gets one response. It overtakes requests that BrakeQueue holds, and requests that have waited
-//    for a twelfth of the session timeout while the ensemble makes progress. Otherwise it keeps its place.
+//    for a twelfth of the session timeout while the ensemble makes progress, if the client has received
+//    nothing for a third of the timeout. Otherwise it keeps its place.
 // 2. A client that keeps sending requests sends no pings. It gets an unrequested ping response only in the
 //    last moment before its library would disconnect, at two thirds of the timeout without any output. A
 //    library that rejects such a response (aiozk) has sent a ping long before that.

@@ -138,6 +138,19 @@ TEST_CASE("a failover resubmits no more than the window") {
   CHECK(WindowedEnsemble::stats_of(follower).failover.writes_resubmitted == 2);
 }
 
+TEST_CASE("a ping keeps its place until the client has received nothing for a third of its timeout") {
+  WindowedEnsemble ensemble;
+  Client client = ensemble.leader().client(4000);
+  Member& one = ensemble.follower();
+  Member& other = ensemble.other_follower();
+  ensemble.pause(one);
+  ensemble.pause(other);
+  ensemble.write_values(client, 1);
+  client.ping();
+  ensemble.pass(400);
+  CHECK(client.heard().empty());
+}
+
 TEST_CASE("a client whose write waits for the quorum gets the response to its ping") {
   WindowedEnsemble ensemble;
   Member& leader = ensemble.leader();
