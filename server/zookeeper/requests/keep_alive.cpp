@@ -14,15 +14,20 @@ bool KeepAlive::intercept_ping(ClientConnection& connection, std::string_view fr
   const auto head = RequestHead::of(frame);
   if (!head || head->type != OpCode::ping) return false;
   if (connection.pings_read_ahead > 0) {
+    const bool is_answered = connection.pings_read_ahead > connection.pings_owed;
     --connection.pings_read_ahead;
-  } else if (!is_busy(connection)) {
-    return false;
-  } else if (may_answer(connection, now.monotonic)) {
-    ++connection.pings_owed;
-  } else {
+    if (is_answered) {
+      parts_.requests.heard(connection, now);
+      return true;
+    }
+    --connection.pings_owed;  // it takes its place like any other ping
+  }
+  if (!is_busy(connection)) return false;
+  if (!may_answer(connection, now.monotonic)) {
     watch(connection);
     return false;
   }
+  ++connection.pings_owed;
   parts_.requests.heard(connection, now);
   answer_pings(connection, now.monotonic);
   return true;
@@ -88,9 +93,10 @@ bool KeepAlive::is_kept_waiting(const ClientConnection& connection, Instant now)
 
 bool KeepAlive::may_answer(const ClientConnection& connection, Instant now) const {
   if (!parts_.sessions.is_serving()) return false;
-  if (connection.waiting.empty() || connection.braked > 0) return true;
+  if (connection.braked > 0) return true;
   // No library gives up this early, so a failover leaves the responses in order.
-  return now >= connection.sent_at.plus_ms(connection.timeout_ms / 3) && is_kept_waiting(connection, now);
+  if (now < connection.sent_at.plus_ms(connection.timeout_ms / 3)) return false;
+  return connection.waiting.empty() || is_kept_waiting(connection, now);
 }
 
 // A client that is still connected after the deadline has no read timeout. One that has been silent for half

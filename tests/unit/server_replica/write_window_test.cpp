@@ -151,6 +151,20 @@ TEST_CASE("a ping keeps its place until the client has received nothing for a th
   CHECK(client.heard().empty());
 }
 
+TEST_CASE("a ping that was read ahead keeps its place between two requests") {
+  WindowedEnsemble ensemble;
+  Member& leader = ensemble.leader();
+  Client client = leader.client(4000);
+  leader.replica().client_backlog_pings(client.connection(), 1, leader.now());
+  ensemble.write_values(client, 1);
+  client.ping();
+  ensemble.write_values(client, 1);
+  ensemble.pass(400);
+  const Heard heard = client.heard();
+  REQUIRE(heard.size() == 3);
+  CHECK(heard[1] == "-2 ok");
+}
+
 TEST_CASE("a client whose write waits for the quorum gets the response to its ping") {
   WindowedEnsemble ensemble;
   Member& leader = ensemble.leader();
