@@ -7,10 +7,10 @@
 #include "client/tools/held_history.h"
 #include "client/tools/stopped_store.h"
 #include "server/etcd/transfer/restored_header.h"
+#include "server/recovery/forced_recovery.h"
 #include "server/store/directory/base.h"
 #include "server/store/directory/epoch_file.h"
 #include "server/store/directory/lineage_file.h"
-#include "server/store/directory/place_file.h"
 #include "server/store/env.h"
 #include "server/store/java/java_process.h"
 #include "server/zab/history/lineage.h"
@@ -114,39 +114,6 @@ Status rename_all(const ServerPlace& place, const std::string& from, const std::
   return done;
 }
 
-template <class Change>
-Status change_lineage(const std::string& directory, Change&& change) {
-  store::Env& env = store::posix_env();
-  const auto epochs = store::read_epochs(env, directory);
-  if (!epochs.ok()) return epochs.fault();
-  if (!*epochs) return make_fault("{} holds no epochs, so it has no history", directory);
-  const auto known = store::read_lineage(env, directory, (*epochs)->current);
-  if (!known.ok()) return known.fault();
-  zab::Lineage lineage = zab::decode_lineage(*known);
-  change(lineage);
-  return store::note_lineage(env, directory, {{}, **epochs, zab::encode_lineage(lineage)});
-}
-
-Status skip_epochs(const std::string& directory) {
-  const auto epochs = store::read_epochs(store::posix_env(), directory);
-  if (!epochs.ok()) return epochs.fault();
-  if (!*epochs) return make_fault("{} holds no epochs, so it has no history", directory);
-  return store::write_epochs(store::posix_env(), directory,
-                             {(*epochs)->accepted + kSkippedEpochs, (*epochs)->current});
-}
-
-// Requires: this process holds no lock there.
-Result<std::optional<int64_t>> raise_revision(const ServerPlace& place, const std::string& suffix,
-                                              int64_t seen, int64_t extra) {
-  if (Status own = expect_own_log(place, suffix); !own.ok()) return own.fault();
-  const auto is_used = store::posix_env().exists(place.data_dir + suffix + "/FORMAT");
-  if (!is_used.ok()) return is_used.fault();
-  if (!*is_used) return std::optional<int64_t>();
-  auto revision = raise_stored_revision(place, suffix.substr(1), seen, extra);
-  give_to_owner(place, suffix.substr(1));
-  return revision;
-}
-
 // A member of an ensemble takes its leader's revision. A standalone server would serve its own again.
 Status raise_above_replaced(const ServerPlace& place, const std::string& suffix) {
   const int64_t seen = read_held_history(place.data_dir, place.log_dir).etcd_revision;
@@ -154,8 +121,11 @@ Status raise_above_replaced(const ServerPlace& place, const std::string& suffix)
   const HeldHistory held =
       read_held_history(place.data_dir + suffix, place.log_dir.empty() ? "" : place.log_dir + suffix);
   if (!zab::stood_alone(held.account)) return ok_status();
+  if (Status own = expect_own_log(place, suffix); !own.ok()) return own;
   // The replaced log may end with acknowledged writes that it does not yet mark as committed.
-  const auto raised = raise_revision(place, suffix, etcd::raised_revision(seen, seen, {}), 0);
+  const auto raised = recovery::raise_stored_revision(recovery::system_context(), place, suffix.substr(1),
+                                                      etcd::raised_revision(seen, seen, {}), 0);
+  give_to_owner(place, suffix.substr(1));
   return raised.ok() ? ok_status() : raised.fault();
 }
 
@@ -208,7 +178,8 @@ Result<std::string> bring_back(const ServerPlace& place, const std::string& name
   if (Status own = expect_own_log(place, suffix); !own.ok()) return own.fault();
   // The server has promised others something since, and this does not know of it.
   const Status disowned =
-      change_lineage(place.data_dir + suffix, [](zab::Lineage& lineage) { lineage.owner = ServerId{-1}; });
+      recovery::change_lineage(store::posix_env(), place.data_dir + suffix,
+                               [](zab::Lineage& lineage) { lineage.owner = ServerId{-1}; });
   if (!disowned.ok()) return disowned.fault();
   const auto now = store::posix_env().exists(place.data_dir + kOwn);
   if (!now.ok()) return now.fault();
@@ -236,20 +207,11 @@ Result<std::optional<zab::Membership>> servers_of_history(const ServerPlace& pla
 }
 
 Result<std::optional<int64_t>> go_on_alone(const ServerPlace& place, int64_t extra_revisions) {
-  auto revision = raise_revision(place, kOwn, 0, extra_revisions);
-  if (!revision.ok()) return revision;
-  const auto lock = lock_history(place);
-  if (!lock.ok()) return lock.fault();
-  Status done = *revision ? ok_status() : skip_epochs(place.data_dir + kOwn);
-  if (done.ok()) {
-    done = change_lineage(place.data_dir + kOwn, [](zab::Lineage& lineage) {
-      lineage.voters.emplace();
-      lineage.owner.reset();
-    });
-  }
-  if (done.ok()) done = store::note_place(store::posix_env(), place.data_dir + kOwn);
+  if (Status own = expect_own_log(place, kOwn); !own.ok()) return own.fault();
+  if (const auto stopped = lock_history(place); !stopped.ok()) return stopped.fault();
+  auto revision = recovery::force_recovery(recovery::system_context(), place, extra_revisions);
   give_to_owner(place);
-  return done.ok() ? revision : done.fault();
+  return revision;
 }
 
 }  // namespace paddock::client::tools

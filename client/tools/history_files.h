@@ -13,14 +13,11 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 #include "protocol/membership/membership.h"
+#include "server/recovery/context.h"
 
 namespace paddock::client::tools {
 
-// Of one server; `log_dir` empty: the same.
-struct ServerPlace {
-  std::string data_dir;
-  std::string log_dir;
-};
+using recovery::ServerPlace;
 
 // Fails if a Paddock or Apache ZooKeeper server uses either directory. The functions below check this again,
 // along with everything else that they need, before they change anything.

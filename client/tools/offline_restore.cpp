@@ -1,14 +1,11 @@
 #include "client/tools/offline_restore.h"
 
 #include <algorithm>
-#include <cmath>
 #include <filesystem>
 #include <fstream>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
-#include <vector>
 
 #include "client/shell/backups/backup_choice.h"
 #include "client/shell/backups/flags.h"
@@ -17,54 +14,20 @@
 #include "client/shell/trees/zk_past.h"
 #include "client/tools/stopped_store.h"
 #include "server/etcd/transfer/restored_header.h"
+#include "server/recovery/restored_state.h"
 #include "server/store/directory/seeding.h"
 #include "server/store/java/java_snapshot_intake.h"
 #include "znode/last_change.h"
-#include "znode/nodes/tree_walk.h"
 
 namespace paddock::client::tools {
 namespace {
 
 using shell::ExitCode;
 
-constexpr uint32_t kMaxRestoredEpoch = 1 << 30;
-
-// A second restore of the same backup must pass the zxids of the first, or the clients of that one are
-// rejected. Epochs are too few to grow in proportion to the age: this adds about 9,000 for a day, and 180,000
-// for a year.
-uint32_t epochs_to_skip(int64_t age_ms) {
-  constexpr double kMaxEpochsForAge = 400'000;
-  return kSkippedEpochs +
-         static_cast<uint32_t>(std::min(std::sqrt(static_cast<double>(age_ms)), kMaxEpochsForAge));
-}
-
 // A snapshot is not older than its last change.
 int64_t estimated_age_ms(const znode::State& state) {
   const int64_t changed_ms = znode::last_change_ms(state.tree());
   return changed_ms > 0 ? std::max<int64_t>(0, shell::clock_ms() - changed_ms) : 0;
-}
-
-// Each change is a transaction after state.last_applied().
-void end_sessions(znode::State& state) {
-  const auto apply = [&](SessionId session, OpCode type, const txn::TxnBody& body) {
-    const Zxid zxid = state.last_applied().next();
-    state.apply({{session.value, 0, zxid.value, shell::clock_ms(), static_cast<int32_t>(type)}, body, {}});
-  };
-  std::set<SessionId> sessions;
-  state.for_each_session([&](SessionId session, int32_t /*timeout_ms*/) { sessions.insert(session); });
-  // A snapshot of Apache ZooKeeper can have an ephemeral node without its session.
-  const znode::Tree& tree = state.tree();
-  const znode::OwnerRules old_ttl_nodes(true, true);
-  std::vector<std::string> ephemerals;
-  znode::for_each_below(tree, znode::kRoot, [&](znode::NodeIndex node) {
-    const int64_t owner = tree.owner(node);
-    const bool is_ephemeral = tree.kind(node) == znode::NodeKind::ephemeral &&
-                              znode::kind_of_owner(owner, old_ttl_nodes) == znode::NodeKind::ephemeral;
-    if (is_ephemeral || (owner != 0 && sessions.contains(SessionId{owner})))
-      ephemerals.push_back(tree.path(node));
-  });
-  for (const std::string& path : ephemerals) apply({}, OpCode::remove, txn::DeleteTxn{path});
-  for (const SessionId session : sessions) apply(session, OpCode::close_session, txn::CloseSessionTxn{});
 }
 
 class OfflineRestore {
@@ -179,27 +142,16 @@ class OfflineRestore {
   // --- The target
 
   Status prepare(int64_t extra) {
-    if (newest_.epoch() > kMaxRestoredEpoch)
-      return make_fault("The backup names epoch {}, which no ensemble reaches", newest_.epoch());
-    auto header = etcd::recovered_header(*state_, seen_, {age_ms_, extra});
-    if (!header) return header.fault();
-    state_->advance_to(Zxid::of(newest_.epoch() + epochs_to_skip(age_ms_), 1));
-    end_sessions(*state_);
-    state_->set_config_node("", 0, WallTime{shell::clock_ms()});
-    if (!*header) return ok_status();
-    (*header)->client_urls.clear();
-    (*header)->alarms.clear();
-    revision_ = (*header)->revision_floor;
-    const std::string bytes = header_txn(*state_, **header, state_->last_applied().next());
-    state_->apply(*txn::decode_txn(bytes));
+    const auto revision =
+        recovery::prepare_restore(*state_, {newest_, seen_}, {age_ms_, extra}, WallTime{shell::clock_ms()});
+    if (!revision) return revision.fault();
+    revision_ = *revision;
     return ok_status();
   }
 
   ExitCode write() {
     const Zxid zxid = state_->last_applied();
-    const Status seeded =
-        store::seed_directories(store::posix_env(), place_.data_dir, place_.log_dir, *state_,
-                                encode_lineage(lone_lineage({}, zxid.epoch(), {})));
+    const Status seeded = recovery::seed_server(recovery::system_context(), place_, *state_);
     give_to_owner(place_);
     if (!seeded) {
       shell_.complain(seeded.fault().message);

@@ -1,0 +1,116 @@
+#include "server/recovery/forced_recovery.h"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+
+#include "protocol/txn/txn.h"
+#include "server/etcd/transfer/restored_header.h"
+#include "server/recovery/lone_epoch.h"
+#include "server/store/directory/epoch_file.h"
+#include "server/store/directory/lineage_file.h"
+#include "server/store/directory/place_file.h"
+#include "server/store/store_opening.h"
+
+namespace paddock::recovery {
+namespace {
+
+// Applies the whole log, as a leader would. Returns the last zxid that came from a leader: an interrupted
+// attempt may have added transactions in epochs that never became current.
+Result<Zxid> apply_whole_log(const store::Recovered& recovered, znode::State& state) {
+  Zxid last = recovered.checkpoint;
+  for (const store::Append& record : recovered.tail) {
+    const auto txn = txn::decode_txn(record.txn.view());
+    if (!txn.ok()) return txn.fault();
+    state.apply(*txn);
+    const bool is_from_attempt = record.zxid.epoch() > recovered.epochs.current &&
+                                 record.zxid.counter() == 1 && txn->header.session_id == 0;
+    if (!is_from_attempt) last = record.zxid;
+  }
+  return last;
+}
+
+// The transaction is marked as committed last. Until its epoch is current, a leader may still truncate it.
+Status commit_in_lone_epoch(const Context& context, store::OpenedStore& opened, const store::Append& record,
+                            Zxid last) {
+  store::Env& env = context.env;
+  const store::Recovered& recovered = opened.recovered;
+  const std::string& directory = opened.directories.data;
+  const uint32_t epoch = record.zxid.epoch();
+  const std::string lineage =
+      lone_lineage(zab::decode_lineage(recovered.lineage), {epoch, context.token, last});
+  Status done = store::write_epochs(env, directory, {epoch, recovered.epochs.current});
+  if (done.ok())
+    done = opened.wal->append_group(std::array{record}, {recovered.commit_point}, opened.noted_checkpoint);
+  if (done.ok()) done = store::note_lineage(env, directory, {{}, {epoch, epoch}, lineage});
+  if (done.ok()) done = store::write_epochs(env, directory, {epoch, epoch});
+  return done.ok() ? opened.wal->append_group({}, {record.zxid}, opened.noted_checkpoint) : done;
+}
+
+Status skip_epochs(store::Env& env, const std::string& directory) {
+  const auto epochs = store::read_epochs(env, directory);
+  if (!epochs.ok()) return epochs.fault();
+  if (!*epochs) return make_fault("{} holds no epochs, so it has no history", directory);
+  return store::write_epochs(env, directory, {(*epochs)->accepted + kSkippedEpochs, (*epochs)->current});
+}
+
+}  // namespace
+
+Status change_lineage(store::Env& env, const std::string& directory,
+                      const std::function<void(zab::Lineage&)>& change) {
+  const auto epochs = store::read_epochs(env, directory);
+  if (!epochs.ok()) return epochs.fault();
+  if (!*epochs) return make_fault("{} holds no epochs, so it has no history", directory);
+  const auto known = store::read_lineage(env, directory, (*epochs)->current);
+  if (!known.ok()) return known.fault();
+  zab::Lineage lineage = zab::decode_lineage(*known);
+  change(lineage);
+  return store::note_lineage(env, directory, {{}, **epochs, zab::encode_lineage(lineage)});
+}
+
+Result<std::optional<int64_t>> raise_stored_revision(const Context& context, const ServerPlace& place,
+                                                     const std::string& name, int64_t seen, int64_t extra) {
+  const auto is_used = context.env.exists(place.data_dir + "/" + name + "/FORMAT");
+  if (!is_used.ok()) return is_used.fault();
+  if (!*is_used) return std::optional<int64_t>();
+  store::StoreOptions options;
+  options.data_dir = place.data_dir;
+  std::error_code unknown;
+  if (!std::filesystem::equivalent(place.log_dir, place.data_dir, unknown))
+    options.data_log_dir = place.log_dir;
+  znode::State state(options_for_any_tree());
+  auto opened = store::open_store(context.env, options, state, store::OpenFor::exporting, name);
+  if (!opened.ok()) return opened.fault();
+  const auto last = apply_whole_log(opened->recovered, state);
+  if (!last.ok()) return last.fault();
+  const auto header = etcd::recovered_header(state, seen, {.extra = extra});
+  if (!header.ok()) return header.fault();
+  if (!*header) return std::optional<int64_t>();
+
+  const uint32_t newest = std::max(opened->recovered.epochs.accepted, opened->recovered.last_logged.epoch());
+  const Zxid zxid = Zxid::of(newest + kSkippedEpochs, 1);
+  const store::Append record{{}, zxid, Bytes(header_txn(state, **header, zxid, context.now))};
+  if (const Status done = commit_in_lone_epoch(context, *opened, record, *last); !done.ok())
+    return done.fault();
+  return std::optional((*header)->revision_floor);
+}
+
+Result<std::optional<int64_t>> force_recovery(const Context& context, const ServerPlace& place,
+                                              int64_t extra_revisions) {
+  auto revision = raise_stored_revision(context, place, "paddock", 0, extra_revisions);
+  if (!revision.ok()) return revision;
+  const std::string directory = place.data_dir + "/paddock";
+  const auto lock = context.env.lock(directory + "/LOCK");
+  if (!lock.ok()) return lock.fault();
+  Status done = *revision ? ok_status() : skip_epochs(context.env, directory);
+  if (done.ok()) {
+    done = change_lineage(context.env, directory, [](zab::Lineage& lineage) {
+      lineage.voters.emplace();
+      lineage.owner.reset();
+    });
+  }
+  if (done.ok()) done = store::note_place(context.env, directory);
+  return done.ok() ? revision : done.fault();
+}
+
+}  // namespace paddock::recovery

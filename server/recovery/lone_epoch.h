@@ -1,0 +1,26 @@
+// The epoch with which a forced recovery or an offline restore begins. Only one server has it, so the others
+// start empty and copy that server. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "protocol/base/ids.h"
+#include "protocol/base/time.h"
+#include "server/etcd/layout.h"
+#include "server/zab/history/lineage.h"
+#include "znode/state.h"
+
+namespace paddock::recovery {
+
+// The lost servers may have begun epochs that this data has never seen. If it used their numbers again, one
+// zxid, and so one stream position or fencing token, would stand for two transactions.
+inline constexpr uint32_t kSkippedEpochs = 1000;
+
+// The encoded `lineage`, followed by the epoch of `mark`, in which its server is standalone.
+std::string lone_lineage(const zab::Lineage& lineage, const zab::EpochMark& mark);
+
+// The encoded transaction that gives `state` this header.
+std::string header_txn(const znode::State& state, const etcd::Header& header, Zxid zxid, WallTime now);
+
+}  // namespace paddock::recovery
