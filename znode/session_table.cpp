@@ -29,4 +29,10 @@ void SessionTable::erase(int64_t session) {
   changes_.session_changed(session);
 }
 
+bool SessionTable::is_intact() const {
+  uint64_t sum = 0;
+  for (const auto& [session, timeout_ms] : timeouts_ms_) sum += session_hash_share(session, timeout_ms);
+  return sum == hash_;
+}
+
 }  // namespace paddock::znode

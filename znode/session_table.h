@@ -22,6 +22,8 @@ class SessionTable {
 
   const std::unordered_map<int64_t, int32_t>& timeouts_ms() const { return timeouts_ms_; }
   uint64_t hash() const { return hash_; }
+  // Recomputes the hash from all sessions.
+  bool is_intact() const;
 
  private:
   ChangeLog& changes_;

@@ -79,10 +79,17 @@ void StateParts::apply(const txn::Txn& txn, EventTeller* events, ApplyResult& re
   // A transaction over a snapshot that already shows later ones would have to pass all their nodes.
   if (!is_fuzzy) nodes.settle_children(last_applied);
   const uint64_t digest = nodes.tree().digest();
-  result.digest_mismatch = !is_fuzzy && txn.digest && txn.digest->version == txn::kDigestVersion &&
-                           static_cast<uint64_t>(txn.digest->tree_digest) != digest;
+  const bool has_digest = txn.digest && txn.digest->version == txn::kDigestVersion;
+  const bool differs = txn.digest && has_digest && static_cast<uint64_t>(txn.digest->tree_digest) != digest;
+  if (has_digest || is_fuzzy) mismatch = differs ? std::optional(last_applied) : std::nullopt;
+  result.digest_mismatch = differs && !is_fuzzy;
   if (result.digest_mismatch) ++digest_mismatches;
   digests.applied(last_applied, digest);
+}
+
+void StateParts::verify_sums() const {
+  nodes.verify_sums();
+  if (!sessions.is_intact()) nodes.report("the table of sessions has changed in memory");
 }
 
 void State::advance_to(Zxid zxid) {
@@ -134,6 +141,24 @@ std::vector<State::DigestEntry> State::digest_history() const {
 }
 int64_t State::digest_mismatches() const {
   return impl_->digest_mismatches;
+}
+
+std::optional<Zxid> State::digest_mismatch() const {
+  return impl_->mismatch;
+}
+bool State::is_caught_up() const {
+  return !impl_->is_fuzzy;
+}
+
+const std::string& State::corruption() const {
+  return impl_->nodes.corruption();
+}
+void State::report_corruption(std::string finding) const {
+  impl_->nodes.report(std::move(finding));
+}
+bool State::verify(NodeIndex node) const {
+  impl_->nodes.verify(node, tree().path(node));
+  return !is_corrupt();
 }
 
 void State::caught_up() {

@@ -102,6 +102,10 @@ class State {
   };
   std::vector<DigestEntry> digest_history() const;
   int64_t digest_mismatches() const;
+  // The last transaction that carried a digest, if the tree did not reach that digest. Unlike the count, it
+  // includes transactions before caught_up(), and means nothing until then.
+  std::optional<Zxid> digest_mismatch() const;
+  bool is_caught_up() const;
   // A state out of a snapshot may hold effects of transactions that it still gets, so digests are not
   // compared before this is said: it has got them all.
   void caught_up();
@@ -112,6 +116,15 @@ class State {
   void set_config_node(std::string_view text, int64_t config_version, WallTime now);
   // Its content; empty if there is none.
   std::string config_text() const;
+
+  // --- Memory corruption ---
+  // A check has found that the content differs from its checksums. This lasts until the content is replaced.
+  // StateCheck checks everything, a delta checks what it copies, and the preparer what it builds on.
+  bool is_corrupt() const { return !corruption().empty(); }
+  const std::string& corruption() const;  // the first finding, for the log
+  void report_corruption(std::string finding) const;
+  // Checks one node. False: the state is corrupt.
+  bool verify(NodeIndex node) const;
 
   // --- Checkpoint ---
   // Keeps note of what changes from now on. Off at first.
@@ -141,6 +154,7 @@ class State {
   friend Status load_entry(State& state, std::string_view key, std::string_view value);
   friend class SnapshotLoader;
   friend class SortedLoader;
+  friend class StateCheck;
   struct Impl;
   std::unique_ptr<Impl> impl_;
 };

@@ -23,6 +23,8 @@ struct StateParts {
 
   // `events` and `witness` may be null.
   void apply(const txn::Txn& txn, EventTeller* events, ApplyResult& result, Witness* witness);
+  // Checks everything but the nodes for memory corruption.
+  void verify_sums() const;
 
   const Options options;
   NodeStore nodes;
@@ -31,6 +33,7 @@ struct StateParts {
   DigestHistory digests;
   Zxid last_applied;
   int64_t digest_mismatches = 0;
+  std::optional<Zxid> mismatch;  // see State::digest_mismatch()
   bool is_fuzzy = false;  // see State::caught_up()
   // Stats nodes that loading brought up to date while nothing was recorded: the checkpoint has older ones.
   std::vector<std::string> mended_by_load;

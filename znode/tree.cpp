@@ -60,6 +60,7 @@ struct Tree::Impl {
   OwnerIndex owners;
   uint64_t digest = 0;
   uint64_t system_digest = 0;
+  uint64_t negated_sum = 0;  // of the two above: a second copy that reveals their corruption
   int64_t data_bytes = 0;
 
   size_t path_length(NodeIndex node) const;
@@ -68,7 +69,12 @@ struct Tree::Impl {
   client::StatPersisted persisted(const Node& node) const;
   void file_under(NodeIndex index, int64_t owner);
   void assign_stat(NodeIndex index, const client::StatPersisted& stat);
-  uint64_t& sum_for(const Node& node) { return node.is_system ? system_digest : digest; }
+  void set_digest(Node& node, uint32_t value) {
+    const uint64_t difference = uint64_t{value} - node.digest();
+    (node.is_system ? system_digest : digest) += difference;
+    negated_sum -= difference;
+    node.checksum = value ^ node.acl;
+  }
 };
 
 // 0 for the root.
@@ -132,9 +138,7 @@ void Tree::Impl::assign_stat(NodeIndex index, const client::StatPersisted& stat)
   node.cversion = stat.cversion;
   node.aversion = stat.aversion;
   file_under(index, stat.ephemeral_owner);
-  const uint32_t digest = node_digest(node.prefix, stat);
-  sum_for(node) += uint64_t{digest} - node.digest;
-  node.digest = digest;
+  set_digest(node, node_digest(node.prefix, stat));
 }
 
 Tree::Tree(OwnerRules rules) : impl_(std::make_unique<Impl>(rules)) {
@@ -234,7 +238,7 @@ uint32_t Tree::digest_prefix_of(NodeIndex node) const {
 }
 uint32_t Tree::digest_of(NodeIndex index) const {
   const Node& node = impl_->nodes[index];
-  return node.is_system ? 0 : node.digest;
+  return node.is_system ? 0 : node.digest();
 }
 ChildCounts Tree::child_counts(NodeIndex index) const {
   const Node& node = impl_->nodes[index];
@@ -259,7 +263,7 @@ NodeIndex Tree::create(NodeIndex parent, std::string_view path, const jute::Buff
   resize_blob(node, name.size() + data.size());
   std::memcpy(node.blob, name.data(), name.size());
   store_data(node, data);
-  node.acl = acl;
+  node.set_acl(acl);
   node.is_system = !is_digested(path);
   node.prefix = digest_prefix(path, data);
   node.path_hash = hash_of(path);
@@ -276,7 +280,7 @@ void Tree::remove(NodeIndex index) {
   PADDOCK_CHECK(index != kRoot && node.child_count == 0, "removing node {} with {} children", index,
                 uint32_t{node.child_count});
   impl_->data_bytes -= static_cast<int64_t>(impl_->path_length(index)) + data_length(node);
-  impl_->sum_for(node) -= node.digest;
+  impl_->set_digest(node, 0);
   impl_->file_under(index, 0);
   impl_->index.erase(index);
   impl_->siblings.unlink(index);
@@ -300,7 +304,7 @@ void Tree::set_stat(NodeIndex node, const client::StatPersisted& stat) {
 }
 
 void Tree::set_acl(NodeIndex node, AclId acl, int32_t aversion) {
-  impl_->nodes[node].acl = acl;
+  impl_->nodes[node].set_acl(acl);
   client::StatPersisted stat = persisted(node);
   stat.aversion = aversion;
   impl_->assign_stat(node, stat);
@@ -327,6 +331,33 @@ int64_t Tree::data_bytes() const {
 }
 size_t Tree::ephemeral_count() const {
   return impl_->owners.ephemeral_count();
+}
+
+NodeIndex Tree::index_end() const {
+  return impl_->nodes.end();
+}
+bool Tree::is_live(NodeIndex node) const {
+  return node < index_end() && impl_->nodes[node].blob != nullptr;
+}
+
+bool Tree::is_intact(NodeIndex index, std::string_view path) const {
+  const Node& node = impl_->nodes[index];
+  return node.prefix == digest_prefix(path, data_of(node)) &&
+         node.digest() == node_digest(node.prefix, impl_->persisted(node)) &&
+         (node.is_system == 0) == is_digested(path);
+}
+
+bool Tree::is_linked(NodeIndex node, std::string_view path) const {
+  // Counting a million children would stall the server.
+  constexpr int32_t kMaxCounted = 4096;
+  int32_t count = 0;
+  for (auto child = first_child(node); child != kNoNode && count < kMaxCounted; child = next_sibling(child))
+    ++count;
+  return count == std::min(child_count(node), kMaxCounted) && find(path) == node;
+}
+
+bool Tree::has_intact_sums() const {
+  return impl_->digest + impl_->system_digest + impl_->negated_sum == 0;
 }
 
 std::vector<NodeIndex> Tree::ephemerals_of(int64_t owner) const {

@@ -145,6 +145,17 @@ class Tree {
   int64_t data_bytes() const;  // paths and data, as approximate_data_size counts them
   size_t ephemeral_count() const;
 
+  // Every node has an index below index_end(), and keeps it. Not all of these indexes are in use.
+  NodeIndex index_end() const;
+  bool is_live(NodeIndex node) const;
+
+  // --- Checks for memory corruption. `path` is the node's.
+  // Its path, data, stat and ACL id still give the digest that it was written with.
+  bool is_intact(NodeIndex node, std::string_view path) const;
+  // The index leads to the node, and its number of children is right.
+  bool is_linked(NodeIndex node, std::string_view path) const;
+  bool has_intact_sums() const;
+
   // The nodes of one owner, oldest first where it matters not; and all owners that are sessions.
   std::vector<NodeIndex> ephemerals_of(int64_t owner) const;
   EphemeralsHeld ephemerals_held(int64_t owner) const;

@@ -91,6 +91,10 @@ void Replica::set_short_of_memory(bool is_short) {
   core_->server.is_short_of_memory = is_short;
 }
 
+znode::StateCheck::Result Replica::check_state(znode::StateCheck& check, size_t bytes, Now) {
+  return check.step(state(), bytes);
+}
+
 void Replica::cut_delta() {
   core_->machine.deltas().cut();
 }
@@ -185,6 +189,10 @@ bool Replica::idle() const {
 
 bool Replica::serving() const {
   return core_->server.has_leader || core_->sessions.front_end().is_read_only();
+}
+
+bool Replica::is_state_corrupt() const {
+  return state().is_corrupt();
 }
 
 ServerStatus Replica::status(Now now) const {

@@ -22,6 +22,7 @@
 #include "server/replica/options.h"
 #include "server/replica/restore/restore_options.h"
 #include "server/store/contract.h"
+#include "znode/digests/state_check.h"
 #include "znode/quotas/quota_excess.h"
 
 namespace paddock::replica {
@@ -75,6 +76,8 @@ class Replica {
   // Replies to one of HostWork::admin_requests.
   void reply_to_server(uint64_t query, std::string_view body);
   void set_short_of_memory(bool is_short);
+  // One step of a check of the memory. After a finding, the next take_ready() begins the repair.
+  znode::StateCheck::Result check_state(znode::StateCheck& check, size_t bytes, Now now);
   // The log has grown long. One of the next batches has a delta, however little has changed.
   void cut_delta();
   // Replaces the tree of the whole ensemble by that of `snapshot`, and ends all sessions (restore_step.h).
@@ -95,6 +98,8 @@ class Replica {
   // --- Status
   // The server has a leader, or serves readers without one. ServerStatus::serving says if clients may connect.
   bool serving() const;
+  // The tree is corrupt or differs from the ensemble's. Nothing of it may be stored or exported.
+  bool is_state_corrupt() const;
   ServerStatus status(Now now) const;
   DigestStatus digests() const;
   HistoryStatus history() const;

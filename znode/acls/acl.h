@@ -74,6 +74,8 @@ class AclTable {
   std::string_view encoded(AclId id) const;
   // Requires: id is referenced.
   size_t references(AclId id) const;
+  // False: memory corruption has changed the list, or `id` names none.
+  bool is_intact(AclId id) const;
   size_t size() const { return by_bytes_.size(); }
 
  private:

@@ -3,6 +3,7 @@
 #include "protocol/base/check.h"
 #include "protocol/jute/codec.h"
 #include "znode/acls/acl.h"
+#include "znode/digests/crc32.h"
 
 namespace paddock::znode {
 namespace {
@@ -11,7 +12,16 @@ struct List {
   std::string bytes;
   AclView view;  // into bytes
   uint32_t references = 0;
+  uint32_t checksum = 0;
 };
+
+// The view has its own copy of the permissions and lengths.
+uint32_t list_checksum(const List& list) {
+  size_t seed = 0;
+  for (const client::Acl& entry : list.view.items)
+    seed = seed * 31 + static_cast<uint32_t>(entry.perms) + entry.id.scheme.size() + entry.id.id.size();
+  return crc32_of(static_cast<uint32_t>(seed), list.bytes);
+}
 
 std::unique_ptr<List> make_list(std::string bytes) {
   auto list = std::make_unique<List>();
@@ -19,6 +29,7 @@ std::unique_ptr<List> make_list(std::string bytes) {
   jute::Reader reader(list->bytes);
   const bool whole = jute::decode(reader, list->view);
   PADDOCK_CHECK(whole, "an encoded ACL list of {} bytes does not decode", list->bytes.size());
+  list->checksum = list_checksum(*list);
   return list;
 }
 
@@ -68,10 +79,16 @@ void AclTable::release(AclId id) {
   if (id == kOpenAcl) return;
   List& list = *entries_[id].list;
   PADDOCK_CHECK(list.references > 0, "ACL list {} released too often", id);
-  if (--list.references > 0) return;
+  // A corrupt list would not be found in by_bytes_, which would keep a view of freed memory.
+  if (--list.references > 0 || !is_intact(id)) return;
   by_bytes_.erase(list.bytes);
   entries_[id].list.reset();
   free_.push_back(id);
+}
+
+bool AclTable::is_intact(AclId id) const {
+  const List* const list = id < entries_.size() ? entries_[id].list.get() : nullptr;
+  return list != nullptr && list->checksum == list_checksum(*list);
 }
 
 size_t AclTable::references(AclId id) const {

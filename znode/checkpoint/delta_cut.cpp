@@ -34,7 +34,7 @@ bool DeltaCut::proceed(const NodeStore& nodes, size_t entries) {
   for (; entries > 0; --entries) {
     const NodeIndex node = changes_.nodes.pop();
     if (node == kNoNode) return true;
-    delta_.add(node_key(nodes.tree().path(node)), encode_node(nodes, node));
+    add(nodes, node, nodes.tree().path(node));
   }
   return changes_.nodes.max_size() == 0;
 }
@@ -48,7 +48,13 @@ Delta DeltaCut::finish() {
 
 void DeltaCut::save(const NodeStore& nodes, NodeIndex node, std::string_view path) {
   changes_.nodes.erase(node);
+  add(nodes, node, path);
+}
+
+// The check follows the copy, so that no change of the node can fall between them unnoticed.
+void DeltaCut::add(const NodeStore& nodes, NodeIndex node, std::string_view path) {
   delta_.add(node_key(path), encode_node(nodes, node));
+  nodes.verify(node, path);
 }
 
 }  // namespace paddock::znode

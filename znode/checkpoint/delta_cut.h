@@ -7,6 +7,7 @@
 // Invariants
 // 1. A node in changes_.nodes is as it was at the cut, and has no entry yet.
 // 2. Removed nodes have the first entries: of a path that was created again, the later entry holds.
+// 3. Each entry is verified. A delta must not be stored if the state is corrupt when the delta is complete.
 #pragma once
 
 #include <cstddef>
@@ -39,6 +40,7 @@ class DeltaCut {
   }
 
  private:
+  void add(const NodeStore& nodes, NodeIndex node, std::string_view path);
   void save(const NodeStore& nodes, NodeIndex node, std::string_view path);
 
   bool open_ = false;

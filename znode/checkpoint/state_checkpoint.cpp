@@ -46,6 +46,7 @@ size_t State::pending_delta_bytes() const {
 void State::begin_delta() {
   NodeStore& nodes = impl_->nodes;
   PADDOCK_CHECK(nodes.changes().is_recording(), "a delta is cut, and no changes were recorded");
+  impl_->verify_sums();
   nodes.cut().begin(nodes.changes(), impl_->sessions, last_applied(), checksum(), entry_bytes(*this));
 }
 

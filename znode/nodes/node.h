@@ -30,11 +30,17 @@ struct Node {
   uint32_t is_system : 1 = 0;  // below "/zookeeper/", so not in ZooKeeper's digest
   AclId acl = kOpenAcl;
   uint32_t prefix = 0;     // CRC state after path and data
-  uint32_t digest = 0;     // node_digest as it stands in the tree's sum
+  uint32_t checksum = 0;   // digest() XOR acl, so that it also protects the ACL's id
   uint32_t path_hash = 0;  // of the whole path
   NodeIndex hash_next = kNoNode;
 
   std::string_view name() const { return {blob, name_length}; }
+  // node_digest as it stands in the tree's sum
+  uint32_t digest() const { return checksum ^ acl; }
+  void set_acl(AclId id) {
+    checksum = digest() ^ id;
+    acl = id;
+  }
 };
 
 static_assert(sizeof(Node) == 112, "the memory promise of tree.h counts on this size");

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "znode/acls/acl.h"
@@ -52,7 +53,20 @@ class NodeStore {
   void hold_acl(AclId acl) { acls_.add_reference(acl); }
   void drop_acl(AclId acl) { acls_.release(acl); }
 
+  // --- Memory corruption. A finding describes the memory and is no part of the state, so readers may add it.
+  // The first finding, or empty.
+  const std::string& corruption() const { return corruption_; }
+  void report(std::string finding) const;
+  void report_node(std::string_view part, std::string_view path) const;
+  // These report what they find.
+  void verify(NodeIndex node, std::string_view path) const;
+  void verify_sums() const;
+
  private:
+  void add_to_acl_hash(uint64_t difference) {
+    acl_hash_ += difference;
+    negated_acl_hash_ -= difference;
+  }
   uint64_t hash_share(std::string_view path, AclId acl) const;
   void note(NodeIndex node, std::string_view path);
 
@@ -61,6 +75,8 @@ class NodeStore {
   ChangeLog changes_;
   DeltaCut cut_;
   uint64_t acl_hash_ = 0;
+  uint64_t negated_acl_hash_ = 0;
+  mutable std::string corruption_;
 };
 
 }  // namespace paddock::znode

@@ -265,6 +265,8 @@ void Overlay::load(const Place& place, Record& record) const {
   record.data_length = static_cast<int32_t>(tree.data(place.node_).size());
   record.prefix = tree.digest_prefix_of(place.node_);
   if (is_digested(record.path)) record.digest = node_digest(record.prefix, record.stat);
+  // A transaction that builds on a corrupt stat would carry it to every server.
+  if (record.digest != tree.digest_of(place.node_)) state_.verify(place.node_);
 }
 
 void Overlay::update_digest(Record& record) {
