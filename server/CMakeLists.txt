@@ -18,7 +18,7 @@ paddock_room(server/replica/api LINKS protocol/base protocol/client protocol/mem
   server/history)
 paddock_room(server/replica LINKS protocol/jute protocol/quorum server/replica/api server/zab server/store/contract)
 paddock_room(server/zookeeper LINKS protocol/jute protocol/sasl server/replica/api)
-paddock_room(server/etcd LINKS protocol/base protocol/etcd protocol/etcd_snapshot znode server/replica/api/front_end
+paddock_room(server/etcd LINKS protocol/base protocol/config protocol/etcd protocol/etcd_snapshot znode server/replica/api/front_end
   OpenSSL::Crypto crypt)
 paddock_room(server/store LINKS protocol/base protocol/jute protocol/client protocol/quorum protocol/txn znode
   leveldb::leveldb ZLIB::ZLIB)

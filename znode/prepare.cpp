@@ -88,9 +88,10 @@ ErrorCode create_session(Preparation& preparation, jute::Writer& txn) {
 
 ErrorCode reconfig(Preparation& preparation, jute::Writer& txn) {
   if (!jute::decoded<client::ReconfigRequest>(preparation.request.body)) return ErrorCode::marshalling_error;
-  if (!preparation.options().reconfig_enabled) return ErrorCode::reconfig_disabled;
-  if (const ErrorCode err = preparation.session_error(); err != ErrorCode::ok) return err;
   const ReconfigAnswer* answer = preparation.request.reconfig;
+  const bool is_from_server = answer != nullptr && answer->is_from_server;
+  if (!preparation.options().reconfig_enabled && !is_from_server) return ErrorCode::reconfig_disabled;
+  if (const ErrorCode err = preparation.session_error(); err != ErrorCode::ok) return err;
   if (!answer || preparation.options().standalone) return ErrorCode::unimplemented;
   if (answer->err != ErrorCode::ok) return answer->err;
   return prepare_config(preparation, answer->config, txn);

@@ -34,6 +34,7 @@ namespace paddock::znode {
 struct ReconfigAnswer {
   ErrorCode err = ErrorCode::unimplemented;  // stand-alone
   std::string config;                        // if ok: the new content of /zookeeper/config
+  bool is_from_server = false;               // reconfigEnabled applies only to clients
 };
 
 struct WriteRequest {

@@ -46,6 +46,23 @@ ErrorInfo error_info(Error error) {
       return {GrpcCode::not_found, "etcdserver: requested lease not found"};
     case Error::member_not_found:
       return {GrpcCode::not_found, "etcdserver: member not found"};
+    case Error::peer_urls_exist:
+      return {GrpcCode::failed_precondition, "etcdserver: Peer URLs already exists"};
+    case Error::invalid_member_urls:
+      return {GrpcCode::invalid_argument, "etcdserver: given member URLs are invalid"};
+    case Error::member_not_learner:
+      return {GrpcCode::failed_precondition, "etcdserver: can only promote a learner member"};
+    case Error::learner_not_ready:
+      return {GrpcCode::failed_precondition, "etcdserver: can only promote a learner member which is in sync with leader"};
+    case Error::too_many_learners:
+      return {GrpcCode::failed_precondition, "etcdserver: too many learner members in cluster"};
+    case Error::not_enough_started_members:
+      return {GrpcCode::failed_precondition, "etcdserver: re-configuration failed due to not enough started members"};
+    case Error::unhealthy_cluster:
+      return {GrpcCode::unavailable, "etcdserver: unhealthy cluster"};
+    case Error::member_changes_unsupported:
+      return {GrpcCode::failed_precondition, "etcdserver: not every member supports member changes; upgrade all members, or set "
+ "paddock.etcd.memberChanges on all servers"};
     case Error::permission_denied:
       return {GrpcCode::permission_denied, "etcdserver: permission denied"};
     case Error::no_space:

@@ -174,9 +174,12 @@ MethodTypes types_of(Method method) {
     case Method::member_list:
       return types<MemberListRequest, MemberListResponse>();
     case Method::member_add:
+      return types<MemberAddRequest, MemberAddResponse>();
     case Method::member_remove:
-    case Method::member_update:
     case Method::member_promote:
+      return types<MemberIdRequest, MemberListResponse>();
+    case Method::member_update:
+      return types<MemberUpdateRequest, MemberListResponse>();
     case Method::defragment:
     case Method::downgrade:
     case Method::auth_enable:

@@ -261,6 +261,27 @@ struct MemberListResponse {
   std::vector<Member> members{};
 };
 
+struct MemberAddRequest {
+  std::vector<std::string> peer_urls{};
+  bool is_learner = false;
+};
+
+struct MemberAddResponse {
+  ResponseHeader header{};
+  Member member{};
+  std::vector<Member> members{};
+};
+
+// For MemberRemove and MemberPromote. They and MemberUpdate return a MemberListResponse.
+struct MemberIdRequest {
+  uint64_t id = 0;
+};
+
+struct MemberUpdateRequest {
+  uint64_t id = 0;
+  std::vector<std::string> peer_urls{};
+};
+
 struct DowngradeInfo {
   bool enabled = false;
   std::string target_version{};
@@ -328,6 +349,7 @@ struct ProbeRequest {
   bool serializable = false;  // do not require a leader
   bool ignore_no_space = false;
   bool ignore_corrupt = false;
+  bool requires_vote = false;
 };
 
 // ---- Service Auth. A call whose response is not listed returns a HeaderResponse.

@@ -273,6 +273,30 @@ void fields(Visitor& visit, MemberListResponse& m) {
 }
 
 template <class Visitor>
+void fields(Visitor& visit, MemberAddRequest& m) {
+  visit(1, "peerURLs", m.peer_urls, Text{});
+  visit(2, "isLearner", m.is_learner);
+}
+
+template <class Visitor>
+void fields(Visitor& visit, MemberAddResponse& m) {
+  visit(1, "header", m.header);
+  visit(2, "member", m.member);
+  visit(3, "members", m.members);
+}
+
+template <class Visitor>
+void fields(Visitor& visit, MemberIdRequest& m) {
+  visit(1, "ID", m.id);
+}
+
+template <class Visitor>
+void fields(Visitor& visit, MemberUpdateRequest& m) {
+  visit(1, "ID", m.id);
+  visit(2, "peerURLs", m.peer_urls, Text{});
+}
+
+template <class Visitor>
 void fields(Visitor& visit, DowngradeInfo& m) {
   visit(1, "enabled", m.enabled);
   visit(2, "targetVersion", m.target_version, Text{});
@@ -345,6 +369,7 @@ void fields(Visitor& visit, ProbeRequest& m) {
   visit(1, "serializable", m.serializable);
   visit(2, "ignore_no_space", m.ignore_no_space);
   visit(3, "ignore_corrupt", m.ignore_corrupt);
+  visit(4, "requires_vote", m.requires_vote);
 }
 
 template <class Visitor>

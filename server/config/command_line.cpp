@@ -95,7 +95,11 @@ Status read_myid(Config& config, const CommandLine& command_line) {
                       text->substr(0, text->find_first_of("\r\n")));
   }
   if (!config.membership.members.contains(ServerId{*id})) {
-    return make_fault("{}: there is no server.{} line for myid {}", path, *id, *id);
+    const auto line = config.property("paddock.ownServer");
+    if (!line) return make_fault("{}: there is no server.{} line for myid {}", path, *id, *id);
+    auto self = zab::parse_server_line(ServerId{*id}, *line);
+    if (!self) return make_fault("paddock.ownServer: {}", self.fault().message);
+    config.unlisted_self = std::move(*self);
   }
   if (config.flag("extendedTypesEnabled", false) && *id > 254) {
     return make_fault("{}: with extendedTypesEnabled, myid must be at most 254, but it is {}", path, *id);

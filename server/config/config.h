@@ -37,6 +37,7 @@ struct Config {
   zab::Membership membership;                                 // empty: standalone
   std::string file;                                           // zoo.cfg; empty: there is none
   int64_t server_id = 0;                                      // myid; 0 stand-alone
+  std::optional<zab::Member> unlisted_self;  // paddock.ownServer, if `membership` lacks this server
 
   // Properties without the prefix "zookeeper.": from zoo.cfg (every key without a field above) and -D, which
   // wins.
@@ -54,6 +55,9 @@ struct Config {
   // "zoo.cfg:12: datadir: unknown, and without effect; did you mean dataDir?"
   std::vector<std::string> remarks;
 
+  // Requires: !is_standalone().
+  const zab::Member& self() const { return unlisted_self ? *unlisted_self : membership.members.at(ServerId{server_id}); }
+  bool has_member_changes() const { return !is_standalone() && flag("paddock.etcd.memberChanges", false); }
   std::optional<std::string> property(const std::string& name) const;
   // Decimal, or hex behind 0x as Java's Integer.getInteger takes it. A fault names the property and where it
   // was set.

@@ -28,6 +28,13 @@ std::string_view why_not_streamed(const RangeRequest& range) {
   return has_filter ? "RangeStream does not support revision filters" : "";
 }
 
+// Whether a member that is joining or leaving must not serve the call.
+bool needs_membership(const Call& call) {
+  const bool is_exempt = call.done || call.method == Method::probe || call.method == Method::member_list ||
+                         call.method == Method::authenticate || call.method == Method::snapshot;
+  return !is_exempt && (call.is_write || !is_local_read(call.method, call.request));
+}
+
 Outcome unavailable_store(const Store& store) {
   return {Error::stopped, "etcdserver: " + store.problem()};
 }
@@ -158,6 +165,12 @@ void Calls::start(Call& call) {
     const auto* probe = std::get_if<ProbeRequest>(&call.request);
     return probe != nullptr && probe->serializable ? reply(call, {}) : park(call, Stage::parked);
   }
+  if (const MemberRole role = own_role(host_); role != MemberRole::voter && needs_membership(call)) {
+    // An installer takes a response as the sign that this member votes, and then stops the next one.
+    if (role == MemberRole::future_voter) return park(call, Stage::parked);
+    if (role == MemberRole::learner) return end(call, {Error::not_supported_for_learner});
+    if (role != MemberRole::non_voter) return end(call, {Error::stopped});
+  }
   identify(call);
   if (!call.is_admitted && call.method != Method::probe) {
     const bool is_retry = call.stage == Stage::delayed;
@@ -259,7 +272,8 @@ bool Calls::applied(replica::Ticket ticket, const txn::Txn& txn, int64_t base) {
     park(*call, Stage::parked);
   } else if (code != ErrorCode::ok) {
     audit(*call, replica::AuditRecord::Result::failure);
-    end(*call, code == ErrorCode::unimplemented ? unsupported_leader() : Outcome{error_of_refusal(code)});
+    const Error error = error_of_refusal(code, call->operation.value_or(Operation::put));
+    end(*call, code == ErrorCode::unimplemented ? unsupported_leader() : Outcome{error});
   } else if (call->operation) {
     end(*call, {.zxid = txn.zxid()});
   } else {

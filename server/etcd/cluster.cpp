@@ -18,7 +18,6 @@ Member describe_member(ExtensionHost& host, ServerId id) {
     const auto name = options.member_names.find(id.value);
     member.name = name == options.member_names.end() ? fmt::format("paddock-{}", id.value) : name->second;
   }
-  if (is_self && !options.lone_peer_url.empty()) member.peer_urls = {options.lone_peer_url};
   return member;
 }
 
@@ -46,7 +45,36 @@ MemberListResponse member_list(ExtensionHost& host) {
   }
   if (response.members.empty())
     response.members.push_back(describe_member(host, host.replica().server().self));
+  const zab::Membership& membership = host.replica().membership();
+  if (membership.version == 0 && !host.options().lone_peer_url.empty())
+    response.members.front().peer_urls = {host.options().lone_peer_url};
+  const Header& header = host.store().header();
+  for (const auto& [id, joining] : header.roster.joining) {
+    if (membership.members.contains(id)) continue;
+    // Tools recognize a member that has not started by its empty name.
+    Member& member = response.members.emplace_back(
+        header.client_urls.contains(id.value) ? describe_member(host, id) : Member{member_id_of(id)});
+    member.peer_urls = joining.peer_urls;
+    member.is_learner = joining.is_learner;
+  }
   return response;
+}
+
+MemberRole own_role(ExtensionHost& host) {
+  const replica::FrontEndHost& replica = host.replica();
+  const MemberRole role = host.store().header().roster.role_of(replica.server().self, replica.membership());
+  const bool is_known = role == MemberRole::voter || (host.options().member_changes && host.store().is_ready());
+  return is_known ? role : MemberRole::non_voter;
+}
+
+zab::MemberDirectory member_directory(const replica::FrontEndHost& host) {
+  const replica::ServerState& server = host.server();
+  zab::MemberDirectory directory{host.membership(), {}, host.state().last_applied(), server.has_leader, server.is_leader};
+  const Header header = read_header(host.state()).value_or(Header{});
+  for (const auto& [id, joining] : header.roster.joining) {
+    if (!directory.committed.members.contains(id)) directory.joining.members[id] = joining.server;
+  }
+  return directory;
 }
 
 StatusResponse server_status(ExtensionHost& host) {
@@ -65,7 +93,7 @@ StatusResponse server_status(ExtensionHost& host) {
   status.raft_term = status.header.raft_term;
   status.raft_index = status.raft_applied_index =
       static_cast<uint64_t>(host.replica().state().last_applied().value);
-  status.is_learner = host.replica().membership().is_observer(server.self);
+  status.is_learner = own_role(host) != MemberRole::voter;
   if (!server.has_leader) status.errors.emplace_back(text_of(Error::no_leader));
   if (has_foreign_leader(server)) status.errors.push_back(unsupported_leader().message);
   if (!store.problem().empty()) status.errors.push_back(store.problem());
@@ -80,9 +108,13 @@ Error probe_error(ExtensionHost& host, const ProbeRequest& probe) {
   const Header& header = host.store().header();
   if (!probe.ignore_no_space && header.has_alarm(AlarmType::no_space)) return Error::no_space;
   if (!probe.ignore_corrupt && header.has_alarm(AlarmType::corrupt)) return Error::corrupt;
+  const MemberRole role = own_role(host);
+  if (probe.requires_vote && role != MemberRole::voter) return Error::not_supported_for_learner;
   if (probe.serializable) return Error::ok;
   const replica::ServerState& server = host.replica().server();
   if (!server.has_leader) return Error::no_leader;
+  if (role == MemberRole::future_voter) return Error::not_supported_for_learner;
+  if (role == MemberRole::leaving || role == MemberRole::removed) return Error::stopped;
   return server.is_drained ? Error::stopped : Error::ok;
 }
 
@@ -92,7 +124,8 @@ std::string_view unimplemented_text(Method method) {
     case Method::member_remove:
     case Method::member_update:
     case Method::member_promote:
-      return "Paddock does not change its members through the etcd API; use `paddock reconfig`";
+      return "member changes need an open peer port, and with a zoo.cfg they need paddock.etcd.memberChanges=true; "
+ "otherwise use `paddock reconfig`";
     case Method::hash:
       return "Paddock has no database file to hash; use `etcdctl endpoint hashkv` or `paddock health`";
     case Method::downgrade:

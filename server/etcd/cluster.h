@@ -3,6 +3,7 @@
 
 #include <string_view>
 
+#include "protocol/membership/member_directory.h"
 #include "server/etcd/extension.h"
 
 namespace paddock::etcd {
@@ -10,6 +11,10 @@ namespace paddock::etcd {
 // The name and client URLs that this server wants in the header. The id is its server id.
 Member own_announcement(ExtensionHost& host);
 MemberListResponse member_list(ExtensionHost& host);
+// While the store is not ready, every server without a vote is a MemberRole::non_voter.
+MemberRole own_role(ExtensionHost& host);
+// It reads the tree, so it also works without a leader.
+zab::MemberDirectory member_directory(const replica::FrontEndHost& host);
 // Also while the store is not ready.
 StatusResponse server_status(ExtensionHost& host);
 // Why this server is unhealthy, as far as its own state tells.

@@ -46,6 +46,8 @@ class Plan {
   // has loaded it. On an error nothing has changed. At most one call for a request may succeed.
   [[nodiscard]] virtual Error propose(std::span<const znode::ReservedChange> changes,
                                       const Header* header) = 0;
+  // Proposes a configuration instead, whose version must be that of the current one.
+  [[nodiscard]] virtual Error reconfigure(const zab::Membership& next) = 0;
 
  protected:
   ~Plan() = default;

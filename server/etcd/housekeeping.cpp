@@ -49,6 +49,7 @@ bool Housekeeping::wants_to_be_listed() const {
   const auto& urls = store_.header().client_urls;
   const auto listed = urls.find(server.self.value);
   if (!options.enabled || options.client_url.empty()) return listed != urls.end();
+  if (listed == urls.end() && own_role(host_) == MemberRole::removed) return false;
   if (listed == urls.end() || listed->second != options.client_url || store_.header().cluster_id == 0)
     return true;
   // A leader of an earlier version accepts the details without storing them, so each leader is asked once.

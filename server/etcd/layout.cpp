@@ -25,6 +25,7 @@ enum HeaderField : uint32_t {
 };
 enum FloorStampField : uint32_t { kStampedFloorField = 20, kFloorZxidField, kFloorTimeField };
 enum TombstoneField : uint32_t { kRangeKeyField = 2, kRangeEndField, kRevokedLeaseField };
+constexpr uint32_t kRosterField = 30;
 constexpr uint32_t kAlarmCauseField = 15;  // added to etcd's AlarmMember
 constexpr char kPutMarker = 0x0a;          // field 1, length-delimited
 
@@ -134,6 +135,7 @@ std::string encode_header(const Header& header) {
   for (const auto& listed : header.client_urls) {
     writer.add_bytes(kClientUrlField, encode(header.announced(listed.first)));
   }
+  if (header.roster != Roster{}) writer.add_bytes(kRosterField, encode_roster(header.roster));
   if (header.floor_stamp.revision != 0) {
     writer.add_int64(kStampedFloorField, header.floor_stamp.revision);
     writer.add_int64(kFloorZxidField, header.floor_stamp.zxid);
@@ -177,6 +179,12 @@ std::optional<Header> decode_header(std::string_view data) {
       case bytes_field(kAlarmField):
         if (!decode_alarm(next_bytes(reader), header.alarms.emplace_back())) is_valid = false;
         return true;
+      case bytes_field(kRosterField): {
+        const std::optional<Roster> roster = decode_roster(next_bytes(reader));
+        is_valid = is_valid && roster;
+        header.roster = roster.value_or(Roster{});
+        return true;
+      }
       case bytes_field(kClientUrlField):
         if (Member member; decode(next_bytes(reader), member) == Error::ok) header.announce(member);
         return true;

@@ -18,6 +18,7 @@
 
 #include "protocol/etcd/messages.h"
 #include "server/etcd/key_range.h"
+#include "server/etcd/members/roster.h"
 #include "znode/state.h"
 
 namespace paddock::etcd {
@@ -86,6 +87,7 @@ struct Header {
   std::map<int64_t, std::string> client_urls{};       // by server id
   FloorStamp floor_stamp{};                           // earlier versions drop it
   std::map<int64_t, MemberDetails> member_details{};  // for the ids of `client_urls`
+  Roster roster{};                                    // earlier versions drop it
 
   // The name and client URLs of a server. Both are empty if it has announced nothing.
   Member announced(int64_t server) const;

@@ -20,7 +20,11 @@ struct ServiceOptions {
   // By server id, for the servers that have not announced a name.
   std::map<int64_t, std::string> member_names{};
   bool has_peer_tls = false;    // the scheme of the members' peer URLs is https
-  std::string lone_peer_url{};  // of a standalone server, whose membership has no address
+  std::string lone_peer_url{};  // of a member that has always been alone
+
+  bool member_changes = false;  // serve the member API. Requires: zab::EngineOptions::member_changes
+  size_t max_learners = 1;
+  bool strict_reconfig_check = true;  // refuse to add a member while others are down or have not started
 
   int64_t quota_bytes = int64_t{2} << 30;  // 0: no quota
   // A compaction keeps the keys that were deleted at its revision, for watchers. Above this size the leader

@@ -155,6 +155,21 @@ Error Planner::propose(std::span<const znode::ReservedChange> changes, const Hea
   return propose_added(&stamped);
 }
 
+Error Planner::reconfigure(const zab::Membership& next) {
+  switch (proposer_->reconfigure(next)) {
+    case ErrorCode::ok:
+      last_proposed_ = zxid();
+      return Error::ok;
+    case ErrorCode::new_config_no_quorum:
+      return Error::unhealthy_cluster;
+    case ErrorCode::reconfig_in_progress:
+    case ErrorCode::bad_version:
+      return Error::not_leader;
+    default:  // standaloneEnabled requires two voters
+      return Error::not_enough_started_members;
+  }
+}
+
 // Only Paddock announces a client URL.
 bool Planner::are_all_members_listed() const {
   const auto& members = host_.replica().membership().members;

@@ -35,6 +35,10 @@ namespace paddock::etcd {
 inline uint64_t member_id_of(ServerId server) {
   return server.value == 0 ? uint64_t{1} << 62 : static_cast<uint64_t>(server.value);
 }
+inline ServerId server_of_member(uint64_t member) {
+  if (member == 0) return ServerId{-1};
+  return ServerId{member == member_id_of(ServerId{0}) ? 0 : static_cast<int64_t>(member)};
+}
 
 class Planner final : private Plan {
  public:
@@ -66,6 +70,7 @@ class Planner final : private Plan {
   bool has_leases() const override;
   Zxid zxid() const override { return proposer_->zxid(); }
   Error propose(std::span<const znode::ReservedChange> changes, const Header* header) override;
+  Error reconfigure(const zab::Membership& next) override;
 
   bool resume();
   int64_t ttl_of(int64_t lease) const;

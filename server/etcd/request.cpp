@@ -208,6 +208,19 @@ constexpr std::array<std::pair<Error, ErrorCode>, 26> kRefusals{{
     {Error::too_many_requests, ErrorCode::session_closed_require_auth},
 }};
 
+// There are not enough codes, so member operations reuse those of errors that they cannot have.
+constexpr std::array<std::pair<Error, ErrorCode>, 9> kMemberRefusals{{
+    {Error::member_not_found, ErrorCode::no_node},
+    {Error::peer_urls_exist, ErrorCode::node_exists},
+    {Error::invalid_member_urls, ErrorCode::runtime_inconsistency},
+    {Error::member_not_learner, ErrorCode::bad_version},
+    {Error::learner_not_ready, ErrorCode::reconfig_in_progress},
+    {Error::too_many_learners, ErrorCode::no_children_for_ephemerals},
+    {Error::not_enough_started_members, ErrorCode::unknown_session},
+    {Error::unhealthy_cluster, ErrorCode::new_config_no_quorum},
+    {Error::member_changes_unsupported, ErrorCode::reconfig_disabled},
+}};
+
 constexpr size_t kNumberBytes = 8;
 constexpr size_t kProposalHeadBytes = 2 + 2 * kNumberBytes;
 
@@ -381,10 +394,16 @@ ErrorCode refusal_for(Error error) {
   for (const auto& [known, code] : kRefusals) {
     if (known == error) return code;
   }
+  for (const auto& [known, code] : kMemberRefusals) {
+    if (known == error) return code;
+  }
   return ErrorCode::marshalling_error;
 }
 
-Error error_of_refusal(ErrorCode code) {
+Error error_of_refusal(ErrorCode code, Operation operation) {
+  for (const auto& [error, known] : kMemberRefusals) {
+    if (known == code && is_member_operation(operation)) return error;
+  }
   for (const auto& [error, known] : kRefusals) {
     if (known == code) return error;
   }

@@ -68,7 +68,17 @@ enum class Operation : uint8_t {
   auto_compact = 37,    // numbers: one revision
   empty_revision = 38,  // no body
   own_alarm = 39,       // numbers: member id, AlarmCause, and 1 to raise NOSPACE or 0 to clear it
+  // For members/member_planner.h. The body of the first four is the client's request.
+  member_add = 200,
+  member_promote = 201,
+  member_remove = 202,
+  member_update = 203,
+  member_admit = 204,      // a MemberIdRequest: promotes a member that was added as a voter
+  member_reconcile = 205,  // no body
 };
+inline bool is_member_operation(Operation operation) {
+  return operation >= Operation::member_add && operation <= Operation::member_reconcile;
+}
 // This number and the higher ones belong to extensions.
 inline constexpr uint8_t kFirstExtensionOperation = 64;
 
@@ -99,7 +109,7 @@ std::vector<int64_t> decode_numbers(std::string_view bytes);
 // The leader's refusal is logged as an error transaction, which can carry only ZooKeeper's codes. An error
 // without a code of its own arrives as Error::malformed_request.
 ErrorCode refusal_for(Error error);
-Error error_of_refusal(ErrorCode code);
+Error error_of_refusal(ErrorCode code, Operation operation = Operation::put);
 // The code of Error::not_leader: the leader is not ready, and the request may be submitted again.
 inline constexpr ErrorCode kRefusalNotReady = ErrorCode::operation_timeout;
 

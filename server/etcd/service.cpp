@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "server/etcd/calls.h"
+#include "server/etcd/cluster.h"
 #include "server/etcd/housekeeping.h"
 #include "server/etcd/keep_alives.h"
 #include "server/etcd/planner.h"
@@ -78,6 +79,8 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
 
   bool is_idle() const { return calls_.is_idle(); }
   bool is_drained() const { return replica_->server().is_drained; }
+  bool is_removed() { return own_role(*this) == MemberRole::removed; }
+  zab::MemberDirectory directory() const { return member_directory(*replica_); }
   const replica::ServerState& server() const { return replica_->server(); }
   const Extensions& extensions() const { return extensions_; }
 
@@ -343,6 +346,14 @@ bool Service::is_idle() const {
 
 bool Service::is_drained() const {
   return impl_->is_drained();
+}
+
+bool Service::is_removed() const {
+  return impl_->is_removed();
+}
+
+zab::MemberDirectory Service::directory() const {
+  return impl_->directory();
 }
 
 const Extensions& Service::extensions() const {

@@ -16,6 +16,7 @@
 #include "protocol/base/random.h"
 #include "protocol/base/time.h"
 #include "protocol/etcd/call.h"
+#include "protocol/membership/member_directory.h"
 #include "server/etcd/options.h"
 #include "server/etcd/stats.h"
 #include "server/replica/api/front_end.h"
@@ -55,6 +56,10 @@ class Service {
   bool is_idle() const;
   // Whether `paddock drain` wants clients to use other servers.
   bool is_drained() const;
+  // Whether the cluster has removed this member and no longer needs it. The host then stops the server.
+  bool is_removed() const;
+  // For a peer that wants to join. Call both only between batches.
+  zab::MemberDirectory directory() const;
   const replica::ServerState& server() const;
   ServiceStats stats() const;
   const Store& store() const;

@@ -29,6 +29,13 @@ class FrontEnds::Link final : public FrontEndHost, public RequestOwner {
   const znode::State& state() const override { return parts_.machine.state(); }
   const zab::Membership& membership() const override { return parts_.machine.membership(); }
   const ServerState& server() const override { return parts_.server; }
+  bool is_reconfiguring() const override { return parts_.engine.configs().proposed().version != membership().version; }
+  std::vector<ConnectedServer> connected_servers() const override {
+    std::vector<ConnectedServer> servers;
+    for (const zab::EngineStatus::Peer& peer : parts_.engine.status().peers)
+      servers.push_back({peer.server, peer.acknowledged, peer.has_member_changes});
+    return servers;
+  }
 
   Ticket submit(std::string request, OnFailover on_failover) override {
     PADDOCK_CHECK(request.size() <= max_request_bytes(), "a front end submits {} bytes", request.size());

@@ -49,6 +49,10 @@ struct EngineOptions {
   Membership membership;                    // empty: an ensemble of one that stays alone
   std::optional<Fault> unreadable_members;  // why a later one cannot be read, if there is one
   bool reconfig_enabled = false;            // else the membership is fixed
+  // Report to the leader that this server follows changes through etcd's API. Requires: reconfig_enabled.
+  bool member_changes = false;
+  // False: the first configuration keeps version 0, which a peer with a fixed membership requires.
+  bool numbers_first_config = true;
   bool standalone_enabled = true;           // a reconfiguration must leave two voters
   bool has_oracle = false;                  // oracle_says() will be called
   int32_t tick_ms = 3000;
@@ -124,6 +128,8 @@ struct EngineStatus {
     int64_t round_trip_us = 0;      // of the last PING that it answered
     std::optional<int64_t> behind;  // proposals that it has not acknowledged; none: it does not vote
     Summary round_trips_us{};       // of all PINGs on its link
+    Zxid acknowledged{};
+    bool has_member_changes = false;
   };
   std::vector<Peer> peers;  // of a leader: that take part
 };

@@ -50,11 +50,13 @@ etcd::ServiceOptions etcd_service_options(Numbers& numbers) {
       numbers.get("paddock.etcd.requestTimeoutMs", options.request_timeout_ms, 100, Numbers::kIntMax);
   options.token_ttl_ms =
       numbers.get("paddock.etcd.tokenTtlSeconds", options.token_ttl_ms / 1000, 1, 31'536'000) * 1000;
+  options.max_learners = static_cast<size_t>(numbers.get("paddock.etcd.maxLearners", 1, 0, 32));
   options.bcrypt_cost = static_cast<int>(numbers.get("paddock.etcd.bcryptCost", options.bcrypt_cost, 4, 31));
   return options;
 }
 
 const zab::Member* own_member(const config::Config& config) {
+  if (config.unlisted_self) return &*config.unlisted_self;
   const auto self = config.membership.members.find(ServerId{config.server_id});
   return config.is_standalone() || self == config.membership.members.end() ? nullptr : &self->second;
 }
@@ -233,11 +235,11 @@ Status set_etcd_names(const config::Config& config, etcd::ServiceOptions& option
 Status set_etcd_peer_urls(const config::Config& config, etcd::ServiceOptions& options,
                           std::vector<std::string>& ignored) {
   constexpr const char* kPeerUrl = "paddock.etcd.advertisePeerUrl";
-  options.has_peer_tls = config.flag("sslQuorum", false);
   const auto urls = config::parse_urls(etcd_text(config, kPeerUrl));
   if (!urls) return etcd_fault(config, kPeerUrl, urls.fault().message);
   if (urls->size() > 1) return etcd_fault(config, kPeerUrl, "it takes one URL");
-  if (!config.is_standalone()) {
+  const bool is_lone = config.has_member_changes() && config.membership.members.size() == 1 && !config.unlisted_self;
+  if (!config.is_standalone() && (!is_lone || urls->empty())) {
     if (!urls->empty()) ignored.push_back(fmt::format("{}, because the server.N line applies", kPeerUrl));
     return ok_status();
   }
@@ -285,6 +287,9 @@ Result<EtcdSettings> etcd_settings(const config::Config& config, const AdminSett
                                    std::vector<std::string>& ignored) {
   Numbers numbers(config);
   EtcdSettings settings{etcd_service_options(numbers), std::nullopt};
+  settings.service.member_changes = config.has_member_changes();
+  settings.service.strict_reconfig_check = config.flag("paddock.etcd.strictReconfigCheck", true);
+  settings.service.has_peer_tls = config.flag("sslQuorum", false);
   settings.allows_local_backups = config.flag("paddock.etcd.localBackups", true);
   etcd::port::ServerOptions port;
   const auto number = static_cast<int32_t>(numbers.get(kEtcdPort, 0, 0, 65'535));

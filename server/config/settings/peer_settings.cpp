@@ -65,7 +65,7 @@ std::vector<net::PeerAddress> peer_addresses(const std::vector<zab::Address>& ad
 
 Result<PeerSettings> peer_settings_of(const config::Config& config, std::vector<std::string>& ignored) {
   if (auto able = check_oracle(config); !able) return able.fault();
-  const zab::Member& self = config.membership.members.at(ServerId{config.server_id});
+  const zab::Member& self = config.self();
   const auto max_buffer = config.number_in("jute.maxbuffer", 0xfffff, 1, Numbers::kIntMax);
   if (!max_buffer) return max_buffer.fault();
   const int64_t usual_extra = default_extra_packet_bytes(config, *max_buffer);

@@ -52,7 +52,7 @@ std::map<std::string, std::string> values_of(const config::Config& config) {
   std::map<std::string, std::string> values;
   for (const auto& [key, written] : config.written) values[key] = written.value;
   for (const auto& [key, property] : config.properties) values[key] = property.value;
-  if (!config.reconfig_enabled) return values;
+  if (!config.reconfig_enabled && !config.has_member_changes()) return values;
   std::erase_if(values, [](const auto& entry) {
     return zab::MembershipLines::is_mine(entry.first) || entry.first == "dynamicConfigFile";
   });

@@ -141,7 +141,9 @@ replica::ReplicaOptions replica_options(const config::Config& config, Numbers& n
   options.engine.self = ServerId{options.standalone ? 1 : config.server_id};
   options.engine.membership =
       options.standalone ? zab::membership_of_one(options.engine.self) : config.membership;
-  options.engine.reconfig_enabled = config.reconfig_enabled && !options.standalone;
+  options.engine.member_changes = config.has_member_changes();
+  options.engine.reconfig_enabled = (config.reconfig_enabled || config.has_member_changes()) && !options.standalone;
+  options.engine.numbers_first_config = config.reconfig_enabled;
   options.engine.standalone_enabled = config.standalone_enabled;
   options.engine.has_oracle = config.property("oraclePath").has_value();
   options.engine.tick_ms = config.tick_ms;
@@ -246,6 +248,14 @@ Status refuse_what_cannot_be(const config::Config& config) {
   if (config.client_port < 0 && config.secure_client_port < 0 && !has_etcd_port(config)) {
     return make_fault("neither clientPort nor secureClientPort is set, so no client could connect");
   }
+  if (config.has_member_changes() &&
+      (config.membership.hierarchical || config.property("oraclePath") || config.property("observerMasterPort"))) {
+    return make_fault(
+        "paddock.etcd.memberChanges cannot be combined with groups, weights, oraclePath or observerMasterPort; "
+        "set it to false");
+  }
+  if (config.is_standalone() && config.property("paddock.ownServer"))
+    return make_fault("paddock.ownServer needs server.N lines and standaloneEnabled=false");
   if (config.flag("paddock.linearizableReads", false) && config.flag("readonlymode.enabled", false)) {
     return make_fault(
         "paddock.linearizableReads and readonlymode.enabled exclude each other: a server without a quorum "
@@ -301,6 +311,7 @@ Result<Settings> settings_of(const config::Config& config) {
   settings.path_log = path_log_options(config, numbers);
   settings.quorum = !config.is_standalone();
   settings.membership = config.membership;
+  if (config.unlisted_self) settings.membership.members[config.unlisted_self->id] = *config.unlisted_self;
   settings.config_file = config.file;
   settings.dynamic_file_in_use = config.property("dynamicConfigFile").has_value();
   if (!numbers.status()) return numbers.status().fault();

@@ -67,7 +67,7 @@ std::optional<HealthCheck> health_check_of(std::string_view path, std::string_vi
   const auto checks = [&](std::string_view name) {
     return std::find(check.names.begin(), check.names.end(), name) != check.names.end();
   };
-  check.probe = {!checks("linearizable_read"), true, !checks("data_corruption")};
+  check.probe = {!checks("linearizable_read"), true, !checks("data_corruption"), checks("non_learner")};
   check.verbose = query.find("verbose") != std::string_view::npos;
   return check;
 }
@@ -104,6 +104,8 @@ class HealthPage final : public Exchange {
   }
 
   std::string text_body() const {
+    if (check_.probe.requires_vote && failed_with(etcd::Error::not_supported_for_learner))
+      return "[-]non_learner failed: not supported for learner\n";
     if (code() != etcd::GrpcCode::ok) {
       const char* const read = check_.probe.serializable ? "serializable_read" : "linearizable_read";
       return fmt::format("[-]{} failed: {}\n", failed_with(etcd::Error::corrupt) ? "data_corruption" : read,

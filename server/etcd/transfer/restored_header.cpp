@@ -41,6 +41,7 @@ std::optional<std::string> restored_header(const znode::State& wanted, const zno
   if (present) header.cluster_id = present->cluster_id;
   header.client_urls = present.value_or(Header{}).client_urls;
   header.member_details = present.value_or(Header{}).member_details;
+  header.roster = present.value_or(Header{}).roster;
   header.alarms.clear();
   header.revision_floor = header.compact_revision =
       raised_revision(current_revision(wanted), current_revision(live), bump);
@@ -63,6 +64,13 @@ Result<std::optional<Header>> recovered_header(const znode::State& state, int64_
   }
   const int64_t saved = current_revision(state);
   if (const Status fits = check_bump(saved, seen, bump); !fits) return fits.fault();
+  // The next leader removes the earlier members that are not in its configuration.
+  Roster& roster = header->roster;
+  for (const auto& entry : header->client_urls) roster.leaving.insert(ServerId{entry.first});
+  for (const auto& entry : roster.joining) roster.leaving.insert(entry.first);
+  roster.leaving.insert(roster.supporting.begin(), roster.supporting.end());
+  roster.joining.clear();
+  roster.supporting.clear();
   header->revision_floor = header->compact_revision = raised_revision(saved, seen, bump);
   return header;
 }

@@ -19,6 +19,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "protocol/base/error_code.h"
 #include "protocol/base/ids.h"
@@ -57,6 +58,13 @@ struct ServerState {
   friend bool operator==(const ServerState&, const ServerState&) = default;
 };
 
+// A server that has synchronized with this leader and is still connected.
+struct ConnectedServer {
+  ServerId id;
+  Zxid acknowledged;  // the last proposal that it has logged on this connection, or 0
+  bool has_member_changes = false;
+};
+
 // The handling of a request when the leader changes before its transaction is applied.
 enum class OnFailover : uint8_t {
   resubmit,  // once it is certain that the request is not in the history, it goes to the new leader
@@ -92,6 +100,9 @@ class Proposer {
   // server can receive it, so the caller must know that every member runs Paddock. operation_timeout: a
   // connected learner is not known to, perhaps because it is still synchronizing.
   virtual ErrorCode propose_large(std::span<const znode::ReservedChange> changes) = 0;
+  // Proposes a reconfiguration instead, with the checks and errors of ZooKeeper's reconfig, but without its ACL.
+  // `next.version` is the version that it replaces. Requires: zab::EngineOptions::member_changes.
+  virtual ErrorCode reconfigure(const zab::Membership& next) = 0;
 
  protected:
   ~Proposer() = default;
@@ -102,6 +113,10 @@ class FrontEndHost {
   virtual const znode::State& state() const = 0;
   virtual const zab::Membership& membership() const = 0;  // empty on a standalone server
   virtual const ServerState& server() const = 0;
+  // Whether a later configuration than membership() has been proposed.
+  virtual bool is_reconfiguring() const = 0;
+  // Empty unless this server leads.
+  virtual std::vector<ConnectedServer> connected_servers() const = 0;
 
   // Sends a request to FrontEnd::plan() on the leader. It waits here while !server().can_submit, and while
   // several MiB of earlier ones are in flight. Requires: request.size() <= max_request_bytes().

@@ -55,6 +55,22 @@ class ReservedProposer final : public Proposer {
     large.may_be_large = true;
     return preparer_.prepare_reserved(large, changes, txn_);
   }
+  ErrorCode reconfigure(const zab::Membership& next) override {
+    PADDOCK_CHECK(txn_.empty(), "a front end proposes twice for one request");
+    const std::string members = next.to_text();
+    client::ReconfigRequest order;
+    order.new_members = members;
+    order.config_id = next.version;
+    const std::string body = jute::encoded(order);
+    znode::ReconfigAnswer answer = answer_to_reconfig(engine_, body, write_.zxid);
+    if (answer.err != ErrorCode::ok) return answer.err;
+    answer.is_from_server = true;
+    const znode::Identities server{{"super", ""}};
+    znode::Prepared prepared = preparer_.prepare(
+        {write_.session, write_.cxid, OpCode::reconfig, body, &server, ErrorCode::ok, &answer}, write_.zxid, write_.now);
+    txn_ = std::move(prepared.txn);
+    return prepared.err;
+  }
   std::string take_txn(ErrorCode refusal) {
     if (!txn_.empty()) return std::move(txn_);
     const txn::TxnHeader header{write_.session.value, write_.cxid.value, write_.zxid.value, write_.now.ms,

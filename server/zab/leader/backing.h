@@ -28,13 +28,14 @@ namespace paddock::zab {
 class Backing {
  public:
   explicit Backing(const EngineOptions& options)
-      : heeded_(!options.has_oracle && options.observer_master_port == 0) {}
+      : heeded_(!options.has_oracle && options.observer_master_port == 0),
+        protocol_(options.member_changes ? quorum::kProtocolMemberChanges : quorum::kProtocolBacked) {}
 
   // Whether this server answers clients by it. Observers of a follower would not hear of it, and what an
   // oracle grants is no quorum's word.
   bool is_heeded() const { return heeded_; }
   // The version by which this server tells others so.
-  int32_t protocol() const { return heeded_ ? quorum::kProtocolBacked : quorum::kProtocolPaddock; }
+  int32_t protocol() const { return heeded_ ? protocol_ : quorum::kProtocolPaddock; }
 
   // See Engine::backed_at(). A leader has it as soon as somebody may leave it early (unheard.h).
   std::optional<Instant> last() const { return last_; }
@@ -44,6 +45,7 @@ class Backing {
 
  private:
   const bool heeded_;
+  const int32_t protocol_;
   std::optional<Instant> last_;
 };
 

@@ -67,6 +67,7 @@ bool Leading::join(LearnerHandle& link, const QuorumPacket& packet, bool observe
   link.counts = counts;
   link.ours = info && info->protocol_version.value_or(0) >= quorum::kProtocolPaddock;
   link.heeds_backing = info && info->protocol_version.value_or(0) >= quorum::kProtocolBacked;
+  link.has_member_changes = info && info->protocol_version.value_or(0) >= quorum::kProtocolMemberChanges;
   discovery_.join(link, accepted);
   return true;
 }
@@ -117,7 +118,7 @@ void Leading::synchronize(LearnerHandle& link) {
 // What the operator wrote gets a version with the first epoch that is in use under it: from then on it wins
 // over what a joining server was told of the ensemble.
 void Leading::number_first_config() {
-  if (!state_.options.reconfig_enabled || state_.alone()) return;
+  if (!state_.options.reconfig_enabled || !state_.options.numbers_first_config || state_.alone()) return;
   if (state_.configs.is_pending() || state_.configs.committed().version != 0) return;
   Membership numbered = state_.configs.committed();
   numbered.version = Zxid::of(discovery_.epoch(), 0).value;
@@ -474,6 +475,8 @@ void Leading::report(EngineStatus& status) const {
     if (!link.is_active()) return;
     EngineStatus::Peer peer{link.server, link.round_trip_us, {}, link.round_trips_us};
     if (link.counts && broadcast_) peer.behind = broadcast_->not_acknowledged(link);
+    peer.acknowledged = link.acknowledged;
+    peer.has_member_changes = link.has_member_changes;
     status.peers.push_back(peer);
   });
 }

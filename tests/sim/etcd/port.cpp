@@ -25,6 +25,7 @@ class WatchedProposer final : public replica::Proposer {
     has_changes = code == ErrorCode::ok;
     return code;
   }
+  ErrorCode reconfigure(const zab::Membership& next) override { return real_.reconfigure(next); }
 
   bool has_changes = false;
 

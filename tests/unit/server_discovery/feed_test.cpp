@@ -52,6 +52,8 @@ class FeedScene final : public replica::FrontEndHost {
   const zab::Membership& membership() const override { return membership_; }
   const replica::ServerState& server() const override { return server_; }
   uint64_t start_read_round() override { return 7; }
+  bool is_reconfiguring() const override { return false; }
+  std::vector<replica::ConnectedServer> connected_servers() const override { return {}; }
   bool transfer_leadership(ServerId, Instant) override { return false; }
   replica::Ticket submit(std::string, replica::OnFailover) override { return 0; }
   size_t max_request_bytes() const override { return 0; }

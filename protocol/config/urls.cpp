@@ -1,4 +1,4 @@
-#include "server/config/urls.h"
+#include "protocol/config/urls.h"
 
 #include <arpa/inet.h>
 
