@@ -7,6 +7,7 @@
 
 #include "protocol/base/time.h"
 #include "server/store/env.h"
+#include "server/store/log/wal.h"
 #include "znode/options.h"
 
 namespace paddock::recovery {
@@ -21,6 +22,7 @@ struct Context {
   store::Env& env;
   WallTime now;
   uint64_t token = 1;  // identifies the new epoch; random, and not 0
+  store::WalOptions wal = {};
 };
 
 // The real file system and clock, and a new token.

@@ -74,6 +74,7 @@ Result<std::optional<int64_t>> raise_stored_revision(const Context& context, con
   if (!is_used.ok()) return is_used.fault();
   if (!*is_used) return std::optional<int64_t>();
   store::StoreOptions options;
+  options.wal = context.wal;
   options.data_dir = place.data_dir;
   std::error_code unknown;
   if (!std::filesystem::equivalent(place.log_dir, place.data_dir, unknown))

@@ -70,7 +70,8 @@ Result<std::optional<int64_t>> prepare_restore(znode::State& state, const SeenBy
 
 Status seed_server(const Context& context, const ServerPlace& place, const znode::State& state) {
   return store::seed_directories(context.env, place.data_dir, place.log_dir, state,
-                                 lone_lineage({}, {state.last_applied().epoch(), context.token, Zxid{}}));
+                                 lone_lineage({}, {state.last_applied().epoch(), context.token, Zxid{}}),
+                                 context.wal);
 }
 
 }  // namespace paddock::recovery

@@ -285,6 +285,7 @@ void RoleCycle::hear(ServerId from, const quorum::Notification& message) {
 }
 
 void RoleCycle::peer_up(ServerId peer) {
+  state_.histories.connected(peer);
   election_.peer_up(peer, now_);
 }
 

@@ -1,7 +1,8 @@
 # The simulator: a library of everything, the program, and the tests of its checkers.
 file(GLOB sim_sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.cpp")
 file(GLOB etcd_sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/etcd/*.cpp")
-list(APPEND sim_sources ${etcd_sources})
+file(GLOB operator_sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/operator/*.cpp")
+list(APPEND sim_sources ${etcd_sources} ${operator_sources})
 set(sim_tests ${sim_sources})
 list(FILTER sim_tests INCLUDE REGEX "_test\\.cpp$")
 list(FILTER sim_sources EXCLUDE REGEX "(_test|/main)\\.cpp$")
@@ -10,7 +11,7 @@ add_library(paddock_sim STATIC ${sim_sources})
 target_precompile_headers(paddock_sim REUSE_FROM paddock_pch_std)
 paddock_unity(paddock_sim)
 paddock_export_path(paddock_sim PUBLIC tests/sim)
-paddock_link(paddock_sim PUBLIC server/store client/session tests/disks tests/registers tests/support/etcd
+paddock_link(paddock_sim PUBLIC server/recovery server/store client/session tests/disks tests/registers tests/support/etcd
   tests/support/replica fmt::fmt CLI11::CLI11)
 
 add_executable(sim main.cpp)

@@ -5,7 +5,7 @@
 
 #include "protocol/client/ping_scan.h"
 #include "protocol/jute/endian.h"
-#include "tests/sim/rules.h"
+#include "tests/sim/observer.h"
 #include "tests/sim/server.h"
 #include "tests/sim/world.h"
 
@@ -24,7 +24,7 @@ std::shared_ptr<Connection> ClientPort::accept(Machine client, ClientEnd& end) {
       Side::second,
       [this, id] {
         clients_.erase(id);
-        world_.rules->client_gone(self_, id);
+        world_.observer->client_gone(self_, id);
         self_.input([id](replica::TestReplica& replica, Now now) { replica.client_disconnected(id, now); });
       },
       nullptr);
@@ -64,7 +64,7 @@ bool ClientPort::take_frames(ConnectionId id, Client& client, replica::TestRepli
     if (client.inbox.size() < 4 + size) break;
     const std::string frame = client.inbox.substr(4, size);
     client.inbox.erase(0, 4 + size);
-    world_.rules->client_frame(self_, id, frame);
+    world_.observer->client_frame(self_, id, frame);
     client.dropped = !replica.client_frame(id, frame, now);
     if (!std::exchange(client.greeted, true) && client.waits_since && !client.dropped)
       world_.coverage.insert("a client waits for an election");
@@ -94,7 +94,7 @@ void ClientPort::send(zookeeper::ClientOutput&& output) {
   const auto found = clients_.find(output.connection);
   if (found == clients_.end()) return;
   Client& client = found->second;
-  world_.rules->client_output(self_, output.connection, output.bytes);
+  world_.observer->client_output(self_, output.connection, output.bytes);
   if (client.pings.server_sends(output.bytes, self_.now().monotonic))
     world_.coverage.insert("an unrequested ping response");
   if (!output.bytes.empty()) {
@@ -103,14 +103,14 @@ void ClientPort::send(zookeeper::ClientOutput&& output) {
   }
   if (!output.close) return;
   client.connection->close(Side::second);
-  world_.rules->client_gone(self_, output.connection);
+  world_.observer->client_gone(self_, output.connection);
   clients_.erase(found);
 }
 
 void ClientPort::process_ended(bool lossy) {
   for (auto& [id, client] : clients_) {
     client.connection->abandon(Side::second, lossy);
-    world_.rules->client_gone(self_, id);
+    world_.observer->client_gone(self_, id);
   }
   clients_.clear();
 }

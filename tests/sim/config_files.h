@@ -21,6 +21,7 @@ class ConfigFiles {
 
   // What a start finds.
   const zab::Membership& membership() const { return membership_; }
+  void replace(zab::Membership given) { membership_ = std::move(given); }
   void apply(const zab::MembershipChanged& changed) {
     if (!changed.committed || changed.membership.version == membership_.version) return;
     if (failing_ == 0 || !random_.one_in(failing_)) membership_ = changed.membership;

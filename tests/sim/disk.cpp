@@ -42,13 +42,7 @@ Result<store::Recovered> Disk::open(znode::State& state, DiskClient client) {
   if (durable_.checkpoint.empty()) {
     durable_.checkpoint.merge(state.full_delta());
   } else {
-    state.begin_load();
-    for (const auto& [key, value] : durable_.checkpoint.entries) {
-      const Status loaded = znode::load_entry(state, key, value);
-      PADDOCK_CHECK(loaded.ok(), "the checkpoint does not load: {}", loaded.fault().message);
-    }
-    const Status whole = state.finish_load(durable_.checkpoint.applied, durable_.checkpoint.checksum);
-    PADDOCK_CHECK(whole.ok(), "the checkpoint is not what was stored: {}", whole.fault().message);
+    durable_.checkpoint.load_into(state);
   }
   asked_ = durable_;
   asked_.checkpoint = {};
@@ -66,6 +60,7 @@ Result<store::Recovered> Disk::open(znode::State& state, DiskClient client) {
   }
   recovered.empty = recovered.last_logged == Zxid{} && recovered.epochs == store::Epochs{};
   recovered.damage = damage_;
+  recovered.copied = durable_.is_copy;
   return recovered;
 }
 

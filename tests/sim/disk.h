@@ -59,6 +59,8 @@ class Disk {
   void fill(bool full);
   // All that it held is gone. Requires: no process has it open.
   void wipe();
+  // Requires: no process has it open, and it has no files.
+  void replace(DiskImage image) { durable_ = std::move(image); }
   // Bytes change, and the next start may find that. Requires: no process has it open.
   void rot();
   // The log loses its end (LogFiles::shorten). False: nothing has changed. Requires: no process has it open.

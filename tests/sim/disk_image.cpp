@@ -22,8 +22,9 @@ struct Applying {
     return false;
   }
   bool operator()(const store::WriteEpochs& write) {
+    if (!write.lineage.empty() || write.epochs.current != image.epochs.current) image.lineage = write.lineage;
     image.epochs = write.epochs;
-    if (!write.lineage.empty()) image.lineage = write.lineage;
+    if (write.enters) image.is_copy = false;
     return false;
   }
   bool operator()(const store::Fence&) { return false; }

@@ -28,6 +28,7 @@ struct DiskImage {
   Zxid commit_point;
   std::optional<Staged> staged;
   StateImage checkpoint;
+  bool is_copy = false;  // store::Recovered::copied
 
   Zxid last() const { return entries.empty() ? base : entries.back().zxid; }
   // The entry of this zxid; null if it is not in the log (it may be below base).

@@ -20,20 +20,25 @@ bool HistoryChecker::has(Number last, Number txn) const {
 
 void HistoryChecker::acknowledged(Number txn) {
   Number& last = acknowledged_[txns_.at(txn).first];
+  if (has(last, txn)) return;  // a deposed leader may receive its acknowledgements late
   require(has(txn, last), "H3", "transaction {} is acknowledged, and does not have {}, which was", txn, last);
   last = txn;
 }
 
-void HistoryChecker::applied(ServerId server, Directory directory, Number behind, Number txn) {
-  require(txns_.at(txn).behind == behind, "H2", "s{} applies {} behind {}, and it was proposed behind {}",
+void HistoryChecker::logged(ServerId server, Number behind, Number txn) const {
+  require(txns_.at(txn).behind == behind, "H2", "s{} logs {} after {}, but it was proposed after {}",
           server.value, txn, behind, txns_.at(txn).behind);
-  Number& last = held_[directory];
-  if (has(txn, last)) last = txn;
 }
 
-void HistoryChecker::serves(ServerId server, Directory directory, Number last) const {
+void HistoryChecker::recovered(Directory directory, Number last) {
+  held_[directory] = last;
+  if (last != 0) acknowledged_[txns_.at(last).first] = last;
+}
+
+void HistoryChecker::serves(ServerId server, Directory directory, Number last) {
   require(has(last, held(directory)), "H1", "s{} serves up to {}, and its directory has held {}",
           server.value, last, held(directory));
+  held_[directory] = last;
 }
 
 void HistoryChecker::leads(ServerId server, Number last, const std::vector<Directory>& voters,

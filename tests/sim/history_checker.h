@@ -1,7 +1,7 @@
 // HistoryChecker: no acknowledged write of a history that was ever served disappears but by an operator's
 // command.
 //   H1  what a directory holds as committed is there when its server serves again
-//   H2  a transaction is applied behind the one that it was proposed behind: two histories are never mixed
+//   H2  a transaction is logged behind the one that it was proposed behind: two histories are never mixed
 //   H3  who leads holds all that was acknowledged in its history; and it begins none while one of its voters
 //       holds one, unless the operator has said that it may
 #pragma once
@@ -24,14 +24,20 @@ class HistoryChecker {
   Number proposed(Number behind);
   // The leader that has proposed it has it committed: its client hears so.
   void acknowledged(Number txn);
-  // `server` applies `txn` behind `behind`, and its directory will always have it.
-  void applied(ServerId server, Directory directory, Number behind, Number txn);
   // `voters`: the directories of those that its configuration names.
   void leads(ServerId server, Number last, const std::vector<Directory>& voters, bool may_begin) const;
-  void serves(ServerId server, Directory directory, Number last) const;
+  // From now on, its directory must always have `last`.
+  void serves(ServerId server, Directory directory, Number last);
   // The operator has made a copy.
   void copied(Directory from, Directory to) { held_[to] = held_[from]; }
 
+  // A forced recovery continues from `last`, and gives up all later transactions.
+  void recovered(Directory directory, Number last);
+  // `server` logs `txn` after `behind`.
+  void logged(ServerId server, Number behind, Number txn) const;
+
+  // Whether the history that ends with `last` has `txn`.
+  bool has(Number last, Number txn) const;
   Number held(Directory directory) const;
   size_t written() const { return txns_.size(); }
 
@@ -41,8 +47,6 @@ class HistoryChecker {
     Number first = 0;  // of its history
     size_t length = 0;
   };
-  // Whether the history that ends with `last` has `txn`.
-  bool has(Number last, Number txn) const;
 
   std::map<Number, Txn> txns_;
   std::map<Number, Number> acknowledged_;  // the last one, by the first of its history

@@ -8,7 +8,7 @@
 #include "protocol/jute/endian.h"
 #include "protocol/quorum/fragments.h"
 #include "tests/sim/election_mesh.h"
-#include "tests/sim/rules.h"
+#include "tests/sim/observer.h"
 #include "tests/sim/server.h"
 #include "tests/sim/world.h"
 
@@ -100,7 +100,7 @@ void LearnerPort::refused(LinkId link) {
   links_.erase(link);
   self_.input([this, link](replica::TestReplica& replica, Now now) {
     // A paused server reads the last packets of a link after the link has ended.
-    world_.rules->link_ended(self_, link);
+    world_.observer->link_ended(self_, link);
     replica.engine().link_down(link, now);
   });
 }
@@ -139,7 +139,7 @@ void LearnerPort::send(const zab::PacketOut& out) {
   PADDOCK_CHECK(link.connection, "a packet for link {}, which is not up", out.link.value);
   link.stream_end.clear();
   const quorum::QuorumPacket packet = decode(out.packet);
-  world_.rules->packet_sent(self_, out.link, link.peer, packet);
+  world_.observer->packet_sent(self_, out.link, link.peer, packet);
   if (self_.java() == nullptr) return transmit(out.link, out.packet, out.is_urgent);
   for (const Bytes& bytes : self_.java()->outgoing(out.link, packet, out.packet, self_.mind())) {
     transmit(out.link, bytes);
@@ -173,7 +173,7 @@ void LearnerPort::receiving(const Connection* connection) {
   for (const auto& [id, link] : links_) {
     if (link.connection.get() != connection) continue;
     return self_.input([this, id = id](replica::TestReplica& replica, Now now) {
-      world_.rules->part_received(self_, peer_of(id));
+      world_.observer->part_received(self_, peer_of(id));
       replica.engine().link_receiving(id, now);
     });
   }
@@ -190,7 +190,7 @@ void LearnerPort::arrived(LinkId link, const Bytes& bytes, Instant sent) {
       return replica.engine().link_down(link, now);
     }
     if (self_.java() != nullptr && !self_.java()->incoming(link, packet)) return;
-    world_.rules->packet_received(self_, link, peer_of(link), packet, sent);
+    world_.observer->packet_received(self_, link, peer_of(link), packet, sent);
     replica.engine().receive(link, packet, now);
   });
 }
@@ -221,7 +221,7 @@ void LearnerPort::send(const zab::SnapshotOut& out) {
 // --- Closing
 
 void LearnerPort::forget(LinkId link) {
-  world_.rules->link_ended(self_, link);
+  world_.observer->link_ended(self_, link);
   if (self_.java() != nullptr) self_.java()->link_ended(link);
 }
 

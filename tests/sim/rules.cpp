@@ -20,51 +20,6 @@ namespace {
 
 using quorum::PacketType;
 
-const char* name_of(PacketType type) {
-  switch (type) {
-    case PacketType::request:
-      return "REQUEST";
-    case PacketType::proposal:
-      return "PROPOSAL";
-    case PacketType::ack:
-      return "ACK";
-    case PacketType::commit:
-      return "COMMIT";
-    case PacketType::ping:
-      return "PING";
-    case PacketType::revalidate:
-      return "REVALIDATE";
-    case PacketType::sync:
-      return "SYNC";
-    case PacketType::inform:
-      return "INFORM";
-    case PacketType::new_leader:
-      return "NEWLEADER";
-    case PacketType::follower_info:
-      return "FOLLOWERINFO";
-    case PacketType::up_to_date:
-      return "UPTODATE";
-    case PacketType::diff:
-      return "DIFF";
-    case PacketType::trunc:
-      return "TRUNC";
-    case PacketType::snap:
-      return "SNAP";
-    case PacketType::observer_info:
-      return "OBSERVERINFO";
-    case PacketType::leader_info:
-      return "LEADERINFO";
-    case PacketType::ack_epoch:
-      return "ACKEPOCH";
-    case PacketType::commit_and_activate:
-      return "COMMITANDACTIVATE";
-    case PacketType::inform_and_activate:
-      return "INFORMANDACTIVATE";
-    default:
-      return "?";
-  }
-}
-
 // A client gives a silent server up after two thirds of its session's timeout. Not so certain is it where
 // clocks differ, or where a beat is long beside that time (ResponseGate::backing_age_ms).
 int64_t belief_ms(const Knobs& knobs) {
@@ -93,26 +48,10 @@ bool has_response(std::string_view frames) {
   return false;
 }
 
-std::string describe(const store::LogWork& work) {
-  struct Describing {
-    std::string operator()(const store::Append& w) { return fmt::format("append {}", text(w.zxid)); }
-    std::string operator()(const store::Truncate& w) { return fmt::format("truncate {}", text(w.last)); }
-    std::string operator()(const store::WriteEpochs& w) {
-      return fmt::format("epochs {}/{}", w.epochs.accepted, w.epochs.current);
-    }
-    std::string operator()(const store::Fence&) { return "fence"; }
-    std::string operator()(const store::SnapshotBegin& w) { return fmt::format("snapshot {}", text(w.zxid)); }
-    std::string operator()(const store::SnapshotChunk& w) { return fmt::format("chunk {}", w.bytes.size()); }
-    std::string operator()(const store::SnapshotEnd&) { return "snapshot end"; }
-    std::string operator()(const store::SnapshotAbandon&) { return "snapshot abandoned"; }
-  };
-  return std::visit(Describing{}, work);
-}
-
 }  // namespace
 
 Rules::Rules(World& world)
-    : world_(world),
+    : Observer(world),
       chronicle_(world.knobs.first_zxid),
       configs_(world.membership),
       sessions_(chronicle_, world.knobs.local_sessions),
@@ -183,6 +122,7 @@ PromiseChecker Rules::promises(const Server& server) const {
 // --- Servers
 
 void Rules::server_starts(Server& server, const store::Recovered& recovered) {
+  Observer::server_starts(server, recovered);
   epochs_.starts(server.id(), recovered.epochs);
   config_uses_.starts(server.id(), server.files().membership());
   agreement_.starts(server.id(), recovered.checkpoint);
@@ -209,7 +149,7 @@ void Rules::check_commits_kept(Server& server, const store::LogWork& work) {
 }
 
 void Rules::disk_asked(Server& server, const store::LogWork& work) {
-  world_.tell("s{} disk {}: {}", server.id().value, store::seq_of(work).value, describe(work));
+  Observer::disk_asked(server, work);
   check_commits_kept(server, work);
   if (world_.has_lost_writes) return;
   const DiskImage& asked = server.disk().asked();
@@ -250,19 +190,6 @@ void Rules::disk_asked(Server& server, const store::LogWork& work) {
   }
 }
 
-void Rules::tell_role(Server& server) {
-  static constexpr const char* kRoles[] = {"looking", "following", "leading", "observing"};
-  static constexpr const char* kPhases[] = {"election", "discovery", "synchronization", "broadcast"};
-  const zab::Engine& engine = server.replica()->engine();
-  std::string role =
-      fmt::format("{} s{} in {}{}", kRoles[static_cast<int>(engine.role())], engine.leader().value,
-                  kPhases[static_cast<int>(engine.phase())], server.replica()->serving() ? ", serving" : "");
-  Seat& seat = seats_[server.id()];
-  if (role == seat.role) return;
-  world_.tell("s{} is {}", server.id().value, role);
-  seat.role = std::move(role);
-}
-
 bool Rules::leads(Server& server) const {
   return server.replica()->engine().role() == zab::Role::leading && server.replica()->serving();
 }
@@ -283,7 +210,7 @@ void Rules::look_at_session(Server& server, const store::Append& append) {
 
 void Rules::stepped(Server& server) {
   replica::TestReplica& replica = *server.replica();
-  tell_role(server);
+  Observer::stepped(server);
   if (replica.serving()) commits_.serves(server.id(), replica.state().last_applied());
   if (world_.has_lost_writes) return;
   // Who is current in an epoch holds its whole initial history.
@@ -354,8 +281,7 @@ void Rules::compare_config(Server& server) const {
 
 void Rules::vote_sent(Server& server, const zab::NotificationOut& vote) {
   const quorum::Notification& said = vote.message;
-  world_.tell("s{} -> s{} vote: s{} {} epoch {} round {} state {}", server.id().value, vote.to.value,
-              said.leader.value, text(said.zxid), said.peer_epoch, said.round, static_cast<int>(said.state));
+  Observer::vote_sent(server, vote);
   const bool own = said.state == quorum::PeerState::looking && said.leader == server.id();
   if (!own || said.zxid == Zxid{-1}) return;
   promises(server).stands_at(static_cast<uint32_t>(said.peer_epoch), said.zxid);
@@ -364,9 +290,7 @@ void Rules::vote_sent(Server& server, const zab::NotificationOut& vote) {
 void Rules::packet_sent(Server& server, LinkId link, ServerId peer, const quorum::QuorumPacket& packet) {
   const auto type = static_cast<PacketType>(packet.type);
   const Zxid zxid{packet.zxid};
-  if (type != PacketType::ping) {
-    world_.tell("s{} -> s{} {} {}", server.id().value, peer.value, name_of(type), text(zxid));
-  }
+  Observer::packet_sent(server, link, peer, packet);
   if (type == PacketType::ping && server.replica()->engine().role() != zab::Role::leading) {
     expiry_.passes_on(server.id(), touches_of(packet));
   }

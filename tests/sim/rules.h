@@ -22,6 +22,7 @@
 #include "tests/sim/holder_checker.h"
 #include "tests/sim/log_checker.h"
 #include "tests/sim/mandate_checker.h"
+#include "tests/sim/observer.h"
 #include "tests/sim/primary_checker.h"
 #include "tests/sim/promise_checker.h"
 #include "tests/sim/readmission_checker.h"
@@ -32,10 +33,7 @@
 
 namespace paddock::sim {
 
-class Server;
-struct World;
-
-class Rules {
+class Rules final : public Observer {
  public:
   explicit Rules(World& world);
 
@@ -50,31 +48,23 @@ class Rules {
   void fuzzy(Zxid from, Zxid to) { agreement_.fuzzy(from, to); }
   bool is_fuzzy(Zxid position) const { return agreement_.is_fuzzy(position); }
 
-  // --- Servers
-  void server_starts(Server& server, const store::Recovered& recovered);
-  void server_ended(Server& server);
-  // Before `work` is handed to the disk.
-  void disk_asked(Server& server, const store::LogWork& work);
-  // A batch was worked off; nothing of it has left the server.
-  void stepped(Server& server);
-
   // It serves: what it takes for the configuration is what /zookeeper/config says.
   void compare_config(Server& server) const;
 
-  // --- Between servers
-  void vote_sent(Server& server, const zab::NotificationOut& vote);
-  void packet_sent(Server& server, LinkId link, ServerId peer, const quorum::QuorumPacket& packet);
-  // `sent`: when, by the clock of the world.
+  // --- Observer
+  void server_starts(Server& server, const store::Recovered& recovered) override;
+  void server_ended(Server& server) override;
+  void disk_asked(Server& server, const store::LogWork& work) override;
+  void stepped(Server& server) override;
+  void vote_sent(Server& server, const zab::NotificationOut& vote) override;
+  void packet_sent(Server& server, LinkId link, ServerId peer, const quorum::QuorumPacket& packet) override;
   void packet_received(Server& server, LinkId link, ServerId peer, const quorum::QuorumPacket& packet,
-                       Instant sent);
-  // A part of a packet has arrived.
-  void part_received(Server& server, ServerId peer);
-  void link_ended(Server& server, LinkId link);
-
-  // --- Clients' connections, at the server
-  void client_frame(Server& server, ConnectionId connection, std::string_view frame);
-  void client_output(Server& server, ConnectionId connection, std::string_view bytes);
-  void client_gone(Server& server, ConnectionId connection);
+                       Instant sent) override;
+  void part_received(Server& server, ServerId peer) override;
+  void link_ended(Server& server, LinkId link) override;
+  void client_frame(Server& server, ConnectionId connection, std::string_view frame) override;
+  void client_output(Server& server, ConnectionId connection, std::string_view bytes) override;
+  void client_gone(Server& server, ConnectionId connection) override;
 
   size_t elections() const { return epochs_.epochs_led(); }
   size_t snapshots() const { return snapshots_; }
@@ -94,7 +84,6 @@ class Rules {
     uint32_t offered_epoch = 0;
     uint32_t led_epoch = 0;
     Zxid applied;  // when the last batch was worked off
-    std::string role;
     bool leading = false;  // and serving
     uint64_t stay = 0;     // in service, by number; 0: none
     Instant stay_began;    // by the clock of the world
@@ -115,12 +104,10 @@ class Rules {
   void check_ack(Server& server, Sync& sync, Zxid zxid);
   void check_commits_kept(Server& server, const store::LogWork& work);
   void note_failover(Server& server);
-  void tell_role(Server& server);
   void check_staleness(Server& server);
   void look_for_other_holder(Server& server, SessionId session, bool is_response);
   void look_at_replies(Server& server, SessionId session, std::string_view bytes);
 
-  World& world_;
   Chronicle chronicle_;
   ConfigHistory configs_;
   ConfigChecker config_uses_{configs_};

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/jute/codec.h"
 #include "server/zab/history/lineage.h"
+#include "server/zab/packets.h"
 #include "tests/sim/election_mesh.h"
 #include "tests/sim/ensemble.h"
 #include "tests/sim/reconfigurations.h"
@@ -32,6 +34,29 @@ ConfigFiles draw_files(const Knobs& knobs, ServerId id, Random& random) {
   // an operator's mistake (docs/internals/simulation.md).
   const bool joins = !membership_of(knobs).members.contains(id);
   return {std::move(given), joins ? 0 : knobs.config_loss, Random(random.next())};
+}
+
+void apply_setup(const ServerSetup& setup, replica::TestOptions& options) {
+  options.standalone = setup.is_standalone;
+  options.engine.reconfig_enabled = setup.reconfigures;
+  options.engine.lone_start_ms = ServerSetup::kLoneStartMs;
+  if (!setup.is_standalone) return;
+  options.engine.self = ServerId{1};
+  options.engine.membership = zab::membership_of_one(options.engine.self);
+}
+
+void hide_identity(zab::Ready& ready) {
+  for (store::LogWork& work : ready.disk) {
+    if (auto* write = std::get_if<store::WriteEpochs>(&work)) write->lineage.clear();
+  }
+  for (zab::MessageOut& message : ready.messages) {
+    if (auto* vote = std::get_if<zab::NotificationOut>(&message)) vote->message.extension.clear();
+    auto* out = std::get_if<zab::PacketOut>(&message);
+    if (out == nullptr) continue;
+    const auto packet = jute::decoded<quorum::QuorumPacket>(out->packet.view());
+    if (packet->type == static_cast<int32_t>(quorum::PacketType::leader_info))
+      out->packet = zab::encode_leader_info(Zxid{packet->zxid}.epoch());
+  }
 }
 
 }  // namespace
@@ -101,6 +126,7 @@ replica::TestOptions Server::options() const {
   if (knobs.first_zxid != Zxid{}) options.engine.served_last = zab::without_addresses(world_.membership);
   options.engine.reconfig_enabled = knobs.reconfigures();
   options.engine.standalone_enabled = false;
+  if (setup_) apply_setup(*setup_, options);
   return options;
 }
 
@@ -124,9 +150,10 @@ DiskClient Server::disk_client() {
 void Server::start() {
   PADDOCK_CHECK(!up(), "server {} is up", id_.value);
   ++life_;
+  replica::TestOptions given = options();
   znode::Options rules;
-  rules.reconfig_enabled = world_.knobs.reconfigures();
-  rules.standalone = world_.knobs.servers() == 1;
+  rules.reconfig_enabled = given.engine.reconfig_enabled;
+  rules.standalone = given.standalone;
   rules.super_digest = kSuperDigest;
   rules.max_txn_bytes = max_txn_bytes(world_.knobs);
   rules.close_session_lists_paths = world_.knobs.close_session_lists_paths;
@@ -138,18 +165,17 @@ void Server::start() {
   }
   store::Recovered& recovered = *opened;
   // Java's begin a history as soon as they are a quorum.
-  recovered.initialized = java_.has_value();
+  recovered.initialized = java_.has_value() || (setup_ && setup_->may_bootstrap && recovered.empty);
   // Nor do they store a commit point, which would make them refuse each other.
   if (java_ && world_.has_lost_writes) recovered.confirmed = Zxid{};
   world_.tell("s{} starts: epochs {}/{}, checkpoint {}, committed {}, logged {}", id_.value,
               recovered.epochs.accepted, recovered.epochs.current, text(recovered.checkpoint),
               text(recovered.commit_point), text(recovered.last_logged));
-  world_.rules->server_starts(*this, recovered);
+  world_.observer->server_starts(*this, recovered);
   paused_ = ending_ = false;
   step_wanted_ = false;
   armed_ = Instant{INT64_MAX};
   committed_ = noted_ = Zxid{};
-  replica::TestOptions given = options();
   given.engine.asks_before_bootstrap = !java_;
   base_ = history::BaseNumber(disk_.base().number);
   if (!world_.has_lost_writes)
@@ -170,8 +196,9 @@ void Server::crash(bool lossy) {
   learners_.process_ended(lossy);
   clients_.process_ended(lossy);
   world_.mesh->ended(id_, lossy);
-  world_.rules->server_ended(*this);
+  world_.observer->server_ended(*this);
   replica_.reset();
+  restored_.reset();
   if (front_end_ != nullptr) front_end_->process_ended();
   if (java_) java_->process_ended();
   backlog_.clear();
@@ -282,6 +309,8 @@ void Server::step() {
   step_wanted_ = false;
   do {
     replica::TestWork ready = replica_->take_ready(now());
+    if (setup_ && setup_->hides_identity) hide_identity(ready.peers);
+    if (ready.restored) restored_ = std::move(ready.restored);
     carry_out(ready);
   } while (clients_.resume(*replica_, now()));
   if (front_end_ != nullptr) front_end_->batch_ended();
@@ -307,13 +336,13 @@ void Server::carry_out(replica::TestWork& ready) {
     if (std::holds_alternative<store::Append>(ready.peers.disk.back())) noted_ = committed_;
     log_used_ = true;
     for (store::LogWork& work : ready.peers.disk) {
-      world_.rules->disk_asked(*this, work);
+      world_.observer->disk_asked(*this, work);
       base_.asked(work);
       disk_.ask(std::move(work), committed_);
     }
     disk_.submit();
   }
-  world_.rules->stepped(*this);
+  world_.observer->stepped(*this);
   if (!world_.has_lost_writes)
     history_.take(id_, ready.history, base, before_checkpoint, world_.rules->chronicle());
   if (world_.on_step) world_.on_step(*this);
@@ -324,7 +353,7 @@ void Server::carry_out(replica::TestWork& ready) {
     if (const auto* packet = std::get_if<zab::PacketOut>(&message)) learners_.send(*packet);
     if (const auto* piece = std::get_if<zab::SnapshotOut>(&message)) learners_.send(*piece);
     if (const auto* vote = std::get_if<zab::NotificationOut>(&message)) {
-      world_.rules->vote_sent(*this, *vote);
+      world_.observer->vote_sent(*this, *vote);
       quorum::Notification message = vote->message;
       if (java_) JavaPersonality::rewrite_vote(message);
       world_.mesh->send(id_, vote->to, message);

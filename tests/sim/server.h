@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "protocol/base/random.h"
 #include "tests/support/replica/test_replica.h"
@@ -41,6 +42,16 @@ class FrontEndPort {
   ~FrontEndPort() = default;
 };
 
+// The settings of one server in an operator run. Other runs derive them from the knobs.
+struct ServerSetup {
+  static constexpr int32_t kLoneStartMs = 400;
+
+  bool is_standalone = false;
+  bool reconfigures = false;
+  bool may_bootstrap = false;   // it has the file `initialize`
+  bool hides_identity = false;  // like ZooKeeper, it neither stores nor reports a cluster identity
+};
+
 class Server {
  public:
   using Input = std::function<void(replica::TestReplica&, Now)>;
@@ -54,6 +65,11 @@ class Server {
 
   // Before the first start.
   void set_front_end(FrontEndPort& port) { front_end_ = &port; }
+
+  // Requires: !up().
+  void set_up(const ServerSetup& setup) { setup_ = setup; }
+  // The outcome of Replica::restore() in this process, once.
+  std::optional<replica::Restored> take_restored() { return std::exchange(restored_, std::nullopt); }
 
   // The process
   void start();
@@ -76,6 +92,7 @@ class Server {
   Clock& clock() { return clock_; }
   Disk& disk() { return disk_; }
   const Disk& disk() const { return disk_; }
+  ConfigFiles& files() { return files_; }
   const ConfigFiles& files() const { return files_; }
   // Null: it is what it is.
   JavaPersonality* java() { return java_ ? &*java_ : nullptr; }
@@ -106,9 +123,11 @@ class Server {
   PastFiles history_;
   history::BaseNumber base_;  // that holds the state
   std::optional<JavaPersonality> java_;
+  std::optional<ServerSetup> setup_;
   FrontEndPort* front_end_ = nullptr;
   // The process
   std::unique_ptr<replica::TestReplica> replica_;
+  std::optional<replica::Restored> restored_;
   uint64_t life_ = 0;
   bool paused_ = false;
   bool resuming_ = false;

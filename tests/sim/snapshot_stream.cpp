@@ -71,6 +71,16 @@ void StateImage::merge(const znode::Delta& delta) {
   checksum = delta.checksum;
 }
 
+void StateImage::load_into(znode::State& state) const {
+  state.begin_load();
+  for (const auto& [key, value] : entries) {
+    const Status loaded = znode::load_entry(state, key, value);
+    PADDOCK_CHECK(loaded.ok(), "the checkpoint does not load: {}", loaded.fault().message);
+  }
+  const Status whole = state.finish_load(applied, checksum);
+  PADDOCK_CHECK(whole.ok(), "the checkpoint is not what was stored: {}", whole.fault().message);
+}
+
 std::string encode_stream(const StateImage& image) {
   std::string sessions, acls, nodes;
   std::map<std::string, int64_t> lists;

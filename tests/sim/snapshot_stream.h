@@ -8,6 +8,7 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 #include "znode/checkpoint/delta.h"
+#include "znode/state.h"
 
 namespace paddock::sim {
 
@@ -19,6 +20,8 @@ struct StateImage {
 
   bool empty() const { return entries.empty(); }
   void merge(const znode::Delta& delta);
+  // Requires: !empty().
+  void load_into(znode::State& state) const;
 };
 
 std::string encode_stream(const StateImage& image);

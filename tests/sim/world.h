@@ -18,6 +18,7 @@
 namespace paddock::sim {
 
 class ElectionMesh;
+class Observer;
 class Rules;
 class Server;
 
@@ -35,11 +36,12 @@ struct World {
   Net net;
   std::vector<std::unique_ptr<Server>> servers;  // server i has id i + 1
   std::unique_ptr<ElectionMesh> mesh;
-  std::unique_ptr<Rules> rules;
+  std::unique_ptr<Rules> rules;  // null in an operator run
+  Observer* observer = nullptr;
   Registers registers;
   bool quiet = false;    // clients ask for nothing more
   bool settled = false;  // nor for another configuration
-  // Java peers have continued without committed transactions, so the chronicle no longer applies.
+  // Java peers or an operator discard committed transactions, so the chronicle does not apply.
   bool has_lost_writes = false;
   // For whoever lies in wait: this server has worked a batch off, and nothing of it has left. May be null.
   std::function<void(Server&)> on_step;

@@ -16,15 +16,6 @@ using etcd_snapshot::ImportRequest;
 
 }  // namespace
 
-etcd::Importer& importer_of(const etcd::Service& service) {
-  etcd::Importer* importer = nullptr;
-  for (const auto& extension : service.extensions()) {
-    if (importer == nullptr) importer = dynamic_cast<etcd::Importer*>(extension.get());
-  }
-  PADDOCK_CHECK(importer != nullptr, "the etcd service has no importer");
-  return *importer;
-}
-
 void EtcdImportRequests::take(const replica::AdminRequest& request, const admin::Caller& caller) {
   if (!server_.permits(caller, admin::Permission::import_etcd)) {
     return fragments_.reply(request.ticket,

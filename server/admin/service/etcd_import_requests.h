@@ -17,8 +17,6 @@
 
 namespace paddock {
 
-etcd::Importer& importer_of(const etcd::Service& service);
-
 class EtcdImportRequests {
  public:
   // `parts`, `server` and `service` must outlive it. `directories`: whose disks must have space.

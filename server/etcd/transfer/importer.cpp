@@ -10,6 +10,7 @@
 #include "protocol/etcd/codec.h"
 #include "protocol/etcd_snapshot/records.h"
 #include "protocol/jute/codec.h"
+#include "server/etcd/service.h"
 #include "server/etcd/auth/auth_store.h"
 
 namespace paddock::etcd {
@@ -319,6 +320,15 @@ Error Importer::plan_collection(Plan& plan) {
     node = next == znode::kNoNode ? tree.parent(node) : deepest(next);
   }
   return plan.propose(batch.changes(), nullptr);
+}
+
+Importer& importer_of(const Service& service) {
+  Importer* importer = nullptr;
+  for (const auto& extension : service.extensions()) {
+    if (importer == nullptr) importer = dynamic_cast<Importer*>(extension.get());
+  }
+  PADDOCK_CHECK(importer != nullptr, "the etcd service has no importer");
+  return *importer;
 }
 
 }  // namespace paddock::etcd

@@ -76,4 +76,7 @@ class Importer final : public Extension {
   bool is_collecting_ = false;
 };
 
+class Service;
+Importer& importer_of(const Service& service);
+
 }  // namespace paddock::etcd

@@ -41,6 +41,13 @@ bool is_beside_the_data(const std::string& name) {
          name.starts_with("paddock-") || name.starts_with("version-2.imported");
 }
 
+// An interrupted seeding may have created the guard's directory without a file.
+Result<bool> is_own_guard(Env& env, const std::string& version_2, bool is_interrupted) {
+  const auto names = env.list(version_2);
+  if (is_interrupted && names.ok() && names->empty()) return true;
+  return is_guarded_against_java(env, version_2);
+}
+
 // `other`: the resolved path of the server's other directory, which may lie inside this one.
 Status expect_vacant(Env& env, const std::string& directory, const std::string& other, bool is_interrupted) {
   const auto names = list_if_there(env, directory);
@@ -48,7 +55,7 @@ Status expect_vacant(Env& env, const std::string& directory, const std::string& 
   for (const std::string& name : *names) {
     const std::string path = fmt::format("{}/{}", directory, name);
     if (name == "paddock" || is_beside_the_data(name) || other.starts_with(resolved_path(path))) continue;
-    const auto is_guard = name == "version-2" ? is_guarded_against_java(env, path) : Result<bool>(false);
+    const auto is_guard = name == "version-2" ? is_own_guard(env, path, is_interrupted) : Result<bool>(false);
     if (!is_guard.ok()) return is_guard.fault();
     if (!*is_guard) return make_fault("{} is not empty: it contains {}", directory, name);
   }
@@ -73,8 +80,8 @@ Status clear_interrupted_seeding(Env& env, const StoreDirectories& directories) 
 }
 
 Status write_seed(Env& env, const StoreDirectories& directories, const znode::State& state,
-                  const std::string& lineage) {
-  auto base = StagedBase::begin(env, directories, kSeededBase, state.last_applied(), {});
+                  const std::string& lineage, const WalOptions& wal) {
+  auto base = StagedBase::begin(env, directories, kSeededBase, state.last_applied(), wal);
   if (!base.ok()) return base.fault();
   Status done = stream_state(state, quorum::SnapshotClosing::signature,
                              [&](std::string_view piece) { return (*base)->append_chunk(piece); });
@@ -103,7 +110,7 @@ Status expect_seedable(Env& env, const std::string& data_dir, const std::string&
 }
 
 Status seed_directories(Env& env, const std::string& data_dir, const std::string& log_dir,
-                        const znode::State& state, const std::string& lineage) {
+                        const znode::State& state, const std::string& lineage, const WalOptions& wal) {
   if (Status vacant = expect_seedable(env, data_dir, log_dir); !vacant.ok()) return vacant;
   const std::string log = resolved_path(log_dir.empty() ? data_dir : log_dir);
   const bool is_one = log == resolved_path(data_dir);
@@ -118,7 +125,7 @@ Status seed_directories(Env& env, const std::string& data_dir, const std::string
   if (done.ok()) done = write_whole_file(env, directories.data, kSeedingMark, log);
   if (done.ok()) done = guard_against_java(env, data_dir + "/version-2");
   if (done.ok()) done = clear_interrupted_seeding(env, directories);
-  if (done.ok()) done = write_seed(env, directories, state, lineage);
+  if (done.ok()) done = write_seed(env, directories, state, lineage, wal);
   return done.ok() ? remove_file_if_there(env, directories.data, directories.data + "/" + kSeedingMark)
                    : done;
 }

@@ -11,6 +11,7 @@
 
 #include "protocol/base/result.h"
 #include "server/store/env.h"
+#include "server/store/log/wal.h"
 #include "znode/state.h"
 
 namespace paddock::store {
@@ -22,7 +23,7 @@ Status expect_seedable(Env& env, const std::string& data_dir, const std::string&
 // `state` becomes the base, and the epoch of its last zxid becomes current, with `lineage`. Durable when it
 // returns. Fails as expect_seedable() does, and while a server uses a directory.
 Status seed_directories(Env& env, const std::string& data_dir, const std::string& log_dir,
-                        const znode::State& state, const std::string& lineage);
+                        const znode::State& state, const std::string& lineage, const WalOptions& wal = {});
 
 // Fails if a seeding of `directory`, which is dataDir/paddock, was interrupted.
 Status expect_no_seeding(Env& env, const std::string& directory);

@@ -58,13 +58,16 @@ void Histories::hold(Own own) {
 }
 
 void Histories::hear(ServerId from, const quorum::Notification& message) {
+  const bool may_be_old = may_repeat_.erase(from) > 0 && !has_recent_report(from);
   auto account = decode_account(message.extension);
   if (!account) account = account_behind(from, message);
   if (account) hear(from, *account);
+  if (may_be_old) maybe_old_.insert(from);
 }
 
 void Histories::hear(ServerId from, const Account& account) {
   heard_[from] = account;
+  maybe_old_.erase(from);
   current_.insert(from);
   refusals_.erase(from);
   judge(from, account);
@@ -187,17 +190,16 @@ bool Histories::was_copied() const {
 
 // A copy may be older than what it was made of, and a majority of copies would go on without the rest.
 std::set<ServerId> Histories::awaited_because_of_copies() const {
+  std::set<ServerId> awaited;
+  if (own_.remembers && !was_copied()) return awaited;
   if (!own_.remembers) {
-    std::set<ServerId> awaited = not_heard_to_hold(Holds::something);
+    awaited = not_heard_to_hold(Holds::something);
     awaited.insert(others_.begin(), others_.end());
-    return awaited;
   }
-  std::set<ServerId> silent;
-  if (!was_copied()) return silent;
   for (const ServerId id : other_voters()) {
-    if (!heard_.contains(id)) silent.insert(id);
+    if (!has_recent_report(id)) awaited.insert(id);
   }
-  return silent;
+  return awaited;
 }
 
 Position Histories::least_to_vote_for() const {

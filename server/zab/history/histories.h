@@ -20,6 +20,8 @@
 // 3. No server votes for, follows or listens to one that holds another history.
 // 4. A report is current until its sender goes down or a role of this server ends. Only current reports
 //    justify advice that discards data.
+// 5. The first notification on a connection may be an old one that the transport repeats. A copy waits for
+//    the next one, because the sender's log may have grown since.
 #pragma once
 
 #include <map>
@@ -83,6 +85,7 @@ class Histories {
   void hold(Own own);
   const Account& own() const { return own_.account; }
 
+  void connected(ServerId server) { may_repeat_.insert(server); }
   void hear(ServerId from, const quorum::Notification& message);
   void hear(ServerId from, const Account& account);
   void expire_report(ServerId server) { current_.erase(server); }
@@ -118,6 +121,7 @@ class Histories {
   std::set<ServerId> other_voters() const;
   std::set<ServerId> holders() const;
   std::set<ServerId> those_who_lost_it() const;
+  bool has_recent_report(ServerId server) const { return has_heard(server) && !maybe_old_.contains(server); }
   bool was_copied() const;
   std::set<ServerId> awaited_because_of_copies() const;
   bool can_do_without(const std::set<ServerId>& servers) const;
@@ -132,6 +136,8 @@ class Histories {
   Own own_;
   Accounts heard_;
   std::set<ServerId> current_;  // whose entry in heard_ is current
+  std::set<ServerId> may_repeat_;  // whose next notification is the first of a connection
+  std::set<ServerId> maybe_old_;   // whose entry in heard_ may be older than this process
   std::map<ServerId, std::string> refusals_;
   bool has_tried_voters_ = false;
   std::set<ServerId> others_;  // that hold another history

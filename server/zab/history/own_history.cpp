@@ -43,6 +43,14 @@ Account::Holds OwnHistory::what_is_held() const {
   return epochs.accepted > 0 || stood_alone ? Account::Holds::something : Account::Holds::remains;
 }
 
+// A standalone server acknowledges a write once it is durable, and records the commit point only later.
+bool OwnHistory::has_standalone_log() const {
+  const store::Epochs& epochs = disk_.epochs();
+  const bool was_standalone = lineage_.voters && lineage_.voters->members.empty() && !lineage_.marks.empty();
+  return was_standalone && epochs.accepted == epochs.current && !ledger_.base_is_pending() &&
+         disk_.log().durable().epoch() <= epochs.current;
+}
+
 Histories::Own OwnHistory::summary() const {
   Histories::Own own;
   // Nothing is known to be committed of an image whose epoch is not in use yet.
@@ -54,6 +62,7 @@ Histories::Own OwnHistory::summary() const {
   // A long DIFF is applied before its lineage is entered. The old marks must not count as proven by it.
   if (own.account.committed.epoch() > disk_.epochs().current && !lineage_.marks.empty())
     own.account.committed = Zxid{};
+  if (has_standalone_log()) own.account.committed = std::max(own.account.committed, disk_.log().durable());
   own.may_begin = initialized_;
   own.asks_first = options_.asks_before_bootstrap;
   own.copied = copied_;

@@ -81,6 +81,7 @@ class OwnHistory {
 
  private:
   Account::Holds what_is_held() const;
+  bool has_standalone_log() const;
   void note_who_served_last();
 
   const EngineOptions& options_;

@@ -145,6 +145,21 @@ bool HostedService::deliver() {
          }) > 0;
 }
 
+std::vector<std::string> stored_keys(const znode::State& state) {
+  NoObserver observer;
+  Store store(observer);
+  store.open(state);
+  Budget budget = Budget::unlimited();
+  store.work(budget);
+  require_rule(store.is_ready(), "rebuild", store.problem());
+  std::vector<std::string> keys;
+  store.index().for_each({kZeroByte, kZeroByte}, store.position(), [&](const Version& version) {
+    keys.emplace_back(parsed<KeyValue>(version.encoded()).key);
+    return true;
+  });
+  return keys;
+}
+
 void check_rebuild(const HostedService& node) {
   if (!node.is_up()) return;
   require_rule(node.store().problem().empty(), "rebuild", node.store().problem());

@@ -76,6 +76,9 @@ class HostedService : public replica::FrontEnd {
   std::vector<Exchange*> unread_;
 };
 
+// The keys that a server with this tree would serve.
+std::vector<std::string> stored_keys(const znode::State& state);
+
 // Requires that a store that is loaded from the server's tree has the applied content of its live store.
 void check_rebuild(const HostedService& node);
 
