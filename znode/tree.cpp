@@ -7,6 +7,7 @@
 #include <array>
 #include <cstdlib>
 #include <cstring>
+#include <set>
 
 #include "protocol/base/check.h"
 #include "protocol/base/paths.h"
@@ -21,6 +22,10 @@ namespace {
 
 uint32_t hash_of(std::string_view path) {
   return static_cast<uint32_t>(HashedPath(path).hash);
+}
+
+bool is_high_counter(int32_t cversion) {
+  return static_cast<uint32_t>(cversion) >= uint32_t{3} << 29;
 }
 
 // Makes room for `length` bytes, of which the old ones up to that length stay.
@@ -62,6 +67,7 @@ struct Tree::Impl {
   uint64_t system_digest = 0;
   uint64_t negated_sum = 0;  // of the two above: a second copy that reveals their corruption
   int64_t data_bytes = 0;
+  std::set<NodeIndex> high_counters;
 
   size_t path_length(NodeIndex node) const;
   void write_path(NodeIndex node, std::string& path) const;
@@ -135,6 +141,8 @@ void Tree::Impl::assign_stat(NodeIndex index, const client::StatPersisted& stat)
   node.ctime_ms = stat.ctime;
   node.mtime_ms = stat.mtime;
   node.version = stat.version;
+  if (is_high_counter(node.cversion)) high_counters.erase(index);
+  if (is_high_counter(stat.cversion)) high_counters.insert(index);
   node.cversion = stat.cversion;
   node.aversion = stat.aversion;
   file_under(index, stat.ephemeral_owner);
@@ -282,6 +290,7 @@ void Tree::remove(NodeIndex index) {
   impl_->data_bytes -= static_cast<int64_t>(impl_->path_length(index)) + data_length(node);
   impl_->set_digest(node, 0);
   impl_->file_under(index, 0);
+  if (is_high_counter(node.cversion)) impl_->high_counters.erase(index);
   impl_->index.erase(index);
   impl_->siblings.unlink(index);
   std::free(node.blob);
@@ -372,6 +381,9 @@ std::vector<int64_t> Tree::ephemeral_owners() const {
 }
 std::vector<NodeIndex> Tree::reapable_kinds() const {
   return impl_->owners.reapable_kinds();
+}
+std::vector<NodeIndex> Tree::high_counters() const {
+  return {impl_->high_counters.begin(), impl_->high_counters.end()};
 }
 
 }  // namespace paddock::znode

@@ -162,6 +162,8 @@ class Tree {
   std::vector<int64_t> ephemeral_owners() const;
   // All container and TTL nodes.
   std::vector<NodeIndex> reapable_kinds() const;
+  // The nodes that have used three quarters of their sequence numbers, which end at 2^31.
+  std::vector<NodeIndex> high_counters() const;
 
  private:
   struct Impl;

@@ -57,4 +57,25 @@ std::string as_multi(const Operation& operation) {
   return body;
 }
 
+ErrorCode known_error(ErrorCode err) {
+  switch (err) {
+    case ErrorCode::throttled_op:
+    case ErrorCode::request_timeout:
+      return ErrorCode::operation_timeout;  // ClickHouse tries again later
+    case ErrorCode::unknown_session:
+      return ErrorCode::session_expired;
+    case ErrorCode::session_closed_require_auth:
+      return ErrorCode::auth_failed;
+    case ErrorCode::reconfig_disabled:
+      return ErrorCode::unimplemented;
+    case ErrorCode::quota_exceeded:
+    case ErrorCode::ephemeral_on_local_session:
+    case ErrorCode::new_config_no_quorum:
+    case ErrorCode::reconfig_in_progress:
+      return ErrorCode::bad_arguments;
+    default:
+      return err;
+  }
+}
+
 }  // namespace paddock::client::keeper

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "protocol/base/error_code.h"
 #include "protocol/client/opcode.h"
 #include "protocol/client/records.h"
 #include "protocol/jute/reader.h"
@@ -75,6 +76,9 @@ struct CheckStatRequest {
   int32_t version = 0;
   Stat stat;  // -1 matches any value
 };
+
+// `err`, or its substitute if ClickHouse has no name for it.
+ErrorCode known_error(ErrorCode err);
 
 // --- multi and multiRead
 

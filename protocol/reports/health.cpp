@@ -103,6 +103,13 @@ void check_limits(const ServerReport& report, const ServerFindings& out) {
             "offers ClickHouse only the read extensions, because its leader does not support the writes",
             "Run this version of Paddock on every voter. See docs/clickhouse.md.");
   }
+  if (report.sequence) {
+    out.add_replicated(Condition::sequence_counter, Severity::warning,
+                       "few sequence numbers left in " + report.sequence->node,
+                       fmt::format("The sequence counter of {} is near its end: {} million numbers are left.",
+                                   report.sequence->node, report.sequence->numbers_left / 1'000'000),
+                       "If it gets sequential children, move them to a new node. See docs/limits.md.");
+  }
   if (report.is_memory_full) {
     out.add(Condition::memory_limit, Severity::critical, "memory limit reached",
             "has reached its memory limit, and refuses writes that add data",
@@ -558,6 +565,7 @@ std::string_view name_of(Condition condition) {
                                                                   "slow_response",
                                                                   "dedicated_leader",
                                                                   "short_history",
+                                                                  "sequence_counter",
                                                                   "etcd_space",
                                                                   "etcd_unavailable",
                                                                   "keeper_extensions"});

@@ -52,6 +52,7 @@ enum class Condition : uint8_t {
   slow_response,
   dedicated_leader,
   short_history,
+  sequence_counter,
   etcd_space,
   etcd_unavailable,
   keeper_extensions,

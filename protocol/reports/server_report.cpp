@@ -62,6 +62,8 @@ void parse_more(std::string_view text, ServerReport& report) {
     report.certificate = {std::clamp(*seconds, -kMaxSeconds, kMaxSeconds),
                           text_of(text, "Certificate store: ")};
   report.ports = parse_ports(text);
+  if (const auto left = count_of(text, "Sequence numbers left: "))
+    report.sequence = {*left, text_of(text, "Sequence node: ")};
   if (const auto reach = count_of(text, "History reach ms: "))
     report.history = {*reach, text_of(text, "History limit: ")};
   if (const auto size = count_of(text, "Etcd size: ")) {
@@ -145,6 +147,10 @@ std::string more_of_srvr_text(const ServerReport& report) {
     line("Certificate store", report.certificate->store);
   }
   text += ports_text(report.ports);
+  if (report.sequence) {
+    line("Sequence numbers left", report.sequence->numbers_left);
+    line("Sequence node", report.sequence->node);
+  }
   if (report.history) {
     line("History reach ms", report.history->reach_ms);
     line("History limit", report.history->limit);

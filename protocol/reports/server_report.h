@@ -28,6 +28,10 @@ struct ServerReport {
     int64_t wait_ms = 0;  // of the oldest unfinished write or sync
     std::string setting;  // "dataDir" or "dataLogDir"
   };
+  struct Sequence {
+    int64_t numbers_left = 0;
+    std::string node;
+  };
   struct History {
     int64_t reach_ms = 0;  // how far back the change history is complete
     std::string limit;     // what limits it: "none", "age", "size", "disk" or "gap"
@@ -98,6 +102,7 @@ struct ServerReport {
   std::optional<Certificate> certificate;        // the one that expires first
   PortsReport ports;
   std::optional<History> history;
+  std::optional<Sequence> sequence;  // the highest sequence counter, if it nears its end
   std::optional<Etcd> etcd;
   std::optional<zab::Membership> membership;
 

@@ -181,6 +181,8 @@ constexpr auto kMetricHelp = std::to_array<MetricHelp>({
     {"paddock_refused_total", "Rejected clients, by reason."},
     {"paddock_request_ms", "Milliseconds from the arrival of a request to its response, by operation."},
     {"paddock_resident_bytes", "Resident memory of the process in bytes."},
+    {"paddock_sequence_numbers_left",
+     "The fewest sequence numbers that a znode has left. Absent while all have more than a quarter."},
     {"paddock_serving", "1 if the server is standalone or part of a working quorum, otherwise 0."},
     {"paddock_slow_requests_total", "Requests that took 100 ms or more, by the stage that took longest."},
     {"paddock_thread_cpu_seconds_total", "CPU time in seconds, by kind of thread: loop, io or tls."},

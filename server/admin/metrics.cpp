@@ -119,6 +119,8 @@ void add_later_ones(MetricList& to, const ServerStatus& status) {
     to.add(Kind::gauge,
            {{"paddock_keeper_writes_available", status.keeper_flags == client::keeper::kAllFlags ? 1 : 0}});
   }
+  if (!status.sequence_node.empty())
+    to.add(Kind::gauge, {{"paddock_sequence_numbers_left", status.sequence_numbers_left}});
   if (status.reserved_nodes > 0) to.add(Kind::gauge, {{"paddock_etcd_znodes", status.reserved_nodes}});
 }
 

@@ -25,6 +25,19 @@ LeaderStatus leader_status(const zab::EngineStatus& engine) {
   return leader;
 }
 
+void describe_counters(const znode::State& state, ServerStatus& status) {
+  constexpr size_t kMaxPathBytes = 1024;
+  const znode::Tree& tree = state.tree();
+  for (const znode::NodeIndex node : tree.high_counters()) {
+    if (znode::is_reserved_acl(state.acls().list(tree.acl(node)))) continue;
+    const int32_t counter = tree.child_counts(node).cversion;
+    const int64_t left = counter < 0 ? 0 : INT32_MAX - counter;
+    if (!status.sequence_node.empty() && left >= status.sequence_numbers_left) continue;
+    status.sequence_node = tree.path(node).substr(0, kMaxPathBytes);
+    status.sequence_numbers_left = left;
+  }
+}
+
 }  // namespace
 
 void describe_tree(const znode::State& state, ServerStatus& status) {
@@ -36,6 +49,7 @@ void describe_tree(const znode::State& state, ServerStatus& status) {
   status.data_bytes = state.tree().data_bytes();
   status.sessions = static_cast<int64_t>(state.session_count());
   status.digest_mismatches = state.digest_mismatches();
+  describe_counters(state, status);
 }
 
 void describe_role(const ReplicaOptions& options, const zab::Engine& engine,

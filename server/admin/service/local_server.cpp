@@ -92,6 +92,7 @@ reports::ServerReport LocalServer::report() const {
   report.drained = status.drained;
   if (status.keeper_flags != 0) report.has_keeper_writes = status.keeper_flags == client::keeper::kAllFlags;
   report.restoring = status.restoring;
+  if (!status.sequence_node.empty()) report.sequence = {status.sequence_numbers_left, status.sequence_node};
   if (const int64_t limit = parts_.settings.zookeeper.limits.sessions; limit > 0) report.max_sessions = limit;
   if (const DiskSpace disk = disks_.fullest(); disk.bytes > 0) {
     report.disk_free = disk.free_bytes;

@@ -108,6 +108,9 @@ Result<PeerSettings> peer_settings_of(const config::Config& config, std::vector<
   settings.learners.keep_alive = settings.election.keep_alive;
   settings.learners.max_buffer =
       static_cast<int32_t>(std::min(*max_buffer + std::max(*extra, kLeastExtra), Numbers::kIntMax));
+  // A learner that is a few large transactions behind must not lose its link.
+  settings.learners.max_output_bytes =
+      std::max(settings.learners.max_output_bytes, 2 * static_cast<size_t>(settings.learners.max_buffer));
   return settings;
 }
 

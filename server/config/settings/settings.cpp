@@ -294,6 +294,8 @@ Result<Settings> settings_of(const config::Config& config) {
   settings.replica = replica_options(config, numbers);
   settings.zookeeper = zookeeper_options(config, numbers);
   settings.replica.engine.max_txn_bytes = settings.znode.max_txn_bytes;
+  settings.replica.engine.learner_queue_bytes =
+      std::max(settings.replica.engine.learner_queue_bytes, 2 * settings.znode.max_txn_bytes);
   settings.store = store_options(config, numbers);
   settings.clients = client_options(config, numbers);
   if (auto able = set_limits(config, numbers, settings); !able) return able.fault();

@@ -119,6 +119,9 @@ struct ServerStatus {
   bool drained = false;       // it takes no clients until an operator says so
   bool restoring = false;     // a snapshot is being restored, or a restore did not come to its end
   uint16_t keeper_flags = 0;  // that a new connection gets (protocol/client/keeper.h); 0: the setting is off
+  // Of the nodes whose sequence counters near their end, the one with the fewest numbers left. Empty: none.
+  std::string sequence_node;
+  int64_t sequence_numbers_left = 0;
   ServerStats stats;
 };
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "protocol/base/error_code.h"
+#include "protocol/client/keeper.h"
 #include "protocol/jute/endian.h"
 #include "protocol/jute/writer.h"
 #include "server/zookeeper/connections/client_table.h"
@@ -36,7 +37,9 @@ class ReplyWriter {
   void reply_at_once(ClientConnection& to, Xid xid, Zxid zxid, Fill&& fill) {
     jute::Writer writer(clients_.output(to));
     const size_t start = begin(writer, xid, zxid);
-    set_err(writer, start, fill(writer));
+    const ErrorCode err = fill(writer);
+    const bool is_keeper_error = err != ErrorCode::ok && to.dialect == Dialect::keeper;
+    set_err(writer, start, is_keeper_error ? client::keeper::known_error(err) : err);
     end(to, writer, start);
   }
   void header_at_once(ClientConnection& to, Xid xid, ErrorCode err, Zxid zxid = {});

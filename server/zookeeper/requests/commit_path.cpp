@@ -74,6 +74,9 @@ void CommitPath::answer(ClientConnection& connection, std::string_view bytes, zn
     if (has_moved(result)) return parts_.clients.close(connection);
     // A write can fail before the leader has checked which server owns the session.
     if (connection.may_have_moved && has_succeeded(asked.type, result)) connection.may_have_moved = false;
+    if (connection.dialect == Dialect::keeper) {
+      for (znode::OpResult& part : result.parts) part.err = client::keeper::known_error(part.err);
+    }
     if (asked.type == OpCode::create_session) {
       parts_.handshake.session_created(connection, asked, now);
     } else if (connection.dialect == Dialect::keeper && znode::are_keeper_marks(request.body)) {

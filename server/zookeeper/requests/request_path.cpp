@@ -34,9 +34,9 @@ bool RequestPath::request(ClientConnection& connection, std::string_view frame, 
   const auto [xid, type] = *head;
   const std::string_view body = frame.substr(RequestHead::kBytes);
   OpKind kind = client::kind_of(type);
-  if (kind != OpKind::connection && !parts_.authentication.admits(connection, xid)) return true;
   if (connection.dialect == Dialect::unknown && kind != OpKind::connection && type != OpCode::ping)
     connection.dialect = parts_.keeper.dialect_of(type, body);
+  if (kind != OpKind::connection && !parts_.authentication.admits(connection, xid)) return true;
   if (client::keeper::is_extension(type) && connection.dialect != Dialect::keeper) kind = OpKind::refused;
   switch (kind) {
     case OpKind::connection:
