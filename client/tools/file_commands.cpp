@@ -4,8 +4,8 @@ namespace paddock::client::tools {
 
 shell::Family file_commands() {
   return {"Server files and diagnostics",
-          {log_command(), snapshot_command(), export_command(), histories_command(), etcd_command(),
-           word_command()}};
+          {log_command(), snapshot_command(), export_command(), import_command(), histories_command(),
+           etcd_command(), word_command()}};
 }
 
 }  // namespace paddock::client::tools

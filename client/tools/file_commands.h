@@ -1,4 +1,4 @@
-// The commands of `paddock` that work on a server's files or four-letter words, and need no session.
+// The commands of `paddock` that work on a server's files or four-letter words.
 #pragma once
 
 #include "client/shell/command.h"
@@ -8,6 +8,7 @@ namespace paddock::client::tools {
 shell::Command log_command();
 shell::Command snapshot_command();
 shell::Command export_command();
+shell::Command import_command();
 shell::Command etcd_command();
 shell::Command histories_command();
 shell::Command word_command();

@@ -25,11 +25,26 @@ bool overlap(const Place& from, const Place& to) {
          (is_at_or_below(to.path, from.path) || is_at_or_below(from.path, to.path));
 }
 
-ExitCode transfer(TreeSource& source, TreeSink& sink, bool recursive) {
+// Finds out whether the lack of sequence counters can matter to a copy.
+class CounterLoss {
+ public:
+  void add(const TreeNode& node) {
+    has_sequential_ = has_sequential_ || has_sequence_suffix(node.path);
+    if (node.versions) lost_ += node.versions->counter - (node.path.empty() ? 0 : 1);
+  }
+  bool is_possible() const { return has_sequential_ || lost_ > 0; }
+
+ private:
+  int64_t lost_ = 0;  // children that the source has had, and that the copy does not create
+  bool has_sequential_ = false;
+};
+
+ExitCode transfer(TreeSource& source, TreeSink& sink, bool recursive, CounterLoss& loss) {
   Progress progress("copied", 0);
   const ExitCode code = source.read([&](TreeNode node) {
     if (!recursive && !node.path.empty()) return ExitCode::ok;
     progress.add(1);
+    loss.add(node);
     return sink.put(std::move(node));
   });
   // Half a source is no reason to delete the rest of the other side.
@@ -61,7 +76,14 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, const CopyOption
   const auto source =
       source_end.source(options.recursive, options.sink.acl, rules_for(sink_end, to, options.sink));
   const auto sink = sink_end.sink(options.sink);
-  if (const ExitCode code = transfer(*source, *sink, options.recursive); code != ExitCode::ok) return code;
+  CounterLoss loss;
+  if (const ExitCode code = transfer(*source, *sink, options.recursive, loss); code != ExitCode::ok)
+    return code;
+  if (options.recursive && loss.is_possible()) {
+    shell.complain(
+        "Sequence counters and versions are not copied, so sequential nodes may get used numbers again. "
+        "`paddock import` keeps them");
+  }
   if (to.kind == Place::Kind::json && to.path == "-") return ExitCode::ok;  // the result is the tree
   const PutCounts& counts = sink->counts();
   shell.out().show(fmt::format("{} created, {} changed, {} unchanged, {} deleted", counts.created,
@@ -104,7 +126,7 @@ Family copying_commands() {
                .name = "cp",
                .parameters = "FROM TO",
                .summary = "copy a node or a subtree between PATH, zk://HOST:PORT/PATH, json:FILE and dir:DIR",
-               .flags = {{"-r", "", "copy the whole subtree"},
+               .flags = {{"-r", "", "copy the whole subtree, without its sequence counters (see import)"},
                          {"--overwrite", "", "replace the data of existing nodes"},
                          kAclFlag},
                .examples = {"cp /a /b", "cp -r /app json:app.json", "cp -r json:- /app",

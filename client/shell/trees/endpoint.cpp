@@ -24,6 +24,12 @@ ExitCode Endpoint::open() {
   return connected ? ExitCode::ok : shell_.fail(elsewhere_->why_unconnected(), connected.fault().message);
 }
 
+ExitCode Endpoint::probe_counters() {
+  const auto traits = probe_server(connection());
+  counters_ = traits.value.rule;
+  return traits ? ExitCode::ok : shell_.refuse(traits.err, place_.path);
+}
+
 Seat Endpoint::seat() {
   if (elsewhere_) return {*elsewhere_, "", place_.path};
   const auto servers = parse_connect_string(shell_.options().servers);
@@ -39,7 +45,8 @@ std::unique_ptr<TreeSource> Endpoint::source(bool recursive, bool acl, JsonTreeR
       return std::make_unique<DirectorySource>(shell_, place_.path, acl);
     default:
       if (recursive && !elsewhere_) note_walk_lacks_etcd(shell_, place_.path);
-      return std::make_unique<ZkSource>(shell_, connection(), place_.path, ZkTreeOptions{recursive, acl});
+      return std::make_unique<ZkSource>(shell_, connection(), place_.path,
+                                        ZkTreeOptions{recursive, acl, counters_});
   }
 }
 

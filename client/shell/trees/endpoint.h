@@ -8,6 +8,7 @@
 #include "client/shell/trees/json_tree_parser.h"
 #include "client/shell/trees/place.h"
 #include "client/shell/trees/same_tree.h"
+#include "client/shell/trees/sequence_counter.h"
 #include "client/shell/trees/tree_node.h"
 
 namespace paddock::client::shell {
@@ -29,6 +30,8 @@ class Endpoint {
   ExitCode open();
   // Requires: open() was well; it is a node.
   Seat seat();
+  // Makes source() derive sequence counters by this server's rule. Requires the same as seat().
+  ExitCode probe_counters();
   // Requires: open() was well.
   std::unique_ptr<TreeSource> source(bool recursive, bool acl, JsonTreeRules rules = {});
   std::unique_ptr<TreeSink> sink(const SinkOptions& options);
@@ -38,6 +41,7 @@ class Endpoint {
 
   Shell& shell_;
   const Place place_;
+  CounterRule counters_ = CounterRule::zookeeper;
   std::optional<Connection> elsewhere_;
 };
 

@@ -25,7 +25,12 @@ void TreeComparison::add_right(const TreeNode& node) {
     differences_.push_back({Difference::Kind::only_right, node.path});
     return;
   }
-  if (!same(counterpart->second, node)) differences_.push_back({Difference::Kind::changed, node.path});
+  const TreeNode& left = counterpart->second;
+  if (left.versions && node.versions && left.versions != node.versions) {
+    differences_.push_back({Difference::Kind::changed, node.path, std::pair(*left.versions, *node.versions)});
+  } else if (!same(left, node)) {
+    differences_.push_back({Difference::Kind::changed, node.path});
+  }
   left_.erase(counterpart);
 }
 

@@ -1,8 +1,10 @@
 // TreeComparison: the differences of two trees, whose nodes may come in any order. Pure.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "client/shell/trees/tree_node.h"
@@ -13,6 +15,7 @@ struct Difference {
   enum class Kind { only_left, only_right, changed };
   Kind kind = Kind::changed;
   std::string path;  // below the root
+  std::optional<std::pair<NodeVersions, NodeVersions>> versions = {};  // left and right, if they differ
   friend bool operator==(const Difference&, const Difference&) = default;
 };
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,11 +14,20 @@
 
 namespace paddock::client::shell {
 
+// What a copy by ordinary requests cannot keep.
+struct NodeVersions {
+  int32_t version = 0;
+  int32_t acl_version = 0;
+  int64_t counter = 0;  // sequence_counter.h
+  friend bool operator==(const NodeVersions&, const NodeVersions&) = default;
+};
+
 struct TreeNode {
   std::string path;  // below the root of the tree: "" for the root, "/a/b"
   std::string data;
   bool null = false;
   std::vector<OwnedAcl> acl;  // empty: unknown
+  std::optional<NodeVersions> versions = {};  // only a server has them
   friend bool operator==(const TreeNode&, const TreeNode&) = default;
 };
 

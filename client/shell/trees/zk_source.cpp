@@ -43,6 +43,7 @@ ExitCode ZkSource::read_piece(const std::vector<Found>& nodes, const TakeNode& t
   const ErrorCode err = read_each(zk_, nodes, [&](const Found& node, const NodeData& data) {
     TreeNode copy{node.path.substr(root_ == "/" ? 0 : root_.size()), data.data, data.null, {}};
     if (copy.path == "/") copy.path.clear();
+    copy.versions = {data.stat.version, data.stat.aversion, sequence_counter(data.stat, options_.counters)};
     if (options_.acl) {
       const auto& acl = acls[static_cast<size_t>(&node - nodes.data())];
       // A node that vanished between the two is as good as one that vanished before.

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "client/shell/shell.h"
+#include "client/shell/trees/sequence_counter.h"
 #include "client/shell/trees/subtree.h"
 #include "client/shell/trees/tree_node.h"
 
@@ -16,6 +17,7 @@ namespace paddock::client::shell {
 struct ZkTreeOptions {
   bool recursive = true;
   bool acl = false;  // read or set it as well
+  CounterRule counters = CounterRule::zookeeper;
 };
 
 class ZkSource : public TreeSource {

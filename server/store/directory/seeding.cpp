@@ -35,10 +35,12 @@ Result<std::vector<std::string>> list_if_there(Env& env, const std::string& dire
   return *exists ? env.list(directory) : std::vector<std::string>();
 }
 
+// dataDir is the home directory of the packages' user, where tools such as rclone create hidden files.
 bool is_beside_the_data(const std::string& name) {
-  return name == "myid" || name == "lost+found" || name == "conf" || name == "zookeeper_server.pid" ||
-         name == "etcd-entry" || name.starts_with("zoo.cfg") || name.starts_with("zookeeper_audit.log") ||
-         name.starts_with("paddock-") || name.starts_with("version-2.imported");
+  return name.starts_with('.') || name == "myid" || name == "lost+found" || name == "conf" ||
+         name == "zookeeper_server.pid" || name == "etcd-entry" || name.starts_with("zoo.cfg") ||
+         name.starts_with("zookeeper_audit.log") || name.starts_with("paddock-") ||
+         name.starts_with("version-2.imported");
 }
 
 // An interrupted seeding may have created the guard's directory without a file.
@@ -134,8 +136,10 @@ Status expect_no_seeding(Env& env, const std::string& directory) {
   const auto is_marked = env.exists(directory + "/" + kSeedingMark);
   if (!is_marked.ok()) return is_marked.fault();
   if (!*is_marked) return ok_status();
-  return make_fault("{}: an offline restore was interrupted. Run `paddock restore --from --data-dir` again",
-                    directory);
+  return make_fault(
+      "{}: an offline restore was interrupted. Run `paddock restore --from --data-dir` again, or `paddock "
+      "import` if that began it",
+      directory);
 }
 
 }  // namespace paddock::store

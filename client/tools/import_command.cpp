@@ -1,0 +1,167 @@
+// import: fills an empty data directory with an exact copy of the tree of any ZooKeeper-compatible server.
+#include <algorithm>
+#include <string>
+
+#include "client/shell/backups/flags.h"
+#include "client/shell/commands/digest_login.h"
+#include "client/shell/input/interrupt.h"
+#include "client/shell/output/json_forms.h"
+#include "client/shell/trees/etcd_paths.h"
+#include "client/shell/trees/zk_past.h"
+#include "client/tools/file_commands.h"
+#include "client/tools/source_tree.h"
+#include "client/tools/stopped_store.h"
+#include "protocol/jute/codec.h"
+#include "server/recovery/restored_state.h"
+#include "server/store/directory/seeding.h"
+#include "znode/checkpoint/snapshot_loader.h"
+
+namespace paddock::client::tools {
+namespace {
+
+using shell::ExitCode;
+
+constexpr shell::FlagSpec kAllowExhaustedFlag{"--allow-exhausted", "",
+                                              "import nodes whose sequence counters may exceed 2^31"};
+
+class TreeImport {
+ public:
+  TreeImport(shell::Shell& shell, const shell::Arguments& arguments)
+      : shell_(shell),
+        arguments_(arguments),
+        place_{arguments.text(shell::kDataDirFlag.name), arguments.text(shell::kLogDirFlag.name)} {}
+
+  ExitCode run() {
+    if (place_.data_dir.empty()) return shell_.wrong_usage("import: give the empty dataDir with --data-dir");
+    if (!shell_.options().servers_given)
+      return shell_.wrong_usage("import: name the source with -s HOST:PORT");
+    if (!shell::chroot_of(shell_).empty())
+      return shell_.wrong_usage("import: -s has a chroot, but the import copies the whole tree");
+    if (const Status vacant = store::expect_seedable(store::posix_env(), place_.data_dir, place_.log_dir);
+        !vacant)
+      return refuse(vacant.fault());
+    ExitCode code = shell_.ensure_session();
+    if (code == ExitCode::ok) code = shell::log_in_with_digest(shell_, arguments_, "/");
+    if (code == ExitCode::ok) code = read_source_tree(shell_, source_);
+    if (code != ExitCode::ok) return code;
+    if (const Status loaded = load(); !loaded) return refuse(loaded.fault());
+    const recovery::Context context = recovery::system_context();
+    if (const auto prepared = recovery::prepare_restore(state_, {source_.last_zxid}, {}, context.now);
+        !prepared)
+      return refuse(prepared.fault());
+    if (shell::interrupt::requested()) return shell_.interrupted();
+    const Status seeded = recovery::seed_server(context, place_, state_);
+    give_to_owner(place_);
+    if (!seeded)
+      return shell_.fail(ExitCode::refused,
+                         seeded.fault().message + ". The import is incomplete, and can be repeated");
+    report();
+    return ExitCode::ok;
+  }
+
+ private:
+  ExitCode refuse(const Fault& fault) {
+    return shell_.fail(ExitCode::refused, fault.message + ". Nothing was changed");
+  }
+
+  // Frees the source's nodes as it goes, so that the data is in memory only once.
+  Status load() {
+    znode::SnapshotLoader loader(state_);
+    for (const auto& [bytes, number] : source_.acls) {
+      if (const auto list = jute::decoded<znode::AclView>(bytes)) loader.acl(number, *list);
+    }
+    for (; !source_.nodes.empty(); source_.nodes.pop_front()) {
+      const SourceNode& node = source_.nodes.front();
+      if (node.is_ephemeral()) {
+        ++ephemerals_;
+      } else if (Status added = add(node, loader); !added) {
+        return added;
+      }
+    }
+    for (const char* const path : {"/zookeeper", "/zookeeper/quota"}) {
+      if (state_.tree().find(path) != znode::kNoNode) continue;
+      if (Status added = loader.node(path, "", kOpenAclId, {}); !added) return added;
+    }
+    return loader.finish(source_.last_zxid);
+  }
+
+  Status add(const SourceNode& node, znode::SnapshotLoader& loader) {
+    const auto& [data, is_null, stat] = node.content;
+    const int64_t counter = shell::sequence_counter(stat, source_.rule);
+    if (counter > INT32_MAX) {
+      const std::string problem =
+          fmt::format("The sequence counter of {} may exceed 2^31, where Paddock's end", node.path);
+      if (!arguments_.has(kAllowExhaustedFlag.name))
+        return make_fault("{}. If it gets no sequential children, add {}", problem, kAllowExhaustedFlag.name);
+      shell_.complain(problem);
+    }
+    ++nodes_;
+    largest_bytes_ = std::max(largest_bytes_, node.path.size() + data.size());
+    return loader.node(node.path == "/" ? std::string_view() : node.path,
+                       is_null ? jute::Buffer() : jute::Buffer(data), node.acl,
+                       {.czxid = stat.czxid,
+                        .mzxid = stat.mzxid,
+                        .ctime = stat.ctime,
+                        .mtime = stat.mtime,
+                        .version = stat.version,
+                        .cversion = static_cast<int32_t>(std::min<int64_t>(counter, INT32_MAX)),
+                        .aversion = stat.aversion,
+                        .ephemeral_owner = stat.ephemeral_owner == kContainerOwner ? kContainerOwner : 0,
+                        .pzxid = stat.pzxid});
+  }
+
+  void report() {
+    const bool is_exact = source_.rule == shell::CounterRule::zookeeper;
+    if (!is_exact)
+      shell_.complain("The source does not reveal its sequence counters, so they continue at an upper bound");
+    if (ephemerals_ > 0) {
+      shell_.complain(
+          fmt::format("Ephemeral nodes that are left out: {}. Their clients may still be running, and "
+                      "what they write from now on is not imported",
+                      ephemerals_));
+    }
+    if (largest_bytes_ > shell::kDefaultMaxData)
+      shell_.complain(
+          fmt::format("A node has {} bytes. Set jute.maxbuffer above that on all servers", largest_bytes_));
+    if (is_exact) shell::note_walk_lacks_etcd(shell_, "/");
+    const int64_t zxid = state_.last_applied().value;
+    shell_.out().show(fmt::format("Imported {} nodes as of zxid {:#x}; the tree begins at zxid {:#x}", nodes_,
+                                  source_.last_zxid.value, zxid),
+                      {{"nodes", nodes_},
+                       {"ephemerals", ephemerals_},
+                       {"exact_counters", is_exact},
+                       {"source_zxid", shell::hex_text(source_.last_zxid.value)},
+                       {"zxid", shell::hex_text(zxid)}});
+    shell_.complain(
+        "Start this server, and the other servers with empty data directories: they copy its data");
+  }
+
+  shell::Shell& shell_;
+  const shell::Arguments& arguments_;
+  const ServerPlace place_;
+  SourceTree source_;
+  znode::State state_{options_for_any_tree()};
+  size_t nodes_ = 0;
+  size_t ephemerals_ = 0;
+  size_t largest_bytes_ = 0;
+};
+
+}  // namespace
+
+shell::Command import_command() {
+  return {
+      .name = "import",
+      .summary = "copy the tree of the server in -s into an empty dataDir, with its versions and counters",
+      .flags = {{shell::kDataDirFlag.name, "DIR", "the empty dataDir of a server that is stopped"},
+                {shell::kLogDirFlag.name, "DIR", "that server's dataLogDir"},
+                kAllowExhaustedFlag,
+                shell::kDigestFlag},
+      .examples = {"import --data-dir /var/lib/paddock"},
+      .paths = 0,
+      .needs_session = false,  // the directory is checked first
+      .run = [](shell::Shell& shell,
+                const shell::Arguments& arguments) { return TreeImport(shell, arguments).run(); },
+  };
+}
+
+}  // namespace paddock::client::tools
