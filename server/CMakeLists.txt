@@ -26,7 +26,7 @@ paddock_room(server/store LINKS protocol/base protocol/jute protocol/client prot
 set_source_files_properties("${CMAKE_SOURCE_DIR}/server/store/checksum.cpp" PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 paddock_room(server/inspect LINKS protocol/base protocol/jute protocol/client protocol/quorum protocol/txn znode
   server/store)
-paddock_room(server/recovery LINKS protocol/base protocol/client protocol/txn znode server/etcd server/store server/zab)
+paddock_room(server/recovery LINKS protocol/base protocol/client protocol/services protocol/txn znode server/etcd server/store server/zab)
 paddock_room(server/config LINKS protocol/base protocol/config server/zab)
 paddock_room(server/etcd_entry LINKS protocol/base protocol/config protocol/membership server/config yaml)
 paddock_headers(server/http messages.h)
@@ -70,7 +70,7 @@ paddock_room(server/config/settings PCH paddock_pch_asio
   LINKS protocol/gssapi protocol/reports server/config server/discovery/port/options server/etcd server/etcd/port server/http server/logging server/net
   server/replica server/store server/system server/zookeeper)
 paddock_room(server/admin/service PCH paddock_pch_asio
-  LINKS client_four_letter server/admin server/config/settings server/console server/etcd server/http server/logging server/replica server/store server/system
+  LINKS client_four_letter server/admin server/config/settings server/console server/etcd server/http server/logging server/recovery server/replica server/store server/system
   server/zookeeper)
 paddock_large_units(server_admin_service)
 

@@ -275,8 +275,8 @@ ExitCode run_etcd(Shell& shell, const Arguments& arguments) {
   if (arguments.at(0) == "restore") return run_etcd_restore(shell, arguments);
   if (arguments.at(0) != "import" || arguments.count() != 2)
     return shell.wrong_usage("expected: etcd import SNAPSHOT, or etcd restore");
-  for (const char* const flag :
-       {"--from", "--at", "--bump-revision", "--admin", "--prefix", "--all-keys", "--missing", "--all"}) {
+  for (const char* const flag : {"--from", "--at", "--bump-revision", "--admin", "--prefix", "--all-keys",
+                                 "--missing", "--all", "--include-held"}) {
     if (arguments.has(flag)) return shell.wrong_usage(fmt::format("{} belongs to etcd restore", flag));
   }
   const auto target = parse_connect_string(shell.options().servers);
@@ -306,6 +306,7 @@ shell::Command etcd_command() {
                 kPrefixFlag,
                 kAllKeysFlag,
                 kMissingKeysFlag,
+                shell::kIncludeHeldFlag,
                 kAllStepsFlag,
                 shell::kBumpRevisionFlag,
                 shell::kAdminFlag,

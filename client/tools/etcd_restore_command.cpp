@@ -14,7 +14,7 @@ shell::ExitCode run_etcd_restore(shell::Shell& shell, const shell::Arguments& ar
     return shell.wrong_usage("--skip-hash-check belongs to etcd import");
   if (arguments.has(kPrefixFlag.name) || arguments.has(kAllKeysFlag.name))
     return restore_etcd_prefix(shell, arguments);
-  for (const char* const flag : {"--dry-run", "--missing", "--all"}) {
+  for (const char* const flag : {"--dry-run", "--missing", "--all", "--include-held"}) {
     if (arguments.has(flag)) return shell.wrong_usage(fmt::format("etcd restore: {} needs --prefix", flag));
   }
   if (!arguments.has(shell::kFromFlag.name))

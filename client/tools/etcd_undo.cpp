@@ -51,7 +51,7 @@ std::string key_text(std::string_view key) {
 }
 
 struct KeyStep {
-  enum Kind : uint8_t { create, change, remove, keep };  // keep: its lease has ended
+  enum Kind : uint8_t { create, change, remove, keep, held };  // keep: its lease has ended
   Kind kind = create;
   // The wanted key, or for `remove` the present one without its value. `mod_revision` is the present one.
   EtcdKey key;
@@ -60,7 +60,7 @@ struct KeyStep {
     return static_cast<int64_t>(etcd_snapshot::undo_write_bytes(key.key.size(), key.value.size()));
   }
 };
-using StepCounts = std::array<size_t, KeyStep::keep + 1>;
+using StepCounts = std::array<size_t, KeyStep::held + 1>;
 
 // Keys in order, of which the server may have more.
 struct KeyPages {
@@ -92,7 +92,7 @@ class PrefixRestore {
       if (const ExitCode code = (this->*part)(); code != ExitCode::ok) return code;
     }
     show_plan();
-    std::erase_if(steps_, [](const KeyStep& step) { return step.kind == KeyStep::keep; });
+    std::erase_if(steps_, [](const KeyStep& step) { return step.kind >= KeyStep::keep; });
     if (steps_.empty()) return report("Nothing has to be done", planned_, false);
     if (const ExitCode code = check_sizes(); code != ExitCode::ok) return code;
     if (arguments_.has("--dry-run")) return report("Nothing was changed", planned_, false);
@@ -196,14 +196,17 @@ class PrefixRestore {
         EtcdKey key = wanted_.take();
         const EtcdKey now = present_.take();
         key.mod_revision = now.mod_revision;
-        if (key.value != now.value || key.lease != now.lease) add_step(KeyStep::change, std::move(key));
+        if (key.value != now.value || key.lease != now.lease)
+          add_step(KeyStep::change, std::move(key), now.lease);
       }
       progress.add(1);
     }
   }
 
-  void add_step(KeyStep::Kind kind, EtcdKey key) {
+  void add_step(KeyStep::Kind kind, EtcdKey key, int64_t present_lease = 0) {
     if (kind != KeyStep::create && arguments_.has(kMissingKeysFlag.name)) return;
+    if ((key.lease != 0 || present_lease != 0) && !arguments_.has(shell::kIncludeHeldFlag.name))
+      kind = KeyStep::held;
     if (key.has_ended_lease) kind = KeyStep::keep;
     ++planned_[kind];
     steps_.push_back({kind, std::move(key)});
@@ -228,6 +231,7 @@ class PrefixRestore {
     const std::string key = key_text(step.key.key);
     if (step.kind == KeyStep::create) return "+ " + key;
     if (step.kind == KeyStep::keep) return key + " is left alone: its lease has ended";
+    if (step.kind == KeyStep::held) return key + " is left alone: it has or had a lease, and may be a lock";
     if (step.kind == KeyStep::change)
       return fmt::format("~ {} (now at revision {})", key, step.key.mod_revision);
     return fmt::format("- {} ({}{})", key, is_from_backup_ ? "not in the backup" : "created since",
@@ -238,7 +242,8 @@ class PrefixRestore {
     shell_.complain(fmt::format("Back to revision {}{}; the keyspace is at revision {}", wanted_.revision,
                                 is_from_backup_ ? " of the backup" : "", link_.status().revision));
     const size_t most = arguments_.has(kAllStepsFlag.name) ? SIZE_MAX : kKeysShown;
-    for (const KeyStep::Kind kind : {KeyStep::create, KeyStep::change, KeyStep::remove, KeyStep::keep}) {
+    for (const KeyStep::Kind kind :
+         {KeyStep::create, KeyStep::change, KeyStep::remove, KeyStep::keep, KeyStep::held}) {
       size_t shown = 0;
       for (const KeyStep& step : steps_) {
         if (step.kind == kind && ++shown <= most) shell_.complain(step_text(step));
@@ -246,10 +251,15 @@ class PrefixRestore {
       if (shown > most)
         shell_.complain(fmt::format("  and {} more like these (--all shows them)", shown - most));
     }
-    const size_t kept = planned_[KeyStep::keep];
+    const size_t kept = planned_[KeyStep::keep] + planned_[KeyStep::held];
     shell_.complain(fmt::format("{} to create, {} to change, {} to delete{}", planned_[KeyStep::create],
                                 planned_[KeyStep::change], planned_[KeyStep::remove],
                                 kept > 0 ? fmt::format("; {} left alone", kept) : ""));
+    if (planned_[KeyStep::held] > 0) {
+      shell_.complain(
+          fmt::format("Leased keys that are left alone: {}. {} restores them too, and can break locks",
+                      planned_[KeyStep::held], shell::kIncludeHeldFlag.name));
+    }
     // An age means another point a minute later.
     if (!is_from_backup_ && trim(arguments_.text(shell::kAtFlag.name)) != point_)
       shell_.complain("That point is --at " + point_);
@@ -352,6 +362,7 @@ class PrefixRestore {
                             {"deleted", counts[KeyStep::remove]},
                             {"ended_leases", planned_[KeyStep::keep]},
                             {"skipped", skipped_}};
+    if (planned_[KeyStep::held] > 0) document["held"] = planned_[KeyStep::held];
     if (is_from_backup_) document["backup"] = point_;
     if (is_restored) document["previous_revision"] = previous_revision_;
     shell_.out().show(text, document);

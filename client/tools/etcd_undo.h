@@ -6,6 +6,7 @@
 //    compaction cannot stop it afterwards.
 // 2. A key is written only if it is in the plan and is still as the plan saw it.
 // 3. The plan is the difference to the present keys, so the same command finishes an interrupted run.
+// 4. Without --include-held, no key is written that has a lease or would get one.
 #pragma once
 
 #include "client/shell/command.h"

@@ -4,6 +4,7 @@
 
 #include "protocol/base/base64.h"
 #include "protocol/client/owner.h"
+#include "protocol/services/consul_locks.h"
 
 namespace paddock::console {
 namespace {
@@ -31,6 +32,10 @@ const char* name_of(client::NodeKind kind) {
 Json data_json(const jute::Buffer& data) {
   if (data.is_null()) return nullptr;
   return base64(data.view());
+}
+
+bool is_lock_state(const jute::Buffer& data) {
+  return consul_locks::is_held(data.view()) || consul_locks::is_session(data.view());
 }
 
 Json stat_json(const client::Stat& stat, int64_t owner, SessionNames& sessions) {
@@ -63,6 +68,7 @@ Json past_json(const client::PastNode& node, SessionNames& sessions) {
   if (presence == client::Presence::hidden && !is_purged) return {{"hidden", true}};
   return {{"purged", is_purged},
           {"data", data_json(node.data)},
+          {"held", is_lock_state(node.data)},
           {"stat", stat_json(node.stat, node.owner, sessions)},
           {"acl", acl_json(node.acl)},
           {"acl_is_whole", node.acl_is_whole}};

@@ -10,6 +10,8 @@ namespace paddock::console {
 
 // Data is in base64, whatever it is; null data is null.
 Json data_json(const jute::Buffer& data);
+// The data is a held key or a session of Consul, so the page offers no undo.
+bool is_lock_state(const jute::Buffer& data);
 
 // `owner`: the ephemeralOwner as it is stored, which tells containers and nodes with a time to live, too.
 Json stat_json(const client::Stat& stat, int64_t owner, SessionNames& sessions);

@@ -66,6 +66,7 @@ Result<PageQuestion> ask_for_node(const http::Request& request) {
       // As of one moment with the data: changes are made against this version.
       json["stat"] = stat_json(data->stat, data->stat.ephemeral_owner, notebook.sessions);
       json["data"] = data_json(data->data);
+      json["held"] = is_lock_state(data->data);
     } else {
       json["data_error"] = name_of(replies[1].err);
     }

@@ -40,6 +40,7 @@ class Plan {
   virtual int64_t revision() const = 0;
   virtual bool has_lease(int64_t id) const = 0;
   virtual bool has_leases() const = 0;
+  virtual int64_t ttl_of(int64_t lease) const = 0;  // in seconds; 0: it does not exist
   virtual Zxid zxid() const = 0;  // of the request that is being planned
   // Proposes the changes, and `header` unless it is null, as one transaction. The folders of the current
   // generation are created first. If the header names another generation, later writes wait until the store
@@ -129,6 +130,8 @@ class Extension {
   virtual void plan_reset() {}
 
   // --- The applied state
+  // The store is still ready, but is about to drop its content.
+  virtual void unloading() {}
   // The store is ready, after a start, a snapshot, a restore or an import. While it is not ready, the next
   // two hooks are not called.
   virtual void loaded() {}

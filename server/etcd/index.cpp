@@ -84,6 +84,16 @@ bool Index::has_keys(int64_t lease) const {
                          [&](const Key& key) { return key.lease != lease || !key.newest().is_live(); });
 }
 
+std::vector<const Key*> Index::leased_keys() const {
+  std::vector<const Key*> live;
+  for (const auto& entry : leased_) {
+    for (const Key* key : entry.second.keys) {
+      if (key->newest().is_live()) live.push_back(key);
+    }
+  }
+  return live;
+}
+
 int64_t Index::lease_size(int64_t lease) const {
   const auto found = leased_.find(lease);
   return found == leased_.end() ? 0 : static_cast<int64_t>(found->second.keys.size());

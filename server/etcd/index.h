@@ -90,6 +90,8 @@ class Index {
   std::vector<std::string_view> keys_of_lease(int64_t lease, Position at) const;
   // With the planned changes.
   bool has_keys(int64_t lease) const;
+  // The live keys that have a lease, with the planned changes, in no order.
+  std::vector<const Key*> leased_keys() const;
   // The number of keys that are filed under the lease, live or not.
   int64_t lease_size(int64_t lease) const;
   // The lowest and the highest name that these keys can have. Nothing for a lease with few keys.

@@ -111,7 +111,7 @@ void KeepAlives::request_ended(replica::Ticket ticket, ErrorCode code) {
       continue;
     }
     const Lease* lease = host_.store().leases().find(renewal.lease);
-    resolve(renewal, lease == nullptr ? 0 : lease->record.ttl_s);
+    resolve(renewal, lease == nullptr || lease->record.is_final ? 0 : lease->record.ttl_s);
   }
 }
 

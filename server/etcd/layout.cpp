@@ -24,6 +24,8 @@ enum HeaderField : uint32_t {
   kClientUrlField,
 };
 enum FloorStampField : uint32_t { kStampedFloorField = 20, kFloorZxidField, kFloorTimeField };
+enum LockDelayField : uint32_t { kDelaySinceField = 40, kDelayLengthField };
+constexpr uint32_t kFinalLeaseField = 3;
 enum TombstoneField : uint32_t { kRangeKeyField = 2, kRangeEndField, kRevokedLeaseField };
 constexpr uint32_t kRosterField = 30;
 constexpr uint32_t kAlarmCauseField = 15;  // added to etcd's AlarmMember
@@ -136,6 +138,10 @@ std::string encode_header(const Header& header) {
     writer.add_bytes(kClientUrlField, encode(header.announced(listed.first)));
   }
   if (header.roster != Roster{}) writer.add_bytes(kRosterField, encode_roster(header.roster));
+  if (header.lock_delay.length_ms != 0) {
+    writer.add_int64(kDelaySinceField, header.lock_delay.since_ms);
+    writer.add_int64(kDelayLengthField, header.lock_delay.length_ms);
+  }
   if (header.floor_stamp.revision != 0) {
     writer.add_int64(kStampedFloorField, header.floor_stamp.revision);
     writer.add_int64(kFloorZxidField, header.floor_stamp.zxid);
@@ -175,6 +181,12 @@ std::optional<Header> decode_header(std::string_view data) {
         return true;
       case number_field(kFloorTimeField):
         header.floor_stamp.time_ms = reader.get_int64();
+        return true;
+      case number_field(kDelaySinceField):
+        header.lock_delay.since_ms = std::clamp<int64_t>(reader.get_int64(), 0, INT64_MAX / 2);
+        return true;
+      case number_field(kDelayLengthField):
+        header.lock_delay.length_ms = std::clamp<int64_t>(reader.get_int64(), 0, INT64_MAX / 2);
         return true;
       case bytes_field(kAlarmField):
         if (!decode_alarm(next_bytes(reader), header.alarms.emplace_back())) is_valid = false;
@@ -247,12 +259,17 @@ std::string encode_lease(const LeaseRecord& record) {
   protozero::pbf_writer writer(data);
   writer.add_int64(1, record.ttl_s);
   writer.add_int64(2, record.expires_ms);
+  if (record.is_final) writer.add_bool(kFinalLeaseField, true);
   return data;
 }
 
 std::optional<LeaseRecord> decode_lease(std::string_view data) {
   LeaseRecord record;
   const bool is_read = read_record(data, [&](protozero::pbf_reader& reader) {
+    if (reader.tag_and_type() == number_field(kFinalLeaseField)) {
+      record.is_final = reader.get_uint64() != 0;
+      return true;
+    }
     if (reader.tag_and_type() != number_field(1) && reader.tag_and_type() != number_field(2)) return false;
     int64_t& field = reader.tag() == 1 ? record.ttl_s : record.expires_ms;
     field = reader.get_int64();

@@ -76,6 +76,15 @@ struct MemberDetails {
   friend bool operator==(const MemberDetails&, const MemberDetails&) = default;
 };
 
+// A period after a restore in which nobody can join the queue of a lock, because the holders are not known.
+struct LockDelay {
+  int64_t since_ms = 0;  // wall clock
+  int64_t length_ms = 0;
+
+  // A clock that is far behind that of the restore must not block locks for long.
+  bool covers(WallTime now) const { return now.ms > since_ms - length_ms && now.ms < since_ms + length_ms; }
+};
+
 struct Header {
   uint32_t layout_version = kLayoutVersion;
   uint64_t cluster_id = 0;
@@ -87,6 +96,7 @@ struct Header {
   std::map<int64_t, std::string> client_urls{};       // by server id
   FloorStamp floor_stamp{};                           // earlier versions drop it
   std::map<int64_t, MemberDetails> member_details{};  // for the ids of `client_urls`
+  LockDelay lock_delay{};                             // earlier versions drop it
   Roster roster{};                                    // earlier versions drop it
 
   // The name and client URLs of a server. Both are empty if it has announced nothing.
@@ -115,6 +125,7 @@ struct LeaseRecord {
   int64_t ttl_s = 0;
   // When it ends, on the clock of Header::lease_clock_ms. Only long leases use it (lease_table.h).
   int64_t expires_ms = 0;
+  bool is_final = false;  // a restore has ended its renewals. Earlier versions ignore this
 };
 inline constexpr int64_t kMinLeaseTtlS = 2;
 inline constexpr int64_t kMaxLeaseTtlS = 9'000'000'000;

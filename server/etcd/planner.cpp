@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "protocol/etcd/codec.h"
+#include "server/etcd/concurrency/contender_keys.h"
 #include "server/etcd/evaluate.h"
 
 namespace paddock::etcd {
@@ -66,6 +67,11 @@ int64_t Planner::ttl_of(int64_t lease) const {
   if (const auto planned = leases_.find(lease); planned != leases_.end()) return planned->second.ttl_s;
   const Lease* applied = store_.leases().find(lease);
   return applied == nullptr ? 0 : applied->record.ttl_s;
+}
+
+bool Planner::is_final(int64_t lease) const {
+  const Lease* applied = store_.leases().find(lease);
+  return applied != nullptr && applied->record.is_final && !leases_.contains(lease);
 }
 
 bool Planner::has_leases() const {
@@ -311,6 +317,9 @@ Error Planner::put(const PutRequest& put) {
     if (put.ignore_lease) kv.lease = previous.lease;
   } else if (put.ignore_value || put.ignore_lease) {
     return Error::key_not_found;
+  } else if (put.lease != 0 && header_.lock_delay.covers(host_.now().wall) &&
+             is_contender_key(put.key, put.lease)) {
+    return Error::not_leader;
   }
   if (put.ignore_value) {
     copied_bytes_ += kv.value.size();
@@ -527,7 +536,7 @@ Error Planner::renew(std::span<const int64_t> ids) {
   distinct.erase(std::unique(distinct.begin(), distinct.end()), distinct.end());
   for (const int64_t id : distinct) {
     const int64_t ttl_s = ttl_of(id);
-    if (ttl_s == 0) continue;
+    if (ttl_s == 0 || is_final(id)) continue;
     store_.leases().renew(id);
     add_lease_record(Kind::set_data, id, ttl_s);
   }
@@ -543,7 +552,7 @@ std::string Planner::answer(std::string_view question) {
   const std::span<int64_t> ids = std::span(numbers).subspan(1);
   for (int64_t& number : ids) {
     const int64_t id = number;
-    const Lease planned{{ttl_of(id)}};
+    const Lease planned{{renews && is_final(id) ? 0 : ttl_of(id)}};
     const int64_t ttl_ms = planned.record.ttl_s * 1000;
     if (renews) {
       if (ttl_ms != 0 && !planned.is_long()) leases.renew(id);

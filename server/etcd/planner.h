@@ -73,7 +73,8 @@ class Planner final : private Plan {
   Error reconfigure(const zab::Membership& next) override;
 
   bool resume();
-  int64_t ttl_of(int64_t lease) const;
+  int64_t ttl_of(int64_t lease) const override;
+  bool is_final(int64_t lease) const;
   void note_lease(int64_t id, int64_t ttl_s);
   void add(Kind kind, std::string path, std::string_view data = {});
   std::string_view keep(std::string bytes) { return kept_.emplace_back(std::move(bytes)); }

@@ -221,6 +221,7 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
   // --- StoreObserver
 
   void unloading() override {
+    for (const auto& extension : extensions_) extension->unloading();
     planner_.suspend();
     watches_.unloading();
     calls_.unloading();

@@ -12,6 +12,10 @@ inline constexpr FlagSpec kBumpRevisionFlag{"--bump-revision", "N", "raise etcd'
 inline constexpr FlagSpec kZnodesOnlyFlag{"--znodes-only", "", "with --from: leave etcd's keyspace as it is"};
 inline constexpr FlagSpec kDataDirFlag{
     "--data-dir", "DIR", "with --from: restore offline, into the empty dataDir of a server that is stopped"};
+inline constexpr FlagSpec kLockDelayFlag{
+    "--lock-delay", "SECONDS", "with --data-dir: grant no new etcd lock for this long; default: 60"};
+inline constexpr FlagSpec kIncludeHeldFlag{
+    "--include-held", "", "also restore keys that a lease or a session holds; this can break locks"};
 inline constexpr FlagSpec kLogDirFlag{"--log-dir", "DIR", "with --data-dir: that server's dataLogDir"};
 
 }  // namespace paddock::client::shell

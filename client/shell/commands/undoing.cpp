@@ -1,13 +1,14 @@
 #include "client/shell/commands/undoing.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <utility>
 
 #include "client/shell/backups/backup_restore.h"
 #include "client/shell/backups/flags.h"
 #include "client/shell/commands/consent.h"
+#include "client/shell/commands/digest_login.h"
 #include "client/shell/ensemble/attendance.h"
+#include "client/shell/trees/sequence_counter.h"
 #include "client/shell/trees/undo_plan.h"
 #include "client/shell/trees/undo_run.h"
 #include "protocol/base/paths.h"
@@ -18,13 +19,6 @@ namespace {
 constexpr size_t kStepsShown = 20;  // of each kind
 // So few are made up for without asking whether the node ever had sequential children.
 constexpr int64_t kFewCreations = 1000;
-constexpr size_t kSequenceDigits = 10;
-
-bool is_sequential(std::string_view name) {
-  if (name.size() < kSequenceDigits) return false;
-  const std::string_view number = name.substr(name.size() - kSequenceDigits);
-  return std::all_of(number.begin(), number.end(), [](char c) { return c >= '0' && c <= '9'; });
-}
 
 class Restore {
  public:
@@ -32,11 +26,14 @@ class Restore {
       : shell_(shell), arguments_(arguments), root_(arguments.at(0)) {}
 
   ExitCode run() {
-    if (const ExitCode code = log_in(); code != ExitCode::ok) return code;
+    if (const ExitCode code = log_in_with_digest(shell_, arguments_, root_); code != ExitCode::ok)
+      return code;
     if (const ExitCode code = look(); code != ExitCode::ok) return code;
     show_plan();
     if (plan_.steps.empty() && plan_.counters.empty()) {
-      shell_.out().show("Nothing has to be done", {{"created", 0}, {"changed", 0}, {"deleted", 0}});
+      Json result = {{"created", 0}, {"changed", 0}, {"deleted", 0}};
+      if (const size_t held = plan_.count(UndoSkip::Reason::held); held > 0) result["held"] = held;
+      shell_.out().show("Nothing has to be done", result);
       return ExitCode::ok;
     }
     if (!is_agreed(shell_, arguments_)) return shell_.fail(ExitCode::refused, "Nothing was changed");
@@ -44,18 +41,6 @@ class Restore {
   }
 
  private:
-  ExitCode log_in() {
-    if (!arguments_.has(kDigestFlag.name)) return ExitCode::ok;
-    const char* const password = std::getenv("PADDOCK_PASSWORD");
-    if (password == nullptr) return shell_.wrong_usage("--digest: $PADDOCK_PASSWORD is not set");
-    const auto added =
-        shell_.zk().call<Nothing>([credentials = arguments_.text(kDigestFlag.name) + ":" + password](
-                                      Client& client, Callback<Nothing> done) {
-          client.add_auth("digest", credentials, std::move(done));
-        });
-    return added ? ExitCode::ok : shell_.refuse(added.err, root_);
-  }
-
   ExitCode look() {
     const auto servers = parse_connect_string(shell_.options().servers);
     const std::string chroot = servers ? servers->chroot : "";
@@ -71,7 +56,9 @@ class Restore {
     if (now_.nodes.empty()) {
       if (const ExitCode code = require_parent(); code != ExitCode::ok) return code;
     }
-    plan_ = plan_undo(then_, now_, root_, {arguments_.has("--missing"), !chroot.empty(), clock_ms()});
+    plan_ = plan_undo(
+        then_, now_, root_,
+        {arguments_.has("--missing"), !chroot.empty(), clock_ms(), arguments_.has(kIncludeHeldFlag.name)});
     return drop_idle_counters();
   }
 
@@ -106,7 +93,7 @@ class Restore {
     PastView view;
     do {
       if (const ExitCode code = ask_past(shell_, query, view); code != ExitCode::ok) return code;
-      found = std::any_of(view.names.begin(), view.names.end(), is_sequential);
+      found = std::any_of(view.names.begin(), view.names.end(), has_sequence_suffix);
       if (!view.names.empty()) query.after = view.names.back();
     } while (view.more && !found);
     return ExitCode::ok;
@@ -133,7 +120,16 @@ class Restore {
       shell_.complain(
           fmt::format("{} nodes are left out: you may not read them, or not their whole ACLs", unreadable));
     }
-    for (const UndoSkip& skip : plan_.skipped) shell_.complain(skip_text(skip));
+    size_t held = 0;
+    for (const UndoSkip& skip : plan_.skipped) {
+      if (skip.reason != UndoSkip::Reason::held || ++held <= kStepsShown || arguments_.has("--all"))
+        shell_.complain(skip_text(skip));
+    }
+    if (held > 0) {
+      shell_.complain(
+          fmt::format("Held keys that are left alone: {}. {} restores them too, and can break locks", held,
+                      kIncludeHeldFlag.name));
+    }
     // An age means another point a minute later.
     if (!arguments_.text(kAtFlag.name).starts_with("0x"))
       shell_.complain(fmt::format("That point is --at {:#x}", then_.zxid));
@@ -148,6 +144,11 @@ class Restore {
 };
 
 ExitCode restore(Shell& shell, const Arguments& arguments) {
+  if (arguments.has(kLockDelayFlag.name) && !arguments.has(kDataDirFlag.name))
+    return shell.wrong_usage("restore: --lock-delay needs --data-dir");
+  if (arguments.has(kIncludeHeldFlag.name) && arguments.has(kFromFlag.name))
+    return shell.wrong_usage(
+        "restore: --include-held applies to a subtree, and --from restores the whole tree");
   if (arguments.has(kFromFlag.name)) return restore_from_backup(shell, arguments);
   for (const FlagSpec& flag : {kZnodesOnlyFlag, kBumpRevisionFlag, kDataDirFlag, kLogDirFlag}) {
     if (arguments.has(flag.name))
@@ -173,8 +174,10 @@ Command restore_command() {
            kZnodesOnlyFlag,
            kDataDirFlag,
            kLogDirFlag,
+           kLockDelayFlag,
            kBumpRevisionFlag,
            {"--missing", "", "only create deleted nodes; do not change existing ones"},
+           kIncludeHeldFlag,
            {"--all", "", "show every step, not only the first 20 of each kind"},
            {"--yes", "", "do not ask for confirmation"},
            kAdminFlag,

@@ -8,6 +8,7 @@
 #include "client/shell/trees/subtree.h"
 #include "protocol/base/paths.h"
 #include "protocol/client/owner.h"
+#include "protocol/services/consul_locks.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -35,6 +36,14 @@ bool is_restorable(const NodeVersion& node) {
   if (node.presence != Presence::present) return false;
   return node.acl_is_whole || std::none_of(node.acl.begin(), node.acl.end(),
                                            [](const OwnedAcl& entry) { return entry.scheme == "digest"; });
+}
+
+bool is_held_key(const NodeVersion* node) {
+  return node != nullptr && node->data && consul_locks::is_held(*node->data);
+}
+
+bool has_same_content(const NodeVersion* a, const NodeVersion* b) {
+  return a != nullptr && b != nullptr && a->data == b->data && a->acl == b->acl && a->owner == b->owner;
 }
 
 ByPath by_path(const PastTree& tree) {
@@ -72,6 +81,7 @@ class UndoPlanner {
         present_(by_path(now)) {}
 
   UndoPlan plan() && {
+    find_session_records();
     survey();
     for (const PastFound& found : then_.nodes) {
       if (is_covered(found)) bring_back(found);
@@ -89,7 +99,7 @@ class UndoPlanner {
 
  private:
   bool is_covered(const PastFound& found) const {
-    if (belongs_to_session(found.node)) return false;
+    if (belongs_to_session(found.node) || session_records_.contains(found.path)) return false;
     return options_.has_chroot || is_part_of_tree(root_, found.path, found.node.stat);
   }
 
@@ -97,6 +107,52 @@ class UndoPlanner {
   const NodeVersion* lasting_past(std::string_view path) const {
     const NodeVersion* const node = node_in(past_, path);
     return node == nullptr || belongs_to_session(*node) ? nullptr : node;
+  }
+
+  // Names alone do not prove that a node belongs to the agents: an application may have "sessions" too.
+  bool reveals_agents(const PastFound& found) const {
+    const std::string_view directory = parent_path(found.path);
+    if (last_component(directory) == "sessions")
+      return found.node.data && consul_locks::is_session(*found.node.data);
+    return last_component(directory) == "receipts" && belongs_to_session(found.node) &&
+           past_.contains(join_path(std::string(parent_path(directory)), "kv"));
+  }
+
+  void find_session_records() {
+    PathSet bases;
+    for (const PastTree* tree : {&then_, &now_}) {
+      for (const PastFound& found : tree->nodes) {
+        if (reveals_agents(found)) bases.insert(parent_path(parent_path(found.path)));
+      }
+    }
+    for (const std::string_view base : bases) {
+      for (const std::string_view name : consul_locks::kStateDirectories)
+        leave_out_records(join_path(std::string(base), std::string(name)));
+    }
+  }
+
+  void leave_out_records(const std::string& directory) {
+    bool is_reported = false;
+    for (const PastTree* tree : {&then_, &now_}) {
+      auto at = std::ranges::upper_bound(tree->nodes, directory, tree_less, &PastFound::path);
+      for (; at != tree->nodes.end() && is_at_or_below(at->path, directory); ++at) {
+        const std::string_view top = std::string_view(at->path).substr(0, directory.size());
+        session_records_.insert(at->path);
+        const bool differs = !has_same_content(node_in(past_, at->path), node_in(present_, at->path));
+        if (differs && !belongs_to_session(at->node) && !std::exchange(is_reported, true))
+          plan_.skipped.push_back({UndoSkip::Reason::sessions, top});
+      }
+    }
+    record_directories_.insert(directory);
+  }
+
+  bool is_held(std::string_view path) const {
+    return !options_.includes_held &&
+           (is_held_key(node_in(past_, path)) || is_held_key(node_in(present_, path)));
+  }
+
+  static void mark_with_ancestors(PathSet& marked, std::string_view path) {
+    while (marked.insert(path).second && path != "/") path = parent_path(path);
   }
 
   void survey() {
@@ -107,8 +163,9 @@ class UndoPlanner {
       const NodeVersion* const then = lasting_past(found.path);
       const bool is_fixed = found.node.presence != Presence::present || belongs_to_session(found.node) ||
                             (then != nullptr && !is_restorable(*then));
-      std::string_view path = found.path;
-      while (is_fixed && undeletable_.insert(path).second && path != "/") path = parent_path(path);
+      const bool is_lock = is_held(found.path) || session_records_.contains(found.path);
+      if (is_fixed || is_lock) mark_with_ancestors(undeletable_, found.path);
+      if (is_lock) mark_with_ancestors(above_locks_, found.path);
     }
     undeletable_.insert("/");
   }
@@ -125,6 +182,25 @@ class UndoPlanner {
     left_alone_.insert(path);
   }
 
+  void skip_undeletable(UndoSkip::Reason reason, std::string_view path) {
+    plan_.skipped.push_back({above_locks_.contains(path) ? UndoSkip::Reason::above_lock : reason, path});
+  }
+
+  // The keys below a held key are restored, so they need a parent.
+  void leave_held(const PastFound& found, const NodeVersion* now) {
+    // An interrupted restore may have left its stand-in closed.
+    if (now != nullptr && is_left_closed(found.node, *now, false))
+      add(Kind::change, found.path, &found.node, now).is_closed = true;
+    if (has_same_content(&found.node, now) || (now != nullptr && options_.missing_only)) return;
+    if (now == nullptr && !past_parents_.contains(found.path))
+      return skip_subtree(UndoSkip::Reason::held, found.path);
+    plan_.skipped.push_back({UndoSkip::Reason::held, found.path});
+    if (now != nullptr) return;
+    NodeVersion& directory = plan_.stand_ins.emplace_back(found.node);
+    directory.data = consul_locks::kDirectoryData;
+    add(Kind::create, found.path, &directory, nullptr);
+  }
+
   void bring_back(const PastFound& found) {
     if (inherits(left_alone_, found.path)) return;
     const NodeVersion& then = found.node;
@@ -136,6 +212,7 @@ class UndoPlanner {
         left_alone_.insert(found.path);
     } else if (now == nullptr) {
       if (!is_restorable(then)) return skip_subtree(UndoSkip::Reason::unreadable, found.path);
+      if (is_held(found.path)) return leave_held(found, nullptr);
       add(Kind::create, found.path, &then, nullptr).later_changes = then.later_changes;
     } else if (then.presence != Presence::present || now->presence != Presence::present) {
       skip_subtree(UndoSkip::Reason::unreadable, found.path);
@@ -144,6 +221,8 @@ class UndoPlanner {
     } else if (!is_restorable(then)) {
       // Its children are known and have a parent, so they are restored.
       plan_.skipped.push_back({UndoSkip::Reason::unreadable, found.path});
+    } else if (is_held(found.path)) {
+      leave_held(found, now);
     } else if (!replace(found, *now)) {
       change_back(found, *now);
     }
@@ -168,7 +247,7 @@ class UndoPlanner {
     const NodeVersion& then = found.node;
     const bool has_other_type = then.owner != now.owner;
     if (undeletable_.contains(found.path)) {
-      if (has_other_type) plan_.skipped.push_back({UndoSkip::Reason::other_type, found.path});
+      if (has_other_type) skip_undeletable(UndoSkip::Reason::other_type, found.path);
       return false;
     }
     if (!has_other_type && !would_expire(found.path, now) && !replaced_.contains(parent_path(found.path)))
@@ -199,10 +278,8 @@ class UndoPlanner {
     if (inherits(left_alone_, found.path)) return;
     if (found.node.presence != Presence::present)
       return skip_subtree(UndoSkip::Reason::unreadable, found.path);
-    if (undeletable_.contains(found.path)) {
-      plan_.skipped.push_back({UndoSkip::Reason::undeletable, found.path});
-      return;
-    }
+    if (is_held(found.path)) return plan_.skipped.push_back({UndoSkip::Reason::held, found.path});
+    if (undeletable_.contains(found.path)) return skip_undeletable(UndoSkip::Reason::undeletable, found.path);
     add(Kind::remove, found.path, nullptr, &found.node).later_changes = 1;
   }
 
@@ -215,6 +292,7 @@ class UndoPlanner {
     for (const PastFound& found : then_.nodes) {
       const NodeVersion& then = found.node;
       if (then.creations == 0 || !is_covered(found) || left_alone_.contains(found.path)) continue;
+      if (record_directories_.contains(found.path)) continue;
       // The server deletes an empty container once it has had a child.
       if (then.owner == kContainerOwner && !past_parents_.contains(found.path)) continue;
       const NodeVersion* const now = replaced_.contains(found.path) ? nullptr : node_in(present_, found.path);
@@ -233,6 +311,9 @@ class UndoPlanner {
   PathSet undeletable_;   // nodes that must stay, and their ancestors
   PathSet left_alone_;    // with their descendants
   PathSet replaced_;      // with their descendants
+  PathSet above_locks_;   // the part of `undeletable_` that is due to Consul's locks
+  PathSet session_records_;
+  std::unordered_set<std::string> record_directories_;
   UndoPlan plan_;
 };
 
@@ -289,6 +370,12 @@ std::string skip_text(const UndoSkip& skip) {
       return fmt::format("{} is left out: an ephemeral node has that path now", skip.path);
     case UndoSkip::Reason::undeletable:
       return fmt::format("{} is not deleted: it contains an ephemeral or unreadable node", skip.path);
+    case UndoSkip::Reason::held:
+      return fmt::format("{} is left alone: a session holds or held its lock", skip.path);
+    case UndoSkip::Reason::sessions:
+      return fmt::format("{} is left alone: it records Consul's sessions and locks", skip.path);
+    case UndoSkip::Reason::above_lock:
+      return fmt::format("{} is not deleted: it contains a Consul lock or session", skip.path);
     case UndoSkip::Reason::other_type:
       return fmt::format("{} keeps its present type: it contains an ephemeral or unreadable node", skip.path);
   }

@@ -3,13 +3,15 @@
 // Lifetime: a plan points into both trees, which must outlive it.
 //
 // Invariants
-// 1. A plan never creates, changes or deletes an ephemeral node.
+// 1. A plan never creates, changes or deletes an ephemeral node, or the agents' records of Consul's sessions.
+//    Without UndoOptions::includes_held, the same applies to a key that a session holds in either tree.
 // 2. After an interrupted restore, the next plan holds the remaining steps.
 // 3. A plan skips a node that either tree hides, and all its descendants.
 // 4. Every difference between the trees is a step, or lies at or below a path in `skipped`.
 #pragma once
 
 #include <cstdint>
+#include <list>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -46,6 +48,9 @@ struct UndoSkip {
     occupied,     // an ephemeral node has the path now
     undeletable,  // the node is new, but has an ephemeral or unreadable descendant
     other_type,   // the node has another type now, and such a descendant
+    held,         // a Consul session holds the key, or held it
+    sessions,     // a directory in which the agents record Consul's sessions and locks
+    above_lock,   // as `undeletable` or `other_type`, because of one of the last two
   };
   Reason reason = Reason::unreadable;
   std::string_view path;
@@ -55,6 +60,7 @@ struct UndoPlan {
   std::vector<UndoStep> steps;  // in tree order
   std::vector<UndoCounter> counters;
   std::vector<UndoSkip> skipped;
+  std::list<NodeVersion> stand_ins;  // steps create these in place of held keys that are needed as parents
 
   size_t count(UndoStep::Kind kind) const;
   size_t count(UndoSkip::Reason reason) const;
@@ -64,6 +70,7 @@ struct UndoOptions {
   bool missing_only = false;  // existing nodes stay as they are
   bool has_chroot = false;    // "/zookeeper" is then an ordinary node
   int64_t now_ms = 0;         // since 1970; decides whether a TTL node is about to expire
+  bool includes_held = false;
 };
 
 UndoPlan plan_undo(const PastTree& then, const PastTree& now, std::string_view root,

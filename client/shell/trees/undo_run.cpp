@@ -109,7 +109,7 @@ std::vector<OwnedAcl> restorer_of(const std::vector<Identity>& identities) {
 
 class UndoRun {
  public:
-  UndoRun(Shell& shell, const UndoPlan& plan) : shell_(shell) {
+  UndoRun(Shell& shell, const UndoPlan& plan) : shell_(shell), held_(plan.count(UndoSkip::Reason::held)) {
     tasks_.reserve(plan.steps.size());
     for (const UndoStep& step : plan.steps) {
       UndoTask& task = tasks_.emplace_back();
@@ -136,10 +136,12 @@ class UndoRun {
       report_unfinished(zxid);
       return code;
     }
-    shell_.out().show(
-        fmt::format("{} created, {} changed, {} deleted; {} ACLs changed", created_, changed_, deleted_,
-                    acls_changed_),
-        {{"created", created_}, {"changed", changed_}, {"deleted", deleted_}, {"acls", acls_changed_}});
+    Json result = {
+        {"created", created_}, {"changed", changed_}, {"deleted", deleted_}, {"acls", acls_changed_}};
+    if (held_ > 0) result["held"] = held_;
+    shell_.out().show(fmt::format("{} created, {} changed, {} deleted; {} ACLs changed", created_, changed_,
+                                  deleted_, acls_changed_),
+                      result);
     return refusal_;
   }
 
@@ -520,6 +522,7 @@ class UndoRun {
   using Paths = std::unordered_set<std::string_view>;  // views into the plan
 
   Shell& shell_;
+  const size_t held_;
   std::vector<UndoTask> tasks_;  // in tree order
   std::vector<const UndoCounter*> counters_;
   Paths counting_;

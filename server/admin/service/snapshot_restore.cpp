@@ -8,6 +8,8 @@
 
 #include "server/etcd/transfer/restored_header.h"
 #include "server/logging/logger.h"
+#include "server/recovery/restored_locks.h"
+#include "server/replica/api/session_ids.h"
 #include "server/store/java/java_snapshot_intake.h"
 #include "server/system/clock.h"
 #include "server/system/process.h"
@@ -76,6 +78,7 @@ class SnapshotRestore::Upload : public std::enable_shared_from_this<Upload> {
   }
   store::JavaSnapshotIntake& intake() { return intake_; }
   std::unique_ptr<znode::State> take_state() { return std::move(state_); }
+  etcd::BackupPuts take_puts() { return std::move(puts_); }
   int64_t changed_ms() const { return changed_ms_; }
   int64_t keyspace_bytes() const { return keyspace_bytes_; }
 
@@ -86,6 +89,7 @@ class SnapshotRestore::Upload : public std::enable_shared_from_this<Upload> {
     if (piece.last) {
       state_ = intake_.take_state();
       changed_ms_ = znode::last_change_ms(state_->tree());
+      if (scope_ == Scope::all) puts_ = etcd::BackupPuts::of(*state_);
       return end(scope_ == Scope::etcd ? verify_keyspace() : check_data_sizes(*state_, max_buffer_));
     }
     if (intake_.bytes() >= look_at_) {
@@ -112,6 +116,7 @@ class SnapshotRestore::Upload : public std::enable_shared_from_this<Upload> {
   const size_t max_buffer_;
   store::JavaSnapshotIntake intake_;
   std::unique_ptr<znode::State> state_;
+  etcd::BackupPuts puts_;
   uint64_t look_at_ = kBytesBetweenLooks;
   int64_t changed_ms_ = 0;
   int64_t keyspace_bytes_ = 0;  // only for Scope::etcd
@@ -176,16 +181,30 @@ void SnapshotRestore::take(std::shared_ptr<Upload> upload, const Status& read) {
                                    {"newest", logging::hex(intake.newest().value)},
                                    {"scope", logging::word(scope_name(order_.scope))}});
   if (order_.scope == Scope::etcd) return restore_keyspace(std::move(wanted), bump);
-  replica::RestoreOptions options{.skips_reserved = order_.scope == Scope::znodes,
-                                  .is_forced = bump.extra > 0};
-  if (!options.skips_reserved) {
-    options.reserved_data = [bump](const znode::State& snapshot, const znode::State& live) {
-      return etcd::restored_header(snapshot, live, bump);
-    };
-  }
-  const bool begun = replica_.restore(std::move(wanted), intake.newest(), std::move(options));
+  const bool begun =
+      replica_.restore(std::move(wanted), intake.newest(), options_for(bump, upload->take_puts()));
   PADDOCK_CHECK(begun, "the replica restores two snapshots at once");
   step_();
+}
+
+replica::RestoreOptions SnapshotRestore::options_for(const etcd::RevisionBump& bump,
+                                                     etcd::BackupPuts puts) const {
+  const bool has_etcd = order_.scope == Scope::all;
+  const bool is_live_partial = replica_.state().has_session(replica::kRestoring);
+  const auto held = [this] { return keyspaces_ == nullptr ? nullptr : keyspaces_->held_keys(); };
+  replica::RestoreOptions options{.skips_reserved = !has_etcd, .is_forced = bump.extra > 0};
+  if (has_etcd) {
+    options.reserved_data = [bump, held](const znode::State& snapshot, const znode::State& live) {
+      const int64_t delay_ms = held() == nullptr ? etcd::kDefaultLockDelayMs : held()->lock_delay_ms();
+      return etcd::restored_header(snapshot, live, bump, {now().wall.ms, delay_ms});
+    };
+  }
+  options.amend = [has_etcd, is_live_partial, held, puts = std::move(puts)](znode::State& snapshot,
+                                                                            const znode::State& live) {
+    recovery::keep_consul_locks(snapshot, is_live_partial ? nullptr : &live, now().wall);
+    if (has_etcd) recovery::keep_etcd_locks(snapshot, puts, live, held(), now().wall);
+  };
+  return options;
 }
 
 // The replica is in the middle of a batch when the etcd service completes a request.

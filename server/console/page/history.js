@@ -15,6 +15,13 @@ function kindOf({before, after}) {
 const acl = (node) => node.acl.map(({scheme, id, perms}) => `${scheme}:${id}:${perms}`).join('\n');
 const bytesOf = (text) => new TextEncoder().encode(text);
 
+// An undo must neither free a held lock nor revive a released one.
+function lockNotice(...versions) {
+  const holder = versions.some((version) => version?.stat?.kind === 'ephemeral') ? 'an ephemeral node belongs to its session'
+    : versions.some((version) => version?.held) && 'it would change a Consul lock or session';
+  return holder && h('p', {class: 'soft'}, `This change cannot be undone here: ${holder}.`);
+}
+
 function entry(one, node, path, again) {
   const kind = kindOf(one);
   const isCut = [one.before, one.after].some((version) => version && version.stat.dataLength > (fromBase64(version.data)?.length ?? 0));
@@ -25,8 +32,8 @@ function entry(one, node, path, again) {
                                              : difference(fromBase64(one.before?.data), fromBase64(one.after?.data));
   const author = [one.address && shown(one.address), one.user && shown(one.user), h('span', {class: one.address ? 'more' : null}, 'session ', shown(one.session))].filter(Boolean);
   // Where the data is long the page has its beginning alone.
-  const back = one.before && !isCut && !isPurged && kind !== 'ACL set' && h('button', {type: 'button', class: 'quiet',
-    onclick: () => change(node ? 'back' : 'revive', path, {...node, target: one.before}, again)}, 'Undo this change …');
+  const back = one.before && !isCut && !isPurged && kind !== 'ACL set' && (lockNotice(one.before, node) || h('button', {type: 'button', class: 'quiet',
+    onclick: () => change(node ? 'back' : 'revive', path, {...node, target: one.before}, again)}, 'Undo this change …'));
   return h('li', null, h('p', null, h('strong', null, kind), ' ', moment(one.time), ' by ', author.flatMap((part) => [part, ' ']),
     h('span', {class: 'more mono'}, one.zxid)), shownDifference, isCut && h('p', {class: 'soft'}, 'The value is long, so only its beginning is compared.'), back);
 }

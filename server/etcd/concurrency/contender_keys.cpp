@@ -29,6 +29,10 @@ RangeRequest ContenderKeys::last_before(int64_t create_revision) const {
   return range;
 }
 
+bool is_contender_key(std::string_view key, int64_t lease) {
+  return key.ends_with(fmt::format("/{:x}", lease));
+}
+
 const Version* find_applied(const Store& store, std::string_view key) {
   return store.index().get(key, store.position());
 }

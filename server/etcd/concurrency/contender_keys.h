@@ -27,6 +27,8 @@ class ContenderKeys {
   std::string end_;
 };
 
+bool is_contender_key(std::string_view key, int64_t lease);
+
 // The applied version of a key, or null. Requires: the store is ready.
 const Version* find_applied(const Store& store, std::string_view key);
 

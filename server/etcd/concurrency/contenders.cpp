@@ -87,6 +87,7 @@ class Contenders final : public Extension {
     std::string predecessor = {};  // the key that it waits for, or empty
     bool is_busy = false;          // an inner call is in flight
     bool is_cancelled = false;
+    bool is_delayed = false;  // its key was requested during Header::lock_delay
   };
   using Step = void (Contenders::*)(Contender&, const Outcome&);
 
@@ -167,8 +168,11 @@ class Contenders final : public Extension {
   }
 
   void enqueue(Contender& contender) {
-    contender.key = contender.keys.key_of(contender.request.lease);
-    ++calls_of_key_[contender.key];
+    if (contender.key.empty()) {
+      contender.key = contender.keys.key_of(contender.request.lease);
+      ++calls_of_key_[contender.key];
+    }
+    contender.is_delayed = host_.store().header().lock_delay.covers(host_.now().wall);
     const RequestOp put{
         PutRequest{.key = contender.key, .value = contender.request.value, .lease = contender.request.lease}};
     const RequestOp get_own{RangeRequest{.key = contender.key, .keys_only = true}};
@@ -191,6 +195,8 @@ class Contenders final : public Extension {
   }
 
   void enqueued(Contender& contender, const Outcome& outcome) {
+    if (outcome.error == Error::timeout && contender.is_delayed && !contender.is_cancelled)
+      return enqueue(contender);
     if (outcome.error != Error::ok) return abandon(contender, outcome);
     const auto txn = inner_response<TxnResponse>(outcome.response);
     const auto created = [&](size_t from_end) {

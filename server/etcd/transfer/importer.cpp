@@ -255,19 +255,40 @@ Error Importer::plan_restore(std::string_view body, Plan& plan) {
     }
     const Paths paths(staging_->generation);
     ImportBatch batch;
-    for (const RestoredNode& node : request->nodes)
-      batch.create(paths.generation() + node.path.str(), node.data.str());
+    for (const RestoredNode& node : request->nodes) {
+      std::string path = paths.generation() + node.path.str();
+      if (path.starts_with(paths.log())) staging_->puts.add(node.data.view());
+      batch.create(std::move(path), node.data.str());
+    }
     return plan.propose(batch.changes(), nullptr);
   }
   if (request->step != RestoreRequest::commit || request->revision < 1 || request->revision > kMaxRevision)
     return Error::malformed_request;
   Header header = plan.header();
+  const BackupPuts puts = std::move(staging_->puts);
   header.generation = std::exchange(staging_, std::nullopt)->generation;
   header.revision_floor = header.compact_revision =
       raised_revision(request->revision, plan.revision(), {request->age_ms, request->extra});
   header.lease_clock_ms = request->lease_clock_ms;
   header.alarms.clear();
-  return decode_header(encode_header(header)) ? plan.propose({}, &header) : Error::malformed_request;
+  if (!decode_header(encode_header(header))) return Error::malformed_request;
+  return commit_restore(std::move(header), puts, request->revision, plan);
+}
+
+// The held keys join the restored generation in the transaction that makes it live, so no lock is missed.
+// The sender has waited for each of its batches, so the applied tree has all staged nodes.
+Error Importer::commit_restore(Header header, const BackupPuts& puts, int64_t saved_revision, Plan& plan) {
+  using Kind = znode::ReservedChange::Kind;
+  const HeldKeys held(
+      host_.store().index(), [&plan](int64_t lease) { return plan.ttl_of(lease); },
+      host_.replica().max_request_bytes() / 2);
+  if (held.lock_delay_ms() > 0) header.lock_delay = {host_.now().wall.ms, held.lock_delay_ms()};
+  ImportBatch batch;
+  for (auto& [path, data] : held.nodes(puts, header, std::max(saved_revision, plan.revision()) + 1)) {
+    const bool exists = host_.replica().state().tree().find(path) != znode::kNoNode;
+    batch.add(exists ? Kind::set_data : Kind::create, std::move(path), std::move(data));
+  }
+  return plan.propose(batch.changes(), &header);
 }
 
 // --- Abandoned and replaced generations

@@ -44,6 +44,8 @@ class Importer final : public Extension {
                             Plan& plan) override;
   void plan_reset() override;
   void tick() override;
+  void unloading() override { restore_.unloading(); }
+  void loaded() override { restore_.loaded(); }
 
  private:
   // The import in progress, in the leader's memory.
@@ -53,6 +55,7 @@ class Importer final : public Extension {
     Instant heard;
     int64_t records = 0;
     Position last_change = 0;
+    BackupPuts puts{};  // of a restore
   };
 
   void report_status(const etcd_snapshot::Manifest& manifest, const Done& done) const;
@@ -62,6 +65,7 @@ class Importer final : public Extension {
   Error plan_records(const etcd_snapshot::ImportRequest& request, Plan& plan);
   Error plan_commit(const etcd_snapshot::Manifest& manifest, Plan& plan);
   Error plan_restore(std::string_view body, Plan& plan);
+  Error commit_restore(Header header, const BackupPuts& puts, int64_t saved_revision, Plan& plan);
 
   void collect_garbage();
   Error plan_collection(Plan& plan);

@@ -15,6 +15,7 @@ namespace {
 constexpr size_t kRestoreBatchBytes = 256 << 10;
 constexpr size_t kRestoredNodeBytes = 256;  // in a transaction, beside the data
 constexpr int kMaxRestoreFailures = 10;
+constexpr size_t kMaxHeldKeyBytes = 16 << 20;
 
 class IdleObserver final : public StoreObserver {
   void unloading() override {}
@@ -64,6 +65,15 @@ void KeyspaceRestore::begin(const znode::State& snapshot, const RevisionBump& bu
   attempt();
 }
 
+void KeyspaceRestore::unloading() {
+  if (!host_.replica().server().is_restoring) return;
+  const auto ttl_s_of = [this](int64_t id) {
+    const Lease* lease = host_.store().leases().find(id);
+    return lease == nullptr ? 0 : lease->record.ttl_s;
+  };
+  held_keys_.emplace(host_.store().index(), ttl_s_of, kMaxHeldKeyBytes);
+}
+
 void KeyspaceRestore::attempt() {
   id_ = jute::load_long(host_.options().secure_random(sizeof(id_)).data()) & INT64_MAX;
   const znode::Tree& tree = snapshot_->tree();
@@ -87,13 +97,16 @@ void KeyspaceRestore::send_next() {
   const size_t limit = std::min(kRestoreBatchBytes, host_.replica().max_request_bytes() / 2);
   RestoreRequest request{RestoreRequest::add, id_};
   std::deque<std::string> names;
+  std::deque<std::string> leases;
   for (size_t bytes = 0; next_ != znode::kNoNode; next_ = next_below(tree, top, next_)) {
     const std::string path = tree.path(next_);
     if (path == paths.log() || path == paths.leases() || path == paths.auth()) continue;  // made by `begin`
     bytes += tree.data(next_).size() + kRestoredNodeBytes;
     if (bytes > limit && !names.empty()) break;
-    request.nodes.items.push_back(
-        {names.emplace_back(path.substr(paths.generation().size())), tree.data(next_)});
+    jute::Buffer data = tree.data(next_);
+    if (path.starts_with(paths.leases()))
+      data = leases.emplace_back(finalized_lease(data.view(), header_.lease_clock_ms));
+    request.nodes.items.push_back({names.emplace_back(path.substr(paths.generation().size())), data});
   }
   if (!names.empty()) return send(request);
   is_committing_ = true;

@@ -12,11 +12,13 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "protocol/base/result.h"
 #include "protocol/jute/types.h"
 #include "server/etcd/extension.h"
+#include "server/etcd/transfer/held_keys.h"
 #include "server/etcd/transfer/restored_header.h"
 #include "znode/state.h"
 
@@ -69,6 +71,13 @@ class KeyspaceRestore {
   // called.
   void begin(const znode::State& snapshot, const RevisionBump& bump, Done done);
 
+  // During a restore of the whole tree: the keys that were leased when it began. Every server keeps them, so
+  // that any can complete an interrupted restore. Null if the store was not ready then.
+  const HeldKeys* held_keys() const { return held_keys_ ? &*held_keys_ : nullptr; }
+  // As in Extension.
+  void unloading();
+  void loaded() { held_keys_.reset(); }
+
  private:
   void attempt();
   void send(const RestoreRequest& request);
@@ -78,6 +87,7 @@ class KeyspaceRestore {
   void finish(Result<int64_t> result);
 
   ExtensionHost& host_;
+  std::optional<HeldKeys> held_keys_;
   const znode::State* snapshot_ = nullptr;
   RevisionBump bump_;
   Done done_;

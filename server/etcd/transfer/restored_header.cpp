@@ -31,7 +31,7 @@ Status check_bump(int64_t saved, int64_t seen, const RevisionBump& bump) {
 }
 
 std::optional<std::string> restored_header(const znode::State& wanted, const znode::State& live,
-                                           const RevisionBump& bump) {
+                                           const RevisionBump& bump, const LockDelay& delay) {
   const std::optional<Header> saved = read_header(wanted);
   const std::optional<Header> present = read_header(live);
   if (!saved && (!present || wanted.tree().find(znode::kReservedRoot) != znode::kNoNode)) return std::nullopt;
@@ -43,6 +43,7 @@ std::optional<std::string> restored_header(const znode::State& wanted, const zno
   header.member_details = present.value_or(Header{}).member_details;
   header.roster = present.value_or(Header{}).roster;
   header.alarms.clear();
+  header.lock_delay = delay.length_ms > 0 || !present ? delay : present->lock_delay;
   header.revision_floor = header.compact_revision =
       raised_revision(current_revision(wanted), current_revision(live), bump);
   return encode_header(header);

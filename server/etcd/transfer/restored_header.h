@@ -35,7 +35,7 @@ Status check_bump(int64_t saved, int64_t seen, const RevisionBump& bump);
 // The data for the reserved root when `wanted` replaces `live`. Nothing if the restore is to copy that node
 // as it is: neither tree has a keyspace, or the wanted node is not one that this version can read.
 std::optional<std::string> restored_header(const znode::State& wanted, const znode::State& live,
-                                           const RevisionBump& bump);
+                                           const RevisionBump& bump, const LockDelay& delay = {});
 
 // The header with which `state` continues. A state without a keyspace gets one only if `seen` or bump.extra
 // is positive. Nothing if it is to stay as it is. Fails as check_bump() does, and for an unreadable header.

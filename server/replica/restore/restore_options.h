@@ -16,6 +16,8 @@ struct RestoreOptions {
       reserved_data = nullptr;
   bool skips_reserved = false;  // the reserved subtree stays as it is. Requires: no reserved_data
   bool is_forced = false;       // also if the tree equals the snapshot's
+  // Changes the snapshot once, when clients can no longer write to `live`. It runs after `reserved_data`.
+  std::function<void(znode::State& snapshot, const znode::State& live)> amend = nullptr;
 };
 
 struct Restored {

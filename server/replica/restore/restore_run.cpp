@@ -97,9 +97,7 @@ void RestoreRun::go_on() {
       return compare();
     case Stage::beginning:
       if (refuses_partial_subtree()) return;
-      plan_.emplace(*wanted_, state_,
-                    options_.reserved_data ? options_.reserved_data(*wanted_, state_) : std::nullopt,
-                    options_.skips_reserved);
+      plan_changes();
       stage_ = Stage::changing;
       return change();
     case Stage::changing:
@@ -161,6 +159,12 @@ bool RestoreRun::refuses_partial_subtree() {
 int32_t RestoreRun::epochs_to_pass() const {
   const bool may_be_behind = newest_.epoch() >= engine_.epochs().current;
   return may_be_behind ? static_cast<int32_t>(newest_.epoch() + kLaterEpochs) : 0;
+}
+
+void RestoreRun::plan_changes() {
+  auto reserved_data = options_.reserved_data ? options_.reserved_data(*wanted_, state_) : std::nullopt;
+  if (options_.amend) std::exchange(options_.amend, nullptr)(*wanted_, state_);
+  plan_.emplace(*wanted_, state_, std::move(reserved_data), options_.skips_reserved);
 }
 
 void RestoreRun::change() {

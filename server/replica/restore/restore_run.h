@@ -57,6 +57,7 @@ class RestoreRun final : private RequestOwner {
   void ask();
   void compare();
   bool refuses_partial_subtree();
+  void plan_changes();
   void change();
   void submit(RestoreStep::Kind kind, const RestoreChange& change = {}, int32_t last_epoch = 0);
   void end(std::string fault);
