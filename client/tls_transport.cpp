@@ -14,14 +14,18 @@ using ContextPtr = std::shared_ptr<ssl::context>;
 
 class TlsTransport : public StreamTransport<TlsStream> {
  public:
-  TlsTransport(boost::asio::any_io_executor executor, ContextPtr context, bool verify_host)
-      : StreamTransport(std::move(executor)), context_(std::move(context)), verify_host_(verify_host) {}
+  TlsTransport(boost::asio::any_io_executor executor, ContextPtr context, bool verify_host,
+               std::string server_name = {})
+      : StreamTransport(std::move(executor)),
+        context_(std::move(context)),
+        verify_host_(verify_host),
+        server_name_(std::move(server_name)) {}
 
  private:
   std::shared_ptr<TlsStream> make_stream(const boost::asio::any_io_executor& executor,
                                          const HostPort& server) override {
     auto stream = std::make_shared<TlsStream>(executor, *context_);
-    expect_server(stream->native_handle(), server.host, verify_host_);
+    expect_server(stream->native_handle(), server_name_.empty() ? server.host : server_name_, verify_host_);
     return stream;
   }
 
@@ -40,6 +44,7 @@ class TlsTransport : public StreamTransport<TlsStream> {
 
   const ContextPtr context_;
   const bool verify_host_;
+  const std::string server_name_;
 };
 
 // The results of certificate verification, as errors.
@@ -69,11 +74,20 @@ Result<MakeTransport> make_tls_transport(const TlsOptions& options) {
 }
 
 Result<MakeTransport> make_unverified_tls_transport() {
-  SSL_CTX* const made = SSL_CTX_new(TLS_client_method());
-  if (made == nullptr) return make_fault("OpenSSL cannot create a context");
-  const auto context = std::make_shared<ssl::context>(made);
-  return MakeTransport([context](const boost::asio::any_io_executor& executor) {
-    return std::make_shared<TlsTransport>(executor, context, false);
+  return make_check_tls_transport({.verifies = false});
+}
+
+Result<MakeTransport> make_check_tls_transport(const CheckTlsOptions& options) {
+  static constexpr unsigned char kHttp2[] = {2, 'h', '2'};
+  const Result<TlsContext> made =
+      options.verifies ? make_tls_context({}) : TlsContext(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
+  if (!made) return made.fault();
+  if (!*made || (options.offers_http2 && SSL_CTX_set_alpn_protos(made->get(), kHttp2, sizeof kHttp2) != 0))
+    return make_fault("OpenSSL cannot create a context");
+  SSL_CTX_up_ref(made->get());  // Asio's wrapper releases one reference
+  const auto context = std::make_shared<ssl::context>(made->get());
+  return MakeTransport([context, options](const boost::asio::any_io_executor& executor) {
+    return std::make_shared<TlsTransport>(executor, context, options.verifies, options.server_name);
   });
 }
 

@@ -7,6 +7,8 @@
 //   options.transport = transport.value();
 #pragma once
 
+#include <string>
+
 #include "client/tls_options.h"
 #include "client/transport.h"
 #include "protocol/base/result.h"
@@ -18,5 +20,14 @@ Result<MakeTransport> make_tls_transport(const TlsOptions& options);
 
 // Accepts any certificate. For health checks of local services, never for connections to servers.
 Result<MakeTransport> make_unverified_tls_transport();
+
+struct CheckTlsOptions {
+  bool verifies = true;          // against the system's certificate authorities
+  std::string server_name = {};  // to send and to verify; empty: the host
+  bool offers_http2 = false;     // through ALPN, which gRPC servers require
+};
+
+// For health checks, never for connections to servers.
+Result<MakeTransport> make_check_tls_transport(const CheckTlsOptions& options);
 
 }  // namespace paddock::client

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <charconv>
 
 #include "protocol/base/host_port.h"
 #include "protocol/base/text.h"
@@ -19,6 +20,22 @@ std::string request_target(std::string_view text) {
     target += is_visible_ascii(c) ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
   }
   return target;
+}
+
+Result<std::string> decode_login(std::string_view text) {
+  std::string login;
+  for (size_t at = 0; at < text.size(); ++at) {
+    auto byte = static_cast<unsigned char>(text[at]);
+    if (byte == '%') {
+      const char* digits = text.data() + at + 1;
+      at += 2;
+      if (at >= text.size() || std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2)
+        return make_fault("the login in the URL has an invalid escape; write % as %25");
+    }
+    login += static_cast<char>(byte);
+  }
+  if (text.find(':') == std::string_view::npos) login += ':';
+  return login;
 }
 
 // Removes the first line from `bytes`. Returns nothing if that line is incomplete.
@@ -60,9 +77,17 @@ Result<CheckUrl> parse_check_url(std::string_view text) {
   CheckUrl url;
   url.tls = scheme == "https";
   url.authority = text.substr(0, text.find_first_of("/?#"));
-  if (url.authority.find('@') != std::string::npos)
-    return make_fault("the URL must not contain a user name; send an Authorization header instead");
+  const bool may_have_login = text.find('@') != std::string_view::npos;
+  if (const size_t at = url.authority.rfind('@'); at != std::string::npos) {
+    auto login = decode_login(text.substr(0, at));
+    if (!login) return login.fault();
+    url.login = std::move(*login);
+    url.authority.erase(0, at + 1);
+    text.remove_prefix(at + 1);
+  }
   auto server = parse_check_address(url.authority, url.tls ? 443 : 80);
+  if (!server && may_have_login)
+    return make_fault("the URL has no valid host and port; in a login, write /, ? and # as %2F, %3F and %23");
   if (!server) return server.fault();
   url.server = std::move(*server);
   url.target = request_target(text.substr(url.authority.size()));

@@ -14,11 +14,12 @@ namespace paddock::recipes {
 struct CheckUrl {
   bool tls = false;
   client::HostPort server;
-  std::string authority;  // for the Host header
-  std::string target;     // the path and the query, escaped for a request line
+  std::string authority;   // for the Host header
+  std::string target;      // the path and the query, escaped for a request line
+  std::string login = {};  // "user:password", decoded; empty: none
 };
 
-// Accepts http:// and https:// without a user name.
+// Accepts http:// and https://. A fault quotes no part of a login.
 Result<CheckUrl> parse_check_url(std::string_view text);
 // Where the Location header of a response to `from` points.
 Result<CheckUrl> resolve_location(const CheckUrl& from, std::string_view location);

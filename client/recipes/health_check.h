@@ -55,9 +55,11 @@ struct HttpCheckOptions {
   client::MakeTransport tls_transport = nullptr;  // instead of `tls`, to share one among many checks
   std::string method = "GET";
   std::string body = {};
+  bool follows_redirects = true;  // false: a redirect is a failure
 };
 
 // Sends the request and passes on a status from 200 to 299. Follows up to five redirects on the same host.
+// A login in the URL is sent with Basic authentication.
 Result<HealthCheck> http_check(const std::string& url, const HttpCheckOptions& options = {});
 // Passes if "host:port" accepts a connection.
 Result<HealthCheck> tcp_check(const std::string& address);

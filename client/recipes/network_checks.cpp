@@ -5,6 +5,7 @@
 #include "client/recipes/health_check.h"
 #include "client/tcp_transport.h"
 #include "client/tls_transport.h"
+#include "protocol/base/base64.h"
 #include "protocol/base/text.h"
 
 namespace paddock::recipes {
@@ -111,6 +112,7 @@ struct HttpProbe {
   client::MakeTransport tls;
   std::string method;
   std::string body;
+  bool follows_redirects = true;
 
   std::string request_for(const CheckUrl& at) const {
     std::string request = fmt::format("{} {} HTTP/1.1\r\n", method, at.target);
@@ -120,6 +122,7 @@ struct HttpProbe {
         request += fmt::format("{}: {}\r\n", name, value);
     };
     add_default("Host", at.authority);
+    if (!url.login.empty()) add_default("Authorization", "Basic " + base64(url.login));
     add_default("User-Agent", "Paddock health check");
     add_default("Accept", "*/*");
     add_default("Connection", "close");
@@ -145,7 +148,7 @@ Async<ServiceHealth> probe_http(std::shared_ptr<const HttpProbe> probe, Limits l
     const Result<ResponseHead> head = co_await connection.exchange(request, limits);
     if (!head) co_return failed_probe(head.fault().message);
     if (head->status / 100 == 2) co_return passed_probe();
-    if (head->status / 100 != 3 || head->location.empty())
+    if (head->status / 100 != 3 || head->location.empty() || !probe->follows_redirects)
       co_return failed_probe(fmt::format("status {}", head->status));
     // The headers may hold credentials, and another host's response says nothing about this instance.
     const Result<CheckUrl> next = resolve_location(url, head->location);
@@ -170,10 +173,10 @@ Result<HealthCheck> http_check(const std::string& url, const HttpCheckOptions& o
   if (!tls) return tls.fault();
   HealthCheck check;
   check.name = "HTTP check of " + to_string(parsed->server);
-  check.probe = [probe = std::make_shared<const HttpProbe>(HttpProbe{
-                     *parsed, options.headers, *tls, options.method, options.body})](Limits limits) {
-    return probe_http(probe, std::move(limits));
-  };
+  check.probe =
+      [probe = std::make_shared<const HttpProbe>(HttpProbe{*parsed, options.headers, *tls, options.method,
+                                                           options.body, options.follows_redirects})](
+          Limits limits) { return probe_http(probe, std::move(limits)); };
   return check;
 }
 

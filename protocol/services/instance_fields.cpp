@@ -72,6 +72,25 @@ T member_or(const Json& object, const char* name, T otherwise) {
   return value.value_or(std::move(otherwise));
 }
 
+void read_agent_collections(const Json& details, AgentRegistration& agent) {
+  if (const Json* addresses = member(details, "TaggedAddresses")) {
+    for (const auto& item : addresses->items())
+      agent.tagged_addresses[item.key()] = {member_or<std::string>(item.value(), "Address", ""),
+                                            member_or(item.value(), "Port", 0)};
+  }
+  if (const Json* meta = member(details, "NodeMeta")) {
+    for (const auto& item : meta->items()) {
+      if (item.value().is_string()) agent.node_meta[item.key()] = scalar_text(item.value());
+    }
+  }
+  if (const Json* instances = member(details, "Instances")) {
+    std::vector<std::string>& paths = agent.instances.emplace();
+    for (const Json& path : *instances) {
+      if (path.is_string()) paths.push_back(scalar_text(path));
+    }
+  }
+}
+
 void read_agent_details(const Json& details, InstanceFields& fields) {
   const auto text = [](const Json& object, const char* name) {
     return member_or<std::string>(object, name, "");
@@ -81,8 +100,11 @@ void read_agent_details(const Json& details, InstanceFields& fields) {
                           text(details, "NodeID"),
                           text(details, "NodeAddress"),
                           member_or(details, "PassingWeight", 1),
-                          member_or(details, "WarningWeight", 1)};
+                          member_or(details, "WarningWeight", 1),
+                          member_or(details, "EnableTagOverride", false)};
   if (agent.service_id.empty() || agent.node.empty()) return;
+  agent.version = text(details, "Version");
+  read_agent_collections(details, agent);
   fields.agent = std::move(agent);
   const Json* checks = member(details, "Checks");
   if (checks == nullptr || !checks->is_array()) return;
@@ -90,7 +112,8 @@ void read_agent_details(const Json& details, InstanceFields& fields) {
     std::string status = text(check, "Status");
     if (status != "passing" && status != "warning" && status != "critical") continue;
     fields.checks.push_back({text(check, "CheckID"), text(check, "Name"), std::move(status),
-                             text(check, "Notes"), text(check, "Output"), text(check, "Type")});
+                             text(check, "Notes"), text(check, "Output"), text(check, "Type"),
+                             member_or(check, "OfNode", false)});
   }
 }
 

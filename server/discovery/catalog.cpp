@@ -23,6 +23,20 @@ size_t passing_in(const Service& service) {
                                            [](const InstancePtr& one) { return one->record.healthy; }));
 }
 
+// Null if there is no such list.
+const std::vector<std::string>* listed_instances(const Instance* node) {
+  if (node == nullptr) return nullptr;
+  const auto& agent = node->record.agent;
+  if (!agent) return nullptr;
+  const auto& paths = agent->instances;
+  return paths ? &*paths : nullptr;
+}
+
+std::pair<std::string, std::string> service_and_id(const std::string& path) {
+  const size_t slash = path.find('/');
+  return {path.substr(0, slash), path.substr(slash + 1)};
+}
+
 }  // namespace
 
 CatalogChanges Catalog::apply(const UpdateBatch& batch) {
@@ -43,13 +57,59 @@ int64_t Catalog::index_of(const std::string& key) const {
   return group == groups_.end() ? index_of_unknown_ : group->second.index;
 }
 
+const Instance* Catalog::find(const std::string& service, const std::string& id) const {
+  const auto group = groups_.find(to_lower(service));
+  if (!is_base_readable_ || group == groups_.end()) return nullptr;
+  const auto directory = group->second.directories.find(service);
+  if (directory == group->second.directories.end() || !directory->second.is_readable) return nullptr;
+  const auto instance = directory->second.instances.find(id);
+  return instance == directory->second.instances.end() ? nullptr : instance->second.get();
+}
+
+const Instance* Catalog::find_node(const std::string& name) const {
+  return find(kNodesService, name);
+}
+
+// The index of a service is not older than the removal of any of its instances.
+int64_t Catalog::index_of_node(const std::string& name) const {
+  const Instance* node = find_node(name);
+  const std::vector<std::string>* paths = listed_instances(node);
+  if (paths == nullptr) return index_of_all_;
+  int64_t index = std::max(node->modify_index, last_acl_index_);
+  for (const std::string& path : *paths) {
+    const auto [service, id] = service_and_id(path);
+    const Instance* instance = find(service, id);
+    index = std::max(index, instance != nullptr ? instance->modify_index : index_of(to_lower(service)));
+  }
+  return index;
+}
+
+std::vector<const Instance*> Catalog::instances_of_node(const std::string& name) const {
+  std::vector<const Instance*> instances;
+  if (const std::vector<std::string>* paths = listed_instances(find_node(name))) {
+    for (const std::string& path : std::set<std::string>(paths->begin(), paths->end())) {
+      const auto [service, id] = service_and_id(path);
+      if (const Instance* instance = find(service, id)) instances.push_back(instance);
+    }
+    return instances;
+  }
+  for (const auto& entry : services_) {
+    for (const InstancePtr& instance : entry.second->instances) {
+      const std::string& node = instance->node_name();
+      if (node.size() == name.size() && to_lower(node) == name) instances.push_back(instance.get());
+    }
+  }
+  return instances;
+}
+
 // A restore brings back old stats, so the indexes of a catalog that was served begin at the snapshot.
 void Catalog::begin_snapshot(const NodeUpdate& base, int64_t zxid) {
-  least_loaded_index_ = std::max<int64_t>(is_loaded_ ? zxid : 0, 1);
+  last_acl_index_ = least_loaded_index_ = std::max<int64_t>(is_loaded_ ? zxid : 0, 1);
   index_of_unknown_ = std::max(base.zxid, least_loaded_index_);
   index_of_all_ = index_of_registrations_ = index_of_unknown_;
   is_loaded_ = true;
-  is_base_readable_ = base.is_readable;
+  is_base_readable_ = base.is_readable || !base.exists;
+  if (nodes_) changed_.insert(kNodesService);
   for (const auto& entry : services_) changed_.insert(entry.first);
   groups_.clear();
   removed_.clear();
@@ -71,10 +131,11 @@ void Catalog::update(const NodeUpdate& node, CatalogChanges& changes) {
 }
 
 void Catalog::update_base(const NodeUpdate& node) {
-  if (std::exchange(is_base_readable_, node.is_readable) == node.is_readable) return;
+  const bool is_readable = node.is_readable || !node.exists;
+  if (std::exchange(is_base_readable_, is_readable) == is_readable) return;
   for (const auto& [key, group] : groups_) {
     for (const auto& [name, directory] : group.directories) {
-      if (directory.is_readable && !directory.instances.empty()) raise(key, node.zxid, Scope::registration);
+      if (directory.is_readable && !directory.instances.empty()) raise(key, node.zxid, Scope::directory);
     }
   }
 }
@@ -87,7 +148,7 @@ void Catalog::update_directory(const std::string& key, const NodeUpdate& node) {
   Directory& directory = directory_of(key, node.service);
   const bool was_readable = std::exchange(directory.is_readable, node.is_readable);
   if (is_base_readable_ && was_readable != node.is_readable && !directory.instances.empty())
-    raise(key, node.zxid, Scope::registration);
+    raise(key, node.zxid, Scope::directory);
   if (node.exists) return;
   counts_.skipped -= directory.skipped.size();
   Group& group = groups_.at(key);
@@ -143,7 +204,8 @@ void Catalog::raise(const std::string& key, int64_t zxid, Scope scope) {
   int64_t& index = groups_.at(key).index;
   index = std::max(index, zxid);
   index_of_all_ = std::max(index_of_all_, zxid);
-  if (scope == Scope::registration) index_of_registrations_ = std::max(index_of_registrations_, zxid);
+  if (scope == Scope::directory) last_acl_index_ = std::max(last_acl_index_, zxid);
+  if (scope != Scope::health) index_of_registrations_ = std::max(index_of_registrations_, zxid);
   changed_.insert(key);
 }
 
@@ -167,6 +229,11 @@ ServicePtr Catalog::build(const std::string& key) const {
 
 void Catalog::publish(CatalogChanges& changes) {
   for (const std::string& key : changed_) {
+    if (key == kNodesService) {
+      nodes_ = build(key);
+      changes.services.push_back({key, nodes_});
+      continue;
+    }
     if (const auto old = services_.extract(key)) {
       const size_t passing = passing_in(*old.mapped());
       counts_.passing -= passing;

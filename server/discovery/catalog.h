@@ -8,7 +8,8 @@
 // Owner: the discovery service. One thread. Pure.
 //
 // Invariants
-// 1. An instance is visible if it is well-formed, and it, its directory and the base are readable.
+// 1. An instance is visible if it is well-formed, and it, its directory and the base are readable. The same
+// holds for a node, except that the base may be missing.
 // 2. Every visible change raises the index of its service and index_of_all(). Nothing lowers an index, except
 //    a snapshot of different data with a lower zxid.
 // 3. The indexes do not depend on how the updates are divided into batches.
@@ -57,7 +58,15 @@ class Catalog {
   bool is_loaded() const { return is_loaded_; }
   // By name in lower case.
   const std::map<std::string, ServicePtr>& services() const { return services_; }
+  // The znodes of the agents' nodes; null if there are none.
+  const ServicePtr& nodes() const { return nodes_; }
   int64_t index_of(const std::string& key) const;
+  // Of a node's checks and instances. `name`: in lower case. A node without a znode has index_of_all().
+  int64_t index_of_node(const std::string& name) const;
+  // Null if no agent has registered this node. `name`: in lower case.
+  const Instance* find_node(const std::string& name) const;
+  // Searches all services unless the node's znode lists its instances. `name`: in lower case.
+  std::vector<const Instance*> instances_of_node(const std::string& name) const;
   int64_t index_of_all() const { return index_of_all_; }
   // Like index_of_all(), but a change of health alone does not raise it.
   int64_t index_of_registrations() const { return index_of_registrations_; }
@@ -74,8 +83,10 @@ class Catalog {
     std::map<std::string, Directory> directories;
     int64_t index = 0;
   };
-  enum class Scope { health, registration };
+  enum class Scope { health, registration, directory };
 
+  // Null unless it is visible.
+  const Instance* find(const std::string& service, const std::string& id) const;
   void begin_snapshot(const NodeUpdate& base, int64_t zxid);
   void load(const NodeUpdate& node, CatalogChanges& changes);
   void update(const NodeUpdate& node, CatalogChanges& changes);
@@ -96,7 +107,9 @@ class Catalog {
   std::deque<std::string> removed_;  // keys whose last directory was removed, oldest first
   std::set<std::string> changed_;    // keys to publish
   std::map<std::string, ServicePtr> services_;
+  ServicePtr nodes_;
   int64_t least_loaded_index_ = 1;
+  int64_t last_acl_index_ = 1;  // when an ACL last hid or revealed a directory with instances
   int64_t index_of_unknown_ = 1;
   int64_t index_of_all_ = 1;
   int64_t index_of_registrations_ = 1;

@@ -58,15 +58,18 @@ void Feed::take_snapshot() {
   while (tree.find(nearest) == kNoNode) nearest = parent_path(nearest);
   add({}, {}, base, last_directory_change(tree, tree.find(nearest), base == kNoNode ? 0 : zxid));
 
+  const int64_t base_acl_change = base == kNoNode ? 0 : last_acl_change(tree, base, zxid);
+  const auto add_directory = [&](std::string_view name, NodeIndex directory) {
+    add(name, {}, directory, std::max(last_directory_change(tree, directory, zxid), base_acl_change));
+    for (NodeIndex node = tree.first_child(directory); node != kNoNode; node = tree.next_sibling(node))
+      add(name, tree.name(node), node,
+          std::max(tree.persisted(node).mzxid, last_acl_change(tree, node, zxid)));
+  };
   for (NodeIndex service = base == kNoNode ? kNoNode : tree.first_child(base); service != kNoNode;
        service = tree.next_sibling(service)) {
-    add(tree.name(service), {}, service,
-        std::max(last_directory_change(tree, service, zxid), last_acl_change(tree, base, zxid)));
-    for (NodeIndex node = tree.first_child(service); node != kNoNode; node = tree.next_sibling(node)) {
-      add(tree.name(service), tree.name(node), node,
-          std::max(tree.persisted(node).mzxid, last_acl_change(tree, node, zxid)));
-    }
+    add_directory(tree.name(service), service);
   }
+  if (const NodeIndex nodes = tree.find(nodes_path_); nodes != kNoNode) add_directory(kNodesService, nodes);
   batch_.snapshot_nodes = batch_.nodes.size();
   batch_.bytes = 0;  // a large snapshot must not cause the next one
 }
@@ -79,9 +82,12 @@ void Feed::before(const txn::Txn& txn, replica::Ticket, Now) {
   }
   const znode::Tree& tree = host_->state().tree();
   const NodeIndex base = tree.find(options_.base_path);
-  if (base == kNoNode) return;
+  const NodeIndex nodes = tree.find(nodes_path_);
+  if (base == kNoNode && nodes == kNoNode) return;
   for (const NodeIndex node : tree.ephemerals_of(txn.header.session_id)) {
     const NodeIndex parent = tree.parent(node);
+    if (parent == nodes) note_change(kNodesService, tree.name(node), kNoNode, txn.header.zxid);
+    if (base == kNoNode) continue;
     if (parent == base) note_change(tree.name(node), {}, kNoNode, txn.header.zxid);
     if (tree.parent(parent) == base)
       note_change(tree.name(parent), tree.name(node), kNoNode, txn.header.zxid);
@@ -96,7 +102,8 @@ void Feed::note_body(const txn::TxnBody& body, int64_t zxid) {
   if (std::holds_alternative<txn::CheckVersionTxn>(body)) return;
   if (const auto* multi = std::get_if<txn::MultiTxn>(&body)) {
     for (const txn::SubTxn& entry : multi->txns.items) {
-      // Every record that changes a znode begins with its path, after four bytes of length.
+      // Every record that changes a znode begins with its path, after four bytes of length. The path of the
+      // nodes begins with the base path too.
       const std::string_view record = entry.data.view();
       if (record.size() < 4 || !record.substr(4).starts_with(options_.base_path)) continue;
       if (const auto part = txn::decode_sub_txn(entry)) note_body(*part, zxid);
@@ -111,6 +118,10 @@ void Feed::note_body(const txn::TxnBody& body, int64_t zxid) {
 }
 
 void Feed::note_path(std::string_view path, int64_t zxid) {
+  if (path.starts_with(nodes_path_) && (path == nodes_path_ || parent_path(path) == nodes_path_)) {
+    const std::string_view name = path == nodes_path_ ? std::string_view() : last_component(path);
+    return note_change(kNodesService, name, host_->state().tree().find(path), zxid);
+  }
   if (!is_at_or_below(path, options_.base_path)) return;
   const std::string_view below = path.substr(std::min(path.size(), options_.base_path.size() + 1));
   const size_t slash = below.find('/');

@@ -1,6 +1,7 @@
 // Feed: the front end of the replica for service discovery. It copies the znodes at most two levels below the
 // base path as they change, and hands them on once per batch. It parses nothing, so a change costs the loop
-// thread one lookup and one copy.
+// thread one lookup and one copy. The znodes below services::nodes_path() appear as the service
+// kNodesService.
 //
 // Owner: the discovery service. Threads: the loop thread. Pure.
 //
@@ -17,6 +18,7 @@
 #include <string>
 #include <string_view>
 
+#include "server/discovery/service.h"
 #include "server/discovery/updates.h"
 #include "server/replica/api/front_end.h"
 
@@ -61,6 +63,7 @@ class Feed final : public replica::FrontEnd {
   void probe(Instant now);
 
   const FeedOptions options_;
+  const std::string nodes_path_ = services::nodes_path(options_.base_path);
   const std::function<bool()> is_backlogged_;
   replica::FrontEndHost* host_ = nullptr;
   bool is_ready_ = false;

@@ -12,6 +12,9 @@
 
 namespace paddock::catalog {
 
+// The znodes of the agents' nodes travel as the instances of this service. No znode can have its name.
+inline constexpr const char* kNodesService = "/nodes";
+
 struct Instance {
   std::string service;  // the name of its directory
   std::string id;       // the name of its znode
@@ -20,6 +23,7 @@ struct Instance {
   int64_t create_index = 0;
   int64_t modify_index = 0;
 
+  const std::string& node_name() const { return record.agent ? record.agent->node : record.address; }
   bool has_tag(const std::string& key) const {
     return std::binary_search(tag_keys.begin(), tag_keys.end(), key);
   }

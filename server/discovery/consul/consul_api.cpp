@@ -138,6 +138,8 @@ void ConsulApi::fail_waiting(bool with_stale) {
 
 int64_t ConsulApi::index_of(const Selection& selection) const {
   if (selection.reads_one_service()) return catalog_.index_of(selection.name);
+  if (selection.reads_one_node()) return catalog_.index_of_node(selection.name);
+  if (selection.endpoint == Endpoint::members) return catalog_.index_of(kNodesService);
   return selection.endpoint == Endpoint::health_state ? catalog_.index_of_all()
                                                       : catalog_.index_of_registrations();
 }
@@ -207,6 +209,8 @@ std::shared_ptr<const std::string> ConsulApi::body_of(const Selection& selection
   // Replaced entries stay in the count, which only empties the cache earlier.
   size_t bytes = sizeof(Selection) * 4 + selection.name.size() + text->size();
   for (const std::string& tag : selection.tags) bytes += sizeof(std::string) + tag.size();
+  for (const auto& [key, value] : selection.node_meta)
+    bytes += 3 * sizeof(std::string) + key.size() + value.size();
   if (body_bytes_ + bytes > kMaxCachedBodyBytes) {
     bodies_.clear();
     body_bytes_ = 0;

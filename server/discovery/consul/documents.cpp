@@ -4,8 +4,10 @@
 
 #include <algorithm>
 #include <iterator>
+#include <span>
 
 #include "protocol/base/host_port.h"
+#include "protocol/base/text.h"
 
 namespace paddock::catalog {
 namespace {
@@ -73,8 +75,10 @@ class JsonWriter {
   bool needs_comma_ = false;
 };
 
-const std::string& node_name(const Instance& instance) {
-  return instance.record.agent ? instance.record.agent->node : instance.record.address;
+// With Consul's defaults for an instance that no agent has registered.
+const services::AgentRegistration& details_of(const Instance& instance) {
+  static const services::AgentRegistration defaults;
+  return instance.record.agent ? *instance.record.agent : defaults;
 }
 
 const std::string& service_id(const Instance& instance) {
@@ -133,6 +137,14 @@ class DocumentWriter {
       case Endpoint::health_state:
         checks_in_state();
         break;
+      case Endpoint::members:
+        members();
+        break;
+      case Endpoint::catalog_node:
+      case Endpoint::node_services:
+      case Endpoint::health_node:
+        one_node();
+        break;
       case Endpoint::catalog_service:
         selected_instances(&DocumentWriter::catalog_entry);
         break;
@@ -169,28 +181,108 @@ class DocumentWriter {
   // Consul always lists itself. The name has no instances here, so that nobody routes to a server.
   void service_names() {
     json_.open('{');
-    if (!catalog_.services().contains("consul")) json_.raw(R"("consul":[])");
-    for (const auto& entry : catalog_.services()) json_.key(entry.second->name).strings(entry.second->tags);
+    const bool is_filtered = !selection_.node_meta.empty();
+    if (!is_filtered && !catalog_.services().contains("consul")) json_.raw(R"("consul":[])");
+    for (const auto& entry : catalog_.services()) {
+      is_filtered ? selected_tags(*entry.second) : json_.key(entry.second->name).strings(entry.second->tags);
+    }
     json_.close('}');
   }
 
-  void nodes() {
-    std::map<std::string_view, const Instance*> oldest;
+  void selected_tags(const Service& service) {
+    std::set<std::string> tags;
+    bool has_instances = false;
+    for (const InstancePtr& instance : service.instances) {
+      if (!has_node_meta(*instance)) continue;
+      has_instances = true;
+      tags.insert(instance->record.tags.begin(), instance->record.tags.end());
+    }
+    if (has_instances) json_.key(service.name).strings({tags.begin(), tags.end()});
+  }
+
+  bool has_node_meta(const Instance& instance) const {
+    const auto& meta = details_of(instance).node_meta;
+    return std::includes(meta.begin(), meta.end(), selection_.node_meta.begin(), selection_.node_meta.end());
+  }
+
+  std::span<const InstancePtr> agent_nodes() const {
+    return catalog_.nodes() ? catalog_.nodes()->instances : std::span<const InstancePtr>();
+  }
+
+  std::map<std::string, const Instance*> selected_nodes() const {
+    std::map<std::string, const Instance*> nodes;
     for (const auto& entry : catalog_.services()) {
       for (const InstancePtr& instance : entry.second->instances) {
-        const Instance*& first = oldest[node_name(*instance)];
+        const Instance*& first = nodes[to_lower(instance->node_name())];
         if (first == nullptr || instance->create_index < first->create_index) first = instance.get();
       }
     }
+    for (const InstancePtr& node : agent_nodes()) nodes[to_lower(node->node_name())] = node.get();
+    std::erase_if(nodes, [this](const auto& entry) { return !has_node_meta(*entry.second); });
+    return nodes;
+  }
+
+  void nodes() {
     json_.open('[');
-    for (const auto& entry : oldest) node(*entry.second);
+    for (const auto& entry : selected_nodes()) node(*entry.second);
     json_.close(']');
+  }
+
+  // Status 1 is "alive". There is no gossip, and so no port.
+  void members() {
+    json_.open('[');
+    for (const InstancePtr& node : agent_nodes()) {
+      const services::AgentRegistration& details = details_of(*node);
+      json_.open('{');
+      json_.key("Name").string(node->node_name());
+      json_.key("Addr").string(node->record.address);
+      json_.key("Tags").object({{"build", details.version + ":paddock"},
+                                {"dc", agent_.datacenter},
+                                {"id", details.node_id},
+                                {"role", "node"},
+                                {"segment", ""},
+                                {"vsn", "2"}});
+      json_.raw(R"("Port":0,"Status":1)");
+      json_.close('}');
+    }
+    json_.close(']');
+  }
+
+  void one_node() {
+    const std::vector<const Instance*> instances = catalog_.instances_of_node(selection_.name);
+    const Instance* described = catalog_.find_node(selection_.name);
+    if (described == nullptr && !instances.empty()) {
+      described = *std::min_element(
+          instances.begin(), instances.end(),
+          [](const Instance* a, const Instance* b) { return a->create_index < b->create_index; });
+    }
+    if (selection_.endpoint == Endpoint::health_node) {
+      json_.open('[');
+      if (described != nullptr) node_checks(*described, "any");
+      for (const Instance* instance : instances) checks(*instance);
+      return json_.close(']');
+    }
+    const bool is_list = selection_.endpoint == Endpoint::node_services;
+    if (described == nullptr) return json_.raw(is_list ? R"({"Node":null,"Services":null})" : "null");
+    json_.open('{');
+    json_.key("Node");
+    node(*described);
+    json_.key("Services").open(is_list ? '[' : '{');
+    for (const Instance* instance : instances) {
+      if (!is_list) json_.key(service_id(*instance));
+      service(*instance);
+    }
+    json_.close(is_list ? ']' : '}');
+    json_.close('}');
   }
 
   void checks_in_state() {
     json_.open('[');
+    for (const auto& entry : selected_nodes()) node_checks(*entry.second, selection_.name);
     for (const auto& entry : catalog_.services()) {
-      for (const InstancePtr& instance : entry.second->instances) checks_with(*instance, selection_.name);
+      for (const InstancePtr& instance : entry.second->instances) {
+        if (has_node_meta(*instance)) checks_with(*instance, selection_.name);
+      }
     }
     json_.close(']');
   }
@@ -201,7 +293,8 @@ class DocumentWriter {
       for (const InstancePtr& instance : found->second->instances) {
         const bool has_tags = std::all_of(selection_.tags.begin(), selection_.tags.end(),
                                           [&](const std::string& tag) { return instance->has_tag(tag); });
-        if (has_tags && (!selection_.only_passing || is_passing(instance->record)))
+        if (has_tags && has_node_meta(*instance) &&
+            (!selection_.only_passing || is_passing(instance->record)))
           (this->*write_one)(*instance);
       }
     }
@@ -217,16 +310,20 @@ class DocumentWriter {
   void node_members(const Instance& instance) {
     const auto& agent = instance.record.agent;
     json_.key("ID").string(agent ? agent->node_id : node_id(instance.record.address));
-    json_.key("Node").string(node_name(instance));
+    json_.key("Node").string(instance.node_name());
     json_.key("Address").string(agent ? agent->node_address : instance.record.address);
     json_.key("Datacenter").string(agent_.datacenter);
-    json_.raw(R"("TaggedAddresses":{})");
+    json_.key("TaggedAddresses").open('{');
+    if (agent) {
+      for (const char* tag : {"lan", "wan"}) json_.key(tag).string(agent->node_address);
+    }
+    json_.close('}');
   }
 
   void node(const Instance& instance) {
     json_.open('{');
     node_members(instance);
-    json_.raw(R"("Meta":{})");
+    json_.key("Meta").object(details_of(instance).node_meta);
     close_with_indexes(instance.create_index, instance.create_index);
   }
 
@@ -238,15 +335,32 @@ class DocumentWriter {
     json_.close('}');
   }
 
+  void tagged_addresses(std::string_view name, const Instance& instance) {
+    const auto& addresses = details_of(instance).tagged_addresses;
+    if (addresses.empty()) return;
+    json_.key(name).open('{');
+    for (const auto& [tag, tagged] : addresses) {
+      json_.key(tag).open('{');
+      json_.key("Address").string(tagged.address);
+      json_.key("Port").number(tagged.port);
+      json_.close('}');
+    }
+    json_.close('}');
+  }
+
   void check(const Instance& instance, const services::AgentCheck& one) {
     json_.open('{');
-    json_.key("Node").string(node_name(instance));
+    json_.key("Node").string(instance.node_name());
     json_.key("CheckID").string(one.id);
     json_.key("Name").string(one.name);
     json_.key("Type").string(one.type);
     json_.key("Notes").string(one.notes);
     json_.key("Status").string(one.status);
     json_.key("Output").string(one.output);
+    if (one.is_of_node) {
+      json_.raw(R"("ServiceID":"","ServiceName":"","ServiceTags":[])");
+      return close_with_indexes(instance.create_index, instance.modify_index);
+    }
     json_.key("ServiceID").string(service_id(instance));
     json_.key("ServiceName").string(instance.service);
     json_.key("ServiceTags").strings(instance.record.tags);
@@ -256,7 +370,7 @@ class DocumentWriter {
   void checks_with(const Instance& instance, std::string_view state) {
     const services::ServiceRecord& record = instance.record;
     for (const services::AgentCheck& one : record.checks) {
-      if (state == "any" || state == one.status) check(instance, one);
+      if (!one.is_of_node && (state == "any" || state == one.status)) check(instance, one);
     }
     const std::string_view status = services::health_name(record.healthy);
     if (record.agent || (state != "any" && state != status)) return;
@@ -269,28 +383,42 @@ class DocumentWriter {
   // The instance's znode is ephemeral, so its agent is alive.
   void agent_check(const Instance& instance) {
     json_.open('{');
-    json_.key("Node").string(node_name(instance));
+    json_.key("Node").string(instance.node_name());
     json_.raw(R"("CheckID":"serfHealth","Name":"Serf Health Status","Type":"","Notes":"","Status":"passing",)"
               R"("Output":"Agent alive and reachable","ServiceID":"","ServiceName":"","ServiceTags":[])");
     close_with_indexes(instance.create_index, instance.create_index);
   }
 
-  void health_entry(const Instance& instance) {
+  void node_checks(const Instance& instance, std::string_view state) {
+    if (instance.record.agent && (state == "any" || state == "passing")) agent_check(instance);
+    for (const services::AgentCheck& one : instance.record.checks) {
+      if (one.is_of_node && (state == "any" || state == one.status)) check(instance, one);
+    }
+  }
+
+  void service(const Instance& instance) {
     json_.open('{');
-    json_.key("Node");
-    node(instance);
-    json_.key("Service").open('{');
     json_.key("ID").string(service_id(instance));
     json_.key("Service").string(instance.service);
     json_.key("Tags").strings(instance.record.tags);
     json_.key("Address").string(instance.record.address);
     json_.key("Port").number(instance.record.port);
     json_.key("Meta").object(instance.record.metadata);
+    tagged_addresses("TaggedAddresses", instance);
+    json_.key("EnableTagOverride").raw(details_of(instance).enables_tag_override ? "true" : "false");
     json_.key("Weights");
     weights(instance);
     close_with_indexes(instance.create_index, instance.modify_index);
+  }
+
+  void health_entry(const Instance& instance) {
+    json_.open('{');
+    json_.key("Node");
+    node(instance);
+    json_.key("Service");
+    service(instance);
     json_.key("Checks").open('[');
-    if (instance.record.agent) agent_check(instance);
+    node_checks(instance, "any");
     checks(instance);
     json_.close(']');
     json_.close('}');
@@ -299,13 +427,15 @@ class DocumentWriter {
   void catalog_entry(const Instance& instance) {
     json_.open('{');
     node_members(instance);
-    json_.raw(R"("NodeMeta":{})");
+    json_.key("NodeMeta").object(details_of(instance).node_meta);
     json_.key("ServiceID").string(service_id(instance));
     json_.key("ServiceName").string(instance.service);
     json_.key("ServiceTags").strings(instance.record.tags);
     json_.key("ServiceAddress").string(instance.record.address);
     json_.key("ServicePort").number(instance.record.port);
     json_.key("ServiceMeta").object(instance.record.metadata);
+    tagged_addresses("ServiceTaggedAddresses", instance);
+    json_.key("ServiceEnableTagOverride").raw(details_of(instance).enables_tag_override ? "true" : "false");
     json_.key("ServiceWeights");
     weights(instance);
     close_with_indexes(instance.create_index, instance.modify_index);

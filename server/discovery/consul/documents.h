@@ -1,7 +1,8 @@
 // The JSON bodies of Consul's read endpoints. Pure.
 //
 // Consul's "node" is a machine. An instance of `paddock agent` names its node, its id and its checks. For any
-// other instance, the address is the node, and one check reports ServiceRecord::healthy.
+// other instance, the address is the node, and one check reports ServiceRecord::healthy. A node is described
+// by its own znode, or else by its oldest instance.
 #pragma once
 
 #include <string>

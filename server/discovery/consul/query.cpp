@@ -17,13 +17,17 @@ struct Route {
   Endpoint endpoint;
 };
 constexpr auto kRoutes = std::to_array<Route>({{"/v1/agent/checks", Endpoint::agent_registrations},
+                                               {"/v1/agent/members", Endpoint::members},
                                                {"/v1/agent/self", Endpoint::agent_self},
                                                {"/v1/agent/services", Endpoint::agent_registrations},
                                                {"/v1/catalog/datacenters", Endpoint::datacenters},
+                                               {"/v1/catalog/node/", Endpoint::catalog_node},
+                                               {"/v1/catalog/node-services/", Endpoint::node_services},
                                                {"/v1/catalog/nodes", Endpoint::nodes},
                                                {"/v1/catalog/service/", Endpoint::catalog_service},
                                                {"/v1/catalog/services", Endpoint::services},
                                                {"/v1/health/checks/", Endpoint::health_checks},
+                                               {"/v1/health/node/", Endpoint::health_node},
                                                {"/v1/health/service/", Endpoint::health_service},
                                                {"/v1/health/state/", Endpoint::health_state},
                                                {"/v1/status/leader", Endpoint::leader},
@@ -57,13 +61,22 @@ std::optional<bool> parse_go_flag(std::string_view text) {
 Status read_selection(const http::Target& target, Selection& selection) {
   // Ignoring one of these would return more than the client has asked for.
   for (const auto& [name, value] : target.parameters) {
-    const bool narrows = name == "filter" || name == "node-meta" || name == "ns" || name == "partition" ||
-                         name == "peer" || name == "sameness-group";
+    const bool narrows =
+        name == "filter" || name == "ns" || name == "partition" || name == "peer" || name == "sameness-group";
     if (narrows && !value.empty())
-      return make_fault("The parameter '{}' is not supported. Select instances with 'tag' and 'passing'.",
-                        name);
+      return make_fault(
+          "The parameter '{}' is not supported. Select instances with 'tag', 'passing' and 'node-meta'.",
+          name);
   }
   if (selection.reads_one_service() && selection.name.empty()) return make_fault("Missing service name");
+  if (selection.reads_one_node() && selection.name.empty()) return make_fault("Missing node name");
+  for (const std::string& pair : target.all("node-meta")) {
+    const size_t colon = pair.find(':');
+    if (!pair.empty() && !selection.reads_one_node())
+      selection.node_meta[pair.substr(0, colon)] = colon == std::string::npos ? "" : pair.substr(colon + 1);
+  }
+  if (selection.endpoint == Endpoint::members && !target.parameter("wan").value_or("").empty())
+    return make_fault("The parameter 'wan' is not supported: there is only one datacenter");
   if (selection.endpoint == Endpoint::health_state) {
     const std::string& state = selection.name;
     if (state != "any" && state != "passing" && state != "warning" && state != "critical")
@@ -114,8 +127,8 @@ std::optional<double> unit_ms(std::string_view unit) {
 }  // namespace
 
 bool Selection::operator<(const Selection& other) const {
-  return std::tie(endpoint, name, tags, only_passing) <
-         std::tie(other.endpoint, other.name, other.tags, other.only_passing);
+  return std::tie(endpoint, name, tags, only_passing, node_meta) <
+         std::tie(other.endpoint, other.name, other.tags, other.only_passing, other.node_meta);
 }
 
 std::optional<int64_t> parse_go_duration_ms(std::string_view text) {
@@ -154,6 +167,7 @@ std::variant<Query, http::Response> parse_query(std::string_view method, const h
   for (const Status& status : {read_selection(target, query.selection), read_blocking(target, query)}) {
     if (!status) return error_response(400, status.fault().message);
   }
+  if (route->endpoint == Endpoint::members) query.allows_stale = true;  // Consul needs no leader for it
   const std::string wanted = to_lower(target.parameter("dc").value_or(""));
   if (!wanted.empty() && wanted != datacenter)
     return error_response(500, fmt::format("No path to datacenter: the only one is {}", datacenter));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -27,6 +28,12 @@ enum class Endpoint : uint8_t {
   nodes,
   // This one follows Catalog::index_of_all().
   health_state,
+  // This one follows the index of kNodesService.
+  members,
+  // These follow Catalog::index_of_node().
+  catalog_node,
+  node_services,
+  health_node,
   // These follow the index of one service.
   catalog_service,
   health_service,
@@ -36,12 +43,14 @@ enum class Endpoint : uint8_t {
 // Everything that determines the body of the response.
 struct Selection {
   Endpoint endpoint = Endpoint::leader;
-  std::string name = {};               // of the service or the state, in lower case
+  std::string name = {};               // of the service, the node or the state, in lower case
   std::vector<std::string> tags = {};  // in lower case
   bool only_passing = false;
+  std::map<std::string, std::string> node_meta = {};  // a node needs all of these
 
   bool reads_catalog() const { return endpoint >= Endpoint::services; }
   bool reads_one_service() const { return endpoint >= Endpoint::catalog_service; }
+  bool reads_one_node() const { return endpoint >= Endpoint::catalog_node && !reads_one_service(); }
   bool operator<(const Selection& other) const;
 };
 

@@ -93,7 +93,9 @@ void Zone::update(const std::vector<ServiceChange>& changes) {
   is_loaded_ = true;
   named_nodes_.reset();
   for (const ServiceChange& change : changes) {
-    if (change.service) {
+    if (change.key == kNodesService) {
+      agents_ = {change.service, {}};
+    } else if (change.service) {
       services_[change.key] = {change.service, {}};
     } else {
       services_.erase(change.key);
@@ -197,7 +199,20 @@ Zone::Found Zone::find_service(Labels labels) {
   return {records != nullptr || has_names_below ? DnsCode::no_error : DnsCode::name_error, records};
 }
 
+Zone::Records* Zone::find_agent(const std::string& name) {
+  if (!agents_.service) return nullptr;
+  const std::vector<InstancePtr>& nodes = agents_.service->instances;
+  const auto node = std::partition_point(nodes.begin(), nodes.end(),
+                                         [&](const InstancePtr& one) { return one->id < name; });
+  if (node == nodes.end() || (*node)->id != name) return nullptr;
+  const auto [cached, is_new] = agents_.by_tag.try_emplace(name);
+  Records& records = cached->second;
+  if (is_new) records = encode({{(*node)->record.address, std::nullopt}});
+  return records.ipv4.empty() && records.ipv6.empty() && records.host_names.empty() ? nullptr : &records;
+}
+
 Zone::Found Zone::find_node(const std::string& host) {
+  if (Records* records = find_agent(host)) return {DnsCode::no_error, records};
   if (auto ip = encode_ip_address(host)) return find_address(std::move(*ip));
   if (!named_nodes_) {
     named_nodes_.emplace();

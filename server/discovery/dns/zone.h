@@ -4,7 +4,7 @@
 //   _NAME._tcp[.service][.DC].DOMAIN   the same; _TAG instead of _tcp selects a tag
 //   consul.service[.DC].DOMAIN         the voting servers, unless a service has that name
 //   HEX.addr[.DC].DOMAIN               the target of an SRV record
-//   ADDRESS.node[.DC].DOMAIN           a node of the HTTP port
+//   NODE.node[.DC].DOMAIN              an agent's node, or the address of an instance
 //
 // It is authoritative only, so it follows a host name only while that is in the zone. The records of a
 // service are encoded at the first query after a change, so a query takes time in proportion to its response
@@ -87,6 +87,8 @@ class Zone {
   Found find(Labels labels);
   Found find_service(Labels labels);
   Found find_node(const std::string& host);
+  // Null if no agent has this node name.
+  Records* find_agent(const std::string& name);
   Found find_address(std::string ip);
   // Null if no healthy instance matches.
   Records* records_of(const std::string& name, const std::string& tag);
@@ -106,6 +108,7 @@ class Zone {
   bool is_loaded_ = false;
   bool is_expired_ = false;
   std::unordered_map<std::string, Entry> services_;
+  Entry agents_;  // kNodesService, with records by node name instead of by tag
   size_t cached_records_ = 0;
   Records name_servers_;
   Records servers_;  // as a service

@@ -88,7 +88,7 @@ TEST_CASE("the URL of a check and its redirects cannot break the request line") 
   CHECK(resolve_location(url, "d")->target == "/a%20b/d");
   CHECK(resolve_location(url, "/d?to=http://x")->target == "/d?to=http://x");
   CHECK(resolve_location(url, "//h:1")->server == client::HostPort{"h", 1});
-  for (const char* text : {"h/a", "ftp://h", "http://", "http://u:p@h", "http://h:0", "http://h\r\nX"})
+  for (const char* text : {"h/a", "ftp://h", "http://", "http://u:%p@h", "http://h:0", "http://h\r\nX"})
     CHECK_FALSE(parse_check_url(text).ok());
   CHECK_FALSE(http_check("http://h", {{{"X", "a\r\nb"}}}).ok());
 }

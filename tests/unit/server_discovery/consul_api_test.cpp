@@ -70,7 +70,7 @@ TEST_CASE("parameters that cannot be honoured are refused") {
                                                               {{"index", "-1"}},
                                                               {{"index", "18446744073709551616"}},
                                                               {{"ns", "a"}},
-                                                              {{"node-meta", "a:b"}},
+                                                              {{"peer", "a"}},
                                                               {{"filter", ""}, {"filter", "a"}}}) {
     CHECK_FALSE(scene.get(kWeb, parameters));
     CHECK(scene.responses.back().status == 400);
