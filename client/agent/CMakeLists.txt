@@ -1,6 +1,7 @@
 # `paddock agent`. The core performs no I/O; port/ has the sockets, timers and files.
 paddock_room(client/agent
-  LINKS client/recipes protocol/base protocol/client server/discovery server/http/messages nlohmann_json::nlohmann_json)
+  LINKS client/recipes protocol/base protocol/client protocol/config protocol/services server/discovery server/http/messages nghttp2
+  nlohmann_json::nlohmann_json)
 paddock_room(client/agent/port PCH paddock_pch_asio
   LINKS client/agent client client/four_letter client/recipes client/shell protocol/base protocol/config protocol/services server/discovery server/http
   paddock_asio nlohmann_json::nlohmann_json)

@@ -4,39 +4,49 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "protocol/base/result.h"
-#include "server/http/messages.h"
+#include "protocol/services/agent_details.h"
 
 namespace paddock::agent {
 
 inline constexpr std::string_view kPassing = "passing";
 inline constexpr std::string_view kWarning = "warning";
 inline constexpr std::string_view kCritical = "critical";
-inline constexpr size_t kMaxChecksPerService = 32;
+
+// The node is kept as a service with this id, which has only checks and metadata.
+inline constexpr const char* kNodeId = "";
+
+// The ids of the checks that the agent adds itself.
+inline constexpr std::string_view kSerfHealth = "serfHealth";
+inline constexpr std::string_view kNodeMaintenance = "_node_maintenance";
+inline constexpr std::string_view kServiceMaintenance = "_service_maintenance:";  // the service's id follows
 
 inline bool is_check_status(std::string_view text) {
   return text == kPassing || text == kWarning || text == kCritical;
 }
 
 struct CheckDefinition {
-  enum class Kind : uint8_t { ttl, http, tcp, script };
+  enum class Kind : uint8_t { ttl, http, tcp, script, grpc };
 
   std::string id;
   std::string name;
   std::string notes;
   std::string initial_status;
   Kind kind = Kind::ttl;
-  std::string target;  // a URL, or host:port
+  std::string target;  // a URL, host:port, or host:port[/service] for gRPC
   std::string method;
   std::vector<std::pair<std::string, std::string>> headers;
   std::string body;
+  bool follows_redirects = true;
+  bool uses_tls = false;  // for gRPC
   bool skips_tls_verification = false;
+  std::string tls_server_name;  // empty: the host
   std::vector<std::string> command;
   int64_t period_ms = 0;  // the TTL or the interval
   int64_t timeout_ms = 0;
@@ -53,6 +63,7 @@ struct ServiceDefinition {
   std::string name;
   std::string address;  // empty: the agent's
   int32_t port = 0;
+  std::map<std::string, services::TaggedAddress> tagged_addresses;
   std::vector<std::string> tags;
   std::map<std::string, std::string> meta;
   int32_t passing_weight = 1;
@@ -64,24 +75,19 @@ struct ServiceDefinition {
 };
 
 struct ServiceCheck {
-  std::string service_id;
+  std::string service_id;  // or kNodeId
   CheckDefinition check;
 };
 
-// These two return the definition in a request's body, or the response that refuses it. They refuse scripts.
-std::variant<ServiceDefinition, http::Response> parse_service(std::string_view body);
-std::variant<ServiceCheck, http::Response> parse_service_check(std::string_view body);
+// Consul's name of the kind, such as "http".
+const char* check_type(CheckDefinition::Kind kind);
+// The error for a service or node with too many checks.
+std::optional<std::string> excess_of_checks(const ServiceDefinition& service);
 
-// Writes a definition that parse_service() can read. It omits script checks.
+// The stored forms. The writers omit script checks, and the readers refuse them.
 std::string format_service(const ServiceDefinition& service);
-
-struct ServiceFile {
-  std::vector<ServiceDefinition> services;
-  std::vector<ServiceCheck> checks;
-  std::vector<std::string> ignored;  // the names of other settings
-};
-
-// A JSON file of Consul's configuration directory.
-Result<ServiceFile> parse_service_file(std::string_view text);
+Result<ServiceDefinition> parse_service(std::string_view text);
+std::string format_checks(const std::string& service_id, const std::vector<CheckDefinition>& checks);
+Result<std::vector<CheckDefinition>> parse_checks(std::string_view text);
 
 }  // namespace paddock::agent

@@ -16,6 +16,7 @@ using Json = nlohmann::json;
 struct Refusal {
   int status = 400;
   std::string message;
+  const Json* at = nullptr;  // the value at fault, by which a service file finds its line
 };
 
 // Throws Refusal.
@@ -24,6 +25,8 @@ Json parse_json(std::string_view text);
 std::string dump(const Json& value);
 // True for null, false, 0, "", and containers of nothing else: what Go writes for a field that is not set.
 bool is_blank(const Json& value);
+// In lower case and without underscores.
+std::string field_name(std::string_view written);
 
 // The members of one object, which must outlive it. Names are given in lower case without underscores. A
 // member is taken by reading it. A value of the wrong type throws Refusal.
@@ -48,10 +51,23 @@ class Fields {
   std::vector<std::string> rest() const;
   void refuse_unknown() const;
 
+  // These three also know the members that have been taken.
+  const Json* peek(std::string_view name) const;
+  std::string_view spelling(std::string_view name) const;
+  // Throws status 400 for this member, or for the object if the member is absent.
+  void require(bool condition, std::string_view name, std::string_view message) const;
+
   static std::string text_of(const Json& value, std::string_view name);
 
  private:
-  std::map<std::string, std::pair<std::string, const Json*>, std::less<>> members_;
+  struct Member {
+    std::string spelling;
+    const Json* value = nullptr;
+    bool is_taken = false;
+  };
+
+  const Json* object_;
+  std::map<std::string, Member, std::less<>> members_;
 };
 
 }  // namespace paddock::agent

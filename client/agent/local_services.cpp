@@ -6,16 +6,17 @@
 #include <utility>
 
 #include "client/agent/json.h"
+#include "client/agent/local_documents.h"
 #include "client/agent/responses.h"
 
 namespace paddock::agent {
 namespace {
 
-constexpr size_t kMaxOutputBytes = 4096;
-constexpr size_t kMaxPublishedTextBytes = 256;
-constexpr std::string_view kMaintenancePrefix = "_service_maintenance:";
-constexpr std::string_view kDefaultReason =
-    "Maintenance mode is enabled for this service, but no reason was provided. This is a default message.";
+std::string default_reason(const std::string& id) {
+  return fmt::format(
+      "Maintenance mode is enabled for this {}, but no reason was provided. This is a default message.",
+      id == kNodeId ? "node" : "service");
+}
 
 // Returns true if the status has changed.
 bool set_status(CheckStatus& check, std::string_view status, std::string output, Instant now) {
@@ -35,41 +36,15 @@ const CheckDefinition* find_check(const ServiceDefinition& service, const std::s
   return found == service.checks.end() ? nullptr : &*found;
 }
 
-// With the check that stands for the maintenance mode.
-std::vector<Json> checks_json(const LocalService& service, bool is_published) {
-  static constexpr const char* kTypes[] = {"ttl", "http", "tcp", "script"};
-  std::vector<Json> checks;
-  const auto add = [&](const std::string& id, const std::string& name, std::string_view status,
-                       const std::string& notes, const std::string& output, const char* type) {
-    const size_t limit = is_published ? kMaxPublishedTextBytes : kMaxOutputBytes;
-    checks.push_back({{"CheckID", id},
-                      {"Name", name},
-                      {"Status", std::string(status)},
-                      {"Notes", notes.substr(0, limit)},
-                      {"Output", output.substr(0, limit)},
-                      {"Type", type}});
-  };
-  if (service.maintenance) {
-    add(std::string(kMaintenancePrefix) + service.definition.id, "Service Maintenance Mode", kCritical,
-        *service.maintenance, "", "maintenance");
-  }
-  for (const CheckDefinition& check : service.definition.checks) {
-    const CheckStatus& state = service.checks.at(check.id);
-    add(check.id, check.name, state.status, check.notes, is_published ? state.published_output : state.output,
-        kTypes[static_cast<size_t>(check.kind)]);
-  }
-  return checks;
-}
-
-Json service_json(const ServiceDefinition& service) {
-  return {{"ID", service.id},
-          {"Service", service.name},
-          {"Tags", service.tags},
-          {"Meta", service.meta},
-          {"Port", service.port},
-          {"Address", service.address},
-          {"Weights", {{"Passing", service.passing_weight}, {"Warning", service.warning_weight}}},
-          {"EnableTagOverride", service.enables_tag_override}};
+// `old`: the service before this registration, or null.
+CheckStatus registered_state(const CheckDefinition& check, const LocalService* old, Instant now) {
+  CheckStatus state{.since = now};
+  if (!check.initial_status.empty()) state.status = check.initial_status;
+  if (old != nullptr && old->checks.contains(check.id)) state = old->checks.at(check.id);
+  state.is_from_file = false;
+  state.expires.reset();
+  if (check.kind == CheckDefinition::Kind::ttl) state.expires = now.plus_ms(check.period_ms);
+  return state;
 }
 
 Decision accept_change(Decision::Change change, std::string id, std::optional<LocalService> service) {
@@ -84,29 +59,25 @@ bool LocalService::awaits_probes() const {
   });
 }
 
-// An id is unique only within its agent, so the name of the znode includes the node.
-recipes::ServiceInstance LocalService::instance(const NodeInfo& node, const std::string& payload) const {
-  recipes::ServiceInstance result;
-  result.name = definition.name;
-  result.id = escape_name(fmt::format("{}@{}-{}", definition.id, node.name, node.id.substr(0, 8)));
-  result.address = definition.address.empty() ? node.address : definition.address;
-  result.port = definition.port;
-  result.enabled = !maintenance && std::none_of(checks.begin(), checks.end(), [](const auto& check) {
-    return check.second.status == kCritical;
+bool LocalService::is_critical() const {
+  return maintenance || std::any_of(checks.begin(), checks.end(),
+                                    [](const auto& check) { return check.second.status == kCritical; });
+}
+
+bool LocalService::is_overdue(Instant now) const {
+  return std::any_of(definition.checks.begin(), definition.checks.end(), [&](const CheckDefinition& check) {
+    const CheckStatus& state = checks.at(check.id);
+    return check.deregister_after_ms > 0 && state.status == kCritical &&
+           state.since.plus_ms(check.deregister_after_ms) <= now;
   });
-  Json object = Json::parse(payload, nullptr, false);
-  if (!object.is_object()) object = {{"@class", "java.util.LinkedHashMap"}};
-  object["tags"] = definition.tags;
-  object["metadata"] = definition.meta;
-  object["consul"] = {{"ID", definition.id},
-                      {"Node", node.name},
-                      {"NodeID", node.id},
-                      {"NodeAddress", node.address},
-                      {"PassingWeight", definition.passing_weight},
-                      {"WarningWeight", definition.warning_weight},
-                      {"Checks", checks_json(*this, true)}};
-  result.payload = dump(object);
-  return result;
+}
+
+std::vector<CheckDefinition> LocalService::added_checks() const {
+  std::vector<CheckDefinition> added;
+  for (const CheckDefinition& check : definition.checks) {
+    if (is_from_file && !checks.at(check.id).is_from_file) added.push_back(check);
+  }
+  return added;
 }
 
 std::string LocalService::format_state(Now now) const {
@@ -144,6 +115,10 @@ void LocalService::restore_state(std::string_view text, Now now) {
   }
 }
 
+LocalServices::LocalServices(NodeInfo node) : node_(std::move(node)) {
+  services_[kNodeId].is_from_file = true;
+}
+
 const LocalService* LocalServices::find(const std::string& id) const {
   const auto found = services_.find(id);
   return found == services_.end() ? nullptr : &found->second;
@@ -163,17 +138,65 @@ void LocalServices::put(const std::string& id, std::optional<LocalService> servi
   services_.emplace(id, std::move(*service));
 }
 
+Decision LocalServices::current(const std::string& id, Decision::Change change) const {
+  const LocalService* service = find(id);
+  return accept_change(change, id, service != nullptr ? std::optional(*service) : std::nullopt);
+}
+
+Result<LocalService> LocalServices::from_file(const ServiceDefinition& definition, const ServiceFiles& files,
+                                              Instant now) const {
+  const LocalService* old = find(definition.id);
+  LocalService service{.definition = definition, .is_from_file = true};
+  for (const CheckDefinition& check : definition.checks) {
+    const LocalService* owner = owner_of(check.id);
+    if (owner != nullptr && !owner->is_from_file && !files.services.contains(owner->definition.id)) {
+      return make_fault(R"({}: the check ID "{}" is in use by the service "{}")",
+                        files.check_places.at(check.id), check.id, owner->definition.id);
+    }
+    const bool is_unchanged = owner != nullptr && *find_check(owner->definition, check.id) == check;
+    CheckStatus& state = service.checks[check.id];
+    state = is_unchanged ? owner->checks.at(check.id) : registered_state(check, old, now);
+    state.is_from_file = true;
+  }
+  if (old == nullptr) return service;
+  service.maintenance = old->maintenance;
+  for (const CheckDefinition& check : old->added_checks()) {
+    if (files.check_places.contains(check.id)) continue;
+    service.checks[check.id] = old->checks.at(check.id);
+    service.definition.checks.push_back(check);
+  }
+  if (const auto excess = excess_of_checks(service.definition))
+    return make_fault("{}: {}", files.check_places.at(definition.checks.back().id), *excess);
+  return service;
+}
+
+Status LocalServices::apply_files(const ServiceFiles& files, Instant now) {
+  LocalServices next(node_);
+  for (const auto& [id, service] : services_) {
+    if (!service.is_from_file && !files.services.contains(id)) next.put(id, service);
+  }
+  for (const auto& [id, definition] : files.services) {
+    auto service = from_file(definition, files, now);
+    if (!service) return service.fault();
+    next.put(id, std::move(*service));
+  }
+  *this = std::move(next);
+  return ok_status();
+}
+
 Decision LocalServices::decide(const LocalRequest& request, Instant now) const {
   using Action = LocalRequest::Action;
   const LocalService* service = find(request.id);
   switch (request.action) {
+    case Action::describe_agent:
+      return {describe_agent(*this)};
     case Action::list_services:
-      return {list_services()};
+      return {list_services(*this)};
     case Action::list_checks:
-      return {list_checks()};
+      return {list_checks(*this)};
     case Action::show_service:
       if (service == nullptr) return {text_response(404, "unknown service ID: " + request.id)};
-      return {json_response(dump(service_json(service->definition)))};
+      return {describe_service(service->definition)};
     case Action::register_service:
       return define(request.service, !request.replaces_checks, now);
     case Action::deregister_service:
@@ -187,7 +210,7 @@ Decision LocalServices::decide(const LocalRequest& request, Instant now) const {
       if (request.action == Action::disable_maintenance) {
         next.maintenance.reset();
       } else if (!next.maintenance) {
-        next.maintenance = request.text.empty() ? std::string(kDefaultReason) : request.text;
+        next.maintenance = request.text.empty() ? default_reason(request.id) : request.text;
       }
       return accept_change(Decision::Change::maintenance, request.id, std::move(next));
     }
@@ -196,10 +219,13 @@ Decision LocalServices::decide(const LocalRequest& request, Instant now) const {
         return {text_response(500, fmt::format("ServiceID \"{}\" does not exist", request.id))};
       ServiceDefinition definition = service->definition;
       definition.checks = request.service.checks;
-      return define(std::move(definition), true, now);
+      Decision decision = define(std::move(definition), true, now);
+      if (decision.service) decision.service->is_from_file = service->is_from_file;
+      return decision;
     }
     case Action::deregister_check:
     case Action::update_check:
+    case Action::reload:
       break;
   }
   return decide_on_check(request, now);
@@ -210,17 +236,9 @@ Decision LocalServices::define(ServiceDefinition definition, bool keeps_checks, 
   LocalService next{std::move(definition)};
   for (const CheckDefinition& check : next.definition.checks) {
     const LocalService* owner = owner_of(check.id);
-    if ((owner != nullptr && owner != old) || check.id.starts_with(kMaintenancePrefix))
+    if (owner != nullptr && owner != old)
       return {text_response(400, fmt::format("Invalid check: the ID \"{}\" is in use", check.id))};
-    CheckStatus& state = next.checks[check.id];
-    if (owner != nullptr) {
-      state = owner->checks.at(check.id);
-    } else {
-      if (!check.initial_status.empty()) state.status = check.initial_status;
-      state.since = now;
-    }
-    state.expires.reset();
-    if (check.kind == CheckDefinition::Kind::ttl) state.expires = now.plus_ms(check.period_ms);
+    next.checks[check.id] = registered_state(check, old, now);
   }
   if (old != nullptr) next.maintenance = old->maintenance;
   if (old != nullptr && keeps_checks) {
@@ -229,10 +247,7 @@ Decision LocalServices::define(ServiceDefinition definition, bool keeps_checks, 
         next.definition.checks.push_back(check);
     }
   }
-  if (next.checks.size() > kMaxChecksPerService) {
-    return {text_response(
-        400, fmt::format("Invalid check: a service can have at most {} checks", kMaxChecksPerService))};
-  }
+  if (const auto excess = excess_of_checks(next.definition)) return {text_response(400, *excess)};
   const std::string id = next.definition.id;
   return accept_change(Decision::Change::definition, id, std::move(next));
 }
@@ -279,7 +294,6 @@ LocalServices::Expired LocalServices::expire(Instant now) {
   Expired expired;
   for (auto& [id, service] : services_) {
     bool has_changed = false;
-    bool is_overdue = false;
     for (const CheckDefinition& check : service.definition.checks) {
       CheckStatus& state = service.checks.at(check.id);
       if (state.expires && *state.expires <= now) {
@@ -289,11 +303,9 @@ LocalServices::Expired LocalServices::expire(Instant now) {
           output += fmt::format(" (last output before timeout follows): {}", state.output);
         has_changed |= set_status(state, kCritical, std::move(output), now);
       }
-      is_overdue |= check.deregister_after_ms > 0 && state.status == kCritical &&
-                    state.since.plus_ms(check.deregister_after_ms) <= now;
     }
     if (has_changed) expired.changed.push_back(id);
-    if (is_overdue) expired.critical.push_back(id);
+    if (service.is_overdue(now)) expired.critical.push_back(id);
   }
   return expired;
 }
@@ -302,37 +314,13 @@ std::optional<std::string> LocalServices::fault_of(const SessionRecord& session)
   if (session.node_id != node_.id) return std::nullopt;
   for (const auto* ids : {&session.node_checks, &session.service_checks}) {
     for (const std::string& id : *ids) {
-      if (id == "serfHealth") continue;
+      if (id == kSerfHealth) continue;
       const LocalService* owner = owner_of(id);
       if (owner == nullptr) return fmt::format("Missing check '{}' registration", id);
       if (owner->checks.at(id).status == kCritical) return fmt::format("Check '{}' is in critical state", id);
     }
   }
   return std::nullopt;
-}
-
-http::Response LocalServices::list_services() const {
-  Json object = Json::object();
-  for (const auto& [id, service] : services_) object[id] = service_json(service.definition);
-  return json_response(dump(object));
-}
-
-http::Response LocalServices::list_checks() const {
-  Json object = Json::object();
-  for (const auto& [id, service] : services_) {
-    for (Json& check : checks_json(service, false)) {
-      check.update({{"Node", node_.name},
-                    {"ServiceID", id},
-                    {"ServiceName", service.definition.name},
-                    {"ServiceTags", service.definition.tags},
-                    {"Definition", Json::object()},
-                    {"CreateIndex", 0},
-                    {"ModifyIndex", 0}});
-      const std::string check_id = Fields::text_of(check.at("CheckID"), "CheckID");
-      object[check_id] = std::move(check);
-    }
-  }
-  return json_response(dump(object));
 }
 
 }  // namespace paddock::agent

@@ -1,5 +1,6 @@
 // LocalServices: the services that are registered with this agent, and the states of their checks. It needs
-// no server. The owner stores the services, runs their probes and publishes them.
+// no server. The owner stores the services, runs their probes and publishes them. The node is among them, as
+// the service kNodeId.
 //
 // A request takes two steps, so that one that cannot be stored changes nothing: decide() returns the service
 // as it would be, and the owner calls put() when it has stored that.
@@ -19,10 +20,12 @@
 #include <vector>
 
 #include "client/agent/requests.h"
-#include "client/recipes/service_instance.h"
+#include "client/agent/service_files.h"
 #include "protocol/base/time.h"
 
 namespace paddock::agent {
+
+inline constexpr size_t kMaxOutputBytes = 4096;
 
 struct CheckStatus {
   std::string status = std::string(kCritical);
@@ -33,18 +36,22 @@ struct CheckStatus {
   int64_t successes = 0;  // consecutive
   int64_t failures = 0;
   bool has_result = false;
+  bool is_from_file = false;
 };
 
 struct LocalService {
   ServiceDefinition definition;
   std::map<std::string, CheckStatus> checks = {};  // one for each check of the definition, by id
   std::optional<std::string> maintenance = {};     // the reason
-  bool is_from_file = false;
+  bool is_from_file = false;                       // always true of the node
 
   // True until every probe has had a result.
   bool awaits_probes() const;
-  // Disabled if a check is critical. `payload`: JSON, null or an object, to which the rest is added.
-  recipes::ServiceInstance instance(const NodeInfo& node, const std::string& payload) const;
+  bool is_critical() const;
+  // A check has been critical for longer than its DeregisterCriticalServiceAfter.
+  bool is_overdue(Instant now) const;
+  // The checks that requests have added to a service from a file.
+  std::vector<CheckDefinition> added_checks() const;
   // The maintenance mode and the states of the TTL checks, to be kept over a restart.
   std::string format_state(Now now) const;
   // Ignores what it cannot read, and what has expired.
@@ -62,10 +69,15 @@ struct Decision {
 
 class LocalServices {
  public:
-  explicit LocalServices(NodeInfo node) : node_(std::move(node)) {}
+  explicit LocalServices(NodeInfo node);
 
+  // Requires: the action is not `reload`.
   Decision decide(const LocalRequest& request, Instant now) const;
   void put(const std::string& id, std::optional<LocalService> service);
+  // The service as it is now, to store a change that has already been made.
+  Decision current(const std::string& id, Decision::Change change) const;
+  // Replaces all that came from files. Checks keep their states and TTLs. After a fault, nothing has changed.
+  Status apply_files(const ServiceFiles& files, Instant now);
 
   // The result of a probe. `status` is one of the three. Returns true if the instance is to be published.
   bool record(const std::string& service_id, const std::string& check_id, std::string_view status,
@@ -79,16 +91,17 @@ class LocalServices {
   // Why the session cannot exist with this agent's checks; nothing if it can, or is of another node.
   std::optional<std::string> fault_of(const SessionRecord& session) const;
   const std::map<std::string, LocalService>& services() const { return services_; }
+  const NodeInfo& node() const { return node_; }
   const LocalService* find(const std::string& id) const;
 
  private:
   const LocalService* owner_of(const std::string& check_id) const;
   Decision define(ServiceDefinition definition, bool keeps_checks, Instant now) const;
   Decision decide_on_check(const LocalRequest& request, Instant now) const;
-  http::Response list_services() const;
-  http::Response list_checks() const;
+  Result<LocalService> from_file(const ServiceDefinition& definition, const ServiceFiles& files,
+                                 Instant now) const;
 
-  const NodeInfo node_;
+  NodeInfo node_;
   std::map<std::string, LocalService> services_;
   std::map<std::string, std::string> owners_;  // service ids by check id
 };

@@ -15,8 +15,6 @@
 namespace paddock::agent {
 namespace {
 
-using Action = LocalRequest::Action;
-
 // The paths of a key and of all its parents must fit into one multi.
 constexpr size_t kMaxKeyBytesTimesDepth = 128 << 10;
 constexpr size_t kMaxSessionBytes = 16 << 10;
@@ -55,13 +53,6 @@ http::Response redirect(const std::string& path, const http::Target& target) {
   return {301, "", "", {{"Location", location}}};
 }
 
-std::optional<bool> go_bool(const std::string& text) {
-  const std::string lower = to_lower(text);
-  if (lower == "1" || lower == "t" || lower == "true") return true;
-  if (lower == "0" || lower == "f" || lower == "false") return false;
-  return std::nullopt;
-}
-
 class RequestParser {
  public:
   RequestParser(const http::Request& request, const NodeInfo& node) : request_(request), node_(node) {}
@@ -80,7 +71,8 @@ class RequestParser {
     if (auto refusal = read_common_parameters()) return std::move(*refusal);
     if (below("/v1/kv/")) return key_request();
     if (below("/v1/session/")) return session_request();
-    if (below("/v1/agent/")) return agent_request();
+    if (path == "/v1/agent/members") return catalog_request();
+    if (auto local = read_local_request(request_)) return std::move(*local);
     if (path == "/") return text_response(200, "Paddock agent");
     throw path.starts_with("/v1/") ? unsupported() : Refusal{404, "The paths of the API begin with /v1/"};
   }
@@ -284,65 +276,6 @@ class RequestParser {
     if (const std::string node = fields.text("node"); !node.empty() && to_lower(node) != to_lower(node_.name))
       throw Refusal{500, "Missing node registration"};
     return record;
-  }
-
-  Request agent_request() {
-    if (is("GET", "/v1/agent/self")) return describe_agent(node_);
-    if (is("GET", "/v1/agent/services")) return LocalRequest{Action::list_services};
-    if (is("GET", "/v1/agent/checks")) return LocalRequest{Action::list_checks};
-    if (is("PUT", "/v1/agent/service/register")) return register_service();
-    if (is("PUT", "/v1/agent/service/deregister/"))
-      return LocalRequest{Action::deregister_service, argument("ServiceID missing", 500)};
-    if (is("PUT", "/v1/agent/service/maintenance/")) return maintenance();
-    if (is("GET", "/v1/agent/service/"))
-      return LocalRequest{Action::show_service, argument("Missing service ID")};
-    if (is("PUT", "/v1/agent/check/register")) return register_check();
-    if (is("PUT", "/v1/agent/check/deregister/"))
-      return LocalRequest{Action::deregister_check, argument("CheckID missing", 500)};
-    if (is("PUT", "/v1/agent/check/pass/")) return check_update(kPassing, parameter("note"));
-    if (is("PUT", "/v1/agent/check/warn/")) return check_update(kWarning, parameter("note"));
-    if (is("PUT", "/v1/agent/check/fail/")) return check_update(kCritical, parameter("note"));
-    if (!is("PUT", "/v1/agent/check/update/")) throw unsupported();
-    const Json document = parse_json(request_.body);
-    Fields fields(document);
-    const std::string status = fields.text("status");
-    if (!is_check_status(status)) throw Refusal{400, fmt::format("Invalid check status: '{}'", status)};
-    return check_update(status, fields.text("output"));
-  }
-
-  Request register_service() const {
-    auto parsed = parse_service(request_.body);
-    auto* service = std::get_if<ServiceDefinition>(&parsed);
-    if (service == nullptr) return std::get<http::Response>(std::move(parsed));
-    const std::string replace = parameter("replace-existing-checks");
-    return LocalRequest{Action::register_service, service->id, *service,
-                        has("replace-existing-checks") && (replace.empty() || replace == "true")};
-  }
-
-  Request register_check() const {
-    auto parsed = parse_service_check(request_.body);
-    auto* check = std::get_if<ServiceCheck>(&parsed);
-    if (check == nullptr) return std::get<http::Response>(std::move(parsed));
-    LocalRequest local{Action::register_check, check->service_id};
-    local.service.checks.push_back(std::move(check->check));
-    return local;
-  }
-
-  LocalRequest maintenance() const {
-    LocalRequest local{Action::disable_maintenance, argument("Missing service ID")};
-    if (!has("enable")) throw Refusal{400, "Missing value for enable"};
-    const auto enable = go_bool(parameter("enable"));
-    if (!enable) throw Refusal{400, fmt::format("Invalid value for enable: \"{}\"", parameter("enable"))};
-    if (*enable) local.action = Action::enable_maintenance;
-    local.text = parameter("reason");
-    return local;
-  }
-
-  LocalRequest check_update(std::string_view status, std::string output) const {
-    return {.action = Action::update_check,
-            .id = rest_,
-            .status = std::string(status),
-            .text = std::move(output)};
   }
 
   const http::Request& request_;

@@ -7,7 +7,7 @@
 #include <string>
 #include <variant>
 
-#include "client/agent/definitions.h"
+#include "client/agent/local_requests.h"
 #include "client/agent/store.h"
 #include "server/http/messages.h"
 
@@ -46,28 +46,6 @@ struct ReadSessions {
   std::optional<std::string> id = {};
   std::optional<std::string> node = {};
   Blocking blocking = {};
-};
-
-// A request about this agent's own services and checks.
-struct LocalRequest {
-  enum class Action : uint8_t {
-    list_services,
-    show_service,
-    list_checks,
-    register_service,
-    deregister_service,
-    enable_maintenance,
-    disable_maintenance,
-    register_check,
-    deregister_check,
-    update_check,
-  };
-  Action action = Action::list_services;
-  std::string id = {};             // of the service, or of the check
-  ServiceDefinition service = {};  // for register_check, only its one check
-  bool replaces_checks = false;
-  std::string status = {};
-  std::string text = {};  // the output of a check, or the reason for maintenance
 };
 
 struct ReadCatalog {};  // catalog::ConsulApi parses it

@@ -112,13 +112,6 @@ http::Response denied_response() {
   return text_response(403, "Permission denied");
 }
 
-http::Response describe_agent(const NodeInfo& node) {
-  const Json config = {{"Datacenter", node.datacenter}, {"NodeName", node.name}, {"NodeID", node.id},
-                       {"Version", node.version},       {"Revision", "paddock"}, {"Server", false}};
-  const Json member = {{"Name", node.name}, {"Addr", node.address}, {"Status", 1}};
-  return json_response(dump({{"Config", config}, {"Member", member}, {"Meta", Json::object()}}));
-}
-
 http::Response render_keys(const ReadKeys& read, const Layout& layout, const Subtree& subtree,
                            std::vector<HeldKey>& held) {
   const Node* anchor = subtree.find(subtree.scope.anchor);

@@ -17,8 +17,6 @@ http::Response json_response(std::string json);
 http::Response no_leader_response();
 http::Response denied_response();
 
-http::Response describe_agent(const NodeInfo& node);
-
 struct HeldKey {
   std::string key;
   std::string session;

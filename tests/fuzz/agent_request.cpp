@@ -1,8 +1,8 @@
-// A request to `paddock agent`: "METHOD TARGET", a newline and the body. The body is also read as a service
-// file, as a stored state, and as the data of a key and of a session.
+// A request to `paddock agent`: "METHOD TARGET", a newline and the body. The body is also read as a
+// stored state, and as the data of a key and of a session.
 #include <variant>
 
-#include "client/agent/local_services.h"
+#include "client/agent/local_documents.h"
 #include "protocol/base/paths.h"
 #include "protocol/services/service_record.h"
 #include "server/http/target.h"
@@ -14,14 +14,21 @@ using namespace paddock::agent;
 namespace {
 
 void check_registration(const LocalRequest& request, const NodeInfo& node, const std::string& state) {
-  std::optional<LocalService> service = LocalServices(node).decide(request, {}).service;
+  if (request.action == LocalRequest::Action::reload) return;
+  LocalServices local(node);
+  std::optional<LocalService> service = local.decide(request, {}).service;
   if (!service) return;
-  const auto stored = parse_service(format_service(service->definition));
-  const auto* definition = std::get_if<ServiceDefinition>(&stored);
-  PADDOCK_CHECK(definition != nullptr && *definition == service->definition, "a stored service has changed");
+  const ServiceDefinition& definition = service->definition;
+  const bool is_node = definition.id == kNodeId;
+  PADDOCK_CHECK(is_node || *parse_service(format_service(definition)) == definition,
+                "a stored service has changed");
+  PADDOCK_CHECK(*parse_checks(format_checks(definition.id, definition.checks)) == definition.checks,
+                "a stored check has changed");
   service->restore_state(state, {});
-  const recipes::ServiceInstance instance = service->instance(node, "null");
-  PADDOCK_CHECK(is_valid_path("/" + instance.name + "/" + instance.id), "an instance has no valid path");
+  local.put(definition.id, service);
+  const recipes::ServiceInstance instance = published_instance(local, definition.id, "null");
+  PADDOCK_CHECK(is_node || is_valid_path("/" + instance.name + "/" + instance.id),
+                "an instance has no valid path");
   const auto record = services::parse_service_record(recipes::format_instance(instance).value_or(""));
   PADDOCK_CHECK(record.ok(), "the catalog would skip the instance: {}", record.fault().message);
 }
@@ -40,7 +47,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view text = fuzz::text_of(data, size);
   const std::string_view line = text.substr(0, text.find('\n'));
   const std::string body(text.substr(std::min(line.size() + 1, text.size())));
-  (void)parse_service_file(body);
   decode_key({body, {}});
   decode_session(body);
   unescape_name(line);

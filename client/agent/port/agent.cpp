@@ -190,9 +190,7 @@ class Agent {
     signals_.async_wait([this](const boost::system::error_code& stopped, int number) {
       if (stopped || is_stopping_) return;
       if (number != SIGHUP) return stop(ExitCode::ok);
-      const Status reloaded = registrar_.reload();
-      client::shell::print_notice(reloaded ? "service files reloaded"
-                                           : "reload failed: " + reloaded.fault().message);
+      registrar_.reload();
       take_signals();
     });
   }

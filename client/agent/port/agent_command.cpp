@@ -120,6 +120,9 @@ Status read_paths(const shell::Arguments& arguments, AgentOptions& options) {
   }
   if (is_at_or_below(options.layout.base, options.registrar.base))
     return make_fault("--kv-base must not be at or below --base");
+  if (const std::string nodes = services::nodes_path(options.registrar.base);
+      is_at_or_below(options.layout.base, nodes))
+    return make_fault("--kv-base must not be at or below {}, which everyone may read", nodes);
   options.registrar.config_directory = arguments.text("--config-dir");
   if (arguments.has("--config-dir") && options.registrar.config_directory.empty())
     return make_fault("--config-dir: the path is empty");
@@ -150,8 +153,10 @@ Status read_access(const shell::Arguments& arguments, AgentOptions& options) {
   if (client.default_acl.empty()) return ok_status();
   client.acl_provider = [own = client.default_acl, base = options.registrar.base](const std::string& path) {
     std::vector<client::OwnedAcl> acl = own;
-    if (path == base) acl.push_back(client::world_acl(client::kPermCreate | client::kPermRead));
-    if (path != base && is_at_or_below(path, base)) acl.push_back(client::world_acl(client::kPermRead));
+    for (const std::string& top : {base, services::nodes_path(base)}) {
+      if (path == top) acl.push_back(client::world_acl(client::kPermCreate | client::kPermRead));
+      if (path != top && is_at_or_below(path, top)) acl.push_back(client::world_acl(client::kPermRead));
+    }
     return acl;
   };
   return ok_status();
@@ -207,21 +212,20 @@ shell::Family agent_commands() {
   const shell::Command agent{
       .name = "agent",
       .summary = "serve Consul's HTTP API on this host: registration, catalog, keys, sessions and locks",
-      .flags = {{"--listen", "ADDRESS:PORT", "where to listen (default: 127.0.0.1:8500)"},
-                {"--allow-remote", "", "allow --listen beyond loopback; the port has no authentication"},
-                {"--data-dir", "DIR",
-                 "where registrations are kept (default: ~/.local/state/paddock/agent-PORT)"},
-                {"--config-dir", "DIR", "load Consul's JSON service files from here, and again on SIGHUP"},
-                {"--node", "NAME", "name of this node (default: the host name)"},
-                {"--advertise", "HOST",
-                 "address of services that give none (default: the one toward the servers)"},
-                {"--datacenter", "NAME", "name of the datacenter (default: dc1)"},
-                {"--base", "PATH", "the znode above all services (default: /services)"},
-                {"--kv-base", "PATH", "the znode above keys and sessions (default: /consul)"},
-                {"--payload", "JSON",
-                 "Curator payload of the instances, to which tags and metadata are added"},
-                shell::kDigestFlag,
-                {"--acl", "ACL", "ACL of new znodes (default: auth::cdrwa with --digest, else open)"}},
+      .flags =
+          {{"--listen", "ADDRESS:PORT", "where to listen (default: 127.0.0.1:8500)"},
+           {"--allow-remote", "", "allow --listen beyond loopback; the port has no authentication"},
+           {"--data-dir", "DIR", "where registrations are kept (default: ~/.local/state/paddock/agent-PORT)"},
+           {"--config-dir", "DIR", "load Consul's HCL and JSON service files from here, and again on SIGHUP"},
+           {"--node", "NAME", "name of this node (default: the host name)"},
+           {"--advertise", "HOST",
+            "address of services that give none (default: the one toward the servers)"},
+           {"--datacenter", "NAME", "name of the datacenter (default: dc1)"},
+           {"--base", "PATH", "the znode above all services (default: /services)"},
+           {"--kv-base", "PATH", "the znode above keys and sessions (default: /consul)"},
+           {"--payload", "JSON", "Curator payload of the instances, to which tags and metadata are added"},
+           shell::kDigestFlag,
+           {"--acl", "ACL", "ACL of new znodes (default: auth::cdrwa with --digest, else open)"}},
       .examples = {"paddock -s zk1,zk2,zk3 agent --config-dir /etc/consul.d"},
       .paths = 0,
       .needs_session = false,

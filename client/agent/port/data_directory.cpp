@@ -85,8 +85,20 @@ std::string DataDirectory::state_of(const std::string& id) const {
   return text ? *text : "";
 }
 
+std::string DataDirectory::checks_of(const std::string& id) const {
+  const auto text = config::read_file(path_ + "/" + file_name(id, ".checks"));
+  return text ? *text : "";
+}
+
+Status DataDirectory::save_checks(const std::string& id, std::string_view text) const {
+  return replace(file_name(id, ".checks"), text, true);
+}
+
+// The definition includes all checks.
 Status DataDirectory::save_definition(const std::string& id, std::string_view text) const {
-  return replace(file_name(id, ".service"), text, true);
+  Status saved = replace(file_name(id, ".service"), text, true);
+  if (saved) ::unlinkat(descriptor_, file_name(id, ".checks").c_str(), 0);
+  return saved;
 }
 
 Status DataDirectory::save_state(const std::string& id, std::string_view text, bool is_durable) const {
@@ -94,7 +106,7 @@ Status DataDirectory::save_state(const std::string& id, std::string_view text, b
 }
 
 Status DataDirectory::remove(const std::string& id) const {
-  for (const char* extension : {".service", ".state"}) {
+  for (const char* extension : {".service", ".checks", ".state"}) {
     const std::string name = file_name(id, extension);
     if (::unlinkat(descriptor_, name.c_str(), 0) != 0 && errno != ENOENT)
       return system_fault("remove", fmt::format("{}/{}", path_, name));

@@ -3,9 +3,11 @@
 //
 //   node-id
 //   <SHA-256 of the service id>.service   the definition
+//   <SHA-256 of the service id>.checks    checks added to the node (empty id) or to a service from a file
 //   <SHA-256 of the service id>.state     the maintenance mode and the last heartbeats
 //
-// A file is replaced atomically. After a fault it has its old or its new content. All functions block.
+// A file is replaced atomically. After a fault it has its old or its new content. All functions block, and
+// only one thread at a time may write.
 #pragma once
 
 #include <cstdint>
@@ -33,8 +35,10 @@ class DataDirectory {
   Result<std::vector<std::string>> definition_files() const;
   // Empty if there is none.
   std::string state_of(const std::string& id) const;
+  std::string checks_of(const std::string& id) const;
 
   Status save_definition(const std::string& id, std::string_view text) const;
+  Status save_checks(const std::string& id, std::string_view text) const;
   // Without `is_durable`, a crash of the machine may lose the file.
   Status save_state(const std::string& id, std::string_view text, bool is_durable) const;
   Status remove(const std::string& id) const;

@@ -1,300 +1,277 @@
 #include "client/agent/port/registrar.h"
 
-#include <fmt/ranges.h>
-
-#include <algorithm>
+#include <filesystem>
 #include <utility>
 
+#include "client/agent/local_documents.h"
 #include "client/agent/responses.h"
 #include "client/shell/output/errors.h"
-#include "client/tls_transport.h"
 #include "protocol/config/text_file.h"
 
 namespace paddock::agent {
 namespace {
 
 using client::shell::print_notice;
-using RegistrationPtr = std::shared_ptr<recipes::ServiceRegistration>;
-using OnAttempt = std::function<void(const recipes::ServiceHealth&)>;
-using OnPublished = std::function<void(ErrorCode)>;
 
-constexpr int64_t kPublicationMs = 3000;
-constexpr int64_t kRepairEveryMs = 5000;
+constexpr size_t kMaxDiskOperations = 8192;
 
-// recipes::HealthMonitor reports only changes between two states, and Consul's checks have three.
-client::Async<void> run_probe(std::shared_ptr<const recipes::HealthCheck> check, OnAttempt report,
-                              std::stop_token stop) {
-  const auto executor = co_await boost::asio::this_coro::executor;
-  client::Wakeup never(executor);
-  co_await boost::asio::post(executor, client::use_awaitable);  // the owner is not ready for a report yet
-  while (!stop.stop_requested()) {
-    const client::Limits next_start(check->interval, stop);
-    const client::Limits limits(check->timeout, stop);
-    const recipes::ServiceHealth attempt = co_await check->probe(limits);
-    if (stop.stop_requested()) co_return;
-    report(attempt);
-    co_await never.wait(next_start);
-  }
+void print_about(const std::string& id, std::string_view text) {
+  print_notice(fmt::format("{}: {}", id == kNodeId ? "node" : "service " + id, text));
 }
 
-client::Async<void> update_registration(RegistrationPtr registration,
-                                        std::shared_ptr<const recipes::ServiceInstance> instance,
-                                        client::Limits limits, OnPublished done) {
-  const client::Outcome<client::Nothing> outcome = co_await registration->update(*instance, limits);
-  done(outcome.err);
-}
-
-client::Async<void> end_registration(RegistrationPtr registration, client::Limits limits,
-                                     std::function<void()> done) {
-  co_await registration->unregister(limits);
-  done();
-}
-
-// Consul takes these two results for a warning.
-std::string_view status_of(const recipes::ServiceHealth& attempt) {
-  if (attempt.passing) return kPassing;
-  return attempt.reason == "status 429" || attempt.reason == "exit code 1" ? kWarning : kCritical;
+void print_failure(const Status& status) {
+  if (!status) print_notice(status.fault().message);
 }
 
 }  // namespace
 
-Registrar::Registrar(client::ClientPtr zk, const NodeInfo& node, RegistrarOptions options,
+Registrar::Registrar(const client::ClientPtr& zk, const NodeInfo& node, RegistrarOptions options,
                      const DataDirectory& directory)
-    : zk_(std::move(zk)), node_(node), options_(std::move(options)), directory_(directory), services_(node) {}
+    : options_(std::move(options)),
+      directory_(directory),
+      services_(node),
+      probes_(zk, std::bind_front(&Registrar::record, this)),
+      publisher_(zk, options_.base),
+      disk_(zk->executor()) {}
 
-Result<std::vector<ServiceDefinition>> Registrar::read_service_files() const {
-  std::vector<ServiceDefinition> services;
-  if (options_.config_directory.empty()) return services;
+Registrar::~Registrar() {
+  disk_.stop();
+  for (const auto& [id, change] : unstored_) print_failure(storing(services_.current(id, change))());
+}
+
+Result<ServiceFiles> Registrar::read_files() const {
+  std::vector<FileText> files;
+  if (options_.config_directory.empty()) return parse_service_files(files);
   const auto paths = files_in(options_.config_directory, "");
   if (!paths) return paths.fault();
-  std::vector<std::pair<std::string, ServiceCheck>> checks;
-  const auto with_id = [&services](const std::string& id) {
-    return std::find_if(services.begin(), services.end(), [&](const auto& one) { return one.id == id; });
-  };
   for (const std::string& path : *paths) {
-    if (path.ends_with(".hcl")) print_notice(path + ": skipped, because only JSON files are read");
-    if (!path.ends_with(".json")) continue;
-    const auto text = config::read_text(path);
+    std::error_code ignored;
+    if ((!path.ends_with(".json") && !path.ends_with(".hcl")) || std::filesystem::is_directory(path, ignored))
+      continue;
+    auto text = config::read_text(path);
     if (!text) return text.fault();
-    auto file = parse_service_file(*text);
-    if (!file) return make_fault("{}: {}", path, file.fault().message);
-    if (!file->ignored.empty())
-      print_notice(fmt::format("{}: ignored settings: {}", path, fmt::join(file->ignored, ", ")));
-    for (ServiceDefinition& service : file->services) {
-      if (with_id(service.id) != services.end())
-        return make_fault("{}: the service ID \"{}\" occurs twice", path, service.id);
-      services.push_back(std::move(service));
-    }
-    for (ServiceCheck& check : file->checks) checks.emplace_back(path, std::move(check));
+    files.push_back({path, std::move(*text)});
   }
-  for (auto& [path, check] : checks) {
-    const auto service = with_id(check.service_id);
-    if (service == services.end())
-      return make_fault("{}: no file defines the service \"{}\"", path, check.service_id);
-    service->checks.push_back(std::move(check.check));
-  }
-  std::set<std::string> check_ids;
-  for (const ServiceDefinition& service : services) {
-    for (const CheckDefinition& check : service.checks) {
-      if (!check_ids.insert(check.id).second)
-        return make_fault("{}: the check ID \"{}\" occurs twice", options_.config_directory, check.id);
-    }
-  }
-  return services;
+  return parse_service_files(files);
 }
 
-Status Registrar::load(ServiceDefinition definition, bool is_from_file) {
-  const std::string id = definition.id;
-  const Now now = both_clocks();
-  const LocalRequest request{LocalRequest::Action::register_service, id, std::move(definition), true};
-  Decision decision = services_.decide(request, now.monotonic);
-  if (!decision.service) return make_fault("service {}: {}", id, decision.response.body);
-  decision.service->is_from_file = is_from_file;
-  if (services_.find(id) == nullptr) {
-    decision.service->restore_state(directory_.state_of(id), now);
-    held_back_.insert(id);
-  }
-  services_.put(id, std::move(decision.service));
-  synchronize(id, [] {});
-  return ok_status();
+void Registrar::load_stored(const LocalRequest& request, const std::string& source) {
+  Decision decision = services_.decide(request, monotonic_now());
+  if (!decision.service) return print_notice(fmt::format("{}: skipped: {}", source, decision.response.body));
+  services_.put(decision.id, std::move(decision.service));
 }
 
-Status Registrar::start() {
-  if (Status loaded = reload(); !loaded) return loaded;
+Status Registrar::load_stored_services() {
   const auto paths = directory_.definition_files();
   if (!paths) return paths.fault();
   for (const std::string& path : *paths) {
     const auto text = config::read_file(path);
     if (!text) return text.fault();
-    auto parsed = parse_service(*text);
-    auto* service = std::get_if<ServiceDefinition>(&parsed);
-    if (service != nullptr && services_.find(service->id) != nullptr) continue;
-    const Status loaded =
-        service != nullptr ? load(std::move(*service), false) : Fault{std::get<http::Response>(parsed).body};
-    if (!loaded) print_notice(fmt::format("{}: skipped: {}", path, loaded.fault().message));
+    const auto service = parse_service(*text);
+    if (!service) {
+      print_notice(fmt::format("{}: skipped: {}", path, service.fault().message));
+    } else if (services_.find(service->id) == nullptr) {
+      load_stored({LocalRequest::Action::register_service, service->id, *service}, path);
+    }
   }
   return ok_status();
 }
 
-Status Registrar::reload() {
-  auto definitions = read_service_files();
-  if (!definitions) return definitions.fault();
-  std::set<std::string> removed;
-  for (const auto& [id, service] : services_.services()) {
-    if (service.is_from_file) removed.insert(id);
+void Registrar::load_stored_checks(const std::string& id) {
+  const std::string text = directory_.checks_of(id);
+  if (text.empty()) return;
+  const auto checks = parse_checks(text);
+  if (!checks) return print_about(id, "the stored checks are skipped: " + checks.fault().message);
+  LocalRequest request{LocalRequest::Action::register_check, id};
+  for (const CheckDefinition& check : *checks) {
+    request.service.checks = {check};
+    if (!services_.find(id)->checks.contains(check.id)) load_stored(request, "check " + check.id);
   }
-  for (const ServiceDefinition& definition : *definitions) removed.erase(definition.id);
-  for (const std::string& id : removed) deregister(id, "no file defines it any more");
-  Status result = ok_status();
-  for (ServiceDefinition& definition : *definitions) {
-    if (Status loaded = load(std::move(definition), true); !loaded) result = std::move(loaded);
-  }
-  return result;
+  // A check that a file has replaced must not return when that file goes.
+  if (services_.find(id)->added_checks().size() != checks->size())
+    store_later(id, Decision::Change::definition);
 }
 
-Status Registrar::store(const Decision& decision) const {
-  if (!decision.service) return directory_.remove(decision.id);
+Status Registrar::start() {
+  const auto files = read_files();
+  if (!files) return files.fault();
+  if (Status applied = services_.apply_files(*files, monotonic_now()); !applied) return applied;
+  for (const std::string& warning : files->warnings) print_notice(warning);
+  if (Status loaded = load_stored_services(); !loaded) return loaded;
+  for (const auto& entry : files->services) load_stored_checks(entry.first);
+  held_back_ = all_ids();
+  for (const std::string& id : held_back_) {
+    LocalService service = *services_.find(id);
+    service.restore_state(directory_.state_of(id), both_clocks());
+    services_.put(id, std::move(service));
+  }
+  synchronize(held_back_, [] {});
+  return ok_status();
+}
+
+void Registrar::reload(const Respond& respond) {
+  const auto files = std::make_shared<ServiceFiles>();
+  const auto read = [this, files]() -> Status {
+    auto result = read_files();
+    if (!result) return result.fault();
+    *files = std::move(*result);
+    return ok_status();
+  };
+  const auto apply = [this, files, respond](Status status) {
+    if (status) status = apply_files(*files, [respond] { respond({200, "", ""}); });
+    if (status) return print_notice("service files reloaded");
+    print_notice("reload failed: " + status.fault().message);
+    respond(text_response(500, "Failed to reload the service files: " + status.fault().message));
+  };
+  disk_.push([read, apply] { return DiskQueue::Operation{read, apply}; });
+}
+
+Status Registrar::apply_files(const ServiceFiles& files, Done done) {
+  const LocalServices before = services_;
+  if (Status applied = services_.apply_files(files, monotonic_now()); !applied) return applied;
+  for (const std::string& warning : files.warnings) print_notice(warning);
+  Ids ids = all_ids();
+  for (const auto& [id, old] : before.services()) {
+    const LocalService* service = services_.find(id);
+    if (service == nullptr) print_about(id, "deregistered, because no file defines it any more");
+    if (service == nullptr || service->added_checks() != old.added_checks())
+      store_later(id, Decision::Change::definition);
+    ids.insert(id);
+  }
+  synchronize(std::move(ids), std::move(done));
+  return ok_status();
+}
+
+std::function<Status()> Registrar::storing(const Decision& decision) const {
+  if (decision.change == Decision::Change::none) return ok_status;
+  if (!decision.service) return std::bind_front(&DataDirectory::remove, &directory_, decision.id);
   const LocalService& service = *decision.service;
-  if (decision.change == Decision::Change::definition)
-    return directory_.save_definition(decision.id, format_service(service.definition));
-  const bool is_durable = decision.change == Decision::Change::maintenance || service.maintenance.has_value();
-  return directory_.save_state(decision.id, service.format_state(both_clocks()), is_durable);
+  if (decision.change != Decision::Change::definition) {
+    const bool is_durable =
+        decision.change == Decision::Change::maintenance || service.maintenance.has_value();
+    return std::bind_front(&DataDirectory::save_state, &directory_, decision.id,
+                           service.format_state(both_clocks()), is_durable);
+  }
+  if (service.is_from_file)
+    return std::bind_front(&DataDirectory::save_checks, &directory_, decision.id,
+                           format_checks(decision.id, service.added_checks()));
+  return std::bind_front(&DataDirectory::save_definition, &directory_, decision.id,
+                         format_service(service.definition));
 }
 
-void Registrar::handle(const LocalRequest& request, Respond respond) {
+// A full disk must neither make healthy services critical, nor cause a message for each heartbeat.
+void Registrar::store_later(const std::string& id, Decision::Change change) {
+  if (!unstored_.emplace(id, change).second) return;
+  disk_.push([this, id, change] {
+    unstored_.erase({id, change});
+    DiskQueue::Operation operation{storing(services_.current(id, change))};
+    if (change != Decision::Change::heartbeat) operation.done = print_failure;
+    return operation;
+  });
+}
+
+void Registrar::handle(const LocalRequest& request, const Respond& respond) {
+  if (!request.needs_disk()) return carry_out(request, respond);
+  if (disk_.size() >= kMaxDiskOperations)
+    return respond(text_response(500, "Too many requests are waiting for the agent's disk"));
+  if (request.action == LocalRequest::Action::reload) return reload(respond);
+  const auto finish = [this, request, respond](const Status& stored) {
+    stored ? carry_out(request, respond) : respond(text_response(500, "The agent " + stored.fault().message));
+  };
+  disk_.push([this, request, finish] {
+    return DiskQueue::Operation{storing(services_.decide(request, monotonic_now())), finish};
+  });
+}
+
+// A stored request is decided again, because checks may have changed their states meanwhile.
+void Registrar::carry_out(const LocalRequest& request, const Respond& respond) {
   Decision decision = services_.decide(request, monotonic_now());
   if (decision.change == Decision::Change::none) return respond(std::move(decision.response));
-  // A full disk must not make healthy services critical.
-  if (const Status stored = store(decision); !stored && decision.change != Decision::Change::heartbeat)
-    return respond(text_response(500, "The agent " + stored.fault().message));
+  const LocalService* old = services_.find(decision.id);
+  if (old == nullptr || (decision.service && decision.service->definition != old->definition)) {
+    for (const std::string& warning : request.warnings) print_about(decision.id, warning);
+  }
   services_.put(decision.id, std::move(decision.service));
-  synchronize(decision.id,
-              [respond = std::move(respond), response = std::move(decision.response)] { respond(response); });
+  if (decision.change == Decision::Change::heartbeat) store_later(decision.id, decision.change);
+  const Done done = std::bind_front(respond, std::move(decision.response));
+  decision.change == Decision::Change::definition ? synchronize({decision.id}, done)
+                                                  : publish({decision.id}, done);
 }
 
-void Registrar::deregister(const std::string& id, std::string_view reason) {
-  print_notice(fmt::format("service {}: deregistered, because {}", id, reason));
-  if (const Status removed = directory_.remove(id); !removed) print_notice(removed.fault().message);
-  services_.put(id, std::nullopt);
-  synchronize(id, [] {});
+void Registrar::deregister_overdue(const std::string& id) {
+  if (!overdue_.insert(id).second) return;
+  disk_.push([this, id] {
+    overdue_.erase(id);
+    const LocalService* service = services_.find(id);
+    if (service == nullptr || !service->is_overdue(monotonic_now())) return DiskQueue::Operation{};
+    print_about(id, "deregistered, because a check has been critical for too long");
+    services_.put(id, std::nullopt);
+    synchronize({id}, [] {});
+    return DiskQueue::Operation{storing(services_.current(id, Decision::Change::definition)), print_failure};
+  });
+}
+
+void Registrar::record(const std::string& id, const std::string& check_id, std::string_view status,
+                       const std::string& output) {
+  if (!services_.record(id, check_id, status, output, monotonic_now())) return;
+  print_about(id, output);
+  publish({id});
 }
 
 void Registrar::tick() {
   const Instant now = monotonic_now();
   const LocalServices::Expired expired = services_.expire(now);
   for (const std::string& id : expired.changed) {
-    print_notice(fmt::format("service {}: critical: a TTL has expired", id));
-    publish(id, [] {});
+    print_about(id, "critical: a TTL has expired");
+    publish({id});
   }
-  for (const std::string& id : expired.critical) deregister(id, "a check has been critical for too long");
-  if (now < next_repair_ || zk_->connection_state() != client::ConnectionState::connected) return;
-  // A ServiceRegistration does not repeat a write that the server has rejected.
-  next_repair_ = now.plus_ms(kRepairEveryMs);
-  for (const auto& entry : running_) {
-    const Running& running = entry.second;
-    if (running.registration && !running.registration->is_registered()) write_instance(running, [] {});
-  }
+  for (const std::string& id : expired.critical) deregister_overdue(id);
+  publisher_.tick(now);
 }
 
-void Registrar::synchronize(const std::string& id, Done done) {
-  if (const LocalService* service = services_.find(id)) {
-    synchronize_probes(*service, running_[id]);
-    return publish(id, std::move(done));
+Registrar::Ids Registrar::all_ids() const {
+  Ids ids;
+  for (const auto& entry : services_.services()) ids.insert(entry.first);
+  return ids;
+}
+
+void Registrar::synchronize(Ids ids, Done done) {
+  for (const std::string& id : ids) {
+    const LocalService* service = services_.find(id);
+    probes_.set(id, service != nullptr ? service->definition.checks : std::vector<CheckDefinition>());
+    if (service == nullptr) held_back_.erase(id);
   }
-  held_back_.erase(id);
-  withdraw(running_[id], std::move(done));
-  running_.erase(id);
+  ids.insert(kNodeId);  // its znode lists the instances
+  publish(std::move(ids), std::move(done));
 }
 
-void Registrar::synchronize_probes(const LocalService& service, Running& running) {
-  const std::vector<CheckDefinition>& checks = service.definition.checks;
-  std::erase_if(running.probes, [&](const auto& probe) {
-    return std::find(checks.begin(), checks.end(), probe.second.definition) == checks.end();
-  });
-  for (const CheckDefinition& definition : checks) {
-    if (definition.kind == CheckDefinition::Kind::ttl || running.probes.contains(definition.id)) continue;
-    const std::string& id = service.definition.id;
-    auto made = make_check(definition);
-    if (!made) {
-      services_.record(id, definition.id, kCritical, made.fault().message, monotonic_now());
-      continue;
-    }
-    made->interval = std::chrono::milliseconds(definition.period_ms);
-    made->timeout = std::chrono::milliseconds(definition.timeout_ms);
-    const OnAttempt report = [this, id, check_id = definition.id,
-                              name = made->name](const recipes::ServiceHealth& attempt) {
-      const std::string output = fmt::format("{}: {}", name, attempt.passing ? "success" : attempt.reason);
-      if (!services_.record(id, check_id, status_of(attempt), output, monotonic_now())) return;
-      print_notice(fmt::format("service {}: {}", id, output));
-      publish(id, [] {});
-    };
-    const auto run = [check = std::make_shared<const recipes::HealthCheck>(std::move(*made)),
-                      report](std::stop_token stop) { return run_probe(check, report, std::move(stop)); };
-    running.probes[definition.id] = {definition, std::make_unique<recipes::Background>(zk_, run)};
-  }
-}
-
-Result<recipes::HealthCheck> Registrar::make_check(const CheckDefinition& definition) {
-  if (definition.kind == CheckDefinition::Kind::tcp) return recipes::tcp_check(definition.target);
-  if (definition.kind == CheckDefinition::Kind::script) return recipes::command_check(definition.command);
-  client::MakeTransport& tls = definition.skips_tls_verification ? unverified_tls_ : verified_tls_;
-  if (!tls) {
-    auto made = definition.skips_tls_verification ? client::make_unverified_tls_transport()
-                                                  : client::make_tls_transport({});
-    if (!made) return made.fault();
-    tls = std::move(*made);
-  }
-  recipes::HttpCheckOptions options;
-  options.headers = definition.headers;
-  if (!definition.method.empty()) options.method = definition.method;
-  options.body = definition.body;
-  options.tls_transport = tls;
-  return recipes::http_check(definition.target, options);
-}
-
-client::Limits Registrar::publication_limits() const {
-  const bool is_connected = zk_->connection_state() == client::ConnectionState::connected;
-  return client::Deadline::in_ms(is_connected ? kPublicationMs : 0);
-}
-
-void Registrar::publish(const std::string& id, Done done) {
+bool Registrar::is_held_back(const std::string& id) {
+  if (!held_back_.contains(id)) return false;
   const LocalService& service = *services_.find(id);
-  if (held_back_.contains(id) && service.awaits_probes()) return done();
+  const LocalService& node = *services_.find(kNodeId);
+  if (service.awaits_probes() || node.awaits_probes()) return !service.maintenance && !node.maintenance;
   held_back_.erase(id);
-  Running& running = running_.at(id);
-  recipes::ServiceInstance instance = service.instance(node_, options_.payload);
-  if (running.instance.name != instance.name) withdraw(running, [] {});
-  instance.registered_at_ms =
-      running.registration ? running.instance.registered_at_ms : both_clocks().wall.ms;
-  if (running.registration && running.instance == instance) return done();
-  running.instance = std::move(instance);
-  if (!running.registration)
-    running.registration =
-        std::make_shared<recipes::ServiceRegistration>(zk_, options_.base, running.instance);
-  write_instance(running, std::move(done));
+  return false;
 }
 
-void Registrar::write_instance(const Running& running, Done done) {
-  const OnPublished report = [this, name = running.instance.name, done = std::move(done)](ErrorCode err) {
-    done();
-    // no_node: it has been deregistered meanwhile.
-    if (err == ErrorCode::ok || err == ErrorCode::operation_timeout || err == ErrorCode::no_node) return;
-    if (std::exchange(reported_error_, err) == err) return;
-    print_notice(fmt::format("{}/{}: the server rejects the instance: {}; trying again", options_.base, name,
-                             name_of(err)));
+void Registrar::publish(Ids ids, Done done) {
+  if (ids.contains(kNodeId)) {
+    const std::string state = published_node_state(services_);
+    if (std::exchange(node_state_, state) != state) ids.merge(all_ids());
+    ids.insert(held_back_.begin(), held_back_.end());
+  }
+  const Done count_down = [left = std::make_shared<size_t>(ids.size()), done = std::move(done)] {
+    if (--*left == 0) done();
   };
-  const auto instance = std::make_shared<const recipes::ServiceInstance>(running.instance);
-  boost::asio::co_spawn(zk_->executor(),
-                        update_registration(running.registration, instance, publication_limits(), report),
-                        boost::asio::detached);
-}
-
-void Registrar::withdraw(Running& running, Done done) {
-  if (!running.registration) return done();
-  boost::asio::co_spawn(
-      zk_->executor(),
-      end_registration(std::exchange(running.registration, nullptr), publication_limits(), std::move(done)),
-      boost::asio::detached);
+  for (const std::string& id : ids) {
+    if (services_.find(id) == nullptr) {
+      publisher_.withdraw(id, count_down);
+    } else if (is_held_back(id)) {
+      count_down();
+    } else {
+      publisher_.publish(id, published_instance(services_, id, options_.payload), count_down);
+    }
+  }
 }
 
 }  // namespace paddock::agent

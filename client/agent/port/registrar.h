@@ -1,26 +1,29 @@
-// Registrar: carries out what LocalServices decides. It stores the services, runs their probes, and keeps one
-// recipes::ServiceRegistration for each. Only the last of these needs a server.
+// Registrar: carries out what LocalServices decides. It stores the node and the services, runs their probes,
+// and publishes them. Only the last of these needs a server.
 //
 // Owner: the agent. Thread: the client's executor, which must have stopped before it is destroyed.
 //
 // Invariants
 // 1. A registration is on disk before its response. If it cannot be stored, nothing changes.
-// 2. While there is a server, a response waits briefly for the instance, so that the next query shows it.
-// 3. After a restart, a service is published when its probes have results. Until then consumers keep the
-//    instance of the previous process, instead of seeing it critical.
+// 2. While there is a server, a response waits briefly for the instances, so that the next query shows them.
+// 3. After a restart, a service is published when its probes and those of the node have results. Until then
+//    consumers keep the instance of the previous process, instead of seeing it critical.
 // 4. A service file takes precedence over a stored service with the same id.
+// 5. Definitions change only in operations of the DiskQueue, so a decision is still valid when it has been
+//    stored. Heartbeats take effect at once, and are stored afterwards.
 #pragma once
 
+#include <functional>
 #include <map>
-#include <memory>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "client/agent/local_services.h"
 #include "client/agent/port/clock.h"
 #include "client/agent/port/data_directory.h"
-#include "client/recipes/service_registration.h"
+#include "client/agent/port/disk_queue.h"
+#include "client/agent/port/probes.h"
+#include "client/agent/port/publisher.h"
 
 namespace paddock::agent {
 
@@ -33,57 +36,60 @@ struct RegistrarOptions {
 class Registrar {
  public:
   // `directory` must outlive it.
-  Registrar(client::ClientPtr zk, const NodeInfo& node, RegistrarOptions options,
+  Registrar(const client::ClientPtr& zk, const NodeInfo& node, RegistrarOptions options,
             const DataDirectory& directory);
+  // Stores the last heartbeats.
+  ~Registrar();
+  Registrar(const Registrar&) = delete;
+  Registrar& operator=(const Registrar&) = delete;
 
-  // Loads the service files and the stored services.
+  // Loads the service files and the stored services. Blocks.
   Status start();
-  // Reads the service files again. After a fault in a file, nothing has changed.
-  Status reload();
+  // Reads the service files again, and prints the outcome. After a fault, nothing has changed.
+  void reload(const Respond& respond = [](const http::Response&) {});
 
-  void handle(const LocalRequest& request, Respond respond);
+  void handle(const LocalRequest& request, const Respond& respond);
   void tick();
 
   const LocalServices& services() const { return services_; }
   bool is_starting() const { return !held_back_.empty(); }
 
  private:
-  struct Probe {
-    CheckDefinition definition;
-    std::unique_ptr<recipes::Background> runner;
-  };
-  struct Running {
-    std::map<std::string, Probe> probes;  // by check id
-    std::shared_ptr<recipes::ServiceRegistration> registration;
-    recipes::ServiceInstance instance;  // as last published
-  };
-  using Done = std::function<void()>;
+  using Done = Publisher::Done;
+  using Ids = std::set<std::string>;
 
-  Result<std::vector<ServiceDefinition>> read_service_files() const;
-  Status load(ServiceDefinition definition, bool is_from_file);
-  Status store(const Decision& decision) const;
-  void deregister(const std::string& id, std::string_view reason);
-  // Makes the probes and the instance match services_.
-  void synchronize(const std::string& id, Done done);
-  void synchronize_probes(const LocalService& service, Running& running);
-  Result<recipes::HealthCheck> make_check(const CheckDefinition& definition);
-  void publish(const std::string& id, Done done);
-  void write_instance(const Running& running, Done done);
-  void withdraw(Running& running, Done done);
-  client::Limits publication_limits() const;
+  // May run on the disk's thread.
+  Result<ServiceFiles> read_files() const;
+  void load_stored(const LocalRequest& request, const std::string& source);
+  Status load_stored_services();
+  void load_stored_checks(const std::string& id);
+  Status apply_files(const ServiceFiles& files, Done done);
 
-  const client::ClientPtr zk_;
-  const NodeInfo node_;
+  // The returned function may run on the disk's thread.
+  std::function<Status()> storing(const Decision& decision) const;
+  void store_later(const std::string& id, Decision::Change change);
+  void carry_out(const LocalRequest& request, const Respond& respond);
+  void deregister_overdue(const std::string& id);
+  void record(const std::string& id, const std::string& check_id, std::string_view status,
+              const std::string& output);
+
+  Ids all_ids() const;
+  // After a change of definitions: makes the probes and the znodes match services_.
+  void synchronize(Ids ids, Done done);
+  void publish(
+      Ids ids, Done done = [] {});
+  bool is_held_back(const std::string& id);
+
   const RegistrarOptions options_;
   const DataDirectory& directory_;
   LocalServices services_;
-  std::map<std::string, Running> running_;
-  std::set<std::string> held_back_;
-  // One for all checks, because each holds the system's certificates.
-  client::MakeTransport verified_tls_;
-  client::MakeTransport unverified_tls_;
-  Instant next_repair_;
-  ErrorCode reported_error_ = ErrorCode::ok;
+  Probes probes_;
+  Publisher publisher_;
+  std::string node_state_;  // as last published
+  Ids held_back_;
+  Ids overdue_;  // their deregistration is queued
+  std::set<std::pair<std::string, Decision::Change>> unstored_;
+  DiskQueue disk_;
 };
 
 }  // namespace paddock::agent

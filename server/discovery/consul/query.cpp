@@ -50,14 +50,6 @@ http::Response unsupported(int status, std::string_view what) {
   return response;
 }
 
-// As Go's strconv.ParseBool. A parameter without a value is true.
-std::optional<bool> parse_go_flag(std::string_view text) {
-  const std::string lower = to_lower(text);
-  if (lower.empty() || lower == "1" || lower == "t" || lower == "true") return true;
-  if (lower == "0" || lower == "f" || lower == "false") return false;
-  return std::nullopt;
-}
-
 Status read_selection(const http::Target& target, Selection& selection) {
   // Ignoring one of these would return more than the client has asked for.
   for (const auto& [name, value] : target.parameters) {
@@ -129,6 +121,13 @@ std::optional<double> unit_ms(std::string_view unit) {
 bool Selection::operator<(const Selection& other) const {
   return std::tie(endpoint, name, tags, only_passing, node_meta) <
          std::tie(other.endpoint, other.name, other.tags, other.only_passing, other.node_meta);
+}
+
+std::optional<bool> parse_go_flag(std::string_view text) {
+  const std::string lower = to_lower(text);
+  if (lower.empty() || lower == "1" || lower == "t" || lower == "true") return true;
+  if (lower == "0" || lower == "f" || lower == "false") return false;
+  return std::nullopt;
 }
 
 std::optional<int64_t> parse_go_duration_ms(std::string_view text) {

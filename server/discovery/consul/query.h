@@ -65,6 +65,8 @@ struct Query {
 std::variant<Query, http::Response> parse_query(std::string_view method, const http::Target& target,
                                                 std::string_view datacenter);
 
+// As Go's strconv.ParseBool. A parameter without a value is true.
+std::optional<bool> parse_go_flag(std::string_view text);
 // A duration as Go writes it: "10s", "1m30s", "1.5h". Rounds up, and saturates at a year.
 std::optional<int64_t> parse_go_duration_ms(std::string_view text);
 

@@ -2,6 +2,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "client/agent/local_documents.h"
 #include "protocol/services/service_record.h"
 
 namespace paddock::agent {
@@ -24,7 +25,7 @@ int put_request(LocalServices& services, const std::string& path, const std::str
 }
 
 services::ServiceRecord published(const LocalServices& services, const std::string& id) {
-  const auto data = recipes::format_instance(services.find(id)->instance(kNode, "null"));
+  const auto data = recipes::format_instance(published_instance(services, id, "null"));
   return services::parse_service_record(data.value_or("")).value();
 }
 
@@ -63,7 +64,7 @@ TEST_CASE("a heartbeat survives a restart only for the rest of its TTL") {
   for (const int64_t later_ms : {9000, 10'000}) {
     LocalService restored = fresh;
     restored.restore_state(state, {{}, {1'000'000 + later_ms}});
-    CHECK(restored.instance(kNode, "null").enabled == (later_ms < 10'000));
+    CHECK(restored.is_critical() == (later_ms >= 10'000));
   }
 }
 
@@ -75,20 +76,62 @@ TEST_CASE("what the agent does not implement gets status 501 and registers nothi
   for (const char* body :
        {R"({"Name":"a","Kind":"connect-proxy"})", R"({"Name":"a","Connect":{"Native":true}})",
         R"({"Name":"a","Connect":{"SidecarService":{}}})",
-        R"({"Name":"a","Check":{"GRPC":"localhost:1","Interval":"1s"}})"})
+        R"({"Name":"a","Check":{"UDP":"localhost:1","Interval":"1s"}})"})
     CHECK(put_request(services, "agent/service/register", body) == 501);
   CHECK(put_request(services, "agent/service/register", std::string(100'000, '[')) == 400);
   CHECK(services.services().empty());
 }
 
+Status load_hcl(LocalServices& services, const std::string& text, int64_t second = 0) {
+  return services.apply_files(parse_service_files({{"a.hcl", text}}).value(), at_second(second));
+}
+
 TEST_CASE("a script from a service file is never stored") {
-  const auto file = parse_service_file(R"({"datacenter":"x","service":{"name":"web","checks":[
-      {"args":["true"],"interval":"1s"},{"id":"own","ttl":"1s"}]}})");
-  REQUIRE(file);
-  CHECK(file->ignored == std::vector<std::string>{"datacenter"});
-  const auto stored = std::get<ServiceDefinition>(parse_service(format_service(file->services.at(0))));
-  REQUIRE(stored.checks.size() == 1);
-  CHECK(stored.checks[0] == file->services[0].checks.at(1));
+  LocalServices services(kNode);
+  REQUIRE(
+      load_hcl(services,
+               R"(service { name = "web" check { args = ["true"] interval = "1s" } check { ttl = "1s" } })"));
+  const ServiceDefinition& web = services.find("web")->definition;
+  CHECK(parse_service(format_service(web))->checks == std::vector{web.checks.at(1)});
+}
+
+TEST_CASE("a critical check of the node disables its instances, but never deregisters anything") {
+  LocalServices services(kNode);
+  REQUIRE(put_request(services, "agent/service/register", R"({"Name":"web"})") == 200);
+  REQUIRE(put_request(services, "agent/check/register",
+                      R"({"Name":"disk","TTL":"9s","DeregisterCriticalServiceAfter":"1m"})") == 200);
+  CHECK(published(services, "web").reason == "disk is critical");
+  CHECK(services.expire(at_second(600)).critical.empty());
+  put_request(services, "agent/check/warn/disk", "");
+  CHECK(published(services, "web").healthy);
+  put_request(services, "agent/check/deregister/disk", "");
+  CHECK(published(services, "web").checks.empty());
+  CHECK(put_request(services, "agent/check/register", R"({"Name":"serfHealth","TTL":"9s"})") == 400);
+}
+
+TEST_CASE("a reload keeps registered checks and running TTLs, and may move a check") {
+  LocalServices services(kNode);
+  const std::string file = R"(service { name = "a" } service { name = "b" }
+                              check { id = "c" ttl = "10s" status = "passing" service_id = )";
+  REQUIRE(load_hcl(services, file + R"("b" })"));
+  REQUIRE(put_request(services, "agent/check/register", R"({"Name":"own","TTL":"1h","ServiceID":"b"})") ==
+          200);
+  REQUIRE(load_hcl(services, file + R"("a" })", 9));
+  CHECK(published(services, "b").checks.at(0).id == "own");
+  CHECK(services.expire(at_second(10)).changed == std::vector<std::string>{"a"});
+  REQUIRE(load_hcl(services, ""));
+  CHECK(list_services(services).body == "{}");
+}
+
+TEST_CASE("a reload that conflicts with a registered service changes nothing") {
+  LocalServices services(kNode);
+  REQUIRE(load_hcl(services, R"(service { name = "old" })"));
+  put_request(services, "agent/service/register", R"({"Name":"web","Check":{"CheckID":"c","TTL":"1h"}})");
+  const std::string before = list_services(services).body;
+  const Status status = load_hcl(services, R"(service { name = "a" }
+                                              check { id = "c" ttl = "1h" service_id = "a" })");
+  CHECK(status.fault().message == R"(a.hcl:2: the check ID "c" is in use by the service "web")");
+  CHECK(list_services(services).body == before);
 }
 
 }  // namespace

@@ -1,0 +1,160 @@
+#include "client/agent/local_documents.h"
+
+#include "client/agent/definition_reader.h"
+#include "client/agent/responses.h"
+#include "protocol/base/text.h"
+
+namespace paddock::agent {
+namespace {
+
+constexpr size_t kMaxPublishedTextBytes = 256;
+constexpr size_t kMaxInstanceListBytes = 64 << 10;
+
+// With the check that stands for the maintenance mode.
+std::vector<Json> checks_json(const LocalService& service, bool is_published) {
+  const bool is_node = service.definition.id == kNodeId;
+  std::vector<Json> checks;
+  const auto add = [&](const std::string& id, const std::string& name, std::string_view status,
+                       const std::string& notes, const std::string& output, const char* type) {
+    const size_t limit = is_published ? kMaxPublishedTextBytes : kMaxOutputBytes;
+    checks.push_back({{"CheckID", id},
+                      {"Name", name},
+                      {"Status", std::string(status)},
+                      {"Notes", notes.substr(0, limit)},
+                      {"Output", output.substr(0, limit)},
+                      {"Type", type}});
+    if (is_published && is_node) checks.back()["OfNode"] = true;
+  };
+  if (service.maintenance) {
+    add(std::string(is_node ? kNodeMaintenance : kServiceMaintenance) + service.definition.id,
+        is_node ? "Node Maintenance Mode" : "Service Maintenance Mode", kCritical, *service.maintenance, "",
+        "maintenance");
+  }
+  for (const CheckDefinition& check : service.definition.checks) {
+    const CheckStatus& state = service.checks.at(check.id);
+    add(check.id, check.name, state.status, check.notes, is_published ? state.published_output : state.output,
+        check_type(check.kind));
+  }
+  return checks;
+}
+
+Json service_json(const ServiceDefinition& service) {
+  Json object = {{"ID", service.id},
+                 {"Service", service.name},
+                 {"Tags", service.tags},
+                 {"Meta", service.meta},
+                 {"Port", service.port},
+                 {"Address", service.address},
+                 {"Weights", {{"Passing", service.passing_weight}, {"Warning", service.warning_weight}}},
+                 {"EnableTagOverride", service.enables_tag_override}};
+  if (!service.tagged_addresses.empty()) object["TaggedAddresses"] = tagged_addresses_json(service);
+  return object;
+}
+
+// An id is unique only within its agent, so the name of the znode includes the node.
+std::string instance_name(const NodeInfo& node, const std::string& id) {
+  return escape_name(fmt::format("{}@{}-{}", id, node.name, node.id.substr(0, 8)));
+}
+
+Json node_details(const LocalServices& local) {
+  const NodeInfo& node = local.node();
+  const LocalService& own = *local.find(kNodeId);
+  return {{"Node", node.name},
+          {"NodeID", node.id},
+          {"NodeAddress", node.address},
+          {"NodeMeta", own.definition.meta},
+          {"Checks", checks_json(own, true)}};
+}
+
+// Null if they are too many.
+Json instance_paths(const LocalServices& local) {
+  Json paths = Json::array();
+  size_t bytes = 0;
+  for (const auto& [id, service] : local.services()) {
+    if (id == kNodeId) continue;
+    const std::string path = service.definition.name + "/" + instance_name(local.node(), id);
+    bytes += path.size();
+    if (bytes > kMaxInstanceListBytes) return nullptr;
+    paths.push_back(path);
+  }
+  return paths;
+}
+
+}  // namespace
+
+recipes::ServiceInstance published_instance(const LocalServices& local, const std::string& id,
+                                            const std::string& payload) {
+  const NodeInfo& node = local.node();
+  const LocalService& service = *local.find(id);
+  const ServiceDefinition& definition = service.definition;
+  recipes::ServiceInstance instance;
+  instance.name = definition.name;
+  instance.id = id == kNodeId ? to_lower(node.name) : instance_name(node, id);
+  instance.address = definition.address.empty() ? node.address : definition.address;
+  instance.port = definition.port;
+  instance.enabled = !service.is_critical() && !local.find(kNodeId)->is_critical();
+  Json details = node_details(local);
+  Json object;
+  if (id == kNodeId) {
+    details.update({{"ID", node.name}, {"Version", node.version}, {"Instances", instance_paths(local)}});
+  } else {
+    object = Json::parse(payload, nullptr, false);
+    if (!object.is_object()) object = {{"@class", "java.util.LinkedHashMap"}};
+    object["tags"] = definition.tags;
+    object["metadata"] = definition.meta;
+    details.update({{"ID", id},
+                    {"PassingWeight", definition.passing_weight},
+                    {"WarningWeight", definition.warning_weight},
+                    {"EnableTagOverride", definition.enables_tag_override},
+                    {"TaggedAddresses", tagged_addresses_json(definition)}});
+    for (Json& check : checks_json(service, true)) details["Checks"].push_back(std::move(check));
+  }
+  object["consul"] = std::move(details);
+  instance.payload = dump(object);
+  return instance;
+}
+
+std::string published_node_state(const LocalServices& local) {
+  return dump(node_details(local));
+}
+
+http::Response describe_agent(const LocalServices& local) {
+  const NodeInfo& node = local.node();
+  const Json config = {{"Datacenter", node.datacenter}, {"NodeName", node.name}, {"NodeID", node.id},
+                       {"Version", node.version},       {"Revision", "paddock"}, {"Server", false}};
+  const Json member = {{"Name", node.name}, {"Addr", node.address}, {"Status", 1}};
+  return json_response(
+      dump({{"Config", config}, {"Member", member}, {"Meta", local.find(kNodeId)->definition.meta}}));
+}
+
+http::Response describe_service(const ServiceDefinition& service) {
+  return json_response(dump(service_json(service)));
+}
+
+http::Response list_services(const LocalServices& local) {
+  Json object = Json::object();
+  for (const auto& [id, service] : local.services()) {
+    if (id != kNodeId) object[id] = service_json(service.definition);
+  }
+  return json_response(dump(object));
+}
+
+http::Response list_checks(const LocalServices& local) {
+  Json object = Json::object();
+  for (const auto& [id, service] : local.services()) {
+    for (Json& check : checks_json(service, false)) {
+      check.update({{"Node", local.node().name},
+                    {"ServiceID", id},
+                    {"ServiceName", service.definition.name},
+                    {"ServiceTags", service.definition.tags},
+                    {"Definition", Json::object()},
+                    {"CreateIndex", 0},
+                    {"ModifyIndex", 0}});
+      const std::string check_id = Fields::text_of(check.at("CheckID"), "CheckID");
+      object[check_id] = std::move(check);
+    }
+  }
+  return json_response(dump(object));
+}
+
+}  // namespace paddock::agent

@@ -1,0 +1,25 @@
+// What an agent shows of its own node, services and checks: the znodes that it publishes, and its responses
+// below /v1/agent/. Pure.
+#pragma once
+
+#include <string>
+
+#include "client/agent/local_services.h"
+#include "client/recipes/service_instance.h"
+
+namespace paddock::agent {
+
+// Disabled if a check of the service or of the node is critical. `payload`: JSON, null or an object, to which
+// the rest is added. For kNodeId, the result is the znode of the node, and has no name. Requires: the service
+// exists.
+recipes::ServiceInstance published_instance(const LocalServices& local, const std::string& id,
+                                            const std::string& payload);
+// A text that changes whenever the node's part of every instance does.
+std::string published_node_state(const LocalServices& local);
+
+http::Response describe_agent(const LocalServices& local);
+http::Response describe_service(const ServiceDefinition& service);
+http::Response list_services(const LocalServices& local);
+http::Response list_checks(const LocalServices& local);
+
+}  // namespace paddock::agent

@@ -1,0 +1,91 @@
+#include "client/agent/port/publisher.h"
+
+#include <utility>
+
+#include "client/agent/definitions.h"
+#include "client/agent/port/clock.h"
+#include "client/shell/output/errors.h"
+#include "protocol/base/paths.h"
+
+namespace paddock::agent {
+namespace {
+
+using RegistrationPtr = std::shared_ptr<recipes::ServiceRegistration>;
+using OnPublished = std::function<void(ErrorCode)>;
+
+constexpr int64_t kPublicationMs = 3000;
+constexpr int64_t kRepairEveryMs = 5000;
+
+client::Async<void> update_registration(RegistrationPtr registration,
+                                        std::shared_ptr<const recipes::ServiceInstance> instance,
+                                        client::Limits limits, OnPublished done) {
+  const client::Outcome<client::Nothing> outcome = co_await registration->update(*instance, limits);
+  done(outcome.err);
+}
+
+client::Async<void> end_registration(RegistrationPtr registration, client::Limits limits,
+                                     std::function<void()> done) {
+  co_await registration->unregister(limits);
+  done();
+}
+
+}  // namespace
+
+client::Limits Publisher::limits() const {
+  const bool is_connected = zk_->connection_state() == client::ConnectionState::connected;
+  return client::Deadline::in_ms(is_connected ? kPublicationMs : 0);
+}
+
+void Publisher::publish(const std::string& id, recipes::ServiceInstance instance, Done done) {
+  const std::string directory = id == kNodeId ? services::nodes_path(base_) : base_ + "/" + instance.name;
+  instance.name = last_component(directory);
+  if (const auto old = published_.find(id); old != published_.end() && old->second.directory != directory)
+    withdraw(id, [] {});
+  const auto [entry, is_new] = published_.try_emplace(id);
+  Published& published = entry->second;
+  instance.registered_at_ms = is_new ? both_clocks().wall.ms : published.instance.registered_at_ms;
+  if (published.instance == instance) return done();
+  published.instance = std::move(instance);
+  published.directory = directory;
+  if (is_new) {
+    published.registration = std::make_shared<recipes::ServiceRegistration>(
+        zk_, std::string(parent_path(directory)), published.instance);
+  }
+  write(id, std::move(done));
+}
+
+void Publisher::write(const std::string& id, Done done) {
+  const OnPublished report = [this, id, done = std::move(done)](ErrorCode err) {
+    done();
+    // no_node: it has been withdrawn meanwhile.
+    if (err == ErrorCode::ok || err == ErrorCode::operation_timeout || err == ErrorCode::no_node) return;
+    const auto found = published_.find(id);
+    if (found == published_.end() || std::exchange(found->second.reported_error, err) == err) return;
+    client::shell::print_notice(fmt::format("{}: the server rejects the {}: {}; trying again",
+                                            found->second.directory, id == kNodeId ? "node" : "instance",
+                                            name_of(err)));
+  };
+  const Published& published = published_.at(id);
+  const auto instance = std::make_shared<const recipes::ServiceInstance>(published.instance);
+  boost::asio::co_spawn(zk_->executor(),
+                        update_registration(published.registration, instance, limits(), report),
+                        boost::asio::detached);
+}
+
+void Publisher::withdraw(const std::string& id, Done done) {
+  const auto removed = published_.extract(id);
+  if (!removed) return done();
+  boost::asio::co_spawn(zk_->executor(),
+                        end_registration(removed.mapped().registration, limits(), std::move(done)),
+                        boost::asio::detached);
+}
+
+void Publisher::tick(Instant now) {
+  if (now < next_repair_ || zk_->connection_state() != client::ConnectionState::connected) return;
+  next_repair_ = now.plus_ms(kRepairEveryMs);
+  for (const auto& [id, published] : published_) {
+    if (!published.registration->is_registered()) write(id, [] {});
+  }
+}
+
+}  // namespace paddock::agent

@@ -1,0 +1,27 @@
+// The files of Consul's configuration directory: their services, checks and node metadata. Every field takes
+// effect, causes a warning, or is an error. Warnings and errors begin with "PATH:LINE: ". Pure.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "client/agent/definitions.h"
+
+namespace paddock::agent {
+
+struct FileText {
+  std::string path;  // JSON unless it ends with ".hcl"
+  std::string text;
+};
+
+struct ServiceFiles {
+  std::map<std::string, ServiceDefinition> services;  // by id; always includes kNodeId
+  std::map<std::string, std::string> check_places;    // "PATH:LINE" by check id
+  std::vector<std::string> warnings;
+};
+
+// `files`: sorted by path. Later files override the node metadata of earlier ones.
+Result<ServiceFiles> parse_service_files(const std::vector<FileText>& files);
+
+}  // namespace paddock::agent
