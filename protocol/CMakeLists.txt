@@ -22,7 +22,7 @@ target_link_libraries(protocol_services PRIVATE $<BUILD_INTERFACE:nlohmann_json:
 paddock_room(protocol/quorum LINKS protocol/base protocol/jute protocol/client)
 paddock_room(protocol/txn LINKS protocol/base protocol/jute protocol/client)
 paddock_room(protocol/etcd LINKS protocol/base nlohmann_json::nlohmann_json)
-paddock_room(protocol/etcd_snapshot LINKS protocol/base protocol/jute OpenSSL::Crypto)
+paddock_room(protocol/etcd_snapshot LINKS protocol/base protocol/jute OpenSSL::Crypto nlohmann_json::nlohmann_json)
 paddock_room(protocol/certs LINKS protocol/base protocol/jute OpenSSL::SSL OpenSSL::Crypto)
 paddock_room(protocol/sasl LINKS protocol/base OpenSSL::Crypto Boost::headers)
 paddock_room(protocol/errands PCH paddock_pch_asio LINKS protocol/base paddock_asio)

@@ -3,6 +3,7 @@
 #include "client/shell/backups/backup_restore.h"
 #include "client/shell/command.h"
 #include "client/shell/shell_main.h"
+#include "client/tools/etcd_snapshot_source.h"
 #include "client/tools/file_commands.h"
 #include "client/tools/offline_restore.h"
 
@@ -10,5 +11,6 @@ int main(int argc, char** argv) {
   paddock::client::shell::add_commands(paddock::agent::agent_commands());
   paddock::client::shell::add_commands(paddock::client::tools::file_commands());
   paddock::client::shell::set_offline_restore(paddock::client::tools::restore_offline);
+  paddock::client::shell::set_file_converter(paddock::client::tools::convert_etcd_snapshot);
   return paddock::client::shell::shell_main(std::vector<std::string>(argv + 1, argv + argc));
 }

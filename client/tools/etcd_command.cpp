@@ -13,7 +13,7 @@
 #include "client/shell/input/interrupt.h"
 #include "client/shell/output/progress.h"
 #include "client/tools/etcd_restore_command.h"
-#include "client/tools/etcd_snapshot_file.h"
+#include "client/tools/etcd_snapshot_source.h"
 #include "client/tools/etcd_undo.h"
 #include "client/tools/file_commands.h"
 #include "protocol/jute/codec.h"
@@ -40,7 +40,7 @@ std::string counted(int64_t count, std::string_view noun) {
 
 class EtcdImport {
  public:
-  EtcdImport(Shell& shell, const Arguments& arguments, const EtcdSnapshotFile& file,
+  EtcdImport(Shell& shell, const Arguments& arguments, const etcd_snapshot::SnapshotFile& file,
              std::vector<HostPort> servers)
       : shell_(shell), arguments_(arguments), file_(file), servers_(std::move(servers)) {}
 
@@ -59,7 +59,7 @@ class EtcdImport {
   }
 
  private:
-  const EtcdSnapshotFile::Summary& summary() const { return file_.summary(); }
+  const etcd_snapshot::SnapshotFile::Summary& summary() const { return file_.summary(); }
   const etcd_snapshot::Manifest& manifest() const { return summary().info.manifest; }
   etcd_snapshot::Manifest outcome() const { return etcd_snapshot::adjusted(manifest(), revision_before_); }
 
@@ -257,7 +257,7 @@ class EtcdImport {
 
   Shell& shell_;
   const Arguments& arguments_;
-  const EtcdSnapshotFile& file_;
+  const etcd_snapshot::SnapshotFile& file_;
   const std::vector<HostPort> servers_;
   std::optional<shell::Attendance> server_;
   ImportReply status_;
@@ -283,9 +283,7 @@ ExitCode run_etcd(Shell& shell, const Arguments& arguments) {
   if (!target) return shell.wrong_usage(target.fault().message);
   if (!target->chroot.empty())
     return shell.wrong_usage("-s has a chroot, but an ensemble has only one etcd keyspace");
-  using etcd_snapshot::Checksum;
-  const auto file = EtcdSnapshotFile::open(
-      arguments.at(1), arguments.has("--skip-hash-check") ? Checksum::skipped : Checksum::required);
+  const auto file = open_etcd_snapshot(shell, arguments, arguments.at(1));
   if (shell::interrupt::requested()) return shell.interrupted();
   if (!file) return shell.fail(ExitCode::refused, file.fault().message);
   return EtcdImport(shell, arguments, **file, target->hosts).run();
@@ -300,8 +298,8 @@ shell::Command etcd_command() {
       .summary = "import a file from `etcdctl snapshot save`, or restore etcd's keys and leave znodes alone",
       .flags = {{"--yes", "", "do not ask for confirmation"},
                 {"--dry-run", "", "only show what would be imported, or restored with --prefix"},
-                {"--skip-hash-check", "", "accept a file without a checksum, such as etcd's member/snap/db"},
-                {"--from", "DIR", "restore from a backup in DIR"},
+                shell::kSkipHashCheckFlag,
+                {"--from", "DIR", "restore from a backup in DIR, or from an etcd snapshot file"},
                 {"--at", "WHEN", "a time or a revision; with --from, a backup's time, zxid or name"},
                 kPrefixFlag,
                 kAllKeysFlag,

@@ -1,5 +1,6 @@
 #include "client/tools/etcd_restore_command.h"
 
+#include "client/shell/backups/backup_choice.h"
 #include "client/shell/backups/backup_restore.h"
 #include "client/shell/backups/flags.h"
 #include "client/shell/shell.h"
@@ -10,8 +11,8 @@ namespace paddock::client::tools {
 shell::ExitCode run_etcd_restore(shell::Shell& shell, const shell::Arguments& arguments) {
   if (arguments.count() > 1)
     return shell.wrong_usage(fmt::format("etcd restore: unexpected argument '{}'", arguments.at(1)));
-  if (arguments.has("--skip-hash-check"))
-    return shell.wrong_usage("--skip-hash-check belongs to etcd import");
+  if (arguments.has("--skip-hash-check") && !shell::is_from_file(arguments))
+    return shell.wrong_usage("--skip-hash-check belongs to etcd import, or to --from with a file");
   if (arguments.has(kPrefixFlag.name) || arguments.has(kAllKeysFlag.name))
     return restore_etcd_prefix(shell, arguments);
   for (const char* const flag : {"--dry-run", "--missing", "--all", "--include-held"}) {

@@ -312,9 +312,9 @@ class PrefixRestore {
     const std::string counts = fmt::format("{} created, {} changed, {} deleted", done_[KeyStep::create],
                                            done_[KeyStep::change], done_[KeyStep::remove]);
     if (code != ExitCode::ok) {
-      shell_.complain(fmt::format(
-          "The restore is not finished: at least {}. To finish it, run the command again with --at {}",
-          counts, point_));
+      shell_.complain(
+          fmt::format("The restore is not finished: at least {}. To finish it, run the command again{}",
+                      counts, shell::is_from_file(arguments_) ? "" : " with --at " + point_));
       return code;
     }
     shell_.complain(fmt::format("The keys were at revision {} before the restore", previous_revision_));

@@ -12,6 +12,7 @@
 #include "client/shell/input/interrupt.h"
 #include "client/shell/output/json_forms.h"
 #include "client/shell/trees/zk_past.h"
+#include "client/tools/etcd_snapshot_source.h"
 #include "client/tools/stopped_store.h"
 #include "server/etcd/transfer/restored_header.h"
 #include "server/recovery/restored_locks.h"
@@ -124,6 +125,7 @@ class OfflineRestore {
   ExitCode load_file() {
     if (arguments_.has(shell::kAtFlag.name))
       return shell_.wrong_usage("--at selects one of a directory's backups, but --from names a file");
+    if (is_etcd_snapshot(from_)) return load_etcd_file();
     std::ifstream file(from_, std::ios::binary);
     store::JavaSnapshotIntake intake(options_for_any_tree(), INT32_MAX);
     for (std::string piece(size_t{1} << 20, '\0'); !file.eof();) {
@@ -138,6 +140,16 @@ class OfflineRestore {
           "The snapshot was taken while transactions were being applied, and may contain some of them only "
           "in part");
     take(intake, std::nullopt);
+    return ExitCode::ok;
+  }
+
+  ExitCode load_etcd_file() {
+    auto state = load_etcd_snapshot(shell_, arguments_);
+    if (shell::interrupt::requested()) return shell_.interrupted();
+    if (!state) return refuse(state.fault());
+    state_ = std::move(*state);
+    newest_ = state_->last_applied();
+    age_ms_ = estimated_age_ms(*state_);
     return ExitCode::ok;
   }
 

@@ -103,6 +103,7 @@ class SnapshotScan {
   // etcd refuses reads below a compaction as soon as it is scheduled. A compaction can remove all changes of
   // the newest revision, which is then known only from here.
   Status meta(std::string_view key, std::string_view value) {
+    if (key == "consistent_index") info_.applied_index = static_cast<uint64_t>(big_endian(value));
     if (key != "scheduledCompactRev" && key != "finishedCompactRev") return ok_status();
     const auto compaction = parse_revision(value);
     if (!compaction) return make_fault("it is damaged: its compaction revision is malformed");

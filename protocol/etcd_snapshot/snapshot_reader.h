@@ -26,6 +26,7 @@ struct SnapshotInfo {
   Manifest manifest;
   std::string etcd_version = {};  // of the cluster, such as "3.7.0"; empty if unknown
   bool has_corruption_alarm = false;
+  uint64_t applied_index = 0;  // the last entry of etcd's WAL that the file includes
 };
 
 // The record is valid during the call. A fault ends the scan.

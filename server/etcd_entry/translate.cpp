@@ -13,6 +13,7 @@
 #include "protocol/membership/membership_lines.h"
 #include "server/config/config.h"
 #include "server/config/urls.h"
+#include "server/etcd_entry/auto_tls.h"
 
 namespace paddock::etcd_entry {
 namespace {
@@ -54,9 +55,9 @@ class Translator {
   Result<Translation> run() {
     for (const auto step :
          {&Translator::add_own_variables, &Translator::add_members, &Translator::add_client_urls,
-          &Translator::add_peer_ports, &Translator::add_tls_parameters, &Translator::add_limits,
-          &Translator::add_compaction, &Translator::add_log, &Translator::check_other_flags,
-          &Translator::check_values}) {
+          &Translator::add_peer_ports, &Translator::add_tls_parameters, &Translator::add_tokens,
+          &Translator::add_limits, &Translator::add_compaction, &Translator::add_log,
+          &Translator::check_other_flags, &Translator::check_values}) {
       if (auto done = (this->*step)(); !done) return done.fault();
     }
     return std::move(result_);
@@ -154,12 +155,16 @@ class Translator {
 
   // `group` is "" for the flags of the client port and "peer-" for those of the peer ports.
   Status add_key_files(const std::string& group, const std::string& prefix) {
-    const std::string certificate = flags_.text(group + "cert-file");
-    const std::string key = flags_.text(group + "key-file");
-    if (certificate.empty() && key.empty() && flags_.is_on(group + "auto-tls")) {
-      return flags_.fault(
-          group + "auto-tls",
-          fmt::format("Paddock generates no certificates; set --{0}cert-file and --{0}key-file", group));
+    std::string certificate = flags_.text(group + "cert-file");
+    std::string key = flags_.text(group + "key-file");
+    if (generates_certificate(flags_, group)) {
+      const auto generated = auto_certificate(flags_, group);
+      if (!generated) return generated.fault();
+      certificate = generated->certificate_file();
+      key = generated->key_file();
+      result_.auto_certificates.push_back(*generated);
+      notice(group + "auto-tls",
+             "the self-signed certificate encrypts the traffic, but authenticates nobody");
     }
     if (certificate.empty() || key.empty())
       return make_fault("https URLs need --{0}cert-file and --{0}key-file", group);
@@ -213,10 +218,10 @@ class Translator {
       if (auto plain = check_plaintext("", kListen); !plain || !has_https(*metrics)) return plain;
     }
     set("paddock.etcd.certificateUsers", flags_.is_on("client-cert-auth"));
+    set("paddock.etcd.ignoreKeyUsage", true);
     return add_key_files("", "paddock.etcd.ssl.");
   }
 
-  // The ports are those of the advertised URLs. --listen-peer-urls chooses only the address.
   Status add_peer_address(const zab::Member& self, const Urls& listen) {
     constexpr const char* kListen = "listen-peer-urls";
     const config::Url* chosen = nullptr;
@@ -227,6 +232,14 @@ class Translator {
     for (const config::Url& url : listen) {
       if (url.port == self.quorum.front().port && (chosen == nullptr || rank(url) > rank(*chosen)))
         chosen = &url;
+    }
+    // As with `docker run -p 12380:2380`.
+    if (chosen == nullptr && flags_.has(kListen) && listen.size() == 1 && listen.front().port != 0 &&
+        self.quorum.size() == 1) {
+      chosen = &listen.front();
+      set("paddock.peerListenPort", chosen->port);
+      notice(kListen, fmt::format("peers connect to port {}, which must be forwarded to port {}",
+                                  self.quorum.front().port, chosen->port));
     }
     if (chosen == nullptr) {
       return flags_.fault(
@@ -253,6 +266,7 @@ class Translator {
     if (!has_peers()) return ok_status();
     set("tickTime", kTickMs);
     set("paddock.verifyPeerAddresses", true);
+    set("paddock.sharedPeerPort", true);
     // Paddock's defaults correspond to etcd's default of 1000 ms.
     const int64_t timeout_ms =
         std::clamp<int64_t>(flags_.number("election-timeout").value_or(0), 1000, 50'000);
@@ -284,6 +298,7 @@ class Translator {
     }
     if (flags_.is_on("peer-skip-client-san-verification"))
       set("ssl.quorum.clientHostnameVerification", false);
+    set("paddock.peerCertificateRules", generates_certificate(flags_, "peer-") ? "none" : "etcd");
     return add_key_files("peer-", "ssl.quorum.");
   }
 
@@ -316,6 +331,24 @@ class Translator {
     for (const std::string prefix : {"ssl.", "ssl.quorum."}) {
       if (least == most) set(prefix + "enabledProtocols", least == "TLS1.2" ? "TLSv1.2" : "TLSv1.3");
       if (!listed.empty()) set(prefix + "ciphersuites", comma_separated(suites));
+    }
+    return ok_status();
+  }
+
+  // Clients treat a token as opaque. Like a JWT, Paddock's is valid on every member and after a restart.
+  Status add_tokens() {
+    constexpr const char* kToken = "auth-token";
+    const std::string value = flags_.text(kToken, "simple");
+    const std::string type = value.substr(0, value.find(','));
+    if (type == "simple") return ok_status();
+    if (type != "jwt") return flags_.fault(kToken, fmt::format("'{}' is neither simple nor jwt", type));
+    notice(kToken,
+           "the tokens are Paddock's own, not JWTs; the keys are not used, and other tokens are rejected");
+    for (const std::string_view option : parts_of(value, ',')) {
+      if (!option.starts_with("ttl=")) continue;
+      const int64_t ms = parse_duration_ms(option.substr(4)).value_or(0);
+      if (ms <= 0) return flags_.fault(kToken, fmt::format("'{}' is not a positive duration", option));
+      set_within("paddock.etcd.tokenTtlSeconds", kToken, (ms + 999) / 1000, 1, 31'536'000);
     }
     return ok_status();
   }

@@ -15,11 +15,22 @@
 
 namespace paddock::etcd_entry {
 
+// A self-signed certificate that must exist before the server starts.
+struct AutoCertificate {
+  std::string directory;
+  std::vector<std::string> hosts;
+  int years = 1;
+
+  std::string certificate_file() const { return directory + "/cert.pem"; }
+  std::string key_file() const { return directory + "/key.pem"; }
+};
+
 struct Translation {
   std::map<std::string, std::string> settings;  // without the members
   Cluster cluster;
   bool may_bootstrap = false;  // a majority of new members may form the cluster without the others
   bool logs_to_stdout = false;
+  std::vector<AutoCertificate> auto_certificates;
   std::vector<std::string> ignored_flags;
   std::vector<std::string> notices;
 

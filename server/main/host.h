@@ -43,6 +43,10 @@ class Host {
   // Opens the ports, waits for those that an earlier process still has, and starts the clock. A fault names
   // the address.
   Status start();
+  // See Peers::set_etcd_handler().
+  void set_etcd_peer_handler(std::function<void(const std::string&)> handler) {
+    if (peers_) peers_->set_etcd_handler(std::move(handler));
+  }
   // No new connections and requests; ends the loop when the outstanding ones are answered.
   void drain();
   // Takes over what a server that runs can change (setting_changes.h), and leaves the rest as it is.

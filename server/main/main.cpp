@@ -21,6 +21,7 @@
 #include "server/logging/logger.h"
 #include "server/main/commands/check_command.h"
 #include "server/main/commands/etcd_command.h"
+#include "server/main/commands/etcd_files.h"
 #include "server/main/commands/export_command.h"
 #include "server/main/commands/probe_command.h"
 #include "server/main/history_files.h"
@@ -196,6 +197,7 @@ int64_t stored_tree_bytes(const std::string& data_dir) {
 struct Origin {
   config::CommandLine command_line;
   config::Config config;
+  bool is_new_etcd_member = false;
 };
 
 // Exits if the start is bound to fail. Nothing on disk has changed at that point.
@@ -285,6 +287,11 @@ int serve(const Settings& configured, AuditLog* audit, const Origin& origin) {
       keep_history(std::move(files), settings.znode, std::move(history_events));
   Host loop(io, settings, replica, **store, watchdog, audit, history.get(), start, Random(seed()));
   host = &loop;
+  if (origin.is_new_etcd_member) {
+    loop.set_etcd_peer_handler([&](const std::string& address) {
+      refuse(kUnexpected, note_etcd_peer(settings.store.data_dir, address), audit);
+    });
+  }
 
   MemoryTrimmer trimmer(io, replica);
   ports.release();
@@ -378,8 +385,7 @@ int probe(std::vector<std::string> arguments) {
   return outcome->well ? kFinished : kUnexpected;
 }
 
-// `log_notices` is called once the log is open.
-int start(const config::CommandLine& command_line, const std::function<void()>& log_notices) {
+int start(const config::CommandLine& command_line, const EtcdStart& etcd = {}) {
   const auto config = config::load_config(command_line);
   if (!config) {
     logging::print_to_terminal(config.fault().message + "\nTry paddockd --help.");
@@ -390,18 +396,18 @@ int start(const config::CommandLine& command_line, const std::function<void()>& 
     logging::print_to_terminal(started.fault().message);
     return kBadInvocation;
   }
-  log_notices();
+  log_etcd_notices(etcd);
   log_remarks(*config);
   AuditLog* const audit = open_audit_log(*config);
   const auto settings = settings_of(*config);
   if (!settings) refuse(kBadInvocation, settings.fault(), audit);
-  return serve(*settings, audit, {command_line, *config});
+  return serve(*settings, audit, {command_line, *config, etcd.is_new_member});
 }
 
 int run_as_etcd(const std::vector<std::string>& arguments) {
   const EtcdStart prepared = prepare_etcd_start(arguments);
   if (prepared.exit_code) return *prepared.exit_code;
-  return start({{prepared.config_file}, "", "", recorded_server_id}, [&] { log_etcd_notices(prepared); });
+  return start({{prepared.config_file}, "", "", recorded_server_id}, prepared);
 }
 
 int run(std::string_view program, std::vector<std::string> arguments) {
@@ -416,7 +422,7 @@ int run(std::string_view program, std::vector<std::string> arguments) {
       return tell(fmt::format("paddockd {} ({})\n", paddock_version(), zookeeper_version()));
     }
   }
-  return start(command_line_of(std::move(arguments)), [] {});
+  return start(command_line_of(std::move(arguments)));
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "client/shell/backups/backup_choice.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include "client/shell/backups/backup_download.h"
@@ -10,8 +11,24 @@
 #include "client/shell/trees/zk_past.h"
 
 namespace paddock::client::shell {
+namespace {
+
+FileConverter file_converter = nullptr;
+
+}  // namespace
+
+void set_file_converter(FileConverter converter) {
+  file_converter = converter;
+}
+
+bool is_from_file(const Arguments& arguments) {
+  std::error_code unknown;
+  return arguments.has(kFromFlag.name) &&
+         std::filesystem::is_regular_file(arguments.text(kFromFlag.name), unknown);
+}
 
 ExitCode BackupChoice::choose(const Arguments& arguments) {
+  if (file_converter != nullptr && is_from_file(arguments)) return open_file(arguments);
   const auto catalog = folder_.catalog(clock_ms());
   const auto names = folder_.names(clock_ms());
   if (!catalog.ok() || !names.ok())
@@ -48,6 +65,24 @@ ExitCode BackupChoice::open(const std::string& name) {
   return ExitCode::ok;
 }
 
+ExitCode BackupChoice::open_file(const Arguments& arguments) {
+  if (arguments.has(kAtFlag.name))
+    return shell_.wrong_usage("--at selects one of a directory's backups, but --from names a file");
+  auto file = file_converter(shell_, arguments);
+  if (interrupt::requested()) return shell_.interrupted();
+  if (!file.ok()) return shell_.fail(ExitCode::refused, file.fault().message);
+  name_ = arguments.text(kFromFlag.name);
+  backup_.time_ms = file->time_ms;
+  file_blocks_ = std::move(file->blocks);
+  for (const std::string& bytes : file_blocks_) backup_.blocks.push_back({"", bytes.size()});
+  return ExitCode::ok;
+}
+
+Result<std::string> BackupChoice::block(size_t index) const {
+  if (!file_blocks_.empty()) return file_blocks_.at(index);
+  return folder_.read(backup_.blocks.at(index));
+}
+
 // A cron job also saves the empty tree of an ensemble that has lost its disks.
 void BackupChoice::mention_alternatives(const Catalog& catalog, const CatalogEntry& newest) {
   const CatalogEntry* highest = &newest;
@@ -76,9 +111,9 @@ ExitCode BackupChoice::refuse_damaged(const Fault& fault) {
 
 ExitCode BackupChoice::read(const std::function<Status(std::string_view block)>& take) {
   Progress progress("blocks verified", backup_.blocks.size());
-  for (const BackupBlock& block : backup_.blocks) {
+  for (size_t index = 0; index < backup_.blocks.size(); ++index) {
     if (interrupt::requested()) return shell_.interrupted();
-    const auto bytes = folder_.read(block);
+    const auto bytes = block(index);
     if (!bytes.ok()) return refuse_damaged(bytes.fault());
     if (const Status done = take(*bytes); !done.ok()) return refuse_damaged(done.fault());
     progress.add(1);

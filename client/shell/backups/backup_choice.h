@@ -1,4 +1,5 @@
-// BackupChoice: the backup that --from and --at select, for every command that restores one.
+// BackupChoice: the backup that --from and --at select, for every command that restores one. --from names
+// a directory of backups, or an etcd snapshot, which is converted in memory.
 //
 // Failure: a function that returns an exit code has reported the error to the shell.
 #pragma once
@@ -8,11 +9,22 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "client/shell/backups/backup_folder.h"
 #include "client/shell/shell.h"
 
 namespace paddock::client::shell {
+
+struct ConvertedFile {
+  int64_t time_ms = 0;
+  std::vector<std::string> blocks;  // of a snapshot in ZooKeeper's format
+};
+// The conversion needs the server's modules, which this one does not know.
+using FileConverter = Result<ConvertedFile> (*)(Shell& shell, const Arguments& arguments);
+void set_file_converter(FileConverter converter);
+
+bool is_from_file(const Arguments& arguments);
 
 class BackupChoice {
  public:
@@ -23,6 +35,7 @@ class BackupChoice {
   ExitCode choose(const Arguments& arguments);
   // Gives the verified blocks to `take`, in order. A fault of `take` counts as damage.
   ExitCode read(const std::function<Status(std::string_view block)>& take);
+  Result<std::string> block(size_t index) const;
   ExitCode refuse_damaged(const Fault& fault);
 
   const std::string& name() const { return name_; }
@@ -32,6 +45,7 @@ class BackupChoice {
 
  private:
   ExitCode open(const std::string& name);
+  ExitCode open_file(const Arguments& arguments);
   void mention_alternatives(const Catalog& catalog, const CatalogEntry& newest);
 
   Shell& shell_;
@@ -39,6 +53,7 @@ class BackupChoice {
   PastPoint point_;
   std::string name_;
   Backup backup_;
+  std::vector<std::string> file_blocks_;
 };
 
 // By this machine's clock. Nothing if the backup's time is in the future.

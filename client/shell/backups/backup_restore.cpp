@@ -54,7 +54,9 @@ class RestoreFromBackup {
       : shell_(shell),
         arguments_(arguments),
         scope_(scope),
-        folder_(arguments.text(kFromFlag.name)),
+        is_file_(is_from_file(arguments)),
+        directory_(arguments.text(kFromFlag.name) + (is_file_ ? ".pre-restore" : "")),
+        folder_(directory_),
         choice_(shell, folder_),
         port_(shell) {}
   ~RestoreFromBackup() { folder_.discard(); }
@@ -187,8 +189,10 @@ class RestoreFromBackup {
         shell_.complain(removed.fault().message);
     }
     kept_ = present;
-    shell_.complain(fmt::format("The present tree is kept as the backup of {}; to undo the restore: --at {}",
-                                backup_text(present.time_ms, present.zxid), present.name()));
+    shell_.complain(
+        fmt::format("The present tree is kept as the backup of {}; to undo the restore: {}--at {}",
+                    backup_text(present.time_ms, present.zxid),
+                    is_file_ ? "etcd restore --from " + directory_ + " " : "", present.name()));
   }
 
   void show(const RestoreForecast& changes) {
@@ -226,7 +230,7 @@ class RestoreFromBackup {
     size_t sent = 0;
     Progress progress("blocks uploaded", backup.blocks.size());
     const auto next = [&](std::string& piece) {
-      auto bytes = folder_.read(backup.blocks.at(sent++));
+      auto bytes = choice_.block(sent++);
       if (!bytes.ok()) return shell_.fail(ExitCode::refused, bytes.fault().message);
       piece = std::move(*bytes);
       progress.add(1);
@@ -238,7 +242,8 @@ class RestoreFromBackup {
   ExitCode upload() {
     AdminPort::Restored restored;
     if (const ExitCode code = send_blocks(restored); code != ExitCode::ok) {
-      if (!port_.is_rate_limited()) shell_.complain("To try the same backup again: --at " + choice_.name());
+      if (!port_.is_rate_limited() && !is_file_)
+        shell_.complain("To try the same backup again: --at " + choice_.name());
       return code;
     }
     const uint64_t nodes = scope_ == RestoreScope::znodes ? then_.by_path().size() : choice_.backup().nodes;
@@ -258,6 +263,8 @@ class RestoreFromBackup {
   const Arguments& arguments_;
   const RestoreScope scope_;
   int64_t bump_ = 0;
+  const bool is_file_;
+  const std::string directory_;  // receives the pre-restore backup
   BackupFolder folder_;
   BackupChoice choice_;
   AdminPort port_;
@@ -285,6 +292,11 @@ ExitCode restore_from_backup(Shell& shell, const Arguments& arguments) {
     return offline_restore(shell, arguments);
   }
   if (arguments.has(kLogDirFlag.name)) return shell.wrong_usage("--log-dir needs --data-dir");
+  // An etcd snapshot says nothing about znodes, so they stay.
+  if (is_from_file(arguments)) {
+    if (is_znodes_only) return shell.wrong_usage("--znodes-only needs a directory of backups, not a file");
+    return restore_etcd_from_backup(shell, arguments);
+  }
   return RestoreFromBackup(shell, arguments, is_znodes_only ? RestoreScope::znodes : RestoreScope::all).run();
 }
 

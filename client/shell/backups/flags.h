@@ -5,7 +5,10 @@
 
 namespace paddock::client::shell {
 
-inline constexpr FlagSpec kFromFlag{"--from", "DIR", "restore the whole tree from a backup in DIR"};
+inline constexpr FlagSpec kFromFlag{"--from", "DIR",
+                                    "restore from a backup in DIR, or from an etcd snapshot file"};
+inline constexpr FlagSpec kSkipHashCheckFlag{
+    "--skip-hash-check", "", "accept a file without a checksum, such as etcd's member/snap/db"};
 inline constexpr FlagSpec kAdminFlag{
     "--admin", "HOST:PORT", "the admin port, with https:// for TLS; default: the one that --server reports"};
 inline constexpr FlagSpec kBumpRevisionFlag{"--bump-revision", "N", "raise etcd's revision by N more"};

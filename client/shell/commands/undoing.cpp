@@ -150,7 +150,8 @@ ExitCode restore(Shell& shell, const Arguments& arguments) {
     return shell.wrong_usage(
         "restore: --include-held applies to a subtree, and --from restores the whole tree");
   if (arguments.has(kFromFlag.name)) return restore_from_backup(shell, arguments);
-  for (const FlagSpec& flag : {kZnodesOnlyFlag, kBumpRevisionFlag, kDataDirFlag, kLogDirFlag}) {
+  for (const FlagSpec& flag :
+       {kZnodesOnlyFlag, kBumpRevisionFlag, kDataDirFlag, kLogDirFlag, kSkipHashCheckFlag}) {
     if (arguments.has(flag.name))
       return shell.wrong_usage(fmt::format("restore: {} needs --from", flag.name));
   }
@@ -171,6 +172,7 @@ Command restore_command() {
           {{kAtFlag.name, kAtFlag.value,
             "the point in time: \"10 min ago\", 14:30, \"2026-11-22 14:30\", a zxid, or a backup's name"},
            kFromFlag,
+           kSkipHashCheckFlag,
            kZnodesOnlyFlag,
            kDataDirFlag,
            kLogDirFlag,

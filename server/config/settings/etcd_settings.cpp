@@ -67,6 +67,7 @@ Result<net::TlsOptions> etcd_tls_options(const config::Config& config) {
   if (!tls) return tls;
   auto own = tls_options(config, kEtcdStores);
   if (!own) return own;
+  tls->ignores_key_usage = config.flag("paddock.etcd.ignoreKeyUsage", false);
   if (!own->keys.location.empty()) tls->keys = own->keys;
   if (!own->trusted.location.empty()) tls->trusted = own->trusted;
   if (!own->keys.location.empty() || !own->trusted.location.empty()) tls->prefix = kEtcdStores;

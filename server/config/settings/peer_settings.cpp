@@ -35,7 +35,18 @@ Result<std::optional<net::PeerSecurityOptions>> security_of(const config::Config
                                              options.handshake_timeout_ms, 1, Numbers::kIntMax);
   if (!handshake_ms) return handshake_ms.fault();
   options.tls = std::move(*tls);
-  options.checks_names = config.flag("ssl.quorum.hostnameVerification", true);
+  const std::string rules = to_lower(config.property("paddock.peerCertificateRules").value_or("zookeeper"));
+  if (rules != "zookeeper" && rules != "etcd" && rules != "none")
+    return make_fault("paddock.peerCertificateRules: '{}' is not zookeeper, etcd or none", rules);
+  options.tls.ignores_key_usage = rules == "etcd";
+  options.tls.trusts_anyone = rules == "none";
+  if (options.tls.trusts_anyone &&
+      (options.tls.strict || options.tls.peer_certificate != net::TlsOptions::PeerCertificate::ignored)) {
+    return make_fault(
+        "paddock.peerCertificateRules=none authenticates nobody, so it needs ssl.quorum.clientAuth=none and "
+        "cannot be combined with paddock.hardening=strict");
+  }
+  options.checks_names = !options.tls.trusts_anyone && config.flag("ssl.quorum.hostnameVerification", true);
   options.checks_callers = options.checks_names && config.flag("ssl.quorum.clientHostnameVerification", true);
   options.handshake_timeout_ms = *handshake_ms;
   return Found(std::move(options));
@@ -63,6 +74,13 @@ std::vector<net::PeerAddress> peer_addresses(const std::vector<zab::Address>& ad
   return list;
 }
 
+std::vector<net::PeerAddress> election_addresses(const zab::Member& member, bool shares_port) {
+  std::vector<net::PeerAddress> list = peer_addresses(member.election);
+  for (size_t i = 0; shares_port && i < std::min(list.size(), member.quorum.size()); ++i)
+    list[i].shared_port = member.quorum[i].port;
+  return list;
+}
+
 Result<PeerSettings> peer_settings_of(const config::Config& config, std::vector<std::string>& ignored) {
   if (auto able = check_oracle(config); !able) return able.fault();
   const zab::Member& self = config.self();
@@ -82,6 +100,10 @@ Result<PeerSettings> peer_settings_of(const config::Config& config, std::vector<
   if (!logins) return logins.fault();
   const auto listen_host = peer_listen_host(config, self);
   if (!listen_host) return listen_host.fault();
+  const auto listen_port = config.number_in("paddock.peerListenPort", 0, 0, 65535);
+  if (!listen_port) return listen_port.fault();
+  if (*listen_port != 0 && !config.flag("paddock.sharedPeerPort", false))
+    return make_fault("paddock.peerListenPort needs paddock.sharedPeerPort=true");
 
   PeerSettings settings;
   settings.security = std::move(*security);
@@ -92,7 +114,9 @@ Result<PeerSettings> peer_settings_of(const config::Config& config, std::vector<
           config.number_in("electionPortBindRetry", settings.bind_retries, 0, Numbers::kIntMax))
     settings.bind_retries = *retries;
   settings.election.self = self.id;
-  settings.election.own = peer_addresses(self.election);
+  settings.shares_port = config.flag("paddock.sharedPeerPort", false);
+  settings.election.own = election_addresses(self, settings.shares_port);
+  settings.election.listen_port = static_cast<int32_t>(*listen_port);
   settings.election.listen_on_all = config.flag("quorumListenOnAllIPs", false);
   settings.election.verifies_addresses = config.flag("paddock.verifyPeerAddresses", false);
   settings.election.connect_timeout_ms = *connect_ms;

@@ -15,8 +15,7 @@ bool share_a_socket(const Port& first, const Port& second) {
 }
 
 std::string conflict_name(const Port& port) {
-  return port.audience == Port::Audience::peers ? fmt::format("this server's {} port", port.name)
-                                                : port.setting;
+  return port.setting == "server.N" ? fmt::format("this server's {} port", port.name) : port.setting;
 }
 
 }  // namespace

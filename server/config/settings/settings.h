@@ -35,6 +35,7 @@ struct PeerSettings {
   std::string oracle_path;                           // of two voters; empty: there is none
   // electionPortBindRetry: seconds to wait until the own address is one of this machine. 0: no limit
   int64_t bind_retries = 3;
+  bool shares_port = false;  // paddock.sharedPeerPort
 };
 
 // Of the history of every node.
@@ -72,6 +73,7 @@ struct Settings {
 };
 
 std::vector<net::PeerAddress> peer_addresses(const std::vector<zab::Address>& addresses);
+std::vector<net::PeerAddress> election_addresses(const zab::Member& member, bool shares_port);
 
 // A fault names the setting that is wrong, or that asks for something between servers that Paddock does not
 // have. `ignored`: what logins say that means nothing here. Requires: an ensemble.

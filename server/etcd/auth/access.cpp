@@ -26,7 +26,9 @@ Access::Access(const AuthStore& store, const Identity& identity, const Index* in
   if (proof == Proof::unverified_token && name.starts_with(kUnverifiedPrefix))
     name.remove_prefix(kUnverifiedPrefix.size());
   const Rights* const rights = store.rights_of(name);
-  const bool has_token = proof == Proof::token || proof == Proof::unverified_token;
+  // Without a secret, anyone could compute a credential.
+  const bool has_token =
+      (proof == Proof::token || proof == Proof::unverified_token) && !store.settings().secret.empty();
   if (proof == Proof::certificate ||
       (has_token && rights != nullptr && rights->credential == identity.credential)) {
     user_ = name;

@@ -111,7 +111,7 @@ class AuthService final : public Authentication {
 
   std::optional<Error> plan(uint8_t operation, const Identity& identity, std::string_view body,
                             Plan& plan) override {
-    if (operation == kLoginOperation) return Error::ok;
+    if (operation == kLoginOperation) return plan_login(plan);
     const AuthOperation* const known = find_auth_operation(&AuthOperation::number, operation);
     if (known == nullptr) return std::nullopt;
     std::vector<AuthChange> changes;
@@ -180,6 +180,16 @@ class AuthService final : public Authentication {
     if (method == Method::lease_grant || method == Method::member_list || method == Method::status)
       return Error::ok;
     return method == Method::lease_leases ? access.check_all_leases_read() : access.require_root();
+  }
+
+  // Members that start from an etcd snapshot must derive equal states, so those have no secret. No token is
+  // valid until the first login has created one.
+  Error plan_login(Plan& plan) {
+    AuthSettings settings = planned().settings();
+    if (!settings.enabled || !settings.secret.empty()) return Error::ok;
+    settings.secret = host_.options().secure_random(kTokenSecretBytes);
+    return propose_changes(
+        {{AuthChange::Kind::set_data, std::string(kSettingsNodeName), encode_auth_settings(settings)}}, plan);
   }
 
   Error propose_changes(const std::vector<AuthChange>& changes, Plan& plan) {

@@ -8,10 +8,10 @@
 
 #include "protocol/base/text.h"
 #include "protocol/etcd/codec.h"
-#include "protocol/etcd_snapshot/records.h"
 #include "protocol/jute/codec.h"
-#include "server/etcd/service.h"
 #include "server/etcd/auth/auth_store.h"
+#include "server/etcd/service.h"
+#include "server/etcd/transfer/imported_nodes.h"
 
 namespace paddock::etcd {
 namespace {
@@ -51,30 +51,6 @@ class ImportBatch {
   std::deque<std::string> texts_;
   std::vector<znode::ReservedChange> changes_;
 };
-
-// Requires for both: the record has passed check_record().
-std::string imported_change(const ImportedRecord& record) {
-  const etcd_snapshot::StoredVersion stored = *etcd_snapshot::decode_version(record.bytes.view());
-  if (record.kind == ImportedRecord::deletion) return encode_tombstone({.range = {stored.key}});
-  return encode(KeyValue{stored.key, stored.create_revision, stored.mod_revision, stored.version,
-                         stored.value, stored.lease});
-}
-
-void add_imported_entity(const ImportedRecord& record, const Paths& paths, ImportBatch& batch) {
-  const std::string_view bytes = record.bytes.view();
-  if (record.kind == ImportedRecord::user) {
-    batch.create(paths.auth() + '/' + user_node_name(etcd_snapshot::decode_user(bytes)->name),
-                 record.bytes.str());
-  } else if (record.kind == ImportedRecord::role) {
-    batch.create(paths.auth() + '/' + role_node_name(etcd_snapshot::decode_role(bytes)->name),
-                 record.bytes.str());
-  } else {
-    const etcd_snapshot::StoredLease lease = *etcd_snapshot::decode_lease(bytes);
-    const int64_t ttl_s = std::max(lease.ttl, kMinLeaseTtlS);
-    const int64_t remaining_s = lease.remaining > 0 ? std::min(lease.remaining, ttl_s) : ttl_s;
-    batch.create(paths.lease(lease.id), encode_lease({ttl_s, remaining_s * 1000}));
-  }
-}
 
 void report_import_outcome(const Outcome& outcome, const Importer::Done& done) {
   const auto report = [&](ImportReply::Outcome kind, const std::string& message) { done({kind, message}); };
@@ -193,18 +169,11 @@ Error Importer::plan_records(const ImportRequest& request, Plan& plan) {
   const Paths paths(staging_->generation);
   Position last = staging_->last_change;
   ImportBatch batch;
+  const CreateNode create = [&](std::string path, std::string data) {
+    batch.create(std::move(path), std::move(data));
+  };
   for (const ImportedRecord& record : request.records) {
-    if (!check_record(record)) return Error::malformed_request;
-    if (record.kind != ImportedRecord::put && record.kind != ImportedRecord::deletion) {
-      add_imported_entity(record, paths, batch);
-      continue;
-    }
-    if (record.sub > kMaxSub || position_of(record.revision, record.sub) <= last)
-      return Error::malformed_request;
-    const Position position = position_of(record.revision, record.sub);
-    if (last == 0 || bucket_of(position) != bucket_of(last)) batch.create(paths.bucket(bucket_of(position)));
-    batch.create(paths.change(position), imported_change(record));
-    last = position;
+    if (!import_record(record, paths, last, create)) return Error::malformed_request;
   }
   if (const Error error = plan.propose(batch.changes(), nullptr); error != Error::ok) return error;
   staging_->last_change = last;

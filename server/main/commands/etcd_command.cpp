@@ -4,9 +4,7 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
-#include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <filesystem>
 
 #include "protocol/base/text.h"
@@ -17,6 +15,8 @@
 #include "server/etcd_entry/config_file.h"
 #include "server/etcd_entry/translate.h"
 #include "server/logging/logger.h"
+#include "server/main/commands/etcd_files.h"
+#include "server/main/commands/etcd_restored.h"
 #include "server/main/startup/recorded_id.h"
 #include "server/main/startup/start_checks.h"
 #include "server/store/directory/empty_start.h"
@@ -64,29 +64,6 @@ Result<etcd_entry::Flags> effective_flags(etcd_entry::Flags flags, const etcd_en
   return flags;
 }
 
-// A directory that cannot be listed counts as holding something.
-bool has_entry(const std::string& directory, std::string_view extension = "") {
-  std::error_code error;
-  for (const auto& entry : std::filesystem::directory_iterator(directory, error)) {
-    if (extension.empty() || entry.path().extension() == extension) return true;
-  }
-  return error && error != std::errc::no_such_file_or_directory && error != std::errc::not_a_directory;
-}
-
-Status expect_no_etcd_data(const std::string& data_dir, const std::string& wal_dir) {
-  for (const std::string& directory : {data_dir, wal_dir}) {
-    if (access(directory.c_str(), R_OK | X_OK) == 0 || errno == ENOENT) continue;
-    return make_fault("{} cannot be opened: {}", directory, std::strerror(errno));
-  }
-  const bool has_member = has_entry(data_dir + "/member");
-  if (!has_member && (wal_dir.empty() || !has_entry(wal_dir, ".wal"))) return ok_status();
-  return make_fault(
-      "{} holds etcd's own data, which Paddock neither opens nor changes. Start with an empty directory and "
-      "PADDOCK_CLIENT_ADDRESS=2181, and then run `paddock etcd import` with a snapshot of etcd, or: paddock "
-      "etcd import --skip-hash-check {}/member/snap/db",
-      has_member ? data_dir : wal_dir, data_dir);
-}
-
 Result<etcd_entry::Cluster> stored_cluster(const std::string& data_dir, const std::string& config_file) {
   const auto text = config::read_text(config_file);
   if (!text) return text.fault();
@@ -122,17 +99,13 @@ Result<etcd_entry::DataDirectory> inspect_data_dir(const std::string& data_dir,
   return directory;
 }
 
-// Only the owner may enter it, as with etcd's directories. The settings may hold passwords.
-Status make_private_directory(const std::string& path) {
-  std::error_code error;
-  if (std::filesystem::create_directories(path, error))
-    std::filesystem::permissions(path, std::filesystem::perms::owner_all, error);
-  return error ? make_fault("cannot create {}: {}", path, error.message()) : ok_status();
-}
-
 Status write_start_files(const std::string& data_dir, const std::string& config_file,
                          const etcd_entry::Translation& translation) {
-  Status done = make_private_directory(data_dir);
+  Status done = translation.may_bootstrap ? expect_no_etcd_peer(data_dir) : ok_status();
+  if (done) done = make_private_directory(data_dir);
+  for (const etcd_entry::AutoCertificate& certificate : translation.auto_certificates) {
+    if (done) done = provide_certificate(certificate);
+  }
   if (done) done = make_private_directory(std::filesystem::path(config_file).parent_path());
   if (done)
     done = config::write_atomically(data_dir + "/myid", fmt::format("{}\n", translation.cluster.self));
@@ -149,27 +122,32 @@ Status write_start_files(const std::string& data_dir, const std::string& config_
 Result<EtcdStart> prepare_data_dir(const etcd_entry::Flags& given) {
   EtcdStart start;
   const etcd_entry::Environment environment = process_environment();
-  const auto flags = effective_flags(given, environment, start.notices);
+  auto flags = effective_flags(given, environment, start.notices);
   if (!flags) return flags.fault();
   store::StoreOptions store;
   store.data_dir = etcd_entry::data_dir_of(*flags);
   store.data_log_dir = flags->text("wal-dir");
   store.lock_patience = {kStartPatience, [](std::string_view) {}};
-  if (auto foreign = expect_no_etcd_data(store.data_dir, store.data_log_dir); !foreign)
-    return foreign.fault();
+  const auto restored = RestoredDirectory::inspect({store.data_dir, store.data_log_dir});
+  if (!restored) return restored.fault();
+  if (auto adjusted = restored->adjust(*flags, start.notices); !adjusted) return adjusted.fault();
   if (store.data_log_dir.empty()) store.data_log_dir = store.data_dir;
   if (auto unused = expect_unused_directories(store); !unused) return unused.fault();
 
   start.config_file = store.data_dir + "/etcd-entry/zoo.cfg";
-  const auto directory = inspect_data_dir(store.data_dir, start.config_file);
+  const auto directory = restored->is_pending() ? etcd_entry::DataDirectory{true, {}, {}}
+                                                : inspect_data_dir(store.data_dir, start.config_file);
   if (!directory) return directory.fault();
   const auto translation = etcd_entry::translate(*flags, environment, *directory);
   if (!translation) return translation.fault();
-  if (auto written = write_start_files(store.data_dir, start.config_file, *translation); !written)
-    return written.fault();
+  Status written = restored->convert(translation->cluster.membership, start.notices);
+  if (written) written = write_start_files(store.data_dir, start.config_file, *translation);
+  if (written) written = restored->record();
+  if (!written) return written.fault();
   if (translation->logs_to_stdout) dup2(STDOUT_FILENO, STDERR_FILENO);
   // A relative path that begins with "-" must not look like an option.
   start.config_file = std::filesystem::absolute(start.config_file);
+  start.is_new_member = !directory->has_data || restored->awaits_first_leader();
   start.ignored_flags = translation->ignored_flags;
   start.notices.insert(start.notices.end(), translation->notices.begin(), translation->notices.end());
   return start;

@@ -5,7 +5,7 @@
 //   DATA_DIR/myid
 //   DATA_DIR/initialize           for a new member of a new cluster
 //
-// It writes nothing if a flag is wrong, if the directory holds etcd's own data, or if a server is using it.
+// It writes nothing if a flag is wrong, if etcd has run in the directory, or if a server is using it.
 // Threads: the main thread, before the log is opened. Blocks.
 #pragma once
 
@@ -23,6 +23,7 @@ struct EtcdStart {
   std::string config_file{};
   std::vector<std::string> ignored_flags{};
   std::vector<std::string> notices{};
+  bool is_new_member = false;  // it has never served, and must stop if a peer is a real etcd
 };
 
 // `program` is argv[0]. Names such as etcd-3.7 count too.

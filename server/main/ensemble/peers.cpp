@@ -66,7 +66,8 @@ Peers::Peers(boost::asio::io_context& io, const PeerSettings& settings, zab::Eng
       mesh_(io, guarded(settings.election, security_, logins_), *this),
       links_(io, guarded(settings.learners, security_, logins_), *this),
       election_address_(settings.election.own),
-      quorum_address_(settings.learners.own) {}
+      quorum_address_(settings.learners.own),
+      shares_port_(settings.shares_port) {}
 
 Peers::~Peers() {
   if (logins_) logins_->errands->close();
@@ -78,6 +79,7 @@ Status Peers::start() {
   if (security_) {
     if (auto opened = security_->open(); !opened) return opened;
   }
+  if (shares_port_) return mesh_.listen();
   const auto listening = links_.listen();
   if (!listening && !links_.awaits_own_name()) return listening;
   if (!listening) logging::warn("own_name_unknown", {{"reason", listening.fault().message}});
@@ -123,7 +125,12 @@ void Peers::pause_sync(bool paused) {
 
 void Peers::carry_out(const zab::ConnectToLeader& command) {
   receives_snapshot_ = false;
-  links_.connect(command.link, peer_addresses(command.addresses));
+  etcd_handler_ = nullptr;
+  // An observer master has a port of its own.
+  const zab::Member* const member = engine_.configs().find(command.leader);
+  const bool is_shared = shares_port_ && mesh_.shares_port(command.leader) && member != nullptr &&
+                         member->quorum == command.addresses;
+  links_.connect(command.link, peer_addresses(command.addresses), is_shared);
 }
 
 void Peers::carry_out(const zab::CloseLink& command) {
@@ -136,7 +143,10 @@ void Peers::carry_out(const zab::CloseLink& command) {
 
 void Peers::carry_out(const zab::ElectionPeers& command) {
   std::map<ServerId, std::vector<net::PeerAddress>> peers;
-  for (const auto& [id, addresses] : command.addresses) peers[id] = peer_addresses(addresses);
+  for (const auto& [id, addresses] : command.addresses) {
+    const zab::Member* const member = shares_port_ ? engine_.configs().find(id) : nullptr;
+    peers[id] = member != nullptr ? election_addresses(*member, true) : peer_addresses(addresses);
+  }
   mesh_.set_peers(peers, engine_.configs().committed().version);
   if (logins_ && logins_->hosts) logins_->hosts->set(peers);
   if (!security_) return;
@@ -156,12 +166,15 @@ void Peers::carry_out(const zab::ListenForLearners& command) {
 }
 
 void Peers::listen_for_learners() {
+  etcd_handler_ = nullptr;
+  if (shares_port_ && at_port(quorum_address_, learner_port_) == quorum_address_)
+    return links_.listen_on_shared_port();
   const auto listening = links_.listen();
   if (!listening) logging::error("quorum_port_closed", {{"reason", listening.fault().message}});
 }
 
 void Peers::move(const zab::Member& self) {
-  const auto election = peer_addresses(self.election);
+  const auto election = election_addresses(self, shares_port_);
   if (std::exchange(election_address_, election) != election) {
     const auto moved = mesh_.move(election);
     if (!moved) logging::error("election_port_closed", {{"reason", moved.fault().message}});
@@ -213,6 +226,14 @@ void Peers::on_peer_down(ServerId peer) {
 
 void Peers::on_refused(ServerId peer, const std::string& expected_address) {
   engine_.election_refused(peer, expected_address, clock_.now());
+}
+
+void Peers::on_learner(net::Stream&& stream, std::string_view received) {
+  links_.adopt(std::move(stream), received);
+}
+
+void Peers::on_etcd_found(const net::PeerAddress& address) {
+  if (etcd_handler_) etcd_handler_(text_of(address));
 }
 
 void Peers::on_election_remark(std::string_view text) {

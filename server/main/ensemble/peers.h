@@ -36,6 +36,10 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
 
   // Opens the election port, and makes sure that the quorum port will open. A fault names the address.
   Status start();
+  // Called when etcd responds at a peer's address, until this server has first led or followed.
+  void set_etcd_handler(std::function<void(const std::string& address)> handler) {
+    etcd_handler_ = std::move(handler);
+  }
   // Messages and links of one Ready.
   void carry_out(zab::Ready& ready);
   // After each batch: stops reading from the leader while the disk lags, so that transactions do not pile up
@@ -56,6 +60,8 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   void on_peer_up(ServerId peer) override;
   void on_peer_down(ServerId peer) override;
   void on_refused(ServerId peer, const std::string& expected_address) override;
+  void on_learner(net::Stream&& stream, std::string_view received) override;
+  void on_etcd_found(const net::PeerAddress& address) override;
   void on_election_remark(std::string_view text) override;
   // --- net::LearnerLinkHandler
   void on_link_up(LinkId link) override;
@@ -88,6 +94,8 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   net::LearnerLinks links_;
   std::vector<net::PeerAddress> election_address_;
   std::vector<net::PeerAddress> quorum_address_;
+  const bool shares_port_;
+  std::function<void(const std::string&)> etcd_handler_;
   Traffic traffic_;
   int64_t election_messages_ = 0;
   int64_t learner_packets_ = 0;

@@ -4,7 +4,9 @@
 #include <boost/asio/buffer.hpp>
 #include <chrono>
 
+#include "protocol/quorum/shared_port.h"
 #include "server/net/peer_text.h"
+#include "server/net/peers/channel_request.h"
 #include "server/net/peers/peer_handshake.h"
 
 namespace paddock::net {
@@ -41,6 +43,36 @@ void ElectionGreeting::on_readable() {
     return finish(
         make_fault("it speaks TLS; check sslQuorum on both servers, and portUnification on this one"));
   }
+  on_learner_ ? choose_channel() : read_hello();
+}
+
+void ElectionGreeting::choose_channel() {
+  switch (quorum::classify_opening(received_)) {
+    case quorum::Opening::incomplete:
+      return arm_read();
+    case quorum::Opening::election_request:
+      on_learner_ = nullptr;
+      received_.clear();
+      return grant_channel(stream_) ? arm_read() : finish(make_fault("{}", kSilentCaller));
+    case quorum::Opening::hello:
+      on_learner_ = nullptr;
+      return read_hello();
+    case quorum::Opening::learner_request:
+      return pass_learner({});
+    case quorum::Opening::learner:
+      return pass_learner(received_);
+    case quorum::Opening::other_http:
+      return finish(make_fault("it sent an HTTP request, as etcd does; only Paddock can use the peer port"));
+  }
+}
+
+void ElectionGreeting::pass_learner(std::string_view received) {
+  done_ = nullptr;
+  deadline_.cancel();
+  on_learner_(std::move(stream_), received);
+}
+
+void ElectionGreeting::read_hello() {
   auto hello = quorum::decode_hello(received_, consumed_);
   if (!hello) return finish(hello.fault());
   if (!*hello) return arm_read();

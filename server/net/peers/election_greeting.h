@@ -21,20 +21,28 @@ class ElectionGreeting : public std::enable_shared_from_this<ElectionGreeting> {
   // With the hello and what came behind it, or with the fault: then the stream is worth nothing.
   using Done =
       std::function<void(Result<quorum::ElectionHello> hello, Stream stream, std::string_view behind)>;
+  // `received` is empty if the learner waits for its channel to be granted.
+  using OnLearner = std::function<void(Stream stream, std::string_view received)>;
 
   explicit ElectionGreeting(Stream stream);
 
+  // For a shared port; call it before start(). For a learner, `on_learner` is called instead of `done`.
+  void accept_learners(OnLearner on_learner) { on_learner_ = std::move(on_learner); }
   void start(int64_t timeout_ms, Done done);
   void close();
 
  private:
   void arm_read();
   void on_readable();
+  void choose_channel();
+  void pass_learner(std::string_view received);
+  void read_hello();
   void finish(Result<quorum::ElectionHello> hello);
 
   Stream stream_;
   boost::asio::steady_timer deadline_;
   Done done_;
+  OnLearner on_learner_;  // null once the channel is known
   std::string received_;
   size_t consumed_ = 0;
 };

@@ -3,28 +3,25 @@
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <charconv>
 #include <chrono>
 #include <limits>
 #include <list>
 #include <optional>
 #include <random>
-#include <set>
 
 #include "protocol/base/host_port.h"
-#include "protocol/errands/resolver.h"
 #include "protocol/quorum/address_check.h"
+#include "protocol/quorum/shared_port.h"
 #include "server/net/farewell.h"
-#include "server/net/listener.h"
 #include "server/net/peer_text.h"
 #include "server/net/peers/address_verifier.h"
 #include "server/net/peers/election_greeting.h"
+#include "server/net/peers/election_listeners.h"
 #include "server/net/peers/election_peer.h"
 #include "server/net/peers/peer_handshake.h"
 #include "server/net/peers/peer_login.h"
 #include "server/net/peers/peer_security.h"
-#include "server/net/port_reservation.h"
 #include "server/net/remark_pace.h"
 
 namespace paddock::net {
@@ -34,7 +31,6 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
 
-constexpr auto kResolveAgain = std::chrono::seconds(1);
 // What an observer without an id says; it gets one that nobody has.
 constexpr ServerId kNobody{std::numeric_limits<int64_t>::max()};
 
@@ -45,6 +41,8 @@ int64_t draw_instance() {
 
 std::string hello_of(const ElectionMeshOptions& options, const quorum::MemberClaim& claim) {
   std::string address = options.own.empty() ? "" : text_of(options.own.front());
+  if (!options.own.empty() && options.own.front().shared_port != 0)
+    address += quorum::shared_port_suffix(options.own.front().shared_port);
   if (options.verifies_addresses) address += quorum::claim_suffix(claim);
   return quorum::encode_hello({options.self, address});
 }
@@ -73,11 +71,7 @@ std::optional<PeerAddress> usable(std::string_view text) {
 
 struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl> {
   Impl(asio::io_context& io, const ElectionMeshOptions& options, ElectionHandler& handler)
-      : io_(io),
-        options_(options),
-        handler_(handler),
-        hello_(hello_of(options, claim_)),
-        resolver_(io.get_executor()) {}
+      : io_(io), options_(options), handler_(handler), hello_(hello_of(options, claim_)) {}
 
   // --- ElectionPeerOwner
   const ElectionMeshOptions& options() const override { return options_; }
@@ -87,15 +81,12 @@ struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl
   void peer_down(ServerId peer) override;
   void peer_unreachable(ServerId peer, const std::string& why) override;
   void peer_refuses(ServerId peer, const std::string& expected_address) override;
+  void peer_is_etcd(const PeerAddress& address) override { handler_.on_etcd_found(address); }
 
   Status listen();
-  Status listen_on(const std::optional<tcp::endpoint>& endpoint, const PeerAddress& address);
-  void listen_failed(const PeerAddress& address, const Fault& why);
-  void listen_later(const PeerAddress& address);
-  void listen_when_resolved(const PeerAddress& address);
-  void accept(tcp::socket socket);
-  void secure(const std::string& remote, Stream stream);
-  void greet(const std::string& remote, Stream stream);
+  void accept(tcp::socket socket, bool is_shared);
+  void secure(const std::string& remote, Stream stream, bool is_shared);
+  void greet(const std::string& remote, Stream stream, bool is_shared);
   void greeted(const std::string& remote, Result<quorum::ElectionHello> hello, Stream stream,
                std::string_view behind);
   void log_in(const std::string& remote, const quorum::ElectionHello& hello, Stream stream,
@@ -117,9 +108,7 @@ struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl
   ElectionHandler& handler_;
   quorum::MemberClaim claim_{draw_instance(), 0};
   std::string hello_;
-  std::vector<std::unique_ptr<Listener>> listeners_;
-  errands::Resolver resolver_;
-  std::map<std::string, asio::steady_timer> unresolved_;    // own addresses, until they are asked for again
+  std::shared_ptr<ElectionListeners> listeners_;
   std::list<std::shared_ptr<PeerHandshake>> handshakes_;    // the oldest first
   std::list<std::shared_ptr<ElectionGreeting>> greetings_;  // likewise
   std::list<std::shared_ptr<PeerLogin>> logins_;            // likewise
@@ -129,7 +118,6 @@ struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl
   std::map<ServerId, int64_t> last_refused_;  // the instance whose refusal was logged
   std::map<ServerId, std::string> told_;  // the last remark about a peer
   RemarkPace pace_;                       // of what strangers cause
-  std::set<std::string> listen_faults_;   // that have been reported
   int64_t next_nobody_ = -1;
   bool batch_scheduled_ = false;
   bool shut_ = false;
@@ -138,76 +126,28 @@ struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl
 // --- Listening
 
 Status ElectionMesh::Impl::listen() {
-  for (PeerAddress address : options_.own) {
-    if (!options_.listen_host.empty()) address.host = options_.listen_host;
-    Status listening = ok_status();
-    if (options_.listen_on_all) {
-      listening = listen_on(std::nullopt, address);
-    } else if (auto endpoint = resolve_local(address.host, address.port, kOwnNamePatience)) {
-      listening = listen_on(*endpoint, address);
-    } else {
-      handler_.on_election_remark(fmt::format("own election address: {}", endpoint.fault().message));
-      listen_when_resolved(address);
-    }
-    if (!listening && is_foreign_address(listening.fault())) {
-      listen_failed(address, listening.fault());
-    } else if (!listening) {
-      listeners_.clear();
-      return listening;
-    }
-  }
-  return ok_status();
-}
-
-// Nothing instead of an endpoint: everywhere.
-Status ElectionMesh::Impl::listen_on(const std::optional<tcp::endpoint>& endpoint,
-                                     const PeerAddress& address) {
-  const auto on_socket = [this](tcp::socket socket) { accept(std::move(socket)); };
-  auto listener = std::make_unique<Listener>(io_, PortKind::peer);
-  auto opened = endpoint ? listener->open(*endpoint, 0, on_socket)
-                         : listener->open_any(static_cast<uint16_t>(address.port), 0, on_socket);
-  if (!opened) return make_fault("election port: {}", opened.fault().message);
-  listeners_.push_back(std::move(listener));
-  return ok_status();
-}
-
-void ElectionMesh::Impl::listen_failed(const PeerAddress& address, const Fault& why) {
-  if (listen_faults_.insert(why.message).second) handler_.on_election_remark(why.message);
-  listen_later(address);
-}
-
-void ElectionMesh::Impl::listen_later(const PeerAddress& address) {
-  asio::steady_timer& rest = unresolved_.try_emplace(text_of(address), io_).first->second;
-  rest.expires_after(kResolveAgain);
-  rest.async_wait([self = shared_from_this(), address](const error_code& stopped) {
-    if (!stopped && !self->shut_) self->listen_when_resolved(address);
-  });
-}
-
-void ElectionMesh::Impl::listen_when_resolved(const PeerAddress& address) {
-  resolver_.resolve(address.host, static_cast<uint16_t>(address.port),
-                    [self = shared_from_this(), address](const error_code& error, const auto& found) {
-                      if (self->shut_) return;
-                      if (error) return self->listen_later(address);
-                      auto listening = self->listen_on(found.front(), address);
-                      if (!listening) self->listen_failed(address, listening.fault());
-                    });
+  listeners_ = std::make_shared<ElectionListeners>(
+      io_, [this](tcp::socket socket, bool is_shared) { accept(std::move(socket), is_shared); },
+      [this](std::string_view text) { handler_.on_election_remark(text); });
+  Status opened = listeners_->open(options_);
+  if (!opened) listeners_.reset();
+  return opened;
 }
 
 // --- Greetings
 
-void ElectionMesh::Impl::accept(tcp::socket socket) {
+void ElectionMesh::Impl::accept(tcp::socket socket, bool is_shared) {
   error_code error;
   const std::string remote = endpoint_text(socket.remote_endpoint(error));
   if (error) return;
   socket.non_blocking(true, error);
   socket.set_option(tcp::no_delay(true), error);
   if (options_.keep_alive) socket.set_option(asio::socket_base::keep_alive(true), error);
-  if (options_.security) return secure(remote, Stream(std::move(socket)));
-  greet(remote, Stream(std::move(socket)));
+  if (options_.security) return secure(remote, Stream(std::move(socket)), is_shared);
+  greet(remote, Stream(std::move(socket)), is_shared);
 }
 
-void ElectionMesh::Impl::secure(const std::string& remote, Stream stream) {
+void ElectionMesh::Impl::secure(const std::string& remote, Stream stream, bool is_shared) {
   if (handshakes_.size() >= options_.max_half_open) {
     handshakes_.front()->cancel();
     handshakes_.pop_front();
@@ -215,14 +155,14 @@ void ElectionMesh::Impl::secure(const std::string& remote, Stream stream) {
   const auto handshake = std::make_shared<PeerHandshake>(std::move(stream), options_.security);
   handshakes_.push_back(handshake);
   const std::weak_ptr<PeerHandshake> weak = handshake;
-  handshake->start_accepted([this, weak, remote](Status status, Stream secured) {
+  handshake->start_accepted([this, weak, remote, is_shared](Status status, Stream secured) {
     handshakes_.remove(weak.lock());
-    if (status) return greet(remote, std::move(secured));
+    if (status) return greet(remote, std::move(secured), is_shared);
     dropped(remote, status.fault());
   });
 }
 
-void ElectionMesh::Impl::greet(const std::string& remote, Stream stream) {
+void ElectionMesh::Impl::greet(const std::string& remote, Stream stream, bool is_shared) {
   // A server's hello comes with its first packet, so whoever has waited longest is the least likely to be
   // one.
   if (greetings_.size() >= options_.max_half_open) {
@@ -232,6 +172,12 @@ void ElectionMesh::Impl::greet(const std::string& remote, Stream stream) {
   const auto greeting = std::make_shared<ElectionGreeting>(std::move(stream));
   greetings_.push_back(greeting);
   const std::weak_ptr<ElectionGreeting> weak = greeting;
+  if (is_shared) {
+    greeting->accept_learners([this, weak](Stream learner, std::string_view received) {
+      greetings_.remove(weak.lock());
+      handler_.on_learner(std::move(learner), received);
+    });
+  }
   greeting->start(options_.hello_timeout_ms,
                   [this, weak, remote](auto hello, Stream known, std::string_view behind) {
                     greetings_.remove(weak.lock());
@@ -299,7 +245,10 @@ void ElectionMesh::Impl::welcome(const quorum::ElectionHello& hello, Stream stre
   }
   const auto from = peer(id);
   if (!from) return;
-  const auto address = usable(hello.address);
+  auto address = usable(hello.address);
+  const int32_t shared_port = quorum::shared_port_in(hello.address);
+  if (address) address->shared_port = shared_port;
+  from->set_shares_port(shared_port != 0);
   // A smaller id has hung up and waits to be called, unless nobody could know where.
   const bool calls_back = id < options_.self && (from->has_addresses() || address);
   if (!calls_back) from->adopt(std::move(stream), behind);
@@ -412,9 +361,7 @@ void ElectionMesh::Impl::schedule_batch() {
 
 void ElectionMesh::Impl::shut() {
   shut_ = true;
-  listeners_.clear();
-  resolver_.cancel();
-  unresolved_.clear();
+  listeners_.reset();
   for (const auto& handshake : std::exchange(handshakes_, {})) handshake->cancel();
   for (const auto& greeting : std::exchange(greetings_, {})) greeting->close();
   for (const auto& login : std::exchange(logins_, {})) login->cancel();
@@ -438,14 +385,16 @@ Status ElectionMesh::listen() {
 Status ElectionMesh::move(const std::vector<PeerAddress>& own) {
   impl_->options_.own = own;
   impl_->hello_ = hello_of(impl_->options_, impl_->claim_);
-  impl_->unresolved_.clear();
-  impl_->resolver_.cancel();
-  impl_->listeners_.clear();
   return impl_->listen();
 }
 
 uint16_t ElectionMesh::port() const {
-  return impl_->listeners_.empty() ? uint16_t{0} : impl_->listeners_.front()->port();
+  return impl_->listeners_ ? impl_->listeners_->port() : uint16_t{0};
+}
+
+bool ElectionMesh::shares_port(ServerId peer) const {
+  const auto found = impl_->peers_.find(peer);
+  return found != impl_->peers_.end() && found->second->shares_port();
 }
 
 void ElectionMesh::set_peers(const std::map<ServerId, std::vector<PeerAddress>>& peers,

@@ -4,6 +4,8 @@
 // Between two servers there is one connection, and the larger id opens it: the smaller dials, says its hello
 // and waits to be called back. Both sides keep this rule, so it works with Java's servers in either role.
 //
+// If the own addresses have a shared port, the mesh also listens there, and passes learners to the handler.
+//
 // Owner: the host. Threads: everything runs on the one io_context thread that the caller runs.
 //
 // Invariants
@@ -35,6 +37,7 @@ namespace paddock::net {
 
 struct PeerLogins;
 class PeerSecurity;
+class Stream;
 
 struct ElectionMeshOptions {
   ServerId self;
@@ -43,6 +46,7 @@ struct ElectionMeshOptions {
   std::vector<PeerAddress> own;
   bool listen_on_all = false;         // quorumListenOnAllIPs
   std::string listen_host = {};       // not empty: listened on instead of the host in `own`
+  int32_t listen_port = 0;            // not 0: listened on instead of the shared port in `own`
   int64_t connect_timeout_ms = 5000;  // also for what was sent and is not taken
   int64_t hello_timeout_ms = 10000;
   int64_t first_rest_ms = 100;  // between two dials that led to no connection; later rests are longer
@@ -64,6 +68,10 @@ class ElectionHandler {
   virtual void on_peer_down(ServerId peer) = 0;
   // It does not find this server at the address that it has for this id.
   virtual void on_refused(ServerId peer, const std::string& expected_address) = 0;
+  // Only with a shared port: a connection for LearnerLinks::adopt().
+  virtual void on_learner(Stream&& /*stream*/, std::string_view /*received*/) {}
+  // Only with a shared port: etcd responds at a peer's address. It is called at each attempt.
+  virtual void on_etcd_found(const PeerAddress& /*address*/) {}
   // For the log, seldom: somebody broke the protocol, or a peer cannot be reached for a new reason.
   virtual void on_election_remark(std::string_view text) = 0;
   // Called once after a batch of the above, when everything that was ready has been handed over.
@@ -86,6 +94,8 @@ class ElectionMesh {
   Status move(const std::vector<PeerAddress>& own);
   // Of the first address; 0 while not listening.
   uint16_t port() const;
+  // Whether the last connection with this peer showed that it has a shared port.
+  bool shares_port(ServerId peer) const;
   // Who is configured, and where; replaces what was said before. Connections that are there stay.
   void set_peers(const std::map<ServerId, std::vector<PeerAddress>>& peers, int64_t config_version = 0);
   // Requires: not to oneself. To a peer whose address is not known it waits for one.

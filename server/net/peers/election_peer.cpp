@@ -7,6 +7,7 @@
 #include <chrono>
 
 #include "protocol/quorum/address_check.h"
+#include "protocol/quorum/shared_port.h"
 #include "server/net/farewell.h"
 #include "server/net/peers/election_mesh.h"
 
@@ -18,6 +19,7 @@ using asio::ip::tcp;
 using boost::system::error_code;
 
 constexpr int64_t kMaxRestMs = 3000;
+constexpr int64_t kFallbackConnectMs = 500;
 constexpr auto kYoung = std::chrono::seconds(1);
 
 // In one write: a Java server reads the address with a single call. The socket is new, so all of it fits.
@@ -66,7 +68,24 @@ void ElectionPeer::want_connection() {
 }
 
 void ElectionPeer::dial() {
-  dial_ = Dial::start(io_, addresses_, owner_->options().connect_timeout_ms,
+  attempt_ = {Clock::now()};
+  for (const PeerAddress& address : addresses_) {
+    if (address.shared_port != 0) attempt_.shared.push_back({address.host, address.shared_port});
+  }
+  connect(attempt_.shared.empty() ? addresses_ : attempt_.shared, owner_->options().connect_timeout_ms);
+}
+
+// A firewall may drop packets to the election port, so this waits little longer than the host took to
+// respond.
+void ElectionPeer::fall_back(std::string reason, bool is_down) {
+  attempt_.shared.clear();
+  attempt_.shared_failure = {std::move(reason), is_down};
+  const int64_t taken_ms = (Clock::now() - attempt_.began) / std::chrono::milliseconds(1);
+  connect(addresses_, std::min(kFallbackConnectMs + 2 * taken_ms, owner_->options().connect_timeout_ms));
+}
+
+void ElectionPeer::connect(const std::vector<PeerAddress>& addresses, int64_t timeout_ms) {
+  dial_ = Dial::start(io_, addresses, timeout_ms,
                       [self = shared_from_this()](const error_code& error, tcp::socket socket) {
                         self->dialled(error, std::move(socket));
                       });
@@ -75,14 +94,16 @@ void ElectionPeer::dial() {
 void ElectionPeer::dialled(const error_code& error, tcp::socket socket) {
   dial_.reset();
   if (connection_) return;  // it was quicker; without a hello this one means nothing
+  if (is_answer(error) && !attempt_.shared.empty()) return fall_back(error.message(), true);
   if (error) {
-    owner_->peer_unreachable(id_, error.message());
-    if (is_answer(error)) owner_->peer_down(id_);
+    const Failure failure = attempt_.shared_failure.value_or(Failure{error.message(), is_answer(error)});
+    owner_->peer_unreachable(id_, failure.reason);
+    if (failure.is_down) owner_->peer_down(id_);
     return rest();
   }
   const auto& security = owner_->options().security;
   if (security && security->options().dials) return secure(Stream(std::move(socket)));
-  introduce(Stream(std::move(socket)));
+  request_channel(Stream(std::move(socket)));
 }
 
 void ElectionPeer::secure(Stream stream) {
@@ -90,9 +111,32 @@ void ElectionPeer::secure(Stream stream) {
   handshake_->start_dialled(addresses_, [self = shared_from_this()](Status status, Stream secured) {
     self->handshake_.reset();
     if (self->connection_) return;  // as behind a dial
-    if (status) return self->introduce(std::move(secured));
+    if (status) return self->request_channel(std::move(secured));
+    // A proxy accepts the connection even if the port behind it is closed.
+    if (!self->attempt_.shared.empty()) return self->fall_back(status.fault().message, false);
     self->refused(status.fault());
   });
+}
+
+void ElectionPeer::request_channel(Stream stream) {
+  if (attempt_.shared.empty()) return introduce(std::move(stream));
+  channel_ = std::make_shared<ChannelRequest>(std::move(stream));
+  channel_->start(quorum::kElectionRequest, owner_->options().connect_timeout_ms,
+                  [self = shared_from_this()](auto outcome, const std::string& reason, Stream answered) {
+                    self->channel_answered(outcome, reason, std::move(answered));
+                  });
+}
+
+void ElectionPeer::channel_answered(ChannelRequest::Outcome outcome, const std::string& reason,
+                                    Stream stream) {
+  using Outcome = ChannelRequest::Outcome;
+  channel_.reset();
+  if (connection_) return;
+  if (outcome == Outcome::granted) return introduce(std::move(stream));
+  if (outcome == Outcome::closed)
+    return fall_back(reason.empty() ? "it closed the connection; see its log" : reason, true);
+  if (outcome == Outcome::etcd) owner_->peer_is_etcd(attempt_.shared.front());
+  if (owner_ != nullptr) refused(Fault{reason});
 }
 
 void ElectionPeer::refused(const Fault& why) {
@@ -101,6 +145,7 @@ void ElectionPeer::refused(const Fault& why) {
 }
 
 void ElectionPeer::introduce(Stream stream) {
+  shares_port_ = !attempt_.shared.empty();
   if (!say(stream, owner_->hello())) return rest();
   const auto& logins = owner_->options().logins;
   if (logins && logins->logs_in) return log_in(std::move(stream));
@@ -160,6 +205,8 @@ void ElectionPeer::rest() {
 // Two servers that dial each other at once both succeed: a young connection is the one that the other was
 // asking for when it did not know of it yet. Of a process that died the system would have told us.
 void ElectionPeer::call_back() {
+  // The peer has started since its shared port failed.
+  if (dial_ && attempt_.shared_failure && shares_port_) std::exchange(dial_, nullptr)->cancel();
   if (is_dialling() || (connection_ && Clock::now() - connected_at_ < kYoung)) return;
   if (connection_) connection_->close();
   connection_.reset();
@@ -217,11 +264,13 @@ void ElectionPeer::leave() {
   rest_timer_.cancel();
   if (dial_) dial_->cancel();
   if (handshake_) handshake_->cancel();
+  if (channel_) channel_->cancel();
   if (login_) login_->cancel();
   if (request_) request_->close();
   if (connection_) connection_->close();
   dial_.reset();
   handshake_.reset();
+  channel_.reset();
   login_.reset();
   connection_.reset();
 }

@@ -10,6 +10,8 @@
 // 3. Who takes connections only to drop them is dialled ever more seldom, as is who cannot be reached.
 // 4. Of the messages that wait only the newest is kept; a new connection begins with it, or with the last
 //    message that was ever sent.
+// 5. If the addresses have a shared port, each attempt begins there, and falls back to the election port if
+//    the connection is refused or closed. Only the failure of both is reported.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -17,11 +19,13 @@
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "protocol/base/ids.h"
+#include "server/net/peers/channel_request.h"
 #include "server/net/peers/dial.h"
 #include "server/net/peers/election_connection.h"
 #include "server/net/peers/peer_address.h"
@@ -44,6 +48,8 @@ class ElectionPeerOwner {
   virtual void peer_down(ServerId peer) = 0;
   virtual void peer_unreachable(ServerId peer, const std::string& why) = 0;
   virtual void peer_refuses(ServerId peer, const std::string& expected_address) = 0;
+  // etcd responds on the shared port. peer_unreachable() follows.
+  virtual void peer_is_etcd(const PeerAddress& /*address*/) {}
 };
 
 class ElectionPeer : public std::enable_shared_from_this<ElectionPeer> {
@@ -54,6 +60,8 @@ class ElectionPeer : public std::enable_shared_from_this<ElectionPeer> {
   bool has_addresses() const { return !addresses_.empty(); }
   // A stranger may be forgotten when it has no connection and none is tried.
   bool is_idle() const { return !connection_ && !is_dialling() && !resting_; }
+  bool shares_port() const { return shares_port_; }
+  void set_shares_port(bool shares) { shares_port_ = shares; }
 
   void send(std::string frame);
   // It has dialled us, and is the one to keep the connection. `received` came along behind its hello.
@@ -64,10 +72,23 @@ class ElectionPeer : public std::enable_shared_from_this<ElectionPeer> {
 
  private:
   using Clock = std::chrono::steady_clock;
+  struct Failure {
+    std::string reason;
+    bool is_down = false;
+  };
+  struct Attempt {
+    Clock::time_point began{};
+    std::vector<PeerAddress> shared{};  // empty while it uses the election port
+    std::optional<Failure> shared_failure{};
+  };
 
   void want_connection();
   void dial();
-  bool is_dialling() const { return dial_ || handshake_ || login_; }
+  void connect(const std::vector<PeerAddress>& addresses, int64_t timeout_ms);
+  void fall_back(std::string reason, bool is_down);
+  void request_channel(Stream stream);
+  void channel_answered(ChannelRequest::Outcome outcome, const std::string& reason, Stream stream);
+  bool is_dialling() const { return dial_ || handshake_ || channel_ || login_; }
   void dialled(const boost::system::error_code& error, boost::asio::ip::tcp::socket socket);
   void secure(Stream stream);
   void introduce(Stream stream);
@@ -88,7 +109,10 @@ class ElectionPeer : public std::enable_shared_from_this<ElectionPeer> {
   std::shared_ptr<ElectionConnection> connection_;
   Clock::time_point connected_at_;
   std::shared_ptr<ElectionConnection> request_;  // for a call back; open until the peer has verified us
+  Attempt attempt_;
+  bool shares_port_ = false;
   std::shared_ptr<Dial> dial_;
+  std::shared_ptr<ChannelRequest> channel_;
   std::shared_ptr<PeerHandshake> handshake_;  // behind the dial
   std::shared_ptr<PeerLogin> login_;          // behind both, and the hello
   boost::asio::steady_timer rest_timer_;

@@ -13,9 +13,12 @@
 
 #include "protocol/errands/resolver.h"
 #include "protocol/jute/codec.h"
+#include "protocol/quorum/shared_port.h"
 #include "server/net/listener.h"
 #include "server/net/peer_text.h"
+#include "server/net/peers/channel_request.h"
 #include "server/net/peers/dial.h"
+#include "server/net/peers/learner_gate.h"
 #include "server/net/peers/learner_link.h"
 #include "server/net/peers/peer_handshake.h"
 #include "server/net/peers/peer_login.h"
@@ -71,7 +74,12 @@ struct LearnerLinks::Impl : LearnerLinkOwner, std::enable_shared_from_this<Impl>
   };
 
   Impl(asio::io_context& io, const LearnerLinksOptions& options, LearnerLinkHandler& handler)
-      : io_(io), options_(options), handler_(handler) {}
+      : io_(io), options_(options), handler_(handler) {
+    gate_ = std::make_shared<LearnerGate>(io, options.max_half_open, [this](Stream stream, auto received) {
+      if (inbound_ < options_.max_inbound)
+        log_in_accepted(LinkId{++last_inbound_}, std::move(stream), received);
+    });
+  }
 
   // --- LearnerLinkOwner
   const LearnerLinksOptions& options() const override { return options_; }
@@ -86,10 +94,11 @@ struct LearnerLinks::Impl : LearnerLinkOwner, std::enable_shared_from_this<Impl>
   Status open(const PeerAddress& address);
   Result<tcp::endpoint> own_endpoint(const PeerAddress& address);
   void accept(tcp::socket socket);
-  void connect(LinkId link, const std::vector<PeerAddress>& addresses);
+  void connect(LinkId link, const std::vector<PeerAddress>& addresses, bool is_shared);
   void secure_accepted(LinkId link, Stream stream);
-  void secure_dialled(LinkId link, Stream stream, const std::vector<PeerAddress>& addresses);
-  void log_in_accepted(LinkId link, Stream stream);
+  void secure_dialled(LinkId link, Stream stream, const std::vector<PeerAddress>& addresses, bool is_shared);
+  void request_channel(LinkId link, Stream stream, const std::vector<PeerAddress>& addresses, bool is_shared);
+  void log_in_accepted(LinkId link, Stream stream, std::string_view received = {});
   void log_in_dialled(LinkId link, Stream stream, const std::vector<PeerAddress>& addresses);
   void turned_away(LinkId link, const std::string& remote, const Fault& why);
   void refused(LinkId link, const std::string& why);
@@ -104,6 +113,8 @@ struct LearnerLinks::Impl : LearnerLinkOwner, std::enable_shared_from_this<Impl>
   LearnerLinksOptions options_;  // the own addresses move
   LearnerLinkHandler& handler_;
   std::vector<std::unique_ptr<Listener>> listeners_;
+  std::shared_ptr<LearnerGate> gate_;
+  std::map<LinkId, std::shared_ptr<ChannelRequest>> channels_;
   std::map<std::string, OwnEndpoint> own_endpoints_;
   errands::Resolver resolver_{io_.get_executor()};  // for those
   uint64_t last_inbound_ = kFirstInboundLink;
@@ -196,25 +207,37 @@ void LearnerLinks::Impl::secure_accepted(LinkId link, Stream stream) {
   });
 }
 
-void LearnerLinks::Impl::secure_dialled(LinkId link, Stream stream,
-                                        const std::vector<PeerAddress>& addresses) {
+void LearnerLinks::Impl::secure_dialled(LinkId link, Stream stream, const std::vector<PeerAddress>& addresses,
+                                        bool is_shared) {
   const auto handshake = std::make_shared<PeerHandshake>(std::move(stream), options_.security);
   handshakes_[link] = handshake;
-  handshake->start_dialled(addresses, [this, link, addresses](Status status, Stream secured) {
+  handshake->start_dialled(addresses, [this, link, addresses, is_shared](Status status, Stream secured) {
     handshakes_.erase(link);
-    if (status) return log_in_dialled(link, std::move(secured), addresses);
+    if (status) return request_channel(link, std::move(secured), addresses, is_shared);
     refused(link, fmt::format("{}: {}", text_of(addresses.front()), status.fault().message));
   });
 }
 
-void LearnerLinks::Impl::log_in_accepted(LinkId link, Stream stream) {
-  if (!options_.logins) return add(link, std::move(stream), false, {});
+void LearnerLinks::Impl::request_channel(LinkId link, Stream stream,
+                                         const std::vector<PeerAddress>& addresses, bool is_shared) {
+  if (!is_shared) return log_in_dialled(link, std::move(stream), addresses);
+  const auto done = [this, link, addresses](auto outcome, const std::string& reason, Stream granted) {
+    channels_.erase(link);
+    if (outcome != ChannelRequest::Outcome::granted) return down(link, reason);
+    log_in_dialled(link, std::move(granted), addresses);
+  };
+  channels_[link] = std::make_shared<ChannelRequest>(std::move(stream));
+  channels_[link]->start(quorum::kLearnerRequest, options_.connect_timeout_ms, done);
+}
+
+void LearnerLinks::Impl::log_in_accepted(LinkId link, Stream stream, std::string_view received) {
+  if (!options_.logins) return add(link, std::move(stream), false, received);
   error_code gone;
   const std::string remote = endpoint_text(stream.socket().remote_endpoint(gone));
   make_room(logins_, options_.max_half_open);
   const auto login = std::make_shared<PeerLogin>(std::move(stream), options_.logins);
   logins_[link] = login;
-  login->start_accepted({}, [this, link, remote](Result<LoggedIn> result) {
+  login->start_accepted(received, [this, link, remote](Result<LoggedIn> result) {
     const bool is_probe = !result && logins_.at(link)->has_left_silently();
     logins_.erase(link);
     if (result) return add(link, std::move(result->stream), false, result->behind);
@@ -250,17 +273,18 @@ void LearnerLinks::Impl::refused(LinkId link, const std::string& why) {
   });
 }
 
-void LearnerLinks::Impl::connect(LinkId link, const std::vector<PeerAddress>& addresses) {
+void LearnerLinks::Impl::connect(LinkId link, const std::vector<PeerAddress>& addresses, bool is_shared) {
   PADDOCK_CHECK(link.value < kFirstInboundLink && !links_.contains(link) && !dials_.contains(link),
                 "a connection with the link id {:#x}", link.value);
   dials_[link] = Dial::start(io_, addresses, options_.connect_timeout_ms,
-                             [this, link, addresses](const error_code& error, tcp::socket socket) {
+                             [=, this](const error_code& error, tcp::socket socket) {
                                dials_.erase(link);
                                if (error) return down(link, reason_of(error));
                                Stream stream(std::move(socket));
                                const bool secures = options_.security && options_.security->options().dials;
-                               if (secures) return secure_dialled(link, std::move(stream), addresses);
-                               log_in_dialled(link, std::move(stream), addresses);
+                               if (secures)
+                                 return secure_dialled(link, std::move(stream), addresses, is_shared);
+                               request_channel(link, std::move(stream), addresses, is_shared);
                              });
 }
 
@@ -361,6 +385,8 @@ void LearnerLinks::Impl::shut() {
   for (const auto& [link, dial] : std::exchange(dials_, {})) dial->cancel();
   for (const auto& [link, handshake] : std::exchange(handshakes_, {})) handshake->cancel();
   for (const auto& [link, login] : std::exchange(logins_, {})) login->cancel();
+  for (const auto& [link, channel] : std::exchange(channels_, {})) channel->cancel();
+  gate_.reset();
   refused_.clear();
   for (const auto& [id, entry] : std::exchange(links_, {})) entry.link->leave();
 }
@@ -379,12 +405,21 @@ Status LearnerLinks::listen() {
   return impl_->listen();
 }
 
+void LearnerLinks::listen_on_shared_port() {
+  impl_->gate_->set_open(true);
+}
+
+void LearnerLinks::adopt(Stream stream, std::string_view received) {
+  impl_->gate_->add(std::move(stream), received);
+}
+
 void LearnerLinks::move(const std::vector<PeerAddress>& own) {
   impl_->options_.own = own;
 }
 
 void LearnerLinks::stop_listening() {
   impl_->listeners_.clear();
+  impl_->gate_->set_open(false);
 }
 
 bool LearnerLinks::awaits_own_name() const {
@@ -392,15 +427,15 @@ bool LearnerLinks::awaits_own_name() const {
 }
 
 bool LearnerLinks::is_listening() const {
-  return !impl_->listeners_.empty();
+  return !impl_->listeners_.empty() || impl_->gate_->is_open();
 }
 
 uint16_t LearnerLinks::port() const {
   return impl_->listeners_.empty() ? uint16_t{0} : impl_->listeners_.front()->port();
 }
 
-void LearnerLinks::connect(LinkId link, const std::vector<PeerAddress>& addresses) {
-  impl_->connect(link, addresses);
+void LearnerLinks::connect(LinkId link, const std::vector<PeerAddress>& addresses, bool is_shared) {
+  impl_->connect(link, addresses, is_shared);
 }
 
 void LearnerLinks::send(LinkId link, const Bytes& bytes, bool is_urgent) {
@@ -427,7 +462,7 @@ void LearnerLinks::flush() {
 
 void LearnerLinks::close(LinkId link) {
   if (cancelled(impl_->dials_, link) || cancelled(impl_->handshakes_, link) ||
-      cancelled(impl_->logins_, link))
+      cancelled(impl_->channels_, link) || cancelled(impl_->logins_, link))
     return;
   if (impl_->refused_.erase(link) > 0) return;
   std::erase_if(impl_->down_, [&](const auto& entry) { return entry.first == link; });

@@ -34,6 +34,7 @@ namespace paddock::net {
 
 struct PeerLogins;
 class PeerSecurity;
+class Stream;
 
 // Links that learners open to us are numbered here, from this on.
 inline constexpr uint64_t kFirstInboundLink = uint64_t{1} << 63;
@@ -84,6 +85,10 @@ class LearnerLinks {
   // Learners may come. A fault names the address; then none can. Blocks for a name of our own, once and for
   // no longer than kOwnNamePatience. Nothing to do if it listens.
   Status listen();
+  // Instead of listen(), with a shared peer port: admits the learners that adopt() gets.
+  void listen_on_shared_port();
+  // A learner's connection to the shared port, after TLS. See LearnerGate::add().
+  void adopt(Stream stream, std::string_view received);
   // The last listen() failed only because a name of our own has no address of this machine: it may later.
   bool awaits_own_name() const;
   // Where listen() listens from now on.
@@ -94,8 +99,8 @@ class LearnerLinks {
   uint16_t port() const;  // of the first address; 0 while not listening
 
   // One attempt; answered by on_link_up() or on_link_down(). Requires: top bit of `link` clear, never used
-  // before.
-  void connect(LinkId link, const std::vector<PeerAddress>& addresses);
+  // before. `is_shared`: the port is always open, so the link is up only when the peer grants the channel.
+  void connect(LinkId link, const std::vector<PeerAddress>& addresses, bool is_shared = false);
   // Queued; leaves with flush(). Unknown links are ignored. An urgent packet overtakes queued transactions
   // and requests. Only a Paddock server that has finished its synchronization may be sent one.
   void send(LinkId link, const Bytes& bytes, bool is_urgent = false);

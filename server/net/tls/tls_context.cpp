@@ -10,6 +10,7 @@
 #include "protocol/certs/java_trust.h"
 #include "server/net/tls/certificate_ends.h"
 #include "server/net/tls/certificate_registry.h"
+#include "server/net/tls/go_trust.h"
 #include "server/net/tls/session_tickets.h"
 #include "server/net/tls/subject_name.h"
 
@@ -32,6 +33,12 @@ Status set_key(SSL_CTX* context, const TlsOptions& options) {
 }
 
 Status set_trust(SSL_CTX* context, const TlsOptions& options) {
+  if (options.trusts_anyone) {
+    SSL_CTX_set_cert_verify_callback(
+        context, [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
+    return ok_status();
+  }
+  if (!options.strict && options.ignores_key_usage) check_purposes_as_go(context);
   if (!options.strict && !options.trusted.location.empty()) certs::trust_as_java(context);
   return certs::use_trusted(context, options.trusted, options.prefix + "trustStore.location");
 }

@@ -23,6 +23,8 @@ struct TlsOptions {
   std::vector<std::string> protocols;
   // Certificates that Java takes and OpenSSL does not (protocol/certs/java_trust.h) are refused.
   bool strict = false;
+  bool ignores_key_usage = false;    // as etcd does (go_trust.h); `strict` takes precedence
+  bool trusts_anyone = false;        // the connection is encrypted, but the peer is not authenticated
   std::vector<std::string> ciphers;  // by their standard names; empty: OpenSSL's choice
   bool reload = true;                // look for changed files every few seconds
   // Clients may resume sessions (session_tickets.h). Ignored if revocation is checked, which needs the chain.

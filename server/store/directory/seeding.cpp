@@ -1,5 +1,6 @@
 #include "server/store/directory/seeding.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 #include <vector>
@@ -38,9 +39,9 @@ Result<std::vector<std::string>> list_if_there(Env& env, const std::string& dire
 // dataDir is the home directory of the packages' user, where tools such as rclone create hidden files.
 bool is_beside_the_data(const std::string& name) {
   return name.starts_with('.') || name == "myid" || name == "lost+found" || name == "conf" ||
-         name == "zookeeper_server.pid" || name == "etcd-entry" || name.starts_with("zoo.cfg") ||
-         name.starts_with("zookeeper_audit.log") || name.starts_with("paddock-") ||
-         name.starts_with("version-2.imported");
+         name == "zookeeper_server.pid" || name == "etcd-entry" || name == "fixtures" ||
+         name.starts_with("zoo.cfg") || name.starts_with("zookeeper_audit.log") ||
+         name.starts_with("paddock-") || name.starts_with("version-2.imported");
 }
 
 // An interrupted seeding may have created the guard's directory without a file.
@@ -51,12 +52,14 @@ Result<bool> is_own_guard(Env& env, const std::string& version_2, bool is_interr
 }
 
 // `other`: the resolved path of the server's other directory, which may lie inside this one.
-Status expect_vacant(Env& env, const std::string& directory, const std::string& other, bool is_interrupted) {
+Status expect_vacant(Env& env, const std::string& directory, const std::string& other, bool is_interrupted,
+                     bool is_etcds) {
   const auto names = list_if_there(env, directory);
   if (!names.ok()) return names.fault();
   for (const std::string& name : *names) {
     const std::string path = fmt::format("{}/{}", directory, name);
     if (name == "paddock" || is_beside_the_data(name) || other.starts_with(resolved_path(path))) continue;
+    if (is_etcds && name != "version-2") continue;
     const auto is_guard = name == "version-2" ? is_own_guard(env, path, is_interrupted) : Result<bool>(false);
     if (!is_guard.ok()) return is_guard.fault();
     if (!*is_guard) return make_fault("{} is not empty: it contains {}", directory, name);
@@ -104,11 +107,17 @@ Status expect_seedable(Env& env, const std::string& data_dir, const std::string&
   const std::string mark = data_dir + "/paddock/" + kSeedingMark;
   const auto is_interrupted = env.exists(mark);
   if (!is_interrupted.ok()) return is_interrupted.fault();
-  if (Status vacant = expect_vacant(env, data_dir, log, *is_interrupted); !vacant.ok() || log == data)
+  // The etcd entry point uses the directories of an etcd restore, whose other files stay.
+  const auto names = list_if_there(env, data_dir);
+  if (!names.ok()) return names.fault();
+  const bool is_etcds =
+      std::ranges::count(*names, "member") > 0 && std::ranges::count(*names, "etcd-entry") > 0;
+  if (Status vacant = expect_vacant(env, data_dir, log, *is_interrupted, is_etcds);
+      !vacant.ok() || log == data)
     return vacant;
   const auto marked_log = *is_interrupted ? read_whole_file(env, mark) : Result<std::string>(std::string());
   if (!marked_log.ok()) return marked_log.fault();
-  return expect_vacant(env, log_dir, data, *marked_log == log);
+  return expect_vacant(env, log_dir, data, *marked_log == log, is_etcds);
 }
 
 Status seed_directories(Env& env, const std::string& data_dir, const std::string& log_dir,

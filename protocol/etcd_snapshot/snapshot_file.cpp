@@ -1,4 +1,4 @@
-#include "client/tools/etcd_snapshot_file.h"
+#include "protocol/etcd_snapshot/snapshot_file.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -10,19 +10,17 @@
 #include <unordered_map>
 #include <unordered_set>
 
-#include "client/shell/input/interrupt.h"
-#include "client/shell/output/progress.h"
 #include "protocol/etcd_snapshot/records.h"
 
-namespace paddock::client::tools {
+namespace paddock::etcd_snapshot {
 namespace {
 
-bool is_key_change(const etcd_snapshot::Record& record) {
-  return record.kind == etcd_snapshot::Record::put || record.kind == etcd_snapshot::Record::deletion;
+bool is_key_change(const Record& record) {
+  return record.kind == Record::put || record.kind == Record::deletion;
 }
 
 std::string placeholder_of(std::string_view key) {
-  return etcd_snapshot::encode(etcd_snapshot::StoredVersion{key, {}, 1, 1, 1, 0});
+  return encode(StoredVersion{key, {}, 1, 1, 1, 0});
 }
 
 int64_t modification_ns(const struct stat& status) {
@@ -31,23 +29,27 @@ int64_t modification_ns(const struct stat& status) {
 
 }  // namespace
 
-Result<std::unique_ptr<EtcdSnapshotFile>> EtcdSnapshotFile::open(const std::string& path,
-                                                                 etcd_snapshot::Checksum checksum) {
+Result<std::unique_ptr<SnapshotFile>> SnapshotFile::open(const std::string& path, Checksum checksum,
+                                                         bool (*is_cancelled)(),
+                                                         std::function<void()> on_record) {
   // O_NONBLOCK: opening a named pipe would wait for a writer.
   const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (descriptor < 0) return make_fault("Cannot open {}: {}", path, std::strerror(errno));
-  std::unique_ptr<EtcdSnapshotFile> file(new EtcdSnapshotFile(path, descriptor));
+  std::unique_ptr<SnapshotFile> file(new SnapshotFile(path, descriptor));
+  file->is_cancelled_ = is_cancelled;
+  file->on_record_ = std::move(on_record);
   if (const Status verified = file->verify(checksum); !verified) return file->unusable(verified.fault());
+  file->on_record_ = nullptr;
   return file;
 }
 
-EtcdSnapshotFile::~EtcdSnapshotFile() {
+SnapshotFile::~SnapshotFile() {
   ::close(descriptor_);
 }
 
-Status EtcdSnapshotFile::scan(const etcd_snapshot::RecordVisitor& visit) const {
+Status SnapshotFile::scan(const RecordVisitor& visit) const {
   bool has_placeholders = false;
-  const auto scanned = scan_kept([&](const etcd_snapshot::Record& record) {
+  const auto scanned = scan_kept([&](const Record& record) {
     if (!is_key_change(record)) return visit(record);
     if (!std::exchange(has_placeholders, true)) {
       if (Status visited = visit_placeholders(visit); !visited) return visited;
@@ -61,16 +63,16 @@ Status EtcdSnapshotFile::scan(const etcd_snapshot::RecordVisitor& visit) const {
 // etcd's compaction keeps the deletions of its revision for watchers, but not the versions that they ended. A
 // deletion in Paddock has events only for keys that exist. They are therefore created at revision 1, at which
 // etcd has no changes, and which is compacted.
-Status EtcdSnapshotFile::visit_placeholders(const etcd_snapshot::RecordVisitor& visit) const {
+Status SnapshotFile::visit_placeholders(const RecordVisitor& visit) const {
   int64_t sub = 0;
   for (const std::string& key : deleted_keys_) {
     const std::string bytes = placeholder_of(key);
-    if (Status visited = visit({etcd_snapshot::Record::put, 1, sub++, bytes}); !visited) return visited;
+    if (Status visited = visit({Record::put, 1, sub++, bytes}); !visited) return visited;
   }
   return ok_status();
 }
 
-Status EtcdSnapshotFile::verify(etcd_snapshot::Checksum checksum) {
+Status SnapshotFile::verify(Checksum checksum) {
   struct stat status {};
   if (::fstat(descriptor_, &status) != 0) return Fault{std::strerror(errno)};
   if (S_ISDIR(status.st_mode))
@@ -78,19 +80,18 @@ Status EtcdSnapshotFile::verify(etcd_snapshot::Checksum checksum) {
   if (!S_ISREG(status.st_mode))
     return make_fault("it is not a regular file; a snapshot is read twice, so save it to a file first");
   modified_ns_ = modification_ns(status);
-  const auto size = etcd_snapshot::verify_snapshot(reader(), static_cast<uint64_t>(status.st_size), checksum);
+  const auto size = verify_snapshot(reader(), static_cast<uint64_t>(status.st_size), checksum);
   if (!size) return size.fault();
   database_size_ = *size;
   Status summarized = summarize();
   if (summarized && summary_.cutoff > 0) summarized = find_survivors();
+  summary_.has_checksum = database_size_ < static_cast<uint64_t>(status.st_size);
   const Status same = expect_unmodified();
   return same ? summarized : same;
 }
 
-Status EtcdSnapshotFile::summarize() {
-  using etcd_snapshot::Record;
+Status SnapshotFile::summarize() {
   std::unordered_set<std::string> keys;
-  shell::Progress progress("records verified", 0);
   summary_ = {};
   deleted_keys_.clear();
   int64_t deleted_at = 0;
@@ -98,8 +99,8 @@ Status EtcdSnapshotFile::summarize() {
   const auto info = scan_kept([&](const Record& record) {
     std::string_view key;
     if (is_key_change(record)) {
-      if (record.sub >= etcd_snapshot::kMaxImportedChanges) summary_.cutoff = record.revision;
-      key = etcd_snapshot::decode_version(record.bytes.view())->key;
+      if (record.sub >= kMaxImportedChanges) summary_.cutoff = record.revision;
+      key = decode_version(record.bytes.view())->key;
       ++summary_.changes;
       uses_first_revision = uses_first_revision || record.revision == 1;
     }
@@ -115,7 +116,7 @@ Status EtcdSnapshotFile::summarize() {
       summary_.largest_bytes = bytes;
       summary_.largest_key = key;
     }
-    progress.add(1);
+    if (on_record_) on_record_();
     return ok_status();
   });
   if (!info) return info.fault();
@@ -129,35 +130,33 @@ Status EtcdSnapshotFile::summarize() {
   return ok_status();
 }
 
-Status EtcdSnapshotFile::find_survivors() {
+Status SnapshotFile::find_survivors() {
   const int64_t cutoff = summary_.cutoff;
   std::unordered_map<std::string, std::pair<int64_t, int64_t>> live;
-  const auto scanned =
-      etcd_snapshot::scan_snapshot(reader(), database_size_, [&](const etcd_snapshot::Record& record) {
-        if (!is_key_change(record) || record.revision > cutoff) return ok_status();
-        const std::string key(etcd_snapshot::decode_version(record.bytes.view())->key);
-        live[key] = {record.revision, record.sub};
-        if (record.kind == etcd_snapshot::Record::deletion) live.erase(key);
-        return ok_status();
-      });
+  const auto scanned = scan_snapshot(reader(), database_size_, [&](const Record& record) {
+    if (!is_key_change(record) || record.revision > cutoff) return ok_status();
+    const std::string key(decode_version(record.bytes.view())->key);
+    live[key] = {record.revision, record.sub};
+    if (record.kind == Record::deletion) live.erase(key);
+    return ok_status();
+  });
   if (!scanned) return scanned.fault();
   for (const auto& [key, position] : live) survivors_.insert(position);
   cutoff_ = cutoff;
   if (Status summarized = summarize(); !summarized) return summarized;
   if (summary_.cutoff > 0) {
     return make_fault("its revision {} writes more than {} keys, which Paddock cannot store", summary_.cutoff,
-                      etcd_snapshot::kMaxImportedChanges);
+                      kMaxImportedChanges);
   }
   summary_.cutoff = cutoff;
   return ok_status();
 }
 
-Result<etcd_snapshot::SnapshotInfo> EtcdSnapshotFile::scan_kept(
-    const etcd_snapshot::RecordVisitor& visit) const {
-  etcd_snapshot::Manifest kept;
+Result<SnapshotInfo> SnapshotFile::scan_kept(const RecordVisitor& visit) const {
+  Manifest kept;
   int64_t revision = 0;
   int64_t next_sub = 0;
-  auto info = etcd_snapshot::scan_snapshot(reader(), database_size_, [&](etcd_snapshot::Record record) {
+  auto info = scan_snapshot(reader(), database_size_, [&](Record record) {
     if (is_key_change(record)) {
       if (record.revision <= cutoff_ && !survivors_.contains({record.revision, record.sub}))
         return ok_status();
@@ -170,7 +169,7 @@ Result<etcd_snapshot::SnapshotInfo> EtcdSnapshotFile::scan_kept(
   });
   if (!info || cutoff_ == 0) return info;
   // A watcher may start at the compaction revision, and the events of the cutoff itself are incomplete.
-  etcd_snapshot::Manifest& manifest = info->manifest;
+  Manifest& manifest = info->manifest;
   manifest.compacted = std::max(manifest.compacted, cutoff_ + 1);
   manifest.revision = std::max(manifest.revision, manifest.compacted);
   manifest.records = kept.records;
@@ -178,8 +177,8 @@ Result<etcd_snapshot::SnapshotInfo> EtcdSnapshotFile::scan_kept(
   return info;
 }
 
-Result<std::string> EtcdSnapshotFile::read(uint64_t offset, size_t size) const {
-  if (shell::interrupt::requested()) return make_fault("reading was interrupted");
+Result<std::string> SnapshotFile::read(uint64_t offset, size_t size) const {
+  if (is_cancelled_ != nullptr && is_cancelled_()) return make_fault("reading was interrupted");
   std::string bytes(size, '\0');
   for (size_t done = 0; done < size;) {
     const ssize_t count =
@@ -193,18 +192,18 @@ Result<std::string> EtcdSnapshotFile::read(uint64_t offset, size_t size) const {
   return bytes;
 }
 
-etcd_snapshot::ReadAt EtcdSnapshotFile::reader() const {
+ReadAt SnapshotFile::reader() const {
   return [this](uint64_t offset, size_t size) { return read(offset, size); };
 }
 
-Status EtcdSnapshotFile::expect_unmodified() const {
+Status SnapshotFile::expect_unmodified() const {
   struct stat status {};
   if (::fstat(descriptor_, &status) == 0 && modification_ns(status) == modified_ns_) return ok_status();
   return make_fault("it was modified while it was being read");
 }
 
-Fault EtcdSnapshotFile::unusable(const Fault& cause) const {
+Fault SnapshotFile::unusable(const Fault& cause) const {
   return make_fault("Cannot import {}: {}", path_, cause.message);
 }
 
-}  // namespace paddock::client::tools
+}  // namespace paddock::etcd_snapshot
