@@ -25,6 +25,7 @@ constexpr bool may_be_overtaken(int32_t type) {
     case PacketType::inform:
     case PacketType::ask_load:
     case PacketType::tell_load:
+    case PacketType::condition:
       return true;
     default:
       return false;

@@ -44,6 +44,7 @@ enum class PacketType : int32_t {
   hand_over = 1002,  // HandOver, the leader's last word to its learners
   ask_load = 1003,   // LoadQuestion, to the leader and to learners
   tell_load = 1004,  // LoadAnswer, back on the same link
+  condition = 1010,  // Condition (condition.h), in both directions
 };
 
 // The learner channel is an unframed stream of these.

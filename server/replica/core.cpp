@@ -10,6 +10,7 @@
 #include "protocol/base/check.h"
 #include "protocol/jute/codec.h"
 #include "protocol/quorum/records.h"
+#include "server/replica/guards/space_guard.h"
 
 namespace paddock::replica {
 
@@ -106,13 +107,13 @@ void Core::take(const zab::Committed& decided, Now now) {
   SessionFrontEnd& clients = sessions.front_end();
   const history::LocalAuthor author = clients.before(*txn, now);
   front_ends.before(*txn, origin, now);
-  znode::ApplyResult& result =
-      machine.apply(*txn, decided.txn.size(), author, sessions.watches(), sessions.events());
+  znode::ApplyResult& result = machine.apply(*txn, author, sessions.watches(), sessions.events());
+  // Before any client is answered, and before the checkpoint can get the change.
+  if (result.digest_mismatch || state_guard.has_finding()) state_guard.examine(now.monotonic);
+  if (state_guard.is_suspect() && !server.is_state_suspect) examine_state(now);
+  are_guards_due_ = are_guards_due_ || server.is_state_suspect;
+  machine.deltas().applied(decided.txn.size());
   front_ends.applied(*txn, origin, now);
-  if (result.digest_mismatch && distrust_state(decided.zxid, now)) {
-    if (origin.owner == &read_rounds) origin.owner->lost(origin.tag, {}, now);
-    return;
-  }
 
   if (server.is_leader) leader.applied(header);
   if (is_restore && (type == OpCode::create_session || type == OpCode::close_session)) {
@@ -126,15 +127,28 @@ void Core::take(const zab::Committed& decided, Now now) {
                   now);
 }
 
-// True: no client may hear of the transaction.
-bool Core::distrust_state(Zxid zxid, Now now) {
-  std::string reason = fmt::format(
-      "after transaction {:#x}, the tree digest on this server differs from the one that the transaction "
-      "records",
-      zxid.value);
-  if (!engine.distrust_state(std::move(reason), now)) return false;
-  if (server.has_leader) end_role(false, now);
-  sessions.front_end().disrupted(Disruption::state_distrusted);
+// --- Guards
+
+// Stops or resumes the service of clients.
+void Core::examine_state(Now now) {
+  state_guard.examine(now.monotonic);
+  leader.writes().tolerate_corruption(state_guard.tolerates_corruption());
+  const bool is_suspect = state_guard.is_suspect();
+  if (std::exchange(server.is_state_suspect, is_suspect) == is_suspect) return;
+  wake_guards();
+  if (is_suspect) sessions.front_end().disrupted(Disruption::state_distrusted);
+  front_ends.update(now);
+}
+
+bool Core::run_guards(Now now) {
+  if (!std::exchange(are_guards_due_, false)) return false;
+  conditions.forget_closed_links();
+  examine_state(now);
+  state_guard.repair(now);
+  examine_state(now);
+  quorum::Condition& own = conditions.own();
+  own.full_disk = server.full_disk = find_full_disk(server, own.is_disk_low, conditions, engine);
+  if (server.has_leader) conditions.flush(now.monotonic);
   return true;
 }
 
@@ -143,6 +157,10 @@ bool Core::distrust_state(Zxid zxid, Now now) {
 void Core::take(const zab::Serving& begin, Now now) {
   const bool leads = begin.role == zab::Role::leading;
   const bool is_new_role = !server.has_leader;
+  machine.caught_up();
+  if (is_new_role) state_guard.role_began(now.monotonic);
+  examine_state(now);
+  wake_guards();
   machine.begin_epoch(begin.epoch_start, now.wall);
   if (leads && is_new_role) leader.start(now);
   server.has_leader = true;
@@ -176,6 +194,7 @@ void Core::end_role(bool is_transfer, Now now) {
   server.leader = ServerId{-1};
   pending.role_ended(is_transfer, now);
   restore.role_ended();
+  conditions.role_ended();
   front_ends.update(now);
 }
 
@@ -184,7 +203,7 @@ void Core::end_role(bool is_transfer, Now now) {
 void Core::take(const zab::StateBegin& begin, Now now) {
   sessions.front_end().disrupted(Disruption::snapshot_began);
   pending.snapshot_began(now);
-  machine.begin_snapshot(begin.zxid);
+  machine.begin_snapshot(begin);
   front_ends.set_caught_up(false);
   front_ends.update(now);
 }
@@ -192,14 +211,28 @@ void Core::take(const zab::StateBegin& begin, Now now) {
 void Core::take(const zab::StateReplaced& replaced, Now now) {
   PADDOCK_CHECK(!server.has_leader, "a snapshot replaces the tree at {:#x} within a role",
                 replaced.zxid.value);
-  if (!machine.is_reloading()) sessions.front_end().disrupted(Disruption::state_replaced);
+  const bool is_reload = machine.is_reloading();
+  if (!is_reload) sessions.front_end().disrupted(Disruption::state_replaced);
   machine.finish_snapshot(replaced.zxid, now.wall);
   server.is_restoring = machine.state().has_session(kRestoring);
+  state_guard.state_replaced(is_reload, now.monotonic);
+  wake_guards();
+}
+
+void Core::take(const zab::StateAbandoned& abandoned, Now now) {
+  wake_guards();
+  if (!abandoned.is_reload) return machine.abandon_snapshot();
+  machine.abandon_reload();
+  state_guard.reload_failed(now.monotonic);
 }
 
 // --- Peers. A packet in the batch that ends the role is lost with the role.
 
 void Core::take(const zab::FromLearner& packet, Now now) {
+  if (packet.type == PacketType::condition) {
+    wake_guards();
+    return conditions.take(packet);
+  }
   if (is_of_load(packet.type)) return load_questions.take(packet.link, packet.type, packet.data);
   if (is_learner()) return learner.from_observer(packet, now);
   if (!server.is_leader) return;
@@ -214,6 +247,10 @@ void Core::take(const zab::SyncPoint& point, Now now) {
 }
 
 void Core::take(const zab::FromLeader& packet, Now now) {
+  if (packet.type == PacketType::condition) {
+    wake_guards();
+    return conditions.take(packet);
+  }
   if (is_of_load(packet.type)) return load_questions.take(std::nullopt, packet.type, packet.data);
   if (!is_learner()) return;
   if (packet.type == PacketType::sync) {

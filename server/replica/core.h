@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "server/replica/front_ends.h"
+#include "server/replica/guards/state_guard.h"
 #include "server/replica/load_questions.h"
 #include "server/replica/replica.h"
 #include "server/replica/restore/restore_run.h"
@@ -29,6 +30,10 @@ class Core {
   // Loads the nodes that the first Tree::kPrefetchedPaths items will change into the processor's cache.
   void prefetch(std::span<const zab::SequenceItem> items) const;
   void process(const zab::SequenceItem& item, Now now);
+  // Lets the guards act. Call it when the sequence is consumed. True: the engine may have new work.
+  bool run_guards(Now now);
+  // Time has passed, or an input of the guards has changed.
+  void wake_guards() { are_guards_due_ = true; }
   bool is_learner() const { return server.has_leader && !server.is_leader; }
 
   const ReplicaOptions options;
@@ -46,6 +51,8 @@ class Core {
   SessionLink sessions;
   RestoreRun restore;
   LoadQuestions load_questions;
+  PeerConditions conditions{engine};
+  StateGuard state_guard{server, machine, engine, conditions};
   // For the next HostWork
   std::vector<zab::MembershipChanged> configs;
   std::vector<Remark> remarks;
@@ -58,17 +65,18 @@ class Core {
   void take(const zab::StateBegin& begin, Now now);
   void take(const zab::StatePiece& piece, Now now) { machine.feed_snapshot(piece, now); }
   void take(const zab::StateReplaced& replaced, Now now);
-  void take(const zab::StateAbandoned&, Now) { machine.abandon_snapshot(); }
+  void take(const zab::StateAbandoned& abandoned, Now now);
   void take(const zab::FromLearner& packet, Now now);
   void take(const zab::FromLeader& packet, Now now);
   void take(const zab::LeaderPing& ping, Now now);
   void take(const zab::SyncPoint& point, Now now);
   void take(const zab::MembershipChanged& changed, Now now);
   void take(const zab::MembershipUnreadable& unreadable, Now now);
-  bool distrust_state(Zxid zxid, Now now);
+  void examine_state(Now now);
   void end_role(bool is_transfer, Now now);
 
   uint64_t reported_round_ = 0;
+  bool are_guards_due_ = false;
 };
 
 }  // namespace paddock::replica

@@ -9,6 +9,7 @@
 // 3. While another state is on its way no delta is cut: those before hold all of the old state, those after
 //    build on the new one. No batch that has the end of the snapshot has one of those after: it takes a commit, and
 //    nothing is committed before the end is durable.
+// 4. No delta is handed out that was completed after the state was found corrupt.
 #pragma once
 
 #include <algorithm>
@@ -37,7 +38,7 @@ class DeltaCutter {
     const size_t before = std::max(std::exchange(pending_bytes_, pending), bytes_);
     if (state_.delta_begun()) {
       build(kEntriesPerTransaction + (pending > before ? (pending - before) / kOverdueBytesPerEntry : 0));
-    } else if (!suspended_ && pending > bytes_) {
+    } else if (may_cut() && pending > bytes_) {
       state_.begin_delta();
     } else if (logged_bytes_ > kMaxLoggedBytes) {
       cut();
@@ -45,7 +46,7 @@ class DeltaCutter {
   }
   // The checkpoint is to move on, however little has changed. Rejected writes change nothing but fill the log.
   void cut() {
-    if (suspended_ || state_.delta_begun()) return;
+    if (!may_cut() || state_.delta_begun()) return;
     if (std::exchange(has_advanced_, false) || state_.pending_delta_bytes() > 0) state_.begin_delta();
   }
   // All that is left, however little, and at once: before an epoch begins, and at the end.
@@ -53,8 +54,10 @@ class DeltaCutter {
     has_advanced_ = false;
     if (suspended_) return;
     if (state_.delta_begun()) build(SIZE_MAX);
-    if (state_.pending_delta_bytes() > 0) add(state_.take_delta());
+    if (may_cut() && state_.pending_delta_bytes() > 0) add(state_.take_delta());
   }
+  // While the tree is suspect, its changes stay out of the checkpoint.
+  void hold(bool is_held) { is_held_ = is_held; }
   // Another state is on its way.
   void suspend() {
     flush();
@@ -85,10 +88,12 @@ class DeltaCutter {
   static constexpr size_t kEntriesPerBatch = 100;
   static constexpr size_t kOverdueBytesPerEntry = 64;  // less than any entry counts for
 
+  bool may_cut() const { return !suspended_ && !is_held_ && !state_.is_corrupt(); }
   void build(size_t entries) {
     if (std::optional<znode::Delta> whole = state_.build_delta(entries)) add(std::move(*whole));
   }
   void add(znode::Delta delta) {
+    if (state_.is_corrupt()) return;
     deltas_.push_back(std::move(delta));
     has_new_ = replaced_;
     logged_bytes_ = 0;
@@ -100,6 +105,7 @@ class DeltaCutter {
   size_t logged_bytes_ = 0;   // since the last delta
   size_t pending_bytes_ = 0;  // after the last transaction
   bool suspended_ = false;
+  bool is_held_ = false;
   bool has_advanced_ = false;  // a transaction was applied since the last cut() or flush()
   // Of this batch
   bool replaced_ = false;  // another state has come

@@ -145,7 +145,7 @@ void FrontEnds::read_round_done(uint64_t round, Now now) {
 }
 
 void FrontEnds::update(Now now) {
-  const bool is_ready = is_caught_up_ && !parts_.server.is_restoring;
+  const bool is_ready = is_caught_up_ && !parts_.server.is_restoring && !parts_.server.is_state_suspect;
   const bool has_server_changed = std::exchange(reported_, parts_.server) != parts_.server;
   for (const auto& link : links_) {
     if (std::exchange(link->is_state_ready, is_ready) != is_ready)

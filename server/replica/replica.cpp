@@ -64,6 +64,7 @@ void Replica::attach(FrontEndId id, FrontEnd& front_end) {
 void Replica::tick(Now now) {
   core_->engine.tick(now);
   core_->activity.ticked = now;
+  core_->wake_guards();
   core_->activity.load.tick(now.monotonic);
   core_->sessions.front_end().tick(now);
   if (core_->server.is_leader && !is_draining_) core_->leader.tick(now);
@@ -95,6 +96,11 @@ znode::StateCheck::Result Replica::check_state(znode::StateCheck& check, size_t 
   return check.step(state(), bytes);
 }
 
+void Replica::set_disk_low(bool is_low) {
+  core_->conditions.own().is_disk_low = is_low;
+  core_->wake_guards();
+}
+
 void Replica::cut_delta() {
   core_->machine.deltas().cut();
 }
@@ -115,7 +121,10 @@ void Replica::process_sequence(zab::Ready& work, Now now) {
     core.pending.flush(now);
     core.read_rounds.flush(now);
     zab::Ready ready = core.engine.take_ready();
-    if (ready.empty()) return;
+    if (ready.empty()) {
+      if (core.run_guards(now)) continue;
+      return;
+    }
     for (size_t i = 0; i < ready.sequence.size(); ++i) {
       if (i % znode::Tree::kPrefetchedPaths == 0) core.prefetch(std::span(ready.sequence).subspan(i));
       // Each item is freed at once, because a recovered log tail may be as large as the tree.
@@ -134,6 +143,10 @@ HostWork Replica::take_ready(Now now) {
   history::Recorder* const recorder = core.machine.recorder();
   if (recorder != nullptr) recorder->observe(now, serving());
 
+  if (core.state_guard.has_work()) {
+    core.state_guard.check_memory();
+    core.wake_guards();
+  }
   HostWork work;
   do {
     process_sequence(work.peers, now);
@@ -153,6 +166,7 @@ HostWork Replica::take_ready(Now now) {
   work.configs = std::exchange(core.configs, {});
   work.remarks = std::exchange(core.remarks, {});
   for (znode::QuotaExcess& excess : core.leader.writes().take_excesses()) work.remarks.emplace_back(std::move(excess));
+  for (IntegrityEvent& event : core.state_guard.take_events()) work.remarks.emplace_back(std::move(event));
   work.audit = std::exchange(core.audit, {});
   work.admin_requests = core.load_questions.take_questions();
   work.admin_replies = core.load_questions.take_answers();
@@ -161,7 +175,7 @@ HostWork Replica::take_ready(Now now) {
 }
 
 bool Replica::wants_turn() const {
-  return core_->restore.wants_turn() || core_->front_ends.has_work();
+  return core_->restore.wants_turn() || core_->front_ends.has_work() || core_->state_guard.has_work();
 }
 
 // --- Shutdown
@@ -192,7 +206,7 @@ bool Replica::serving() const {
 }
 
 bool Replica::is_state_corrupt() const {
-  return state().is_corrupt();
+  return state().is_corrupt() || core_->state_guard.is_suspect();
 }
 
 ServerStatus Replica::status(Now now) const {
@@ -206,6 +220,10 @@ ServerStatus Replica::status(Now now) const {
   status.drained = core.server.is_drained;
   status.restoring = core.server.is_restoring;
   status.outlook = !serving() ? explain(core.engine.outlook()) : status.restoring ? kRestoringRemark : "";
+  if (core.server.is_state_suspect) status.outlook = kSuspectRemark;
+  status.integrity = core.state_guard.status();
+  status.is_disk_low = core.conditions.own().is_disk_low;
+  if (const auto& full = core.server.full_disk) status.full_disk = full->value;
   status.stats.learner_revalidates = core.learner_revalidates;
   status.stats.writes_delayed += core.leader.writes().delayed();
   status.stats.writes_in_flight_bytes = static_cast<int64_t>(core.pending.ordered_bytes());

@@ -32,7 +32,7 @@ struct UnreadableMembers {
   std::string reason;
 };
 // An event for the operator's log.
-using Remark = std::variant<znode::QuotaExcess, UnreadableMembers>;
+using Remark = std::variant<znode::QuotaExcess, UnreadableMembers, IntegrityEvent>;
 
 struct HostWork {
   zab::Ready peers;  // disk work, messages, links and reads; its sequence is already consumed
@@ -76,6 +76,8 @@ class Replica {
   // Replies to one of HostWork::admin_requests.
   void reply_to_server(uint64_t query, std::string_view body);
   void set_short_of_memory(bool is_short);
+  // This server's free space is below its reserve (guards/space_guard.h).
+  void set_disk_low(bool is_low);
   // One step of a check of the memory. After a finding, the next take_ready() begins the repair.
   znode::StateCheck::Result check_state(znode::StateCheck& check, size_t bytes, Now now);
   // The log has grown long. One of the next batches has a delta, however little has changed.

@@ -61,11 +61,10 @@ int64_t StateMachine::last_write_ms() {
   return last_write_ms_;
 }
 
-znode::ApplyResult& StateMachine::apply(const txn::Txn& txn, size_t txn_bytes,
+znode::ApplyResult& StateMachine::apply(const txn::Txn& txn,
                                         const history::LocalAuthor& author, znode::Watches& watches,
                                         znode::WatchSink& events) {
   state_->apply(txn, watches, events, result_, recorder_ ? recorder_->before(txn, *state_, author) : nullptr);
-  deltas_.applied(txn_bytes);
   last_write_ms_ = txn.header.time_ms;
   return result_;
 }
@@ -73,8 +72,7 @@ znode::ApplyResult& StateMachine::apply(const txn::Txn& txn, size_t txn_bytes,
 void StateMachine::begin_epoch(Zxid start, WallTime now) {
   deltas_.flush();
   state_->advance_to(start);
-  state_->caught_up();
-  if (recorder_) recorder_->begin(state_->last_applied(), now);
+  if (recorder_ && has_tree()) recorder_->begin(state_->last_applied(), now);
 }
 
 void StateMachine::set_membership(const zab::Membership& membership, WallTime now) {
@@ -96,11 +94,15 @@ void StateMachine::set_config_node(WallTime now) {
 
 // --- Snapshots
 
-void StateMachine::begin_snapshot(Zxid zxid) {
+void StateMachine::begin_snapshot(const zab::StateBegin& begin) {
+  const Zxid zxid = begin.zxid;
+  is_reloading_ = is_reloading_ || begin.is_reload;
   deltas_.suspend();
   incoming_ = std::make_unique<IncomingState>(state_->options(), zxid);
   incoming_bytes_ = 0;
   incoming_zxid_ = zxid;
+  recent_changes_ = {};
+  if (state_->is_corrupt()) return;  // it proves nothing about the snapshot
   recent_changes_ = {state_->tree(), std::min(engine_.known_committed(), state_->last_applied())};
 }
 
@@ -117,6 +119,8 @@ void StateMachine::feed_snapshot(const zab::StatePiece& piece, Now now) {
   }
   const Status fed = incoming_->feed(piece.bytes.view(), piece.last);
   if (fed.ok() && piece.last) compare_snapshot();
+  // The checkpoint may lack what the replay of the log changes.
+  if (fed.ok() && piece.last && is_reloading_) incoming_->state().record_changes(true);
   if (fed.ok()) return;
   PADDOCK_CHECK(!is_reloading(), "the checkpoint cannot be read: {}", fed.fault().message);
   incoming_.reset();
@@ -132,7 +136,8 @@ void StateMachine::compare_snapshot() {
 // After a reload, the checkpoint and the change history continue, because this is the state that they had.
 void StateMachine::finish_snapshot(Zxid zxid, WallTime now) {
   PADDOCK_CHECK(incoming_ != nullptr, "the snapshot at zxid {:#x} was refused", zxid.value);
-  const bool is_reload = std::exchange(own_tree_, OwnTree::present) == OwnTree::reloading;
+  const bool is_reload = std::exchange(is_reloading_, false);
+  own_tree_ = OwnTree::present;
   if (is_reload) incoming_->state().advance_to(state_->last_applied());
   state_->swap(incoming_->state());
   incoming_.reset();
@@ -147,9 +152,18 @@ void StateMachine::finish_snapshot(Zxid zxid, WallTime now) {
 
 void StateMachine::abandon_snapshot() {
   incoming_.reset();
-  if (own_tree_ == OwnTree::present) return deltas_.resume();
-  own_tree_ = OwnTree::reloading;
+  if (own_tree_ != OwnTree::dropped) return deltas_.resume();
+  is_reloading_ = true;
   engine_.reload_state();
+}
+
+void StateMachine::abandon_reload() {
+  incoming_.reset();
+  is_reloading_ = false;
+  if (has_tree()) return;
+  own_tree_ = OwnTree::lost;
+  state_->report_corruption("the tree cannot be reloaded from this server's files");
+  if (recorder_) recorder_->end();
 }
 
 }  // namespace paddock::replica

@@ -34,21 +34,26 @@ class StateMachine {
   // By the leader's wall clock. The first call after a start or a snapshot may walk the tree.
   int64_t last_write_ms();
 
-  // The result is valid until the next call.
-  znode::ApplyResult& apply(const txn::Txn& txn, size_t txn_bytes, const history::LocalAuthor& author,
+  // The result is valid until the next call. The caller tells deltas() once it has judged the digest.
+  znode::ApplyResult& apply(const txn::Txn& txn, const history::LocalAuthor& author,
                             znode::Watches& watches, znode::WatchSink& events);
+  void caught_up() { state_->caught_up(); }
   void begin_epoch(Zxid start, WallTime now);
   void set_membership(const zab::Membership& membership, WallTime now);
   void settle_children() { state_->settle_children(); }
 
   // --- Snapshots
-  void begin_snapshot(Zxid zxid);
+  void begin_snapshot(const zab::StateBegin& begin);
   void feed_snapshot(const zab::StatePiece& piece, Now now);
   void finish_snapshot(Zxid zxid, WallTime now);
   void abandon_snapshot();
-  // The server has dropped its tree for a snapshot that was abandoned, and rebuilds it from its own disk
-  // (zab/history/state_reload.h). Transactions go to reapply() meanwhile.
-  bool is_reloading() const { return own_tree_ == OwnTree::reloading; }
+  void abandon_reload();
+  // The server rebuilds its tree from its own disk (zab/history/state_reload.h). Transactions go to reapply()
+  // meanwhile.
+  bool is_reloading() const { return is_reloading_; }
+  // A snapshot or a reload is in progress.
+  bool is_replacing() const { return incoming_ != nullptr || own_tree_ == OwnTree::dropped; }
+  bool has_tree() const { return own_tree_ == OwnTree::present; }
   void reapply(const txn::Txn& txn) { incoming_->state().apply(txn); }
 
  private:
@@ -67,8 +72,10 @@ class StateMachine {
   size_t incoming_bytes_ = 0;
   Zxid incoming_zxid_;
   RecentChanges recent_changes_;  // of the tree that the snapshot is to replace
-  // Unless the tree is present, the state is empty except for its zxid.
-  enum class OwnTree { present, dropped, reloading } own_tree_ = OwnTree::present;
+  // Unless the tree is present, the state is empty except for its zxid. It is lost if it was dropped and
+  // cannot be reloaded, so that only a snapshot helps.
+  enum class OwnTree { present, dropped, lost } own_tree_ = OwnTree::present;
+  bool is_reloading_ = false;
 };
 
 }  // namespace paddock::replica

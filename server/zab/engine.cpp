@@ -196,6 +196,21 @@ void Engine::refuse_learner(LinkId link, std::string reason, Now now) {
   impl_->hand_on(now, [&](auto& role) { role.refuse_learner(link, reason); });
 }
 
+void Engine::set_state_suspect(bool is_suspect) {
+  impl_->state.orders.set_state_suspect(is_suspect);
+}
+
+void Engine::leave_role(Now now) {
+  impl_->take(now, [&] {
+    if (Leading* leading = impl_->roles.leading()) leading->resign();
+    if (Learning* learning = impl_->roles.learning()) learning->give_up();
+  });
+}
+
+uint64_t Engine::cache_faults() const {
+  return impl_->state.ledger.cache_faults();
+}
+
 bool Engine::distrust_state(std::string reason, Now now) {
   bool is_left = false;
   impl_->take(now, [&] {

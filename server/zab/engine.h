@@ -216,9 +216,11 @@ class Engine {
   void ask_for_sync(LinkId observer, const Bytes& data, const Bytes& authinfo);
   // A learner has sent what no server sends: its link is closed.
   void refuse_learner(LinkId link, std::string reason, Now now);
-  // The state that the leader's transactions have made here is not the leader's. True: the leader is one of
-  // ours, so it is left, and the next sync is to be a snapshot. False: there is nothing to be done, for the
-  // leader is a Java server, or the state of this epoch came by a snapshot already, or this server leads.
+  // The tree may be wrong. As a leader, this server then proposes nothing and sends no snapshot.
+  void set_state_suspect(bool is_suspect);
+  // Ends the current role, if there is one. A leader transfers its leadership if it can.
+  void leave_role(Now now);
+  // A learner leaves its leader, and asks it for a snapshot when it joins again. False: it is no learner.
   [[nodiscard]] bool distrust_state(std::string reason, Now now);
   // On a leader, or a follower that has observers: to one learner (REVALIDATE's answer, SYNC).
   void send_to_learner(LinkId link, quorum::PacketType type, Zxid zxid, Bytes data);
@@ -260,7 +262,7 @@ class Engine {
   // refused unless that transaction follows it. To be said at the same time.
   void snapshot_lacks(Zxid change);
   // The replica has dropped its state for a snapshot that was then abandoned (state_reload.h). To be said
-  // before the next input after StateAbandoned.
+  // before the next input after StateAbandoned. Also for a corrupt tree, and then before leave_role().
   void reload_state();
 
   // --- Out. Everything since the last call; may be empty. To be called until it is.
@@ -283,6 +285,8 @@ class Engine {
   Zxid known_committed() const;  // see Ledger
   store::Epochs epochs() const;
   size_t outstanding() const;  // proposed, not committed
+  // How often the cache of committed transactions was found corrupt.
+  uint64_t cache_faults() const;
   const Configs& configs() const;
   EngineStatus status() const;
   // What this server tells others of its history, and what it has heard of theirs.

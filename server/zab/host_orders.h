@@ -19,7 +19,12 @@ class HostOrders {
   void set_leaving(bool leaves) { leaves_ = leaves; }
   bool leaves() const { return leaves_; }
 
+  // See Engine::set_state_suspect().
+  void set_state_suspect(bool is_suspect) { is_state_suspect_ = is_suspect; }
+  bool is_state_suspect() const { return is_state_suspect_; }
+
  private:
+  bool is_state_suspect_ = false;
   uint32_t passed_epoch_ = 0;
   bool leaves_ = false;
 };

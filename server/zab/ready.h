@@ -98,6 +98,7 @@ struct StoppedServing {
 // docs/protocol/quorum.md 7.2; the old one is needed again only after StateAbandoned.
 struct StateBegin {
   Zxid zxid;
+  bool is_reload = false;  // it comes from this server's own files (history/state_reload.h)
 };
 struct StatePiece {
   Bytes bytes;
@@ -108,7 +109,9 @@ struct StateReplaced {
   Zxid zxid;
 };
 // The leader was lost before that: the state built aside is dropped.
-struct StateAbandoned {};
+struct StateAbandoned {
+  bool is_reload = false;  // this server's own files are damaged; StateBegin may not have come
+};
 // Stands in a REQUEST in the place of the zxid, which is -1 otherwise and which no other leader reads: a
 // follower asks for a sync for an observer that is none of ours, and needs the answer in front of what it
 // asks for later.

@@ -23,14 +23,16 @@ struct Service::Impl final : replica::SessionFrontEnd {
   }
 
   bool serves_clients() const {
-    return sessions.is_serving() && !server.is_restoring && (options.leader_serves || !server.is_leader);
+    return sessions.is_serving() && !server.is_restoring && !server.is_state_suspect &&
+           (options.leader_serves || !server.is_leader);
   }
 
   bool frame(ClientConnection& connection, std::string_view bytes, Now now) {
     if (connection.stage == Stage::closing) return true;
     if (is_draining || connection.stage == Stage::joining) return false;
     if (!serves_clients()) {
-      const char* const reason = !sessions.is_serving() ? "it has no leader"
+      const char* const reason = server.is_state_suspect ? replica::kSuspectRemark
+                                 : !sessions.is_serving() ? "it has no leader"
                                  : server.is_restoring  ? replica::kRestoringRemark
                                                         : "it leads, and leaderServes=no";
       remarks.refused(ClientRefused::Why::not_serving, reason, connection);
@@ -115,11 +117,9 @@ struct Service::Impl final : replica::SessionFrontEnd {
         return reads.clear_cache();
       case replica::Disruption::state_replaced:
         if (sessions.is_read_only()) stop_serving();
-        sessions.doubt_state(false);
         return reads.clear_cache();
       case replica::Disruption::state_distrusted:
-        sessions.doubt_state(true);
-        return stop_serving("this server's tree differs from the leader's");
+        return stop_serving("this server's data in memory is wrong");
     }
   }
   void remainder_known(replica::Remainder remainder) override {

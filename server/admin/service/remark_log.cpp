@@ -145,6 +145,20 @@ void RemarkLog::take(const zookeeper::SessionExpired& expired, Instant now) {
                  {"times", times}});
 }
 
+void RemarkLog::take(const replica::IntegrityEvent& event, Instant) {
+  using Kind = replica::IntegrityEvent::Kind;
+  switch (event.kind) {
+    case Kind::found:
+      return logging::error("state_corrupt", {{"finding", event.detail}});
+    case Kind::reload_failed:
+      return logging::error("state_reload_failed", {{"reason", "this server's files are damaged too"}});
+    case Kind::repaired:
+      return logging::warn("state_repaired", {{"how", event.detail}});
+    case Kind::tolerated:
+      return logging::error("state_not_repaired", {{"reason", event.detail}});
+  }
+}
+
 void RemarkLog::take(const replica::UnreadableMembers& unreadable, Instant now) {
   if (unreadable_members_.happened(now, kExcessIntervalMs) == 0) return;
   logging::error(

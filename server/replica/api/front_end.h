@@ -55,6 +55,9 @@ struct ServerState {
   bool is_restoring = false;        // the tree is neither the old one nor the snapshot's
   bool is_drained = false;          // `paddock drain` wants clients to use other servers
   bool is_short_of_memory = false;  // paddock.maxMemoryMiB: refuse writes that add data
+  bool is_state_suspect = false;    // the tree may be wrong: serve no client
+  // Refuse writes that add data, because the disk of that server and perhaps of others is nearly full.
+  std::optional<ServerId> full_disk = {};
   friend bool operator==(const ServerState&, const ServerState&) = default;
 };
 

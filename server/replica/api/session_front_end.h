@@ -55,7 +55,7 @@ enum class Disruption : uint8_t {
   leader_lost,       // the next leader has failed, too, before this server had a role
   snapshot_began,    // the server catches up without seeing each transaction
   state_replaced,    // the snapshot replaces the tree after this call
-  state_distrusted,  // the tree differs from the leader's, and the role has ended
+  state_distrusted,  // ServerState::is_state_suspect has been set; the role may continue
 };
 
 class SessionFrontEnd : public RequestOwner {

@@ -16,6 +16,24 @@ namespace paddock::replica {
 inline constexpr const char* kRestoringRemark =
     "a snapshot is being restored; if that restore was interrupted, run it again";
 
+// Likewise, while ServerState::is_state_suspect is set.
+inline constexpr const char* kSuspectRemark = "its data in memory is wrong and is being repaired";
+
+// The findings about the tree in memory (guards/state_guard.h). The counts begin with the process.
+struct IntegrityStatus {
+  bool is_wrong = false;
+  int64_t corruptions = 0;
+  int64_t divergences = 0;
+  int64_t repairs = 0;
+  int64_t tolerated = 0;  // findings after which the server has served again without a repair
+};
+// For the operator's log.
+struct IntegrityEvent {
+  enum class Kind : uint8_t { found, reload_failed, repaired, tolerated };
+  Kind kind = Kind::found;
+  std::string detail;
+};
+
 // The outcomes for this server's clients of leader changes.
 struct FailoverStats {
   int64_t connections_held = 0;
@@ -115,6 +133,9 @@ struct ServerStatus {
   int64_t local_sessions = 0;
   int64_t uptime_ms = 0;
   int64_t digest_mismatches = 0;
+  IntegrityStatus integrity;
+  bool is_disk_low = false;          // its free space is below the reserve
+  std::optional<int64_t> full_disk;  // see ServerState
   std::string outlook;        // why its history keeps it from serving, or empty
   bool drained = false;       // it takes no clients until an operator says so
   bool restoring = false;     // a snapshot is being restored, or a restore did not come to its end

@@ -217,6 +217,8 @@ void WritePipeline::plan(const Submission& submission, Now now) {
 
 // Ending the process costs one election. Logging the transaction would stop the ensemble.
 void WritePipeline::hand_to_engine(Zxid zxid, SessionId session, Source source, std::string txn) {
+  // The transaction may build on corrupt data. The role ends, and the request goes to the next leader.
+  if (state_.is_corrupt() && !tolerates_corruption_) return engine_.set_state_suspect(true);
   PADDOCK_CHECK(znode::txn_fits(txn.size(), state_.options()) || is_front_end_session(session),
                 "{:#x} has {} bytes, which no follower accepts", zxid.value, txn.size());
   (source == Source::expiry ? expiry_bytes_ : proposed_bytes_) += txn.size();

@@ -88,6 +88,8 @@ class WritePipeline {
   // The number of writes that have waited for the window.
   int64_t delayed() const { return delayed_; }
   void reset_stats() { delayed_ = 0; }
+  // Otherwise nothing is proposed while the tree is corrupt (guards/state_guard.h).
+  void tolerate_corruption(bool tolerates) { tolerates_corruption_ = tolerates; }
 
  private:
   enum class Source : uint8_t { own, other, expiry };
@@ -129,6 +131,7 @@ class WritePipeline {
   size_t expiry_bytes_ = 0;
   int64_t delayed_ = 0;
   std::vector<znode::QuotaExcess> excesses_;
+  bool tolerates_corruption_ = false;
 };
 
 }  // namespace paddock::replica

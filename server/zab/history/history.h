@@ -32,10 +32,12 @@ class History {
     PADDOCK_CHECK(last() < zxid, "{:#x} committed behind {:#x}", zxid.value, last().value);
     bytes_ += txn.size();
     entries_.push_back({zxid, std::move(txn)});
+    checksums_.push_back(limit_ > 0 ? checksum_of(entries_.back()) : 0);
     while (entries_.size() > limit_ || bytes_ > kMaxBytes) {
       before_ = entries_.front().zxid;
       bytes_ -= entries_.front().txn.size();
       entries_.pop_front();
+      checksums_.pop_front();
     }
   }
 
@@ -43,12 +45,17 @@ class History {
   // Every committed entry above this one is here.
   Zxid before() const { return before_; }
   Zxid last() const { return entries_.empty() ? before_ : entries_.back().zxid; }
+  // False: an entry has changed in memory since it was added.
+  bool is_intact() const;
 
  private:
+  static uint64_t checksum_of(const LogEntry& entry);
+
   size_t limit_;
   size_t bytes_ = 0;
   Zxid before_;
   std::deque<LogEntry> entries_;
+  std::deque<uint64_t> checksums_;  // of entries_
 };
 
 }  // namespace paddock::zab

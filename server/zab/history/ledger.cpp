@@ -15,6 +15,12 @@ Ledger::Ledger(const store::Recovered& recovered, size_t history_limit)
   for (const store::Append& record : recovered.tail) tail_.push_back({record.zxid, record.txn});
 }
 
+void Ledger::verify_history() {
+  if (history_.is_intact()) return;
+  history_ = History(history_limit_, last_committed_);
+  ++cache_faults_;
+}
+
 void Ledger::append(Zxid zxid, Bytes txn) {
   PADDOCK_CHECK(zxid > end(), "{:#x} appended behind {:#x}", zxid.value, end().value);
   tail_.push_back({zxid, std::move(txn)});

@@ -31,6 +31,9 @@ class Ledger {
   // The last value of that which was a transaction, and not the start of an epoch.
   Zxid last_known_txn() const { return last_known_txn_; }
   const History& history() const { return history_; }
+  // Call it before entries of history() are sent. It empties a corrupt cache, so that the log is read instead.
+  void verify_history();
+  uint64_t cache_faults() const { return cache_faults_; }
   const std::deque<LogEntry>& tail() const { return tail_; }
   // What is appended lies above it. The log itself may end below: nothing is logged at the start of an epoch.
   Zxid end() const { return tail_.empty() ? base_.value_or(last_committed_) : tail_.back().zxid; }
@@ -59,6 +62,7 @@ class Ledger {
   Zxid last_known_txn_;
   Zxid settled_;  // the log is not cut below it; at or above last_committed_
   History history_;
+  uint64_t cache_faults_ = 0;
   std::deque<LogEntry> tail_;
   std::optional<Zxid> base_;  // of the log on disk; the replica's tree is still the old one
 };

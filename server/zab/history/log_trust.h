@@ -8,7 +8,8 @@
 // 1. A log that was cut, replaced, or continued below the beginning of an epoch, surely holds no beginning.
 // 2. A snapshot that is needed stays needed until a leader's history is durable here.
 // 3. A hole in a stream is believed when it comes a second time, and not before (rule "no holes").
-// 4. The state is distrusted once an epoch (rule "equal digests").
+// 4. A wrong tree asks only the leader that has vouched for its own, and only once. The log is intact, so
+//    the server can join any leader without a snapshot (rule "equal digests").
 #pragma once
 
 #include <cstdint>
@@ -36,27 +37,24 @@ class LogTrust {
 
   // --- The leader wants something cut that is committed here, its stream has a hole, or the log may lack its
   // end.
-  bool needs_snapshot() const { return needs_snapshot_; }
+  bool needs_snapshot() const { return needs_snapshot_ || copies_state_; }
   void demand_snapshot() { needs_snapshot_ = true; }
-  void leaders_history_is_durable() { needs_snapshot_ = false; }
+  void leaders_history_is_durable() { needs_snapshot_ = copies_state_ = false; }
 
   // `next` came behind `last`. True: it did so before. An old Java leader may have skipped a counter, which
   // everybody then accepted in the broadcast; a server that refused such a hole for ever would stay out for
   // ever.
   bool has_met_hole(Zxid last, Zxid next) { return !holes_met_.emplace(last, next).second; }
 
-  // The state that this epoch's leader has made here is not the leader's own. False: that was said before,
-  // and a snapshot did not help.
-  bool distrust_state(uint32_t epoch) {
-    if (std::exchange(distrusted_in_, epoch) == epoch) return false;
-    demand_snapshot();
-    return true;
-  }
+  // --- The tree is wrong. The next sync with this leader is to replace it.
+  void copy_state_from(ServerId leader) { state_source_ = leader; }
+  void sync_begins(ServerId leader) { copies_state_ = std::exchange(state_source_, std::nullopt) == leader; }
 
  private:
   std::optional<uint32_t> holds_start_of_;
   bool needs_snapshot_ = false;
-  uint32_t distrusted_in_ = 0;
+  std::optional<ServerId> state_source_;
+  bool copies_state_ = false;
   std::set<std::pair<Zxid, Zxid>> holes_met_;  // what came behind what
 };
 

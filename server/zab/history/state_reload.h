@@ -1,10 +1,12 @@
 // StateReload gives the replica its own state back. The replica drops its tree while a large snapshot
 // arrives, so that it does not hold two. If the leader is lost before the snapshot is complete, the old state
-// is read again: an image of the checkpoint, then the committed part of the log after it.
+// is read again: an image of the checkpoint, then the committed part of the log after it. A tree that is
+// corrupt in memory is replaced in the same way.
 //
 // Owner: RoleCycle, which takes no role while a reload is pending.
 //
-// The replica sees StateBegin, StatePiece, Committed and StateReplaced, in this order.
+// The replica sees StateBegin, StatePiece, Committed and StateReplaced, in this order. If a file is damaged,
+// StateAbandoned ends the sequence.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +31,8 @@ class StateReload {
 
  private:
   void read_log_after(Zxid zxid);
-  void finish();
+  template <class Outcome>
+  void finish(Outcome outcome);
 
   EngineState& state_;
   bool is_pending_ = false;

@@ -272,6 +272,7 @@ bool Leading::accept(LearnerHandle& link, const QuorumPacket& packet) {
       return drain_check_.take_leave(link, packet);
     case PacketType::ask_load:
     case PacketType::tell_load:
+    case PacketType::condition:
       if (link.is_serving()) pass_on(link, packet);
       return link.is_serving();
     default:
@@ -383,7 +384,7 @@ std::optional<Instant> Leading::wake_at() const {
 
 // --- Our own side
 
-bool Leading::may_propose() const {
+bool Leading::is_active() const {
   return broadcast_ && !over() && !transfer_.is_wanted() && !broadcast_->handed_to() && has_room();
 }
 
@@ -411,6 +412,11 @@ void Leading::stop() {
 
 void Leading::hand_over() {
   if (broadcast_) transfer_.hand_over();
+}
+
+void Leading::resign() {
+  hand_over();
+  if (!transfer_.is_wanted()) give_up();
 }
 
 void Leading::advance() {
@@ -450,6 +456,7 @@ void Leading::reconfigured() {
 }
 
 std::string Leading::why_over() const {
+  if (state_.orders.is_state_suspect()) return "this server's data in memory is wrong";
   if (transfer_.has_hung_disk()) return "this server's disk has completed no write within syncLimit";
   if (transfer_.is_wanted() || successor()) return "this server has given up its leadership";
   if (!state_.configs.is_voter(state_.options.self))

@@ -64,7 +64,7 @@ class Leading {
   void deliver(const EpochPromise& promise);
   void deliver(const HistoryPromise& promise);
 
-  bool may_propose() const;
+  bool may_propose() const { return is_active() && !state_.orders.is_state_suspect(); }
   Zxid last_proposed() const;
   size_t outstanding() const { return broadcast_ ? broadcast_->outstanding() : 0; }
   void propose(Zxid zxid, Bytes txn) { broadcast_->propose(zxid, std::move(txn)); }
@@ -87,8 +87,10 @@ class Leading {
   // The same, if another server could lead.
   void hand_over();
   [[nodiscard]] bool hand_over_to(ServerId successor, Instant asked_at) {
-    return may_propose() && transfer_.hand_over_to(successor, asked_at);
+    return is_active() && transfer_.hand_over_to(successor, asked_at);
   }
+  // Ends the role in any case, by a transfer if possible.
+  void resign();
   void begin_drain_check() { drain_check_.begin_own(); }
   Remainder remainder() const { return drain_check_.own_remainder(); }
   void give_up() { over_ = true; }
@@ -111,6 +113,8 @@ class Leading {
   std::vector<LinkId> learners_of_ours() const { return links_.of_ours(); }
 
  private:
+  // The epoch is in use, and neither it nor the role is about to end.
+  bool is_active() const;
   // The epoch
   [[nodiscard]] bool join(LearnerHandle& link, const quorum::QuorumPacket& packet, bool observer);
   [[nodiscard]] bool take_ack_epoch(LearnerHandle& link, const quorum::QuorumPacket& packet);

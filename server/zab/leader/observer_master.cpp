@@ -70,6 +70,7 @@ bool ObserverMaster::accept(LearnerHandle& link, const QuorumPacket& packet) {
     case PacketType::revalidate:
     case PacketType::ask_load:
     case PacketType::tell_load:
+    case PacketType::condition:
       if (!link.is_active()) return false;
       state_.out.tell(passed_on(link, packet));
       return true;

@@ -104,6 +104,7 @@ void SyncSender::send_next_from_memory() {
 
 // Continues with everything that has been committed meanwhile.
 void SyncSender::begin_next_round() {
+  state_.ledger.verify_history();
   const History& history = state_.ledger.history();
   before_ = history.before();
   entries_.assign(history.entries().begin(), history.entries().end());

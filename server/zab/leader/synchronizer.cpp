@@ -18,6 +18,7 @@ std::vector<LogEntry> Synchronizer::entries_in_memory(bool with_tail) const {
 }
 
 void Synchronizer::begin(LearnerHandle& link, Covers covers) {
+  state_.ledger.verify_history();
   std::vector<LogEntry> entries = entries_in_memory(covers == Covers::everything_logged);
   KnownLog known{state_.ledger.history().before(), {}, started_};
   for (const LogEntry& entry : entries) known.entries.push_back(entry.zxid);
@@ -69,6 +70,8 @@ void Synchronizer::fetched(const store::HistoryFetched& history) {
 
 void Synchronizer::image(const store::SnapshotPiece& piece) {
   LearnerHandle* link = link_with([&](const SyncSender& sync) { return sync.awaits_image(piece.id); });
+  if (link && state_.orders.is_state_suspect())
+    return links_.close(*link, "it needs a snapshot, and this server's own data may be wrong");
   if (link) went_on(*link, link->sync->image(piece));
 }
 

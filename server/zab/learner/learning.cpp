@@ -200,6 +200,7 @@ bool Learning::holds_another_history(const Account& leaders) {
 }
 
 void Learning::deliver(const EpochPromise& promise) {
+  state_.log_trust.sync_begins(leader_);
   const Zxid position = state_.log_trust.needs_snapshot() ? Zxid{} : state_.disk.log().durable();
   const int32_t current = promised_before_ ? -1 : static_cast<int32_t>(state_.disk.epochs().current);
   state_.out.send(link_, encode_ack_epoch(position, current));
@@ -358,6 +359,7 @@ void Learning::take_broadcast(const QuorumPacket& packet) {
     case PacketType::leave:
     case PacketType::ask_load:
     case PacketType::tell_load:
+    case PacketType::condition:
       return state_.out.tell(FromLeader{static_cast<PacketType>(packet.type), own_bytes(packet.data)});
     case PacketType::hand_over:
       return take_hand_over(packet.data);
@@ -420,10 +422,9 @@ void Learning::take_hand_over(const quorum::Buffer& data) {
   over_ = true;
 }
 
-// A leader that predicts what no server can reach would be asked for snapshots for ever.
 bool Learning::distrust_state(std::string reason) {
-  if (stage_ != Stage::serving || over_ || !leader_is_ours_) return false;
-  if (!state_.log_trust.distrust_state(epoch_)) return false;
+  if (stage_ != Stage::serving || over_) return false;
+  state_.log_trust.copy_state_from(leader_);
   refuse(std::move(reason));
   return true;
 }

@@ -53,7 +53,7 @@ void Sessions::tick(Now now) {
 
 void Sessions::consider_read_only(Now now) {
   const replica::HostSettings& settings = host_.settings();
-  if (is_serving() || !settings.read_only_mode || settings.standalone || is_state_doubted_) return;
+  if (is_serving() || !settings.read_only_mode || settings.standalone || server_.is_state_suspect) return;
   const int64_t patience_ms = std::max<int64_t>(kElectionMs, settings.tick_ms);
   is_read_only_ = now.monotonic.ms() - last_served_.ms() >= patience_ms && host_.begin_read_only();
 }

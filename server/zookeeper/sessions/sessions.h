@@ -59,8 +59,6 @@ class Sessions {
   void tick(Now now);
   // Enters read-only mode if that is enabled, and the server has had no leader for long enough.
   void consider_read_only(Now now);
-  // A tree that differs from the leader's is not served in read-only mode.
-  void doubt_state(bool is_doubted) { is_state_doubted_ = is_doubted; }
   // Leaves read-only mode, and ends the local sessions.
   void clear();
 
@@ -74,7 +72,6 @@ class Sessions {
   std::optional<LocalSessions> local_;
   replica::SessionTracker readers_;  // in read-only mode
   bool is_read_only_ = false;
-  bool is_state_doubted_ = false;
   Instant last_served_;
 };
 

@@ -27,17 +27,26 @@ TEST_CASE("a hole is believed when it comes a second time") {
   CHECK(trust.has_met_hole(Zxid::of(3, 1), Zxid::of(3, 3)));
 }
 
-TEST_CASE("a state is distrusted once an epoch, and a snapshot is needed until a leader's history is here") {
+TEST_CASE("a snapshot that the log needs is needed until a leader's history is durable") {
   LogTrust trust;
-  CHECK(trust.distrust_state(3));
-  CHECK(trust.needs_snapshot());
+  trust.demand_snapshot();
+  trust.sync_begins(ServerId{3});
   trust.start_is_durable(3);
   CHECK(trust.needs_snapshot());
   trust.leaders_history_is_durable();
   CHECK_FALSE(trust.needs_snapshot());
-  CHECK_FALSE(trust.distrust_state(3));
+}
+
+TEST_CASE("a wrong tree asks for one snapshot, and only of the chosen leader") {
+  LogTrust trust;
+  trust.copy_state_from(ServerId{3});
+  trust.sync_begins(ServerId{3});
+  CHECK(trust.needs_snapshot());
+  trust.sync_begins(ServerId{3});
   CHECK_FALSE(trust.needs_snapshot());
-  CHECK(trust.distrust_state(4));
+  trust.copy_state_from(ServerId{3});
+  trust.sync_begins(ServerId{2});
+  CHECK_FALSE(trust.needs_snapshot());
 }
 
 }  // namespace paddock::zab

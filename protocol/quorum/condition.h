@@ -1,0 +1,34 @@
+// The data of PacketType::condition: what a Paddock server tells its leader and its learners about its tree
+// and its disk (docs/protocol/quorum.md section 18).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "protocol/base/ids.h"
+
+namespace paddock::quorum {
+
+// From the best to the worst.
+enum class TreeCondition : uint8_t { sound = 0, diverged = 1, corrupt = 2 };
+
+struct Condition {
+  TreeCondition tree = TreeCondition::sound;
+  bool is_tolerated = false;  // the sender serves this tree although it is not sound
+  bool is_disk_low = false;   // the sender's free space is below its reserve
+  bool wants_reply = false;
+  Zxid found_at;        // the sender's zxid when it found the tree wrong
+  Zxid checked_at{-1};  // its zxid at the start of the last check that found its memory intact
+  std::optional<ServerId> full_disk;  // it refuses writes that add data because of that server's disk
+
+  bool is_healthy() const { return tree == TreeCondition::sound && !is_disk_low && !full_disk; }
+  friend bool operator==(const Condition&, const Condition&) = default;
+};
+
+std::string encode_condition(const Condition& condition);
+// Ignores bytes at the end, which a later version may add.
+std::optional<Condition> decode_condition(std::string_view bytes);
+
+}  // namespace paddock::quorum
