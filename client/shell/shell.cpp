@@ -39,8 +39,8 @@ std::string_view setting_advice(ErrorCode err) {
     case ErrorCode::reconfig_disabled:
       return "set reconfigEnabled=true on every server";
     case ErrorCode::throttled_op:
-      return "the server has reached a limit: paddock.maxMemoryMiB, paddock.maxWatches or "
-             "paddock.maxWatchesPerConnection";
+      return "the server has reached a limit: paddock.maxMemoryMiB, paddock.diskReserveMiB, "
+             "paddock.maxWatches or paddock.maxWatchesPerConnection";
     case ErrorCode::session_closed_require_auth:
       return "the server requires a login (enforce.auth.enabled); use --sasl, --kerberos or --jaas";
     default:

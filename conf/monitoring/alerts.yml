@@ -85,6 +85,28 @@ groups:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has reached its memory limit: writes that add data fail"
           description: Delete nodes, delete and compact etcd keys, or raise paddock.maxMemoryMiB.
 
+      - alert: ZooKeeperDiskReserveReached
+        expr: max by (job) (paddock_disk_full) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The disks of {{ $labels.job }} are nearly full: writes that add data fail"
+          description: Delete nodes, delete and compact etcd keys, or enlarge the disks.
+
+      - alert: ZooKeeperStateCorrupt
+        expr: paddock_state_corrupt == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.job }} cannot repair its data in memory"
+          description: Start all voters. If the alert stays, restore a backup.
+
+      - alert: ZooKeeperStateFault
+        expr: sum without (kind) (paddock_state_faults_total) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.job }} has found wrong data in its memory"
+          description: Read the log event state_corrupt, and test the memory of the machine.
+
       - alert: ZooKeeperCertificateEnds
         expr: paddock_certificate_days < 14
         labels: {severity: warning}

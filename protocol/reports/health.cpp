@@ -97,6 +97,23 @@ void check_service(const ServerReport& report, const ServerFindings& out) {
   }
 }
 
+void check_state(const ServerReport& report, const ServerFindings& out) {
+  if (report.is_state_wrong) {
+    out.add(Condition::state_corrupt, Severity::critical, "wrong data in memory",
+            report.is_serving() ? "serves data that fails its checksums, because no server has better data"
+                                : "has wrong data in memory, and serves no clients until it is repaired",
+            "Start all voters. If the finding stays, restore a backup. See docs/corruption.md.");
+  } else if (report.state_tolerated > 0) {
+    out.add(Condition::state_corrupt, Severity::warning, "unresolved digest mismatch",
+            "has continued after a digest mismatch, because no server had better data",
+            "Check the transaction that the log event state_corrupt names. A restart clears this finding.");
+  } else if (report.state_repairs > 0) {
+    out.add(Condition::state_repaired, Severity::warning, "data in memory was repaired",
+            "has found wrong data in its memory, and has repaired it",
+            "Test the memory of its machine. A restart clears this finding.");
+  }
+}
+
 void check_limits(const ServerReport& report, const ServerFindings& out) {
   if (report.is_serving() && report.has_keeper_writes == false) {
     out.add(Condition::keeper_extensions, Severity::warning, "Keeper's reads only",
@@ -146,9 +163,14 @@ void check_disk(const ServerReport& report, const ServerFindings& out) {
             "Check the device and the kernel's log. Stop no other voter until the disk works or this server "
             "is replaced.");
   }
+  if (report.full_disk) {
+    out.add_replicated(Condition::disk_full, Severity::critical, "disks are full",
+                       "Writes that add data are refused, because too few voters have free disk space.",
+                       "Delete nodes, delete and compact etcd keys, or enlarge the disks.");
+  }
   if (!report.disk_free || report.disk_size.value_or(0) <= 0) return;
   const double share = static_cast<double>(*report.disk_free) / static_cast<double>(*report.disk_size);
-  if (share >= kDiskWarning || *report.disk_free >= kAmpleDiskBytes) return;
+  if (!report.is_disk_low && (share >= kDiskWarning || *report.disk_free >= kAmpleDiskBytes)) return;
   out.add(Condition::low_disk, share < kDiskCritical ? Severity::critical : Severity::warning,
           fmt::format("{:.0f} % of the disk free", share * 100),
           fmt::format("has only {:.0f} % of its disk free", share * 100),
@@ -248,7 +270,7 @@ void check_etcd(const ServerReport& report, const ServerFindings& out) {
   const auto& [size, quota, has_alarm, problem, memory, is_corrupt] = *report.etcd;
   const double share = quota > 0 ? static_cast<double>(size) / static_cast<double>(quota) : 0;
   const bool is_short_of_memory = report.is_memory_full || check_etcd_memory(memory, out);
-  if (has_alarm && !is_short_of_memory) {
+  if (has_alarm && !is_short_of_memory && !report.full_disk) {
     out.add_replicated(
         Condition::etcd_space, Severity::critical, "etcd alarm NOSPACE",
         "etcd writes are refused because the alarm NOSPACE is active.",
@@ -275,6 +297,7 @@ void check_one(const ServerReport& report, const ServerFindings& out) {
   check_examined(report, out);
   if (report.source != Source::server) return;
   check_service(report, out);
+  check_state(report, out);
   check_limits(report, out);
   check_disk(report, out);
   check_certificates(report, out);
@@ -537,6 +560,7 @@ std::string_view name_of(Condition condition) {
   static constexpr auto kNames = std::to_array<std::string_view>({"stalled",
                                                                   "disk_hung",
                                                                   "restoring",
+                                                                  "state_corrupt",
                                                                   "no_quorum",
                                                                   "no_leader",
                                                                   "leader_unresponsive",
@@ -545,6 +569,7 @@ std::string_view name_of(Condition condition) {
                                                                   "not_serving",
                                                                   "read_only",
                                                                   "memory_limit",
+                                                                  "disk_full",
                                                                   "session_limit",
                                                                   "drained",
                                                                   "two_leaders",
@@ -556,6 +581,7 @@ std::string_view name_of(Condition condition) {
                                                                   "certificate_expiry",
                                                                   "port_down",
                                                                   "etcd_keys_exposed",
+                                                                  "state_repaired",
                                                                   "older_epoch",
                                                                   "lagging",
                                                                   "node_count_differs",

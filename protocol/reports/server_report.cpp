@@ -48,6 +48,11 @@ void parse_more(std::string_view text, ServerReport& report) {
   report.drained = value_of(text, "Drained: ") == "true";
   report.restoring = value_of(text, "Restoring: ") == "true";
   report.is_memory_full = value_of(text, "Memory full: ") == "true";
+  report.is_disk_low = value_of(text, "Disk low: ") == "true";
+  report.full_disk = count_of(text, "Disk full on: ");
+  report.is_state_wrong = value_of(text, "State corrupt: ") == "true";
+  report.state_repairs = count_of(text, "State repairs: ").value_or(0);
+  report.state_tolerated = count_of(text, "State not repaired: ").value_or(0);
   if (const auto writes = value_of(text, "Keeper writes: ")) report.has_keeper_writes = *writes == "true";
   report.max_sessions = count_of(text, "Max sessions: ");
   for (const std::string_view id : parts_of(value_of(text, "Observers: ").value_or(""), ','))
@@ -138,6 +143,11 @@ std::string more_of_srvr_text(const ServerReport& report) {
   if (report.has_keeper_writes) line("Keeper writes", *report.has_keeper_writes);
   if (report.restoring) line("Restoring", true);
   if (report.is_memory_full) line("Memory full", true);
+  if (report.is_disk_low) line("Disk low", true);
+  if (report.full_disk) line("Disk full on", *report.full_disk);
+  if (report.is_state_wrong) line("State corrupt", true);
+  if (report.state_repairs > 0) line("State repairs", report.state_repairs);
+  if (report.state_tolerated > 0) line("State not repaired", report.state_tolerated);
   number("Max sessions", report.max_sessions);
   if (!report.observers.empty()) line("Observers", fmt::format("{}", fmt::join(report.observers, ",")));
   number("Quorum silent ms", report.quorum_silent_ms);

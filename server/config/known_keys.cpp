@@ -245,6 +245,7 @@ constexpr auto kKeys = std::to_array<KnownKey>({
     {"paddock.maxEventBytes", kPropertyNumber},
     {"paddock.maxIdentitiesPerConnection", kPropertyNumber},
     {"paddock.maxMemoryMiB", kPropertyNumber},
+    {"paddock.diskReserveMiB", kPropertyNumber},
     {"paddock.maxMultiOperations", kPropertyNumber},
     {"paddock.maxPathBytes", kPropertyNumber},
     {"paddock.maxPathDepth", kPropertyNumber},

@@ -15,9 +15,9 @@ Outcome compacted_while_sending(bool was_applied = false) {
   return {Error::timeout, "etcdserver: " + subject + " was compacted while the response was being sent"};
 }
 
-AlarmResponse list_alarms(const Header& stored, AlarmType type, const ResponseHeader& header) {
-  AlarmResponse response{header};
-  for (const AlarmMember& raised : stored.alarms) {
+AlarmResponse list_alarms(ExtensionHost& host, AlarmType type) {
+  AlarmResponse response{host.response_header()};
+  for (const AlarmMember& raised : active_alarms(host)) {
     if (type == AlarmType::none || raised.alarm == type) response.alarms.push_back(raised);
   }
   return response;
@@ -40,8 +40,7 @@ void Calls::answer_read(Call& call) {
     case Method::status:
       return reply(call, encode(server_status(host_)));
     case Method::alarm:
-      return reply(call, encode(list_alarms(store.header(), std::get<AlarmRequest>(call.request).alarm,
-                                            host_.response_header())));
+      return reply(call, encode(list_alarms(host_, std::get<AlarmRequest>(call.request).alarm)));
     case Method::defragment:
       return reply(call, encode(HeaderResponse{host_.response_header()}));
     default:

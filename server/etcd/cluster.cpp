@@ -77,6 +77,14 @@ zab::MemberDirectory member_directory(const replica::FrontEndHost& host) {
   return directory;
 }
 
+std::vector<AlarmMember> active_alarms(ExtensionHost& host) {
+  const Header& header = host.store().header();
+  std::vector<AlarmMember> alarms(header.alarms.begin(), header.alarms.end());
+  const std::optional<ServerId> full = host.replica().server().full_disk;
+  if (full && !header.has_alarm(AlarmType::no_space)) alarms.push_back({member_id_of(*full), AlarmType::no_space});
+  return alarms;
+}
+
 StatusResponse server_status(ExtensionHost& host) {
   const replica::ServerState& server = host.replica().server();
   const Store& store = host.store();
@@ -97,7 +105,7 @@ StatusResponse server_status(ExtensionHost& host) {
   if (!server.has_leader) status.errors.emplace_back(text_of(Error::no_leader));
   if (has_foreign_leader(server)) status.errors.push_back(unsupported_leader().message);
   if (!store.problem().empty()) status.errors.push_back(store.problem());
-  for (const AlarmMember& raised : store.header().alarms) {
+  for (const AlarmMember& raised : active_alarms(host)) {
     status.errors.push_back(fmt::format("memberID:{} alarm:{}", raised.member_id,
                                         raised.alarm == AlarmType::no_space ? "NOSPACE" : "CORRUPT"));
   }
@@ -106,7 +114,8 @@ StatusResponse server_status(ExtensionHost& host) {
 
 Error probe_error(ExtensionHost& host, const ProbeRequest& probe) {
   const Header& header = host.store().header();
-  if (!probe.ignore_no_space && header.has_alarm(AlarmType::no_space)) return Error::no_space;
+  const bool is_full = header.has_alarm(AlarmType::no_space) || host.replica().server().full_disk;
+  if (!probe.ignore_no_space && is_full) return Error::no_space;
   if (!probe.ignore_corrupt && header.has_alarm(AlarmType::corrupt)) return Error::corrupt;
   const MemberRole role = own_role(host);
   if (probe.requires_vote && role != MemberRole::voter) return Error::not_supported_for_learner;

@@ -15,6 +15,8 @@ MemberListResponse member_list(ExtensionHost& host);
 MemberRole own_role(ExtensionHost& host);
 // It reads the tree, so it also works without a leader.
 zab::MemberDirectory member_directory(const replica::FrontEndHost& host);
+// The stored alarms, and NOSPACE while the disks are full. That one is not stored: it ends by itself.
+std::vector<AlarmMember> active_alarms(ExtensionHost& host);
 // Also while the store is not ready.
 StatusResponse server_status(ExtensionHost& host);
 // Why this server is unhealthy, as far as its own state tells.

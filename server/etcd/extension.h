@@ -65,7 +65,8 @@ class ExtensionHost {
   virtual RevisionHolds& holds() = 0;
   virtual Now now() const = 0;
   virtual ResponseHeader response_header() const = 0;
-  // Whether this server or any voter is near its memory limit. Nothing may grow then: use Error::no_space.
+  // Whether this server or any voter is near its memory limit, or the disks are full. Nothing may grow then:
+  // use Error::no_space.
   virtual bool is_short_of_memory() const = 0;
 
   // Null if the call has ended.

@@ -102,7 +102,8 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
     stats.held_bytes = store_.holds().held_bytes(store_.index(), store_.header().compact_revision);
     stats.quota_bytes = options_.quota_bytes;
     housekeeping_.add_to(stats);
-    stats.no_space_alarm = store_.header().has_alarm(AlarmType::no_space);
+    stats.no_space_alarm =
+        store_.header().has_alarm(AlarmType::no_space) || (replica_ != nullptr && replica_->server().full_disk);
     stats.corrupt_alarm = store_.header().has_alarm(AlarmType::corrupt);
     stats.leases = static_cast<int64_t>(store_.leases().all().size());
     return stats;
@@ -267,7 +268,7 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
 
   bool is_short_of_memory() const override {
     return housekeeping_.is_near_memory_limit() || replica_->server().is_short_of_memory ||
-           store_.header().has_memory_alarm();
+           replica_->server().full_disk || store_.header().has_memory_alarm();
   }
 
   const Caller* caller_of(CallId call) const override { return calls_.caller_of(call); }

@@ -52,7 +52,7 @@ void report_undo_failure(const Outcome& outcome, const Undo::Done& done) {
   if (outcome.error == Error::no_space) {
     return report(UndoReply::refused,
                   "The etcd keyspace is full (paddock.etcd.quotaBytes), or a server is short of memory "
-                  "(paddock.maxMemoryMiB)");
+                  "(paddock.maxMemoryMiB) or of disk space");
   }
   // A lease has ended since this server looked. The next attempt leaves its keys out.
   const bool may_pass = outcome.error == Error::lease_not_found ||
@@ -92,6 +92,7 @@ void Undo::perform(const std::shared_ptr<Task>& task) {
   }
   reply.status = status();
   if (host_.is_short_of_memory()) reply.message = kUndoMemoryAdvice;
+  if (host_.replica().server().full_disk) reply.message = "the disks are nearly full; paddock health names them";
   if (request.step != UndoRequest::status && request.keyspace != reply.status.keyspace) {
     return task->done({UndoReply::refused,
                        "An import, a restore or a forced recovery has replaced the etcd keyspace meanwhile"});

@@ -41,7 +41,7 @@ Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Repli
                  : nullptr),
       tick_timer_(io),
       engine_timer_(io),
-      admin_({io, settings_, replica, zookeeper_.service(), store, watchdog, clients_, peers_.get(), history,
+      admin_({io, settings_, replica, zookeeper_.service(), store, watchdog, disk_reserve_.monitor(), clients_, peers_.get(), history,
               start, [this] { step(); },
               [this](std::vector<admin::Metric>& metrics) {
                 for (const auto& port : ports_) port->add_metrics(metrics);
@@ -89,6 +89,7 @@ void Host::arm_tick() {
     tick(now());
     if (peers_) peers_->tick();
     admin_.tick(now());
+    disk_reserve_.tick(now().monotonic);
     if (store_.wants_delta()) replica_.cut_delta();
     step();
     note_commit_point();
@@ -231,6 +232,7 @@ void Host::submit(std::vector<store::LogWork> work, Zxid committed) {
   if (work.empty()) return;
   noted_ = committed_;
   log_used_ = true;
+  disk_reserve_.submitting(work);
   // Whoever else asks would wait for the disk.
   lone_appends_ = zookeeper_.take_frame_count() <= 1 ? lone_appends_ + 1 : 0;
   // In an ensemble, a sync that turns slow would silence this server (rule "slow is not dead").

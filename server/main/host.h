@@ -22,6 +22,7 @@
 #include "server/admin/service/audit_log.h"
 #include "server/config/settings/settings.h"
 #include "server/history/history_store.h"
+#include "server/main/disk_reserve.h"
 #include "server/main/ensemble/oracle_file.h"
 #include "server/main/ensemble/peers.h"
 #include "server/main/ensemble/reconfiguration.h"
@@ -80,6 +81,7 @@ class Host {
   store::Store& store_;
   AuditLog* const audit_;
   history::HistoryStore* const history_;
+  DiskReserve disk_reserve_{settings_, replica_, store_};
   BatchClock clock_;
   net::IoThreads io_threads_;  // before its users
   Instant tick_due_;           // at the latest

@@ -111,6 +111,7 @@ struct SnapshotPiece {
   Zxid zxid;    // of the image
   Bytes bytes;  // of the stream of 7.2
   bool last = false;
+  bool failed = false;  // the checkpoint is damaged: no more pieces follow
 };
 
 // --- What a start finds.

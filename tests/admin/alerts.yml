@@ -284,6 +284,12 @@ tests:
       - {series: 'paddock_etcd_db_bytes{job="calm", instance="c1"}', values: '900x60'}
       - {series: 'paddock_etcd_quota_bytes{job="calm", instance="c1"}', values: '0x60'}
       - {series: 'paddock_etcd_slow_watchers{job="calm", instance="c1"}', values: '0x34 3x2 0x22'}
+      - {series: 'paddock_disk_full{job="paddock", instance="p1"}', values: '1x60'}
+      - {series: 'paddock_state_corrupt{job="paddock", instance="p1"}', values: '1x60'}
+      - {series: 'paddock_state_faults_total{kind="memory", job="paddock", instance="p1"}', values: '1x60'}
+      - {series: 'paddock_disk_full{job="calm", instance="c1"}', values: '0x60'}
+      - {series: 'paddock_state_corrupt{job="calm", instance="c1"}', values: '0x60'}
+      - {series: 'paddock_state_faults_total{kind="memory", job="calm", instance="c1"}', values: '0x60'}
       - {series: 'paddock_etcd_leases{job="calm", instance="c1"}', values: '5000x60'}
       - {series: 'paddock_request_ms_bucket{job="calm", instance="c1", operation="etcd_read", le="262"}', values: '0+100x60'}
       - {series: 'paddock_request_ms_bucket{job="calm", instance="c1", operation="etcd_read", le="+Inf"}', values: '0+100x60'}
@@ -297,6 +303,9 @@ tests:
           - {labels: '{job="paddock", alertname="EtcdKeyspaceFull"}', value: 1}
           - {labels: '{job="paddock", alertname="EtcdUnavailable"}', value: 1}
           - {labels: '{job="paddock", alertname="ZooKeeperMemoryFull"}', value: 1}
+          - {labels: '{job="paddock", alertname="ZooKeeperDiskReserveReached"}', value: 1}
+          - {labels: '{job="paddock", alertname="ZooKeeperStateCorrupt"}', value: 1}
+          - {labels: '{job="paddock", alertname="ZooKeeperStateFault"}', value: 1}
           - {labels: '{job="paddock", alertname="EtcdSlowCalls"}', value: 1}
           - {labels: '{job="paddock", alertname="EtcdSlowWatchers"}', value: 1}
           - {labels: '{job="paddock", alertname="EtcdManyLeases"}', value: 1}

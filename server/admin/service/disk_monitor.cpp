@@ -7,40 +7,32 @@
 #include <utility>
 
 namespace paddock {
-namespace {
-
-DiskSpace measure_fullest(const std::vector<std::string>& directories) {
-  DiskSpace fullest;
-  double least = 2;
-  for (const std::string& directory : directories) {
-    const DiskSpace space = disk_space(directory);
-    if (space.bytes <= 0) continue;
-    const double share = static_cast<double>(space.free_bytes) / static_cast<double>(space.bytes);
-    if (share >= least) continue;
-    fullest = space;
-    least = share;
-  }
-  return fullest;
-}
-
-}  // namespace
 
 struct DiskMonitor::Shared {
   std::mutex mutex;  // protects all of it
-  std::condition_variable stopping;
+  std::condition_variable changed;
   bool is_stopped = false;
-  DiskSpace fullest;
+  bool is_requested = false;
+  Volumes volumes;
 };
 
-DiskMonitor::DiskMonitor(std::vector<std::string> directories) : shared_(std::make_shared<Shared>()) {
-  shared_->fullest = measure_fullest(directories);
-  std::thread([shared = shared_, directories = std::move(directories)] {
+DiskMonitor::DiskMonitor(std::string data_directory, std::string log_directory)
+    : shared_(std::make_shared<Shared>()) {
+  const auto measure = [data = std::move(data_directory), log = std::move(log_directory)] {
+    return Volumes{disk_space(data), disk_space(log)};
+  };
+  shared_->volumes = measure();
+  std::thread([shared = shared_, measure] {
     std::unique_lock lock(shared->mutex);
-    while (!shared->stopping.wait_for(lock, std::chrono::seconds(1), [&] { return shared->is_stopped; })) {
+    while (true) {
+      shared->changed.wait_for(lock, std::chrono::seconds(1),
+                               [&] { return shared->is_stopped || shared->is_requested; });
+      if (shared->is_stopped) return;
+      shared->is_requested = false;
       lock.unlock();
-      const DiskSpace space = measure_fullest(directories);
+      const Volumes volumes = measure();
       lock.lock();
-      shared->fullest = space;
+      shared->volumes = volumes;
     }
   }).detach();
 }
@@ -48,12 +40,27 @@ DiskMonitor::DiskMonitor(std::vector<std::string> directories) : shared_(std::ma
 DiskMonitor::~DiskMonitor() {
   const std::scoped_lock lock(shared_->mutex);
   shared_->is_stopped = true;
-  shared_->stopping.notify_all();
+  shared_->changed.notify_all();
+}
+
+DiskMonitor::Volumes DiskMonitor::volumes() const {
+  const std::scoped_lock lock(shared_->mutex);
+  return shared_->volumes;
 }
 
 DiskSpace DiskMonitor::fullest() const {
+  // A volume of unknown size comes last.
+  const auto free_share = [](const DiskSpace& space) {
+    return space.bytes > 0 ? static_cast<double>(space.free_bytes) / static_cast<double>(space.bytes) : 2.0;
+  };
+  const Volumes both = volumes();
+  return free_share(both.log) < free_share(both.data) ? both.log : both.data;
+}
+
+void DiskMonitor::refresh() {
   const std::scoped_lock lock(shared_->mutex);
-  return shared_->fullest;
+  shared_->is_requested = true;
+  shared_->changed.notify_all();
 }
 
 }  // namespace paddock

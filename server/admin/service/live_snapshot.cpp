@@ -48,6 +48,7 @@ bool LiveSnapshot::begin(OnOpened on_opened) {
 }
 
 bool LiveSnapshot::is_reached() const {
+  if (replica_.is_state_corrupt()) return false;  // the snapshot follows the repair
   const Zxid checkpoint = store_.status().checkpoint;
   if (checkpoint >= run_->wanted) return true;
   const znode::State& state = replica_.state();
@@ -56,6 +57,8 @@ bool LiveSnapshot::is_reached() const {
 
 void LiveSnapshot::reach_checkpoint() {
   if (is_reached()) return read_on();
+  if (replica_.is_state_corrupt() && std::chrono::steady_clock::now() > run_->read_at + kReadPatience)
+    return end(run_->id);
   // Each delta costs several syncs, so one that covers the wanted zxid is enough.
   if (last_delta_ < run_->wanted) replica_.cut_delta();
   step_();

@@ -68,6 +68,13 @@ void add_threads(const net::ClientServer& clients, std::vector<admin::Metric>& t
   }
 }
 
+void add_integrity(const replica::IntegrityStatus& status, std::vector<admin::Metric>& to) {
+  to.push_back({"paddock_state_corrupt", int64_t{status.is_wrong}});
+  for (const auto& [kind, count] : {std::pair{"memory", status.corruptions}, {"digest", status.divergences}})
+    to.push_back({"paddock_state_faults_total", count, Kind::counter, admin::label("kind", kind)});
+  to.push_back({"paddock_state_repairs_total", status.repairs, Kind::counter});
+}
+
 void add_findings(const std::vector<reports::Finding>& findings, std::vector<admin::Metric>& to) {
   for (const reports::Severity severity : {reports::Severity::warning, reports::Severity::critical}) {
     const int64_t count = std::ranges::count(findings, severity, &reports::Finding::severity);
@@ -169,6 +176,9 @@ std::vector<admin::Metric> LocalServer::details() const {
   const reports::ServerReport own = admin::own_report(*this);
   add_findings(reports::check_server(own), details);
   details.push_back({"paddock_memory_full", int64_t{own.is_memory_full}});
+  details.push_back({"paddock_disk_low", int64_t{own.is_disk_low}});
+  details.push_back({"paddock_disk_full", int64_t{own.full_disk.has_value()}});
+  add_integrity(parts_.replica.status(now()).integrity, details);
   const DiskWatchdog::Wait wait = parts_.disk_watchdog.longest_wait();
   details.push_back(gauge("paddock_disk_hung", wait.is_hung));
   details.push_back(gauge("paddock_disk_wait_ms", wait.ms));

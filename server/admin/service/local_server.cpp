@@ -56,8 +56,7 @@ LocalServer::LocalServer(const ServerParts& parts, const Telemetry& telemetry,
     : parts_(parts),
       telemetry_(telemetry),
       restores_(restores),
-      instance_(random_instance()),
-      disks_({parts.settings.store.data_dir + "/paddock", parts.settings.store.data_log_dir + "/paddock"}) {}
+      instance_(random_instance()) {}
 
 // --- Status
 
@@ -93,8 +92,13 @@ reports::ServerReport LocalServer::report() const {
   if (status.keeper_flags != 0) report.has_keeper_writes = status.keeper_flags == client::keeper::kAllFlags;
   report.restoring = status.restoring;
   if (!status.sequence_node.empty()) report.sequence = {status.sequence_numbers_left, status.sequence_node};
+  report.is_disk_low = status.is_disk_low;
+  report.full_disk = status.full_disk;
+  report.is_state_wrong = status.integrity.is_wrong;
+  report.state_repairs = status.integrity.repairs;
+  report.state_tolerated = status.integrity.tolerated;
   if (const int64_t limit = parts_.settings.zookeeper.limits.sessions; limit > 0) report.max_sessions = limit;
-  if (const DiskSpace disk = disks_.fullest(); disk.bytes > 0) {
+  if (const DiskSpace disk = parts_.disks.fullest(); disk.bytes > 0) {
     report.disk_free = disk.free_bytes;
     report.disk_size = disk.bytes;
   }

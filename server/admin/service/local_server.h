@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "server/admin/server_view.h"
-#include "server/admin/service/disk_monitor.h"
 #include "server/admin/service/last_backup.h"
 #include "server/admin/service/port_status.h"
 #include "server/admin/service/server_parts.h"
@@ -82,7 +81,6 @@ class LocalServer final : public admin::ServerView {
   const Telemetry& telemetry_;
   const RestoreCounters& restores_;
   const std::string instance_;
-  DiskMonitor disks_;
   LastBackup last_backup_{parts_.io.get_executor(), parts_.settings.store.data_dir + "/paddock"};
   PortStatus ports_{parts_};
   // Counts failed super user logins on the admin port. A request counts once, however often it is checked.

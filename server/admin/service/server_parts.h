@@ -10,6 +10,7 @@
 
 #include "protocol/reports/server_report.h"
 #include "server/admin/metrics.h"
+#include "server/admin/service/disk_monitor.h"
 #include "server/admin/service/disk_watchdog.h"
 #include "server/config/settings/settings.h"
 #include "server/history/history_store.h"
@@ -57,6 +58,7 @@ struct ServerParts {
   zookeeper::Service& zookeeper;
   store::Store& store;
   const DiskWatchdog& disk_watchdog;
+  const DiskMonitor& disks;
   net::ClientServer& clients;
   const PeerStatus* peers;         // null: standalone
   history::HistoryStore* history;  // null: no change history is kept

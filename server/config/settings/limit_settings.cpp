@@ -25,6 +25,11 @@ class Limits {
   int64_t get(const char* name, int64_t when_strict) const {
     return numbers_.get(name, strict_ ? when_strict : 0, 0, Numbers::kIntMax);
   }
+  // -1 and no value select the default.
+  std::optional<int64_t> get_optional(const char* name) const {
+    const int64_t value = numbers_.get(name, -1, -1, Numbers::kIntMax);
+    return value < 0 ? std::nullopt : std::optional(value);
+  }
 
  private:
   Numbers& numbers_;
@@ -52,6 +57,7 @@ zookeeper::ClientLimits client_limits(const Limits& limits) {
   found.auth_failures = limits.get("paddock.maxAuthFailuresPerMinute", 5);
   found.sessions = limits.get("paddock.maxSessions", 50'000);
   found.memory_bytes = limits.get("paddock.maxMemoryMiB", 0) << 20;
+  if (const auto mib = limits.get_optional("paddock.diskReserveMiB")) found.disk_reserve_bytes = *mib << 20;
   return found;
 }
 

@@ -36,6 +36,7 @@ constexpr auto kAdjustable = std::to_array<std::string_view>({
     "paddock.maxEventBytes",
     "paddock.maxIdentitiesPerConnection",
     "paddock.maxMemoryMiB",
+    "paddock.diskReserveMiB",
     "paddock.maxRequestBytesPerConnection",
     "paddock.maxRequestsPerConnection",
     "paddock.maxSessions",

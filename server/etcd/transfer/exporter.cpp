@@ -15,6 +15,7 @@
 #include "server/etcd/auth/auth_store.h"
 #include "server/etcd/evaluate.h"
 #include "server/etcd/transfer/history_reader.h"
+#include "znode/digests/state_check.h"
 
 namespace paddock::etcd {
 namespace {
@@ -49,11 +50,13 @@ class Export {
   Instant advanced;         // when it last had room
 };
 
-// The first pass over the records measures the database, and the second one sends it.
+// The first pass over the records measures the database, and the second one sends it. The checksum, without
+// which the file is invalid, follows only after a check of the memory from which the records came.
 class SnapshotExport final : public Export {
  public:
   SnapshotExport(ExtensionHost& host, CallId id, const AuthStore& auth)
       : Export(host, id),
+        state_(host.replica().state()),
         header_(host.response_header()),
         manifest_{host.store().revision(), host.store().header().compact_revision, auth.settings().enabled,
                   auth.settings().revision},
@@ -89,10 +92,7 @@ class SnapshotExport final : public Export {
         continue;
       }
       if (outbox.room(call) == 0) break;
-      if (is_written_ && writer_->pending() == 0) {
-        send(outbox, writer_->checksum());
-        return Outcome{};
-      }
+      if (is_written_ && writer_->pending() == 0) return verify_and_end(outbox, budget);
       const std::string_view chunk = writer_->take(kExportChunkBytes);
       sent_ += chunk.size();
       send(outbox, chunk);
@@ -106,6 +106,17 @@ class SnapshotExport final : public Export {
 
   void send(Outbox& outbox, std::string_view blob) const {
     outbox.send(call, encode(SnapshotResponse{header_, size_ - sent_, blob, std::string(kClusterVersion)}));
+  }
+
+  std::optional<Outcome> verify_and_end(Outbox& outbox, Budget& budget) {
+    constexpr size_t kCheckedBytes = 64 << 10;
+    const znode::StateCheck::Result result = check_.step(state_, kCheckedBytes);
+    budget.spend(kUnitsPerExportChunk);
+    if (result == znode::StateCheck::Result::running) return std::nullopt;
+    if (result == znode::StateCheck::Result::corrupt)
+      return Outcome{Error::corrupt, "etcdserver: this member's data in memory is corrupt"};
+    send(outbox, writer_->checksum());
+    return Outcome{};
   }
 
   // Heapsort, because it can stop after any step.
@@ -144,6 +155,8 @@ class SnapshotExport final : public Export {
     return history_.read(index, budget, add);
   }
 
+  const znode::State& state_;
+  znode::StateCheck check_;
   const ResponseHeader header_;
   const etcd_snapshot::Manifest manifest_;
   std::vector<std::pair<ExportedRecord::Kind, std::string>> auth_records_;

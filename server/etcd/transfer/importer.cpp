@@ -62,7 +62,7 @@ void report_import_outcome(const Outcome& outcome, const Importer::Done& done) {
   if (outcome.error == kImportNotEmpty)
     return report(ImportReply::refused, "The keyspace is not empty: a client has written to it meanwhile");
   if (outcome.error == Error::no_space)
-    return report(ImportReply::refused, "A server is near its memory limit; `paddock health` names it");
+    return report(ImportReply::refused, "A server is near its memory limit or short of disk space; `paddock health` names it");
   const bool may_pass = code_of(outcome.error) == GrpcCode::unavailable && outcome.message.empty();
   report(may_pass ? ImportReply::interrupted : ImportReply::refused, "The ensemble cannot import: " + cause);
 }
@@ -218,7 +218,7 @@ Error Importer::plan_restore(std::string_view body, Plan& plan) {
   if (staging_->id != request->id) return kImportReplaced;
   staging_->heard = host_.now().monotonic;
   if (request->step == RestoreRequest::add) {
-    if (host_.replica().server().is_short_of_memory) {
+    if (host_.replica().server().is_short_of_memory || host_.replica().server().full_disk) {
       staging_.reset();  // ZooKeeper's writes need the memory of the staged nodes
       return Error::no_space;
     }

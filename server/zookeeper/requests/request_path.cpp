@@ -140,6 +140,13 @@ void RequestPath::submit(ClientConnection& connection, const Asked& asked, OpCod
                                  connection);
     return refuse(connection, asked, ErrorCode::throttled_op, now);
   }
+  if (!parts_.server.full_disk) {
+    growth_.reset();
+  } else if (!growth_.admits(parts_.state.tree(), type, body)) {
+    const std::optional<int64_t> reserve = parts_.options.limits.disk_reserve_bytes;
+    parts_.remarks.limit_reached("paddock.diskReserveMiB", reserve ? *reserve >> 20 : -1, connection);
+    return refuse(connection, asked, ErrorCode::throttled_op, now);
+  }
   if (parts_.options.access.eager_acl_check) {
     const ErrorCode refusal = znode::eager_acl_error(parts_.state, type, body, *connection.identities);
     if (refusal != ErrorCode::ok) return refuse(connection, asked, refusal, now);

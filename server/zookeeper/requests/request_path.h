@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "server/zookeeper/operators/audit_trail.h"
+#include "server/zookeeper/requests/growth_filter.h"
 #include "server/zookeeper/requests/linearizable_reads.h"
 #include "server/zookeeper/sessions/authentication.h"
 #include "server/zookeeper/sessions/response_gate.h"
@@ -76,6 +77,7 @@ class RequestPath {
   void upgrade(const ClientConnection& connection, Now now);
 
   const Parts parts_;
+  GrowthFilter growth_;
 };
 
 }  // namespace paddock::zookeeper

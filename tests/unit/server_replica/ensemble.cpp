@@ -206,6 +206,19 @@ void Ensemble::serve() {
   FAIL("no ensemble after a minute");
 }
 
+void Ensemble::alter_last_proposal(Member& member, std::string_view from, std::string_view to) {
+  // A leader's log shares the bytes with its engine. The learners share a packet, so theirs is replaced.
+  std::string_view bytes = member.disk_.log.empty() ? std::string_view() : member.disk_.log.back().txn.view();
+  for (const auto& link : links_) {
+    if (link->learner != member.id()) continue;
+    Bytes& packet = link->down.back().bytes;
+    packet = Bytes(std::string(packet.view()));
+    bytes = packet.view();
+  }
+  REQUIRE(bytes.find(from) != std::string_view::npos);
+  std::ranges::copy(to, const_cast<char*>(bytes.data()) + bytes.find(from));
+}
+
 // --- Ensemble: what a server wants done
 
 void Ensemble::take(Member& member, zab::Ready& ready) {
@@ -267,7 +280,8 @@ void Ensemble::read(Member& member, const store::HistoryRead& wanted) {
   const std::vector<store::Append>& log = member.disk_.log;
   const auto after = std::find_if(log.begin(), log.end(),
                                   [&](const store::Append& record) { return record.zxid == wanted.after; });
-  fetched.contiguous = !logs_purged_ && (after != log.end() || wanted.after == member.disk_.base_zxid);
+  fetched.contiguous = !logs_purged_ && (after != log.end() || wanted.after == member.disk_.base_zxid ||
+                                         (serves_checkpoints_ && wanted.after.counter() == 0));
   fetched.complete = fetched.contiguous;
   for (const store::Append& record : log) {
     if (fetched.contiguous && record.zxid > wanted.after && record.zxid <= wanted.last) {
@@ -284,11 +298,13 @@ void Ensemble::read(Member& member, const store::SnapshotRead& wanted) {
     member.images_.erase(wanted.id);
     return;
   }
-  const znode::State& state = member.replica().state();
+  const auto checkpoint = serves_checkpoints_ ? member.disk_.state() : nullptr;
+  const znode::State& state = checkpoint ? *checkpoint : member.replica().state();
   const auto [image, is_new] = member.images_.try_emplace(wanted.id);
   if (is_new) image->second = {state.last_applied(), image_of(state)};
   store::SnapshotPiece piece;
   piece.id = wanted.id;
+  piece.failed = member.is_checkpoint_damaged_;
   piece.zxid = image->second.zxid;
   piece.bytes = Bytes(image->second.left.substr(0, kImagePiece));
   image->second.left.erase(0, kImagePiece);

@@ -61,6 +61,7 @@ class Member : public ClientHost {
   Disk disk_;
   bool listening_ = false;
   bool paused_ = false;
+  bool is_checkpoint_damaged_ = false;
   struct Image {
     Zxid zxid;
     std::string left;
@@ -101,6 +102,11 @@ class Ensemble {
   void reset_links(const Member& member);
   // From now on no log can be read, so a learner that lags by more than the cache gets a snapshot.
   void purge_logs() { logs_purged_ = true; }
+  // From now on snapshots are read from the checkpoint, as on a real server, and not from the tree.
+  void serve_checkpoints() { serves_checkpoints_ = true; }
+  void damage_checkpoint(Member& member) { member.is_checkpoint_damaged_ = true; }
+  // Changes that server's copy of the transaction that has just been proposed. Both texts have one length.
+  void alter_last_proposal(Member& member, std::string_view from, std::string_view to);
   Now now() const { return now_; }
 
  private:
@@ -151,6 +157,7 @@ class Ensemble {
   uint64_t last_link_ = 0;
   uint64_t seed_ = 0;
   bool logs_purged_ = false;
+  bool serves_checkpoints_ = false;
 };
 
 }  // namespace paddock::replica::testing

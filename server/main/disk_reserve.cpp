@@ -1,0 +1,69 @@
+#include "server/main/disk_reserve.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/logging/logger.h"
+
+namespace paddock {
+
+DiskReserve::DiskReserve(const Settings& settings, replica::Replica& replica, store::Store& store)
+    : settings_(settings),
+      replica_(replica),
+      store_(store),
+      monitor_(settings.store.data_dir + "/paddock", settings.store.data_log_dir + "/paddock") {
+  evaluate();
+}
+
+// The log needs up to two new segments of a 24th of the volume each, and at most 64 MiB by default.
+int64_t DiskReserve::reserve_of(const DiskSpace& volume) const {
+  constexpr int64_t kLargestDefault = int64_t{512} << 20;
+  return settings_.zookeeper.limits.disk_reserve_bytes.value_or(std::min(volume.bytes / 6, kLargestDefault));
+}
+
+int64_t DiskReserve::headroom(const DiskSpace& volume) const {
+  const int64_t reserve = reserve_of(volume);
+  if (reserve == 0 || volume.bytes <= 0) return INT64_MAX;
+  // The margin keeps the reuse of a log segment from ending the condition.
+  return volume.free_bytes - reserve - (is_low_ ? reserve / 2 : 0);
+}
+
+void DiskReserve::evaluate() {
+  constexpr int64_t kMinStepBytes = 128 << 10;
+  constexpr int64_t kMaxStepBytes = 64 << 20;
+  const DiskMonitor::Volumes volumes = monitor_.volumes();
+  const auto unwritten = static_cast<int64_t>(replica_.state().pending_delta_bytes() +
+                                              store_.load().checkpoint_queue * settings_.replica.delta_bytes);
+  const int64_t for_data = headroom(volumes.data) - unwritten;
+  const int64_t least = std::min(for_data, headroom(volumes.log));
+  bytes_until_measurement_ = std::clamp(least / 16, kMinStepBytes, kMaxStepBytes);
+  if (std::exchange(is_low_, least < 0) == (least < 0)) return;
+  replica_.set_disk_low(is_low_);
+  const DiskSpace& volume = least == for_data ? volumes.data : volumes.log;
+  if (is_low_) {
+    logging::warn("disk_low", {{"free_mib", volume.free_bytes >> 20}, {"reserve_mib", reserve_of(volume) >> 20}});
+  } else {
+    logging::info("disk_low_cleared", {{"free_mib", volume.free_bytes >> 20}});
+  }
+}
+
+void DiskReserve::tick(Instant now) {
+  constexpr int64_t kCheckpointIntervalMs = 2000;
+  evaluate();
+  if (!is_low_ || now < next_checkpoint_) return;
+  // Deletes give space back only after they have reached the checkpoint.
+  next_checkpoint_ = now.plus_ms(kCheckpointIntervalMs);
+  replica_.cut_delta();
+}
+
+void DiskReserve::submitting(std::span<const store::LogWork> work) {
+  for (const store::LogWork& piece : work) {
+    if (const auto* append = std::get_if<store::Append>(&piece))
+      bytes_until_measurement_ -= static_cast<int64_t>(append->txn.size());
+  }
+  if (bytes_until_measurement_ > 0) return;
+  evaluate();
+  monitor_.refresh();
+}
+
+}  // namespace paddock

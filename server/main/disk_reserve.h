@@ -1,0 +1,45 @@
+// DiskReserve tells the replica when this server's free space falls below paddock.diskReserveMiB. The reserve
+// is for the writes in flight, for deletes and sessions, and for the merges that give space back.
+//
+// A burst of writes can use up the reserve between two ticks, so the space is also measured by the bytes that
+// are logged. Data that has not reached the checkpoint yet counts as used.
+//
+// Owner: Host. Threads: the loop thread.
+#pragma once
+
+#include <cstdint>
+#include <span>
+
+#include "server/admin/service/disk_monitor.h"
+#include "server/config/settings/settings.h"
+#include "server/replica/replica.h"
+#include "server/store/store.h"
+
+namespace paddock {
+
+class DiskReserve {
+ public:
+  // All arguments must outlive it. `settings` may change.
+  DiskReserve(const Settings& settings, replica::Replica& replica, store::Store& store);
+
+  const DiskMonitor& monitor() const { return monitor_; }
+  void tick(Instant now);
+  // This work is about to go to the log.
+  void submitting(std::span<const store::LogWork> work);
+
+ private:
+  int64_t reserve_of(const DiskSpace& volume) const;
+  // The free bytes above the level at which is_low_ changes.
+  int64_t headroom(const DiskSpace& volume) const;
+  void evaluate();
+
+  const Settings& settings_;
+  replica::Replica& replica_;
+  store::Store& store_;
+  DiskMonitor monitor_;
+  bool is_low_ = false;
+  int64_t bytes_until_measurement_ = 0;
+  Instant next_checkpoint_;
+};
+
+}  // namespace paddock
