@@ -117,6 +117,7 @@ class HclParser {
   HclValue list(size_t depth) {
     HclValue result{Kind::list, line_};
     while (!accept("]")) {
+      if (accept(",")) continue;
       if (rest_.empty()) fail(result.line, "the '[' is not closed");
       result.items.push_back(value(depth));
       if (!accept(",") && !rest_.starts_with(']')) expected("',' or ']'");
@@ -135,8 +136,9 @@ class HclParser {
   }
 
   std::string literal() {
-    const std::string_view text = word();
+    std::string_view text = word();
     if (text.empty()) expected("a value");
+    if (text.ends_with(".0") && parse_number(text.substr(0, text.size() - 2))) text.remove_suffix(2);
     const bool is_octal = text.starts_with('0') && text.find_first_of("xX") == std::string_view::npos;
     if (const auto number = is_octal ? parse_number(text, 8) : parse_decoded(text))
       return std::to_string(*number);

@@ -116,7 +116,7 @@ class DirectoryReader {
       target = last.text;
     } else if (last.kind == HclValue::Kind::literal) {
       target = parse_json(last.text);
-    } else if (is_block(last) && !holds_definitions(name)) {
+    } else if ((is_block(last) && !holds_definitions(name)) || (last.items.empty() && holds_map(name))) {
       convert_object(flattened(values), holds_map(name), target);
     } else {
       const Values items = flattened(values);

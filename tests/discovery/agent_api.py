@@ -254,7 +254,7 @@ class Services(AgentCase):
         backend.socket.listen(256)
         for number in range(100):
             agent.register(f"web{number}", Port=backend.port, Check={"HTTP": f"{backend.url}/health", "Interval": "1s"})
-        self.wait_equal(lambda: len(agent.ok("GET", "health/state/passing")), 100, PATIENCE_S)
+        self.wait_equal(lambda: len(agent.ok("GET", "health/state/passing")), 101, PATIENCE_S)  # with serfHealth
         peak_kib = int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{agent.process.pid}/status").read_text())[1])
         print(f"peak resident memory: {peak_kib / 1024:.1f} MiB")
         self.assertLess(peak_kib, 50 * 1024)

@@ -42,6 +42,19 @@ class ConsulCommands(ClientCase):
     def consul(self, agent, name, *words, **options):
         return run(*self.command(agent, name, *words), **options)
 
+    def test_members_maint_and_reload(self):
+        self.first.register("web")
+        self.eventually(lambda: [line.split()[:4] for line in self.consul(self.second, "members").splitlines()[1:]],
+                        [[name, "127.0.0.1:0", "alive", "client"] for name in "ab"])
+        self.assertEqual(len(self.consul(self.second, "catalog nodes", "-detailed").splitlines()), 3)
+        self.consul(self.first, "maint", "-enable", "-reason=reboot")
+        self.consul(self.first, "reload")
+        self.assertIn("reboot", self.consul(self.first, "maint"))
+        self.eventually(lambda: self.second.instances("web"), {"a/web": "critical"})
+        self.assertEqual(self.consul(self.second, "catalog services", "-node=a"), "web\n")
+        self.consul(self.first, "maint", "-disable")
+        self.eventually(lambda: self.second.instances("web"), {"a/web": "passing"})
+
     def test_kv_and_services(self):
         keys = [{"key": key, "flags": 3, "value": "eA=="} for key in ("app/", "app/a", "app/a/b", "app/ü 100%")]
         self.consul(self.first, "kv import", "-", stdin=json.dumps(keys))

@@ -17,6 +17,26 @@ from harness.servers import free_port
 UNKNOWN = "11111111-1111-1111-1111-111111111111"
 KEYS = ["a", "a/", "a/b", "a/b/", "a/b/c", "ab", "a-b", "a.b", ".../x", "100%", "%2F", "%", "sp ace", "ü/😀", "q?#&+", "a/.b", 'a"\\']
 CHECK_FIELDS = "Node", "CheckID", "Name", "Status", "Notes", "ServiceID", "ServiceName", "Type"
+HOST_FILE = r'''node_meta { rack = "r1" } # comment
+services { name = "db", tags = ["x", "\u00e9\x41\101\t\\", "${f("\n")}",] port = 0x50 meta = [] }
+services {
+  name = "web" /* comment */ port = 010
+  meta = { "a_b" = "1", AB = "2" }
+  tagged_addresses "wan" { address = "192.0.2.1" port = 443 }
+  check {
+    ttl = "1h"
+    status = "passing"
+    notes = <<-END
+      one
+        two \n
+      END
+  }
+}
+check = { id = "disk" name = "Disk" ttl = "1h" notes = <<END
+  three
+END
+}
+'''
 
 
 class Side:
@@ -60,9 +80,12 @@ class Differential(AgentCase):
         consul = Api(free_port())
         ports = {"http": consul.port, "dns": -1, "grpc": -1, "serf_wan": -1, "serf_lan": free_port(), "server": free_port()}
         (self.directory / "consul.json").write_text(json.dumps({"disable_update_check": True, "ports": ports, "connect": {"enabled": False}}))
-        self.spawn("consul", [consul_program(), "agent", "-dev", "-bind", "127.0.0.1", "-node", "a", "-config-file", "consul.json"])
+        self.files = self.directory / "consul.d"
+        self.files.mkdir()
+        self.spawn("consul", [consul_program(), "agent", "-dev", "-bind", "127.0.0.1", "-node", "a", "-config-file", "consul.json",
+                              "-config-dir", self.files])
         self.start()
-        self.sides = Side(consul), Side(self.agent("a"))
+        self.sides = Side(consul), Side(self.agent("a", "--config-dir", self.files))
         self.wait_for("Consul's start", lambda: consul.answers("health/node/a") and consul.ok("GET", "health/node/a"), PATIENCE_S)
 
     def same(self, method, path, body=None, view=lambda value: value):
@@ -145,6 +168,43 @@ class Differential(AgentCase):
         with contextlib.suppress(AssertionError):  # the comparison below shows the difference
             self.wait_for("", lambda: health(self.sides[0]) == health(self.sides[1]), 60)
         self.assertEqual(health(self.sides[1]), health(self.sides[0]))
+
+    def same_nodes(self):
+        def view(value):
+            """Without the service `consul`, and with only the fields that both sides have."""
+            if isinstance(value, list):
+                return sorted((view(one) for one in value if one.get("ID") != "consul"), key=str)
+            if value is None or value.get("Node", "") is None:
+                return value
+            if "Services" in value:
+                services = value["Services"]
+                return view(value["Node"]), type(services), view(list(services.values()) if isinstance(services, dict) else services)
+            if "CheckID" in value:
+                return [value[name] for name in CHECK_FIELDS]
+            if "Datacenter" in value:
+                meta = value.get("Meta") or value.get("NodeMeta") or {}
+                return value["Node"], value["TaggedAddresses"]["lan"], meta.get("rack"), value.get("ServiceTaggedAddresses")
+            return [value.get(name) or None for name in ("ID", "Service", "Tags", "Port", "TaggedAddresses", "EnableTagOverride")]
+        self.same_registrations()
+        paths = [f"{path}/{node}" for path in ("catalog/node", "catalog/node-services", "health/node") for node in ("a", "A", "none")]
+        paths += [f"{path}?{query}" for query in ("", "node-meta=rack:r1", "node-meta=rack:r2", "node-meta=rack:r1&node-meta=x")
+                  for path in ("catalog/nodes", "catalog/service/web", "health/checks/web", "health/state/any", "health/state/critical")]
+        for path in paths:
+            with self.subTest(path):
+                self.same("GET", path, view=view)
+
+    def test_a_file_in_hcl_and_the_checks_of_the_node(self):
+        (self.files / "host.hcl").write_text(HOST_FILE)
+        for path, body in (("reload", None), ("check/pass/disk", None), ("check/register", {"Name": "load", "TTL": "1h", "Status": "warning"}),
+                           ("check/deregister/load", None), ("maintenance?enable=true", None), ("maintenance?enable=false", None),
+                           ("maintenance?enable=1&reason=reboot", None), ("maintenance?enable=x", None), ("maintenance", None)):
+            self.same("PUT", f"agent/{path}", body)
+            self.same_nodes()
+        for path in "catalog/node/", "health/node/", "agent/maintenance", "agent/reload":
+            self.same_status("GET", path)
+        (self.files / "host.hcl").write_text("services {")
+        self.same_status("PUT", "agent/reload")
+        self.same_nodes()
 
     def test_registration(self):
         register = "agent/service/register"

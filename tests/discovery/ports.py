@@ -131,7 +131,7 @@ class OneServer(Case):
         self.start()
         for method, path, status, text in (
                 ("GET", "/v1/kv/a", 501, "/v1/health/service/NAME"), ("PUT", "/v1/agent/service/register", 501, "paddock service register"),
-                ("PUT", "/v1/session/create", 501, "paddock agent"), ("GET", "/v1/health/node/a", 501, "supported"), ("GET", "/ui", 404, ""),
+                ("PUT", "/v1/session/create", 501, "paddock agent"), ("GET", "/v1/health/connect/a", 501, "supported"), ("GET", "/ui", 404, ""),
                 ("DELETE", "/v1/catalog/services", 405, "supported"), ("GET", "/v1/catalog/services?wait=5", 400, "unit"),
                 ("GET", "/v1/health/service/a?filter=x", 400, "filter"), ("GET", "/v1/catalog/services?dc=dc2", 500, "dc1"),
                 ("GET", "/v1/" + "x" * 20_000, 431, "")):
