@@ -123,6 +123,15 @@ groups:
           summary: "The last complete backup of {{ $labels.job }} is {{ $value | humanizeDuration }} old"
           description: Check the log of the job that runs `paddock backup`, and the free space of its directory.
 
+      # The metric exists only while a znode has used three quarters of its numbers.
+      - alert: ZooKeeperSequenceCounterHigh
+        expr: min by (job) (paddock_sequence_numbers_left)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A znode of {{ $labels.job }} is running out of sequence numbers"
+          description: Run `paddock health`, which names the node.
+
       # Only servers with paddock.keeperExtensions have this metric.
       - alert: KeeperWritesUnavailable
         expr: paddock_keeper_writes_available == 0 and on (job, instance) paddock_serving == 1

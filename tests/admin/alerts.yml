@@ -245,6 +245,20 @@ tests:
               summary: The last complete backup of stopped is 1d 3h 0m 0s old
               description: Check the log of the job that runs `paddock backup`, and the free space of its directory.
 
+  - name: a sequence counter nears its end
+    interval: 1m
+    input_series:
+      - {series: 'paddock_sequence_numbers_left{job="paddock", instance="p1"}', values: '_x10 500000000x20'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: ZooKeeperSequenceCounterHigh, exp_alerts: []}
+      - eval_time: 17m
+        alertname: ZooKeeperSequenceCounterHigh
+        exp_alerts:
+          - exp_labels: {severity: warning, job: paddock}
+            exp_annotations:
+              summary: A znode of paddock is running out of sequence numbers
+              description: Run `paddock health`, which names the node.
+
   - name: a leader without Keeper's writes; p2 has no leader at all
     interval: 1m
     input_series:

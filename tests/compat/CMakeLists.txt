@@ -61,7 +61,11 @@ if(TARGET paddockd)
     COMMAND "${compat}/differential/run.py" $<TARGET_FILE:paddockd> --servers 3 --operations 3000)
   paddock_black_box(clients LABELS compat COMMAND "${compat}/clients.py" $<TARGET_FILE:paddockd>)
   paddock_black_box(clickhouse LABELS "compat;process" COMMAND "${compat}/clickhouse.py" $<TARGET_FILE:paddockd>)
-  set_tests_properties(clickhouse PROPERTIES SKIP_RETURN_CODE 77)
+  paddock_black_box(clickhouse_import LABELS "compat;process"
+    COMMAND "${compat}/clickhouse_import.py" $<TARGET_FILE:paddockd> --shell $<TARGET_FILE:paddock>)
+  paddock_black_box(import_from_apache LABELS "compat;process" COMMAND "${compat}/../process/tree_import.py" $<TARGET_FILE:paddockd>
+    --shell $<TARGET_FILE:paddock> --source apache FromZooKeeper)
+  set_tests_properties(clickhouse clickhouse_import PROPERTIES SKIP_RETURN_CODE 77)
   paddock_black_box(security LABELS compat COMMAND "${compat}/security.py" $<TARGET_FILE:paddockd>)
   paddock_black_box(revocation LABELS compat COMMAND "${compat}/revocation.py" $<TARGET_FILE:paddockd>)
   paddock_black_box(aged_certificates LABELS compat

@@ -267,6 +267,17 @@ class Page(AdminCase):
         self.open("#/tree/paddock-etcd/config?show=history")
         self.wait_text("This path stands for etcd's keys")
 
+    def test_no_undo_is_offered_that_would_free_or_revive_a_lock(self):
+        client = self.client(self.start())
+        held = b"#consul 0 1 0 11111111-2222-3333-4444-555555555555\nx"
+        client.delete(client.create("/ephemeral", ephemeral=True))
+        client.set(client.create("/taken", b"x"), held)
+        client.set(client.create("/released", held), b"x")
+        for name, reason in ("taken", "Consul lock"), ("ephemeral", "belongs to its session"), ("released", "Consul lock"):
+            self.open(f"#/tree/{name}?show=history")
+            self.wait_text(reason, ".history")
+            self.assertNotIn("Undo this change", self.text(".history"))
+
     def test_logins_open_what_the_acl_says(self):
         client = self.client(self.start())
         client.create("/secret", b"gold", acl=[make_digest_acl("ann", "pw", all=True)])

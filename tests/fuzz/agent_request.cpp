@@ -4,6 +4,7 @@
 
 #include "client/agent/local_documents.h"
 #include "protocol/base/paths.h"
+#include "protocol/services/consul_locks.h"
 #include "protocol/services/service_record.h"
 #include "server/http/target.h"
 #include "tests/fuzz/fuzz_target.h"
@@ -47,7 +48,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view text = fuzz::text_of(data, size);
   const std::string_view line = text.substr(0, text.find('\n'));
   const std::string body(text.substr(std::min(line.size() + 1, text.size())));
-  decode_key({body, {}});
+  if (const auto key = decode_key({body, {}}); key && !key->session.empty())
+    PADDOCK_CHECK(consul_locks::holder_of(body) == key->session, "an undo would miss a held key");
+  PADDOCK_CHECK(consul_locks::holder_of(consul_locks::released(body)).empty(), "a released key has a holder");
   decode_session(body);
   unescape_name(line);
 
@@ -63,6 +66,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     SessionRecord record = creation->record;
     record.agent = "agent";
     PADDOCK_CHECK(decode_session(encode_session(record)).has_value(), "a stored session cannot be read");
+    const std::string ended = consul_locks::ended(encode_session(record));
+    PADDOCK_CHECK(consul_locks::is_session(ended) && decode_session(ended).value_or(record).has_ended,
+                  "a restore would not end a session");
   }
   return 0;
 }

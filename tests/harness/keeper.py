@@ -30,6 +30,7 @@ class Error(enum.Enum):
     NOT_TRIED = -2  # after it
     MARSHALLING = -5
     UNIMPLEMENTED = -6
+    OPERATION_TIMEOUT = -7
     BAD_ARGUMENTS = -8
     NO_NODE = -101
     NO_AUTH = -102

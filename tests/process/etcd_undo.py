@@ -99,7 +99,7 @@ class Revisions(UndoCase):
         for key, value in ("/a/same", "old"), ("/a/set", "new"), ("/a/new", "new"), ("/b", "new"):
             now = client.put(key, value)
 
-        words = "etcd", "restore", "--prefix", "/a/", "--at", then
+        words = "etcd", "restore", "--prefix", "/a/", "--at", then, "--include-held"
         self.assertEqual(self.paddock(*words, "--dry-run").splitlines(), [
             f"Back to revision {then}; the keyspace is at revision {now}", "+ /a/gone", "+ /a/live",
             f"~ /a/set (now at revision {now - 2})", "- /a/new (created since)", "/a/ended is left alone: its lease has ended",
@@ -116,7 +116,7 @@ class Revisions(UndoCase):
         self.assertEqual(client.items("/"), {"/a/gone": "old", "/a/live": "old", "/a/same": "old", "/a/set": "old", "/b": "new"})
         self.assertEqual(client.range("/a/live")["kvs"][0]["lease"], live)
         self.assertIn("Nothing has to be done", self.undo("/a/", "--at", then))
-        self.undo("/a/", "--at", now)
+        self.undo("/a/", "--at", now, "--include-held")
         self.assertEqual(self.contents(client), self.contents(client, revision=now))
 
     def test_what_clients_do_while_the_question_is_open_stays(self):
@@ -128,7 +128,7 @@ class Revisions(UndoCase):
         client.delete("/a/", prefix=True)
         client.put("/a/changed", "new")
         client.put("/a/newer", "new")
-        command = self.asking("--prefix", "/a/", "--at", then)
+        command = self.asking("--prefix", "/a/", "--at", then, "--include-held")
         for key in "created", "changed", "newer", "unseen":
             last = client.put(f"/a/{key}", "meanwhile")
         client.call("lease/revoke", {"ID": lease})
@@ -322,7 +322,7 @@ class Backups(UndoCase):
 
         wanted = {kv["key"]: (kv["value"], kv.get("lease")) for kv in saved if kv.get("lease") != leases[0]}
         with client.watch("/", prefix=True) as watch:
-            self.assertIn("- /b/new (not in the backup)", self.undo("/b/", "--from", self.folder))
+            self.assertIn("- /b/new (not in the backup)", self.undo("/b/", "--from", self.folder, "--include-held"))
             self.assertEqual({event["kv"]["key"] for event in watch.events(len(wanted) + 1)}, {*wanted, "/b/new"})
         found = {kv["key"]: (kv.get("value"), kv.get("lease")) for kv in self.everything(client)["kvs"]}
         self.assertEqual(found, wanted | {"/a/new": (None, None)})

@@ -326,7 +326,7 @@ class Features(Tour):
         session.build(create("/q"), create("/zookeeper/quota/q"),
                       create("/zookeeper/quota/q/zookeeper_limits", b"count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=3"),
                       create(usage, b"count=1,bytes=0"), create_if_not_exists("/q/a", b"12"), create_if_not_exists("/q/a/b", b"3"))
-        self.expect_alone_and_in_a_multi(session, (create_if_not_exists("/q/c"), Error.QUOTA_EXCEEDED),
+        self.expect_alone_and_in_a_multi(session, (create_if_not_exists("/q/c"), Error.BAD_ARGUMENTS),
                                          (create_if_not_exists("/q/a", b"long value"), "/q/a"), (try_remove("/q/a"), None))
         self.assertRegex(session.do(get(usage))[0], rb"count=3,bytes=3\b")
         session.build(remove_recursive("/q/a"))
@@ -429,7 +429,7 @@ class Features(Tour):
     def test_a_local_session_that_cannot_become_global_owns_no_node(self):
         self.start_ensemble(settings={"localSessionsEnabled": "true"})
         session = self.connect(self.with_role("follower"))
-        self.expect_alone_and_in_a_multi(session, (create_if_not_exists("/mine", flags=EPHEMERAL), Error.EPHEMERAL_ON_LOCAL_SESSION))
+        self.expect_alone_and_in_a_multi(session, (create_if_not_exists("/mine", flags=EPHEMERAL), Error.BAD_ARGUMENTS))
         self.expect(session, (exists("/mine"), Error.NO_NODE), (create_if_not_exists("/plain"), "/plain"))
 
     def test_linearizable_reads_wait_for_the_leader(self):
@@ -617,8 +617,18 @@ class Large(KeeperCase):
     def test_the_watches_of_a_multi_read_count_towards_the_limit(self):
         session = self.start_server({"paddock.maxWatchesPerConnection": 10})
         reads = [exists(f"/{number}", watch=True) for number in range(11)]
-        self.expect(session, (multi_read(*reads), Error.THROTTLED), (multi_read(*reads[:10]), [Error.NO_NODE] * 10),
-                    (list_with_data("/", watch=True), Error.THROTTLED))
+        self.expect(session, (multi_read(*reads), Error.OPERATION_TIMEOUT), (multi_read(*reads[:10]), [Error.NO_NODE] * 10),
+                    (list_with_data("/", watch=True), Error.OPERATION_TIMEOUT))
+
+    def test_with_the_settings_of_the_manual_large_multis_cause_no_election(self):
+        manual = (Path(__file__).resolve().parents[2] / "docs/clickhouse.md").read_text()
+        self.start_ensemble(settings=dict(line.split("=") for line in manual.split("```properties")[1].split("```")[0].split()))
+        session = self.connect(self.with_role("follower"))
+        session.build(create("/map"))
+        epoch = session.reply_zxid >> 32
+        session.build(*(multi(*(create(f"/map/{size}-{number}", bytes(size)) for number in range(rows)))
+                        for rows, size in ((50_000, 100), (60, MIB), (60, MIB + 1))))
+        self.assertEqual((session.do(exists("/map"))["numChildren"], session.reply_zxid >> 32), (50_120, epoch))
 
     def test_other_requests_keep_their_size_limit(self):
         self.start_server()

@@ -62,6 +62,40 @@ TEST_CASE("sessions' nodes and the servers' own are no part of a plan, unless it
   CHECK(plan_undo(then.tree, now.tree, "/zookeeper/quota").count(Kind::create) == 1);
 }
 
+TEST_CASE("a plan leaves Consul's locks and semaphores alone, and restores the keys below them") {
+  constexpr char kHeld[] = "#consul 0 1 0 session\nx";
+  Tree then, now;
+  then.add("/kv", "");
+  then.add("/kv/.lock", "#consul 16210313421097356768 0 0 -\nold holders");
+  then.add("/kv/released", kHeld);
+  then.add("/kv/released/key", "x");
+  then.add("/kv/taken", "x");
+  now.add("/kv", "");
+  now.add("/kv/.lock", "#consul 16210313421097356768 0 0 -\nnew holders");
+  now.add("/kv/new", "");
+  now.add("/kv/new/taken", kHeld);
+  now.add("/kv/taken", kHeld);
+  const UndoPlan plan = plan_undo(then.tree, now.tree, "/kv");
+  REQUIRE(texts_of(plan) == std::vector<std::string>{"+ /kv/released", "+ /kv/released/key"});
+  CHECK(plan.steps[0].then->data == "#consul directory\n");
+  CHECK(plan.count(Reason::held) == 4);
+  CHECK(plan.count(Reason::above_lock) == 1);
+  CHECK(plan_undo(then.tree, now.tree, "/kv", {.includes_held = true}).steps.size() == 6);
+}
+
+TEST_CASE("a plan never revives Consul's sessions, but restores an application's nodes of the same name") {
+  Tree then, now;
+  then.add("/c/sessions", "");
+  then.add("/c/sessions/1", R"({"lockDelayNs":0,"ttlMs":10000})");
+  then.add("/c/sessions/1/hold", "");
+  now.add("/c/sessions", "");
+  const UndoPlan plan = plan_undo(then.tree, now.tree, "/c/sessions", {.includes_held = true});
+  CHECK(plan.steps.empty());
+  CHECK(plan.count(Reason::sessions) == 1);
+  then.tree.nodes[1].node.data = R"({"user":"ann"})";
+  CHECK(plan_undo(then.tree, now.tree, "/c/sessions").count(Kind::create) == 2);
+}
+
 TEST_CASE("what cannot be made as it was is left out, and counted") {
   Tree then, now;
   then.add("/hidden", "").presence = Presence::hidden;
