@@ -100,8 +100,8 @@ void WalReader::add_entry(std::string_view entry) {
   const bool is_member_change = wal_number(entry, 1) != 0;
   const uint64_t term = wal_number(entry, 2);
   const std::string_view data = wal_bytes(entry, 4);
-  summary_.term = std::max(summary_.term, term);
   summary_.last_index = wal_number(entry, 3);
+  summary_.term = std::max(summary_.term, term);
   // An entry replaces the earlier ones from its index on.
   std::vector<uint64_t>& writes = summary_.writes;
   writes.erase(std::ranges::lower_bound(writes, summary_.last_index), writes.end());

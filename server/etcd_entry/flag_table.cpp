@@ -207,6 +207,7 @@ etcd's other flags tune parts that Paddock does not have. They are accepted and 
 Paddock's own variables:
   PADDOCK_CLIENT_ADDRESS        [HOST:]PORT of ZooKeeper's client port, for the paddock command (default: closed)
   PADDOCK_ADMIN_ADDRESS         [HOST:]PORT of the admin port, for backups and the web console (default: closed)
+  PADDOCK_DEFAULT_DATA_DIR      data directory if no flag, variable or file names one (default: NAME.etcd)
   PADDOCK_ELECTION_PORT_OFFSET  distance of the election port from the port of the peer URL (default: 111)
   PADDOCK_SERVER_IDS            NAME=ID of all members, separated by commas (default: in the order of the names)
   PADDOCK_SETTINGS              further zoo.cfg settings, as KEY=VALUE separated by spaces

@@ -1,11 +1,17 @@
 #include "protocol/quorum/address_check.h"
 #include "protocol/quorum/records.h"
+#include "protocol/quorum/shared_port.h"
 #include "tests/fuzz/fuzz_target.h"
 
 using namespace paddock;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view bytes = fuzz::text_of(data, size);
+  const bool is_undecided = quorum::classify_opening(bytes) == quorum::Opening::incomplete ||
+                            quorum::classify_response(bytes) == quorum::ChannelResponse::incomplete;
+  PADDOCK_CHECK(!is_undecided || size <= 4096, "a shared port buffers {} bytes", size);
+  const int32_t port = quorum::shared_port_in(bytes);
+  PADDOCK_CHECK(port >= 0 && port <= 65535, "the shared port {}", port);
   size_t consumed = 0;
   tests::AllocationMeter meter;
   const auto hello = quorum::decode_hello(bytes, consumed);

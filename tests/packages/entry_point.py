@@ -76,6 +76,16 @@ class EntryPoint(cases.ServerCase):
         self.assertEqual(list((self.directory / "conf").iterdir()), [])
         self.assertIn("dataDir", self.made(**refused))
 
+    def test_flags_and_a_file_keep_bitnamis_data_directory_for_etcd(self):
+        data = self.directory / "data"
+        bitnami = {"ALLOW_NONE_AUTHENTICATION": "yes", "ETCD_VOLUME_DIR": str(data)}
+        self.assertIn("keyspace would be empty", self.run_one("etcd", "--version", code=1, ETCD_START_FROM_SNAPSHOT="yes", **bitnami))
+        self.assertIn("ETCD_ON_K8S has no effect", self.run_one("etcd", "--version", ETCD_ON_K8S="yes", **bitnami))
+        (data / "etcd.yml").write_text("name: a\n")
+        for words, name in ((["--name=a"], "data"), (["--config-file", data / "etcd.yml"], "data"), (["-data-dir", data / "own"], "own")):
+            (data / name / "member/snap").mkdir(parents=True, exist_ok=True)  # which stops the start
+            self.assertIn(f"{data / name} holds etcd's own data", self.run_one("etcd", *words, code=1, **bitnami))
+
     def start(self, **variables):
         with open(self.directory / "log.txt", "wb") as log:
             server = subprocess.Popen(self.command("zkServer.sh", "start-foreground"), stdout=log, stderr=log,

@@ -124,6 +124,11 @@ Result<EtcdStart> prepare_data_dir(const etcd_entry::Flags& given) {
   const etcd_entry::Environment environment = process_environment();
   auto flags = effective_flags(given, environment, start.notices);
   if (!flags) return flags.fault();
+  if (const std::string fallback = etcd_entry::variable_of(environment, "PADDOCK_DEFAULT_DATA_DIR");
+      !fallback.empty() && flags->text("data-dir").empty()) {
+    if (auto set = flags->set(*etcd_entry::find_flag("data-dir"), fallback, "PADDOCK_DEFAULT_DATA_DIR"); !set)
+      return set.fault();
+  }
   store::StoreOptions store;
   store.data_dir = etcd_entry::data_dir_of(*flags);
   store.data_log_dir = flags->text("wal-dir");

@@ -170,6 +170,12 @@ bool RestoredDirectory::awaits_first_leader() const {
 
 Status RestoredDirectory::adjust(etcd_entry::Flags& flags, std::vector<std::string>& notices) const {
   if (!wal_) return ok_status();
+  std::string source = fmt::format("the restore in {}/member", place_.data_dir);
+  std::error_code unknown;
+  if (!is_pending() && !std::filesystem::exists(place_.data_dir + "/paddock", unknown)) {
+    source += " has already been used (restore again to lose all later writes)";
+    notices.push_back(source + "; this member has lost its data, and waits for a leader's");
+  }
   std::map<std::string, std::string> values = {{"initial-cluster-state", "existing"}};
   if (is_pending()) {
     std::vector<std::string> members;
@@ -189,7 +195,6 @@ Status RestoredDirectory::adjust(etcd_entry::Flags& flags, std::vector<std::stri
     }
   }
   for (const auto& [name, value] : values) {
-    const std::string source = fmt::format("the restore in {}/member", place_.data_dir);
     if (Status set = flags.set(*etcd_entry::find_flag(name), value, source); !set) return set;
   }
   return ok_status();
@@ -221,6 +226,10 @@ Result<std::string> RestoredDirectory::quarantine() const {
 
 Status RestoredDirectory::convert(const zab::Membership& members, std::vector<std::string>& notices) const {
   if (!is_pending()) return ok_status();
+  // An earlier start has failed between the conversion and its record.
+  if (recorded_.content.empty() && store_has_token() &&
+      store::expect_no_seeding(store::posix_env(), place_.data_dir + "/paddock"))
+    return ok_status();
   const auto kept = quarantine();
   if (!kept) return kept.fault();
   notices.push_back(fmt::format("this member starts from the snapshot in {}/member, at revision {}{}",

@@ -168,6 +168,12 @@ TEST_CASE_METHOD(AuthFixture, "root cannot be locked out while authentication is
         Error::invalid_auth_management);
 }
 
+TEST_CASE_METHOD(AuthFixture, "no token is valid while the keyspace has no secret") {
+  store.apply(kSettingsNodeName, encode_auth_settings({true, 1, ""}));
+  Tokens server(kTestTokenTtlMs);
+  CHECK(log_in(server, token(), 0, 0) == Error::invalid_auth_token);
+}
+
 TEST_CASE_METHOD(AuthFixture, "a token expires after a TTL without use") {
   Tokens server(kTestTokenTtlMs);
   for (const int64_t ms : {0, 299'000, 598'000}) CHECK(log_in(server, token(), ms, ms) == Error::ok);

@@ -44,6 +44,18 @@ DataDirectory after_running(const std::string& line) {
   return {true, cluster.self, cluster};
 }
 
+TEST_CASE("the ttl of a JWT becomes that of Paddock's tokens, with a notice") {
+  const std::string line = "--auth-token=jwt,priv-key=a,ttl=10m --auth-token-ttl=5";
+  CHECK(config_of(line).property("paddock.etcd.tokenTtlSeconds") == "600");
+  CHECK_THAT(translated(line)->notices.back(), Catch::Contains("not JWTs"));
+}
+
+TEST_CASE("peers stay verified if certificate files accompany --peer-auto-tls") {
+  const std::string line = kThreeWithTls + std::string(" --peer-auto-tls");
+  CHECK(config_of(line).property("paddock.peerCertificateRules") == "etcd");
+  CHECK(translated(line)->auto_certificates.empty());
+}
+
 TEST_CASE("without flags a lone member listens on localhost and opens no other port") {
   const config::Config config = config_of("");
   CHECK(config.data_dir == "default.etcd");
@@ -149,18 +161,21 @@ TEST_CASE("a flag for security or membership that cannot be honored is a fault t
       {"--force-new-cluster", "--force-new-cluster"},
       {"--discovery-srv=example.org", "--discovery-srv"},
       {"--proxy=on", "--proxy"},
-      {"--auth-token=jwt,priv-key=a", "--auth-token"},
+      {"--auth-token=jtw,priv-key=a", "--auth-token"},
+      {"--auth-token=jwt,ttl=10", "--auth-token"},
       {"--client-crl-file=a", "--client-crl-file"},
       {"--host-whitelist=a", "--host-whitelist"},
       {"--client-cert-auth", "--client-cert-auth"},
       {"--listen-client-urls=unix://socket:0", "Unix sockets"},
       {"--listen-peer-urls=localhost:2380", "--listen-peer-urls"},
       {secure, "--cert-file"},
-      {secure + "--auto-tls", "--auto-tls"},
+      {secure + "--auto-tls --self-signed-cert-validity=0", "--self-signed-cert-validity"},
+      {peers + "--peer-cert-file= --peer-key-file= --peer-auto-tls --peer-trusted-ca-file=a",
+       "--peer-auto-tls"},
       {secure + "--cert-file=a --key-file=b --client-cert-auth", "--trusted-ca-file"},
       {three + "--peer-client-cert-auth", "--peer-client-cert-auth"},
       {three + "--name=d", "no member named 'd'"},
-      {three + "--listen-peer-urls=http://0.0.0.0:2390", "peer port 2380"},
+      {three + "--listen-peer-urls=http://0.0.0.0:2390,http://0.0.0.0:2391", "peer port 2380"},
       {three + "--initial-advertise-peer-urls=http://h1:2390", "--initial-advertise-peer-urls"},
       {three + "--initial-cluster=a=http://h1:2380,b=https://h2:2380", "all use https"},
       {three + "--initial-cluster=a=http://h1:2380,b=http://h1:2380", "a port of its own"},
