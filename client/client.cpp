@@ -518,6 +518,14 @@ void Client::set_servers(std::vector<HostPort> hosts) {
   impl_->loop_thread->require("Client::set_servers");
   impl_->link->set_hosts(std::move(hosts));
 }
+HostPort Client::server() const {
+  impl_->loop_thread->require("Client::server");
+  return impl_->link->host();
+}
+void Client::move_to(const HostPort& server) {
+  impl_->loop_thread->require("Client::move_to");
+  impl_->link->move_to(server);
+}
 SessionHandle Client::session_handle() const {
   impl_->loop_thread->require("Client::session_handle");
   return impl_->link->session().handle();

@@ -248,6 +248,11 @@ class Client {
   // each server its share: one that is connected may be suspended and go to another server. The session goes
   // on.
   void set_servers(std::vector<HostPort> hosts);
+  // The server of the current connection, or of the current or next attempt.
+  HostPort server() const;
+  // Gives up the connection or the attempt soon, and continues the session on `server`, which should be in the
+  // list. Requests in flight complete with connection_loss.
+  void move_to(const HostPort& server);
   SessionId session_id() const;  // any thread
   // For ClientOptions::session.resumed of another client, once this one is destroyed without close().
   SessionHandle session_handle() const;

@@ -13,6 +13,8 @@ constexpr int64_t kFirstProbeRoundMs = 500;
 constexpr int64_t kLongestProbeRoundMs = 4000;
 constexpr size_t kMaxProbeResponseBytes = 16 << 10;
 
+}  // namespace
+
 // A server without a quorum reports no mode, or "read-only".
 bool reports_service(std::string_view response) {
   constexpr std::string_view kMode = "Mode: ";
@@ -21,8 +23,6 @@ bool reports_service(std::string_view response) {
   const std::string_view rest = response.substr(mode + kMode.size());
   return rest.find('\n') != std::string_view::npos && !rest.starts_with("read-only");
 }
-
-}  // namespace
 
 struct FailoverProbe::Query {
   std::shared_ptr<Transport> transport;

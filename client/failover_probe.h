@@ -14,11 +14,15 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "client/transport.h"
 
 namespace paddock::client {
+
+// True if this response to `srvr` comes from a server with a quorum.
+bool reports_service(std::string_view response);
 
 class FailoverProbe {
  public:

@@ -224,6 +224,14 @@ void Link::set_hosts(std::vector<HostPort> hosts) {
   boost::asio::post(executor_, [self = shared_from_this(), left = host_] { self->leave(left); });
 }
 
+void Link::move_to(const HostPort& next) {
+  boost::asio::post(executor_, [self = shared_from_this(), left = host_, next] {
+    if (self->stopped_ || !self->under_way_ || self->host_ != left) return;
+    self->hosts_.prefer(next);
+    self->lost("left for " + to_string(next));
+  });
+}
+
 void Link::leave(const HostPort& left) {
   if (stopped_ || !under_way_ || host_ != left) return;
   lost("left for another server of a new list");

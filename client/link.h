@@ -52,6 +52,9 @@ class Link : public std::enable_shared_from_this<Link> {
   // A connection to a server that HostCycle::replace() wants to be left is given up soon; an attempt that has
   // not begun yet is made at one of these.
   void set_hosts(std::vector<HostPort> hosts);
+  // As Client::move_to().
+  void move_to(const HostPort& next);
+  const HostPort& host() const { return host_; }
   Session& session() { return session_; }
   const Session& session() const { return session_; }
   // Why the latest attempt or connection failed, with the server's name, or what explain() was told since.

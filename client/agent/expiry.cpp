@@ -3,12 +3,10 @@
 #include <algorithm>
 
 #include "protocol/base/paths.h"
-#include "protocol/base/text.h"
 
 namespace paddock::agent {
 
 void Expiry::observe(const std::string& path, const Node* node, Instant now) {
-  constexpr int64_t kLongestDelayMs = 60'000;
   if (path == "/") return;
   const std::string_view parent = parent_path(path);
   if (parent == layout_.agents()) {
@@ -16,8 +14,7 @@ void Expiry::observe(const std::string& path, const Node* node, Instant now) {
   } else if (parent == layout_.delays()) {
     if (node == nullptr || node->is_denied) return void(delays_.erase(path));
     if (delays_[path].watched.mzxid == node->stat.mzxid) return;
-    const int64_t length_ms = parse_number(node->data).value_or(kLongestDelayMs);
-    delays_[path] = {{node->stat.mzxid, now}, std::clamp<int64_t>(length_ms, 0, kLongestDelayMs)};
+    delays_[path] = {{node->stat.mzxid, now}, decode_delay_ms(*node)};
   } else if (parent == layout_.sessions()) {
     const std::string id(last_component(path));
     auto record = node != nullptr ? decode_session(node->data) : std::nullopt;
@@ -27,11 +24,14 @@ void Expiry::observe(const std::string& path, const Node* node, Instant now) {
   }
 }
 
-void Expiry::restart_ttls(Instant now) {
-  for (auto& entry : sessions_) entry.second.watched.since = now;
+void Expiry::discount(int64_t outage_ms, Instant now) {
+  for (auto& entry : sessions_) {
+ Instant& since = entry.second.watched.since;
+ since = std::min(since.plus_ms(outage_ms), now);
+}
 }
 
-std::vector<Command> Expiry::take_due(Instant now, int64_t patience_ms, const HasFailed& has_failed) {
+std::vector<Command> Expiry::take_due(Instant now, int64_t patience_ms) {
   std::vector<Command> due;
   const auto add = [&](Watched& watched, int64_t period_ms, Command command) {
     if (now < watched.since.plus_ms(period_ms) || now < watched.not_before) return;
@@ -42,11 +42,9 @@ std::vector<Command> Expiry::take_due(Instant now, int64_t patience_ms, const Ha
     const SessionRecord& record = session.record;
     if (record.has_ended) {
       add(session.watched, kRepeatMs + patience_ms, EndSession{id});  // whoever began it has stopped
-    } else if (has_failed(record)) {
-      add(session.watched, 0, EndSession{id});
     } else if (record.ttl_ms > 0) {
       add(session.watched, 2 * record.ttl_ms + patience_ms, EndSession{id, session.watched.mzxid});
-    } else if (agents_.contains(layout_.agent_path(record.agent))) {
+    } else if (!record.ends_with_agent() || agents_.contains(layout_.agent_path(record.agent))) {
       session.watched.since = now;
     } else {
       add(session.watched, patience_ms, EndSession{id, std::nullopt, true});
@@ -55,13 +53,6 @@ std::vector<Command> Expiry::take_due(Instant now, int64_t patience_ms, const Ha
   for (auto& [path, delay] : delays_)
     add(delay.watched, delay.length_ms + patience_ms, EndDelay{path, delay.watched.mzxid});
   return due;
-}
-
-std::optional<int64_t> Expiry::elapsed_delay(const std::string& key, Instant now) const {
-  const auto found = delays_.find(layout_.delay_path(key));
-  if (found == delays_.end() || now < found->second.watched.since.plus_ms(found->second.length_ms))
-    return std::nullopt;
-  return found->second.watched.mzxid;
 }
 
 }  // namespace paddock::agent

@@ -1,18 +1,15 @@
-// Expiry: decides when sessions and lock delays are over, from what this agent has watched. Every agent runs
-// one, so no agent is needed in particular. Its commands are conditional (store.h), so it may act on a stale
-// copy, and several agents may act at once.
+// Expiry: decides when sessions and lock delays are over, from what this agent has watched. Its commands are
+// conditional (store.h), so it may act on a stale copy, and several agents may act at once.
 //
 // A period starts when this agent sees a znode with a new mzxid, and is measured by its own monotonic clock.
 // A TTL session ends after twice its TTL, as in Consul. Clients rely on that: Patroni asks for half of the
 // TTL that it needs.
 //
-// Owner: the store service. One thread. Pure.
+// Owner: the expirer, for one term. One thread. Pure.
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -24,21 +21,15 @@ namespace paddock::agent {
 
 class Expiry {
  public:
-  // True if a check of this agent that the session depends on is critical or gone.
-  using HasFailed = std::function<bool(const SessionRecord&)>;
-
   explicit Expiry(Layout layout) : layout_(std::move(layout)) {}
 
   // A session, an agent or a delay has been read. `node`: null if it does not exist.
   void observe(const std::string& path, const Node* node, Instant now);
-  // Starts all TTLs again. Call it after an outage, during which no client could renew.
-  void restart_ttls(Instant now);
+  // Extends all TTLs by an outage that ends now, during which no client could renew.
+  void discount(int64_t outage_ms, Instant now);
   // Returns what has been due for `patience_ms`. It returns a command again after kRepeatMs if nothing
   // changes.
-  std::vector<Command> take_due(Instant now, int64_t patience_ms, const HasFailed& has_failed);
-
-  std::optional<int64_t> elapsed_delay(const std::string& key, Instant now) const;
-  bool knows_session(const std::string& id) const { return sessions_.contains(id); }
+  std::vector<Command> take_due(Instant now, int64_t patience_ms);
 
   static constexpr int64_t kRepeatMs = 2000;
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
 
 #include "client/agent/json.h"
@@ -13,6 +14,7 @@ namespace {
 
 constexpr std::string_view kHeaderStart = "#consul ";
 constexpr uint32_t kGuards = 64;
+constexpr uint32_t kFences = 32;
 
 template <class Predicate>
 std::string percent_encoded(std::string_view text, Predicate needs_escape) {
@@ -40,7 +42,16 @@ std::string escape_name(std::string_view text) {
   if (text.empty()) return "%";
   std::string name = percent_encoded(text, [](unsigned char) { return false; });
   if (is_valid_path("/" + name)) return name;
-  return percent_encoded(text, [](unsigned char byte) { return byte < ' ' || byte > '~' || byte == '.'; });
+  return escaped_prefixes(text).back();
+}
+
+std::vector<std::string> escaped_prefixes(std::string_view prefix) {
+  return {percent_encoded(prefix, [](unsigned char) { return false; }),
+          percent_encoded(prefix, [](unsigned char byte) { return byte < ' ' || byte > '~' || byte == '.'; })};
+}
+
+std::string agent_name(SessionId session) {
+  return fmt::format("{:x}", static_cast<uint64_t>(session.value));
 }
 
 std::optional<std::string> unescape_name(std::string_view name) {
@@ -81,6 +92,15 @@ std::string Layout::hold_path(std::string_view id, std::string_view key) const {
   return session_path(id) + "/" + escape_name(key);
 }
 
+std::vector<std::string> Layout::fence_paths(std::string_view prefix) const {
+  std::vector<std::string> paths;
+  for (uint32_t number = 0; number < kFences; ++number) {
+    if (prefix.empty() || static_cast<unsigned char>(prefix.front()) % kFences == number)
+      paths.push_back(fmt::format("{}/guards/fence-{}", base, number));
+  }
+  return paths;
+}
+
 std::string Layout::receipt_path(std::string_view agent, size_t lane) const {
   return fmt::format("{}/receipts/{}-{}", base, agent, lane);
 }
@@ -117,6 +137,11 @@ std::optional<KeyEntry> decode_key(const Node& node) {
   if (words[4] != "-") entry.session = words[4];
   entry.value = data.substr(line_end + 1);
   return entry;
+}
+
+int64_t decode_delay_ms(const Node& node) {
+  constexpr int64_t kLongestDelayMs = 60'000;
+  return std::clamp<int64_t>(parse_number(node.data).value_or(kLongestDelayMs), 0, kLongestDelayMs);
 }
 
 std::string encode_session(const SessionRecord& record) {

@@ -15,8 +15,6 @@
 namespace paddock::agent {
 namespace {
 
-// The paths of a key and of all its parents must fit into one multi.
-constexpr size_t kMaxKeyBytesTimesDepth = 128 << 10;
 constexpr size_t kMaxSessionBytes = 16 << 10;
 
 // As Go's HTTP server cleans a path: without empty, "." and ".." elements, but with its trailing slash.
@@ -70,6 +68,7 @@ class RequestParser {
     if (below("/v1/catalog/") || below("/v1/health/") || below("/v1/status/")) return catalog_request();
     if (auto refusal = read_common_parameters()) return std::move(*refusal);
     if (below("/v1/kv/")) return key_request();
+    if (is("PUT", "/v1/txn")) return txn_request();
     if (below("/v1/session/")) return session_request();
     if (path == "/v1/agent/members") return catalog_request();
     if (auto local = read_local_request(request_)) return std::move(*local);
@@ -88,7 +87,7 @@ class RequestParser {
   static Refusal unsupported() {
     return {501,
             "This endpoint is not supported. The agent serves registration, the catalog, health, keys and "
-            "sessions. It has no tokens, transactions, events, service mesh or prepared queries."};
+            "sessions. It has no tokens, events, service mesh or prepared queries."};
   }
 
   bool has(std::string_view name) const { return request_.target.parameter(name).has_value(); }
@@ -127,7 +126,7 @@ class RequestParser {
     auto parsed = catalog::parse_query("GET", target, node_.datacenter);
     const auto* query = std::get_if<catalog::Query>(&parsed);
     if (query == nullptr) return std::get<http::Response>(std::move(parsed));
-    blocking_ = {query->index, query->wait_ms};
+    blocking_ = {query->index, query->wait_ms, query->allows_stale};
     return std::nullopt;
   }
 
@@ -159,9 +158,7 @@ class RequestParser {
   }
 
   Request key_request() const {
-    const auto depth = static_cast<size_t>(std::count(rest_.begin(), rest_.end(), '/'));
-    if (depth * (rest_.size() + 32) > kMaxKeyBytesTimesDepth)
-      throw Refusal{414, "The key is too long for its number of slashes"};
+    check_key_length(rest_);
     if (request_.method == "GET") return read_keys();
     if (request_.method == "PUT") return Command(put_key());
     if (request_.method != "DELETE")
@@ -204,6 +201,14 @@ class RequestParser {
     }
     put.value = request_.body;
     return put;
+  }
+
+  Request txn_request() const {
+    KeyTxnResult result;
+    KeyTxn txn = parse_key_txn(request_.body, result.errors);
+    if (!result.errors.empty() || txn.operations.empty()) return render_txn(result, 0, txn.is_read_only());
+    txn.allows_stale = blocking_.allows_stale;
+    return Command(std::move(txn));
   }
 
   Request session_request() {

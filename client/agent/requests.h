@@ -26,6 +26,7 @@ struct NodeInfo {
 struct Blocking {
   uint64_t index = 0;  // 0: do not block
   int64_t wait_ms = 0;
+  bool allows_stale = false;
 };
 
 struct ReadKeys {

@@ -21,14 +21,15 @@ http::Response with_index(http::Response response, int64_t index) {
 }
 
 // Written as text, because a tree of JSON values would hold every value twice more.
-void append_entry(std::string& text, const std::string& key, const Node& node, const KeyEntry& entry) {
+void append_entry(std::string& text, const std::string& key, const client::Stat& stat, const KeyEntry& entry, int64_t own_zxid = 0) {
+  const auto resolved = [own_zxid](int64_t zxid) { return zxid == Transaction::kOwnZxid ? own_zxid : zxid; };
   text += fmt::format(R"({{"LockIndex":{},"Key":{},"Flags":{},"Value":)", entry.lock_index, dump(key),
                       entry.flags);
   text += entry.value.empty() ? "null" : '"' + base64(entry.value) + '"';
   if (!entry.session.empty()) text += R"(,"Session":)" + dump(entry.session);
   const bool is_as_old_as_node = entry.create_index == KeyEntry::kCreatedWithNode;
   text += fmt::format(R"(,"CreateIndex":{},"ModifyIndex":{}}})",
-                      is_as_old_as_node ? node.stat.czxid : entry.create_index, node.stat.mzxid);
+                      resolved(is_as_old_as_node ? stat.czxid : entry.create_index), resolved(stat.mzxid));
 }
 
 // A browser must not run a value as a page.
@@ -39,8 +40,7 @@ http::Response raw_response(std::string value) {
           {{"X-Content-Type-Options", "nosniff"}, {"Content-Security-Policy", "sandbox"}}};
 }
 
-http::Response keys_body(const ReadKeys& read, const Layout& layout, const Subtree& subtree,
-                         std::vector<HeldKey>& held) {
+http::Response keys_body(const ReadKeys& read, const Layout& layout, const Subtree& subtree) {
   std::map<std::string, const Node*> nodes;  // keys sort differently from their paths
   for (const auto* found : subtree.wanted()) {
     if (auto key = layout.key_of(found->first)) nodes.emplace(std::move(*key), &found->second);
@@ -50,11 +50,10 @@ http::Response keys_body(const ReadKeys& read, const Layout& layout, const Subtr
   for (const auto& [key, node] : nodes) {
     auto entry = decode_key(*node);
     if (!entry) continue;
-    if (!entry->session.empty()) held.push_back({key, entry->session});
     if (read.form == ReadKeys::Form::raw) return raw_response(std::move(entry->value));
     if (read.form != ReadKeys::Form::names) {
       body += body.empty() ? '[' : ',';
-      append_entry(body, key, *node, *entry);
+      append_entry(body, key, node->stat, *entry);
       continue;
     }
     const size_t end = read.separator.empty() ? std::string::npos : key.find(read.separator, read.key.size());
@@ -112,15 +111,38 @@ http::Response denied_response() {
   return text_response(403, "Permission denied");
 }
 
-http::Response render_keys(const ReadKeys& read, const Layout& layout, const Subtree& subtree,
-                           std::vector<HeldKey>& held) {
+http::Response render_keys(const ReadKeys& read, const Layout& layout, const Subtree& subtree) {
   const Node* anchor = subtree.find(subtree.scope.anchor);
   if (anchor != nullptr && anchor->is_denied) return denied_response();
-  return with_index(keys_body(read, layout, subtree, held), subtree.index());
+  return with_index(keys_body(read, layout, subtree), subtree.index());
+}
+
+void mark_stale(http::Response& response, int64_t age_ms) {
+  for (auto& [name, value] : response.headers) {
+    if (name == "X-Consul-KnownLeader") value = "false";
+    if (name == "X-Consul-LastContact") value = std::to_string(age_ms);
+  }
+}
+
+http::Response render_txn(const KeyTxnResult& result, int64_t zxid, bool is_read_only) {
+  Json errors;
+  for (const auto& error : result.errors) errors.push_back({{"OpIndex", error.operation}, {"What", error.message}});
+  std::string entries;
+  for (const KeyTxnResult::Entry& one : result.entries) {
+    entries += entries.empty() ? R"({"KV":)" : R"(,{"KV":)";
+    append_entry(entries, one.key, one.stat, one.entry, zxid);
+    entries += '}';
+  }
+  http::Response response = json_response(fmt::format(
+      R"({{"Results":{},"Errors":{}}})", result.errors.empty() ? '[' + entries + ']' : "null", dump(errors)));
+  if (!result.errors.empty()) response.status = 409;
+  if (is_read_only) response.headers = {{"X-Consul-KnownLeader", "true"}, {"X-Consul-LastContact", "0"}};
+  return response;
 }
 
 int64_t index_of_sessions(const Subtree& sessions) {
-  int64_t index = sessions.membership_index();
+  const Node* single = sessions.scope.depth == 0 ? sessions.find(sessions.scope.anchor) : nullptr;
+  int64_t index = single != nullptr ? std::max<int64_t>(single->stat.czxid, 1) : sessions.membership_index();
   for (const auto* found : sessions.wanted()) {
     const Node& node = found->second;
     if (node.stat.mzxid <= index) continue;

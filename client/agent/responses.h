@@ -17,15 +17,13 @@ http::Response json_response(std::string json);
 http::Response no_leader_response();
 http::Response denied_response();
 
-struct HeldKey {
-  std::string key;
-  std::string session;
-};
+// Changes the headers of a read to say that its server has had no leader for so long.
+void mark_stale(http::Response& response, int64_t age_ms);
 
-// `subtree`: a snapshot of the request's scope. Keys that an ACL hides are left out. Adds those with a holder
-// to `held`.
-http::Response render_keys(const ReadKeys& read, const Layout& layout, const Subtree& subtree,
-                           std::vector<HeldKey>& held);
+// `subtree`: a snapshot of the request's scope. Keys that an ACL hides are left out.
+http::Response render_keys(const ReadKeys& read, const Layout& layout, const Subtree& subtree);
+// `zxid`: of the multi, if there was one.
+http::Response render_txn(const KeyTxnResult& result, int64_t zxid, bool is_read_only);
 
 // Unlike Subtree::index(), renewals and holds do not raise it.
 int64_t index_of_sessions(const Subtree& sessions);

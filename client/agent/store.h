@@ -14,6 +14,7 @@
 //    renewal, so the client's own TTL runs out first. Clocks must agree in their rate only.
 // 5. A session without a TTL ends when its agent's ephemeral znode has gone. An agent without a server fails
 //    its blocking queries before its ZooKeeper session can expire (port/agent.h), and that tells the holder.
+//    If it has no checks either, only a client ends it.
 // 6. The multi that takes a key from an ended session also stores its lock delay. Acquisitions fail until an
 //    agent has watched that znode for the whole delay, also on an agent that starts later.
 // 7. A write whose response is lost is never repeated before its outcome is known (port/writer.h).
@@ -25,11 +26,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "client/agent/key_txn.h"
 #include "client/agent/transaction.h"
 
 namespace paddock::agent {
@@ -83,8 +86,8 @@ struct EndSession {
   bool if_agent_is_gone = false;
 };
 
-// Frees a key whose holder does not exist, as after the restore of a subtree.
-struct ReleaseOrphan {
+// For a key that was restored as held: records its hold, or frees it if the session does not exist.
+struct RepairHold {
   std::string key;
 };
 
@@ -93,13 +96,27 @@ struct EndDelay {
   int64_t mzxid = 0;  // of the znode that has been watched
 };
 
+struct LowerFences {
+  std::string owner;  // a PlanContext::command_id
+};
+
+// Makes this agent's ZooKeeper session the owner of an ephemeral znode, unless that has other data.
+struct ClaimEphemeral {
+  std::string path;
+  std::string data;
+  bool may_create = false;
+};
+
 using Command = std::variant<PutKey, DeleteKey, DeleteKeys, PruneDirectories, CreateSession, RenewSession,
-                             EndSession, ReleaseOrphan, EndDelay>;
+                             EndSession, RepairHold, EndDelay, KeyTxn, LowerFences, ClaimEphemeral>;
 
 struct PlanContext {
   std::string agent;  // the name of this agent's ZooKeeper session
-  // The mzxid of the key's lock delay, if this agent has watched it for its whole length.
-  std::optional<int64_t> elapsed_delay = {};
+  std::string command_id = {};  // unique among all agents; without spaces
+  // True if this agent first saw the znode with this mzxid at least so long ago.
+  std::function<bool(const std::string& path, int64_t mzxid, int64_t period_ms)> has_lasted =
+      [](const std::string&, int64_t, int64_t) { return false; };
+  bool is_starving = false;  // a KeyTxn has had so many conflicts that it fences all keys
 };
 
 // The command has this result if its transaction commits, or if it has no writes.
@@ -109,9 +126,11 @@ enum class Verdict : uint8_t {
   no_session,  // the session does not exist, or has ended
   denied,      // an ACL hides a znode that it needs
   unfinished,  // plan the same command again, from new reads
+  blocked,     // by a fence; plan it again later
+  too_large,   // for one multi
 };
 
-// The verdict is void unless the transaction is complete afterwards.
-Verdict plan(const Command& command, const Layout& layout, const PlanContext& context, Transaction& txn);
+// The verdict is void unless the transaction is complete afterwards. `result` gets that of a KeyTxn.
+Verdict plan(const Command& command, const Layout& layout, const PlanContext& context, Transaction& txn, KeyTxnResult* result = nullptr);
 
 }  // namespace paddock::agent

@@ -14,18 +14,6 @@ size_t levels_below(std::string_view anchor, std::string_view path) {
   return static_cast<size_t>(std::count(path.begin(), path.end(), '/'));
 }
 
-// Adds `item` to the last command, or to a new one if that is full or of another type.
-template <class Batch, class Item>
-void add_to_batch(std::vector<Command>& commands, size_t& bytes, std::vector<Item> Batch::*items, Item item,
-                  size_t item_bytes) {
-  if (commands.empty() || !std::holds_alternative<Batch>(commands.back()) || bytes > 2 * kBatchBytes) {
-    commands.emplace_back(Batch{});
-    bytes = 0;
-  }
-  bytes += item_bytes;
-  (std::get<Batch>(commands.back()).*items).push_back(std::move(item));
-}
-
 }  // namespace
 
 Scope Scope::of_key(const Layout& layout, std::string_view key) {
@@ -52,8 +40,8 @@ bool Scope::wants_children_of(std::string_view path) const {
 }
 
 bool Scope::operator<(const Scope& other) const {
-  return std::tie(anchor, depth, name_prefix, keeps_values) <
-         std::tie(other.anchor, other.depth, other.name_prefix, other.keeps_values);
+  return std::tie(anchor, depth, name_prefix, keeps_values, summarizes) <
+         std::tie(other.anchor, other.depth, other.name_prefix, other.keeps_values, other.summarizes);
 }
 
 const Node* Subtree::find(const std::string& path) const {
@@ -83,27 +71,6 @@ int64_t Subtree::index() const {
   for (const auto* entry : wanted())
     index = std::max({index, entry->second.stat.mzxid, entry->second.stat.pzxid});
   return index;
-}
-
-std::vector<Command> deletion_of(const Layout& layout, const Subtree& subtree) {
-  constexpr size_t kOverheadBytes = 48;
-  std::vector<Command> commands;
-  std::vector<std::string> directories;
-  size_t bytes = 0;
-  for (const auto& [path, node] : subtree.nodes) {
-    auto key = layout.key_of(path);
-    if (!key) continue;
-    const auto entry = path.size() > subtree.scope.anchor.size() ? decode_key(node) : std::nullopt;
-    const bool stays = node.stat.num_children > 0 || node.stat.aversion != 0;
-    if (entry ? stays : node.data == kDirectoryData) directories.push_back(path);
-    if (!entry) continue;
-    const size_t hold_bytes = entry->session.empty() ? 0 : layout.hold_path(entry->session, *key).size();
-    add_to_batch(commands, bytes, &DeleteKeys::entries, {std::move(*key), entry->session, stays},
-                 path.size() + hold_bytes + kOverheadBytes);
-  }
-  for (auto path = directories.rbegin(); path != directories.rend(); ++path)
-    add_to_batch(commands, bytes, &PruneDirectories::paths, *path, path->size() + kOverheadBytes);
-  return commands;
 }
 
 }  // namespace paddock::agent

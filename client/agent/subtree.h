@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "client/agent/store.h"
+#include "client/agent/layout.h"
 
 namespace paddock::agent {
 
@@ -22,6 +22,8 @@ struct Scope {
   size_t depth = 0;              // levels below the anchor; 0: the anchor itself is wanted
   std::string name_prefix = {};  // of the anchor's children, unescaped
   bool keeps_values = true;      // false: only enough data to recognize a key
+  // True: below each child of the anchor, one key and the newest znode are enough.
+  bool summarizes = false;
 
   static Scope of_key(const Layout& layout, std::string_view key);
   static Scope of_prefix(const Layout& layout, std::string_view prefix, bool keeps_values);
@@ -46,8 +48,5 @@ struct Subtree {
   int64_t membership_index() const;
   int64_t index() const;
 };
-
-// The commands that delete all keys of the subtree, and then its empty directories. Each fits into one multi.
-std::vector<Command> deletion_of(const Layout& layout, const Subtree& subtree);
 
 }  // namespace paddock::agent

@@ -1,5 +1,6 @@
 #include "client/agent/transaction.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "protocol/base/check.h"
@@ -7,7 +8,13 @@
 
 namespace paddock::agent {
 
+void Reads::add(const Subtree& subtree) {
+  trees.insert(subtree.scope);
+  nodes.insert(subtree.nodes.lower_bound(subtree.scope.anchor), subtree.nodes.end());
+}
+
 void Transaction::request(const std::string& path) {
+  if (reads_.is_snapshot) return;
   if (!reads_.nodes.contains(path) && requested_.insert(path).second) missing_nodes_.push_back(path);
 }
 
@@ -26,9 +33,24 @@ std::vector<std::string> Transaction::children(const std::string& path) {
   return {};
 }
 
+std::vector<std::string> Transaction::tree(const Scope& scope) {
+  if (!reads_.trees.contains(scope)) {
+    if (missing_nodes_.empty()) missing_trees_.insert(scope);
+    return {};
+  }
+  const std::string below = scope.anchor + "/";
+  std::set<std::string> paths;
+  for (const auto* nodes : {&reads_.nodes, &std::as_const(changed_)}) {
+    for (auto at = nodes->lower_bound(below); at != nodes->end() && at->first.starts_with(below); ++at) {
+      if (scope.contains(at->first) && read(at->first) != nullptr) paths.insert(paths.end(), at->first);
+    }
+  }
+  return {paths.begin(), paths.end()};
+}
+
 void Transaction::add(Write write) {
-  constexpr size_t kOverheadBytes = 64;
-  bytes_ += write.path.size() + write.data.size() + kOverheadBytes;
+  const size_t overhead_bytes = write.kind == Write::Kind::remove ? 17 : 64;
+  bytes_ += write.path.size() + write.data.size() + overhead_bytes;
   writes_.push_back(std::move(write));
 }
 
@@ -50,7 +72,7 @@ void Transaction::count_child(const std::string& path, int32_t difference) {
 }
 
 void Transaction::create(const std::string& path, std::string data, Write::Kind kind) {
-  changed_[path] = Node{data, {}};
+  changed_[path] = Node{data, {.czxid = kOwnZxid, .mzxid = kOwnZxid}};
   count_child(path, 1);
   add({kind, path, std::move(data)});
 }
@@ -59,6 +81,7 @@ void Transaction::put(const std::string& path, std::string data, Write::Kind cre
   use_guard(path, {.is_checked = true});
   if (const Node* node = read(path)) {
     Node next{data, node->stat};
+    next.stat.mzxid = kOwnZxid;
     add({Write::Kind::set, path, std::move(data), next.stat.version++});
     changed_[path] = std::move(next);
     return;
@@ -87,6 +110,30 @@ void Transaction::check(const std::string& path) {
   PADDOCK_CHECK(node != nullptr, "{} is checked without having been read", path);
   add({Write::Kind::check, path, {}, node->stat.version});
   use_guard(path, {.is_checked = true});
+}
+
+void Transaction::erase(const std::string& path) {
+  overwrite({Write::Kind::remove, path});
+  changed_[path] = std::nullopt;
+  count_child(path, -1);
+}
+
+// A multi cannot check that a znode is missing, but it can create it and remove it again.
+void Transaction::depend_on(const std::string& path) {
+  if (std::any_of(writes_.begin(), writes_.end(), [&](const Write& write) { return write.path == path; })) return;
+  if (read(path) != nullptr) return check(path);
+  std::string top = path;
+  while (parent_path(top) != "/" && read(std::string(parent_path(top))) == nullptr)
+    top.resize(parent_path(top).size());
+  add({Write::Kind::create, top});
+  add({Write::Kind::remove, top});
+}
+
+void Transaction::discard_writes() {
+  changed_.clear();
+  guards_.clear();
+  writes_.clear();
+  bytes_ = 0;
 }
 
 void Transaction::overwrite(Write write) {

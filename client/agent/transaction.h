@@ -22,13 +22,18 @@
 #include <string>
 #include <vector>
 
-#include "client/agent/layout.h"
+#include "client/agent/subtree.h"
 
 namespace paddock::agent {
 
 struct Reads {
   std::map<std::string, std::optional<Node>> nodes;  // nothing: it does not exist
   std::map<std::string, std::vector<std::string>> children;
+  std::set<Scope> trees;     // whose znodes are in `nodes`
+  bool is_snapshot = false;  // all are as of one zxid, and no other znode matters
+
+  // A znode that has been read already stays as it is.
+  void add(const Subtree& subtree);
 };
 
 struct Write {
@@ -41,25 +46,38 @@ struct Write {
 
 class Transaction {
  public:
+  // In the stat of a znode that this transaction has written.
+  static constexpr int64_t kOwnZxid = KeyEntry::kCreatedByThisWrite;
+
   // Both must outlive it.
   Transaction(const Layout& layout, const Reads& reads) : layout_(layout), reads_(reads) {}
 
   // As of this transaction's own writes. Null if the znode does not exist or has not been fetched.
   const Node* read(const std::string& path);
   std::vector<std::string> children(const std::string& path);
+  // The paths below the scope's anchor, sorted. The tree is requested only when nothing else is missing, so that
+  // it is read after its fence.
+  std::vector<std::string> tree(const Scope& scope);
 
   // Creates the znode with its missing parents, or replaces its data.
   void put(const std::string& path, std::string data, Write::Kind creation = Write::Kind::create);
   // These two require that read() has found the znode.
   void remove(const std::string& path);
   void check(const std::string& path);
+  // Removes a znode that read() has found, whatever it holds by then.
+  void erase(const std::string& path);
+  // Makes the multi fail if the znode has been changed, created or removed. Call it after the writes.
+  void depend_on(const std::string& path);
+  void discard_writes();
   // A write that depends on no read: a removal or a change of whatever is at the path.
   void overwrite(Write write);
   // Adds the writes to the guards. Call it last.
   void finish();
 
   // False: the plan is void.
-  bool is_complete() const { return missing_nodes_.empty() && missing_children_.empty(); }
+  bool is_complete() const { return missing_nodes_.empty() && missing_children_.empty() && missing_trees_.empty(); }
+  bool is_snapshot() const { return reads_.is_snapshot; }
+  const std::set<Scope>& missing_trees() const { return missing_trees_; }
   const std::vector<std::string>& missing_nodes() const { return missing_nodes_; }
   const std::vector<std::string>& missing_children() const { return missing_children_; }
   const std::vector<Write>& writes() const { return writes_; }
@@ -84,6 +102,7 @@ class Transaction {
   std::set<std::string> requested_;
   std::vector<std::string> missing_nodes_;
   std::vector<std::string> missing_children_;
+  std::set<Scope> missing_trees_;
   std::vector<Write> writes_;
   size_t bytes_ = 0;
 };

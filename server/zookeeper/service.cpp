@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "protocol/base/check.h"
+#include "protocol/client/subtree_read.h"
+#include "protocol/jute/codec.h"
 #include "server/zookeeper/requests/brake_queue.h"
 #include "server/zookeeper/requests/commit_path.h"
 #include "server/zookeeper/requests/failover.h"
@@ -23,16 +25,27 @@ struct Service::Impl final : replica::SessionFrontEnd {
   }
 
   bool serves_clients() const {
+    if (sessions.serves_only_stale_readers()) return false;
     return sessions.is_serving() && !server.is_restoring && !server.is_state_suspect &&
            (options.leader_serves || !server.is_leader);
+  }
+
+  bool serves_stale_reader(const ClientConnection& connection, std::string_view frame, Now now) {
+    if (server.is_restoring || server.is_state_suspect || options.linearizable_reads || failover.in_progress()) return false;
+    if (connection.stage == Stage::fresh) {
+      const auto request = jute::decoded<client::ConnectRequest>(frame);
+      if (!request || request->protocol_version != client::kProtocolOfStaleReaders) return false;
+      sessions.consider_stale_reads(now);
+    }
+    return sessions.serves_only_stale_readers();
   }
 
   bool frame(ClientConnection& connection, std::string_view bytes, Now now) {
     if (connection.stage == Stage::closing) return true;
     if (is_draining || connection.stage == Stage::joining) return false;
-    if (!serves_clients()) {
+    if (!serves_clients() && !serves_stale_reader(connection, bytes, now)) {
       const char* const reason = server.is_state_suspect ? replica::kSuspectRemark
-                                 : !sessions.is_serving() ? "it has no leader"
+ : !server.has_leader && !is_read_only() ? "it has no leader"
                                  : server.is_restoring  ? replica::kRestoringRemark
                                                         : "it leads, and leaderServes=no";
       remarks.refused(ClientRefused::Why::not_serving, reason, connection);
@@ -91,6 +104,7 @@ struct Service::Impl final : replica::SessionFrontEnd {
   }
   void role_began(const replica::RoleChange& change, Now now) override {
     if (sessions.is_read_only()) stop_serving();
+    sessions.set_caught_up(true);
     if (options.linearizable_reads && !server.syncs_are_proof)
       remarks.add(ReadsByTransactions{server.leader});
     maintenance.role_began();
@@ -112,6 +126,8 @@ struct Service::Impl final : replica::SessionFrontEnd {
       case replica::Disruption::leader_lost:
         return stop_serving("this server has lost the new leader");
       case replica::Disruption::snapshot_began:
+        sessions.set_caught_up(false);
+        if (sessions.serves_only_stale_readers()) stop_serving();
         // The clients' watches belong to the old tree.
         if (failover.in_progress()) stop_serving("this server catches up by a snapshot");
         return reads.clear_cache();
@@ -159,10 +175,10 @@ struct Service::Impl final : replica::SessionFrontEnd {
     if (failover.in_progress()) stop_serving("this server is shutting down");
   }
   bool is_idle() const override { return throttle.held() == 0 && !brakes.is_holding(); }
-  bool is_read_only() const override { return sessions.is_read_only(); }
+  bool is_read_only() const override { return sessions.is_read_only() && !sessions.serves_only_stale_readers(); }
   void describe(replica::ServerStatus& status) const override {
     status.serving = serves_clients();
-    status.read_only = sessions.is_read_only();
+    status.read_only = is_read_only();
     status.watch_count = static_cast<int64_t>(watches.count());
     status.local_sessions = static_cast<int64_t>(sessions.local_count());
     status.keeper_flags = keeper.flags();

@@ -21,6 +21,8 @@ struct Reading {
 ErrorCode read_data(Reading& reading, const client::PathWatchRequest& request);
 ErrorCode read_children(Reading& reading, const client::PathWatchRequest& request);
 ErrorCode read_multi(Reading& reading);
+// False, with nothing appended: the multiRead is not a subtree read, or its result is too large.
+bool read_subtrees(Reading& reading);
 
 ErrorCode check_watches(Reading& reading);
 ErrorCode remove_watches(Reading& reading);

@@ -42,9 +42,10 @@ class Agent {
       : options_(options),
         zk_(std::make_shared<client::AsyncClient>(http_.context().get_executor(), options.servers,
                                                   options.client)),
+        connection_(*zk_, options.servers, options.client),
         registrar_(zk_, options.node, options.registrar, directory),
-        catalog_(*zk_, options.registrar.base, options.node, options.servers.hosts),
-        store_(*zk_, options.layout,
+        catalog_(connection_, options.registrar.base, options.node, options.servers.hosts),
+        store_(connection_, options.layout, options.node,
                [this](const SessionRecord& session) {
                  return !registrar_.is_starting() && registrar_.services().fault_of(session).has_value();
                }),
@@ -152,9 +153,7 @@ class Agent {
     if (state == ConnectionState::closed)
       return stop(fail(ExitCode::not_permitted, "the server has rejected the login"));
     if (state == ConnectionState::connected) {
-      outage_since_.reset();
       has_reported_outage_ = false;
-      session_timeout_ms_ = zk_->negotiated_timeout_ms();
       client::shell::print_notice(
           fmt::format("connected with the session 0x{:x}", static_cast<uint64_t>(zk_->session_id().value)));
       zk_->exists("/", false, [](const client::Outcome<client::Stat>& root) {
@@ -163,18 +162,16 @@ class Agent {
       });
       return;
     }
-    if (!outage_since_) outage_since_ = monotonic_now();
     if (state == ConnectionState::lost) client::shell::print_notice("the ZooKeeper session has expired");
   }
 
   void tick() {
-    const int64_t patience_ms = std::min(catalog::ConsulApi::kLeaderWaitMs, session_timeout_ms_ / 4);
-    const bool is_cut_off = outage_since_ && outage_since_->plus_ms(patience_ms) <= monotonic_now();
-    if (is_cut_off && !std::exchange(has_reported_outage_, true))
+    connection_.tick();
+    if (connection_.is_cut_off() && !std::exchange(has_reported_outage_, true))
       client::shell::print_notice("no server answers; trying again; last: " + zk_->last_error());
     registrar_.tick();
     catalog_.tick();
-    store_.tick(is_cut_off);
+    store_.tick(false);
   }
 
   void schedule_tick() {
@@ -205,6 +202,7 @@ class Agent {
   const AgentOptions& options_;
   http::HttpServer http_;  // before everything that uses its io_context
   const client::ClientPtr zk_;
+  Connection connection_;
   Registrar registrar_;
   CatalogService catalog_;
   StoreService store_;
@@ -212,8 +210,6 @@ class Agent {
   boost::asio::steady_timer timer_{http_.context()};
   boost::asio::signal_set signals_{http_.context(), SIGINT, SIGTERM, SIGHUP};
   std::promise<ExitCode> exit_code_;
-  std::optional<Instant> outage_since_ = monotonic_now();
-  int64_t session_timeout_ms_ = options_.client.session.timeout_ms;
   bool has_reported_outage_ = false;
   bool is_stopping_ = false;
 };

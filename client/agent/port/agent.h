@@ -9,7 +9,7 @@
 //
 // Without a server, requests for keys and sessions wait for up to 7 seconds, which covers an election, and at
 // most for a quarter of the session timeout. Then they fail with status 500, blocking queries included. The
-// client notices a silent server after two thirds of that timeout, so a holder of a lock hears of the outage
+// client gives up a silent server after two thirds of that timeout at the latest (connection.h), so a holder of a lock hears of the outage
 // before the ZooKeeper session can expire.
 #pragma once
 

@@ -8,7 +8,7 @@
 
 namespace paddock::agent {
 
-CatalogService::CatalogService(client::Client& zk, std::string base, const NodeInfo& node,
+CatalogService::CatalogService(Connection& zk, std::string base, const NodeInfo& node,
                                const std::vector<client::HostPort>& servers)
     : zk_(zk),
       base_(std::move(base)),
@@ -22,8 +22,8 @@ CatalogService::CatalogService(client::Client& zk, std::string base, const NodeI
     if (state == client::ConnectionState::connected) batch.ensemble->leader = ensemble_.voters.front();
     apply(batch);
   };
-  report(zk.connection_state());
-  states_ = zk.listen_state(report);
+  report(zk.client().connection_state());
+  states_ = zk.client().listen_state(report);
 }
 
 std::function<void()> CatalogService::query(const http::Target& target, Respond respond) {
@@ -44,7 +44,8 @@ void CatalogService::start_read() {
     const auto note = [this](const std::string& path, const Node*) {
       if (is_at_or_below(path, base_)) changed_.insert(path);
     };
-    mirror_ = Mirror::open(zk_, base_, {base_, 2}, {note, [this] { take_changes(); }});
+    mirror_ = Mirror::open(zk_, {base_, 2}, {note, [this] { take_changes(); }});
+    mirror_->follow();
   }
   confirmation_ = mirror_->confirm();
 }

@@ -22,7 +22,7 @@ namespace paddock::agent {
 class CatalogService {
  public:
   // `zk` must outlive it. `servers`: not empty.
-  CatalogService(client::Client& zk, std::string base, const NodeInfo& node,
+  CatalogService(Connection& zk, std::string base, const NodeInfo& node,
                  const std::vector<client::HostPort>& servers);
 
   // Returns a function that withdraws the query, for when its client has gone; null if it is answered.
@@ -35,7 +35,7 @@ class CatalogService {
   void apply(const catalog::UpdateBatch& batch);
   void start_read();
 
-  client::Client& zk_;
+  Connection& zk_;
   const std::string base_;
   catalog::Catalog catalog_;
   catalog::ConsulApi api_;

@@ -7,24 +7,24 @@
 namespace paddock::agent {
 namespace {
 
-constexpr size_t kMirrorWindow = 64;  // requests in flight
+// A renewal waits behind the responses that are in flight.
+constexpr size_t kMirrorWindowBytes = 1 << 20;
+constexpr size_t kSmallResponseBytes = 256;
+constexpr size_t kUnknownResponseBytes = 16 << 10;
+// Reading this many znodes is taken to cost as much as one more round.
+constexpr size_t kNodesPerRound = 1000;
 
 }  // namespace
 
-Mirror::Mirror(client::Client& zk, std::string watched, Scope scope, Listener listener)
-    : zk_(zk), watched_(std::move(watched)), listener_(std::move(listener)), subtree_{std::move(scope)} {}
+Mirror::Mirror(Connection& connection, Scope scope, Listener listener, bool allows_stale)
+    : connection_(connection),
+      listener_(std::move(listener)),
+      allows_stale_(allows_stale),
+      subtree_{std::move(scope)} {}
 
-std::shared_ptr<Mirror> Mirror::open(client::Client& zk, std::string watched, Scope scope,
-                                     Listener listener) {
-  auto mirror = std::make_shared<Mirror>(zk, std::move(watched), std::move(scope), std::move(listener));
-  Mirror* const self = mirror.get();
-  self->events_ =
-      zk.listen_events_below(self->watched_, [self](const client::Event& event) { self->on_event(event); });
-  self->states_ = zk.listen_state([self](const client::ConnectionState&) {
-    self->is_live_ = false;
-    self->tick();
-  });
-  self->tick();
+std::shared_ptr<Mirror> Mirror::open(Connection& connection, Scope scope, Listener listener, bool allows_stale) {
+  auto mirror = std::make_shared<Mirror>(connection, std::move(scope), std::move(listener), allows_stale);
+  mirror->tick();
   return mirror;
 }
 
@@ -33,120 +33,192 @@ client::Callback<T> Mirror::guarded(Handler handler) {
   return [weak = weak_from_this(), generation = generation_,
           handler = std::move(handler)](client::Outcome<T> outcome) {
     const auto self = weak.lock();
-    if (!self || self->generation_ != generation || !self->is_live_) return;
-    self->is_live_ = outcome || outcome.err == ErrorCode::no_node || outcome.err == ErrorCode::no_auth;
-    if (!self->is_live_) return;
+    if (!self || self->generation_ != generation) return;
+    const bool is_answer = outcome || outcome.err == ErrorCode::no_node || outcome.err == ErrorCode::no_auth;
+    self->has_failed_ = !is_answer || !self->is_live();
+    if (self->has_failed_) return;
     handler(std::move(outcome));
     self->advance();
   };
 }
 
 void Mirror::tick() {
-  if (!is_live_ && zk_.connection_state() == client::ConnectionState::connected) restart();
+  if (!is_live()) restart();
 }
 
-void Mirror::restart() {
-  ++generation_;
-  is_live_ = true;
-  is_current_ = has_barrier_ = false;
-  queue_.clear();
-  reading_.clear();
-  outstanding_ = 1;
-  zk_.add_watch(watched_, client::AddWatchMode::persistent_recursive,
-                guarded<client::Nothing>([this](const auto&) { --outstanding_; }));
-  for (const auto& known : subtree_.nodes) unseen_.insert(known.first);
-  for (std::string_view path = subtree_.scope.anchor; path != "/"; path = parent_path(path))
-    queue_.emplace(path, true);
-  queue_.emplace("/", false);
-  ++requested_;
-  advance();
+void Mirror::follow() {
+  if (!std::exchange(follows_, true) && !walks_) restart();
 }
 
 uint64_t Mirror::confirm() {
   const uint64_t number = ++requested_;
-  if (is_live_ && !has_barrier_) start_barrier();
+  is_live() ? start_round() : restart();
   return number;
 }
 
-void Mirror::start_barrier() {
-  has_barrier_ = true;
-  const auto done = guarded<client::Stat>([this, number = requested_](const auto&) {
-    has_barrier_ = false;
-    is_current_ = true;
-    confirmed_ = number;
-  });
-  zk_.freshly([&] { zk_.exists(watched_, false, done); });
-}
-
-// Without this test, a new key would cost a read for each blocking query on one of its siblings.
-bool Mirror::holds_index(const std::string& path) const {
-  const Scope& scope = subtree_.scope;
-  if (path == scope.anchor) return scope.depth > 0;
-  if (!is_at_or_below(scope.anchor, path)) return false;
-  const std::string next = scope.anchor.substr(0, scope.anchor.find('/', path.size() + 1));
-  return !subtree_.nodes.contains(next) || reading_.contains(next) || queue_.contains(next);
+void Mirror::restart() {
+  const Connection::Source source = connection_.source(allows_stale_);
+  has_failed_ = source.zk == nullptr;
+  if (has_failed_) return;
+  if (std::exchange(source_, source) != source) walks_ = false;
+  ++generation_;
+  ++requested_;
+  is_current_ = false;
+  bytes_in_flight_ = unsettled_rounds_ = 0;
+  changed_.clear();
+  round_.clear();
+  reading_.clear();
+  unseen_.clear();
+  const auto listener = [this](const client::Event& event) { on_event(event); };
+  watch_ = (follows_ || walks_) && !source_.is_stale
+               ? connection_.watch(subtree_.scope.anchor, listener, guarded<client::Nothing>([](const auto&) {}))
+               : client::Subscription();
+  start_round();
 }
 
 // A read that is in flight is answered after this event, and so shows its change.
 void Mirror::on_event(const client::Event& event) {
-  if (!is_live_) return;
+  has_failed_ = !is_live();
+  if (has_failed_ || event.type == client::EventType::children_changed) return;
   const auto touch = [this](const std::string& path) {
-    if (subtree_.scope.contains(path) && !reading_.contains(path)) queue_.emplace(path, false);
+    if (subtree_.scope.contains(path) && !reading_.contains(path) && !round_.contains(path)) changed_.insert(path);
   };
   touch(event.path);
-  const std::string parent(parent_path(event.path));
-  const bool moves_index = subtree_.scope.contains(event.path) || holds_index(parent);
-  if (event.type != client::EventType::data_changed && moves_index) touch(parent);
-  if (!queue_.empty()) advance();
+  if (event.type != client::EventType::data_changed && subtree_.scope.depth > 0)
+    touch(std::string(parent_path(event.path)));
+  start_round();
+}
+
+// The index of a missing anchor is that of an ancestor, and ancestors are not watched.
+void Mirror::add_ancestors() {
+  for (std::string_view path = subtree_.scope.anchor; path != "/"; path = parent_path(path))
+    round_.emplace(parent_path(path), false);
+}
+
+bool Mirror::needs_subtree_read() const {
+  const Scope& scope = subtree_.scope;
+  if (!follows_ || !is_current_ || subtree_.find(scope.anchor) == nullptr) return true;
+  if (changed_.empty()) return false;
+  if (scope.depth == 0 || scope.summarizes) return true;
+  return listener_.settled && unsettled_rounds_ > 1 + subtree_.nodes.size() / kNodesPerRound;
+}
+
+void Mirror::start_round() {
+  if (!is_idle() || (changed_.empty() && confirmed_ == requested_)) return;
+  if (!walks_ && needs_subtree_read()) return start_subtree_read();
+  if (confirmed_ < requested_) start_barrier();
+  const std::string& anchor = subtree_.scope.anchor;
+  if (!is_current_) {
+    for (const auto& known : subtree_.nodes) unseen_.insert(known.first);
+    round_[anchor] = true;
+  } else if (subtree_.find(anchor) == nullptr) {
+    round_[anchor] = false;
+  }
+  if (++unsettled_rounds_ > 2 && walks_ && listener_.settled) {
+    busy_.merge(changed_);
+    changed_ = busy_;
+    if (subtree_.nodes.size() <= kNodesPerRound) {
+      for (const auto* known : subtree_.wanted()) changed_.insert(known->first);
+    }
+  }
+  for (const std::string& path : std::exchange(changed_, {})) round_.emplace(path, false);
+  continue_round();
+}
+
+// Children come first, so that a parent's pzxid includes the removal of a child that was found missing.
+void Mirror::continue_round() {
+  while (!round_.empty() && bytes_in_flight_ < kMirrorWindowBytes) {
+    const auto next = round_.extract(std::prev(round_.end()));
+    start_read(next.key(), next.mapped());
+  }
+}
+
+void Mirror::start_subtree_read() {
+  bytes_in_flight_ += kUnknownResponseBytes;
+  const auto take = [this, number = requested_](client::Outcome<std::vector<Subtree>> read) {
+    walks_ = read.value.empty();
+    if (walks_) return restart();
+    bytes_in_flight_ -= kUnknownResponseBytes;
+    is_current_ = true;
+    confirmed_ = number;
+    changed_.clear();
+    Subtree::Nodes& nodes = read.value.front().nodes;
+    if (!listener_.read) return subtree_.nodes.swap(nodes);
+    for (const auto& known : subtree_.nodes) {
+      if (!nodes.contains(known.first)) unseen_.insert(known.first);
+    }
+    for (auto& node : nodes) store(node.first, std::move(node.second));
+  };
+  connection_.read(source_, {subtree_.scope}, guarded<std::vector<Subtree>>(take));
+}
+
+void Mirror::start_barrier() {
+  bytes_in_flight_ += kSmallResponseBytes;
+  const auto done = guarded<client::Stat>([this, number = requested_](const auto&) {
+    bytes_in_flight_ -= kSmallResponseBytes;
+    is_current_ = true;
+    confirmed_ = number;
+  });
+  const auto send = [&] { source_.zk->exists(subtree_.scope.anchor, false, done); };
+  source_.is_stale ? send() : source_.zk->freshly(send);
 }
 
 // A znode that is created later needs no listing, because each of its children has an event.
 void Mirror::start_read(const std::string& path, bool lists_children) {
-  ++outstanding_;
+  const Node* known = subtree_.find(path);
+  const size_t bytes =
+      known != nullptr ? kSmallResponseBytes + static_cast<size_t>(known->stat.data_length) : kUnknownResponseBytes;
+  bytes_in_flight_ += bytes;
   reading_.insert(path);
   const auto take_children = [this, path](const client::Outcome<client::Children>& children) {
-    --outstanding_;
+    bytes_in_flight_ -= kUnknownResponseBytes;
     for (const std::string& name : children.value.names) {
       std::string child = fmt::format("{}/{}", path, name);
-      if (subtree_.scope.contains(child)) queue_[std::move(child)] = true;
+      if (subtree_.scope.contains(child)) round_[std::move(child)] = true;
     }
   };
-  const auto take_node = [this, path, lists_children, take_children](client::Outcome<client::NodeData> node) {
-    --outstanding_;
+  const auto take_node = [this, path, bytes, lists_children, take_children](client::Outcome<client::NodeData> node) {
+    bytes_in_flight_ -= bytes;
     reading_.erase(reading_.find(path));
-    if (lists_children && node.value.stat.num_children > 0 && subtree_.scope.wants_children_of(path)) {
-      ++outstanding_;
-      zk_.children(path, false, guarded<client::Children>(take_children));
+    if (node.err == ErrorCode::no_node) {
+      if (path == subtree_.scope.anchor) add_ancestors();
+      return forget(path);
     }
-    store(path, std::move(node));
+    if (lists_children && node.value.stat.num_children > 0 && subtree_.scope.wants_children_of(path)) {
+      bytes_in_flight_ += kUnknownResponseBytes;
+      source_.zk->children(path, false, guarded<client::Children>(take_children));
+    }
+    std::string& data = node.value.data;
+    store(path, {subtree_.scope.keeps_values ? std::move(data) : data.substr(0, kMaxKeyHeaderBytes), node.value.stat,
+                 node.err == ErrorCode::no_auth});
   };
-  zk_.get(path, false, guarded<client::NodeData>(take_node));
+  source_.zk->get(path, false, guarded<client::NodeData>(take_node));
 }
 
-void Mirror::store(const std::string& path, client::Outcome<client::NodeData> outcome) {
+void Mirror::store(const std::string& path, Node node) {
   unseen_.erase(path);
-  if (outcome.err == ErrorCode::no_node) {
-    if (subtree_.nodes.erase(path) > 0 && listener_.read) listener_.read(path, nullptr);
-    return;
-  }
-  Node& node = subtree_.nodes[path];
-  node = {std::move(outcome.value.data), outcome.value.stat, outcome.err == ErrorCode::no_auth};
-  if (!subtree_.scope.keeps_values && node.data.size() > kMaxKeyHeaderBytes) {
-    node.data.resize(kMaxKeyHeaderBytes);
-    node.data.shrink_to_fit();
-  }
-  if (listener_.read) listener_.read(path, &node);
+  const Node* known = subtree_.find(path);
+  if (known != nullptr && known->stat == node.stat && known->data == node.data) return;
+  const Node& stored = subtree_.nodes[path] = std::move(node);
+  if (listener_.read) listener_.read(path, &stored);
+}
+
+void Mirror::forget(const std::string& path) {
+  busy_.erase(path);
+  if (subtree_.nodes.erase(path) > 0 && listener_.read) listener_.read(path, nullptr);
 }
 
 void Mirror::advance() {
-  if (!has_barrier_ && confirmed_ < requested_) start_barrier();
-  while (!queue_.empty() && outstanding_ < kMirrorWindow) {
-    const auto next = queue_.extract(queue_.begin());
-    start_read(next.key(), next.mapped());
+  if (has_failed_) return;
+  continue_round();
+  if (!is_idle()) return;
+  for (const std::string& path : std::exchange(unseen_, {})) forget(path);
+  if (is_settled()) {
+    unsettled_rounds_ = 0;
+    busy_.clear();
+    if (listener_.settled) listener_.settled();
   }
-  if (!is_settled()) return;
-  for (const std::string& path : std::exchange(unseen_, {})) store(path, {ErrorCode::no_node, {}});
-  if (listener_.settled) listener_.settled();
+  if (is_live()) start_round();
 }
 
 }  // namespace paddock::agent

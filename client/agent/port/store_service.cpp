@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/agent/deletion.h"
 #include "client/agent/responses.h"
 
 namespace paddock::agent {
@@ -10,6 +11,7 @@ namespace {
 
 constexpr int64_t kKeepViewMs = 2000;  // a client that has blocked usually asks again at once
 constexpr int kMaxDeletionScans = 50;
+constexpr int64_t kVerifyHoldsMs = 10'000;
 
 }  // namespace
 
@@ -19,47 +21,36 @@ struct StoreService::Deletion {
   size_t next = 0;
 };
 
-StoreService::StoreService(client::Client& zk, Layout layout, Expiry::HasFailed has_failed)
-    : zk_(zk),
+StoreService::StoreService(Connection& connection, Layout layout, const NodeInfo& node,
+                           OwnSessions::HasFailed has_failed)
+    : connection_(connection),
       layout_(std::move(layout)),
-      has_failed_(std::move(has_failed)),
-      sessions_scope_{layout_.sessions(), 1},
-      expiry_(layout_),
-      writer_(zk, layout_, expiry_),
-      agents_(Mirror::open(zk, layout_.agents(), {layout_.agents(), 1}, expiry_listener())),
-      delays_(Mirror::open(zk, layout_.delays(), {layout_.delays(), 1}, expiry_listener())) {
-  Mirror::Listener listener = expiry_listener();
-  listener.settled = [this] { serve(sessions_scope_); };
-  views_.emplace(sessions_scope_, View{Mirror::open(zk, layout_.sessions(), sessions_scope_, listener)});
-  states_ = zk.listen_state([this](const client::ConnectionState& state) {
-    if (state != client::ConnectionState::connected) return;
-    expiry_.restart_ttls(monotonic_now());
-    writer_.tick(false);
-  });
-}
+      expirer_(connection, layout_, writer_, node.id),
+      own_sessions_(connection, layout_, writer_, node, std::move(has_failed)) {}
 
-Mirror::Listener StoreService::expiry_listener() {
-  return {
-      [this](const std::string& path, const Node* node) { expiry_.observe(path, node, monotonic_now()); }};
+void StoreService::write(Command command, Respond respond) {
+  if (auto* txn = std::get_if<KeyTxn>(&command); txn != nullptr && txn->is_read_only())
+    return txn_reader_.submit(std::move(*txn), std::move(respond));
+  if (const auto* creation = std::get_if<CreateSession>(&command)) own_sessions_.add(creation->id, creation->record);
+  writer_.submit(std::move(command), std::move(respond));
 }
 
 Scope StoreService::scope_of(const Query& query) const {
-  if (const auto* tree = std::get_if<DeleteTree>(&query))
-    return Scope::of_prefix(layout_, tree->prefix, false);
-  const auto* read = std::get_if<ReadKeys>(&query);
-  if (read == nullptr) return sessions_scope_;
-  if (!read->is_recursive()) return Scope::of_key(layout_, read->key);
-  return Scope::of_prefix(layout_, read->key, read->form == ReadKeys::Form::entries);
-}
-
-StoreService::View& StoreService::view_of(const Scope& scope) {
-  View& view = views_[scope];
-  if (!view.mirror)
-    view.mirror = Mirror::open(zk_, layout_.keys(), scope, {nullptr, [this, scope] { serve(scope); }});
-  return view;
+  if (const auto* tree = std::get_if<DeleteTree>(&query)) return Scope::of_prefix(layout_, tree->prefix, false);
+  if (const auto* sessions = std::get_if<ReadSessions>(&query))
+    return sessions->id ? Scope{layout_.session_path(*sessions->id)} : Scope{layout_.sessions(), 1};
+  const auto& read = std::get<ReadKeys>(query);
+  if (!read.is_recursive()) return Scope::of_key(layout_, read.key);
+  Scope scope = Scope::of_prefix(layout_, read.key, read.form == ReadKeys::Form::entries);
+  scope.summarizes = read.form == ReadKeys::Form::names && read.separator == "/";
+  return scope;
 }
 
 std::function<void()> StoreService::query(Query query, Respond respond) {
+  if (const auto* tree = std::get_if<DeleteTree>(&query)) {
+    delete_tree(*tree, respond);
+    return nullptr;
+  }
   Waiter waiter{std::move(query), std::move(respond)};
   if (const auto* keys = std::get_if<ReadKeys>(&waiter.query)) waiter.blocking = keys->blocking;
   if (const auto* sessions = std::get_if<ReadSessions>(&waiter.query)) waiter.blocking = sessions->blocking;
@@ -80,44 +71,74 @@ std::function<void()> StoreService::query(Query query, Respond respond) {
 }
 
 std::function<void()> StoreService::enqueue(Waiter waiter) {
-  const Scope scope = scope_of(waiter.query);
-  const bool is_new = !views_.contains(scope);
-  View& view = view_of(scope);
+  const ViewId id{scope_of(waiter.query), waiter.blocking.allows_stale};
+  View& view = views_[id];
+  const bool is_new = !view.mirror;
+  if (is_new) {
+    const Mirror::Listener listener{nullptr, [this, id] { serve(id); }};
+    view.mirror = std::make_shared<Mirror>(connection_, id.first, listener, id.second);
+  }
+  if (waiter.blocking.index != 0) watch(view);
   waiter.confirmation = is_new ? 0 : view.mirror->confirm();  // a new mirror begins with a linearizable read
+  view.mirror->tick();
   waiter.deadline = monotonic_now().plus_ms(kRequestMs);
   view.waiters.emplace(++last_waiter_, std::move(waiter));
-  return [this, scope, id = last_waiter_] {
-    const auto found = views_.find(scope);
+  return [this, id, number = last_waiter_] {
+    const auto found = views_.find(id);
     if (found == views_.end()) return;
-    if (const auto gone = found->second.waiters.extract(id)) gone.mapped().respond(no_leader_response());
+    if (const auto gone = found->second.waiters.extract(number)) gone.mapped().respond(no_leader_response());
   };
 }
 
-http::Response StoreService::render(const Query& query, const Subtree& subtree) {
+void StoreService::watch(View& view) {
+  if (std::exchange(view.is_watched, true)) return;
+  const Scope& scope = view.mirror->subtree().scope;
+  if (scope.name_prefix.empty() && scope.anchor != layout_.sessions()) return view.mirror->follow();
+  view.child_watch = child_watches_.add(*view.mirror);
+}
+
+http::Response StoreService::render(const Query& query, const Mirror& mirror) const {
   const auto* read = std::get_if<ReadKeys>(&query);
-  if (read == nullptr) return render_sessions(std::get<ReadSessions>(query), subtree);
-  std::vector<HeldKey> held;
-  http::Response response = render_keys(*read, layout_, subtree, held);
-  for (const HeldKey& one : held) {
-    if (!expiry_.knows_session(one.session)) submit_once("orphan " + one.key, ReleaseOrphan{one.key});
-  }
+  http::Response response = read != nullptr ? render_keys(*read, layout_, mirror.subtree())
+                                            : render_sessions(std::get<ReadSessions>(query), mirror.subtree());
+  if (mirror.is_stale()) mark_stale(response, connection_.outage_ms());
   return response;
 }
 
-void StoreService::serve(const Scope& scope) {
-  View& view = views_.at(scope);
+// A key that is restored as held may lack its hold, and then the end of its session would not release it.
+void StoreService::verify_holds(const Subtree& subtree) {
+  for (const auto* found : subtree.wanted()) {
+    const Node& node = found->second;
+    if (!node.data.starts_with('#')) continue;
+    const auto entry = decode_key({node.data.substr(0, kMaxKeyHeaderBytes), node.stat});
+    if (!entry || entry->session.empty()) continue;
+    const auto key = layout_.key_of(found->first);
+    if (!key || !verified_holds_.emplace(found->first, node.stat.mzxid).second) continue;
+    const auto done = [this, key = *key](const auto& hold) {
+      if (hold.err == ErrorCode::no_node) writer_.submit_once(RepairHold{key});
+      if (hold.err == ErrorCode::connection_loss) verified_holds_.clear();
+    };
+    connection_.client().exists(layout_.hold_path(entry->session, *key), false, done);
+  }
+}
+
+void StoreService::serve(const ViewId& id) {
+  View& view = views_.at(id);
   if (view.waiters.empty()) return;
-  const Subtree& subtree = view.mirror->subtree();
-  const bool is_sessions = scope.anchor == sessions_scope_.anchor;
+  const Mirror& mirror = *view.mirror;
+  const Subtree& subtree = mirror.subtree();
+  const bool is_sessions = subtree.scope.anchor.starts_with(layout_.sessions());
+  if (!is_sessions && !mirror.is_stale() && subtree.scope.keeps_values) verify_holds(subtree);
   const auto index = static_cast<uint64_t>(is_sessions ? index_of_sessions(subtree) : subtree.index());
   const Instant now = monotonic_now();
-  const bool is_restored = index < std::exchange(view.index, index);  // only old data lowers an index
+  // With a quorum, only a restore lowers an index.
+  const bool has_fallen = !mirror.is_stale() && index < std::exchange(view.index, index);
   // The readers of one form share a body. Copies of a large value would exceed the HTTP server's limit.
   std::map<std::pair<ReadKeys::Form, std::string>, http::Response> rendered;
   for (auto next = view.waiters.begin(); next != view.waiters.end();) {
     const auto at = next++;
     Waiter& waiter = at->second;
-    if (is_restored) waiter.blocking.index = 0;
+    if (has_fallen || (!mirror.is_stale() && connection_.is_from_before_restore(waiter.blocking.index, index))) waiter.blocking.index = 0;
     if (!view.mirror->has_confirmed(waiter.confirmation)) continue;
     if (index <= waiter.blocking.index) {
       waiter.is_waiting = true;
@@ -126,27 +147,38 @@ void StoreService::serve(const Scope& scope) {
     if (waiter.wait_until != Instant{}) view.keep_until = now.plus_ms(kKeepViewMs);
     const auto* read = std::get_if<ReadKeys>(&waiter.query);
     if (std::holds_alternative<DeleteTree>(waiter.query)) {
-      const bool is_denied = std::any_of(subtree.nodes.lower_bound(scope.anchor), subtree.nodes.end(),
-                                         [](const auto& node) { return node.second.is_denied; });
-      if (is_denied) {
-        waiter.respond(denied_response());
-      } else {
-        continue_deletion(
-            std::make_shared<Deletion>(Deletion{std::move(waiter), deletion_of(layout_, subtree)}));
-      }
+      delete_in_batches(std::move(waiter), subtree);
     } else if (read != nullptr) {
       http::Response& response = rendered[{read->form, read->separator}];
       if (!response.shared_body) {
-        response = render(waiter.query, subtree);
+        response = render(waiter.query, mirror);
         response.shared_body = std::make_shared<const std::string>(std::exchange(response.body, {}));
       }
       waiter.respond(response);
     } else {
-      waiter.respond(render(waiter.query, subtree));
+      waiter.respond(render(waiter.query, mirror));
     }
     view.waiters.erase(at);
   }
-  if (view.waiters.empty() && view.keep_until <= now && !is_sessions) views_.erase(scope);
+  if (view.waiters.empty() && view.keep_until <= now) views_.erase(id);
+}
+
+// Batches need no fence, which a server that is short of space would reject.
+void StoreService::delete_tree(const DeleteTree& tree, const Respond& respond) {
+  const KeyOperation deletion{KeyOperation::Verb::remove_tree, tree.prefix};
+  writer_.submit(KeyTxn{{deletion}}, [this, tree, respond](http::Response response) {
+    const bool needs_batches = response.status == 413 || response.body == Writer::kKeepsConflicting ||
+                               response.body.ends_with(name_of(ErrorCode::throttled_op));
+    if (needs_batches) return void(enqueue({tree, respond}));
+    respond(response.status == 200 ? json_response("true") : std::move(response));
+  });
+}
+
+void StoreService::delete_in_batches(Waiter waiter, const Subtree& subtree) {
+  const bool is_denied = std::any_of(subtree.nodes.lower_bound(subtree.scope.anchor), subtree.nodes.end(),
+                                     [](const auto& node) { return node.second.is_denied; });
+  if (is_denied) return waiter.respond(denied_response());
+  continue_deletion(std::make_shared<Deletion>(Deletion{std::move(waiter), deletion_of(layout_, subtree)}));
 }
 
 void StoreService::continue_deletion(const std::shared_ptr<Deletion>& deletion) {
@@ -161,11 +193,6 @@ void StoreService::continue_deletion(const std::shared_ptr<Deletion>& deletion) 
       return deletion->waiter.respond(text_response(500, "The keys keep changing while they are deleted"));
     enqueue(std::move(deletion->waiter));
   });
-}
-
-void StoreService::submit_once(const std::string& name, Command command) {
-  if (!submitted_.insert(name).second) return;
-  writer_.submit(std::move(command), [this, name](const http::Response&) { submitted_.erase(name); });
 }
 
 void StoreService::expire_waiters(View& view, bool fails_all, Instant now) {
@@ -184,27 +211,25 @@ void StoreService::expire_waiters(View& view, bool fails_all, Instant now) {
   }
 }
 
-void StoreService::tick(bool fails_all) {
+void StoreService::tick(bool is_stopping) {
   const Instant now = monotonic_now();
+  const bool fails_all = is_stopping || connection_.is_cut_off();
+  const bool fails_stale = is_stopping || connection_.fails_stale_reads();
   writer_.tick(fails_all);
-  agents_->tick();
-  delays_->tick();
+  txn_reader_.tick(is_stopping);
   for (auto next = views_.begin(); next != views_.end();) {
     const auto at = next++;
     View& view = at->second;
-    expire_waiters(view, fails_all, now);
-    view.mirror->tick();
-    if (view.waiters.empty() && view.keep_until <= now && at->first.anchor != sessions_scope_.anchor)
-      views_.erase(at);
+    expire_waiters(view, at->first.second ? fails_stale : fails_all, now);
+    view.waiters.empty() && view.keep_until <= now ? void(views_.erase(at)) : view.mirror->tick();
   }
-  if (fails_all || !agents_->is_current()) return;
-  // With many agents, a few act first, and the others then find nothing to do.
-  const auto patience_ms = static_cast<int64_t>(stagger_ % 500);
-  for (Command& command : expiry_.take_due(now, patience_ms, has_failed_)) {
-    const auto* session = std::get_if<EndSession>(&command);
-    const std::string name = session != nullptr ? session->id : std::get<EndDelay>(command).path;
-    submit_once(name, std::move(command));
-  }
+  if (is_stopping) return;
+  child_watches_.tick();
+  own_sessions_.tick();
+  expirer_.tick();
+  if (now < verified_since_.plus_ms(kVerifyHoldsMs)) return;
+  verified_holds_.clear();
+  verified_since_ = now;
 }
 
 }  // namespace paddock::agent

@@ -2,8 +2,8 @@
 // and lock delays when they are due.
 //
 // The agent has no copy of the store. Queries with the same scope share a Mirror, which lives while they
-// wait. Every response is a linearizable snapshot, also with `stale` and at the end of a blocking query's
-// wait. A recursive deletion is atomic for the keys that it has found if they fit into one multi.
+// wait, and only a blocking query causes a watch. Every response is a snapshot, also at the end of a blocking
+// query's wait. It is linearizable, except with `stale` while there is no quorum.
 //
 // Owner: the agent. Thread: the client's executor, which must have stopped before it is destroyed.
 #pragma once
@@ -16,9 +16,10 @@
 #include <variant>
 #include <vector>
 
-#include "client/agent/expiry.h"
-#include "client/agent/port/mirror.h"
-#include "client/agent/port/writer.h"
+#include "client/agent/port/child_watches.h"
+#include "client/agent/port/expirer.h"
+#include "client/agent/port/own_sessions.h"
+#include "client/agent/port/txn_reader.h"
 #include "client/agent/requests.h"
 
 namespace paddock::agent {
@@ -27,14 +28,14 @@ class StoreService {
  public:
   using Query = std::variant<ReadKeys, ReadSessions, DeleteTree>;
 
-  // `zk` must outlive it.
-  StoreService(client::Client& zk, Layout layout, Expiry::HasFailed has_failed);
+  // `connection` and `node` must outlive it.
+  StoreService(Connection& connection, Layout layout, const NodeInfo& node, OwnSessions::HasFailed has_failed);
 
-  void write(Command command, Respond respond) { writer_.submit(std::move(command), std::move(respond)); }
+  void write(Command command, Respond respond);
   // Returns a function that withdraws the query, for when its client has gone; null if it is answered.
   std::function<void()> query(Query query, Respond respond);
-  // `fails_all`: the agent has been without a server for too long, or is stopping.
-  void tick(bool fails_all);
+  // `is_stopping`: all requests fail.
+  void tick(bool is_stopping);
 
  private:
   struct Waiter {
@@ -49,35 +50,37 @@ class StoreService {
   };
   struct View {
     std::shared_ptr<Mirror> mirror;
+    bool is_watched = false;
+    client::Subscription child_watch = {};
     std::map<uint64_t, Waiter> waiters = {};
     Instant keep_until = {};
     uint64_t index = 0;  // when its waiters were last served
   };
+  using ViewId = std::pair<Scope, bool>;  // true: it may be stale
   struct Deletion;
 
   Scope scope_of(const Query& query) const;
-  View& view_of(const Scope& scope);
   std::function<void()> enqueue(Waiter waiter);
-  void serve(const Scope& scope);
-  http::Response render(const Query& query, const Subtree& subtree);
+  void watch(View& view);
+  void serve(const ViewId& id);
+  http::Response render(const Query& query, const Mirror& mirror) const;
+  void verify_holds(const Subtree& subtree);
   void expire_waiters(View& view, bool fails_all, Instant now);
+  void delete_tree(const DeleteTree& tree, const Respond& respond);
+  void delete_in_batches(Waiter waiter, const Subtree& subtree);
   void continue_deletion(const std::shared_ptr<Deletion>& deletion);
-  void submit_once(const std::string& name, Command command);
-  Mirror::Listener expiry_listener();
 
-  client::Client& zk_;
+  Connection& connection_;
   const Layout layout_;
-  const Expiry::HasFailed has_failed_;
-  const Scope sessions_scope_;
-  Expiry expiry_;
-  Writer writer_;
-  std::map<Scope, View> views_;  // that of the sessions is always there
-  const std::shared_ptr<Mirror> agents_;
-  const std::shared_ptr<Mirror> delays_;
-  client::Subscription states_;
-  std::set<std::string> submitted_;  // names of the agent's own commands that are under way
+  Writer writer_{connection_, layout_};
+  TxnReader txn_reader_{connection_, layout_, writer_};
+  ChildWatches child_watches_{connection_};
+  Expirer expirer_;
+  OwnSessions own_sessions_;
+  std::map<ViewId, View> views_;
+  std::set<std::pair<std::string, int64_t>> verified_holds_;  // the paths and mzxids of their keys
+  Instant verified_since_;
   std::minstd_rand random_{std::random_device()()};
-  const uint64_t stagger_ = random_();
   uint64_t last_waiter_ = 0;
   size_t blocking_queries_ = 0;
 };

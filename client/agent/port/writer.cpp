@@ -10,6 +10,16 @@ namespace {
 
 constexpr int kMaxAttempts = 2000;
 constexpr int64_t kShortestTtlMs = 10'000;
+constexpr int kConflictsBeforeFence = 8;
+// Only writers that ignore fences cause more. A fence that stays up would stop all other agents.
+constexpr int kMaxTxnConflicts = 40;
+constexpr int64_t kFencePollMs = 20;
+constexpr int64_t kRememberSeenMs = 600'000;
+
+// Of constant length, because a server with a full disk rejects writes that make a znode longer.
+std::string receipt_token(uint64_t number) {
+  return fmt::format("{:016x}", number);
+}
 
 bool is_interruption(ErrorCode err) {
   return err == ErrorCode::connection_loss || err == ErrorCode::session_expired ||
@@ -23,12 +33,20 @@ bool is_conflict(ErrorCode err) {
 
 // Empty: it may run beside any other command.
 std::string subject_of(const Command& command) {
+  if (const auto* txn = std::get_if<KeyTxn>(&command)) {
+    for (const KeyOperation& operation : txn->operations) {
+      if (operation.is_recursive()) return "fence";
+      if (operation.verb < KeyOperation::Verb::get) return "key " + operation.key;
+    }
+  }
   return std::visit(
       [](const auto& one) -> std::string {
         if constexpr (requires { one.key; }) {
           return "key " + one.key;
         } else if constexpr (requires { one.id; }) {
           return "session " + one.id;
+        } else if constexpr (requires { one.path; }) {
+          return one.path;
         } else {
           return "";
         }
@@ -70,6 +88,8 @@ struct Writer::Job {
   Instant deadline;
   size_t lane = 0;
   int attempts = 0;
+  int conflicts = 0;
+  bool may_have_fence = false;
 
   // Of the current attempt.
   Instant began = {};
@@ -81,6 +101,9 @@ struct Writer::Job {
   ErrorCode read_error = ErrorCode::ok;
   Verdict verdict = Verdict::done;
   std::string token = {};
+  std::map<Scope, std::shared_ptr<Mirror>> trees = {};  // that are being read
+  KeyTxnResult result = {};
+  int64_t zxid = 0;  // of the committed multi
 
   void answer(http::Response response) {
     if (const Respond respond = std::exchange(done, nullptr)) respond(std::move(response));
@@ -88,23 +111,37 @@ struct Writer::Job {
 };
 
 void Writer::submit(Command command, Respond done) {
-  const auto place = std::holds_alternative<RenewSession>(command) ? queue_.begin() : queue_.end();
+  const bool is_urgent = std::holds_alternative<RenewSession>(command) ||
+                         std::holds_alternative<ClaimEphemeral>(command) || std::holds_alternative<LowerFences>(command);
+  const auto place = is_urgent ? queue_.begin() : queue_.end();
   std::string subject = subject_of(command);
   queue_.insert(place, std::make_shared<Job>(Job{std::move(command), std::move(done), std::move(subject),
                                                  monotonic_now().plus_ms(kRequestMs)}));
   start_jobs();
 }
 
+void Writer::submit_once(Command command) {
+  const std::string subject = subject_of(command);
+  if (own_subjects_.insert(subject).second)
+    submit(std::move(command), [this, subject](const http::Response&) { own_subjects_.erase(subject); });
+}
+
 // A job that is answered here keeps its lane until its requests have completed.
 void Writer::tick(bool fails_all) {
   const Instant now = monotonic_now();
   const auto is_late = [&](const JobPtr& job) { return job && (fails_all || job->deadline <= now); };
+  std::erase_if(first_seen_, [&](const auto& seen) { return seen.second.plus_ms(kRememberSeenMs) < now; });
+  queue_.splice(queue_.end(), postponed_);
   std::vector<JobPtr> unsent;
   std::copy_if(queue_.begin(), queue_.end(), std::back_inserter(unsent), is_late);
   queue_.remove_if(is_late);
   for (const JobPtr& job : unsent) job->answer(no_leader_response());
   for (const JobPtr& job : lanes_) {
-    if (is_late(job)) job->answer(unknown_outcome());
+    if (is_late(job)) {
+      job->trees.empty() ? job->answer(unknown_outcome()) : finish(job, no_leader_response());
+    } else if (job) {
+      for (const auto& tree : job->trees) tree.second->tick();
+    }
   }
   start_jobs();
 }
@@ -116,7 +153,7 @@ void Writer::start_jobs() {
            });
   };
   for (size_t lane = 0; lane < kLanes; ++lane) {
-    if (lanes_[lane] || zk_.connection_state() != client::ConnectionState::connected) continue;
+    if (lanes_[lane] || zk_.connection_state() != client::ConnectionState::connected || zk_.ended()) continue;
     const auto next = std::find_if(queue_.begin(), queue_.end(), can_start);
     if (next == queue_.end()) return;
     const JobPtr job = lanes_[lane] = *next;
@@ -132,12 +169,16 @@ void Writer::attempt(const JobPtr& job) {
     return finish(job, text_response(500, "The write conflicts with other writes, or the chroot is missing"));
   job->began = monotonic_now();
   job->session = zk_.session_id();
-  job->context.agent = fmt::format("{:x}", static_cast<uint64_t>(job->session.value));
+  job->context.agent = agent_name(job->session);
+  if (job->context.command_id.empty()) job->context.command_id = fmt::format("{}-{}", job->context.agent, ++last_token_);
+  job->context.has_lasted = std::bind_front(&Writer::has_lasted, this);
+  job->context.is_starving = job->conflicts >= kConflictsBeforeFence;
+  job->zxid = 0;
   job->receipt = layout_.receipt_path(job->context.agent, job->lane);
   job->reads = {};
   job->read_error = ErrorCode::ok;
   Transaction txn(layout_, job->reads);
-  txn.read(job->receipt);
+  if (!std::holds_alternative<RenewSession>(job->command)) txn.read(job->receipt);
   plan(job->command, layout_, job->context, txn);
   zk_.freshly([&] { fetch(job, txn.missing_nodes(), txn.missing_children()); });
 }
@@ -165,16 +206,50 @@ void Writer::fetch(const JobPtr& job, const std::vector<std::string>& nodes,
   }
 }
 
+void Writer::fetch_trees(const JobPtr& job, const std::set<Scope>& scopes) {
+  for (const Scope& scope : scopes) {
+    const auto take = [this, scope, weak = std::weak_ptr(job)] {
+      const JobPtr reader = weak.lock();
+      reader->reads.add(reader->trees.extract(scope).mapped()->subtree());
+      if (reader->trees.empty()) advance(reader);
+    };
+    job->trees[scope] = Mirror::open(connection_, scope, {nullptr, take});
+  }
+}
+
+void Writer::postpone(const JobPtr& job) {
+  if (postponed_.empty()) {
+    retry_.expires_after(std::chrono::milliseconds(kFencePollMs));
+    retry_.async_wait([this](const boost::system::error_code& cancelled) {
+      if (cancelled) return;
+      queue_.splice(queue_.end(), postponed_);
+      start_jobs();
+    });
+  }
+  postponed_.push_back(std::exchange(lanes_[job->lane], nullptr));
+  start_jobs();
+}
+
+bool Writer::has_lasted(const std::string& path, int64_t mzxid, int64_t period_ms) {
+  const Instant now = monotonic_now();
+  return first_seen_.try_emplace({path, mzxid}, now).first->second.plus_ms(period_ms) <= now;
+}
+
 void Writer::advance(const JobPtr& job) {
   if (job->read_error != ErrorCode::ok) return failed(job, job->read_error);
   if (!job->done || job->session != zk_.session_id()) return attempt(job);
-  if (const auto* put = std::get_if<PutKey>(&job->command))
-    job->context.elapsed_delay = expiry_.elapsed_delay(put->key, monotonic_now());
   Transaction txn(layout_, job->reads);
-  job->verdict = plan(job->command, layout_, job->context, txn);
+  job->verdict = plan(job->command, layout_, job->context, txn, &job->result);
+  if (!txn.missing_trees().empty()) return fetch_trees(job, txn.missing_trees());
   if (!txn.is_complete()) return fetch(job, txn.missing_nodes(), txn.missing_children());
+  if (job->verdict == Verdict::blocked) return postpone(job);
+  if (job->verdict == Verdict::too_large) return failed(job, ErrorCode::marshalling_error);
   const bool commits = job->verdict == Verdict::done || job->verdict == Verdict::unfinished;
   if (!commits || txn.writes().empty()) return committed(job);
+  if (std::holds_alternative<RenewSession>(job->command)) {
+    return zk_.multi(operations_of(txn.writes()),
+                     [this, job](const auto& outcome) { outcome ? committed(job) : failed(job, outcome.err); });
+  }
   const std::optional<Node>& receipt = job->reads.nodes.at(job->receipt);
   if (!receipt) return create_receipt(job);
   commit(job, txn.writes(), receipt->stat.version);
@@ -182,7 +257,7 @@ void Writer::advance(const JobPtr& job) {
 
 void Writer::create_receipt(const JobPtr& job) {
   Transaction txn(layout_, job->reads);
-  txn.put(job->receipt, "", Write::Kind::create_ephemeral);
+  txn.put(job->receipt, receipt_token(0), Write::Kind::create_ephemeral);
   if (!txn.is_complete()) return fetch(job, txn.missing_nodes(), {});
   zk_.multi(operations_of(txn.writes()), [this, job](const auto& outcome) {
     outcome || is_conflict(outcome.err) ? attempt(job) : failed(job, outcome.err);
@@ -190,12 +265,15 @@ void Writer::create_receipt(const JobPtr& job) {
 }
 
 void Writer::commit(const JobPtr& job, const std::vector<Write>& writes, int32_t receipt_version) {
-  job->token = std::to_string(++last_token_);
+  job->token = receipt_token(++last_token_);
+  job->may_have_fence |= job->verdict == Verdict::unfinished && std::holds_alternative<KeyTxn>(job->command);
   std::vector<client::TxnOp> ops = operations_of(writes);
   ops.push_back(operation_of({Write::Kind::set, job->receipt, job->token, receipt_version}));
   zk_.multi(std::move(ops), [this, job, receipt_version](const auto& outcome) {
-    if (outcome) return committed(job);
-    is_interruption(outcome.err) ? resolve(job, receipt_version) : failed(job, outcome.err);
+    if (is_interruption(outcome.err)) return resolve(job, receipt_version);
+    if (!outcome) return failed(job, outcome.err);
+    job->zxid = outcome.value.back().stat.mzxid;
+    committed(job);
   });
 }
 
@@ -205,9 +283,10 @@ void Writer::resolve(const JobPtr& job, int32_t receipt_version) {
   const auto judge = [this, job, receipt_version](const client::Outcome<client::NodeData>& receipt) {
     if (is_interruption(receipt.err)) return resolve(job, receipt_version);
     if (!receipt) return finish(job, unknown_outcome());
+    job->zxid = receipt.value.stat.mzxid;
     receipt.value.data == job->token ? committed(job) : attempt(job);
   };
-  zk_.set(job->receipt, "", receipt_version, [this, job, receipt_version, judge](const auto& fence) {
+  zk_.set(job->receipt, receipt_token(0), receipt_version, [this, job, receipt_version, judge](const auto& fence) {
     if (fence) return attempt(job);
     if (is_interruption(fence.err)) return resolve(job, receipt_version);
     if (fence.err != ErrorCode::bad_version) return finish(job, unknown_outcome());
@@ -222,21 +301,29 @@ void Writer::committed(const JobPtr& job) {
   }
   if (promises_a_lock(job->command) && job->began.plus_ms(kShortestTtlMs) <= monotonic_now())
     return attempt(job);  // both may be repeated
+  if (job->zxid != 0) job->may_have_fence = false;
+  if (const auto* txn = std::get_if<KeyTxn>(&job->command); txn != nullptr && job->verdict != Verdict::denied)
+    return finish(job, render_txn(job->result, job->zxid, txn->is_read_only()));
   finish(job, render_verdict(job->command, job->verdict, layout_, job->reads));
 }
 
 void Writer::failed(const JobPtr& job, ErrorCode err) {
   if (is_conflict(err) && std::holds_alternative<DeleteKeys>(job->command))
     return finish(job, json_response("false"));
+  const bool is_txn = std::holds_alternative<KeyTxn>(job->command);
+  if (is_txn && is_conflict(err) && job->verdict == Verdict::done && ++job->conflicts > kMaxTxnConflicts)
+    return finish(job, text_response(500, std::string(kKeepsConflicting)));
   if (is_conflict(err) || is_interruption(err)) return attempt(job);
   if (err == ErrorCode::no_auth) return finish(job, denied_response());
-  if (err == ErrorCode::marshalling_error)
+  if (err == ErrorCode::marshalling_error || (is_txn && err == ErrorCode::bad_arguments))
     return finish(job, text_response(413, "The write is too large for the server"));
   finish(job, text_response(500, fmt::format("The server has rejected the request: {}", name_of(err))));
 }
 
 void Writer::finish(const JobPtr& job, http::Response response) {
   const JobPtr finished = std::exchange(lanes_[job->lane], nullptr);
+  finished->trees.clear();
+  if (finished->may_have_fence) submit(LowerFences{finished->context.command_id}, [](const http::Response&) {});
   finished->answer(std::move(response));
   start_jobs();
 }

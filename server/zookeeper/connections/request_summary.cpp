@@ -8,6 +8,7 @@
 #include "protocol/client/multi.h"
 #include "protocol/client/past_records.h"
 #include "protocol/client/records.h"
+#include "protocol/client/subtree_read.h"
 #include "protocol/jute/codec.h"
 #include "server/zookeeper/connections/operations.h"
 
@@ -75,6 +76,10 @@ bool only_deletes(std::string_view multi) {
 // The work of a read in listed children. A child's stat and value cost about as much as ten names.
 size_t listing_work(const znode::Tree& tree, OpCode type, std::string_view body) {
   if (type == OpCode::multi_read) {
+    if (const auto queries = client::decode_subtree_request(body)) {
+      const auto descends = [](const auto& query) { return query.depth > 0 || query.summary_placeholder; };
+      return std::any_of(queries->begin(), queries->end(), descends) ? tree.node_count() : 0;
+    }
     size_t work = 0;
     keeper::Operations operations(keeper::Operations::Of::multi_read, body);
     while (const auto operation = operations.next())
@@ -102,7 +107,7 @@ std::string_view path_asked(OpCode type, std::string_view body) {
   jute::Reader reader(body);
   if (type == OpCode::multi || type == OpCode::multi_read) {
     reader.read_int();
-    if (reader.read_bool()) return {};  // it is empty
+    if (reader.read_bool()) return type == OpCode::multi_read ? client::first_subtree_path(body) : "";
     reader.read_int();
   } else if (!operation_of(type).begins_with_path) {
     return {};

@@ -58,6 +58,11 @@ void Sessions::consider_read_only(Now now) {
   is_read_only_ = now.monotonic.ms() - last_served_.ms() >= patience_ms && host_.begin_read_only();
 }
 
+void Sessions::consider_stale_reads(Now now) {
+  if (is_serving() || host_.settings().read_only_mode || !is_caught_up_) return;
+  is_read_only_ = !may_serve_soon(now.monotonic) && host_.begin_read_only();
+}
+
 void Sessions::clear() {
   is_read_only_ = false;
   readers_.clear();

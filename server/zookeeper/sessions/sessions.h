@@ -6,6 +6,9 @@
 // session may connect, too, and the next leader decides whether it lives on. ZooKeeper refuses those
 // since 3.7.
 //
+// Without `readonlymode.enabled`, the first stale reader (protocol/client/subtree_read.h) starts the same mode
+// for such readers only. All other clients, and the status reports, still find a server that is not serving.
+//
 // Owner: Service. Threads: the loop thread.
 #pragma once
 
@@ -29,6 +32,7 @@ class Sessions {
 
   bool is_serving() const { return server_.has_leader || is_read_only_; }
   bool is_read_only() const { return is_read_only_; }
+  bool serves_only_stale_readers() const { return is_read_only_ && !host_.settings().read_only_mode; }
   // The server is not serving, but an election may end in a moment.
   bool may_serve_soon(Instant now) const { return !is_serving() && now < last_served_.plus_ms(kElectionMs); }
   // Null unless local sessions are enabled.
@@ -59,6 +63,10 @@ class Sessions {
   void tick(Now now);
   // Enters read-only mode if that is enabled, and the server has had no leader for long enough.
   void consider_read_only(Now now);
+  // The same for a stale reader, also if the mode is not enabled.
+  void consider_stale_reads(Now now);
+  // Stale readers get only a tree that has been served under a leader: a snapshot may have dropped it since.
+  void set_caught_up(bool is_caught_up) { is_caught_up_ = is_caught_up; }
   // Leaves read-only mode, and ends the local sessions.
   void clear();
 
@@ -72,6 +80,7 @@ class Sessions {
   std::optional<LocalSessions> local_;
   replica::SessionTracker readers_;  // in read-only mode
   bool is_read_only_ = false;
+  bool is_caught_up_ = false;
   Instant last_served_;
 };
 
