@@ -4,13 +4,15 @@
 #include <deque>
 #include <random>
 
+#include "client/agent/deletion.h"
 #include "client/agent/expiry.h"
-#include "client/agent/subtree.h"
+#include "client/agent/fences.h"
 #include "protocol/base/paths.h"
 
 namespace paddock::agent {
 namespace {
 
+using Verb = KeyOperation::Verb;
 using Mode = PutKey::Mode;
 const Layout kLayout{"/consul"};
 
@@ -74,6 +76,8 @@ class Run {
       Transaction txn(kLayout, reads_);
       plan(command_, kLayout, context_, txn);
       if (txn.is_complete()) return false;
+      for (const Scope& scope : txn.missing_trees()) reads_.add(tree.subtree(scope));
+      if (!txn.missing_trees().empty()) return true;
       wanted_.assign(txn.missing_nodes().begin(), txn.missing_nodes().end());
       for (const std::string& path : txn.missing_children()) wanted_.push_back(path + "/");
     }
@@ -126,6 +130,15 @@ CreateSession session(std::string id, int64_t lock_delay_ns = 0, bool deletes_ke
 
 PutKey acquire(std::string key, std::string id, std::string value = "") {
   return {std::move(key), std::move(value), 0, Mode::acquire, 0, std::move(id)};
+}
+
+// An agent that has watched every delay and fence for so long.
+PlanContext after_ms(int64_t watched_ms) {
+  return {"agent", "patient", [watched_ms](const std::string&, int64_t, int64_t period_ms) { return period_ms <= watched_ms; }};
+}
+
+KeyTxn txn_of(std::vector<KeyOperation> operations) {
+  return {std::move(operations)};
 }
 
 void run_all(Tree& tree, const std::vector<Command>& commands) {
@@ -182,11 +195,8 @@ TEST_CASE("a lock delay binds an acquisition that saw the key before it was ever
   run_all(tree, {acquire("lock", "b"), EndSession{"b"}});
   CHECK(late.finish(tree) == Verdict::refused);
 
-  Expiry expiry(kLayout);
-  for (const auto& node : tree.nodes) expiry.observe(node.first, &node.second, Instant{});
-  CHECK_FALSE(expiry.elapsed_delay("lock", Instant{}.plus_ms(999)));
-  const PlanContext context{"agent", expiry.elapsed_delay("lock", Instant{}.plus_ms(1000))};
-  CHECK(Run(acquire("lock", "a"), context).finish(tree) == Verdict::done);
+  CHECK(Run(acquire("lock", "a"), after_ms(999)).finish(tree) == Verdict::refused);
+  CHECK(Run(acquire("lock", "a"), after_ms(1000)).finish(tree) == Verdict::done);
 }
 
 TEST_CASE("another agent completes the end of a session with large keys") {
@@ -202,21 +212,21 @@ TEST_CASE("another agent completes the end of a session with large keys") {
   CHECK_FALSE(tree.nodes.contains(kLayout.session_path("a")));
 }
 
-TEST_CASE("a TTL runs twice from the last renewal that was seen, and starts again after an outage") {
+TEST_CASE("a TTL runs twice from the last renewal that was seen, and does not count an outage") {
   Tree tree;
   run_all(tree, {session("a")});
   Expiry expiry(kLayout);
   const std::string path = kLayout.session_path("a");
   const auto is_due = [&](int64_t ms) {
-    return !expiry.take_due(Instant{}.plus_ms(ms), 0, [](const SessionRecord&) { return false; }).empty();
+    return !expiry.take_due(Instant{}.plus_ms(ms), 0).empty();
   };
   expiry.observe(path, &tree.nodes.at(path), Instant{});
   run_all(tree, {RenewSession{"a"}});
   expiry.observe(path, &tree.nodes.at(path), Instant{}.plus_ms(5000));
   CHECK_FALSE(is_due(24'999));
-  expiry.restart_ttls(Instant{}.plus_ms(30'000));
-  CHECK_FALSE(is_due(49'999));
-  CHECK(is_due(50'000));
+  expiry.discount(20'000, Instant{}.plus_ms(30'000));
+  CHECK_FALSE(is_due(44'999));
+  CHECK(is_due(45'000));
 }
 
 TEST_CASE("a recursive deletion leaves no directory and no hold, and spares other prefixes") {
@@ -227,6 +237,110 @@ TEST_CASE("a recursive deletion leaves no directory and no hold, and spares othe
   CHECK(tree.subtree(Scope::of_prefix(kLayout, "", true)).wanted().size() == 2);
   CHECK((tree.key("a") && tree.key("ab")));
   CHECK(tree.nodes.at(kLayout.session_path("s")).stat.num_children == 0);
+}
+
+TEST_CASE("a session without a TTL ends with its agent only if it has a check") {
+  Tree tree;
+  run_all(tree, {CreateSession{"lasting", {}}, CreateSession{"bound", {.node_checks = {"serfHealth"}}}});
+  const ClaimEphemeral takeover{kLayout.agent_path("agent"), ""};
+  run_all(tree, {takeover, RenewSession{"bound"}});
+  REQUIRE(tree.commit({{Write::Kind::remove, takeover.path}}));
+  CHECK(Run(takeover).finish(tree) == Verdict::refused);
+  Expiry expiry(kLayout);
+  for (const auto& node : tree.nodes) expiry.observe(node.first, &node.second, Instant{});
+  run_all(tree, expiry.take_due(Instant{}.plus_ms(86'400'000), 0));
+  CHECK_FALSE(tree.nodes.contains(kLayout.session_path("bound")));
+  CHECK(Run(acquire("lock", "lasting")).finish(tree) == Verdict::done);
+}
+
+TEST_CASE("a key that is restored as held is released when its session ends") {
+  Tree tree;
+  run_all(tree, {session("a"), session("b"), PutKey{"lock"}});
+  REQUIRE(tree.commit({{Write::Kind::set, kLayout.key_path("lock"), encode_key({.session = "a"})}}));
+  SECTION("after its hold has been repaired") { run_all(tree, {RepairHold{"lock"}, EndSession{"a"}}); }
+  SECTION("by the next contender, who waits for the lock delay") {
+    run_all(tree, {EndSession{"a"}});
+    CHECK(Run(acquire("lock", "b")).finish(tree) == Verdict::refused);
+  }
+  CHECK(tree.holder("lock").empty());
+}
+
+TEST_CASE("a transaction fails if a key that it only checks changes before the commit") {
+  Tree tree;
+  run_all(tree, {session("a"), acquire("lock", "a")});
+  Run late(txn_of({{Verb::check_not_exists, "new/key"}, {Verb::check_session, "lock", "", 0, 0, "a"}, {Verb::set, "x"}}));
+  late.prepare(tree);
+  SECTION("created") { run_all(tree, {PutKey{"new/key"}}); }
+  SECTION("released") { run_all(tree, {EndSession{"a"}}); }
+  CHECK(late.finish(tree) == Verdict::refused);
+  CHECK_FALSE(tree.key("x"));
+}
+
+TEST_CASE("a fence stops only the writers of its prefix, and its owner cannot commit once it is broken") {
+  Tree tree;
+  run_all(tree, {PutKey{"job1"}});
+  Run deletion(txn_of({{Verb::remove_tree, "job"}}));
+  REQUIRE_FALSE(deletion.prepare(tree).step(tree));
+  deletion.prepare(tree);
+  run_all(tree, {PutKey{"jam"}});
+  CHECK(Run(PutKey{"job2"}, after_ms(kFenceMs - 1)).finish(tree) == Verdict::blocked);
+  CHECK(Run(PutKey{"job2"}, after_ms(kFenceMs)).finish(tree) == Verdict::done);
+  CHECK_FALSE(deletion.step(tree));
+  CHECK(tree.key("job1"));
+  CHECK(deletion.finish(tree) == Verdict::done);
+  CHECK((tree.key("jam") && !tree.key("job1") && !tree.key("job2")));
+}
+
+using Values = std::map<std::string, std::string>;
+
+// Nothing if a check fails.
+std::optional<Values> after_txn(Values values, const KeyTxn& txn) {
+  for (const KeyOperation& one : txn.operations) {
+    if (one.verb == (values.contains(one.key) ? Verb::check_not_exists : Verb::get)) return std::nullopt;
+    if (one.verb == Verb::set) values[one.key] = one.value;
+    if (one.verb == Verb::remove) values.erase(one.key);
+    if (one.verb == Verb::remove_tree)
+      std::erase_if(values, [&](const auto& entry) { return entry.first.starts_with(one.key); });
+  }
+  return values;
+}
+
+TEST_CASE("in any interleaving of agents, a transaction acts on the keys as they are at its commit") {
+  const std::vector<std::string> keys = {"a", "a/", "a/b", "a/b/c", "ab", "b/c"};
+  const std::vector<Verb> verbs = {Verb::set, Verb::set, Verb::set, Verb::remove, Verb::remove_tree, Verb::get, Verb::check_not_exists};
+  size_t commits = 0;
+  for (uint32_t seed = 1; seed <= 5; ++seed) {
+    std::mt19937 random(seed);
+    const auto next_run = [&] {
+      KeyTxn txn{std::vector<KeyOperation>(2 + random() % 2)};
+      for (KeyOperation& one : txn.operations)
+        one = {verbs[random() % verbs.size()], keys[random() % keys.size()], std::to_string(random() % 3)};
+      PlanContext context = after_ms(random() % 4 == 0 ? kFenceMs : 0);
+      context.command_id = std::to_string(random());
+      return Run(txn, context);
+    };
+    Tree tree;
+    Values expected;
+    std::vector<Run> agents = {next_run(), next_run(), next_run()};
+    for (int step = 0; step < 1500; ++step) {
+      Run& run = agents[std::min(random() % 3, random() % 3)];
+      const auto verdict = run.step(tree);
+      if (verdict == Verdict::done) {
+        const auto next = after_txn(expected, std::get<KeyTxn>(run.command()));
+        REQUIRE(next);
+        expected = *next;
+        ++commits;
+      }
+      Values actual;
+      for (const std::string& key : keys) {
+        if (const auto entry = tree.key(key)) actual[key] = entry->value;
+      }
+      REQUIRE(actual == expected);
+      if (verdict) run = next_run();
+      if (random() % 3 == 0) run.prepare(tree);
+    }
+  }
+  CHECK(commits > 200);
 }
 
 TEST_CASE("in any interleaving of agents, a lock changes hands only by its rules and indexes never fall") {
