@@ -191,6 +191,14 @@ groups:
           summary: "{{ $labels.job }} has {{ $value | humanize }} etcd leases"
           description: A client may grant leases that it never revokes. Look at some with etcdctl lease list.
 
+      - alert: EtcdMemberNotJoined
+        expr: max by (job) (paddock_etcd_joining_members) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "A member that was added to {{ $labels.job }} still has no vote"
+          description: Find it with etcdctl member list. Start it, promote it or remove it.
+
       - alert: DiscoveryDataOld
         expr: paddock_discovery_age_ms / 1000 > 60
         for: 1m

@@ -14,6 +14,7 @@ constexpr std::string_view kClaimTag = "|paddock/";
 // A notification begins with a state from 0 to 3, so neither is mistaken for one.
 constexpr std::string_view kIdentityTag = "PKID";
 constexpr std::string_view kRefusalTag = "PKNO";
+constexpr std::string_view kDirectoryTag = "PKMD";
 constexpr size_t kMaxRefusalBytes = 300;
 
 std::string tagged_frame(std::string_view tag, std::string_view text) {
@@ -59,6 +60,14 @@ std::optional<std::string> decode_refusal(std::string_view body) {
   std::ranges::replace_if(
       address, [](char byte) { return byte <= ' ' || byte > '~'; }, '?');
   return address;
+}
+
+std::string encode_directory_frame(std::string_view text) {
+  return tagged_frame(kDirectoryTag, text);
+}
+
+std::optional<std::string_view> decode_directory_frame(std::string_view body) {
+  return body.starts_with(kDirectoryTag) ? std::optional(body.substr(kDirectoryTag.size())) : std::nullopt;
 }
 
 }  // namespace paddock::quorum

@@ -6,6 +6,11 @@
 //   identity  the frame that answers a probe: "PKID" INSTANCE
 //   refusal   the frame that answers a false claim: "PKNO" ADDRESS
 //
+// A member that does not know its id asks for it in the same way:
+//
+//   query      a hello whose address is "paddock/members"
+//   directory  the frame that answers a query: "PKMD" TEXT (protocol/membership/member_directory.h)
+//
 // Paddock 0.1.0 ignores the suffix of a claim. Apache ZooKeeper does not understand it.
 #pragma once
 
@@ -23,6 +28,7 @@ struct MemberClaim {
 };
 
 inline constexpr std::string_view kProbeAddress = "paddock/probe";
+inline constexpr std::string_view kDirectoryAddress = "paddock/members";
 
 std::string claim_suffix(const MemberClaim& claim);
 std::optional<MemberClaim> claim_in(std::string_view hello_address);
@@ -33,5 +39,8 @@ std::optional<int64_t> decode_identity(std::string_view body);
 std::string encode_refusal(std::string_view expected_address);
 // The result is short and printable.
 std::optional<std::string> decode_refusal(std::string_view body);
+std::string encode_directory_frame(std::string_view text);
+// The result points into `body`.
+std::optional<std::string_view> decode_directory_frame(std::string_view body);
 
 }  // namespace paddock::quorum

@@ -267,7 +267,7 @@ bool check_etcd_memory(const ServerReport::EtcdMemory& memory, const ServerFindi
 
 void check_etcd(const ServerReport& report, const ServerFindings& out) {
   if (!report.etcd) return;
-  const auto& [size, quota, has_alarm, problem, memory, is_corrupt] = *report.etcd;
+  const auto& [size, quota, has_alarm, problem, memory, is_corrupt, joining] = *report.etcd;
   const double share = quota > 0 ? static_cast<double>(size) / static_cast<double>(quota) : 0;
   const bool is_short_of_memory = report.is_memory_full || check_etcd_memory(memory, out);
   if (has_alarm && !is_short_of_memory && !report.full_disk) {
@@ -286,6 +286,11 @@ void check_etcd(const ServerReport& report, const ServerFindings& out) {
     out.add_replicated(Condition::etcd_unavailable, Severity::critical, "etcd alarm CORRUPT",
                        "etcd writes are refused because the alarm CORRUPT is active.",
                        "Only a client raises this alarm. Clear it with `etcdctl alarm disarm`.");
+  }
+  if (!joining.empty()) {
+    out.add_replicated(Condition::etcd_member_joining, Severity::warning, "etcd member without a vote",
+                       fmt::format("These etcd members were added, but do not vote yet: {:x}.", fmt::join(joining, ", ")),
+                       "Start, promote or remove them. See docs/etcd-members.md.");
   }
   if (!problem.empty()) {
     out.add(Condition::etcd_unavailable, Severity::warning, "etcd API unavailable",
@@ -507,6 +512,7 @@ std::string voters_text(const zab::Membership& membership) {
 // A server follows a leader that does not count its vote, and nothing in its own state shows that.
 void check_votes(const ServerReport& report, const zab::Membership& in_force, const ServerFindings& out) {
   if (!report.id || report.mode == "standalone") return;
+  if (report.etcd && std::ranges::count(report.etcd->joining, *report.id) > 0) return;
   const bool is_voter = in_force.is_voter(ServerId{*report.id});
   if (has_role(report) && report.mode == (is_voter ? "observer" : "follower")) {
     out.add(Condition::not_voting, Severity::warning, "does not vote",
@@ -594,6 +600,7 @@ std::string_view name_of(Condition condition) {
                                                                   "sequence_counter",
                                                                   "etcd_space",
                                                                   "etcd_unavailable",
+                                                                  "etcd_member_joining",
                                                                   "keeper_extensions"});
   static_assert(kNames.size() == static_cast<size_t>(Condition::keeper_extensions) + 1);
   return kNames.at(static_cast<size_t>(condition));

@@ -58,6 +58,7 @@ enum class Condition : uint8_t {
   sequence_counter,
   etcd_space,
   etcd_unavailable,
+  etcd_member_joining,
   keeper_extensions,
 };
 

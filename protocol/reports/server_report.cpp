@@ -75,6 +75,8 @@ void parse_more(std::string_view text, ServerReport& report) {
     report.etcd = {*size, count_of(text, "Etcd quota: ").value_or(0),
                    value_of(text, "Etcd alarm: ") == "NOSPACE", text_of(text, "Etcd problem: ")};
     report.etcd->has_corrupt_alarm = value_of(text, "Etcd corrupt: ") == "true";
+    for (const std::string_view id : parts_of(value_of(text, "Etcd joining: ").value_or(""), ','))
+      report.etcd->joining.push_back(parse_number(id).value_or(-1));
     ServerReport::EtcdMemory& memory = report.etcd->memory;
     memory.resident_bytes = count_of(text, "Etcd memory used: ").value_or(0);
     memory.limit_bytes = count_of(text, "Etcd memory limit: ").value_or(0);
@@ -170,6 +172,7 @@ std::string more_of_srvr_text(const ServerReport& report) {
     line("Etcd quota", report.etcd->quota_bytes);
     if (report.etcd->has_space_alarm) line("Etcd alarm", "NOSPACE");
     if (report.etcd->has_corrupt_alarm) line("Etcd corrupt", true);
+    if (!report.etcd->joining.empty()) line("Etcd joining", fmt::format("{}", fmt::join(report.etcd->joining, ",")));
     if (!report.etcd->problem.empty()) line("Etcd problem", report.etcd->problem);
     const ServerReport::EtcdMemory& memory = report.etcd->memory;
     if (memory.limit_bytes > 0) {

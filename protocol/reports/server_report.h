@@ -51,6 +51,7 @@ struct ServerReport {
     std::string problem;  // why it refuses requests although the server has a leader; empty: it does not
     EtcdMemory memory{};
     bool has_corrupt_alarm = false;
+    std::vector<int64_t> joining{};  // the members that were added through etcd's API, and have no vote yet
   };
 
   std::string server;  // the name by which an operator knows it

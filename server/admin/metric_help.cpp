@@ -123,6 +123,7 @@ constexpr auto kMetricHelp = std::to_array<MetricHelp>({
     {"paddock_etcd_events_total", "Events sent to etcd watchers."},
     {"paddock_etcd_failed_calls_total", "etcd calls that ended with an error."},
     {"paddock_etcd_held_bytes", "Compacted etcd history that is kept for reads and snapshots in progress."},
+    {"paddock_etcd_joining_members", "Members that were added through etcd's API and do not vote yet."},
     {"paddock_etcd_keys", "Keys in the etcd keyspace."},
     {"paddock_etcd_leases", "Leases in the etcd keyspace."},
     {"paddock_etcd_leases_expired_total", "etcd leases that expired under this leader."},

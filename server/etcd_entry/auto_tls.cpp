@@ -5,7 +5,7 @@
 #include <set>
 
 #include "protocol/base/host_port.h"
-#include "server/config/urls.h"
+#include "protocol/config/urls.h"
 
 namespace paddock::etcd_entry {
 

@@ -9,7 +9,7 @@
 
 #include "protocol/base/host_port.h"
 #include "protocol/base/text.h"
-#include "server/config/urls.h"
+#include "protocol/config/urls.h"
 
 namespace paddock::etcd_entry {
 namespace {
@@ -44,6 +44,10 @@ std::string listed_members(const Flags& flags) {
   return listed == "default=http://localhost:2380" ? "" : listed;
 }
 
+bool joins_existing(const Flags& flags) {
+  return flags.text("initial-cluster-state") == "existing";
+}
+
 Result<PeerUrls> peer_urls_of(const Flags& flags, const std::string& name) {
   const auto own = config::parse_urls(flags.text(kAdvertisePeerUrls, "http://localhost:2380"));
   if (!own) return flags.fault(kAdvertisePeerUrls, own.fault().message);
@@ -56,11 +60,12 @@ Result<PeerUrls> peer_urls_of(const Flags& flags, const std::string& name) {
   }
   for (const std::string_view entry : parts_of(listed, ',')) {
     const size_t equals = entry.find('=');
-    if (equals == std::string_view::npos || equals == 0)
+    if (equals == std::string_view::npos || (equals == 0 && !joins_existing(flags)))
       return flags.fault(kInitialCluster, fmt::format("'{}' does not have the form NAME=URL", entry));
     const auto url = config::parse_url(trim(entry.substr(equals + 1)));
     if (!url) return flags.fault(kInitialCluster, url.fault().message);
-    members[std::string(trim(entry.substr(0, equals)))].insert(*url);
+    // `etcdctl member add` prints no name for another member that has not started.
+    members[equals == 0 ? url->text() : std::string(trim(entry.substr(0, equals)))].insert(*url);
   }
   const auto self = members.find(name);
   if (self == members.end()) {
@@ -117,7 +122,7 @@ zab::Member member_of(int64_t id, const std::set<config::Url>& urls, int32_t off
     // A connection to the wildcard address reaches this host.
     const std::string host = is_wildcard_host(url.host) ? "127.0.0.1" : url.host;
     member.quorum.push_back({host, url.port});
-    member.election.push_back({host, url.port + offset > kMaxPort ? url.port - offset : url.port + offset});
+    member.election.push_back(zab::election_address_at(member.quorum.back(), offset));
   }
   return member;
 }
@@ -165,6 +170,7 @@ Result<Cluster> cluster_of_flags(const Flags& flags, const Environment& environm
     cluster.membership.members[ServerId{id}] = member_of(id, urls, *offset);
     if (members->size() == 1) continue;
     cluster.member_names += fmt::format("{}{}={}", cluster.member_names.empty() ? "" : ",", id, member);
+    if (member == urls.begin()->text()) continue;  // it has no name, and its URL may be a mistake
     if (std::ranges::any_of(urls, [&](const config::Url& url) { return url.has_tls != own.has_tls; }))
       return flags.fault(kInitialCluster, "the peer URLs must all use http or all use https");
   }
@@ -176,23 +182,55 @@ Result<Cluster> cluster_of_flags(const Flags& flags, const Environment& environm
   return cluster;
 }
 
-}  // namespace
+// The quorum addresses of --initial-advertise-peer-urls. Empty if it is not set.
+std::vector<zab::Address> advertised_addresses(const Flags& flags) {
+  const auto urls = config::parse_urls(flags.text(kAdvertisePeerUrls));
+  return urls ? member_of(0, {urls->begin(), urls->end()}, 1).quorum : std::vector<zab::Address>();
+}
 
-Result<Cluster> choose_cluster(const Flags& flags, const Environment& environment,
-                               const DataDirectory& directory, std::vector<std::string>& notices) {
-  const bool is_listed = !listed_members(flags).empty();
-  auto wanted = cluster_of_flags(flags, environment);
+// The member `id` alone, at the address that `source` has for itself.
+Cluster lone_cluster(const Cluster& source, int64_t id, int64_t version) {
+  Cluster cluster;
+  cluster.self = id;
+  cluster.has_peer_tls = source.has_peer_tls;
+  cluster.lone_peer_url = source.lone_peer_url;
+  cluster.membership.version = version;
+  zab::Member& member = cluster.membership.members[ServerId{id}] = source.own_server().value_or(zab::Member{});
+  member.id = ServerId{id};
+  member.observer = false;
+  return cluster;
+}
+
+// The member keeps its id. Its data may have been copied to another machine, so the flags decide its address.
+Result<Cluster> forced_cluster(const Flags& flags, const Result<Cluster>& wanted, const DataDirectory& directory) {
   const std::optional<Cluster>& stored = directory.cluster;
-  // Until a member has data, corrected flags replace those of a start that failed.
-  if (stored && (directory.has_data || !is_listed)) {
+  const bool has_address = !listed_members(flags).empty() || !flags.text(kAdvertisePeerUrls).empty();
+  if (stored && stored->own_server() && !has_address) return lone_cluster(*stored, stored->self, 0);
+  if (!wanted) return wanted;
+  return lone_cluster(*wanted, stored ? stored->self : directory.server_id.value_or(wanted->self), 0);
+}
+
+bool has_changed(const Cluster& cluster) {
+  return cluster.membership.version != 0 && !cluster.is_alone();
+}
+
+Result<Cluster> local_cluster(const Flags& flags, const Result<Cluster>& wanted, const DataDirectory& directory,
+                              std::vector<std::string>& notices) {
+  const bool is_listed = !listed_members(flags).empty();
+  const std::optional<Cluster>& stored = directory.cluster;
+  // Until a member has data, corrected flags replace those of a start that failed. After a member change they
+  // are out of date: the first member's flags would start a second cluster.
+  if (stored && (directory.has_data || !is_listed || has_changed(*stored))) {
     // The address of a lone member matters to nobody else, so it may change.
-    if (stored->is_alone() && wanted && wanted->is_alone()) return wanted;
-    const bool is_same = wanted && wanted->self == stored->self &&
-                         wanted->member_names == stored->member_names &&
+    if (stored->is_alone() && wanted && wanted->is_alone()) {
+      const int64_t version = directory.has_data ? stored->membership.version : 0;
+      return lone_cluster(*wanted, version == 0 ? wanted->self : stored->self, version);
+    }
+    const bool is_same = wanted && wanted->self == stored->self && wanted->member_names == stored->member_names &&
                          wanted->membership.members == stored->membership.members;
-    if (is_listed && !is_same) {
+    if (is_listed && !is_same && !has_changed(*stored) && stored->is_listed()) {
       notices.push_back(fmt::format(
-          "{} differs from the members in the data directory, which apply; `paddock reconfig` changes them",
+          "{} differs from the members in the data directory, which apply; `etcdctl member` changes them",
           flags.source(kInitialCluster)));
     }
     return *stored;
@@ -205,6 +243,69 @@ Result<Cluster> choose_cluster(const Flags& flags, const Environment& environmen
         *directory.server_id, kIdsVariable);
   }
   return wanted;
+}
+
+MemberLookup lookup_for(const Flags& flags, const Cluster& local, const Cluster& listed) {
+  MemberLookup lookup{{}, advertised_addresses(flags), joins_existing(flags)};
+  const zab::Member own = listed.own_server().value_or(zab::Member{});
+  lookup.addresses.insert(lookup.addresses.end(), own.quorum.begin(), own.quorum.end());
+  std::vector<zab::Address> known = lookup.addresses;
+  for (const Cluster* cluster : {&listed, &local}) {
+    for (const auto& [id, member] : cluster->membership.members) {
+      if (zab::have_common_address(member.quorum, known)) continue;
+      known.insert(known.end(), member.quorum.begin(), member.quorum.end());
+      lookup.peers.push_back(member);
+    }
+  }
+  return lookup;
+}
+
+bool has_same_ids(const zab::Membership& left, const zab::Membership& right) {
+  return std::ranges::equal(left.members, right.members, [](const auto& a, const auto& b) { return a.first == b.first; });
+}
+
+Result<Cluster> reported_cluster(const Flags& flags, const Environment& environment, Cluster cluster,
+                                 const zab::MemberDirectory& reported) {
+  const zab::Member* const own = reported.find(cluster.lookup.addresses);
+  const bool is_as_listed = reported.committed.version == 0 && has_same_ids(reported.committed, cluster.membership);
+  if (own == nullptr) {
+    // The members of a new cluster may spell an address differently, and `paddock reconfig` adds a server only
+    // after its start. The peers still verify the address.
+    const bool uses_reconfig =
+        to_lower(variable_of(environment, "PADDOCK_SETTINGS")).find("reconfigenabled=true") != std::string::npos;
+    if (uses_reconfig || (is_as_listed && !joins_existing(flags))) return cluster;
+    const zab::Address& address = cluster.lookup.addresses.front();
+    return make_fault("the cluster has no member with the peer URL {0}; first run: etcdctl member add {1} --peer-urls={0}",
+                      config::Url{cluster.has_peer_tls, address.host, address.port}.text(), flags.text("name", "default"));
+  }
+  if (is_as_listed && own->id.value == cluster.self) return cluster;
+  cluster.membership = reported.committed;
+  cluster.self = own->id.value;
+  cluster.unlisted_self = *own;
+  cluster.member_names.clear();
+  cluster.dynamic_file.clear();
+  cluster.is_established = true;
+  return cluster;
+}
+
+}  // namespace
+
+std::optional<zab::Member> Cluster::own_server() const {
+  std::optional<zab::Member> own = is_listed() ? membership.members.at(ServerId{self}) : unlisted_self;
+  if (own) own->id = ServerId{self};
+  return own;
+}
+
+Result<Cluster> choose_cluster(const Flags& flags, const Environment& environment, const DataDirectory& directory,
+                               std::vector<std::string>& notices) {
+  const auto wanted = cluster_of_flags(flags, environment);
+  if (directory.is_forced) return forced_cluster(flags, wanted, directory);
+  auto cluster = local_cluster(flags, wanted, directory, notices);
+  if (!cluster || directory.has_data || !cluster->own_server()) return cluster;
+  cluster->is_established = has_changed(*cluster) || !cluster->is_listed();
+  cluster->lookup = lookup_for(flags, *cluster, wanted && !listed_members(flags).empty() ? *wanted : *cluster);
+  if (!directory.reported) return cluster;
+  return reported_cluster(flags, environment, std::move(*cluster), *directory.reported);
 }
 
 }  // namespace paddock::etcd_entry

@@ -10,9 +10,9 @@
 
 #include "protocol/base/host_port.h"
 #include "protocol/base/text.h"
+#include "protocol/config/urls.h"
 #include "protocol/membership/membership_lines.h"
 #include "server/config/config.h"
-#include "server/config/urls.h"
 #include "server/etcd_entry/auto_tls.h"
 
 namespace paddock::etcd_entry {
@@ -87,9 +87,7 @@ class Translator {
   }
 
   bool has_peers() const {
-    if (!result_.cluster.is_alone()) return true;
-    const auto standalone = result_.settings.find("standaloneEnabled");
-    return standalone != result_.settings.end() && to_lower(standalone->second) == "false";
+    return !result_.cluster.is_alone() || to_lower(result_.settings.at("standaloneEnabled")) == "false";
   }
 
   Status add_own_port(const char* variable, const char* port_key, const char* address_key) {
@@ -135,21 +133,30 @@ class Translator {
     auto chosen = choose_cluster(flags_, environment_, directory_, result_.notices);
     if (!chosen) return chosen.fault();
     const Cluster& cluster = result_.cluster = std::move(*chosen);
-    if (!directory_.has_data && state == "existing") {
+    if (!directory_.has_data && (state == "existing" || cluster.is_established)) {
       if (cluster.is_alone())
         return flags_.fault(kState, "the data directory is empty, and there is no other member to join");
-      set("db.autocreate", false);
+      // A member that has never voted has nothing to forget.
+      if (cluster.is_listed()) set("db.autocreate", false);
     }
-    result_.may_bootstrap = !directory_.has_data && state == "new" && !cluster.is_alone();
+    result_.may_bootstrap = !directory_.has_data && state == "new" && !cluster.is_alone() && !cluster.is_established;
 
     set("dataDir", data_dir_of(flags_));
     if (const std::string wal = flags_.text("wal-dir"); !wal.empty()) set("dataLogDir", wal);
     set("paddock.etcd.name", flags_.text("name", "default"));
     if (!cluster.member_names.empty()) set("paddock.etcd.memberNames", cluster.member_names);
     if (!cluster.dynamic_file.empty()) set("dynamicConfigFile", cluster.dynamic_file);
-    set("standaloneEnabled", cluster.is_alone());
-    if (!has_peers() && !cluster.lone_peer_url.empty())
-      set("paddock.etcd.advertisePeerUrl", cluster.lone_peer_url);
+    // A lone member is an ensemble of one, so that it can grow.
+    const std::string& problem = directory_.peer_port_problem;
+    if (!cluster.is_alone()) result_.settings.erase("standaloneEnabled");
+    set("standaloneEnabled", cluster.is_alone() && !problem.empty());
+    if (!has_peers() && !problem.empty())
+      result_.notices.push_back("this member opens no peer port, so no other can be added: " + problem);
+    if (!cluster.lone_peer_url.empty()) set("paddock.etcd.advertisePeerUrl", cluster.lone_peer_url);
+    set("paddock.etcd.memberChanges", true);
+    if (const auto learners = flags_.number("max-learners"))
+      set_within("paddock.etcd.maxLearners", "max-learners", *learners, 0, 32);
+    if (flags_.text("strict-reconfig-check") == "false") set("paddock.etcd.strictReconfigCheck", false);
     return ok_status();
   }
 
@@ -259,7 +266,7 @@ class Translator {
 
   Status add_peer_ports() {
     constexpr const char* kListen = "listen-peer-urls";
-    // A lone member does not listen for peers, so test fixtures may name a Unix socket.
+    // A lone member can do without peers, so test fixtures may name a Unix socket.
     if (!has_peers() && flags_.text(kListen).starts_with("unix")) return ok_status();
     const auto listen = urls_of(kListen, "http://localhost:2380");
     if (!listen) return listen.fault();
@@ -277,10 +284,12 @@ class Translator {
     set("initLimit", std::max<int64_t>(30, sync_ticks));
 
     const Cluster& cluster = result_.cluster;
-    const auto self = cluster.membership.members.find(ServerId{cluster.self});
-    if (self == cluster.membership.members.end())
+    const auto self = cluster.own_server();
+    if (!self)
       return make_fault("server {} has been removed from the cluster in the data directory", cluster.self);
-    if (auto added = add_peer_address(self->second, *listen); !added) return added;
+    if (self->quorum.front().port == 0) return make_fault("the peer URL has the port 0");
+    set("paddock.ownServer", zab::server_line_of(*self));
+    if (auto added = add_peer_address(*self, *listen); !added) return added;
     // The scheme may change on a restart, but leaving out the flag must not turn TLS off.
     const bool has_tls = directory_.has_data && directory_.cluster && flags_.has(kListen)
                              ? has_https(*listen)
@@ -486,7 +495,12 @@ std::string data_dir_of(const Flags& flags) {
 
 Result<Translation> translate(const Flags& flags, const Environment& environment,
                               const DataDirectory& directory) {
-  return Translator(flags, environment, directory).run();
+  auto translation = Translator(flags, environment, directory).run();
+  if (translation || !directory.peer_port_problem.empty()) return translation;
+  // A lone member also starts if its flags for peers cannot be honored.
+  DataDirectory without_peers = directory;
+  without_peers.peer_port_problem = translation.fault().message;
+  return Translator(flags, environment, without_peers).run();
 }
 
 Result<Cluster> cluster_in(std::string_view config_text) {
@@ -499,12 +513,18 @@ Result<Cluster> cluster_in(std::string_view config_text) {
     if (line.key == "paddock.etcd.advertisePeerUrl") cluster.lone_peer_url = line.value;
     if (line.key == "sslQuorum") cluster.has_peer_tls = line.value == "true";
     if (line.key == "dynamicConfigFile") cluster.dynamic_file = line.value;
+    if (line.key == "paddock.ownServer") {
+      auto own = zab::parse_server_line(ServerId{}, line.value);
+      if (!own) return own.fault();
+      cluster.unlisted_self = std::move(*own);
+    }
     if (!zab::MembershipLines::is_mine(line.key)) continue;
     if (auto added = members.add(line.key, line.value); !added) return added.fault();
   }
   auto membership = members.finish();
   if (!membership) return membership.fault();
   if (membership->members.empty() && cluster.dynamic_file.empty()) return make_fault("it lists no members");
+  if (!cluster.dynamic_file.empty()) cluster.lone_peer_url.clear();
   cluster.membership = std::move(*membership);
   return cluster;
 }

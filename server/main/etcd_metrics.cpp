@@ -20,7 +20,7 @@ namespace {
 // The figures of one moment.
 struct EtcdFigures {
   replica::ServerState server;
-  bool is_observer = false;
+  bool is_learner = false;
   int64_t leader_changes = 0;
   etcd::ServiceStats stats;
   etcd::CallTotals calls;
@@ -73,7 +73,7 @@ class EtcdPage {
     gauge("etcd_server_version", 1, admin::label("server_version", etcd::kServerVersion));
     gauge("etcd_server_has_leader", figures.server.has_leader);
     gauge("etcd_server_is_leader", figures.server.is_leader);
-    gauge("etcd_server_is_learner", figures.is_observer);
+    gauge("etcd_server_is_learner", figures.is_learner);
     counter("etcd_server_leader_changes_seen_total", figures.leader_changes);
     // A server applies a transaction in the batch in which it learns of the commit.
     counter("etcd_server_proposals_committed_total", figures.stats.transactions);
@@ -169,7 +169,11 @@ void EtcdMetrics::format_page() {
   formatting_.swap(waiting_);
   const auto figures = std::make_shared<EtcdFigures>();
   figures->server = service_.server();
-  figures->is_observer = sources_.engine.configs().committed().is_observer(figures->server.self);
+  // A role outlasts a silent quorum by up to syncLimit, but alerts expect etcd's election timeout.
+  const std::optional<Instant> confirmed = sources_.engine.backed_at();
+  if (confirmed && now().monotonic > confirmed->plus_ms(sources_.quorum_timeout_ms))
+    figures->server.has_leader = figures->server.is_leader = false;
+  figures->is_learner = !sources_.engine.configs().committed().is_voter(figures->server.self);
   figures->leader_changes = leader_changes_;
   figures->stats = service_.stats();
   figures->calls = calls_.totals();

@@ -26,6 +26,7 @@ class EtcdMetrics {
     const zab::Engine& engine;
     const store::Store& store;
     const PeerStatus* peers;  // null: standalone
+    int64_t quorum_timeout_ms;  // a leader that no quorum has confirmed for this long counts as none
   };
 
   // The sources and the service must outlive it. `step` makes the host send the service's outbox.

@@ -181,6 +181,7 @@ void EtcdPort::add_metrics(std::vector<admin::Metric>& metrics) const {
   metrics.push_back({"paddock_etcd_nospace", int64_t{stats.no_space_alarm}});
   metrics.push_back({"paddock_etcd_logins_failed_total", authentication_.logins().failed, kCounter});
   metrics.push_back({"paddock_etcd_logins_limited_total", authentication_.logins().limited, kCounter});
+  metrics.push_back({"paddock_etcd_joining_members", std::ssize(service_.store().header().roster.joining)});
   metrics.push_back({"paddock_etcd_leases", stats.leases});
   metrics.push_back({"paddock_etcd_pending_calls", stats.pending_calls});
   metrics.push_back({"paddock_etcd_watch_streams", stats.watch_streams});
@@ -208,6 +209,7 @@ void EtcdPort::describe(reports::ServerReport& report) const {
     report.etcd->problem = "it is still loading the keyspace";
   if (stats.revision >= etcd::kMaxRevision) report.etcd->problem = "the revision has reached its maximum";
   report.etcd->has_corrupt_alarm = stats.corrupt_alarm;
+  for (const auto& entry : service_.directory().joining.members) report.etcd->joining.push_back(entry.first.value);
 }
 
 }  // namespace paddock

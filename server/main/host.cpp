@@ -17,6 +17,7 @@ namespace {
 
 constexpr int64_t kDrainMs = 5000;
 constexpr int64_t kPortDrainMs = 2000;
+constexpr int32_t kQuorumTimeoutMs = 1500;
 constexpr int64_t kMemoryMs = 1000;  // how much is used is looked at
 // In a row: among many clients, too, it happens that one append follows another.
 constexpr int kLoneAppends = 8;
@@ -52,7 +53,8 @@ Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Repli
   auto etcd = std::make_unique<EtcdPort>(io_threads_, settings.etcd, replica, [this] { step(); });
   etcd->set_memory_limit(settings.zookeeper.limits.memory_bytes);
   admin_.accept_imports(etcd->service());
-  etcd->serve_metrics({io, replica.engine(), store, peers_.get()});
+  etcd->serve_metrics({io, replica.engine(), store, peers_.get(), std::max(settings.replica.engine.stall_ms, kQuorumTimeoutMs)});
+  if (settings.replica.engine.member_changes) members_.emplace(etcd->service(), *peers_, settings.store.data_dir);
   ports_.push_back(std::move(etcd));
   if (settings.discovery.is_enabled())
     ports_.push_back(make_discovery_port(io, settings_, replica, [this] { step(); }));
@@ -73,6 +75,8 @@ Status Host::start() {
     if (auto started = port->start(); !started) return started;
   }
   if (reconfiguration_) reconfiguration_->start();
+  // The entry point chooses the mode from the files, which a crash may have left behind the log.
+  if (members_ && reconfiguration_) reconfiguration_->apply({replica_.engine().configs().committed(), true});
   if (oracle_) oracle_->start();
   admin_.start();
   arm_tick();
@@ -92,6 +96,7 @@ void Host::arm_tick() {
     disk_reserve_.tick(now().monotonic);
     if (store_.wants_delta()) replica_.cut_delta();
     step();
+    if (members_ && members_->tick() && !port_drain_deadline_) drain();
     note_commit_point();
     note_memory();
     arm_tick();
@@ -236,7 +241,8 @@ void Host::submit(std::vector<store::LogWork> work, Zxid committed) {
   // Whoever else asks would wait for the disk.
   lone_appends_ = zookeeper_.take_frame_count() <= 1 ? lone_appends_ + 1 : 0;
   // In an ensemble, a sync that turns slow would silence this server (rule "slow is not dead").
-  store_.submit(std::move(work), store::CommitPoint{committed_}, !peers_ && lone_appends_ >= kLoneAppends);
+  const bool is_alone = !peers_ || (members_ && members_->is_alone());
+  store_.submit(std::move(work), store::CommitPoint{committed_}, is_alone && lone_appends_ >= kLoneAppends);
 }
 
 // A log that was idle for a tick learns how far it is committed, so that a restart replays all of it at once.

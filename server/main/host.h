@@ -23,6 +23,7 @@
 #include "server/config/settings/settings.h"
 #include "server/history/history_store.h"
 #include "server/main/disk_reserve.h"
+#include "server/main/ensemble/member_watch.h"
 #include "server/main/ensemble/oracle_file.h"
 #include "server/main/ensemble/peers.h"
 #include "server/main/ensemble/reconfiguration.h"
@@ -90,6 +91,7 @@ class Host {
   const std::unique_ptr<Peers> peers_;              // null: standalone
   std::optional<Reconfiguration> reconfiguration_;  // if it may be reconfigured
   std::optional<OracleFile> oracle_;                // if there is one
+  std::optional<MemberWatch> members_;              // if etcd's API may change the members
   boost::asio::steady_timer tick_timer_;
   boost::asio::steady_timer engine_timer_;
   std::optional<Instant> engine_timer_at_;  // it is armed for

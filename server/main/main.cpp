@@ -22,6 +22,7 @@
 #include "server/main/commands/check_command.h"
 #include "server/main/commands/etcd_command.h"
 #include "server/main/commands/etcd_files.h"
+#include "server/main/commands/etcd_membership.h"
 #include "server/main/commands/export_command.h"
 #include "server/main/commands/probe_command.h"
 #include "server/main/history_files.h"
@@ -256,6 +257,10 @@ int serve(const Settings& configured, AuditLog* audit, const Origin& origin) {
   DiskWatchdog watchdog(store::posix_env(), settings.replica.engine.hung_disk_ms());
   auto store = store::Store::open(watchdog.env(), settings.store, *state, recovered, std::move(events));
   if (!store) refuse(kBadDataDirectory, store.fault(), audit);
+  if (origin.config.flag("paddock.etcd.memberChanges", false)) {
+    if (auto alone = expect_no_later_members(settings, *state, recovered); !alone)
+      refuse(kBadDataDirectory, alone.fault(), audit);
+  }
   if (settings.quorum) {
     const Status recorded = record_server_id(settings.store.data_dir, settings.server_id);
     if (!recorded) refuse(kBadDataDirectory, recorded.fault(), audit);

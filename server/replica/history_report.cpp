@@ -80,8 +80,8 @@ std::string explain(const zab::Outlook& outlook) {
       return fmt::format(
           "{} refuses this server, because it does not find it at {}, the election address of this member. "
           "Check DNS and firewalls. A replacement needs the peer URL of the machine that it replaces, or its "
-          "new address must be registered with `paddock reconfig`: see \"Replacing a member\" in "
-          "docs/etcd-entry-point.md",
+          "new address must be registered with `etcdctl member update` or `paddock reconfig`: see "
+          "docs/etcd-members.md",
           servers, outlook.reason);
     case OutlookKind::lacks_commits:
       return fmt::format(

@@ -287,6 +287,7 @@ tests:
       - {series: 'paddock_etcd_unavailable{job="calm", instance="c1"}', values: '0x39 1 0x19'}
       - {series: 'paddock_memory_full{job="calm", instance="c1"}', values: '0x60'}
       - {series: 'paddock_etcd_slow_watchers{job="paddock", instance="p1"}', values: '3x60'}
+      - {series: 'paddock_etcd_joining_members{job="paddock", instance="p1"}', values: '1x60'}
       - {series: 'paddock_etcd_leases{job="paddock", instance="p1"}', values: '200000x60'}
       - {series: 'paddock_request_ms_bucket{job="paddock", instance="p1", operation="etcd_read", le="262"}', values: '0+90x60'}
       - {series: 'paddock_request_ms_bucket{job="paddock", instance="p1", operation="etcd_read", le="1048"}', values: '0+100x60'}
@@ -323,6 +324,7 @@ tests:
           - {labels: '{job="paddock", alertname="EtcdSlowCalls"}', value: 1}
           - {labels: '{job="paddock", alertname="EtcdSlowWatchers"}', value: 1}
           - {labels: '{job="paddock", alertname="EtcdManyLeases"}', value: 1}
+          - {labels: '{job="paddock", alertname="EtcdMemberNotJoined"}', value: 1}
           - {labels: '{job="paddock", alertname="DiscoveryDataOld"}', value: 1}
           - {labels: '{job="paddock", alertname="DiscoveryRejectsQueries"}', value: 1}
           - {labels: '{job="paddock", alertname="DiscoverySkipsInstances"}', value: 1}

@@ -5,8 +5,8 @@
 #include "protocol/base/host_port.h"
 #include "protocol/base/paths.h"
 #include "protocol/base/text.h"
+#include "protocol/config/urls.h"
 #include "server/config/settings/numbers.h"
-#include "server/config/urls.h"
 #include "znode/reserved.h"
 
 namespace paddock {

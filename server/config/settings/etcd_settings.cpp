@@ -4,9 +4,9 @@
 
 #include "protocol/base/host_port.h"
 #include "protocol/base/text.h"
+#include "protocol/config/urls.h"
 #include "server/config/settings/numbers.h"
 #include "server/config/settings/tls_settings.h"
-#include "server/config/urls.h"
 
 namespace paddock {
 namespace {

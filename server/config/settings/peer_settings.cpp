@@ -2,11 +2,11 @@
 #include <algorithm>
 
 #include "protocol/base/text.h"
+#include "protocol/config/urls.h"
 #include "server/config/settings/numbers.h"
 #include "server/config/settings/peer_login_settings.h"
 #include "server/config/settings/settings.h"
 #include "server/config/settings/tls_settings.h"
-#include "server/config/urls.h"
 #include "server/net/descriptor_budget.h"
 #include "server/zab/ready.h"
 

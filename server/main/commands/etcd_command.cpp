@@ -16,6 +16,7 @@
 #include "server/etcd_entry/translate.h"
 #include "server/logging/logger.h"
 #include "server/main/commands/etcd_files.h"
+#include "server/main/commands/etcd_membership.h"
 #include "server/main/commands/etcd_restored.h"
 #include "server/main/startup/recorded_id.h"
 #include "server/main/startup/start_checks.h"
@@ -143,10 +144,11 @@ Result<EtcdStart> prepare_data_dir(const etcd_entry::Flags& given) {
   const auto directory = restored->is_pending() ? etcd_entry::DataDirectory{true, {}, {}}
                                                 : inspect_data_dir(store.data_dir, start.config_file);
   if (!directory) return directory.fault();
-  const auto translation = etcd_entry::translate(*flags, environment, *directory);
+  const auto translation = resolve_membership(*flags, environment, *directory, restored->is_pending());
   if (!translation) return translation.fault();
   Status written = restored->convert(translation->cluster.membership, start.notices);
   if (written) written = write_start_files(store.data_dir, start.config_file, *translation);
+  if (written) written = record_membership(*flags);
   if (written) written = restored->record();
   if (!written) return written.fault();
   if (translation->logs_to_stdout) dup2(STDOUT_FILENO, STDERR_FILENO);

@@ -4,6 +4,8 @@
 //   DATA_DIR/etcd-entry/zoo.cfg   the translation, written again at each start
 //   DATA_DIR/myid
 //   DATA_DIR/initialize           for a new member of a new cluster
+//   DATA_DIR/etcd-entry/forced    while every start has --force-new-cluster
+//   DATA_DIR/etcd-entry/removed   written by the server when the cluster has removed this member
 //
 // It writes nothing if a flag is wrong, if etcd has run in the directory, or if a server is using it.
 // Threads: the main thread, before the log is opened. Blocks.

@@ -2,7 +2,7 @@
 
 #include <fmt/ranges.h>
 
-#include "server/config/urls.h"
+#include "protocol/config/urls.h"
 
 namespace paddock {
 namespace {
@@ -46,6 +46,11 @@ std::string etcd_setting_lines(const EtcdSettings& settings, const etcd::port::S
     add("ssl.trustStore.location", port.tls->trusted.location);
     add("ssl.clientAuth", client_auth_of(*port.tls));
     add("certificateUsers", port.has_certificate_users);
+  }
+  add("memberChanges", service.member_changes);
+  if (service.member_changes) {
+    add("maxLearners", service.max_learners);
+    add("strictReconfigCheck", service.strict_reconfig_check);
   }
   add("gateway", port.has_gateway);
   add("quotaBytes", service.quota_bytes);

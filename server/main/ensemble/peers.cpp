@@ -142,8 +142,19 @@ void Peers::carry_out(const zab::CloseLink& command) {
 }
 
 void Peers::carry_out(const zab::ElectionPeers& command) {
+  configured_ = command;
+  update_members();
+}
+
+void Peers::set_joining(zab::Membership joining) {
+  joining_ = std::move(joining);
+  update_members();
+}
+
+void Peers::update_members() {
   std::map<ServerId, std::vector<net::PeerAddress>> peers;
-  for (const auto& [id, addresses] : command.addresses) {
+  for (const auto& [id, member] : joining_.members) peers[id] = election_addresses(member, shares_port_);
+  for (const auto& [id, addresses] : configured_.addresses) {
     const zab::Member* const member = shares_port_ ? engine_.configs().find(id) : nullptr;
     peers[id] = member != nullptr ? election_addresses(*member, true) : peer_addresses(addresses);
   }

@@ -40,6 +40,10 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   void set_etcd_handler(std::function<void(const std::string& address)> handler) {
     etcd_handler_ = std::move(handler);
   }
+  // Answers the peers that ask for their id.
+  void set_directory_source(std::function<std::string()> source) { directory_source_ = std::move(source); }
+  // Their addresses and certificates are verified like those of configured servers.
+  void set_joining(zab::Membership joining);
   // Messages and links of one Ready.
   void carry_out(zab::Ready& ready);
   // After each batch: stops reading from the leader while the disk lags, so that transactions do not pile up
@@ -62,6 +66,7 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   void on_refused(ServerId peer, const std::string& expected_address) override;
   void on_learner(net::Stream&& stream, std::string_view received) override;
   void on_etcd_found(const net::PeerAddress& address) override;
+  std::string member_directory() override { return directory_source_ ? directory_source_() : ""; }
   void on_election_remark(std::string_view text) override;
   // --- net::LearnerLinkHandler
   void on_link_up(LinkId link) override;
@@ -82,6 +87,7 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   void carry_out(const zab::ListenForLearners& command);
   void carry_out(const zab::ElectionPeers& command);
   void send(LinkId link, const Bytes& bytes, bool is_urgent = false);
+  void update_members();
   void listen_for_learners();
   void pause_sync(bool paused);
 
@@ -96,6 +102,9 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   std::vector<net::PeerAddress> quorum_address_;
   const bool shares_port_;
   std::function<void(const std::string&)> etcd_handler_;
+  std::function<std::string()> directory_source_;
+  zab::ElectionPeers configured_;
+  zab::Membership joining_;
   Traffic traffic_;
   int64_t election_messages_ = 0;
   int64_t learner_packets_ = 0;

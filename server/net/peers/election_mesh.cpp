@@ -219,6 +219,8 @@ void ElectionMesh::Impl::verify(const std::string& remote, const quorum::Electio
                                 std::string_view behind) {
   if (hello.address == quorum::kProbeAddress)
     return answer_and_close(std::move(stream), quorum::encode_identity(claim_.instance));
+  if (hello.address == quorum::kDirectoryAddress)
+    return answer_and_close(std::move(stream), quorum::encode_directory_frame(handler_.member_directory()));
   const auto claim = quorum::claim_in(hello.address);
   const auto verifier = verifiers_.find(hello.server);
   // A later configuration may have moved the caller, and this server may have nobody else to learn it from.
@@ -289,6 +291,11 @@ bool ElectionMesh::Impl::make_room_for_a_stranger() {
 }
 
 void ElectionMesh::Impl::set_peers(const std::map<ServerId, std::vector<PeerAddress>>& peers) {
+  // A new member may take the address of a removed one, and must not receive what waits for that one.
+  for (const auto& entry : configured_) {
+    if (!options_.verifies_addresses || peers.contains(entry.first)) continue;
+    if (const auto removed = peers_.extract(entry.first)) removed.mapped()->leave();
+  }
   configured_ = peers;
   configured_.erase(options_.self);
   for (const auto& [id, known] : peers_) {

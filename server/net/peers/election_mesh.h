@@ -21,6 +21,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -72,6 +73,8 @@ class ElectionHandler {
   virtual void on_learner(Stream&& /*stream*/, std::string_view /*received*/) {}
   // Only with a shared port: etcd responds at a peer's address. It is called at each attempt.
   virtual void on_etcd_found(const PeerAddress& /*address*/) {}
+  // The answer to a DirectoryQuery. Empty if this server offers none.
+  virtual std::string member_directory() { return {}; }
   // For the log, seldom: somebody broke the protocol, or a peer cannot be reached for a new reason.
   virtual void on_election_remark(std::string_view text) = 0;
   // Called once after a batch of the above, when everything that was ready has been handed over.

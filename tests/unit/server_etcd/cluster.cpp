@@ -107,6 +107,12 @@ void Cluster::start(Node& node) {
   attach(node);
 }
 
+Node& Cluster::join() {
+  nodes_.push_back(std::make_unique<Node>(*this, ensemble_->join(ServerId{std::ssize(nodes_) + 1})));
+  attach(*nodes_.back());
+  return *nodes_.back();
+}
+
 bool Cluster::deliver() {
   bool has_posted = false;
   for (const auto& node : nodes_) has_posted = (node->is_up() && node->deliver()) || has_posted;

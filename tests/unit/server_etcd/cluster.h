@@ -90,6 +90,8 @@ class Cluster {
   // Its open calls end with status Unavailable.
   void stop(Node& node);
   void start(Node& node);
+  // Starts an empty server with the next id.
+  Node& join();
   // Until nothing is under way, or for at most so many packets. No time passes.
   void run(size_t packets = SIZE_MAX);
   void pass(int64_t ms);

@@ -2,6 +2,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "protocol/membership/membership_lines.h"
 #include "server/config/config.h"
 
 namespace paddock::etcd_entry {
@@ -56,10 +57,11 @@ TEST_CASE("peers stay verified if certificate files accompany --peer-auto-tls") 
   CHECK(translated(line)->auto_certificates.empty());
 }
 
-TEST_CASE("without flags a lone member listens on localhost and opens no other port") {
+TEST_CASE("without flags a lone member listens on localhost and can grow") {
   const config::Config config = config_of("");
   CHECK(config.data_dir == "default.etcd");
-  CHECK(config.is_standalone());
+  CHECK(config.has_member_changes());
+  CHECK(!config.reconfig_enabled);
   CHECK(config.client_port == -1);
   CHECK(!config.flag("admin.enableServer", true));
   CHECK(config.property("paddock.etcd.listenUrls") == "http://127.0.0.1:2379");
@@ -131,6 +133,32 @@ TEST_CASE("a member with data keeps its cluster, whatever the initial flags say"
   CHECK_THAT(refusal("--name=a", {}, after_running(kThreeWithTls)), Catch::Contains("all use https"));
 }
 
+TEST_CASE("an empty member takes the id that its peers have for its URL, and never bootstraps beside them") {
+  const std::string line = std::string("--name=a") + kThree;
+  CHECK(translated(line)->cluster.lookup.peers.size() == 2);
+  zab::MemberDirectory reported{*zab::parse_membership("server.1=h3:2380:2491")};
+  CHECK_THAT(refusal(line, {}, {false, {}, {}, reported}), Catch::Contains("member add a --peer-urls=http://h1:2380"));
+  reported.joining = *zab::parse_membership("server.7=H1:2380:2491");
+  const Translation joined = *translated(line, {}, {false, {}, {}, reported});
+  CHECK((joined.cluster.self == 7 && !joined.may_bootstrap));
+
+  Cluster stored = *cluster_in(joined.config_text());
+  stored.self = 7;
+  CHECK(translated(line, {}, {true, 7, stored})->config_text() == joined.config_text());
+}
+
+TEST_CASE("the first member of a cluster that has grown starts no second one when its store is lost") {
+  Cluster stored = translated(std::string("--name=a") + kThree)->cluster;
+  stored.membership.version = 0x100000005;
+  const auto again = translated("--name=a --initial-cluster=a=http://h1:2380", {}, {false, {}, stored});
+  CHECK((again->cluster.membership == stored.membership && !again->may_bootstrap));
+}
+
+TEST_CASE("a lone member whose peer port is 0 runs standalone") {
+  CHECK(config_of("--listen-peer-urls=http://localhost:0").is_standalone());
+  CHECK(config_of("--initial-advertise-peer-urls=http://h:0 --listen-peer-urls=http://h:0").is_standalone());
+}
+
 TEST_CASE("TLS flags protect the client port and both peer ports") {
   const std::string clients =
       " --listen-client-urls=https://h:2379,http://localhost:2379 --cert-file=s.crt --key-file=s.key";
@@ -158,7 +186,6 @@ TEST_CASE("a flag for security or membership that cannot be honored is a fault t
   const std::string three = kThree + std::string(" --name=a ");
   const std::string peers = kThreeWithTls + std::string(" ");
   const std::vector<std::pair<std::string, std::string>> cases = {
-      {"--force-new-cluster", "--force-new-cluster"},
       {"--discovery-srv=example.org", "--discovery-srv"},
       {"--proxy=on", "--proxy"},
       {"--auth-token=jtw,priv-key=a", "--auth-token"},

@@ -144,6 +144,12 @@ void Ensemble::start(Member& member) {
   member.step();
 }
 
+Member& Ensemble::join(ServerId id) {
+  Member& member = *(members_[id] = std::make_unique<Member>(*this, id));
+  start(member);
+  return member;
+}
+
 void Ensemble::stop(Member& member) {
   mesh(member, false);
   member.replica_.reset();

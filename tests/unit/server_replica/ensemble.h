@@ -95,6 +95,8 @@ class Ensemble {
   void serve();
   void stop(Member& member);  // its process ends; what its disk holds stays
   void start(Member& member);
+  // Starts an empty server that is not in the configuration.
+  Member& join(ServerId id);
   void wipe(Member& member) { member.disk_ = {}; }
   void pause(Member& member) { member.paused_ = true; }
   void resume(Member& member);
