@@ -57,6 +57,24 @@ TEST_CASE("a history begins when every voter has said that it holds nothing") {
   }
 }
 
+TEST_CASE("a copied directory does not vote on the notification that a new connection repeats") {
+  Account account = served_by({1, 2, 3});
+  Voter voter({.account = account, .copied = true});
+  voter.hear(1, account);
+  quorum::Notification message{};
+  message.extension = encode_account(account);
+  for (int connection = 0; connection < 2; ++connection) {
+    voter.histories.connected(ServerId{2});
+    voter.histories.hear(ServerId{2}, message);
+    CHECK(voter.histories.part() == ElectionRole::onlooker);
+  }
+  account.reached.zxid = Zxid::of(1, 9);
+  message.extension = encode_account(account);
+  voter.histories.hear(ServerId{2}, message);
+  CHECK(voter.histories.part() == ElectionRole::supporter);
+  CHECK(voter.histories.least_to_vote_for() == account.reached);
+}
+
 TEST_CASE("an epoch in which nothing was written holds up no beginning") {
   Voter voter;
   Account begun = served_by({1, 2, 3});
