@@ -26,7 +26,9 @@ paddock_room(server/store LINKS protocol/base protocol/jute protocol/client prot
 set_source_files_properties("${CMAKE_SOURCE_DIR}/server/store/checksum.cpp" PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 paddock_room(server/inspect LINKS protocol/base protocol/jute protocol/client protocol/quorum protocol/txn znode
   server/store)
-paddock_room(server/recovery LINKS protocol/base protocol/client protocol/services protocol/txn znode server/etcd server/store server/zab)
+paddock_headers(server/replica/restore restore_options.h LINKS protocol/base znode)
+paddock_room(server/recovery LINKS protocol/base protocol/client protocol/services protocol/txn znode server/etcd server/store server/zab
+  server/replica/restore/restore_options)
 paddock_room(server/config LINKS protocol/base protocol/config server/zab)
 paddock_room(server/etcd_entry LINKS protocol/base protocol/config protocol/membership server/config yaml)
 paddock_headers(server/http messages.h)

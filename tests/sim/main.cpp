@@ -119,7 +119,8 @@ int main(int argc, char** argv) {
   RunOptions options;
   arguments.add_to(app);
   app.add_option("--servers", options.voters, "voters; 0: as each seed says");
-  app.add_flag("--operators", options.operators, "every seed is one of operators and several histories");
+  app.add_flag("--operators", options.operators, "every seed has an operator who changes and restores servers");
+  app.add_flag("--members", options.members, "every seed changes members through etcd's API");
   app.add_flag("--slow", options.slow, "every seed has slow links or disks, and no faults");
   app.add_flag("--etcd", options.etcd, "every seed has etcd clients");
   app.add_flag("--sessions", options.sessions, "every seed has sessions that move, fall silent or wait");

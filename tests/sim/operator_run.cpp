@@ -1,6 +1,7 @@
 #include "tests/sim/operator_run.h"
 
 #include <array>
+#include <span>
 
 #include "tests/sim/operator/actions.h"
 #include "tests/sim/standing_run.h"
@@ -25,10 +26,15 @@ void operate(Deployment& site) {
                                 restore_online,
                                 restore_online,
                                 import_keys};
+  constexpr std::array kMemberActions{add_members,    add_members,   add_members,         remove_member,
+                                      remove_member,  remove_member, add_mistyped_member, update_member,
+                                      force_recovery, restore_online};
+  using Choices = std::span<void (*const)(Deployment&)>;
+  const Choices choices = site.has_member_api ? Choices(kMemberActions) : Choices(kActions);
   bootstrap(site);
-  if (site.random.one_in(5)) upgrade(site);
+  if (!site.has_member_api && site.random.one_in(5)) upgrade(site);
   for (uint64_t left = 2 + site.random.below(4); left > 0; --left)
-    kActions[site.random.below(kActions.size())](site);
+    choices[site.random.below(choices.size())](site);
 }
 
 }  // namespace
@@ -36,8 +42,9 @@ void operate(Deployment& site) {
 RunResult run_operators(const RunOptions& options) {
   Trace trace(options.trace);
   Random random(options.seed);
-  const bool has_etcd = !random.one_in(3);
-  Deployment site(trace, random, has_etcd);
+  const bool has_member_api = random.one_in(4) || options.members;
+  const bool has_etcd = has_member_api || !random.one_in(3);
+  Deployment site(trace, random, has_etcd, has_member_api);
   const StandingRun standing(options.seed, trace);
   RunResult result;
   result.violation = violation_by([&] { operate(site); });

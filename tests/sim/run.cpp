@@ -247,6 +247,7 @@ RunResult run(const RunOptions& options) {
   const bool operators = is_free && options.seed % kOperatorsEvery == 0;
   const bool is_slow = is_free && options.seed % kSlowEvery == 1;
   const bool is_of_sessions = is_free && options.seed % kSessionsEvery == 13;
+  if (options.members) return run_operators(options);
   if (options.migration) return run_migration(options);
   if (options.sessions) return run_sessions(options);
   if (options.slow || (is_slow && !options.operators)) return run_slowly(options);

@@ -26,6 +26,7 @@ struct RunOptions {
   bool outages = false;        // a short safety phase and more voters, whatever the seed
   bool planned_stops = false;  // a run of planned_stop_run.h, whatever the seed
   bool migration = false;      // a run of migration_run.h, whatever the seed
+  bool members = false;        // an operator run that uses etcd's member API, whatever the seed
 };
 
 struct RunResult {

@@ -38,7 +38,8 @@ ConfigFiles draw_files(const Knobs& knobs, ServerId id, Random& random) {
 
 void apply_setup(const ServerSetup& setup, replica::TestOptions& options) {
   options.standalone = setup.is_standalone;
-  options.engine.reconfig_enabled = setup.reconfigures;
+  options.engine.reconfig_enabled = options.engine.member_changes = setup.has_member_api;
+  options.engine.numbers_first_config = false;
   options.engine.lone_start_ms = ServerSetup::kLoneStartMs;
   if (!setup.is_standalone) return;
   options.engine.self = ServerId{1};
@@ -164,6 +165,7 @@ void Server::start() {
     return start_later();
   }
   store::Recovered& recovered = *opened;
+  if (setup_ && setup_->is_joining && recovered.empty) recovered.damage = "db.autocreate is false";
   // Java's begin a history as soon as they are a quorum.
   recovered.initialized = java_.has_value() || (setup_ && setup_->may_bootstrap && recovered.empty);
   // Nor do they store a commit point, which would make them refuse each other.

@@ -47,7 +47,9 @@ struct ServerSetup {
   static constexpr int32_t kLoneStartMs = 400;
 
   bool is_standalone = false;
-  bool reconfigures = false;
+  bool has_member_api = false;  // like a member of the etcd entry point
+  bool is_joining = false;      // in the state `existing`, so it never bootstraps
+  bool is_removed = false;      // it has noticed its removal, and does not start
   bool may_bootstrap = false;   // it has the file `initialize`
   bool hides_identity = false;  // like ZooKeeper, it neither stores nor reports a cluster identity
 };

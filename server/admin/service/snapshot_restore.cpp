@@ -8,7 +8,7 @@
 
 #include "server/etcd/transfer/restored_header.h"
 #include "server/logging/logger.h"
-#include "server/recovery/restored_locks.h"
+#include "server/recovery/online_restore.h"
 #include "server/replica/api/session_ids.h"
 #include "server/store/java/java_snapshot_intake.h"
 #include "server/system/clock.h"
@@ -181,30 +181,16 @@ void SnapshotRestore::take(std::shared_ptr<Upload> upload, const Status& read) {
                                    {"newest", logging::hex(intake.newest().value)},
                                    {"scope", logging::word(scope_name(order_.scope))}});
   if (order_.scope == Scope::etcd) return restore_keyspace(std::move(wanted), bump);
-  const bool begun =
-      replica_.restore(std::move(wanted), intake.newest(), options_for(bump, upload->take_puts()));
+  const bool is_live_partial = replica_.state().has_session(replica::kRestoring);
+  replica::RestoreOptions options = recovery::restore_options({.has_etcd = order_.scope == Scope::all,
+                                                               .bump = bump,
+                                                               .puts = upload->take_puts(),
+                                                               .keyspaces = keyspaces_,
+                                                               .is_live_partial = is_live_partial,
+                                                               .clock = [] { return now().wall; }});
+  const bool begun = replica_.restore(std::move(wanted), intake.newest(), std::move(options));
   PADDOCK_CHECK(begun, "the replica restores two snapshots at once");
   step_();
-}
-
-replica::RestoreOptions SnapshotRestore::options_for(const etcd::RevisionBump& bump,
-                                                     etcd::BackupPuts puts) const {
-  const bool has_etcd = order_.scope == Scope::all;
-  const bool is_live_partial = replica_.state().has_session(replica::kRestoring);
-  const auto held = [this] { return keyspaces_ == nullptr ? nullptr : keyspaces_->held_keys(); };
-  replica::RestoreOptions options{.skips_reserved = !has_etcd, .is_forced = bump.extra > 0};
-  if (has_etcd) {
-    options.reserved_data = [bump, held](const znode::State& snapshot, const znode::State& live) {
-      const int64_t delay_ms = held() == nullptr ? etcd::kDefaultLockDelayMs : held()->lock_delay_ms();
-      return etcd::restored_header(snapshot, live, bump, {now().wall.ms, delay_ms});
-    };
-  }
-  options.amend = [has_etcd, is_live_partial, held, puts = std::move(puts)](znode::State& snapshot,
-                                                                            const znode::State& live) {
-    recovery::keep_consul_locks(snapshot, is_live_partial ? nullptr : &live, now().wall);
-    if (has_etcd) recovery::keep_etcd_locks(snapshot, puts, live, held(), now().wall);
-  };
-  return options;
 }
 
 // The replica is in the middle of a batch when the etcd service completes a request.

@@ -74,7 +74,6 @@ class SnapshotRestore {
   void take(std::shared_ptr<Upload> upload, const Status& read);
   Status check(const znode::State& wanted, const etcd::RevisionBump& bump, int64_t keyspace_bytes) const;
   Status find_room(int64_t replaced_bytes, int64_t coming_bytes) const;
-  replica::RestoreOptions options_for(const etcd::RevisionBump& bump, etcd::BackupPuts puts) const;
   void restore_keyspace(std::unique_ptr<znode::State> wanted, const etcd::RevisionBump& bump);
   void tell(Outcome outcome);
 

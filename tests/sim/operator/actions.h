@@ -31,4 +31,10 @@ void restore_offline(Deployment& site);
 void restore_online(Deployment& site);
 void import_keys(Deployment& site);
 
+// --- etcd's member API (member_actions.cpp). Requires: Deployment::has_member_api.
+void add_members(Deployment& site);
+void add_mistyped_member(Deployment& site);
+void remove_member(Deployment& site);
+void update_member(Deployment& site);
+
 }  // namespace paddock::sim::actions

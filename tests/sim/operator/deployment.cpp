@@ -25,8 +25,11 @@ Knobs draw_operator_knobs(Random& random) {
 
 }  // namespace
 
-Deployment::Deployment(Trace& trace, Random seeded, bool serves_etcd)
-    : random(seeded.next()), world(draw_operator_knobs(random), trace, seeded), has_etcd(serves_etcd) {
+Deployment::Deployment(Trace& trace, Random seeded, bool serves_etcd, bool changes_members)
+    : random(seeded.next()),
+      world(draw_operator_knobs(random), trace, seeded),
+      has_etcd(serves_etcd),
+      has_member_api(changes_members) {
   world.coverage.clear();
   world.has_lost_writes = true;
   world.mesh = std::make_unique<ElectionMesh>(world);
@@ -46,9 +49,16 @@ EtcdPort& Deployment::port(int64_t id) {
     world.servers.push_back(std::make_unique<Server>(world, next, Random(random.next())));
     etcd::ServiceOptions options;
     options.enabled = has_etcd;
+    options.member_changes = has_member_api;
+    options.secure_random = [this](size_t size) {
+      std::string bytes(size, '\0');
+      for (char& byte : bytes) byte = static_cast<char>(random.next());
+      return bytes;
+    };
     options.client_url = fmt::format("http://server{}:2379", next.value);
     ports_.push_back(std::make_unique<EtcdPort>(world, *world.servers.back(), options, plans_,
-                                                Random(random.next()), [] {}));
+                                                Random(random.next()),
+                                                [this, next] { stop_if_removed(next.value); }));
   }
   return *ports_[static_cast<size_t>(id - 1)];
 }
@@ -84,18 +94,26 @@ void Deployment::configure(const Ids& ids) {
   for (const int64_t id : ids) membership.members[ServerId{id}] = member_of(ServerId{id});
   for (const int64_t id : ids) {
     server(id).files().replace(membership);
-    setups[id].is_standalone = ids.size() == 1;
+    setups[id].is_standalone = ids.size() == 1 && !has_member_api;
+    setups[id].has_member_api = has_member_api;
   }
 }
 
 void Deployment::start(int64_t id) {
-  if (server(id).up()) return;
+  if (server(id).up() || setups[id].is_removed) return;
   server(id).set_up(setups[id]);
   server(id).start();
 }
 
 void Deployment::stop(int64_t id) {
   server(id).crash(random.one_in(2));
+}
+
+void Deployment::stop_if_removed(int64_t id) {
+  if (!has_member_api || !port(id).service().is_removed() || std::exchange(setups[id].is_removed, true))
+    return;
+  world.tell("s{} notices its removal", id);
+  world.scheduler.after_ns(0, [this, id] { stop(id); });
 }
 
 void Deployment::stop_all() {

@@ -21,7 +21,7 @@ class Deployment {
   enum class Load { none, reads, all };
 
   // Without `serves_etcd`, an ensemble stays empty until a client connects.
-  Deployment(Trace& trace, Random seeded, bool serves_etcd);
+  Deployment(Trace& trace, Random seeded, bool serves_etcd, bool changes_members);
 
   Random random;
   World world;
@@ -29,6 +29,7 @@ class Deployment {
   ViewChecker znodes{"zxid"};
   ViewChecker keys{"revision"};
   const bool has_etcd;
+  const bool has_member_api;
   Ids members;                            // the servers that clients use and faults hit
   std::map<int64_t, ServerSetup> setups;  // for each server's next start
 
@@ -45,7 +46,7 @@ class Deployment {
   void note(const char* action);
 
   // --- Servers. Starting a running server, or stopping a stopped one, does nothing.
-  // Writes the configuration files of `ids`, which become the members. A single server is standalone.
+  // Writes the configuration files of `ids`, which become the members.
   void configure(const Ids& ids);
   void start(int64_t id);
   void stop(int64_t id);
@@ -91,6 +92,7 @@ class Deployment {
   void settle();
 
  private:
+  void stop_if_removed(int64_t id);
   void schedule(ItemClient& client);
   void prompt(ItemClient& client, ItemClient::Action action);
   ItemClient::Action draw_action();

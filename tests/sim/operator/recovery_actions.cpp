@@ -7,6 +7,8 @@
 
 #include "server/etcd/transfer/importer.h"
 #include "server/recovery/forced_recovery.h"
+#include "server/recovery/online_restore.h"
+#include "server/recovery/restored_locks.h"
 #include "server/recovery/restored_state.h"
 #include "server/store/java/java_snapshot_intake.h"
 #include "server/store/java/java_snapshot_stream.h"
@@ -84,6 +86,7 @@ DiskImage complete(DirectoryFiles& files, const DirectoryFiles::Command& command
 DiskImage seed_directory(Deployment& site, const Backup& backup, int64_t age_ms, WallTime now) {
   const auto state = backup.load();
   require(recovery::prepare_restore(*state, {backup.zxid}, {age_ms}, now).ok(), "H8", "a backup is refused");
+  recovery::end_all_locks(*state, etcd::kDefaultLockDelayMs, now);
   const auto command = [&](const recovery::Context& context, const recovery::ServerPlace& place) {
     return recovery::seed_server(context, place, *state);
   };
@@ -98,6 +101,15 @@ DiskImage seed_directory(Deployment& site, const Backup& backup, int64_t age_ms,
     has_begun = !found.ok();
   }
   return complete(files, command, now);
+}
+
+// The configuration that --force-new-cluster writes.
+void keep_only(Deployment& site, int64_t survivor) {
+  site.note("forces a new cluster");
+  site.configure({survivor});
+  zab::Membership alone = site.server(survivor).files().membership();
+  alone.version = Zxid::of(site.disk(survivor).epochs.accepted, 0).value;
+  site.server(survivor).files().replace(alone);
 }
 
 // --- Running servers
@@ -135,14 +147,17 @@ etcd::Importer& importer_at(Deployment& site, int64_t id) {
 }
 
 bool restore_tree(Deployment& site, const Backup& backup, bool skips_keys, int64_t id, bool has_fault) {
-  replica::RestoreOptions options{.skips_reserved = skips_keys};
-  if (!skips_keys) {
-    options.reserved_data = [age_ms = backup.age_ms()](const znode::State& wanted, const znode::State& live) {
-      return etcd::restored_header(wanted, live, {age_ms});
-    };
-  }
+  auto wanted = backup.load();
+  const replica::RestoreOptions options =
+      recovery::restore_options({.has_etcd = !skips_keys,
+                                 .bump = {backup.age_ms()},
+                                 .puts = etcd::BackupPuts::of(*wanted),
+                                 .keyspaces = &importer_at(site, id).restore(),
+                                 .is_live_partial = site.port(id).host().server().is_restoring,
+                                 .clock = [&site, id] { return site.server(id).now().wall; }});
   site.server(id).input([&](replica::TestReplica& replica, Now /*now*/) {
-    require(replica.restore(backup.load(), backup.zxid, options), "H8", "an earlier restore has not ended");
+    require(replica.restore(std::move(wanted), backup.zxid, options), "H8",
+            "an earlier restore has not ended");
   });
   std::optional<replica::Restored> outcome;
   const auto is_done = [&] {
@@ -263,8 +278,9 @@ void force_recovery(Deployment& site) {
     files.interrupt(command, server.now().wall);
   }
   site.history.mount_recovered(server, complete(files, command, server.now().wall));
+  if (site.has_member_api) keep_only(site, survivor);
   site.settle();
-  if (!newer || site.random.one_in(2)) return;
+  if (!newer || site.has_member_api || site.random.one_in(2)) return;
   site.note("finds a lost disk after a forced recovery");
   expect_quarantine(site, newer->first, std::move(newer->second));
 }
@@ -293,6 +309,8 @@ void restore_online(Deployment& site) {
   const uint64_t meanwhile = site.random.below(6);
   if (meanwhile == 0) import_keys(site);
   if (meanwhile == 1) force_recovery(site);
+  // A restore must not bring back the members of the backup.
+  if (meanwhile > 1 && site.has_member_api) meanwhile % 2 == 0 ? add_members(site) : remove_member(site);
   site.settle();
   const bool has_znodes = !site.has_etcd || !site.random.one_in(3);
   const bool has_keys = !has_znodes || !site.random.one_in(3);
