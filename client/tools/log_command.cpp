@@ -10,6 +10,7 @@
 #include "server/inspect/log_walk.h"
 #include "server/inspect/overlay_env.h"
 #include "server/inspect/stored_epochs.h"
+#include "server/inspect/stored_tree.h"
 
 namespace paddock::client::tools {
 namespace {
@@ -155,7 +156,29 @@ Json report_json(const inspect::LogPlace& log, const inspect::LogReport& report,
   return object;
 }
 
-ExitCode verify(Shell& shell, store::Env& env, const inspect::LogPlace& log) {
+// Adds corruption to `report`. Returns the zxid of a checkpoint that was found intact.
+std::optional<Zxid> verify_checkpoint(Shell& shell, const std::string& data_dir, inspect::LogReport& report) {
+  const auto directory = inspect::state_directory_of(data_dir);
+  if (!directory) {
+    shell.complain("The checkpoint was not verified. Name both directories: log verify DATALOGDIR DATADIR");
+    return std::nullopt;
+  }
+  if (const auto used = inspect::is_in_use(*directory); used.ok() && *used) {
+    shell.complain("The checkpoint of a running server was not verified. Use: paddock scrub");
+    return std::nullopt;
+  }
+  auto zxid = inspect::verify_stored_state(*directory);
+  if (zxid.ok() && report.base && *report.base > *zxid) {
+    zxid = make_fault("the log begins after zxid 0x{:x}, but the checkpoint ends at 0x{:x}",
+                      report.base->value, zxid->value);
+  }
+  if (zxid.ok()) return *zxid;
+  report.notes.push_back({LogNote::Kind::damage, *directory, 0, report.last, zxid.fault().message});
+  return std::nullopt;
+}
+
+// `data_dir`: where to look for the checkpoint; empty: nowhere.
+ExitCode verify(Shell& shell, store::Env& env, const inspect::LogPlace& log, const std::string& data_dir) {
   auto report =
       inspect::walk_log(env, log, [](const inspect::LoggedTxn&) { return !shell::interrupt::requested(); });
   if (!report.ok()) return shell.fail(ExitCode::refused, report.fault().message);
@@ -170,7 +193,10 @@ ExitCode verify(Shell& shell, store::Env& env, const inspect::LogPlace& log) {
           {LogNote::Kind::damage, log.directory, 0, report->last, beside.fault().message});
     }
   }
-  shell.out().show(report_text(*report, epochs), report_json(log, *report, epochs));
+  const auto checkpoint = data_dir.empty() ? std::nullopt : verify_checkpoint(shell, data_dir, *report);
+  Json json = report_json(log, *report, epochs);
+  if (checkpoint) json["checkpoint"] = shell::hex_text(checkpoint->value);
+  shell.out().show(report_text(*report, epochs), json);
   return report->damage() == nullptr ? ExitCode::ok : ExitCode::refused;
 }
 
@@ -179,11 +205,17 @@ ExitCode run_log(Shell& shell, const Arguments& arguments) {
   if (what != "dump" && what != "verify") {
     return shell.wrong_usage(fmt::format("log: expected dump or verify, not '{}'", what));
   }
+  const bool has_data_dir = arguments.count() > 2;
+  if (has_data_dir && what == "dump") return shell.wrong_usage("log dump: too many arguments");
+  if (has_data_dir && !inspect::state_directory_of(arguments.at(2)))
+    return shell.fail(ExitCode::refused, arguments.at(2) + " is not a dataDir of Paddock");
   inspect::OverlayEnv env;
   const auto log = inspect::find_log(env, arguments.at(1));
   if (!log.ok()) return shell.fail(ExitCode::refused, log.fault().message);
   warn_if_in_use(shell, *log);
-  return what == "dump" ? dump(shell, env, *log, arguments) : verify(shell, env, *log);
+  if (what == "dump") return dump(shell, env, *log, arguments);
+  const std::string beside = log->maker == inspect::Maker::paddock ? log->directory : std::string();
+  return verify(shell, env, *log, has_data_dir ? arguments.at(2) : beside);
 }
 
 }  // namespace
@@ -191,8 +223,8 @@ ExitCode run_log(Shell& shell, const Arguments& arguments) {
 shell::Command log_command() {
   return {
       .name = "log",
-      .parameters = "dump|verify FILE|DIRECTORY",
-      .summary = "print or verify a transaction log of Paddock or Apache ZooKeeper",
+      .parameters = "dump|verify FILE|DIRECTORY [DATADIR]",
+      .summary = "print or verify a transaction log of Paddock (with its checkpoint) or Apache ZooKeeper",
       .flags = {{"--from", "ZXID", "dump: start at this transaction"},
                 {"--to", "ZXID", "dump: stop after this transaction"},
                 {"--data", "",
@@ -200,7 +232,7 @@ shell::Command log_command() {
       .examples = {"log dump /var/lib/paddock", "log dump --from 0x100000001 version-2/log.1",
                    "log verify /var/lib/zookeeper/version-2"},
       .least = 2,
-      .most = 2,
+      .most = 3,
       .paths = 0,
       .needs_session = false,
       .run = run_log,

@@ -196,6 +196,26 @@ void check_certificates(const ServerReport& report, const ServerFindings& out) {
   }
 }
 
+void check_storage(const ServerReport::Scrub& scrub, const ServerFindings& out) {
+  constexpr int64_t kRecentRepairMs = 86'400'000;
+  if (!scrub.corrupt.empty()) {
+    out.add(Condition::storage_corrupt, scrub.is_repair_failing ? Severity::critical : Severity::warning,
+            "corrupt " + scrub.corrupt,
+            fmt::format("has a corrupt {}, and {}", scrub.corrupt,
+                        scrub.is_repair_failing ? "cannot repair it" : "is repairing it from memory"),
+            "Do not restart it before the repair is complete. `paddock events` gives the file, and the "
+            "reason if the repair fails.");
+  }
+  if (!scrub.repair_age_ms) return;
+  const std::string age = duration_text(*scrub.repair_age_ms);
+  out.add(Condition::storage_repaired,
+          *scrub.repair_age_ms < kRecentRepairMs ? Severity::warning : Severity::info,
+          fmt::format("corruption repaired {} ago", age),
+          fmt::format("repaired corrupt files {} ago ({}; repairs on this disk: {})", age, scrub.repaired,
+                      scrub.repairs),
+          "Check the device and the kernel's log, and replace the disk.");
+}
+
 void check_ports(const PortsReport& ports, const ServerFindings& out) {
   for (const PortReport& port : ports.list) {
     if (port.is_up) continue;
@@ -306,6 +326,7 @@ void check_one(const ServerReport& report, const ServerFindings& out) {
   check_limits(report, out);
   check_disk(report, out);
   check_certificates(report, out);
+  if (report.scrub) check_storage(*report.scrub, out);
   check_ports(report.ports, out);
   check_load(report, out);
   check_history(report, out);
@@ -585,6 +606,8 @@ std::string_view name_of(Condition condition) {
                                                                   "unexamined",
                                                                   "low_disk",
                                                                   "certificate_expiry",
+                                                                  "storage_corrupt",
+                                                                  "storage_repaired",
                                                                   "port_down",
                                                                   "etcd_keys_exposed",
                                                                   "state_repaired",

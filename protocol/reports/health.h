@@ -43,6 +43,8 @@ enum class Condition : uint8_t {
   unexamined,
   low_disk,
   certificate_expiry,
+  storage_corrupt,
+  storage_repaired,
   port_down,
   etcd_keys_exposed,
   state_repaired,

@@ -35,6 +35,32 @@ std::optional<int64_t> count_of(std::string_view text, std::string_view key) {
   return std::max(std::strtoll(value.c_str(), nullptr, 0), 0LL);
 }
 
+std::optional<ServerReport::Scrub> scrub_of(std::string_view text) {
+  const auto completed = count_of(text, "Scrubs: ");
+  if (!completed) return std::nullopt;
+  return ServerReport::Scrub{.completed = *completed,
+                             .age_ms = count_of(text, "Scrub age ms: "),
+                             .is_running = value_of(text, "Scrub running: ") == "true",
+                             .bytes = count_of(text, "Scrub bytes: ").value_or(0),
+                             .corrupt = text_of(text, "Storage corrupt: "),
+                             .is_repair_failing = value_of(text, "Storage repair failing: ") == "true",
+                             .repairs = count_of(text, "Storage repairs: ").value_or(0),
+                             .repair_age_ms = count_of(text, "Storage repair age ms: "),
+                             .repaired = text_of(text, "Storage repaired: ")};
+}
+
+void add_scrub_lines(const ServerReport::Scrub& scrub, const auto& line) {
+  line("Scrubs", scrub.completed);
+  if (scrub.age_ms) line("Scrub age ms", *scrub.age_ms);
+  if (scrub.is_running) line("Scrub running", true);
+  if (scrub.bytes != 0) line("Scrub bytes", scrub.bytes);
+  if (!scrub.corrupt.empty()) line("Storage corrupt", scrub.corrupt);
+  if (scrub.is_repair_failing) line("Storage repair failing", true);
+  if (scrub.repairs != 0) line("Storage repairs", scrub.repairs);
+  if (scrub.repair_age_ms) line("Storage repair age ms", *scrub.repair_age_ms);
+  if (!scrub.repaired.empty()) line("Storage repaired", scrub.repaired);
+}
+
 void parse_more(std::string_view text, ServerReport& report) {
   report.id = count_of(text, "Server id: ");
   report.instance = text_of(text, "Instance: ");
@@ -45,6 +71,7 @@ void parse_more(std::string_view text, ServerReport& report) {
   report.disk_free = count_of(text, "Disk free: ");
   report.disk_size = count_of(text, "Disk size: ");
   if (const auto ms = count_of(text, "Disk hung ms: ")) report.hung_disk = {*ms, text_of(text, "Disk hung in: ")};
+  report.scrub = scrub_of(text);
   report.drained = value_of(text, "Drained: ") == "true";
   report.restoring = value_of(text, "Restoring: ") == "true";
   report.is_memory_full = value_of(text, "Memory full: ") == "true";
@@ -140,6 +167,7 @@ std::string more_of_srvr_text(const ServerReport& report) {
     line("Disk hung ms", report.hung_disk->wait_ms);
     line("Disk hung in", report.hung_disk->setting);
   }
+  if (report.scrub) add_scrub_lines(*report.scrub, line);
   if (!report.instance.empty()) line("Instance", report.instance);
   if (report.drained) line("Drained", true);
   if (report.has_keeper_writes) line("Keeper writes", *report.has_keeper_writes);

@@ -32,6 +32,18 @@ struct ServerReport {
     int64_t numbers_left = 0;
     std::string node;
   };
+  // A part is "checkpoint", "log", "metadata", "history" or "startup".
+  struct Scrub {
+    int64_t completed = 0;          // scrubs since the start
+    std::optional<int64_t> age_ms;  // of the last complete one
+    bool is_running = false;
+    int64_t bytes = 0;    // verified by the running or the last scrub
+    std::string corrupt;  // the part that awaits its repair; empty: none
+    bool is_repair_failing = false;
+    int64_t repairs = 0;  // in this data directory
+    std::optional<int64_t> repair_age_ms;
+    std::string repaired;  // the part of the last repair
+  };
   struct History {
     int64_t reach_ms = 0;  // how far back the change history is complete
     std::string limit;     // what limits it: "none", "age", "size", "disk" or "gap"
@@ -108,6 +120,7 @@ struct ServerReport {
   std::optional<Certificate> certificate;        // the one that expires first
   PortsReport ports;
   std::optional<History> history;
+  std::optional<Scrub> scrub;
   std::optional<Sequence> sequence;  // the highest sequence counter, if it nears its end
   std::optional<Etcd> etcd;
   std::optional<zab::Membership> membership;

@@ -50,12 +50,17 @@ constexpr auto kPhrases = std::to_array<Phrase>({
     {"restore_requested", "server", "{user} at {address} has started a restore"},
     {"runs_as_root", "server", "This server runs as root: {consequence}"},
     {"sasl_failed", "client", "{address} could not log in: {reason}"},
+    {"scrub_completed", "disk", "A scrub has verified all files and the data in memory"},
+    {"scrub_requested", "disk", "{asked_by} has started a scrub"},
     {"serving", "election", "This server serves clients"},
     {"session_expired", "session", "Session {session} has expired; its client: {address}"},
     {"setting_changed", "setting", "{key} has changed from {from} to {to}"},
     {"slow_sync", "disk", "The disk took {ms} ms to make writes durable; {consequence}"},
     {"snapshot_download", "server", "{user} at {address} downloads a snapshot"},
     {"start", "server", "This server has started: {version}"},
+    {"storage_corrupt", "disk", "A file is corrupt: {reason}"},
+    {"storage_repair_failed", "disk", "The repair of the {part} has failed and will be repeated: {reason}"},
+    {"storage_repaired", "disk", "Corruption was repaired ({part}); {advice}"},
     {"unexpected_ensemble", "client", "Rejected {address}: it expects the ensemble {name}"},
 });
 

@@ -8,6 +8,7 @@
 
 #include "server/admin/command_reports.h"
 #include "server/admin/insight_reports.h"
+#include "server/admin/scrub_reports.h"
 
 namespace paddock::admin {
 namespace {
@@ -160,6 +161,13 @@ constexpr auto kCommands = std::to_array<HttpCommand>({
     {"restore_etcd", {}, true, nullptr, "POST", true},
     {"restore_znodes", {}, true, nullptr, "POST", true},
     {"ruok", {}, true, [](const Context&) { return nothing(); }},
+    {"scrub",
+     {},
+     false,
+     [](const Context& context) { return start_scrub(context.view, context.request.address); },
+     "POST",
+     true},
+    {"scrub_status", {}, false, [](const Context& context) { return report_scrub_status(context.view); }},
     {"server_stats",
      {"srvr"},
      true,
@@ -188,9 +196,8 @@ constexpr auto kCommands = std::to_array<HttpCommand>({
     {"top",
      {},
      false,
-     [](const Context& context) {
-       return report_top(context.view, context.request.target, context.caller());
-     }},
+     [](const Context&
+            context) { return report_top(context.view, context.request.target, context.caller()); }},
     {"voting_view", {}, true, [](const Context& context) { return report_voting_view(context.view); }},
     {"watch_summary",
      {"wchs"},

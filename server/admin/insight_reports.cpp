@@ -15,6 +15,7 @@
 #include "server/admin/details.h"
 #include "server/admin/event_texts.h"
 #include "server/admin/redaction.h"
+#include "server/admin/scrub_reports.h"
 #include "server/logging/logger.h"
 
 namespace paddock::admin {
@@ -317,6 +318,8 @@ Report report_for_operator(ServerView& view, const std::string& command, const s
   if (command == "top") return report_top(view, asked, caller);
   if (command == "slow_requests") return report_slow_requests(view, asked, caller);
   if (command == "events") return report_events(view, asked, caller);
+  if (command == "scrub") return start_scrub(view, caller.address);
+  if (command == "scrub_status") return report_scrub_status(view);
   if (command == "limits") return report_limits(view, caller);
   return refusal_of("this server does not know the command " + command);
 }

@@ -148,6 +148,8 @@ class ServerView {
   virtual int64_t shed_connections(int64_t percentage) = 0;
   virtual void reset_connection_stats() = 0;
   virtual void reset_server_stats() = 0;
+  // Returns the value that ServerReport::Scrub::completed has when this scrub is complete.
+  virtual int64_t start_scrub(const std::string& address) = 0;
   // Returns nothing if there are too many rate limits.
   virtual std::optional<insight::LimitStatus> add_limit(const insight::Limit& limit,
                                                         const std::string& address) = 0;

@@ -56,7 +56,7 @@ class Translator {
     for (const auto step :
          {&Translator::add_own_variables, &Translator::add_members, &Translator::add_client_urls,
           &Translator::add_peer_ports, &Translator::add_tls_parameters, &Translator::add_tokens,
-          &Translator::add_limits, &Translator::add_compaction, &Translator::add_log,
+          &Translator::add_limits, &Translator::add_compaction, &Translator::add_scrub, &Translator::add_log,
           &Translator::check_other_flags, &Translator::check_values}) {
       if (auto done = (this->*step)(); !done) return done.fault();
     }
@@ -359,6 +359,38 @@ class Translator {
       if (ms <= 0) return flags_.fault(kToken, fmt::format("'{}' is not a positive duration", option));
       set_within("paddock.etcd.tokenTtlSeconds", kToken, (ms + 999) / 1000, 1, 31'536'000);
     }
+    return ok_status();
+  }
+
+  Status add_scrub() {
+    bool at_start = flags_.is_on("experimental-initial-corrupt-check");
+    bool checks_hash = flags_.is_on("experimental-compact-hash-check-enabled");
+    bool has_other_gates = false;
+    const std::string gates = flags_.text("feature-gates");
+    for (const std::string_view gate : parts_of(gates, ',')) {
+      const size_t equals = gate.find('=');
+      const std::string_view name = trim(gate.substr(0, equals));
+      const std::string value = to_lower(trim(gate.substr(equals + 1)));
+      const bool is_on = value == "true" || value == "t" || value == "1";
+      if (name != "InitialCorruptCheck" && name != "CompactHashCheck") {
+        has_other_gates = has_other_gates || !name.empty();
+      } else if (is_on || value == "false" || value == "f" || value == "0") {
+        (name == "CompactHashCheck" ? checks_hash : at_start) = is_on;
+      } else {
+        return flags_.fault("feature-gates", fmt::format("{} must be true or false", name));
+      }
+    }
+    if (has_other_gates) result_.ignored_flags.push_back(flags_.source("feature-gates"));
+    if (at_start) set("paddock.scrub.atStart", true);
+    int64_t interval_ms = parse_duration_ms(flags_.text("corrupt-check-time")).value_or(0);
+    if (checks_hash) {
+      // etcd only compares hashes that it already has, so its default of a minute would be far too often.
+      const int64_t hash_ms =
+          std::max<int64_t>(parse_duration_ms(flags_.text("compact-hash-check-time")).value_or(0), 3'600'000);
+      interval_ms = interval_ms > 0 ? std::min(interval_ms, hash_ms) : hash_ms;
+    }
+    if (interval_ms > 0)
+      set_within("paddock.scrub.intervalSeconds", "corrupt-check-time", interval_ms / 1000, 1, 31'536'000);
     return ok_status();
   }
 

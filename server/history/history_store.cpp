@@ -153,12 +153,29 @@ HistoryStoreStatus HistoryStore::status() const {
   return status;
 }
 
+void HistoryStore::verify(store::Env& reader, const std::function<bool()>& is_interrupted) {
+  for (const auto& segment : files_->segments()) {
+    if (verify_segment(reader, *segment).ok()) continue;
+    // The file may have been deleted, replaced or extended meanwhile.
+    const uint64_t generation = files_->generation();
+    const Segments current = files_->segments();
+    const auto found = std::ranges::find(current, segment->path, [](const auto& each) { return each->path; });
+    const Status verified = found == current.end() ? ok_status() : verify_segment(reader, **found);
+    if (is_interrupted()) return;
+    if (verified.ok()) continue;
+    Lock lock(mutex_);
+    verified_damage_ = {segment->path, verified.fault().message, generation};
+    has_work_.notify_one();
+    repaired_.wait(lock, [this] { return !verified_damage_; });
+  }
+}
+
 // --- Writing
 
 bool HistoryStore::has_work() const {
   const bool is_retried = is_failing_ && !waiting_.empty();
   return is_stopping_ || wanted_ || is_retried || waiting_bytes_ >= kGroupBytes || done_ < due_ || damage_ ||
-         !purges_.empty();
+         verified_damage_ || !purges_.empty();
 }
 
 void HistoryStore::write() {
@@ -166,10 +183,17 @@ void HistoryStore::write() {
   Lock lock(mutex_);
   while (true) {
     const std::optional<Damage> damage = std::exchange(damage_, std::nullopt);
+    const std::optional<Damage> verified = verified_damage_;
     lock.unlock();
     if (damage) files_->repair(damage->path, damage->reason);
+    if (verified)
+      files_->repair(verified->path, verified->reason, verified->generation == files_->generation());
     maintain();
     lock.lock();
+    if (verified) {
+      verified_damage_.reset();
+      repaired_.notify_all();
+    }
     has_work_.wait_for(lock, std::chrono::milliseconds(kMaintenanceMs), [this] { return has_work(); });
     const bool is_written = waiting_.empty() || write_some(lock);
     if (is_written && wanted_ && done_ >= *wanted_) sync(lock);
@@ -368,7 +392,7 @@ Response HistoryStore::answer(const Query& query) {
   for (const auto& segment : files_->segments()) {
     if (trouble.find(segment->path) == std::string::npos) continue;
     const std::lock_guard lock(mutex_);
-    damage_ = {segment->path, trouble};
+    damage_ = {segment->path, trouble, 0};
     has_work_.notify_one();
   }
   return {query.connection, ErrorCode::data_inconsistency, {}};

@@ -71,6 +71,12 @@ class HistoryStore {
   // Writes what it can and joins the threads.
   void stop();
 
+  // Reads all files through `reader` on the caller's thread, and waits for the repair of each corrupted one.
+  // Requires: stop() has not been called.
+  void verify(store::Env& reader, const std::function<bool()>& is_interrupted);
+  // What was wrong with the files that were repaired since the last call. Any thread.
+  std::vector<std::string> take_repairs() { return files_->take_quarantined(); }
+
   // Reads no file.
   HistoryStoreStatus status() const;
 
@@ -82,6 +88,7 @@ class HistoryStore {
   struct Damage {
     std::string path;
     std::string reason;
+    uint64_t generation;  // of the files when verify() read them
   };
   using Lock = std::unique_lock<std::mutex>;
 
@@ -118,6 +125,7 @@ class HistoryStore {
 
   mutable std::mutex mutex_;
   std::condition_variable has_work_;
+  std::condition_variable repaired_;
   // Protected by mutex_
   std::deque<std::shared_ptr<const Batch>> waiting_;
   size_t waiting_bytes_ = 0;
@@ -130,6 +138,7 @@ class HistoryStore {
   int64_t dropped_ = 0;
   Zxid durable_;  // the end of the synced files
   std::optional<Damage> damage_;
+  std::optional<Damage> verified_damage_;          // stays set until it is repaired
   std::deque<std::pair<uint64_t, Query>> purges_;  // each waits until so many batches are written
   std::array<Lane, 3> lanes_;
   bool is_failing_ = false;

@@ -178,6 +178,19 @@ Result<std::string> read_records(store::Env& env, const Segment& segment, const 
   return unpack_block(segment, block, *packed);
 }
 
+Status verify_segment(store::Env& env, const Segment& segment) {
+  const auto blocks = read_index(env, segment);
+  if (!blocks.ok()) return blocks.fault();
+  const auto file = env.open(segment.path, store::Env::Open::existing);
+  if (!file.ok()) return file.fault();
+  for (const auto& listed : *blocks) {
+    const auto block = read_block(**file, listed->offset, listed->offset + listed->head.block_bytes());
+    if (!block.ok()) return block.fault();
+    if (!*block) return make_fault("{}: at offset {}: the block is corrupted", segment.path, listed->offset);
+  }
+  return ok_status();
+}
+
 Result<std::vector<StoredBlocks>> intact_blocks(store::Env& env, const Segment& segment) {
   auto file = env.open(segment.path, store::Env::Open::existing);
   if (!file.ok()) return file.fault();

@@ -48,6 +48,9 @@ Result<Segment> open_segment(store::Env& env, const std::string& path,
 Result<StoredBlocks> read_index(store::Env& env, const Segment& segment);
 Result<std::string> read_records(store::Env& env, const Segment& segment, const StoredBlock& block);
 
+// Reads the index and every block.
+Status verify_segment(store::Env& env, const Segment& segment);
+
 // Verifies every block of a corrupted file and returns the intact ones, in sequences without a gap.
 Result<std::vector<StoredBlocks>> intact_blocks(store::Env& env, const Segment& segment);
 

@@ -358,7 +358,12 @@ void SegmentSet::quarantine(const std::string& path, const std::string& why) {
   static_cast<void>(env_.rename(path, path + std::string(kQuarantineSuffix)).ok());
 }
 
-void SegmentSet::repair(const std::string& path, const std::string& why) {
+std::vector<std::string> SegmentSet::take_quarantined() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(quarantined_, {});
+}
+
+void SegmentSet::repair(const std::string& path, const std::string& why, bool is_certain) {
   if (file_ && path == growing_.path) close_segment();
   const Segments all = segments();
   const auto found = std::ranges::find(all, path, [](const auto& segment) { return segment->path; });
@@ -367,12 +372,16 @@ void SegmentSet::repair(const std::string& path, const std::string& why) {
   const auto intact = intact_blocks(env_, segment);
   if (intact.ok()) {
     const auto listed = read_index(env_, segment);
-    if (listed.ok() && intact->size() == 1 && intact->front().size() == listed->size()) return;
+    if (!is_certain && listed.ok() && intact->size() == 1 && intact->front().size() == listed->size()) return;
   } else if (!env_.open(path, store::Env::Open::existing).ok()) {
     // A file that exists and cannot be opened is not corrupted: the process may be out of descriptors.
     if (const auto exists = env_.exists(path); !exists.ok() || *exists) return;
   }
   quarantine(path, why);
+  {
+    const std::lock_guard lock(mutex_);
+    quarantined_.push_back(why);
+  }
   Segment source = segment;
   source.path += kQuarantineSuffix;
   if (intact.ok() && replace(segment, source, *intact, nullptr).ok()) return;

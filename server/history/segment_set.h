@@ -79,8 +79,10 @@ class SegmentSet {
   // Replaces a sealed segment by a copy with edited records. A failure leaves it as it was.
   Status rewrite(const Segment& segment, const EditRecords& edit);
   // Verifies a segment that a reader could not read. If it is corrupted, keeps its intact blocks and
-  // quarantines the file.
-  void repair(const std::string& path, const std::string& why);
+  // quarantines the file. `is_certain`: the device has returned wrong bytes, whatever the page cache holds.
+  void repair(const std::string& path, const std::string& why, bool is_certain = false);
+  // The reasons of the repairs since the last call. Any thread.
+  std::vector<std::string> take_quarantined();
   // Deletes quarantined files and unfinished copies.
   Status remove_leftovers();
 
@@ -120,7 +122,8 @@ class SegmentSet {
 
   mutable std::mutex mutex_;
   // Protected by mutex_. The modifying thread may read growing_ without it.
-  Segment growing_;                   // the newest segment
+  Segment growing_;  // the newest segment
+  std::vector<std::string> quarantined_;
   mutable Segments segments_;         // all segments
   mutable bool is_published_ = true;  // the last of segments_ is up to date; segments() makes it so
 };

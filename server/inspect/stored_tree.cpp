@@ -125,6 +125,30 @@ Result<TreeOnDisk> load_tree(const std::string& named) {
   return tree;
 }
 
+std::optional<std::string> state_directory_of(const std::string& place) {
+  std::error_code ignored;
+  for (const fs::path& directory : {fs::path(place) / "paddock", fs::path(place)}) {
+    for (const char* const name : {"epochs", "checkpoint", "BASE"}) {
+      if (fs::exists(directory / name, ignored)) return directory.string();
+    }
+  }
+  return std::nullopt;
+}
+
+Result<Zxid> verify_stored_state(const std::string& directory) {
+  OverlayEnv env;
+  const auto place = find_tree(env, directory);
+  if (!place.ok()) return place.fault();
+  if (place->form != TreeForm::checkpoint) {
+    const auto tree = load_tree(directory);
+    return tree.ok() ? Result<Zxid>(tree->zxid) : tree.fault();
+  }
+  const auto checkpoint = store::Checkpoint::open(env, place->path);
+  if (!checkpoint.ok()) return checkpoint.fault();
+  const Status verified = (*checkpoint)->verify(env);
+  return verified.ok() ? Result<Zxid>((*checkpoint)->applied()) : verified.fault();
+}
+
 Status replay_log(TreeOnDisk& tree, const std::string& log_place) {
   OverlayEnv env;
   const auto log = find_log(env, log_place);

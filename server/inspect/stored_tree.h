@@ -34,6 +34,12 @@ struct TreeOnDisk {
 // reader.
 Result<TreeOnDisk> load_tree(const std::string& place);
 
+// Verifies the state in a paddock directory that no server uses, and returns its zxid. A checkpoint is
+// compared with its digest without being loaded. A fault names the corrupt file.
+Result<Zxid> verify_stored_state(const std::string& directory);
+// The paddock directory of `place`, if that is a dataDir or its paddock directory. A dataLogDir has none.
+std::optional<std::string> state_directory_of(const std::string& place);
+
 // Applies what `log_place` has behind the stored state, of Paddock's log up to what is known to be committed,
 // as a start does before it hears from others. A fault if the log is damaged, or does not follow.
 Status replay_log(TreeOnDisk& tree, const std::string& log_place);

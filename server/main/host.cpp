@@ -143,6 +143,7 @@ void Host::adjust(const Settings& wanted) {
   settings_.four_letter_whitelist = wanted.four_letter_whitelist;
   zookeeper_.service().adjust(wanted.zookeeper, now());
   settings_.slow_sync_ms = wanted.slow_sync_ms;
+  settings_.scrub = wanted.scrub;
   // What conf and the timers here go by.
   settings_.clients.max_per_address = wanted.clients.max_per_address;
   settings_.zookeeper.min_session_timeout_ms = wanted.zookeeper.min_session_timeout_ms;
@@ -263,7 +264,7 @@ void Host::note_memory() {
 }
 
 void Host::end_if_drained() {
-  if (!port_drain_deadline_) return;
+  if (!port_drain_deadline_ || io_.stopped()) return;
   const bool are_ports_idle = std::ranges::all_of(ports_, [](const auto& port) { return port->is_idle(); });
   if (!drain_deadline_) {
     // Calls that are still on their way to a port need this server in its role.

@@ -51,6 +51,8 @@ class Host {
   }
   // No new connections and requests; ends the loop when the outstanding ones are answered.
   void drain();
+  // Call it after the loop has ended, and before the store closes. It completes the repair of corrupt files.
+  void finish() { admin_.finish(); }
   // Takes over what a server that runs can change (setting_changes.h), and leaves the rest as it is.
   void adjust(const Settings& settings);
   void look_for_certificates() { clients_.look_for_certificates(); }

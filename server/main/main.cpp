@@ -255,7 +255,9 @@ int serve(const Settings& configured, AuditLog* audit, const Origin& origin) {
   const Instant began = now().monotonic;
   expect_memory(stored_tree_bytes(settings.store.data_dir));
   DiskWatchdog watchdog(store::posix_env(), settings.replica.engine.hung_disk_ms());
-  auto store = store::Store::open(watchdog.env(), settings.store, *state, recovered, std::move(events));
+  store::StoreOptions store_options = settings.store;
+  store_options.repairs = true;
+  auto store = store::Store::open(watchdog.env(), store_options, *state, recovered, std::move(events));
   if (!store) refuse(kBadDataDirectory, store.fault(), audit);
   if (origin.config.flag("paddock.etcd.memberChanges", false)) {
     if (auto alone = expect_no_later_members(settings, *state, recovered); !alone)
@@ -333,6 +335,7 @@ int serve(const Settings& configured, AuditLog* audit, const Origin& origin) {
                               {"remark", binding_text(settings, loop)}});
   net::run_polling(io, std::chrono::microseconds(settings.idle_poll_us));
 
+  loop.finish();
   if (history) history->stop();  // before the checkpoint, which waits for it
   store->reset();                // finishes and flushes what was handed in
   audit_own(audit, "serverStop", AuditResult::invoked);

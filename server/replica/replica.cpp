@@ -101,6 +101,10 @@ void Replica::set_disk_low(bool is_low) {
   core_->wake_guards();
 }
 
+bool Replica::is_replacing_state() const {
+  return core_->machine.is_replacing() || !core_->machine.has_tree();
+}
+
 void Replica::cut_delta() {
   core_->machine.deltas().cut();
 }

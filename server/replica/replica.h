@@ -108,6 +108,8 @@ class Replica {
   Activity& activity();
   void reset_server_stats();
   const znode::State& state() const;
+  // A snapshot or a reload is in progress, so state() may be empty.
+  bool is_replacing_state() const;
 
  private:
   void process_sequence(zab::Ready& work, Now now);

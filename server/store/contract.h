@@ -3,8 +3,8 @@
 // Threads: the replica thread makes the work; the log thread does LogWork in order, group by group; the
 // checkpoint thread does deltas. Completions come back through the loop's queue.
 //
-// Rule of all of it: any storage error is fail-stop (rule "fail-stop"). There is no completion that says
-// "failed"; the process has ended with a message that names file, offset and errno.
+// A failed write or sync has no completion: the process exits with a message that names the file and errno
+// (rule "fail-stop"). A read that meets corruption is answered, and the store repairs the file.
 #pragma once
 
 #include <cstdint>
@@ -94,7 +94,7 @@ struct HistoryRead {
 };
 struct HistoryFetched {
   uint64_t id = 0;
-  bool contiguous = false;      // false: a hole or a purged beginning; `records` is empty
+  bool contiguous = false;      // false: a hole, a purged beginning or corruption; `records` is empty
   bool complete = false;        // up to HistoryRead::last
   std::vector<Append> records;  // seq unused
 };

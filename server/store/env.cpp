@@ -45,9 +45,7 @@ class PosixFile final : public File {
 
   // A file system may refuse to open the file so, or only the write.
   Status write_past_cache(uint64_t offset, std::string_view bytes) override {
-    if (direct_fd_ == kUnopened)
-      direct_fd_ = ::open(path_.c_str(), O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_DIRECT);
-    if (direct_fd_ < 0) return write_at(offset, bytes);
+    if (!open_direct()) return write_at(offset, bytes);
     const ssize_t written = uninterrupted(
         [&] { return ::pwrite(direct_fd_, bytes.data(), bytes.size(), static_cast<off_t>(offset)); });
     if (written < 0 && errno != EINVAL) return errno_fault("write", path_);
@@ -79,6 +77,23 @@ class PosixFile final : public File {
       filled += static_cast<size_t>(got);
     }
     bytes.resize(filled);
+    return bytes;
+  }
+
+  Result<std::string> read_past_cache(uint64_t offset, size_t count) override {
+    if (!open_direct()) return read_at(offset, count);
+    const size_t skipped = offset % kPageBytes;
+    const size_t length = (skipped + count + kPageBytes - 1) / kPageBytes * kPageBytes;
+    std::string bytes(length + kPageBytes, '\0');
+    void* aligned = bytes.data();
+    size_t space = bytes.size();
+    std::align(kPageBytes, length, aligned, space);
+    const ssize_t got = uninterrupted(
+        [&] { return ::pread(direct_fd_, aligned, length, static_cast<off_t>(offset - skipped)); });
+    if (got < 0 && errno != EINVAL) return errno_fault("read", path_);
+    if (got < static_cast<ssize_t>(skipped + count)) return read_at(offset, count);
+    bytes.erase(0, bytes.size() - space + skipped);
+    bytes.resize(count);
     return bytes;
   }
 
@@ -125,6 +140,12 @@ class PosixFile final : public File {
 
  private:
   static constexpr int kUnopened = -2;
+
+  bool open_direct() {
+    if (direct_fd_ == kUnopened)
+      direct_fd_ = ::open(path_.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_DIRECT);
+    return direct_fd_ >= 0;
+  }
 
   const int fd_;
   const std::string path_;
@@ -227,6 +248,10 @@ class PosixEnv final : public Env {
 };
 
 }  // namespace
+
+bool is_out_of_descriptors(const Fault& fault) {
+  return fault.message.ends_with(std::strerror(EMFILE)) || fault.message.ends_with(std::strerror(ENFILE));
+}
 
 Env& posix_env() {
   static PosixEnv env;

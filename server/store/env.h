@@ -25,6 +25,10 @@ class File {
   virtual Status write_past_cache(uint64_t offset, std::string_view bytes) { return write_at(offset, bytes); }
   // Fewer bytes only at the end of the file.
   virtual Result<std::string> read_at(uint64_t offset, size_t count) = 0;
+  // The same from the device, so that a cached copy hides no corruption. Needs no alignment.
+  virtual Result<std::string> read_past_cache(uint64_t offset, size_t count) {
+    return read_at(offset, count);
+  }
   virtual Status sync_data() = 0;  // fdatasync
   virtual Status truncate(uint64_t size) = 0;
   // Reserves space and extends the size with zero bytes, so that a later sync_data() writes no metadata.
@@ -52,6 +56,9 @@ class Env {
   // wrong while this stays the same is wrong on the disk, and not with the disk.
   virtual uint64_t failures() const = 0;
 };
+
+// Such a fault says nothing about the file.
+bool is_out_of_descriptors(const Fault& fault);
 
 // The process's real file system.
 Env& posix_env();

@@ -89,6 +89,10 @@ void ReadThread::work(const HistoryRead& wanted) {
     const uint64_t generation = view.generation;
     view = hooks_.log_view();
     if (view.generation != generation) continue;
+    if (hooks_.suspect_log) {
+      hooks_.suspect_log();
+      return hooks_.history_fetched({wanted.id, false, false, {}});
+    }
     fatal_.passed(history.fault());
     return;
   }
@@ -118,7 +122,7 @@ void ReadThread::open(uint64_t id) {
 
 void ReadThread::work(Opened& opened) {
   const auto found = images_.find(opened.id);
-  if (found == images_.end()) return;  // closed meanwhile
+  if (found == images_.end() || found->second.ended) return;  // closed or failed meanwhile
   Image& image = found->second;
   image.image = std::move(opened.image);
   pins_.pin(opened.id, image.image->zxid());
@@ -128,8 +132,23 @@ void ReadThread::work(Opened& opened) {
 void ReadThread::answer(uint64_t id, Image& image) {
   for (; image.reads > 0; --image.reads) {
     auto bytes = image.image->next();
-    if (!fatal_.passed(bytes.ok() ? ok_status() : bytes.fault())) return;
+    if (!bytes.ok()) return fail(id, image, bytes.fault());
+    image.has_begun = true;
     hooks_.snapshot_piece({id, image.image->zxid(), std::move(*bytes), image.image->at_end()});
+  }
+}
+
+void ReadThread::fail(uint64_t id, Image& image, const Fault& fault) {
+  if (!fatal_.passed(image.image->report(fault) ? ok_status() : fault)) return;
+  const Zxid zxid = std::exchange(image.image, nullptr)->zxid();
+  if (!image.has_begun) return open(id);
+  image.ended = true;
+  hooks_.snapshot_piece({id, zxid, {}, false, true});
+}
+
+void ReadThread::work(const FailWaiting&) {
+  for (auto& [id, image] : images_) {
+    if (!image.image && !std::exchange(image.ended, true)) hooks_.snapshot_piece({id, {}, {}, false, true});
   }
 }
 

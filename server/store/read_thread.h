@@ -7,6 +7,9 @@
 // 2. Each read of an open image is answered by one piece, in order. When the store changes its base
 //    (contract.h), images end: reads of them that are not answered yet never are.
 // 3. What looks like damage in a log that has been cut meanwhile is read again from the log as it is then.
+// 4. A reader that meets corruption reports it. An image that has delivered nothing then waits for the
+// repair,
+//    any other image fails, and a read of the log finds a hole.
 #pragma once
 
 #include <condition_variable>
@@ -36,6 +39,7 @@ class ReadThread {
     std::function<void(OnImage)> open_image;  // calls back once, on any thread
     std::function<void(HistoryFetched)> history_fetched;
     std::function<void(SnapshotPiece)> snapshot_piece;
+    std::function<void()> suspect_log = {};  // not set: corruption of the log is fail-stop
   };
   ReadThread(Env& env, LogPins& pins, Hooks hooks, Fatal& fatal);
   ~ReadThread();
@@ -46,6 +50,8 @@ class ReadThread {
   void read(const SnapshotRead& wanted) { add(wanted); }
   // Ends all images that are open; returns when none is. Those that are being opened will be. Any thread.
   void drop_images();
+  // The repair that images wait for has failed, so they fail too. Any thread.
+  void fail_waiting_images() { add(FailWaiting{}); }
   // Forgets what waits, ends all images, joins.
   void stop();
 
@@ -55,12 +61,14 @@ class ReadThread {
     std::shared_ptr<CheckpointImage> image;
   };
   struct DropImages {};
-  using Task = std::variant<HistoryRead, SnapshotRead, Opened, DropImages>;
+  struct FailWaiting {};
+  using Task = std::variant<HistoryRead, SnapshotRead, Opened, DropImages, FailWaiting>;
 
   struct Image {
     std::shared_ptr<CheckpointImage> image;  // none while it is being opened
     size_t reads = 0;                        // that wait for it
-    bool ended = false;                      // its base is gone: no read is answered any more
+    bool has_begun = false;
+    bool ended = false;  // it has failed, or its base is gone: no read is answered any more
   };
 
   void add(Task task);
@@ -71,8 +79,10 @@ class ReadThread {
   LogView& move_pin(const HistoryRead& wanted);
   void work(Opened& opened);
   void work(const DropImages&);
+  void work(const FailWaiting&);
   void answer(uint64_t id, Image& image);
   void open(uint64_t id);
+  void fail(uint64_t id, Image& image, const Fault& fault);
 
   // Fixed at construction.
   Env& env_;

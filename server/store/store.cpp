@@ -7,6 +7,7 @@
 #include "server/store/log/log_thread.h"
 #include "server/store/log/spare_segment.h"
 #include "server/store/read_thread.h"
+#include "server/store/scrub/store_parts.h"
 #include "server/store/store_opening.h"
 
 namespace paddock::store {
@@ -28,8 +29,19 @@ uint64_t size_of_directory(Env& env, const std::string& directory) {
 }  // namespace
 
 struct Store::Impl {
-  Impl(Env& env, const StoreOptions& options, OpenedStore opened, StoreEvents events)
-      : data_lock(std::move(opened.data_lock)),
+  Impl(Env& env, const StoreOptions& options, OpenedStore opened, StoreEvents events,
+       std::unique_ptr<ScrubLedger> ledger_in)
+      : disk(env),
+        free_bytes(options.checkpoint.free_bytes),
+        directories(opened.directories),
+        ledger(std::move(ledger_in)),
+        metadata(options.repairs ? std::make_unique<MetadataFiles>(env, directories,
+                                                                   [this](const Fault& fault) {
+                                                                     ledger->note_repaired_at_once(
+                                                                         StoredPart::metadata, fault);
+                                                                   })
+                                 : nullptr),
+        data_lock(std::move(opened.data_lock)),
         log_lock(std::move(opened.log_lock)),
         fatal(std::move(events.failed)),
         spare(env, opened.directories.log, options.wal.segment_bytes),
@@ -38,13 +50,13 @@ struct Store::Impl {
                    {[this](const Base& base, Zxid applied) { log.checkpoint_reached(base, applied); },
                     [this](const Base& base) { log.base_filled(base); }, [this] { reads.drop_images(); },
                     [this] { return log.tail_bytes(); },
-                    [&env, directories = opened.directories](const Base& base) {
+                    [&env, this](const Base& base) {
                       return size_of_directory(env, checkpoint_directory(directories, base.number));
                     }},
                    fatal),
         log(env, std::move(opened.wal), opened.base, opened.noted_checkpoint,
             {opened.directories, options.wal, options.inline_write_under_us, opened.damaged, &spare,
-             options.free_log_bytes},
+             options.free_log_bytes, metadata.get()},
             pins,
             {std::move(events.persisted), [this](Zxid durable) { checkpoint.log_durable(durable); },
              [this](const Base& base) { checkpoint.base_installed(base); },
@@ -52,7 +64,9 @@ struct Store::Impl {
             fatal),
         reads(env, pins,
               {[this] { return log.view(); }, [this](auto take) { checkpoint.open_image(std::move(take)); },
-               std::move(events.history_fetched), std::move(events.snapshot_piece)},
+               std::move(events.history_fetched), std::move(events.snapshot_piece),
+               options.repairs ? [this] { ledger->request(ScrubLedger::Job::check_log); }
+                               : std::function<void()>()},
               fatal) {
     if (opened.base.has_checkpoint) {
       log.checkpoint_reached(opened.base, checkpoint.applied());
@@ -69,6 +83,11 @@ struct Store::Impl {
     log.stop();
   }
 
+  Env& disk;
+  const std::function<uint64_t()> free_bytes;
+  const StoreDirectories directories;
+  const std::unique_ptr<ScrubLedger> ledger;
+  const std::unique_ptr<MetadataFiles> metadata;  // null without StoreOptions::repairs
   const std::unique_ptr<File> data_lock;
   const std::unique_ptr<File> log_lock;
   Fatal fatal;
@@ -85,11 +104,19 @@ Store::~Store() = default;
 
 Result<std::unique_ptr<Store>> Store::open(Env& env, const StoreOptions& options, znode::State& state,
                                            Recovered& recovered, StoreEvents events) {
-  auto opened = open_store(env, options, state);
+  auto ledger = std::make_unique<ScrubLedger>();
+  StoreOptions hooked = options;
+  if (options.repairs) {
+    hooked.checkpoint.on_corruption = [&noted = *ledger](const Fault& fault) {
+      noted.note_corrupt(StoredPart::checkpoint, fault);
+    };
+  }
+  auto opened = open_store(env, hooked, state);
   if (!opened.ok()) return opened.fault();
   recovered = std::move(opened->recovered);
-  return std::unique_ptr<Store>(
-      new Store(std::make_unique<Impl>(env, options, std::move(*opened), std::move(events))));
+  if (!opened->repaired.empty()) ledger->note_repaired_at_once(StoredPart::startup, {opened->repaired});
+  return std::unique_ptr<Store>(new Store(
+      std::make_unique<Impl>(env, hooked, std::move(*opened), std::move(events), std::move(ledger))));
 }
 
 void Store::submit(std::vector<LogWork> work, CommitPoint commit, bool may_wait) {
@@ -113,6 +140,17 @@ void Store::read_history(const HistoryRead& wanted) {
 
 void Store::read_snapshot(const SnapshotRead& wanted) {
   impl_->reads.read(wanted);
+}
+
+void Store::reclaim_space() {
+  impl_->ledger->request(ScrubLedger::Job::reclaim);
+}
+
+StoreParts Store::parts() {
+  Impl& self = *impl_;
+  PADDOCK_CHECK(self.metadata != nullptr, "the store was opened without StoreOptions::repairs");
+  return {self.disk, self.directories.data, self.free_bytes, self.checkpoint, self.log, self.reads,
+          self.pins, *self.metadata,        *self.ledger,    self.fatal};
 }
 
 bool Store::wants_delta() const {

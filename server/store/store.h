@@ -48,6 +48,8 @@ struct StoreOptions {
   // what a virtual disk's flush takes (200 to 300 us): to hand it over and back costs two wake-ups more.
   size_t inline_write_under_us = 500;
   CheckpointOptions checkpoint;
+  // The owner runs a Scrubber (scrub/scrubber.h), which repairs corrupt files. Otherwise they are fail-stop.
+  bool repairs = false;
 };
 
 struct StoreStatus {
@@ -76,6 +78,8 @@ struct StoreEvents {
   std::function<void(const Fault&)> failed;
 };
 
+struct StoreParts;
+
 class Store {
  public:
   // Recovers into `state` (the checkpoint) and `recovered` (epochs and the log above it). A fault names file,
@@ -102,6 +106,10 @@ class Store {
   // meanwhile.
   void read_history(const HistoryRead& wanted);
   void read_snapshot(const SnapshotRead& wanted);
+  // Asks the scrubber to give back the space of deleted data and of the log before the checkpoint.
+  void reclaim_space();
+  // For the scrubber. Requires: StoreOptions::repairs.
+  StoreParts parts();
   StoreStatus status() const;
   // In microseconds: of the log's syncs, and of the checkpoint's batches.
   Summary sync_times() const;

@@ -134,6 +134,7 @@ class Opening {
     close_what_was_recovered();
     if (Status done = put_damage_aside(env_, store_.directories, why); !done.ok()) return done;
     fresh_ = true;
+    store_.repaired = why;
     return recover();
   }
 
@@ -340,8 +341,21 @@ class Opening {
     return ok_status();
   }
 
+  // A member of an ensemble copies the leader's data instead.
+  bool can_do_without_old_segments() const {
+    return options_.repairs && !options_.ensemble && !exporting_ && store_.checkpoint &&
+           store_.checkpoint->verify(env_).ok();
+  }
+
   Status open_log() {
+    const uint64_t failures = env_.failures();
     auto opened = Wal::open(env_, wal_path(), options_.wal, applied_, contents_);
+    if (!opened.ok() && env_.failures() == failures && can_do_without_old_segments()) {
+      WalOptions tolerant = options_.wal;
+      tolerant.discards_obsolete = true;
+      opened = Wal::open(env_, wal_path(), tolerant, applied_, contents_);
+      store_.repaired = contents_.discarded;
+    }
     if (!opened.ok()) return opened.fault();
     store_.wal = std::move(*opened);
     if (fresh_ && contents_.last != Zxid{}) return used_without_format("records in the log");

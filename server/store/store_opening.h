@@ -27,6 +27,7 @@ struct OpenedStore {
   std::unique_ptr<Checkpoint> checkpoint;  // null: to be filled from the base's snapshot
   Zxid noted_checkpoint;                   // in the log
   bool damaged = false;                    // Recovered::damage is told
+  std::string repaired;                    // the corruption that this start has quarantined or removed
   Recovered recovered;
 };
 

@@ -65,6 +65,7 @@ struct FakeServerView : ServerView {
     return path.starts_with("/public") ? std::string(path) : "/(hidden)";
   }
 
+  int64_t start_scrub(const std::string&) override { return 1; }
   int64_t shed_connections(int64_t percentage) override { return shed = percentage; }
   void reset_connection_stats() override { ++connection_resets; }
   void reset_server_stats() override { ++server_resets; }

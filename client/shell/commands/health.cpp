@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "client/shell/commands/pattern.h"
+#include "client/shell/commands/scrubbing.h"
 #include "client/shell/ensemble/survey.h"
 #include "client/shell/output/json_forms.h"
 #include "client/shell/shell.h"
@@ -61,6 +62,8 @@ Json document_of(size_t index, const ServerReport& report, const std::vector<Fin
   row["history"] = report.history
                        ? Json{{"reach_ms", report.history->reach_ms}, {"limit", report.history->limit}}
                        : Json();
+  row["scrub_age_ms"] = report.scrub && report.scrub->age_ms ? Json(*report.scrub->age_ms) : Json();
+  row["storage_repairs"] = report.scrub ? Json(report.scrub->repairs) : Json();
   row["tolerated_failures"] = tolerance ? Json(tolerance->failures) : Json();
   row["findings"] = Json::array();
   for (const Finding& finding : all) {
@@ -98,6 +101,10 @@ void explain(Shell& shell, const std::vector<ServerReport>& all, const std::vect
   }
   if (tolerance) shell.complain(reports::tolerance_text(*tolerance));
   for (const ServerReport& report : all) {
+    if (is_verbose && report.scrub && report.scrub->age_ms) {
+      shell.complain(fmt::format("{}: the last complete scrub ended {} ago", report.server,
+                                 reports::duration_text(*report.scrub->age_ms)));
+    }
     if (!is_verbose || !report.history) continue;
     shell.complain(fmt::format("{}: the change history reaches back {}", report.server,
                                reports::duration_text(report.history->reach_ms)));
@@ -125,17 +132,19 @@ ExitCode health(Shell& shell, const Arguments& arguments) {
 }  // namespace
 
 Family health_commands() {
-  return {"Health",
-          {{
-              .name = "health",
-              .summary = "check every server of the ensemble, and exit with 1 if there is a warning or worse",
-              .flags = {{"--verbose", "",
-                         "print the remedies even without a terminal, and the reach of the change history"}},
-              .examples = {"health", "health --verbose"},
-              .paths = 0,
-              .needs_session = false,
-              .run = health,
-          }}};
+  return {
+      "Health",
+      {{
+           .name = "health",
+           .summary = "check every server of the ensemble, and exit with 1 if there is a warning or worse",
+           .flags = {{"--verbose", "",
+                      "print the remedies even without a terminal, and the reach of the change history"}},
+           .examples = {"health", "health --verbose"},
+           .paths = 0,
+           .needs_session = false,
+           .run = health,
+       },
+       scrub_command()}};
 }
 
 }  // namespace paddock::client::shell

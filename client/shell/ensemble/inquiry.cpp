@@ -18,6 +18,7 @@ ExitCode Inquiry::begin(const Arguments& arguments, const std::string& server) {
       return shell_.wrong_usage("expected one server as HOST:PORT, not " + server);
     addresses = parsed->hosts;
   }
+  wanted_servers_ = addresses.size();
   ExitCode worst = ExitCode::ok;
   for (const HostPort& address : addresses) {
     auto attendance = std::make_unique<Attendance>(shell_, address);

@@ -31,9 +31,12 @@ class Inquiry {
   // Names the servers that refuse. It passes over those that do not answer just now, and fails if none does.
   ExitCode ask(std::string_view command, const Json& parameters, std::vector<Said>& said);
   size_t servers() const { return servers_.size(); }
+  // Including those that begin() could not reach.
+  size_t wanted_servers() const { return wanted_servers_; }
 
  private:
   Shell& shell_;
+  size_t wanted_servers_ = 1;
   std::vector<std::unique_ptr<Attendance>> servers_;
 };
 

@@ -92,10 +92,16 @@ void AdminService::accept_imports(const etcd::Service& service) {
 void AdminService::tick(Now now) {
   impl_->console_sessions.tick(now);
   impl_->telemetry.tick(now);
+  impl_->server.scrub().tick(now.monotonic);
   impl_->server.ports().tick(now);
 }
 
+void AdminService::finish() {
+  impl_->server.scrub().finish();
+}
+
 void AdminService::settings_changed() {
+  impl_->server.scrub().settings_changed();
   impl_->words.set_whitelist(impl_->parts.settings.four_letter_whitelist);
 }
 

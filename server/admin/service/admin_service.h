@@ -34,6 +34,8 @@ class AdminService {
   // Serves `paddock etcd import`. `service` must outlive the last call of take().
   void accept_imports(const etcd::Service& service);
   void tick(Now now);
+  // See ScrubService::finish().
+  void finish();
   // ServerParts::settings has changed.
   void settings_changed();
   Telemetry& telemetry();

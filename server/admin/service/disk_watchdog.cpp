@@ -92,6 +92,9 @@ class WatchedFile : public store::File {
   Result<std::string> read_at(uint64_t offset, size_t count) override {
     return file_->read_at(offset, count);
   }
+  Result<std::string> read_past_cache(uint64_t offset, size_t count) override {
+    return file_->read_past_cache(offset, count);
+  }
   Result<uint64_t> size() override { return file_->size(); }
   Result<std::string> birth() override { return file_->birth(); }
 

@@ -76,6 +76,17 @@ void LiveSnapshot::read_on() {
 bool LiveSnapshot::take(const store::SnapshotPiece& piece) {
   if (piece.id < kOwnReads) return false;
   if (!run_ || run_->id != piece.id) return true;
+  if (piece.failed) {
+    if (run_->waiting) std::exchange(run_->waiting, nullptr)({"", true, true});
+    if (run_->on_opened) {
+      std::exchange(run_->on_opened,
+                    nullptr)({piece.zxid, [](const std::function<void(http::Chunk)>& deliver) {
+                                deliver({"", true, true});
+                              }});
+    }
+    end(piece.id);
+    return true;
+  }
   run_->is_read = piece.last;
   http::Chunk made{run_->file.add(piece.bytes.view(), piece.last), piece.last};
   if (run_->waiting) {

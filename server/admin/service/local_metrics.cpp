@@ -173,6 +173,7 @@ std::vector<admin::Metric> LocalServer::details() const {
                        Kind::counter, admin::label("part", insight::kPartNames[part])});
   }
   ports_.add_metrics(details);
+  scrub_.add_metrics(details);
   const reports::ServerReport own = admin::own_report(*this);
   add_findings(reports::check_server(own), details);
   details.push_back({"paddock_memory_full", int64_t{own.is_memory_full}});

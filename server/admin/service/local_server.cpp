@@ -53,10 +53,7 @@ admin::Caller caller_of(const znode::Identities& who) {
 
 LocalServer::LocalServer(const ServerParts& parts, const Telemetry& telemetry,
                          const RestoreCounters& restores)
-    : parts_(parts),
-      telemetry_(telemetry),
-      restores_(restores),
-      instance_(random_instance()) {}
+    : parts_(parts), telemetry_(telemetry), restores_(restores), instance_(random_instance()) {}
 
 // --- Status
 
@@ -109,6 +106,7 @@ reports::ServerReport LocalServer::report() const {
     report.hung_disk = {wait.ms, is_log_disk ? "dataLogDir" : "dataDir"};
   }
   report.ports = ports_.report();
+  report.scrub = scrub_.report(time.wall);
   if (const auto& certificates = report.ports.certificates; !certificates.empty())
     report.certificate = {certificates.front().seconds_left, certificates.front().store};
   if (parts_.history != nullptr) {

@@ -11,6 +11,7 @@
 #include "server/admin/server_view.h"
 #include "server/admin/service/last_backup.h"
 #include "server/admin/service/port_status.h"
+#include "server/admin/service/scrub_service.h"
 #include "server/admin/service/server_parts.h"
 #include "server/admin/service/snapshot_restore.h"
 #include "server/admin/service/telemetry.h"
@@ -33,6 +34,7 @@ class LocalServer final : public admin::ServerView {
   void count_word(ConnectionId connection);
   void uncount_word() { --words_received_; }
   PortStatus& ports() { return ports_; }
+  ScrubService& scrub() { return scrub_; }
   LastBackup& last_backup() { return last_backup_; }
   const std::optional<net::TlsOptions>& client_port_tls() const { return parts_.settings.clients.tls; }
 
@@ -67,6 +69,7 @@ class LocalServer final : public admin::ServerView {
   int64_t shed_connections(int64_t percentage) override;
   void reset_connection_stats() override { parts_.zookeeper.reset_connection_stats(); }
   void reset_server_stats() override;
+  int64_t start_scrub(const std::string& address) override { return scrub_.start(address); }
   std::optional<insight::LimitStatus> add_limit(const insight::Limit& limit,
                                                 const std::string& address) override;
   bool remove_limit(const insight::Limit& limit, const std::string& address) override;
@@ -83,6 +86,7 @@ class LocalServer final : public admin::ServerView {
   const std::string instance_;
   LastBackup last_backup_{parts_.io.get_executor(), parts_.settings.store.data_dir + "/paddock"};
   PortStatus ports_{parts_};
+  ScrubService scrub_{parts_};
   // Counts failed super user logins on the admin port. A request counts once, however often it is checked.
   mutable insight::AuthFailures auth_failures_{0};
   mutable std::string last_wrong_login_;

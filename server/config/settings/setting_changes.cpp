@@ -42,6 +42,8 @@ constexpr auto kAdjustable = std::to_array<std::string_view>({
     "paddock.maxSessions",
     "paddock.maxWatches",
     "paddock.maxWatchesPerConnection",
+    "paddock.scrub.bytesPerSecond",
+    "paddock.scrub.intervalSeconds",
     "request_stale_latency_check",
     "request_throttle_drop_stale",
     "request_throttle_max_requests",

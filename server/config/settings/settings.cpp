@@ -142,7 +142,8 @@ replica::ReplicaOptions replica_options(const config::Config& config, Numbers& n
   options.engine.membership =
       options.standalone ? zab::membership_of_one(options.engine.self) : config.membership;
   options.engine.member_changes = config.has_member_changes();
-  options.engine.reconfig_enabled = (config.reconfig_enabled || config.has_member_changes()) && !options.standalone;
+  options.engine.reconfig_enabled =
+      (config.reconfig_enabled || config.has_member_changes()) && !options.standalone;
   options.engine.numbers_first_config = config.reconfig_enabled;
   options.engine.standalone_enabled = config.standalone_enabled;
   options.engine.has_oracle = config.property("oraclePath").has_value();
@@ -248,10 +249,11 @@ Status refuse_what_cannot_be(const config::Config& config) {
   if (config.client_port < 0 && config.secure_client_port < 0 && !has_etcd_port(config)) {
     return make_fault("neither clientPort nor secureClientPort is set, so no client could connect");
   }
-  if (config.has_member_changes() &&
-      (config.membership.hierarchical || config.property("oraclePath") || config.property("observerMasterPort"))) {
+  if (config.has_member_changes() && (config.membership.hierarchical || config.property("oraclePath") ||
+                                      config.property("observerMasterPort"))) {
     return make_fault(
-        "paddock.etcd.memberChanges cannot be combined with groups, weights, oraclePath or observerMasterPort; "
+        "paddock.etcd.memberChanges cannot be combined with groups, weights, oraclePath or "
+        "observerMasterPort; "
         "set it to false");
   }
   if (config.is_standalone() && config.property("paddock.ownServer"))
@@ -307,6 +309,11 @@ Result<Settings> settings_of(const config::Config& config) {
   settings.idle_poll_us = idle_poll_us(numbers);
   settings.io_threads = static_cast<size_t>(
       numbers.get("paddock.ioThreads", default_io_threads(available_processors()), 0, kMaxIoThreads));
+  store::ScrubOptions& scrub = settings.scrub;
+  scrub.interval_s = numbers.get("paddock.scrub.intervalSeconds", scrub.interval_s, 0, 366 * int64_t{86'400});
+  scrub.bytes_per_s =
+      numbers.get("paddock.scrub.bytesPerSecond", scrub.bytes_per_s, 64 << 10, int64_t{1} << 40);
+  scrub.runs_at_start = config.flag("paddock.scrub.atStart", false);
   HistorySettings& history = settings.history;
   history.hours = numbers.get("paddock.history.hours", history.hours, 0, 1'000'000);
   history.max_bytes = numbers.get("paddock.history.maxBytes", history.max_bytes, 1 << 20, int64_t{1} << 50);

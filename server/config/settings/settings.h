@@ -20,6 +20,7 @@
 #include "server/net/peers/peer_logins.h"
 #include "server/net/peers/peer_security.h"
 #include "server/replica/options.h"
+#include "server/store/scrub/scrub_options.h"
 #include "server/store/store.h"
 #include "server/zookeeper/api/options.h"
 #include "znode/options.h"
@@ -62,6 +63,7 @@ struct Settings {
   AdminSettings admin;
   EtcdSettings etcd;
   HistorySettings history;
+  store::ScrubOptions scrub;
   discovery::DiscoveryOptions discovery;
   std::optional<PathLogOptions> path_log;                       // pathStats.enabled
   std::vector<std::pair<std::string, std::string>> properties;  // as a JVM would tell them

@@ -32,9 +32,10 @@ function lag(server) {
   return server.behind === 0 ? 'none' : count(server.behind);
 }
 
-function disk({disk_free: free, disk_size: size}) {
+function disk({disk_free: free, disk_size: size, scrub_age_ms: scrubbed}) {
   if (!(size > 0)) return '–';
-  return [`${Math.floor(100 * free / size)}\u202f% free`, h('span', {class: 'more'}, bytes(free))];
+  return [`${Math.floor(100 * free / size)}\u202f% free`, h('span', {class: 'more'}, bytes(free)),
+          Number.isFinite(scrubbed) && h('span', {class: 'more'}, `scrubbed ${age(scrubbed)} ago`)];
 }
 
 // "3.9.5-paddock-0.1.0-src-1a2b3c4d": the first is what ZooKeeper's clients are told.
@@ -64,6 +65,7 @@ const WHAT = [
   ['Leader and followers', 'Every server holds the same tree. The leader orders the writes. A write is committed when a quorum of servers has it on disk.'],
   ['Lag', 'The number of transactions by which a server is behind the most recent one. A lasting lag of thousands points to a slow disk or network.'],
   ['History', 'How far back the change history of a server reaches. Point-in-time reads and restores work within this period.'],
+  ['Scrub', 'A background check of all files of a server, and of its data in memory. The server repairs corrupt files by itself.'],
   ['Session', 'A session represents a connected client. If the client is silent for longer than its session timeout, the session expires and its ephemeral nodes are deleted.'],
 ];
 

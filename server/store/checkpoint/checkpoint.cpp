@@ -1,74 +1,40 @@
-// Keys and values are those of znode/checkpoint/delta.h. One key more, before all of them:
-//   "!applied"  u32 version | i64 applied | u64 tree, system, acl, session checksum | u64 XXH3-64 of all
-//   before
 #include "server/store/checkpoint/checkpoint.h"
 
+#include <mutex>
 #include <utility>
 
 #include "server/store/checkpoint/entry_stream.h"
 #include "server/store/checkpoint/table_merger.h"
 #include "server/store/checkpoint/table_set.h"
-#include "server/store/little_endian.h"
 #include "znode/checkpoint/sorted_loader.h"
 
 namespace paddock::store {
 namespace {
 
-constexpr uint32_t kCheckpointVersion = 1;
-constexpr size_t kMarkBytes = 52;
 constexpr char kCheckpointAdvice[] =
     "If this server belongs to an ensemble, move its paddock directories (in dataDir and dataLogDir) aside "
     "and "
     "start it. It then copies all data from the leader. Restore a standalone server from a backup";
 
-// What the database holds: the state after one transaction.
-struct Mark {
-  Zxid applied;
-  znode::StateChecksum checksum;
-};
-
-std::string encode(const Mark& mark) {
-  std::string bytes;
-  append_to(bytes, kCheckpointVersion);
-  append_to(bytes, mark.applied.value);
-  append_to(bytes, mark.checksum.tree_digest);
-  append_to(bytes, mark.checksum.system_digest);
-  append_to(bytes, mark.checksum.acl_hash);
-  append_to(bytes, mark.checksum.session_hash);
-  append_to(bytes, checksum_of(bytes));
-  return bytes;
-}
-
-Result<Mark> decode_mark(const std::string& directory, std::string_view bytes) {
-  const uint32_t version = bytes.size() < 4 ? kCheckpointVersion : load<uint32_t>(bytes.data());
-  if (version != kCheckpointVersion) {
-    return make_fault("{}: checkpoint format version {}; this server reads version {}", directory, version,
-                      kCheckpointVersion);
-  }
-  if (bytes.size() != kMarkBytes || load<uint64_t>(bytes.data() + 44) != checksum_of(bytes.substr(0, 44))) {
-    return make_fault("{}: the record of the checkpoint's zxid is corrupt. {}", directory, kCheckpointAdvice);
-  }
-  Mark mark;
-  mark.applied = Zxid{load<int64_t>(bytes.data() + 4)};
-  mark.checksum = {load<uint64_t>(bytes.data() + 12), load<uint64_t>(bytes.data() + 20),
-                   load<uint64_t>(bytes.data() + 28), load<uint64_t>(bytes.data() + 36)};
-  return mark;
-}
-
 }  // namespace
 
 struct Checkpoint::Impl {
   Impl(Env& env_in, const std::string& directory_in, const CheckpointOptions& options)
-      : env(env_in), directory(directory_in), tables(env_in, directory_in), merger(env_in, tables, options) {}
+      : env(env_in),
+        directory(directory_in),
+        tables(env_in, directory_in, options.on_corruption),
+        merger(env_in, tables, options) {}
 
   Status recover();
   Status read_state(znode::State& state) const;
   Status add(znode::Delta delta);
+  Status repeat_mark();
 
   Env& env;
   const std::string directory;
   TableSet tables;
   TableMerger merger;
+  std::mutex write_mutex;  // orders write() and repeat_mark()
   std::optional<Mark> mark;
 };
 
@@ -82,7 +48,7 @@ Status Checkpoint::Impl::recover() {
                       kCheckpointAdvice);
   }
   const auto found = decode_mark(directory, **bytes);
-  if (!found.ok()) return found.fault();
+  if (!found.ok()) return make_fault("{}. {}", found.fault().message, kCheckpointAdvice);
   mark = *found;
   return ok_status();
 }
@@ -110,6 +76,15 @@ Status Checkpoint::Impl::add(znode::Delta delta) {
   if (Status done = tables.add(std::move(delta)); !done.ok()) return done;
   merger.added(bytes);
   return ok_status();
+}
+
+// The table with the newest mark cannot be replaced, so the mark gets a table of its own.
+Status Checkpoint::Impl::repeat_mark() {
+  const std::lock_guard lock(write_mutex);
+  znode::Delta delta;
+  delta.state_bytes = tables.version().state_bytes;
+  if (mark) delta.add(kMarkKey, encode_mark(*mark));
+  return tables.add(std::move(delta));
 }
 
 Checkpoint::Checkpoint(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -145,11 +120,12 @@ Result<bool> Checkpoint::load(znode::State& state, Zxid floor) {
 
 Status Checkpoint::write(znode::Delta delta) {
   Impl& impl = *impl_;
+  const std::lock_guard lock(impl.write_mutex);
   PADDOCK_CHECK(!impl.mark || delta.applied >= impl.mark->applied,
                 "a delta at 0x{:x} is older than the checkpoint at 0x{:x}", delta.applied.value,
                 impl.mark->applied.value);
   const Mark mark{delta.applied, delta.checksum};
-  delta.add(kMarkKey, encode(mark));
+  delta.add(kMarkKey, encode_mark(mark));
   if (Status done = impl.add(std::move(delta)); !done.ok()) return done;
   impl.mark = mark;
   return ok_status();
@@ -167,8 +143,38 @@ Status Checkpoint::await_merges() {
 }
 
 std::unique_ptr<CheckpointImage> Checkpoint::open_image() const {
-  return std::make_unique<CheckpointImage>(impl_->env, impl_->directory, impl_->tables.version().tables,
-                                           applied());
+  TableSet::Version version = impl_->tables.version();
+  return std::make_unique<CheckpointImage>(
+      impl_->env, impl_->directory, std::move(version.tables), applied(),
+      [&tables = impl_->tables, rebuilds = version.rebuilds](const Fault& fault) {
+        return tables.note_corruption(fault, rebuilds).ok();
+      });
+}
+
+Status Checkpoint::verify(Env& reader) const {
+  return verify_tables(reader, impl_->directory, impl_->tables.version().tables);
+}
+
+bool Checkpoint::is_corrupt() const {
+  return impl_->tables.is_corrupt();
+}
+
+TableSet& Checkpoint::tables() {
+  return impl_->tables;
+}
+
+Result<Tables> Checkpoint::seal_corrupt_tables() {
+  PADDOCK_CHECK(is_corrupt(), "{}: merges have not been stopped", impl_->directory);
+  impl_->merger.await_idle();
+  Tables sealed = impl_->tables.version().tables;
+  if (Status done = impl_->repeat_mark(); !done.ok()) return done.fault();
+  return sealed;
+}
+
+Status Checkpoint::reclaim_space() {
+  if (Status done = impl_->repeat_mark(); !done.ok()) return done;
+  impl_->merger.collect_now();
+  return ok_status();
 }
 
 Zxid Checkpoint::applied() const {

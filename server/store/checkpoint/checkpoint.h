@@ -1,7 +1,7 @@
 // The checkpoint: the applied state on disk, advanced by deltas (docs/internals/disk.md). Each delta becomes
 // one sorted table in LevelDB's format.
 //
-// Owner: the checkpoint thread, after open() and load() on the start thread. Every fault is fail-stop.
+// Owner: the checkpoint thread, after open() and load() on the start thread. A failed write is fail-stop.
 //
 // Invariants
 // 1. Each delta is stored with its zxid and the checksum of the resulting state, so a loaded state is the
@@ -24,12 +24,17 @@
 
 namespace paddock::store {
 
+class TableSet;
+
 struct CheckpointOptions {
   size_t delta_bytes = 4 << 20;  // the usual size of a delta, to which the thresholds of merges are scaled
   size_t max_tables = 512;       // a scan holds the index and one block of each table in memory
   size_t merge_width = 16;       // tables that are merged at once to lower their number
   // The free space of the volume, called from any thread. If it is set, a small volume holds less garbage.
   std::function<uint64_t()> free_bytes = {};
+  // Called on any thread when the checkpoint becomes corrupt. It still accepts deltas then. If this is not
+  // set, a table that cannot be read is fail-stop.
+  std::function<void(const Fault&)> on_corruption = {};
 };
 
 class Checkpoint {
@@ -58,6 +63,16 @@ class Checkpoint {
   Zxid applied() const;            // of the last durable delta
   uint64_t live_bytes() const;     // of the current tables
   uint64_t written_bytes() const;  // to its files since it was opened
+
+  // --- One other thread may call these while the owner writes.
+  // Reads all tables through `reader`, and compares their content with the stored digest. Changes nothing.
+  Status verify(Env& reader) const;
+  bool is_corrupt() const;
+  TableSet& tables();
+  // Returns the tables that a rebuild must replace. All later ones hold deltas. Requires: is_corrupt().
+  Result<std::vector<std::shared_ptr<Table>>> seal_corrupt_tables();
+  // Starts to collect garbage that is below the usual threshold.
+  Status reclaim_space();
 
  private:
   struct Impl;

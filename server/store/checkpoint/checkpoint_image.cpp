@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "protocol/jute/codec.h"
-#include "server/store/checkpoint/table.h"
+#include "server/store/checkpoint/mark.h"
 #include "znode/checkpoint/delta.h"
 
 namespace paddock::store {
@@ -16,8 +16,13 @@ bool is_live(const TableScan::Entry& entry, char kind) {
 
 }  // namespace
 
-CheckpointImage::CheckpointImage(Env& env, std::string directory, Tables tables, Zxid zxid)
-    : env_(env), directory_(std::move(directory)), tables_(std::move(tables)), zxid_(zxid) {}
+CheckpointImage::CheckpointImage(Env& env, std::string directory, Tables tables, Zxid zxid,
+                                 std::function<bool(const Fault&)> report)
+    : env_(env),
+      directory_(std::move(directory)),
+      tables_(std::move(tables)),
+      zxid_(zxid),
+      report_(std::move(report)) {}
 
 CheckpointImage::~CheckpointImage() = default;
 
@@ -39,19 +44,14 @@ Result<Bytes> CheckpointImage::next() {
 
 Status CheckpointImage::write_head() {
   std::vector<quorum::SessionTimeout> sessions;
-  TableScan scan(env_, tables_);
-  while (const TableScan::Entry* const entry = scan.next()) {
-    if (is_live(*entry, znode::kSessionKey)) {
-      if (entry->key.size() != 9 || entry->value.size() != 4) return malformed(entry->key);
-      sessions.push_back({jute::load_long(entry->key.data() + 1), jute::load_int(entry->value.data())});
-    } else if (is_live(*entry, znode::kNodeKey)) {
-      const auto node = znode::read_node_entry(entry->value);
-      if (!node) return malformed(entry->key);
-      if (node->acl.empty()) continue;
+  Status verified = verify_tables(env_, directory_, tables_, [&](const TableScan::Entry& entry) {
+    if (entry.key.starts_with(znode::kSessionKey)) {
+      sessions.push_back({jute::load_long(entry.key.data() + 1), jute::load_int(entry.value.data())});
+    } else if (const auto node = znode::read_node_entry(entry.value); node && !node->acl.empty()) {
       acl_ids_.try_emplace(std::string(node->acl), static_cast<int64_t>(acl_ids_.size()) + 1);
     }
-  }
-  if (!scan.status().ok()) return scan.status();
+  });
+  if (!verified.ok()) return verified;
   writer_.session_count(sessions.size());
   for (const quorum::SessionTimeout& session : sessions) writer_.session(session);
   write_acls();

@@ -34,6 +34,7 @@ CheckpointThread::~CheckpointThread() {
 void CheckpointThread::add(znode::Delta delta) {
   bool wake = false;
   ++unwritten_;
+  ++added_;
   {
     std::lock_guard guard(mutex_);
     queue_.push_back(std::move(delta));
@@ -73,6 +74,24 @@ void CheckpointThread::open_images(std::unique_lock<std::mutex>& lock) {
   lock.lock();
 }
 
+bool CheckpointThread::lend(const std::function<void(Checkpoint&)>& use) {
+  const std::unique_lock loan(loan_mutex_, std::try_to_lock);
+  if (!loan || !checkpoint_ || is_changing_base()) return false;
+  use(*checkpoint_);
+  return true;
+}
+
+bool CheckpointThread::is_changing_base() const {
+  const std::lock_guard lock(mutex_);
+  return expected_ != 0 || !installed_.empty();
+}
+
+void CheckpointThread::refresh() {
+  measure();
+  const std::lock_guard lock(mutex_);
+  wake_.notify_one();
+}
+
 void CheckpointThread::log_durable(Zxid zxid) {
   durable_ = zxid.value;
   if (!sleeping_) return;
@@ -103,7 +122,7 @@ bool CheckpointThread::can_take() const {
 }
 
 bool CheckpointThread::has_work() const {
-  return !installed_.empty() || (is_at_rest() && (can_take() || !images_wanted_.empty()));
+  return !installed_.empty() || (is_at_rest() && (can_take() || can_open_images()));
 }
 
 void CheckpointThread::run() {
@@ -117,7 +136,7 @@ void CheckpointThread::run() {
       change_base(lock);
     } else if (!is_at_rest()) {
       return;
-    } else if (!images_wanted_.empty()) {
+    } else if (can_open_images()) {
       open_images(lock);
     } else if (can_take()) {
       znode::Delta delta = std::move(queue_.front());
@@ -125,13 +144,17 @@ void CheckpointThread::run() {
       lock.unlock();
       write(std::move(delta));
       lock.lock();
-    } else {
+    } else if (stopping_) {
       return;
     }
   }
 }
 
 void CheckpointThread::change_base(std::unique_lock<std::mutex>& lock) {
+  // The base stays in installed_ meanwhile, which tells the borrower to return.
+  lock.unlock();
+  const std::lock_guard loan(loan_mutex_);
+  lock.lock();
   const Base next = installed_.front();
   installed_.pop_front();
   lock.unlock();

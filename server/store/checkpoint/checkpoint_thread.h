@@ -54,8 +54,14 @@ class CheckpointThread {
   void expect_base();
   // It is there, and the one before is not any more. Any thread.
   void base_installed(const Base& base);
-  // Gives an image of the checkpoint to `take`, on this thread, as soon as it is at rest.
+  // Gives an image of the checkpoint to `take`, on this thread, as soon as it is at rest and not corrupt.
   void open_image(OnImage take);
+  // Runs `use` on the caller's thread while deltas continue. False if no checkpoint is ready. The next base
+  // waits for `use`, which must therefore return soon once is_changing_base().
+  bool lend(const std::function<void(Checkpoint&)>& use);
+  bool is_changing_base() const;
+  // The checkpoint is no longer corrupt, or its files have shrunk. Requires: called within lend().
+  void refresh();
   // The log is durable up to here. Any thread.
   void log_durable(Zxid zxid);
   // Deltas beyond `zxid` wait until the next call. Nothing is held at first. Any thread.
@@ -74,6 +80,7 @@ class CheckpointThread {
   uint64_t written_bytes() const { return written_bytes_; }
   uint64_t fill_steps() const { return fill_steps_; }
   size_t unwritten() const { return unwritten_; }  // deltas
+  uint64_t added() const { return added_; }        // deltas since the start
   Summary write_times_us() const;
 
  private:
@@ -81,6 +88,7 @@ class CheckpointThread {
   bool is_at_rest() const { return expected_ == 0 && installed_.empty() && checkpoint_; }
   bool has_work() const;
   bool can_take() const;
+  bool can_open_images() const { return !images_wanted_.empty() && !checkpoint_->is_corrupt(); }
   void open_images(std::unique_lock<std::mutex>& lock);
   void change_base(std::unique_lock<std::mutex>& lock);
   void leave_base(const Base& next);
@@ -98,6 +106,8 @@ class CheckpointThread {
   // The thread's.
   Base base_;
   std::unique_ptr<Checkpoint> checkpoint_;  // null while the base's is filled
+
+  std::mutex loan_mutex_;  // held by lend(), and while the two fields above change; taken before mutex_
 
   // Protected by mutex_.
   mutable std::mutex mutex_;
@@ -117,6 +127,7 @@ class CheckpointThread {
   std::atomic<uint64_t> live_bytes_ = 0;
   std::atomic<uint64_t> written_bytes_ = 0;
   std::atomic<uint64_t> fill_steps_ = 0;
+  std::atomic<uint64_t> added_ = 0;
   std::atomic<size_t> unwritten_ = 0;  // deltas
 
   std::thread thread_;  // last: it uses all above

@@ -14,6 +14,7 @@ namespace paddock::store {
 namespace {
 
 constexpr size_t kTableBlockBytes = 32 << 10;
+constexpr size_t kTableFooterBytes = 48;
 constexpr size_t kTableWriteBytes = 256 << 10;
 // A sync of the log may have to wait for a sync of a table, so that one must be short.
 constexpr uint64_t kTableSyncBytes = 8 << 20;
@@ -89,6 +90,22 @@ class TableOutput final : public leveldb::WritableFile {
   Status status_ = ok_status();
 };
 
+// The footer begins with two offsets and two sizes, as varints. It has no checksum, and LevelDB allocates
+// whatever size it finds there.
+bool is_plausible_footer(std::string_view footer, uint64_t file_bytes) {
+  size_t at = 0;
+  for (int field = 0; field < 4; ++field) {
+    uint64_t value = 0;
+    for (int shift = 0;; shift += 7) {
+      const auto byte = static_cast<uint8_t>(footer[at++]);
+      value |= uint64_t{byte & 0x7fU} << shift;
+      if (value > file_bytes || shift > 49) return false;
+      if (byte < 0x80) break;
+    }
+  }
+  return true;
+}
+
 // The one open file of a scan, and its first fault.
 struct ScanFile {
   Result<std::string> read(const Table& wanted, uint64_t offset, size_t count) {
@@ -145,6 +162,10 @@ class TableCursor final : public leveldb::RandomAccessFile {
       return leveldb::Status::IOError(bytes.fault().message);
     }
     if (bytes->size() < count) return leveldb::Status::Corruption("the file is truncated");
+    const uint64_t file_bytes = table_->listed.file_bytes;
+    if (count == kTableFooterBytes && offset + count == file_bytes &&
+        !is_plausible_footer(*bytes, file_bytes))
+      return leveldb::Status::Corruption("the footer is invalid");
     std::memcpy(scratch, bytes->data(), count);
     *result = leveldb::Slice(scratch, count);
     return {};

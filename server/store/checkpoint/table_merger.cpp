@@ -44,6 +44,19 @@ void TableMerger::added(uint64_t bytes) {
   });
 }
 
+void TableMerger::collect_now() {
+  must_collect_ = true;
+  const std::lock_guard lock(mutex_);
+  if (!thread_.joinable()) thread_ = std::thread([this] { run(); });
+  has_work_ = true;
+  changed_.notify_all();
+}
+
+Status TableMerger::note_unreadable(const TableScan& scan) const {
+  return scan.status().ok() ? ok_status()
+                            : tables_.note_corruption(scan.status().fault(), tables_.version().rebuilds);
+}
+
 void TableMerger::set_collecting(bool is_collecting) {
   const std::lock_guard lock(mutex_);
   is_collecting_ = is_collecting;
@@ -77,8 +90,9 @@ void TableMerger::run() {
 
 // True if it has changed the tables.
 Result<bool> TableMerger::merge_once() {
+  if (is_interrupted()) return false;
   Result<bool> collected = false;
-  if (has_too_much_garbage(tables_.version())) {
+  if (must_collect_.exchange(false) || has_too_much_garbage(tables_.version())) {
     set_collecting(true);
     collected = collect_garbage(tables_.version());
     set_collecting(false);
@@ -87,7 +101,7 @@ Result<bool> TableMerger::merge_once() {
   // New tables do not extend this loop, so that the backlog holds their writer back.
   size_t unmerged = tables_.version().tables.size();
   bool has_merged = *collected;
-  for (; !stopping_ && unmerged >= options_.merge_width; unmerged -= options_.merge_width) {
+  for (; !is_interrupted() && unmerged >= options_.merge_width; unmerged -= options_.merge_width) {
     if (Status done = tables_.remove_replaced(); !done.ok()) return done.fault();
     const Tables inputs = neighbours_to_merge(tables_.version());
     if (inputs.empty()) break;
@@ -128,8 +142,8 @@ Result<bool> TableMerger::collect_garbage(TableSet::Version version) {
   std::vector<Usage> usage;
   const Result<uint64_t> live = survey(version.tables, usage);
   if (!live.ok()) return live.fault();
-  if (stopping_) return false;
-  uncounted_bytes_ = *live - std::min(*live, version.state_bytes);
+  if (is_interrupted()) return false;
+  if (version.state_bytes != 0) uncounted_bytes_ = *live - std::min(*live, version.state_bytes);
   std::erase_if(usage, [marked = version.marked()](const Usage& each) { return each.table == marked; });
   version.tables.clear();  // or the replaced files would stay until the last step
 
@@ -156,7 +170,7 @@ Result<bool> TableMerger::collect_garbage(TableSet::Version version) {
   const auto first_needed = std::stable_partition(usage.begin(), usage.end(),
                                                   [](const Usage& each) { return each.needed_bytes == 0; });
   const uint64_t step_bytes = std::max(kRewriteStep * options_.delta_bytes, *live / 64);
-  for (auto next = usage.begin(); next != usage.end() && !stopping_;) {
+  for (auto next = usage.begin(); next != usage.end() && !is_interrupted();) {
     const auto end = next < first_needed ? first_needed : usage.end();
     std::vector<Usage> group;
     for (uint64_t bytes = 0; next != end && bytes < step_bytes; ++next) {
@@ -177,7 +191,8 @@ Result<uint64_t> TableMerger::survey(const Tables& tables, std::vector<Usage>& u
   Usage* deleted_in = nullptr;  // the table with the current key's deletion, until that proves to be needed
   size_t deleted_at = 0;
   TableScan scan(env_, tables);
-  for (const TableScan::Entry* entry = scan.next(); entry != nullptr && !stopping_; entry = scan.next()) {
+  for (const TableScan::Entry* entry = scan.next(); entry != nullptr && !is_interrupted();
+       entry = scan.next()) {
     Usage& home = usage[entry->table];
     home.is_needed.push_back(entry->is_newest && entry->has_value());
     if (entry->is_newest) {
@@ -193,7 +208,7 @@ Result<uint64_t> TableMerger::survey(const Tables& tables, std::vector<Usage>& u
       deleted_in = nullptr;
     }
   }
-  if (!scan.status().ok()) return scan.status().fault();
+  if (Status noted = note_unreadable(scan); !noted.ok()) return noted.fault();
   return live;
 }
 
@@ -216,11 +231,11 @@ Status TableMerger::merge(const Tables& sources, const Tables& replaced, Keep ke
   TableWriter writer = tables_.new_table();
   TableScan scan(env_, sources);
   while (const TableScan::Entry* const entry = scan.next()) {
-    if (stopping_) return ok_status();
+    if (is_interrupted()) return ok_status();
     if (!keep(*entry) || entry->key == kMarkKey) continue;
     if (Status done = writer.add(entry->key, entry->tag, entry->value); !done.ok()) return done;
   }
-  if (!scan.status().ok()) return scan.status();
+  if (!scan.status().ok()) return note_unreadable(scan);
   auto output = writer.finish();
   return output.ok() ? tables_.replace(replaced, std::move(*output)) : output.fault();
 }

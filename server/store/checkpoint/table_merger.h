@@ -9,7 +9,8 @@
 // For example, with table 1 = {a, b}, table 2 = {b deleted, c} and table 3 = {a}, the scan finds that table 1
 // is not needed. The deletion of b stays in table 2 until a later scan finds no older value that it hides.
 //
-// Owner: the checkpoint, on its thread. A fault stays in the TableSet, and the next write returns it.
+// Owner: the checkpoint, on its thread. A failed write stays in the TableSet, and the next write returns it.
+// Nothing is merged while the tables are corrupt.
 //
 // Invariants
 // 1. A merge does not change the newest value of any key, or revive a deleted key.
@@ -40,6 +41,8 @@ class TableMerger {
   // A table with `bytes` of entries was added. The first call starts the thread. Waits while the tables grow
   // much faster than they are merged.
   void added(uint64_t bytes);
+  // Collects garbage once, however little there is.
+  void collect_now();
   void await_idle();
 
  private:
@@ -52,6 +55,8 @@ class TableMerger {
   };
 
   void run();
+  bool is_interrupted() const { return stopping_ || tables_.is_corrupt(); }
+  Status note_unreadable(const TableScan& scan) const;
   Result<bool> merge_once();
   void set_collecting(bool is_collecting);
   bool has_too_much_garbage(const TableSet::Version& version) const;
@@ -67,6 +72,7 @@ class TableMerger {
   const CheckpointOptions options_;
   // The thread's: by how much Delta::state_bytes was too low at the last scan.
   uint64_t uncounted_bytes_ = 0;
+  std::atomic<bool> must_collect_ = false;
   std::atomic<bool> stopping_ = false;  // changed under mutex_
 
   std::mutex mutex_;  // protects the fields below

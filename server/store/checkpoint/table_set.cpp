@@ -89,7 +89,7 @@ Status TableSet::recover_logs(const Manifest& manifest) {
     is_broken_ = is_broken_ || end == RecordsEnd::invalid;
     if (end != RecordsEnd::complete) break;
   }
-  const auto table = write_table(std::move(logged));
+  const auto table = write_table(std::move(logged), ++last_sequence_);
   if (!table.ok()) return table.fault();
   if (*table) version_.tables.push_back(*table);
   return ok_status();
@@ -97,12 +97,22 @@ Status TableSet::recover_logs(const Manifest& manifest) {
 
 Status TableSet::take_over() {
   if (std::exchange(is_taken_over_, true)) return note(ok_status());
+  const Status named = rewrite_manifest();
+  return note(named.ok() ? remove_unlisted() : named);
+}
+
+Status TableSet::verify_manifest() const {
+  const std::lock_guard lock(mutex_);
+  const Status listed = expect_content(env_, directory_ + "/" + manifest_name_, manifest_content_);
+  return listed.ok() ? expect_content(env_, directory_ + "/" + kCurrentName, manifest_name_ + "\n") : listed;
+}
+
+Status TableSet::rewrite_manifest() {
   {
     const std::lock_guard lock(mutex_);
     if (Status done = commit(version_); !done.ok()) return done;
   }
-  const Status named = write_whole_file(env_, directory_, kCurrentName, manifest_name_ + "\n");
-  return note(named.ok() ? remove_unlisted() : named);
+  return write_whole_file(env_, directory_, kCurrentName, manifest_name_ + "\n");
 }
 
 Status TableSet::remove_unlisted() {
@@ -143,12 +153,11 @@ TableWriter TableSet::new_table() {
   return {env_, table_path(number), number};
 }
 
-Result<std::shared_ptr<Table>> TableSet::write_table(znode::Delta delta) {
+Result<std::shared_ptr<Table>> TableSet::write_table(znode::Delta delta, uint64_t sequence) {
   if (delta.entries.empty()) return std::shared_ptr<Table>();
   std::vector<znode::Delta::Entry>& entries = delta.entries;
   std::stable_sort(entries.begin(), entries.end(),
                    [](const auto& left, const auto& right) { return left.key < right.key; });
-  const uint64_t sequence = ++last_sequence_;
   TableWriter writer = new_table();
   for (size_t index = 0; index < entries.size(); ++index) {
     const znode::Delta::Entry& entry = entries[index];
@@ -162,12 +171,12 @@ Result<std::shared_ptr<Table>> TableSet::write_table(znode::Delta delta) {
 Status TableSet::add(znode::Delta delta) {
   if (Status done = take_over(); !done.ok()) return done;
   const uint64_t state_bytes = delta.state_bytes;
-  const auto table = write_table(std::move(delta));
+  const auto table = write_table(std::move(delta), ++last_sequence_);
   if (!table.ok()) return note(table.fault());
   if (!*table) return ok_status();
   written_bytes_ += (*table)->listed.file_bytes;
   const std::lock_guard lock(mutex_);
-  Version next{version_.tables, state_bytes};
+  Version next{version_.tables, state_bytes, version_.rebuilds};
   next.tables.push_back(*table);
   return commit(std::move(next));
 }
@@ -175,7 +184,7 @@ Status TableSet::add(znode::Delta delta) {
 Status TableSet::replace(const Tables& inputs, std::shared_ptr<Table> output) {
   if (output) written_bytes_ += output->listed.file_bytes;
   const std::lock_guard lock(mutex_);
-  Version next{{}, version_.state_bytes};
+  Version next{{}, version_.state_bytes, version_.rebuilds};
   for (const std::shared_ptr<Table>& table : version_.tables) {
     if (std::find(inputs.begin(), inputs.end(), table) == inputs.end()) {
       next.tables.push_back(table);
@@ -197,6 +206,7 @@ Status TableSet::commit(Version next) {
   for (const std::shared_ptr<Table>& table : next.tables) manifest.tables.push_back(table->listed);
   const std::string content = encode_manifest(manifest);
   written_bytes_ += content.size();
+  manifest_content_ = content;
   status_ = env_.sync_directory(directory_);
   if (status_.ok()) status_ = write_whole_file(env_, directory_, manifest_name_, content);
   if (status_.ok()) version_ = std::move(next);
@@ -216,6 +226,7 @@ Status TableSet::remove_replaced() {
     });
   }
   for (const std::string& path : paths) {
+    if (const auto exists = env_.exists(path); exists.ok() && !*exists) continue;
     if (Status done = env_.remove(path); !done.ok()) return note(done);
   }
   return ok_status();
@@ -225,6 +236,35 @@ Status TableSet::note(const Status& done) {
   const std::lock_guard lock(mutex_);
   if (status_.ok()) status_ = done;
   return status_;
+}
+
+bool TableSet::has_replaced() const {
+  const std::lock_guard lock(mutex_);
+  return !replaced_.empty();
+}
+
+Status TableSet::note_corruption(const Fault& fault, uint64_t rebuilds) {
+  if (!on_corruption_ || is_out_of_descriptors(fault)) return fault;
+  const std::lock_guard lock(mutex_);
+  if (rebuilds == version_.rebuilds && !is_corrupt_.exchange(true)) on_corruption_(fault);
+  return ok_status();
+}
+
+Result<std::shared_ptr<Table>> TableSet::write_oldest_table(znode::Delta entries) {
+  return write_table(std::move(entries), 0);
+}
+
+Status TableSet::finish_rebuild(const Tables& corrupt, Tables rebuilt) {
+  for (const std::shared_ptr<Table>& table : rebuilt) written_bytes_ += table->listed.file_bytes;
+  const std::lock_guard lock(mutex_);
+  Version next{std::move(rebuilt), version_.state_bytes, version_.rebuilds + 1};
+  for (const std::shared_ptr<Table>& table : version_.tables) {
+    if (std::ranges::count(corrupt, table) == 0) next.tables.push_back(table);
+  }
+  if (Status done = commit(std::move(next)); !done.ok()) return done;
+  for (const std::shared_ptr<Table>& table : corrupt) replaced_.emplace_back(table, table->path);
+  is_corrupt_ = false;
+  return ok_status();
 }
 
 }  // namespace paddock::store

@@ -13,6 +13,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -22,26 +23,28 @@
 #include <vector>
 
 #include "protocol/base/result.h"
+#include "server/store/checkpoint/mark.h"
 #include "server/store/checkpoint/table.h"
 #include "server/store/env.h"
 #include "znode/checkpoint/delta.h"
 
 namespace paddock::store {
 
-// The entry that identifies the stored state. It sorts before all others.
-inline constexpr std::string_view kMarkKey = "!applied";
-
 class TableSet {
  public:
   struct Version {
     Tables tables;             // roughly by age, the oldest first
     uint64_t state_bytes = 0;  // as in the last delta
+    uint64_t rebuilds = 0;     // calls of finish_rebuild()
 
     // The table with the newest kMarkKey, or null.
     std::shared_ptr<Table> marked() const;
   };
 
-  TableSet(Env& env, std::string directory) : env_(env), directory_(std::move(directory)) {}
+  TableSet(Env& env, std::string directory, std::function<void(const Fault&)> on_corruption = {})
+      : env_(env), directory_(std::move(directory)), on_corruption_(std::move(on_corruption)) {}
+
+  const std::string& directory() const { return directory_; }
 
   // Reads the manifest. What an earlier version left in LevelDB's log becomes a table, which is not listed
   // before take_over(). Requires: it is the first call.
@@ -64,19 +67,36 @@ class TableSet {
   Status replace(const Tables& inputs, std::shared_ptr<Table> output);
   // Removes the files of replaced tables that nobody reads any more.
   Status remove_replaced();
+  bool has_replaced() const;
 
   // Records `done` if it is the first fault. Returns the first fault, if there has been one.
   Status note(const Status& done);
 
+  // --- Corruption (checkpoint_rebuild.h)
+  // A table of a version with this number of `rebuilds` could not be read. Returns `fault` if nobody repairs
+  // it.
+  Status note_corruption(const Fault& fault, uint64_t rebuilds);
+  bool is_corrupt() const { return is_corrupt_; }
+  // Writes a table whose entries are older than those of every delta. It is not listed, and a fault is not
+  // kept.
+  Result<std::shared_ptr<Table>> write_oldest_table(znode::Delta entries);
+  // Replaces `corrupt` with `rebuilt`, atomically and durably.
+  Status finish_rebuild(const Tables& corrupt, Tables rebuilt);
+  // Compares the manifest and CURRENT with what was written.
+  Status verify_manifest() const;
+  Status rewrite_manifest();
+
  private:
   Status recover_logs(const Manifest& manifest);
-  Result<std::shared_ptr<Table>> write_table(znode::Delta delta);
+  Result<std::shared_ptr<Table>> write_table(znode::Delta delta, uint64_t sequence);
   Status commit(Version next);
   Status remove_unlisted();
   std::string table_path(uint64_t number) const;
 
   Env& env_;
   const std::string directory_;
+  const std::function<void(const Fault&)> on_corruption_;
+  std::atomic<bool> is_corrupt_ = false;  // changed under mutex_
   std::atomic<uint64_t> next_file_ = 2;
   std::atomic<uint64_t> last_sequence_ = 0;
   std::atomic<uint64_t> written_bytes_ = 0;
@@ -88,6 +108,7 @@ class TableSet {
 
   mutable std::mutex mutex_;  // protects the fields below, and is held during a commit
   Version version_;
+  std::string manifest_content_;
   std::vector<std::pair<std::weak_ptr<Table>, std::string>> replaced_;  // with their paths
   Status status_ = ok_status();
 };

@@ -44,4 +44,15 @@ Result<std::string> read_whole_file(Env& env, const std::string& path) {
   return (*file)->read_at(0, *size);
 }
 
+Status expect_content(Env& env, const std::string& path, std::string_view expected) {
+  auto file = env.open(path, Env::Open::existing);
+  if (!file.ok()) return file.fault();
+  const auto size = (*file)->size();
+  if (!size.ok()) return size.fault();
+  const auto content = (*file)->read_past_cache(0, expected.size());
+  if (!content.ok()) return content.fault();
+  if (*size == expected.size() && *content == expected) return ok_status();
+  return make_fault("{}: the file differs from what was written", path);
+}
+
 }  // namespace paddock::store

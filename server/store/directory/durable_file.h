@@ -19,4 +19,7 @@ Status write_files_anew(Env& env, const std::string& directory,
                         std::initializer_list<std::string_view> names);
 Result<std::string> read_whole_file(Env& env, const std::string& path);
 
+// A fault if the device does not hold exactly `expected` at `path`.
+Status expect_content(Env& env, const std::string& path, std::string_view expected);
+
 }  // namespace paddock::store

@@ -74,6 +74,7 @@ Status EndRecord::reset(const LogExtent& extent) {
   std::string content = encode_end_slot(0, extent);
   content.resize(kEndSlotStride, '\0');
   content += encode_end_slot(1, extent);
+  content_ = content;
   if (Status done = write_whole_file(env_, directory_, kEndRecordName, content); !done.ok()) return done;
   auto file = env_.open(directory_ + "/" + kEndRecordName, Env::Open::existing);
   if (!file.ok()) return file.fault();
@@ -96,8 +97,14 @@ Status EndRecord::flush() {
   const LogExtent extent = latest();
   if (std::exchange(written_, extent) == extent) return ok_status();
   const std::string slot = encode_end_slot(++sequence_, extent);
+  content_.replace(sequence_ % 2 * kEndSlotStride, slot.size(), slot);
   if (Status done = file_->write_at(sequence_ % 2 * kEndSlotStride, slot); !done.ok()) return done;
   return file_->sync_data();
+}
+
+Status EndRecord::verify() {
+  const std::lock_guard guard(file_mutex_);
+  return expect_content(env_, directory_ + "/" + kEndRecordName, content_);
 }
 
 }  // namespace paddock::store

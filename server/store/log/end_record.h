@@ -63,13 +63,16 @@ class EndRecord {
   // Writes and syncs one slot, unless the file is up to date.
   Status flush();
   LogExtent latest() const;
+  // Compares the file with what was written. reset(latest()) repairs it.
+  Status verify();
 
  private:
   Env& env_;
   const std::string directory_;
 
-  std::mutex file_mutex_;  // guards the next three; taken before latest_mutex_
+  std::mutex file_mutex_;  // guards the next four; taken before latest_mutex_
   std::unique_ptr<File> file_;
+  std::string content_;
   uint64_t sequence_ = 0;
   LogExtent written_;
 

@@ -108,6 +108,23 @@ LogView LogThread::view() {
   return std::move(view_);
 }
 
+void LogThread::maintain(const Task& task) {
+  std::unique_lock lock(mutex_);
+  task_ = &task;
+  wake_.notify_one();
+  idle_.wait(lock, [this] { return task_ == nullptr; });
+}
+
+void LogThread::run_task(const Task& task, const Notes& notes) {
+  if (notes.base == base_.number && notes.checkpoint > written_.checkpoint) write_group(notes);
+  ++generation_;
+  if (!fatal_.met() && fatal_.passed(task(*wal_, written_.checkpoint))) publish();
+}
+
+Status LogThread::update_metadata(const std::function<Status()>& write) const {
+  return options_.metadata != nullptr ? options_.metadata->update(write) : write();
+}
+
 void LogThread::drain() {
   std::unique_lock lock(mutex_);
   idle_.wait(lock, [this] { return pending_.empty() && !busy_; });
@@ -132,6 +149,7 @@ void LogThread::run() {
     group_since_ = pending_since_;
     const Notes notes = wanted_;
     const bool view = view_wanted_;
+    const Task* const task = task_;
     const std::optional<Base> filled = std::exchange(filled_, std::nullopt);
     busy_ = true;
     lock.unlock();
@@ -142,12 +160,14 @@ void LogThread::run() {
       write_group(notes);
     }
     work.clear();
+    if (task != nullptr) run_task(*task, notes);
     LogView seen;
     if (view) seen = {generation_, wal_->segments()};
     lock.lock();
     busy_ = false;
     if (view) view_ = std::move(seen), view_wanted_ = false;
-    if (view || pending_.empty()) idle_.notify_all();
+    if (task != nullptr) task_ = nullptr;
+    if (view || task != nullptr || pending_.empty()) idle_.notify_all();
     if (last) return;
   }
 }
@@ -155,7 +175,9 @@ void LogThread::run() {
 // After work the sleep lasts until the log counts as idle; then, once what was to be noted is noted, for
 // good.
 void LogThread::wait_for_work(std::unique_lock<std::mutex>& lock) {
-  const auto has_work = [this] { return !pending_.empty() || view_wanted_ || filled_ || stopping_; };
+  const auto has_work = [this] {
+    return !pending_.empty() || view_wanted_ || task_ != nullptr || filled_ || stopping_;
+  };
   sleeping_ = true;
   timed_ = true;
   if (!wake_.wait_for(lock, kIdle, has_work) && (wanted_ == written_ || fatal_.met())) {
@@ -305,6 +327,10 @@ Status LogThread::carry_out(const Truncate& truncate) {
 }
 
 Status LogThread::carry_out(const WriteEpochs& epochs) {
+  return update_metadata([&] { return write_epoch_files(epochs); });
+}
+
+Status LogThread::write_epoch_files(const WriteEpochs& epochs) {
   if (Status done = note_lineage(env_, options_.directories.data, epochs); !done.ok()) return done;
   if (Status done = write_epochs(env_, options_.directories.data, epochs.epochs); !done.ok()) return done;
   // If it was a copy, what its original has acknowledged is here now.
@@ -334,7 +360,7 @@ Status LogThread::carry_out(const SnapshotChunk& chunk) {
 
 Status LogThread::carry_out(const SnapshotEnd& end) {
   PADDOCK_CHECK(staged_, "the end of a snapshot that was not begun, seq {}", end.seq.value);
-  if (Status done = staged_->install(end.committed); !done.ok()) return done;
+  if (Status done = update_metadata([&] { return staged_->install(end.committed); }); !done.ok()) return done;
   ++generation_;
   const Base old = std::exchange(base_, staged_->base());
   end_record_thread_.follow(staged_->wal().end_record());
@@ -367,7 +393,8 @@ Status LogThread::drop_staged() {
 void LogThread::note_filled(const Base& filled) {
   if (filled.number != base_.number || fatal_.met()) return;
   base_.has_checkpoint = true;
-  if (!fatal_.passed(write_base(env_, options_.directories, base_))) return;
+  if (!fatal_.passed(update_metadata([this] { return write_base(env_, options_.directories, base_); })))
+    return;
   const std::string snapshot = snapshot_path(options_.directories, base_.number);
   fatal_.passed(remove_file_if_there(env_, options_.directories.data, snapshot));
 }

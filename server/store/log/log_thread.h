@@ -28,6 +28,7 @@
 
 #include "protocol/base/summary.h"
 #include "server/store/contract.h"
+#include "server/store/directory/metadata_files.h"
 #include "server/store/env.h"
 #include "server/store/fatal.h"
 #include "server/store/log/end_record_thread.h"
@@ -55,6 +56,7 @@ class LogThread {
     bool damaged = false;           // Recovered::damage
     SpareSegment* spare = nullptr;  // outlives the thread; none: the log makes its segments itself
     std::function<uint64_t()> free_bytes = {};  // StoreOptions::free_log_bytes
+    MetadataFiles* metadata = nullptr;          // outlives the thread; none: no copies are kept
   };
   struct Hooks {
     std::function<void(DiskSeq)> on_persisted;
@@ -77,6 +79,10 @@ class LogThread {
   void base_filled(const Base& base);
   // The log as it is between two groups. Waits for one. Requires: one caller at a time, before stop().
   LogView view();
+  // Runs `task` on the log's thread between two groups, and waits for it. The task receives the checkpoint
+  // point that the log has noted. Its fault is fail-stop. Requires: one caller at a time, before stop().
+  using Task = std::function<Status(Wal& wal, Zxid checkpoint)>;
+  void maintain(const Task& task);
   // Returns when all work handed in so far is done.
   void drain();
   // Finishes the work, notes what is to be noted, joins.
@@ -113,6 +119,9 @@ class LogThread {
   Status carry_out(const SnapshotEnd& end);
   Status carry_out(const SnapshotAbandon& abandon);
   Status drop_staged();
+  Status update_metadata(const std::function<Status()>& write) const;
+  Status write_epoch_files(const WriteEpochs& epochs);
+  void run_task(const Task& task, const Notes& notes);
   void note_filled(const Base& base);
   bool write_group(Notes notes);
   Zxid await_checkpoint();
@@ -157,6 +166,7 @@ class LogThread {
   std::optional<Base> filled_;
   bool view_wanted_ = false;
   LogView view_;
+  const Task* task_ = nullptr;
   bool stopping_ = false;
 
   std::atomic<uint64_t> tail_bytes_ = 0;

@@ -7,6 +7,12 @@ namespace {
 
 constexpr std::string_view kUsedSuffix = ".used";
 
+// The loss of a file whose content is obsolete is no reason to exit.
+bool is_missing(Env& env, const std::string& path) {
+  const auto exists = env.exists(path);
+  return exists.ok() && !*exists;
+}
+
 }  // namespace
 
 Status UsedSegments::recover() {
@@ -31,6 +37,7 @@ Status UsedSegments::recover() {
 }
 
 Status UsedSegments::retire(const std::string& path, uint64_t size) {
+  if (is_missing(env_, path)) return ok_status();
   const bool keeps = size == bytes_ && kept_.size() < kMost;
   const std::string kept = path + std::string(kUsedSuffix);
   if (Status done = keeps ? env_.rename(path, kept) : env_.remove(path); !done.ok()) return done;
@@ -42,6 +49,7 @@ Status UsedSegments::retire(const std::string& path, uint64_t size) {
 // A file that reappears after a power cut is only kept again, so the directory needs no sync.
 Status UsedSegments::shrink_to(uint64_t bytes) {
   for (; total_bytes() > bytes; kept_.pop_back()) {
+    if (is_missing(env_, kept_.back())) continue;
     if (Status done = env_.remove(kept_.back()); !done.ok()) return done;
   }
   return ok_status();
@@ -51,6 +59,10 @@ std::optional<std::string> UsedSegments::take(uint64_t size) {
   if (size != bytes_ || kept_.empty()) return std::nullopt;
   std::string path = std::move(kept_.back());
   kept_.pop_back();
+  const auto file = env_.open(path, Env::Open::existing);
+  const auto found = file.ok() ? (*file)->size() : file.fault();
+  // Startup would take a shortened file for a log that has lost its end.
+  if (found.ok() ? *found != bytes_ : is_missing(env_, path)) return std::nullopt;
   return path;
 }
 

@@ -5,6 +5,7 @@
 #include <random>
 #include <utility>
 
+#include "server/store/directory/base.h"
 #include "server/store/little_endian.h"
 #include "server/store/log/end_record.h"
 #include "server/store/log/spare_segment.h"
@@ -184,6 +185,9 @@ Result<LogPosition> Wal::Impl::find_end(const Segment& segment, Zxid last) const
   while (cursor.position().offset < segment.end.offset) {
     const auto record = cursor.next();
     if (!record.ok()) return record.fault();
+    // To cut here would silently drop records that are to be kept.
+    if (!*record && cursor.position().offset < segment.end.offset && end.zxid < last)
+      return corruption_at(segment, cursor.position());
     if (!*record || (*record)->zxid > last) break;
     end = cursor.position();
   }
@@ -207,7 +211,15 @@ Result<std::unique_ptr<Wal>> Wal::open(Env& env, const std::string& directory, c
                                        Zxid above, WalContents& contents) {
   if (Status done = env.make_directories(directory); !done.ok()) return done.fault();
   auto impl = std::make_unique<Impl>(env, directory, options);
+  const uint64_t failures = env.failures();
   auto log = recover_log(env, directory, above, impl->end_record);
+  if (!log.ok() && options.discards_obsolete && env.failures() == failures) {
+    auto rest = recover_log(env, directory, above, impl->end_record, RecoveryScope::needed);
+    if (!rest.ok()) return log.fault();
+    const std::string& reason = log.fault().message;
+    rest->contents.discarded = reason.substr(0, reason.find(". Nothing was changed"));
+    log = std::move(rest);
+  }
   if (!log.ok()) return log.fault();
   if (Status done = impl->used.recover(); !done.ok()) return done.fault();
   impl->segments = std::move(log->segments);
@@ -319,6 +331,20 @@ Status Wal::purge(Zxid keep_above) {
   while (log.segments.size() > 1 && log.segments.front().end.zxid <= keep_above) {
     const Segment& oldest = log.segments.front();
     if (Status done = log.used.retire(oldest.path, oldest.size); !done.ok()) return done;
+    log.segments.erase(log.segments.begin());
+  }
+  return ok_status();
+}
+
+Status Wal::rotate() {
+  return impl_->rotate(0);
+}
+
+Status Wal::discard_through(uint64_t index) {
+  Impl& log = *impl_;
+  while (log.segments.size() > 1 && log.segments.front().header.index <= index) {
+    if (Status done = remove_file_if_there(log.env, log.directory, log.segments.front().path); !done.ok())
+      return done;
     log.segments.erase(log.segments.begin());
   }
   return ok_status();

@@ -30,6 +30,7 @@ struct WalOptions {
   uint64_t segment_bytes = 64ull << 20;  // zookeeper.preAllocSize
   bool sync = true;                      // zookeeper.forceSync; false loses data in a power cut
   uint64_t stamp = 0;                    // of new segments (wal_format.h); 0: drawn at random
+  bool discards_obsolete = false;        // recovery removes corrupt segments that the checkpoint covers
 };
 
 // What lies in the log, as recovery read it.
@@ -42,6 +43,7 @@ struct WalContents {
   Zxid checkpoint_point;        // highest noted
   // Discarded behind the last whole group; of a file that was written before, all there.
   uint64_t torn_bytes = 0;
+  std::string discarded;  // the corruption, if WalOptions::discards_obsolete has applied
 };
 
 struct Segment;
@@ -69,6 +71,11 @@ class Wal {
   Status restart_after(Zxid base);
   // The segments that hold nothing above `keep_above` go; a few of them are written again later.
   Status purge(Zxid keep_above);
+  // Makes the next group begin in a new segment.
+  Status rotate();
+  // Removes the segments up to this index without reusing them. Requires: the checkpoint covers them, and a
+  // later segment exists.
+  Status discard_through(uint64_t index);
   // Removes purged segments that are kept for reuse, until they take at most `bytes`.
   Status shrink_reusable_to(uint64_t bytes);
   // As they are now, oldest first: read_history() reads them on any thread while nothing but appends happens

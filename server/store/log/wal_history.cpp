@@ -31,8 +31,7 @@ class HistoryReader {
       if (!full_) reached((*record)->zxid);
     }
     if (answer_.complete || full_ || cursor.position().offset == segment.end.offset) return ok_status();
-    return make_fault("{}: offset {}: the log is damaged after zxid 0x{:x}", segment.path,
-                      cursor.position().offset, cursor.position().zxid.value);
+    return corruption_at(segment, cursor.position());
   }
 
   void take(const Frame& record) {

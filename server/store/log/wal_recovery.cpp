@@ -23,9 +23,9 @@ class Recovery {
   Recovery(Env& env, const std::string& directory, Zxid above, EndRecord& end_record)
       : env_(env), directory_(directory), above_(above), end_record_(end_record) {}
 
-  Result<RecoveredLog> run() {
+  Result<RecoveredLog> run(RecoveryScope scope) {
     if (Status done = read_recorded_end(); !done.ok()) return done.fault();
-    if (Status done = find_segments(); !done.ok()) return done.fault();
+    if (Status done = find_segments(scope); !done.ok()) return done.fault();
     leave_out_what_was_restarted();
     if (Status done = check_consecutive(); !done.ok()) return done.fault();
     for (size_t i = 0; i < log_.segments.size(); ++i) {
@@ -66,7 +66,21 @@ class Recovery {
     return lost ? damage(newest, newest.end, *lost) : ok_status();
   }
 
-  Status find_segments() {
+  // The newest segment that has everything after `above_`, or 0.
+  uint64_t first_needed(const std::vector<uint64_t>& indices) const {
+    uint64_t first = 0;
+    for (const uint64_t index : indices) {
+      const std::string path = segment_path(directory_, index);
+      const auto file = env_.open(path, Env::Open::existing);
+      const auto bytes = file.ok() ? (*file)->read_at(0, kBlockBytes) : file.fault();
+      const auto header = bytes.ok() ? decode_header(path, *bytes) : bytes.fault();
+      if (!header.ok()) return 0;
+      if (*header && (*header)->base <= above_) first = index;
+    }
+    return first;
+  }
+
+  Status find_segments(RecoveryScope scope) {
     const auto names = env_.list(directory_);
     if (!names.ok()) return names.fault();
     std::vector<uint64_t> indices;
@@ -75,7 +89,12 @@ class Recovery {
       if (!name.ends_with(kUnfinishedSegment) || name == kEndRecordName) continue;
       if (Status done = env_.remove(directory_ + "/" + name); !done.ok()) return done;
     }
+    const uint64_t first = scope == RecoveryScope::needed ? first_needed(indices) : 0;
     for (const uint64_t index : indices) {
+      if (index < first) {
+        restarted_.emplace_back().path = segment_path(directory_, index);
+        continue;
+      }
       if (Status done = read_header(index, index == indices.back()); !done.ok()) return done;
     }
     return ok_status();
@@ -124,7 +143,7 @@ class Recovery {
                                    [](const Segment& s) { return s.header.begins_anew; });
     if (last == segments.rend()) return;
     const auto keep = std::prev(last.base());
-    restarted_.assign(segments.begin(), keep);
+    restarted_.insert(restarted_.end(), segments.begin(), keep);
     segments.erase(segments.begin(), keep);
   }
 
@@ -234,14 +253,15 @@ class Recovery {
   EndRecord& end_record_;
   LogExtent recorded_;
   RecoveredLog log_;
-  std::vector<Segment> restarted_;  // before the log began anew
+  std::vector<Segment> restarted_;  // before the log began anew, or not needed
   LogPosition proven_;              // in the newest segment: a later group says that all before was durable
 };
 
 }  // namespace
 
-Result<RecoveredLog> recover_log(Env& env, const std::string& directory, Zxid above, EndRecord& end_record) {
-  return Recovery(env, directory, above, end_record).run();
+Result<RecoveredLog> recover_log(Env& env, const std::string& directory, Zxid above, EndRecord& end_record,
+                                 RecoveryScope scope) {
+  return Recovery(env, directory, above, end_record).run(scope);
 }
 
 }  // namespace paddock::store

@@ -61,6 +61,31 @@ Status begin_segment(Env& env, const std::string& directory, const Segment& segm
   return env.sync_directory(directory);
 }
 
+Fault corruption_at(const Segment& segment, const LogPosition& position) {
+  return make_fault("{}: offset {}: the log is damaged after zxid 0x{:x}", segment.path, position.offset,
+                    position.zxid.value);
+}
+
+Status verify_segment(Env& env, const Segment& segment) {
+  const auto file = env.open(segment.path, Env::Open::existing);
+  if (!file.ok()) return file.fault();
+  const auto size = (*file)->size();
+  if (!size.ok()) return size.fault();
+  if (*size < segment.size)
+    return make_fault("{}: the file has shrunk from {} to {} bytes", segment.path, segment.size, *size);
+  const auto header = (*file)->read_at(0, kBlockBytes);
+  if (!header.ok()) return header.fault();
+  if (*header != encode_header(segment.header)) return make_fault("{}: its header is damaged", segment.path);
+  SegmentCursor cursor(**file, segment.header, segment.begin(), segment.end.offset);
+  while (true) {
+    const auto record = cursor.next();
+    if (!record.ok()) return record.fault();
+    if (!*record) break;
+  }
+  return cursor.position().offset == segment.end.offset ? ok_status()
+                                                        : corruption_at(segment, cursor.position());
+}
+
 SegmentCursor::SegmentCursor(File& file, const SegmentHeader& header, const LogPosition& from, uint64_t limit)
     : file_(file), header_(header), limit_(limit), position_(from) {}
 

@@ -49,6 +49,10 @@ Status write_header(const Segment& segment, File& file);
 // Makes the segment durable, its header and its name.
 Status begin_segment(Env& env, const std::string& directory, const Segment& segment, File& file);
 
+Fault corruption_at(const Segment& segment, const LogPosition& position);
+// Reads the file up to Segment::end. A fault if startup would reject it. Appends may continue meanwhile.
+Status verify_segment(Env& env, const Segment& segment);
+
 class SegmentCursor {
  public:
   // Walks from `from`; nothing at or above `limit` is looked at.

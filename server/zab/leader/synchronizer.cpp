@@ -72,6 +72,7 @@ void Synchronizer::image(const store::SnapshotPiece& piece) {
   LearnerHandle* link = link_with([&](const SyncSender& sync) { return sync.awaits_image(piece.id); });
   if (link && state_.orders.is_state_suspect())
     return links_.close(*link, "it needs a snapshot, and this server's own data may be wrong");
+  if (link && piece.failed) return links_.close(*link, "the checkpoint is corrupt and is being repaired");
   if (link) went_on(*link, link->sync->image(piece));
 }
 
@@ -81,8 +82,9 @@ void Synchronizer::went_on(LearnerHandle& link, SyncSender::Progress progress) {
     case SyncSender::Progress::going_on:
       return;
     case SyncSender::Progress::impossible:
-      return links_.close(link, fmt::format("the log after zxid {:#x} was purged before it could be sent",
-                                            link.sync->sent().value));
+      return links_.close(
+          link, fmt::format("the log after zxid {:#x} was purged before it could be sent, or is corrupt",
+                            link.sync->sent().value));
     case SyncSender::Progress::finished:
       return send_new_leader(link);
   }

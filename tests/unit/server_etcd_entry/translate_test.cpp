@@ -231,9 +231,22 @@ TEST_CASE("limits and compaction keep etcd's units, and tuning flags are listed 
   CHECK(setting("--max-request-bytes=33554432", "maxRequestBytes") == "16777216");
   CHECK(translated("--max-request-bytes=33554432")->notices.size() == 1);
   CHECK(setting("--experimental-watch-progress-notify-interval=5s", "progressIntervalMs") == "5000");
-  CHECK(translated("--snapshot-count=1 --snapshot-count=2 --name=a --experimental-initial-corrupt-check")
-            ->ignored_flags ==
-        std::vector<std::string>{"--experimental-initial-corrupt-check", "--snapshot-count"});
+  CHECK(translated("--snapshot-count=1 --snapshot-count=2 --name=a --enable-pprof")->ignored_flags ==
+        std::vector<std::string>{"--enable-pprof", "--snapshot-count"});
+}
+
+TEST_CASE("etcd's corruption checks become scrubs") {
+  const auto scrub = [](const std::string& flags, const std::string& key) {
+    return std::string(translated(flags)->settings["paddock.scrub." + key]);
+  };
+  CHECK(scrub("--experimental-corrupt-check-time=4h", "intervalSeconds") == "14400");
+  CHECK(scrub("--corrupt-check-time=0s", "intervalSeconds").empty());
+  CHECK(scrub("--compact-hash-check-time=2h", "intervalSeconds").empty());
+  CHECK(scrub("--feature-gates=CompactHashCheck=true --corrupt-check-time=4h", "intervalSeconds") == "3600");
+  CHECK(scrub("--experimental-initial-corrupt-check", "atStart") == "true");
+  CHECK(scrub("--feature-gates=LeaseCheckpoint=true,InitialCorruptCheck=true", "atStart") == "true");
+  CHECK(scrub("--feature-gates=InitialCorruptCheck=false", "atStart").empty());
+  CHECK_FALSE(translated("--feature-gates=InitialCorruptCheck=ture").ok());
 }
 
 }  // namespace

@@ -108,6 +108,7 @@ class StoreDriver {
     store_->read_snapshot({id, false});
     return next_answer(pieces_);
   }
+  std::optional<SnapshotPiece> next_piece() { return next_answer(pieces_); }
 
   bool wait() {
     std::unique_lock lock(mutex_);

@@ -1,0 +1,84 @@
+#include "server/store/checkpoint/mark.h"
+
+#include "protocol/jute/codec.h"
+#include "server/store/little_endian.h"
+#include "znode/digests/digest.h"
+#include "znode/nodes/node_store.h"
+#include "znode/session_table.h"
+
+namespace paddock::store {
+namespace {
+
+constexpr uint32_t kCheckpointVersion = 1;
+constexpr size_t kMarkBytes = 52;
+
+// False if the entry is malformed.
+bool add_to_checksum(const TableScan::Entry& entry, znode::StateChecksum& sums) {
+  if (entry.key.starts_with(znode::kSessionKey)) {
+    if (entry.key.size() != 9 || entry.value.size() != 4) return false;
+    sums.session_hash +=
+        znode::session_hash_share(jute::load_long(entry.key.data() + 1), jute::load_int(entry.value.data()));
+    return true;
+  }
+  const auto node = znode::read_node_entry(entry.value);
+  if (!node || !entry.key.starts_with(znode::kNodeKey)) return false;
+  const std::string_view path = entry.key.substr(1);
+  (znode::is_digested(path) ? sums.tree_digest : sums.system_digest) +=
+      znode::node_digest(znode::digest_prefix(path, node->data), node->stat);
+  if (!node->acl.empty()) sums.acl_hash += znode::acl_hash_share(path, node->acl);
+  return true;
+}
+
+}  // namespace
+
+std::string encode_mark(const Mark& mark) {
+  std::string bytes;
+  append_to(bytes, kCheckpointVersion);
+  append_to(bytes, mark.applied.value);
+  append_to(bytes, mark.checksum.tree_digest);
+  append_to(bytes, mark.checksum.system_digest);
+  append_to(bytes, mark.checksum.acl_hash);
+  append_to(bytes, mark.checksum.session_hash);
+  append_to(bytes, checksum_of(bytes));
+  return bytes;
+}
+
+Result<Mark> decode_mark(const std::string& directory, std::string_view bytes) {
+  const uint32_t version = bytes.size() < 4 ? kCheckpointVersion : load<uint32_t>(bytes.data());
+  if (version != kCheckpointVersion) {
+    return make_fault("{}: checkpoint format version {}; this server reads version {}", directory, version,
+                      kCheckpointVersion);
+  }
+  if (bytes.size() != kMarkBytes || load<uint64_t>(bytes.data() + 44) != checksum_of(bytes.substr(0, 44))) {
+    return make_fault("{}: the record of the checkpoint's zxid is corrupt", directory);
+  }
+  Mark mark;
+  mark.applied = Zxid{load<int64_t>(bytes.data() + 4)};
+  mark.checksum = {load<uint64_t>(bytes.data() + 12), load<uint64_t>(bytes.data() + 20),
+                   load<uint64_t>(bytes.data() + 28), load<uint64_t>(bytes.data() + 36)};
+  return mark;
+}
+
+Status verify_tables(Env& env, const std::string& directory, const Tables& tables,
+                     const std::function<void(const TableScan::Entry&)>& visit) {
+  std::string mark_bytes;
+  znode::StateChecksum sums;
+  TableScan scan(env, tables);
+  while (const TableScan::Entry* const entry = scan.next()) {
+    if (!entry->is_newest || !entry->has_value()) continue;
+    if (entry->key == kMarkKey) {
+      mark_bytes = entry->value;
+    } else if (!add_to_checksum(*entry, sums)) {
+      return make_fault("{}: an entry is malformed", tables[entry->table]->path);
+    } else if (visit) {
+      visit(*entry);
+    }
+  }
+  if (!scan.status().ok()) return scan.status();
+  const auto mark = decode_mark(directory, mark_bytes);
+  if (!mark.ok()) return mark.fault();
+  if (sums == mark->checksum) return ok_status();
+  return make_fault("{}: the data does not match its digest at zxid 0x{:x}", directory, mark->applied.value);
+}
+
+}  // namespace paddock::store
