@@ -50,8 +50,7 @@ RUN for name in /docker-entrypoint.sh /entrypoint.sh /run.sh /opt/bitnami/script
     for name in cub zookeeper-shell zookeeper-shell.sh; do \
       ln -s /usr/share/paddock/image/confluent-tools.sh "/usr/local/bin/$name" || exit 1; \
     done && \
-    printf '#!/bin/sh\nexec zkServer.sh status\n' >/opt/bitnami/scripts/zookeeper/healthcheck.sh && \
-    chmod 0755 /opt/bitnami/scripts/zookeeper/healthcheck.sh && \
+    ln -s /usr/share/paddock/image/healthcheck.sh /opt/bitnami/scripts/zookeeper/healthcheck.sh && \
     ln -s /conf /opt/bitnami/zookeeper/conf && \
     ln -s /usr/share/paddock/bin /opt/bitnami/zookeeper/bin
 

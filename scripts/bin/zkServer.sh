@@ -189,7 +189,7 @@ status() {
   if [[ $secure == true ]]; then answer=$(ask_securely "$address" "$port"); else answer=$(ask "$address" "$port"); fi
   mode=$(grep -a '^Mode: ' <<<"$answer")
   if [[ -z $mode ]]; then
-    grep -a '^Reason: ' <<<"$answer" >&2  # why it serves nobody
+    grep -aE 'not currently serving|^Reason: ' <<<"$answer" >&2  # why it serves nobody
     if [[ $secure == true && $answer != *'not currently serving'* ]]; then
       [[ -z $answer ]] || echo "$answer" >&2
       echo "Note: for TLS, set -Dzookeeper.ssl.keyStore.location and -Dzookeeper.ssl.trustStore.location, and their passwords," \

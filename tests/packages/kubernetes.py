@@ -264,7 +264,7 @@ def servers(count):
     return " ".join(f"server.{n + 1}=paddock-{n}.paddock-headless:2888:3888;2181" for n in range(count))
 
 
-class Pods(cases.ServerCase):
+class PodCase(cases.ServerCase):
     @classmethod
     def setUpClass(cls):
         directory = cases.options.directory.resolve()
@@ -287,36 +287,6 @@ class Pods(cases.ServerCase):
             tree = read_tree((pod.address, 2181))
             self.assertEqual([n for n in range(count) if f"/load-{n}" not in tree], [], pod.name)
 
-    def test_all_start_before_their_names_are_there_and_are_replaced_under_load(self):
-        for number in range(3):
-            self.cluster.create(number, self.stateful["spec"]["template"])
-        self.cluster.wait("startupProbe", range(3))
-        self.cluster.wait("livenessProbe", range(3))
-        self.assertEqual([pod.passes("readinessProbe") for pod in self.cluster.pods.values()], [False] * 3)
-        self.cluster.publish(0, 1, 2)
-        self.cluster.wait_ready()
-        with Load(self.cluster) as load:
-            self.cluster.apply(outdated(self.stateful, ZOO_MAX_CLIENT_CNXNS="0"))
-        self.assertIsNone(load.problem)
-        self.assertGreater(load.written, 0)
-        self.assert_all_hold(load.written)
-        print(f"{load.written} writes, the longest wait {load.longest_s:.1f} s", file=sys.stderr)
-
-    def test_the_documented_variable_opens_every_port_of_the_services(self):
-        extra = re.search(r'kubectl set env statefulset paddock ZOO_CFG_EXTRA="(.*?)"', GUIDE.read_text(), re.DOTALL)[1]
-        self.cluster.apply(outdated(self.stateful, ZOO_CFG_EXTRA=extra))
-        first, last = self.cluster.pods[0].address, self.cluster.pods[2].address
-        Gateway((first, 2379)).put("key", "value")
-        self.assertEqual(Gateway((last, 2379)).get("key"), "value")
-        services = [part for part in yaml.safe_load_all(MANIFEST.read_text()) if part["kind"] == "Service" and "clusterIP" not in part["spec"]]
-        ports = [port for service in services for port in service["spec"]["ports"]]
-        self.assertEqual({port["port"] for port in ports}, {2181, 2379, 8500, 8600})
-        for port in ports:
-            if port.get("protocol") == "UDP":
-                self.assertTrue(exchange_udp((last, port["port"]), dns_query("web.service.consul", A)))
-            else:
-                socket.create_connection((last, port["port"]), PATIENCE_S).close()
-
     def grow(self, *steps):
         """From the first to the last under load; between them the controller has begun, and not ended."""
         self.cluster.apply(steps[0])
@@ -336,6 +306,51 @@ class Pods(cases.ServerCase):
         self.cluster.wait_roles()
         self.assert_all_hold(load.written)
         print(f"{load.written} writes, the longest wait {load.longest_s:.1f} s", file=sys.stderr)
+
+
+class Pods(PodCase):
+    def test_all_start_before_their_names_are_there_and_are_replaced_under_load(self):
+        for number in range(3):
+            self.cluster.create(number, self.stateful["spec"]["template"])
+        self.cluster.wait("startupProbe", range(3))
+        self.cluster.wait("livenessProbe", range(3))
+        self.assertEqual([pod.passes("readinessProbe") for pod in self.cluster.pods.values()], [False] * 3)
+        self.cluster.publish(0, 1, 2)
+        self.cluster.wait_ready()
+        with Load(self.cluster) as load:
+            self.cluster.apply(outdated(self.stateful, ZOO_MAX_CLIENT_CNXNS="0"))
+        self.assertIsNone(load.problem)
+        self.assertGreater(load.written, 0)
+        self.assert_all_hold(load.written)
+        print(f"{load.written} writes, the longest wait {load.longest_s:.1f} s", file=sys.stderr)
+
+    def test_bitnamis_probe_passes_without_a_quorum_and_fails_without_a_server(self):
+        template = self.stateful["spec"]["template"]
+        template["spec"]["containers"][0]["livenessProbe"] = {"exec": {"command": ["/usr/share/paddock/image/healthcheck.sh"]}}
+        self.cluster.apply(self.stateful)
+        self.cluster.wait("livenessProbe", range(3))
+        survivor = self.cluster.pods[0]
+        for number in (1, 2):
+            self.cluster.pods[number].end()
+        while survivor.passes("readinessProbe"):
+            pass
+        self.cluster.wait("livenessProbe", [0])
+        self.assertFalse(self.cluster.pods[1].passes("livenessProbe"))
+
+    def test_the_documented_variable_opens_every_port_of_the_services(self):
+        extra = re.search(r'kubectl set env statefulset paddock ZOO_CFG_EXTRA="(.*?)"', GUIDE.read_text(), re.DOTALL)[1]
+        self.cluster.apply(outdated(self.stateful, ZOO_CFG_EXTRA=extra))
+        first, last = self.cluster.pods[0].address, self.cluster.pods[2].address
+        Gateway((first, 2379)).put("key", "value")
+        self.assertEqual(Gateway((last, 2379)).get("key"), "value")
+        services = [part for part in yaml.safe_load_all(MANIFEST.read_text()) if part["kind"] == "Service" and "clusterIP" not in part["spec"]]
+        ports = [port for service in services for port in service["spec"]["ports"]]
+        self.assertEqual({port["port"] for port in ports}, {2181, 2379, 8500, 8600})
+        for port in ports:
+            if port.get("protocol") == "UDP":
+                self.assertTrue(exchange_udp((last, port["port"]), dns_query("web.service.consul", A)))
+            else:
+                socket.create_connection((last, port["port"]), PATIENCE_S).close()
 
     def test_one_grows_to_three(self):
         self.grow(sized(self.stateful, 1), sized(self.stateful, 3))

@@ -1,0 +1,17 @@
+#!/bin/bash
+# The probe of Bitnami's chart. It succeeds while the server responds, even without a quorum: the chart uses it for
+# liveness, and a restart does not help the survivors of an outage.
+
+# A server that accepts only TLS gets its own certificate.
+if [[ -n $ZOO_TLS_CLIENT_KEYSTORE_FILE ]]; then
+  export CLIENT_JVMFLAGS="-Dzookeeper.ssl.keyStore.location=$ZOO_TLS_CLIENT_KEYSTORE_FILE
+    -Dzookeeper.ssl.keyStore.password=$ZOO_TLS_CLIENT_KEYSTORE_PASSWORD
+    -Dzookeeper.ssl.trustStore.location=$ZOO_TLS_CLIENT_TRUSTSTORE_FILE
+    -Dzookeeper.ssl.trustStore.password=$ZOO_TLS_CLIENT_TRUSTSTORE_PASSWORD $CLIENT_JVMFLAGS"
+fi
+
+# `status` sends srvr, which needs no entry in the whitelist, unlike ruok.
+if ! status=$(timeout "${ZOO_HC_TIMEOUT:-5}" zkServer.sh status 2>&1) && [[ $status != *'not currently serving'* ]]; then
+  echo "$status" >&2
+  exit 1
+fi
