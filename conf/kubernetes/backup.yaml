@@ -1,8 +1,10 @@
-# Daily backups of the servers of paddock.yaml. The job is off until you set `suspend` to false (docs/backup.md).
+# Daily backups of the servers of paddock.yaml. Set suspend to false to start them. See docs/backup.md.
+# scripts/manifests generates this file from conf/helm/paddock.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: paddock-backups
+  annotations: {helm.sh/resource-policy: keep}
   labels: {app.kubernetes.io/name: paddock-backup}
 spec:
   accessModes: [ReadWriteOnce]
@@ -39,6 +41,10 @@ spec:
           containers:
             - name: backup
               image: paddock
+              securityContext:
+                allowPrivilegeEscalation: false
+                readOnlyRootFilesystem: true
+                capabilities: {drop: [ALL]}
               # With etcd keys or protected znodes, add `--digest, super` and put the password into the Secret below.
               command: [paddock, backup, --keep, "30", /backups/paddock]
               env:
@@ -49,10 +55,6 @@ spec:
                     secretKeyRef: {name: paddock-backup, key: password, optional: true}
               resources:
                 requests: {cpu: 100m, memory: 128Mi}
-              securityContext:
-                allowPrivilegeEscalation: false
-                readOnlyRootFilesystem: true
-                capabilities: {drop: [ALL]}
               volumeMounts:
                 - {name: backups, mountPath: /backups}
           volumes:

@@ -1,4 +1,15 @@
-# Three servers: kubectl apply -f paddock.yaml. Clients connect to paddock:2181. docs/installing.md says how to grow and to upgrade.
+# Three servers. Clients connect to paddock:2181. See docs/installing.md.
+# scripts/manifests generates this file from conf/helm/paddock.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: paddock
+  labels: {app.kubernetes.io/name: paddock}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/name: paddock}
+---
 apiVersion: v1
 kind: Service
 metadata:
@@ -32,7 +43,7 @@ spec:
     - {name: dns, port: 8600, protocol: UDP}
     - {name: dns-tcp, port: 8600}
 ---
-# The names of the servers. They find each other by them before any of them is ready.
+# The servers need each other's names before they are ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -47,16 +58,6 @@ spec:
     - {name: quorum, port: 2888}
     - {name: election, port: 3888}
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: paddock
-  labels: {app.kubernetes.io/name: paddock}
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {app.kubernetes.io/name: paddock}
----
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -65,7 +66,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: paddock-headless
-  # Servers without data begin when each has heard of all the others.
+  # A new ensemble starts only when all of its servers run.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app.kubernetes.io/name: paddock}
@@ -73,6 +74,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: paddock}
     spec:
+      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -89,11 +91,14 @@ spec:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: {app.kubernetes.io/name: paddock}
-      enableServiceLinks: false
       terminationGracePeriodSeconds: 60
       containers:
         - name: paddock
           image: paddock
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           command:
             - bash
             - -ec
@@ -104,13 +109,15 @@ spec:
                 server.1=paddock-0.paddock-headless:2888:3888;2181
                 server.2=paddock-1.paddock-headless:2888:3888;2181
                 server.3=paddock-2.paddock-headless:2888:3888;2181
-            # Or a pod that ZOO_SERVERS does not name would serve a history of its own.
+            # Otherwise a pod that ZOO_SERVERS does not list would start a cluster of its own.
             - {name: ZOO_STANDALONE_ENABLED, value: "false"}
-            # The log belongs to the data: it must not lie in the container.
+            # The transaction log must be on the volume.
             - {name: ZOO_DATA_LOG_DIR, value: ""}
             - {name: ZOO_4LW_COMMANDS_WHITELIST, value: "srvr, ruok, mntr"}
             # For etcd, add paddock.etcd.port=2379. For discovery, add paddock.discovery.httpPort=8500 paddock.discovery.dnsPort=8600.
-            - {name: ZOO_CFG_EXTRA, value: quorumListenOnAllIPs=true}
+            - name: ZOO_CFG_EXTRA
+              value: >-
+                quorumListenOnAllIPs=true
           ports:
             - {name: client, containerPort: 2181}
             - {name: quorum, containerPort: 2888}
@@ -118,7 +125,7 @@ spec:
             - {name: etcd, containerPort: 2379}
             - {name: consul, containerPort: 8500}
             - {name: dns, containerPort: 8600, protocol: UDP}
-          # To read a large state takes time.
+          # Loading a large tree takes time.
           startupProbe:
             exec: &live
               command: [bash, -c, 'exec 3<>/dev/tcp/127.0.0.1/2181 && printf ruok >&3 && [[ $(cat <&3) == imok ]]']
@@ -130,18 +137,16 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # Ready is who serves, or whom Kubernetes must not wait for. The next pod is replaced behind that only.
+          # A rolling update replaces the next pod only after this one is ready.
           readinessProbe:
             exec:
               command: [/usr/share/paddock/image/pod-ready.sh]
             periodSeconds: 5
             timeoutSeconds: 10
           resources:
-            requests: {cpu: 250m, memory: 512Mi}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+            requests:
+              cpu: 250m
+              memory: 512Mi
           volumeMounts:
             - {name: data, mountPath: /data}
   volumeClaimTemplates:

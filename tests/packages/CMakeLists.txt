@@ -21,3 +21,6 @@ paddock_packages_test(packages_image "${packages}/image.py" $<TARGET_FILE:paddoc
 set_tests_properties(packages_debian packages_library packages_archive packages_image PROPERTIES
   RESOURCE_LOCK packages TIMEOUT 1800 ENVIRONMENT PADDOCK_TEST_LIMIT_S=1740)
 paddock_packages_test(packages_kubernetes "${packages}/kubernetes.py" $<TARGET_FILE:paddockd>)
+paddock_packages_test(packages_chart "${packages}/chart.py" $<TARGET_FILE:paddockd> Rendered)
+paddock_packages_test(packages_chart_installed "${packages}/chart.py" $<TARGET_FILE:paddockd> Installed)
+paddock_packages_test(packages_chart_running "${packages}/chart.py" $<TARGET_FILE:paddockd> Running)

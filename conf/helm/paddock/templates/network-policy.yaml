@@ -1,0 +1,43 @@
+{{- if .Values.networkPolicy.enabled }}
+{{- $name := .Release.Name -}}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ $name }}
+  labels: {app.kubernetes.io/name: {{ $name }}}
+spec:
+  podSelector:
+    matchLabels: {app.kubernetes.io/name: {{ $name }}}
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: {app.kubernetes.io/name: {{ $name }}}
+    - from:
+        - podSelector:
+            matchLabels: {app.kubernetes.io/name: {{ $name }}-backup}
+      ports: [{port: 2181}, {port: 8080}]
+    {{- /* A rule with an empty list of peers would admit all. */}}
+    {{- if .Values.networkPolicy.clients }}
+    - from: {{ toJson .Values.networkPolicy.clients }}
+      ports:
+        {{- if .Values.tls.allowPlaintext }}
+        - {port: 2181}
+        {{- end }}
+        {{- if .Values.tls.clientSecret }}
+        - {port: 2281}
+        {{- end }}
+        {{- if .Values.etcd.enabled }}
+        - {port: 2379}
+        {{- end }}
+        {{- if .Values.discovery.enabled }}
+        - {port: 8500}
+        - {port: 8600}
+        - {port: 8600, protocol: UDP}
+        {{- end }}
+    {{- end }}
+    {{- if .Values.networkPolicy.monitoring }}
+    - from: {{ toJson .Values.networkPolicy.monitoring }}
+      ports: [{port: 7000}]
+    {{- end }}
+{{- end }}

@@ -1,0 +1,177 @@
+{{- $name := .Release.Name }}
+{{- $secrets := dict "client-tls" .Values.tls.clientSecret "peer-tls" .Values.tls.peerSecret "jaas" .Values.logins.jaasSecret -}}
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}
+  labels: {app.kubernetes.io/name: {{ $name }}}
+spec:
+  selector: {app.kubernetes.io/name: {{ $name }}}
+  ports:
+    {{- if .Values.tls.allowPlaintext }}
+    - {name: client, port: 2181}
+    {{- end }}
+    {{- if .Values.tls.clientSecret }}
+    - {name: secure-client, port: 2281}
+    {{- end }}
+---
+# The etcd API and service discovery. The servers open these ports only if ZOO_CFG_EXTRA says so.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-etcd
+  labels: {app.kubernetes.io/name: {{ $name }}}
+spec:
+  selector: {app.kubernetes.io/name: {{ $name }}}
+  ports:
+    - {name: etcd, port: 2379}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-discovery
+  labels: {app.kubernetes.io/name: {{ $name }}}
+spec:
+  selector: {app.kubernetes.io/name: {{ $name }}}
+  ports:
+    - {name: consul, port: 8500}
+    - {name: dns, port: 8600, protocol: UDP}
+    - {name: dns-tcp, port: 8600}
+---
+# The servers need each other's names before they are ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-headless
+  labels: {app.kubernetes.io/name: {{ $name }}}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {app.kubernetes.io/name: {{ $name }}}
+  ports:
+    - {name: client, port: 2181}
+    - {name: quorum, port: 2888}
+    - {name: election, port: 3888}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ $name }}
+  labels: {app.kubernetes.io/name: {{ $name }}}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/name: {{ $name }}}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  labels: {app.kubernetes.io/name: {{ $name }}}
+spec:
+  replicas: {{ .Values.replicas }}
+  serviceName: {{ $name }}-headless
+  # A new ensemble starts only when all of its servers run.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {app.kubernetes.io/name: {{ $name }}}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: {{ $name }}}
+    spec:
+      {{- include "paddock.pod" . | nindent 6 }}
+      # Two servers on one machine are lost together.
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {app.kubernetes.io/name: {{ $name }}}
+      {{- if ne .Values.zoneSpread "none" }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: {{ eq .Values.zoneSpread "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
+          labelSelector:
+            matchLabels: {app.kubernetes.io/name: {{ $name }}}
+      {{- end }}
+      terminationGracePeriodSeconds: 60
+      containers:
+        - name: paddock
+          {{- include "paddock.container" . | nindent 10 }}
+          command:
+            - bash
+            - -ec
+            - ZOO_MY_ID=$((${HOSTNAME##*-} + 1)) exec /docker-entrypoint.sh zkServer.sh start-foreground
+          env:
+            - name: ZOO_SERVERS
+              value: >-
+                {{- range until (int .Values.replicas) }}
+                server.{{ add1 . }}={{ $name }}-{{ . }}.{{ $name }}-headless:2888:3888;2181
+                {{- end }}
+            # Otherwise a pod that ZOO_SERVERS does not list would start a cluster of its own.
+            - {name: ZOO_STANDALONE_ENABLED, value: "false"}
+            # The transaction log must be on the volume.
+            - {name: ZOO_DATA_LOG_DIR, value: ""}
+            - {name: ZOO_4LW_COMMANDS_WHITELIST, value: "srvr, ruok, mntr"}
+            {{- with .Values.logins.superUserSecret }}
+            - name: SUPER_DIGEST
+              valueFrom:
+                secretKeyRef: {name: {{ quote . }}, key: digest}
+            {{- end }}
+            # For etcd, add paddock.etcd.port=2379. For discovery, add paddock.discovery.httpPort=8500 paddock.discovery.dnsPort=8600.
+            - name: ZOO_CFG_EXTRA
+              value: >-
+                {{- include "paddock.settings" . | nindent 16 }}
+          ports:
+            - {name: client, containerPort: 2181}
+            - {name: quorum, containerPort: 2888}
+            - {name: election, containerPort: 3888}
+            - {name: etcd, containerPort: 2379}
+            - {name: consul, containerPort: 8500}
+            - {name: dns, containerPort: 8600, protocol: UDP}
+            {{- if .Values.tls.clientSecret }}
+            - {name: secure-client, containerPort: 2281}
+            {{- end }}
+            {{- if .Values.prometheus.podMonitor }}
+            - {name: metrics, containerPort: 7000}
+            {{- end }}
+          # Loading a large tree takes time.
+          startupProbe:
+            exec: &live
+              command: [bash, -c, 'exec 3<>/dev/tcp/127.0.0.1/2181 && printf ruok >&3 && [[ $(cat <&3) == imok ]]']
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 900
+          livenessProbe:
+            exec: *live
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          # A rolling update replaces the next pod only after this one is ready.
+          readinessProbe:
+            exec:
+              command: [/usr/share/paddock/image/pod-ready.sh]
+            periodSeconds: 5
+            timeoutSeconds: 10
+          resources:
+            {{- toYaml .Values.resources | nindent 12 }}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            {{- range $volume, $secret := $secrets }}{{ if $secret }}
+            - {name: {{ $volume }}, mountPath: /secrets/{{ $volume }}, readOnly: true}
+            {{- end }}{{ end }}
+      {{- if compact (values $secrets) }}
+      volumes:
+        {{- range $volume, $secret := $secrets }}{{ if $secret }}
+        - name: {{ $volume }}
+          secret: {secretName: {{ quote $secret }}, defaultMode: 0440}
+        {{- end }}{{ end }}
+      {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        {{- include "paddock.claim" .Values.storage | nindent 8 }}

@@ -1,0 +1,75 @@
+# The objects are named after the release. docs/installing.md explains these values.
+
+# The number of servers, from 1 to 9.
+replicas: 3
+
+image:
+  repository: paddock
+  tag: "0.2.0"
+  # Names of Secrets for the registry.
+  pullSecrets: []
+
+resources:
+  requests: {cpu: 250m, memory: 512Mi}
+
+# The volume of each server. Kubernetes does not allow changes after the installation.
+storage:
+  size: 10Gi
+  className: ""
+
+# Spreads the servers over zones: "none", "preferred" or "required".
+zoneSpread: none
+
+# Each Secret has the keys tls.crt, tls.key and ca.crt, as cert-manager writes them.
+tls:
+  # Opens port 2281 for TLS clients, and requires TLS on the etcd port.
+  clientSecret: ""
+  # Client certificates: "need", "want" or "none".
+  clientAuth: need
+  # If false, only the servers and the backup job can reach port 2181. This needs the NetworkPolicy.
+  allowPlaintext: true
+  # TLS between servers. The certificate must list RELEASE-N.RELEASE-headless for each pod N, also for those that you will add.
+  # A wildcard does not match names with only two labels.
+  peerSecret: ""
+  # On a running ensemble, upgrade three times: with "accept", "connect" and "require".
+  peerMode: require
+
+logins:
+  # A Secret with the key jaas.conf, for SASL. It is mounted at /secrets/jaas, so it can also hold a keytab.
+  jaasSecret: ""
+  # A Secret with the keys digest (super:HASH) and password. It defines the super user, and backups log in with it.
+  superUserSecret: ""
+
+# The etcd API at RELEASE-etcd:2379.
+etcd:
+  enabled: false
+
+# Service discovery at RELEASE-discovery:8500 (HTTP) and :8600 (DNS).
+discovery:
+  enabled: false
+
+backup:
+  enabled: false
+  suspend: false
+  schedule: "0 2 * * *"
+  keepDays: 30
+  size: 20Gi
+  className: ""
+
+networkPolicy:
+  enabled: false
+  # NetworkPolicy peers that may use the client ports and the metrics port. An empty list admits no pod.
+  clients:
+    - podSelector: {}
+  monitoring:
+    - namespaceSelector: {}
+
+# These objects need the Prometheus operator.
+prometheus:
+  podMonitor: false
+  rules: false
+  # The labels by which your Prometheus selects them.
+  labels: {}
+
+# Further zoo.cfg settings, each as key=value without spaces.
+extraConfig: []
