@@ -1,28 +1,24 @@
-// CatalogService: answers the catalog and health endpoints with the server's Catalog and ConsulApi, which it
-// feeds from a Mirror of the services. It passes on snapshots only, so an instance that is replaced in one
-// multi is never missing. The mirror is opened by the first query: an agent that only registers needs none.
+// CatalogService: answers the catalog and health endpoints. It keeps a CatalogView for each subject that
+// clients are asking about, and drops the view when they stop.
 //
-// Owner: the agent. Thread: the client's executor.
+// Owner: the agent. Thread: the client's executor, which must have stopped before it is destroyed.
 #pragma once
 
-#include <cstdint>
+#include <map>
 #include <memory>
-#include <optional>
-#include <set>
+#include <random>
 #include <string>
 #include <vector>
 
-#include "client/agent/port/clock.h"
-#include "client/agent/port/mirror.h"
+#include "client/agent/port/catalog_view.h"
 #include "client/agent/requests.h"
-#include "server/discovery/consul/consul_api.h"
 
 namespace paddock::agent {
 
 class CatalogService {
  public:
-  // `zk` must outlive it. `servers`: not empty.
-  CatalogService(Connection& zk, std::string base, const NodeInfo& node,
+  // `connection` must outlive it.
+  CatalogService(Connection& connection, const std::string& base, const NodeInfo& node,
                  const std::vector<client::HostPort>& servers);
 
   // Returns a function that withdraws the query, for when its client has gone; null if it is answered.
@@ -30,21 +26,17 @@ class CatalogService {
   void tick();
 
  private:
-  catalog::NodeUpdate update_of(const std::string& path) const;
-  void take_changes();
-  void apply(const catalog::UpdateBatch& batch);
-  void start_read();
+  void on_names_changed(bool allows_stale);
 
-  Connection& zk_;
-  const std::string base_;
-  catalog::Catalog catalog_;
-  catalog::ConsulApi api_;
+  Connection& connection_;
+  const catalog::AgentInfo agent_;
   catalog::EnsembleInfo ensemble_;
-  client::Subscription states_;
-  std::shared_ptr<Mirror> mirror_;
-  uint64_t generation_ = 0;  // of the mirror, when the catalog last got a snapshot
-  std::set<std::string> changed_;
-  std::optional<uint64_t> confirmation_;
+  ServiceNames names_;
+  ServiceNames stale_names_;
+  std::map<CatalogSubject, std::shared_ptr<CatalogView>> views_;
+  const std::shared_ptr<Unit> blocking_ = std::make_shared<Unit>();  // each blocking query holds a copy
+  Connection::Source source_;                                        // at the last tick
+  std::minstd_rand random_{std::random_device()()};
 };
 
 }  // namespace paddock::agent

@@ -32,15 +32,19 @@ std::optional<ConsulApi::QueryId> ConsulApi::handle(std::string_view method, con
     reply({200, "application/json", render(query->selection, catalog_, agent_, ensemble_)});
     return std::nullopt;
   }
+  return handle(std::move(*query), std::move(reply), now, max_stale_ms_ == 0 || age_ms(now) < max_stale_ms_);
+}
+
+std::optional<ConsulApi::QueryId> ConsulApi::handle(Query query, Reply reply, Instant now,
+                                                    bool is_copy_usable) {
   // The jitter keeps clients that were woken together from returning together for ever.
-  const int64_t jitter_ms = static_cast<int64_t>(random_()) % (query->wait_ms / 16 + 1);
-  const Instant wait_until = now.plus_ms(query->wait_ms + jitter_ms);
+  const int64_t jitter_ms = static_cast<int64_t>(random_()) % (query.wait_ms / 16 + 1);
+  const Instant wait_until = now.plus_ms(query.wait_ms + jitter_ms);
   const QueryId id = ++last_id_;
   Pending& pending =
-      queries_.emplace(id, Pending{std::move(*query), std::move(reply), wait_until}).first->second;
-  const bool is_too_old = max_stale_ms_ > 0 && age_ms(now) >= max_stale_ms_;
+      queries_.emplace(id, Pending{std::move(query), std::move(reply), wait_until}).first->second;
   // An empty catalog of a server that is still starting would make consumers drop all instances.
-  if (pending.query.allows_stale && catalog_.is_loaded() && !is_too_old) {
+  if (pending.query.allows_stale && catalog_.is_loaded() && is_copy_usable) {
     proceed(id, now);
   } else {
     next_read_.insert(id);
@@ -145,7 +149,8 @@ int64_t ConsulApi::index_of(const Selection& selection) const {
 }
 
 bool ConsulApi::has_news(const Query& query) const {
-  return static_cast<uint64_t>(index_of(query.selection)) > query.index;
+  const auto index = static_cast<uint64_t>(index_of(query.selection));
+  return index > query.index || (is_obsolete_ && is_obsolete_(query.index, index));
 }
 
 void ConsulApi::proceed(QueryId id, Instant now) {

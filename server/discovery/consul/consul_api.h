@@ -51,6 +51,11 @@ class ConsulApi {
   // Returns nothing if it has replied already.
   std::optional<QueryId> handle(std::string_view method, const http::Target& target, Reply reply,
                                 Instant now);
+  // Requires: the query reads the catalog. Without `is_copy_usable`, even `stale` waits for a read.
+  std::optional<QueryId> handle(Query query, Reply reply, Instant now, bool is_copy_usable);
+  // For an owner whose indexes fall after a restore. A query does not wait for an obsolete index.
+  using IndexTest = std::function<bool(uint64_t requested, uint64_t current)>;
+  void set_obsolete_index_test(IndexTest test) { is_obsolete_ = std::move(test); }
   // The client has gone. An unknown id is ignored.
   void cancel(QueryId id);
 
@@ -61,6 +66,7 @@ class ConsulApi {
   std::optional<Instant> next_deadline() const;
   void expire(Instant now);
 
+  bool is_idle() const { return queries_.empty(); }
   size_t waiting() const { return waiting_; }
   uint64_t refused() const { return refused_; }  // because of `max_waiting`
 
@@ -97,6 +103,7 @@ class ConsulApi {
   const size_t max_waiting_;
   const int64_t max_stale_ms_;
   std::minstd_rand random_;
+  IndexTest is_obsolete_;
   EnsembleInfo ensemble_;
   Instant leader_lost_;                     // meaningful without a leader
   std::optional<Instant> leader_deadline_;  // when waiting queries without `stale` fail
