@@ -1,0 +1,71 @@
+#include "client/agent/catalog_diff.h"
+
+#include <catch2/catch.hpp>
+#include <random>
+
+#include "server/discovery/consul/documents.h"
+
+namespace paddock::agent {
+namespace {
+
+// The service "web", as read without its ancestors.
+struct WebSubtree : Subtree {
+  WebSubtree() : Subtree{{"/services/web", 1}} { nodes[scope.anchor].stat.pzxid = zxid; }
+
+  void put(const std::string& id) {
+    const auto [entry, is_new] = nodes.try_emplace(scope.anchor + "/" + id);
+    entry->second.stat.mzxid = ++zxid;
+    entry->second.data = fmt::format(R"({{"name":"web","id":"i","address":"h","port":{}}})", zxid);
+    if (is_new) nodes[scope.anchor].stat.pzxid = zxid;
+  }
+  void remove(const std::string& id) {
+    if (nodes.erase(scope.anchor + "/" + id) > 0) nodes[scope.anchor].stat.pzxid = ++zxid;
+  }
+
+  int64_t zxid = 1;
+};
+
+struct DiffedCatalog : catalog::Catalog {
+  catalog::CatalogChanges take(const Subtree& subtree, bool may_be_restored = false) {
+    return apply(diff.next({&subtree}, may_be_restored));
+  }
+  std::string web() const {
+    return catalog::render({catalog::Endpoint::health_service, "web"}, *this, {}, {});
+  }
+
+  CatalogDiff diff{"/services"};
+};
+
+TEST_CASE("a catalog that follows snapshots equals a new one, with the index of the last change") {
+  std::mt19937 random(1);
+  WebSubtree web;
+  DiffedCatalog followed;
+  for (int step = 0; step < 200; ++step) {
+    const std::string id = std::to_string(random() % 4);
+    random() % 3 == 0 ? web.remove(id) : web.put(id);
+    DiffedCatalog loaded;
+    loaded.take(web);
+    REQUIRE(followed.take(web).is_replaced == (step == 0));
+    REQUIRE(followed.web() == loaded.web());
+    REQUIRE(followed.index_of("web") == web.zxid);
+    REQUIRE(loaded.index_of("web") == web.zxid);
+  }
+}
+
+TEST_CASE("a restore or a new ACL replaces the catalog, but a new connection alone does not") {
+  WebSubtree web;
+  web.put("a");
+  WebSubtree backup = web;
+  web.put("a");
+  DiffedCatalog followed;
+  followed.take(web);
+  CHECK(followed.take(web, true).services.empty());
+  CHECK(followed.take(backup, true).is_replaced);
+  CHECK(followed.index_of("web") == backup.zxid);
+  backup.nodes.at("/services/web/a") = {"", {}, true};
+  CHECK(followed.take(backup).is_replaced);
+  CHECK(followed.web() == "[]");
+}
+
+}  // namespace
+}  // namespace paddock::agent
