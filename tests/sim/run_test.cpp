@@ -23,6 +23,26 @@ TEST_CASE("a seed with etcd clients gives the same trace twice") {
   }
 }
 
+TEST_CASE("operator runs are repeatable, and reach each kind of recovery and member change") {
+  Coverage reached;
+  uint64_t seed = 0;
+  for (const char* kind :
+       {"is interrupted in a forced recovery", "is interrupted in an offline restore",
+        "restores the whole tree", "restores the znodes", "restores etcd's keyspace",
+        "imports an etcd snapshot", "repeats a restore or an import", "adds a learner", "adds a voter",
+        "replaces a dead member", "removes a running member", "forces a new cluster"}) {
+    while (!reached.contains(kind) && seed < 300) {
+      RunResult result = run({.seed = ++seed, .operators = true});
+      INFO("seed " << seed);
+      CHECK_FALSE(result.violation);
+      CHECK(result.hash == run({.seed = seed, .operators = true}).hash);
+      reached.merge(result.coverage);
+    }
+    INFO(kind);
+    CHECK(reached.contains(kind));
+  }
+}
+
 TEST_CASE("two seeds are two runs") {
   CHECK(run({.seed = 11}).hash != run({.seed = 12}).hash);
 }
