@@ -1,5 +1,6 @@
 // A packet of the learner channel, and its data as whatever a packet may carry.
 #include "protocol/jute/codec.h"
+#include "protocol/quorum/condition.h"
 #include "protocol/quorum/records.h"
 #include "tests/fuzz/fuzz_target.h"
 
@@ -15,5 +16,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   fuzz::obey(tests::is_read_soberly<quorum::ForwardedHead>(carried));
   fuzz::obey(tests::is_read_soberly<quorum::SessionTimeout>(carried));
   fuzz::obey(tests::is_read_soberly<quorum::SessionValid>(carried));
+  if (const auto condition = quorum::decode_condition(carried))
+    PADDOCK_CHECK(quorum::decode_condition(quorum::encode_condition(*condition)) == condition, "a condition changes");
   return 0;
 }

@@ -1,0 +1,135 @@
+#!/usr/bin/python3
+"""Servers whose disks fill up refuse growth and keep running.
+
+  full_disk.py SERVER --shell PADDOCK [--directory DIR] [test names]
+
+Runs itself in namespaces, to mount small volumes; exits with 77 where it may not.
+"""
+import itertools
+import random
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+sys.path[:0] = [str(Path(__file__).resolve().parents[1] / name) for name in ("", "discovery")]
+from agent_case import Api
+from etcd_space import NO_SPACE, accepts_puts
+from harness import etcd_cases
+from harness.etcd import end_process
+from harness.etcd_cases import EtcdCase
+from harness.jute import Writer
+from harness.servers import free_port
+from harness.wire import Session, create_body, path_body, set_body
+from partition import enter_namespaces
+
+THROTTLED = -127
+VALUE = random.Random(1).randbytes(500_000)
+
+
+class FullDisk(EtcdCase):
+    def session(self, number=1):
+        session = Session(self.cluster[number].address)
+        self.addCleanup(session.close)
+        return session
+
+    def start_on_volumes(self, count, size_mib):
+        for member in self.make(count):
+            volume = member.directory / "data"
+            volume.mkdir(parents=True, exist_ok=True)
+            subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size_mib}m", "none", volume], check=True)
+            self.addCleanup(subprocess.run, ["umount", "--lazy", volume], check=False)
+            (volume / "myid").write_text(str(member.number))
+        self.cluster.start().wait_etcd()
+
+    def fill(self, session):
+        """Writes without a pause, and long after the first refusal. Returns the paths that were created."""
+        created, refused = [], 0
+        for first in itertools.count(0, 8):
+            paths = [f"/n{number}" for number in range(first, first + 8)]
+            for path in paths:
+                session.submit("create", create_body(path, VALUE))
+            errors = [session.reply()[2] for _ in paths]
+            self.assertLessEqual(set(errors), {0, THROTTLED})
+            created += [path for path, error in zip(paths, errors) if error == 0]
+            refused += errors.count(THROTTLED)
+            if refused > 400:
+                return created
+
+    def check_filling(self, count):
+        self.start_on_volumes(count, 96)
+        session = self.session()
+        created = self.fill(session)
+        self.assertGreater(len(created) * len(VALUE), 24 << 20)
+        for path in created * 2:
+            self.assertEqual(session.call("setData", set_body(path, VALUE))[1], 0)
+        self.cluster.complain_of_the_dead()
+        self.cluster.kill()
+        self.cluster.start()
+        session = self.session(count)
+        for path in created:
+            self.assertTrue(session.call("getData", path_body(path))[2].buffer() == VALUE)
+            self.assertEqual(session.call("delete", Writer().text(path).int(-1).bytes())[1], 0)
+        self.cluster.wait_for("room", lambda: session.call("create", create_body("/again", VALUE))[1] == 0, 120)
+
+    def test_a_standalone_server_survives_its_full_disk_and_deletes_make_room(self):
+        self.check_filling(1)
+
+    def test_an_ensemble_survives_its_full_disks_and_deletes_make_room(self):
+        self.check_filling(3)
+
+    def set_full(self, is_full):
+        for member in list(self.cluster)[:2]:
+            member.settings["paddock.diskReserveMiB"] = 2_000_000_000 if is_full else 0
+            member.write_config(member.directory / "zoo.cfg")
+            member.process.send_signal(signal.SIGHUP)
+        self.cluster.wait_for("the decision", lambda: all(int(member.metrics()["paddock_disk_full"]) == is_full
+                                                          for member in self.cluster))
+
+    def test_etcd_clients_see_nospace_and_keep_their_leases(self):
+        clients = self.start(3)
+        lease = clients[0].grant(600)
+        revision = clients[0].put("key", "value", lease=lease)
+        self.set_full(True)
+        for client in clients:
+            self.assertFalse(accepts_puts(client))
+            self.assert_refused(NO_SPACE, client.grant, 60)
+            self.assertEqual([alarm["alarm"] for alarm in client.call("maintenance/alarm")["alarms"]], ["NOSPACE"])
+            self.assertEqual(client.get("key"), "value")
+            with client.stream("lease/keepalive", {"ID": lease}) as stream:
+                self.assertEqual(int(stream.next()["TTL"]), 600)
+        self.assertIn("disks are full", self.paddock("health", code=1))
+        clients[2].delete("key")
+        clients[2].compact(revision)
+        clients[2].call("lease/revoke", {"ID": lease})
+        self.set_full(False)
+        self.assertTrue(accepts_puts(clients[2]))
+        self.assertFalse(clients[2].call("maintenance/alarm").get("alarms"))
+
+    def start_agent(self, node):
+        api = Api(free_port())
+        command = self.command("agent", "--listen", f"127.0.0.1:{api.port}", "--node", node, "--advertise", "127.0.0.1",
+                               "--data-dir", self.directory / node)
+        self.addCleanup(end_process, subprocess.Popen(command))
+        self.wait_for("the agent", lambda: api.answers("session/list"), 60)
+        return api
+
+    def test_consul_sessions_are_renewed_and_ended_and_keys_are_deleted(self):
+        self.start()
+        api = self.start_agent("a")
+        session = api.session(TTL="600s", LockDelay="15s")
+        for key in ("released", "held"):
+            self.assertTrue(api.put(key, "value", f"acquire={session}"))
+        self.set_full(True)
+        self.assertEqual(api.call("PUT", "kv/new", "value").status, 500)
+        for agent in [api, self.start_agent("b")] * 12:
+            agent.ok("PUT", f"session/renew/{session}")
+        self.assertTrue(api.put("released", "value", f"release={session}"))
+        self.assertTrue(api.ok("DELETE", "kv/released"))
+        self.assertTrue(api.ok("PUT", f"session/destroy/{session}"))
+        self.assertIsNone(api.holder("held"))
+
+
+if __name__ == "__main__":
+    enter_namespaces()
+    etcd_cases.main()
