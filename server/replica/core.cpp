@@ -129,7 +129,6 @@ void Core::take(const zab::Committed& decided, Now now) {
 
 // --- Guards
 
-// Stops or resumes the service of clients.
 void Core::examine_state(Now now) {
   state_guard.examine(now.monotonic);
   leader.writes().tolerate_corruption(state_guard.tolerates_corruption());

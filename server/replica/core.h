@@ -30,6 +30,8 @@ class Core {
   // Loads the nodes that the first Tree::kPrefetchedPaths items will change into the processor's cache.
   void prefetch(std::span<const zab::SequenceItem> items) const;
   void process(const zab::SequenceItem& item, Now now);
+  // Looks for a finding about the tree, and stops or resumes the service of clients.
+  void examine_state(Now now);
   // Lets the guards act. Call it when the sequence is consumed. True: the engine may have new work.
   bool run_guards(Now now);
   // Time has passed, or an input of the guards has changed.
@@ -72,7 +74,6 @@ class Core {
   void take(const zab::SyncPoint& point, Now now);
   void take(const zab::MembershipChanged& changed, Now now);
   void take(const zab::MembershipUnreadable& unreadable, Now now);
-  void examine_state(Now now);
   void end_role(bool is_transfer, Now now);
 
   uint64_t reported_round_ = 0;

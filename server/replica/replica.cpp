@@ -92,8 +92,10 @@ void Replica::set_short_of_memory(bool is_short) {
   core_->server.is_short_of_memory = is_short;
 }
 
-znode::StateCheck::Result Replica::check_state(znode::StateCheck& check, size_t bytes, Now) {
-  return check.step(state(), bytes);
+znode::StateCheck::Result Replica::check_state(znode::StateCheck& check, size_t bytes, Now now) {
+  const znode::StateCheck::Result result = check.step(state(), bytes);
+  if (result == znode::StateCheck::Result::corrupt) core_->examine_state(now);
+  return result;
 }
 
 void Replica::set_disk_low(bool is_low) {
@@ -149,6 +151,7 @@ HostWork Replica::take_ready(Now now) {
 
   if (core.state_guard.has_work()) {
     core.state_guard.check_memory();
+    core.examine_state(now);
     core.wake_guards();
   }
   HostWork work;

@@ -78,7 +78,7 @@ class Replica {
   void set_short_of_memory(bool is_short);
   // This server's free space is below its reserve (guards/space_guard.h).
   void set_disk_low(bool is_low);
-  // One step of a check of the memory. After a finding, the next take_ready() begins the repair.
+  // One step of a check of the memory. A finding disconnects the clients, and take_ready() begins the repair.
   znode::StateCheck::Result check_state(znode::StateCheck& check, size_t bytes, Now now);
   // The log has grown long. One of the next batches has a delta, however little has changed.
   void cut_delta();

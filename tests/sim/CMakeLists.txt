@@ -26,6 +26,8 @@ endif()
 # The same seeds in every run. Its cost makes ctest start it first, so that the short tests run beside it.
 add_test(NAME sim_fixed_seeds COMMAND sim --seeds 1..500)
 set_tests_properties(sim_fixed_seeds PROPERTIES LABELS sim TIMEOUT 1800 COST 1000)
+add_test(NAME sim_memory_faults COMMAND sim --memory-faults --seeds 1..60)
+set_tests_properties(sim_memory_faults PROPERTIES LABELS sim TIMEOUT 1800)
 paddock_quick(sim_fixed_seeds PROGRAMS sim)
 
 # 500 seeds that nobody has run before.

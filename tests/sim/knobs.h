@@ -115,6 +115,7 @@ struct Knobs {
   int slow_disk = 1;
   int disk_error = 1;  // a call of the file system fails, and the process ends
   int disk_full = 1;
+  int memory_fault = 0;
   int wipe = 0;  // of one server's disk; at most so many at once as the others can do without
   int rot = 0;
   int client_reset = 1;

@@ -125,6 +125,7 @@ int main(int argc, char** argv) {
   app.add_flag("--etcd", options.etcd, "every seed has etcd clients");
   app.add_flag("--sessions", options.sessions, "every seed has sessions that move, fall silent or wait");
   app.add_flag("--outages", options.outages, "every seed has a short safety phase before its outage");
+  app.add_flag("--memory-faults", options.memory_faults, "bits change in the trees of the servers");
   app.add_flag("--planned-stops", options.planned_stops, "every seed compares a planned stop with a crash");
   app.add_flag("--migration", options.migration, "every seed has Java peers that lose a DIFF in a crash");
   CLI11_PARSE(app, argc, argv);

@@ -33,6 +33,7 @@ Nemesis::Nemesis(World& world, std::vector<std::unique_ptr<Client>>& clients, Ra
       {"forget commits", several ? knobs.forget : 0, &Nemesis::forget_commits},
       {"migrate session", several && !clients.empty() ? knobs.migrate : 0, &Nemesis::migrate_session},
       {"strand client", several && !clients.empty() ? knobs.strand : 0, &Nemesis::strand_client},
+      {"flip a bit in memory", knobs.memory_fault, &Nemesis::flip_memory_bit},
   };
 }
 

@@ -68,6 +68,7 @@ class Nemesis {
   void rot(Server& server);
   void wipe_disk();
   void rot_disk();
+  void flip_memory_bit();
   void disturb_client();
   void kill_client();
   void jump_clock();

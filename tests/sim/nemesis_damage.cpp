@@ -64,4 +64,22 @@ void Nemesis::rot_disk() {
   bring_back(server, lasting_ns());
 }
 
+// A scrub follows at once, because clients may read a wrong value until a check finds it. The repair is what
+// is tested, under all other faults. After three reloads a process needs a peer, and may have none.
+void Nemesis::flip_memory_bit() {
+  Server& server = any_server();
+  if (!server.up() || server.paused() || world_.knobs.java_peers.contains(server.id())) return;
+  replica::TestReplica& replica = *server.replica();
+  if (replica.is_state_corrupt() || replica.status(server.now()).integrity.corruptions >= 3) return;
+  const znode::Tree& tree = replica.state().tree();
+  const auto node = static_cast<znode::NodeIndex>(random_.below(tree.index_end()));
+  if (!tree.is_live(node) || tree.data(node).size() == 0) return;
+  world_.tell("a bit of {} changes in the memory of s{}", tree.path(node), server.id().value);
+  const_cast<char&>(tree.data(node).view().back()) ^= 1;
+  server.input([](replica::TestReplica& damaged, Now now) {
+    znode::StateCheck check;
+    damaged.check_state(check, SIZE_MAX, now);
+  });
+}
+
 }  // namespace paddock::sim

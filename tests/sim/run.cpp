@@ -44,6 +44,7 @@ Knobs knobs_of(const RunOptions& options, Random random) {
   int voters = options.voters;
   if (is_about_outage && voters == 0) voters = random.one_in(6) ? 7 : 5;
   Knobs knobs = with_congestion(draw_knobs(random, voters), Random(~options.seed));
+  if (options.memory_faults) knobs.memory_fault = 6;
   if (is_about_outage) {
     knobs.safety_ms = int64_t{5} * knobs.tick_ms;
     return knobs;
@@ -242,7 +243,7 @@ class Run {
 }  // namespace
 
 RunResult run(const RunOptions& options) {
-  const bool is_free = options.voters == 0 && !options.etcd && !options.outages;
+  const bool is_free = options.voters == 0 && !options.etcd && !options.outages && !options.memory_faults;
   if (options.planned_stops) return run_planned_stop(options);
   const bool operators = is_free && options.seed % kOperatorsEvery == 0;
   const bool is_slow = is_free && options.seed % kSlowEvery == 1;

@@ -24,6 +24,7 @@ struct RunOptions {
   bool etcd = false;           // an ordinary run with etcd clients, whatever the seed
   bool sessions = false;       // a run of session_run.h, whatever the seed
   bool outages = false;        // a short safety phase and more voters, whatever the seed
+  bool memory_faults = false;  // an ordinary run in which bits also change in the trees
   bool planned_stops = false;  // a run of planned_stop_run.h, whatever the seed
   bool migration = false;      // a run of migration_run.h, whatever the seed
   bool members = false;        // an operator run that uses etcd's member API, whatever the seed
