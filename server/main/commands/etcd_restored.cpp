@@ -187,10 +187,10 @@ Status RestoredDirectory::adjust(etcd_entry::Flags& flags, std::vector<std::stri
     values["initial-cluster"] = is_alone ? "" : fmt::format("{}", fmt::join(members, ","));
     notices.push_back("the members are those that `etcdutl snapshot restore` was given: " +
                       (is_alone ? "only this one" : values["initial-cluster"]));
-    if (!is_alone) {
-      const etcd_snapshot::WalMember& self = wal_->members.at(wal_->member_id);
-      if (flags.text("name", "default") != self.name)
-        return flags.fault("name", fmt::format("the data directory was restored for '{}'", self.name));
+    const etcd_snapshot::WalMember& self = wal_->members.at(wal_->member_id);
+    if (!is_alone && flags.text("name", "default") != self.name)
+      return flags.fault("name", fmt::format("the data directory was restored for '{}'", self.name));
+    if (!is_alone || flags.text("initial-advertise-peer-urls").empty()) {
       values["initial-advertise-peer-urls"] = fmt::format("{}", fmt::join(self.peer_urls, ","));
     }
   }
