@@ -54,6 +54,15 @@ class DirectoryReader {
       warn(&document.at(rest.front()), fmt::format("ignored settings: {}", fmt::join(rest, ", ")));
   }
 
+  // As in Consul, neither of these is an error.
+  bool skips(const FileText& file) {
+    const bool is_misnamed = !has_service_file_extension(file.path);
+    if (!is_misnamed && !trim(file.text).empty()) return false;
+    result_.warnings.push_back(file.path + (is_misnamed ? ":1: skipped: the extension must be in lower case"
+                                                        : ":1: the file is empty"));
+    return true;
+  }
+
   ServiceFiles finish() {
     for (auto& [id, service] : services_) {
       for (const CheckDefinition& check : service.first.checks) claim(check.id, service.second);
@@ -172,10 +181,15 @@ class DirectoryReader {
 
 }  // namespace
 
+bool has_service_file_extension(std::string_view path) {
+  return path.ends_with(".hcl") || path.ends_with(".json");
+}
+
 Result<ServiceFiles> parse_service_files(const std::vector<FileText>& files) {
   DirectoryReader reader;
   try {
     for (const FileText& file : files) {
+      if (reader.skips(file)) continue;
       // Consul also reads JSON from a file that is named as HCL.
       const Syntax syntax =
           file.path.ends_with(".hcl") && !trim(file.text).starts_with('{') ? Syntax::hcl : Syntax::json;

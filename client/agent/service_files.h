@@ -4,6 +4,7 @@
 
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "client/agent/definitions.h"
@@ -11,7 +12,7 @@
 namespace paddock::agent {
 
 struct FileText {
-  std::string path;  // JSON unless it ends with ".hcl"
+  std::string path;  // with the extension .hcl or .json
   std::string text;
 };
 
@@ -20,6 +21,8 @@ struct ServiceFiles {
   std::map<std::string, std::string> check_places;    // "PATH:LINE" by check id
   std::vector<std::string> warnings;
 };
+
+bool has_service_file_extension(std::string_view path);
 
 // `files`: sorted by path. Later files override the node metadata of earlier ones.
 Result<ServiceFiles> parse_service_files(const std::vector<FileText>& files);

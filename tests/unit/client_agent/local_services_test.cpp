@@ -79,7 +79,7 @@ TEST_CASE("what the agent does not implement gets status 501 and registers nothi
         R"({"Name":"a","Check":{"UDP":"localhost:1","Interval":"1s"}})"})
     CHECK(put_request(services, "agent/service/register", body) == 501);
   CHECK(put_request(services, "agent/service/register", std::string(100'000, '[')) == 400);
-  CHECK(services.services().empty());
+  CHECK(list_services(services).body == "{}");
 }
 
 Status load_hcl(LocalServices& services, const std::string& text, int64_t second = 0) {

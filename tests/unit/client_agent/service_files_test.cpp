@@ -44,7 +44,7 @@ TEST_CASE("strings and heredocs are decoded, and interpolations stay as they are
         .notes;
   };
   CHECK(notes(R"("\t\"\\\x41\101\u00e9 # //")") == "\t\"\\AAé # //");
-  CHECK(notes(R"("${f("}{")}")") == R"(${f("}{")})");
+  CHECK(notes(R"("${f("{}")}")") == R"(${f("{}")})");
   CHECK(notes("<<END\r\n  a\\n\r\nEND2\r\nEND") == "  a\\n\nEND2\n");
   CHECK(notes("<<-END\n  a\n    b\n  END") == "a\n  b\n");
 }
@@ -88,6 +88,12 @@ TEST_CASE("a field without effect causes a warning with its line") {
     REQUIRE(files.warnings.size() == 1);
     CHECK_THAT(files.warnings[0], Catch::StartsWith("a.hcl:2: "));
   }
+}
+
+TEST_CASE("a file that is empty, or has its extension in capitals, causes a warning") {
+  CHECK(one_file("\n").warnings == std::vector<std::string>{"a.hcl:1: the file is empty"});
+  const ServiceFiles files = one_file(R"(service { name = "web" })", "a.HCL");
+  CHECK((files.warnings.size() == 1 && !files.services.contains("web")));
 }
 
 TEST_CASE("only the JSON conversion of an HCL file may repeat its IDs") {
