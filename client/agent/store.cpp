@@ -151,7 +151,8 @@ class Planner {
     const std::string prefix = context_.is_starving ? "" : request.common_prefix();
     if (needs_fence) fences_.fetch(prefix);
     for (const KeyOperation& one : operations) {
-      if (!one.is_recursive()) use_key(one.key);
+      // An anchor lies outside the fence, so it is read after its guard like a key.
+      one.is_recursive() ? read(request.scope_of(one, layout_).anchor) : use_key(one.key);
     }
     for (const KeyOperation& one : operations) {
       if (one.is_recursive()) txn_.tree(request.scope_of(one, layout_));
@@ -262,7 +263,7 @@ class Planner {
     if (!found)
       return fmt::format("failed to check {}, {} doesn't exist", verb == Verb::check_index ? "index" : "session", key);
     if (verb == Verb::check_index && static_cast<uint64_t>(found->stat.mzxid) != operation.index) {
-      return fmt::format("failed index check for {}, current modify index {} != {}", key, found->stat.mzxid,
+      return fmt::format("failed index check for {}, current modify index {} != {}", key, std::max<int64_t>(found->stat.mzxid, 0),
                          operation.index);
     }
     if (verb == Verb::check_index || found->entry.session == operation.session) return "";
@@ -272,7 +273,6 @@ class Planner {
 
   // As in a recursive read, keys that an ACL hides are left out.
   void get_tree(const Scope& scope) {
-    read(scope.anchor);
     std::set<std::string> keys;
     for (const std::string& path : txn_.tree(scope)) {
       if (auto key = layout_.key_of(path); key && !txn_.read(path)->is_denied) keys.insert(std::move(*key));
@@ -284,7 +284,6 @@ class Planner {
 
   // The fence replaces the checks of versions, so a client that keeps changing a znode cannot defeat it.
   void delete_tree(const Scope& scope) {
-    read(scope.anchor);
     const std::vector<std::string> paths = txn_.tree(scope);
     for (auto path = paths.rbegin(); path != paths.rend(); ++path) {
       const Node* node = read(*path);

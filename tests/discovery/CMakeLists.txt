@@ -12,7 +12,9 @@ set_tests_properties(discovery_consumers PROPERTIES SKIP_RETURN_CODE 77)  # none
 paddock_quick(discovery_ports)
 
 paddock_directory_test(discovery_benchmark "${CMAKE_SOURCE_DIR}/scripts/bench-discovery" --short --server $<TARGET_FILE:paddockd>)
-set_tests_properties(discovery_benchmark PROPERTIES LABELS discovery)
+paddock_directory_test(fleet_benchmark "${CMAKE_SOURCE_DIR}/scripts/bench-fleet" --short --server $<TARGET_FILE:paddockd>
+  --shell $<TARGET_FILE:paddock>)
+set_tests_properties(discovery_benchmark fleet_benchmark PROPERTIES LABELS discovery)
 
 # `paddock agent`: paddock_agent_test(name program [class]). A test whose peer cannot be had is skipped.
 function(paddock_agent_test name program)
@@ -29,6 +31,12 @@ paddock_agent_test(grpc agent_nodes.py Grpc)
 paddock_agent_test(locks agent_api.py Locks)
 paddock_agent_test(differential agent_differential.py)
 paddock_agent_test(consul_commands agent_clients.py ConsulCommands)
+paddock_agent_test(load agent_fleet.py Load)
+paddock_agent_test(outages agent_fleet.py Outages)
+paddock_agent_test(previous_release agent_fleet.py --commit ${PADDOCK_PREVIOUS_RELEASE} PreviousRelease)
+set_tests_properties(agent_previous_release PROPERTIES LABELS "discovery;versions" FIXTURES_REQUIRED previous_release)
+paddock_agent_test(terraform agent_clients.py Terraform)
+paddock_agent_test(vault agent_clients.py Vault)
 paddock_agent_test(consul_template agent_clients.py ConsulTemplate)
 paddock_agent_test(spring agent_clients.py Spring)
 paddock_agent_test(patroni agent_clients.py Patroni)

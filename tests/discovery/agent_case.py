@@ -16,6 +16,11 @@ def consul_program():
     return fetch("consul", "1.7") / "bin/consul"
 
 
+def operation(verb, key, value="", **fields):
+    """One operation of a transaction."""
+    return {"KV": {"Verb": verb, "Key": key, "Value": base64.b64encode(value.encode()).decode() or None, **fields}}
+
+
 class Api:
     """Consul's HTTP API on a local port."""
 
@@ -23,7 +28,7 @@ class Api:
         self.port = port
 
     def call(self, method, path, body=None, **options):
-        return ask(self.port, f"/v1/{path}", method, json.dumps(body) if isinstance(body, dict) else body, **options)
+        return ask(self.port, f"/v1/{path}", method, json.dumps(body) if isinstance(body, (dict, list)) else body, **options)
 
     def ok(self, method, path, body=None):
         """The JSON value of a response that must have status 200."""

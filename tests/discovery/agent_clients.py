@@ -1,14 +1,15 @@
 #!/usr/bin/python3
 """Unchanged clients of Consul work through kills of the leader and of an agent:
-agent_clients.py SERVER --shell PADDOCK ConsulCommands|ConsulTemplate|Spring|Patroni.
+agent_clients.py SERVER --shell PADDOCK ConsulCommands|ConsulTemplate|Spring|Patroni|Terraform|Vault.
 
 The clients come from scripts/fetch-peer. If one cannot be had, the exit code is 77.
 """
 import json
+import os
 import shutil
 from pathlib import Path
 
-from agent_case import PATIENCE_S, AgentCase, consul_program
+from agent_case import PATIENCE_S, AgentCase, Api, consul_program
 from discovery_case import cases, parse
 from harness.etcd import end_process, fetch, run, skip
 from harness.http import ask
@@ -202,6 +203,82 @@ class Patroni(ClientCase):
         self.eventually(lambda: self.second.instances("shop", "passing&tag=primary"), {"b/shop/b": "passing"})
         self.first.start()
         self.assert_replicates(second, first, 3)
+
+
+class Terraform(ClientCase):
+    @staticmethod
+    def require():
+        return fetch("terraform", "1.15.5") / "terraform"
+
+    def test_the_state_and_its_lock_survive_a_kill_of_the_leader_during_an_apply(self):
+        (self.directory / "large").write_text("x" * 300_000)  # the state is then split over several keys
+        (self.directory / "main.tf").write_text("""
+            terraform {
+              backend "consul" { path = "state/shop" }
+            }
+            resource "terraform_data" "slow" {
+              provisioner "local-exec" { command = "touch started; timeout 300 sh -c 'until [ -e proceed ]; do sleep 0.2; done'" }
+            }
+            resource "terraform_data" "large" { input = sensitive(file("large")) }
+            """)
+
+        def terraform(agent, *words):
+            environment = os.environ | {"CONSUL_HTTP_ADDR": f"127.0.0.1:{agent.port}", "CHECKPOINT_DISABLE": "1", "HOME": str(self.directory)}
+            return self.spawn(f"terraform-{words[0]}", [self.require(), *words, "-no-color"], env=environment)
+
+        def output(process, code=0):
+            self.assertEqual(process.wait(PATIENCE_S), code, process.log.read_text()[-3000:])
+            return process.log.read_text()
+        output(terraform(self.first, "init"))
+        applying = terraform(self.first, "apply", "-auto-approve")
+        self.eventually((self.directory / "started").exists, True)
+        self.fail_over()
+        self.assertIn("Error acquiring the state lock", output(terraform(self.second, "plan"), 1))
+        (self.directory / "proceed").touch()
+        self.assertIn("2 added", output(applying))
+        self.assertIn(b"chunks", self.second.entry("state/shop")["Value"])
+        self.assertIn("2 destroyed", output(terraform(self.second, "destroy", "-auto-approve")))
+
+
+class Vault(ClientCase):
+    @staticmethod
+    def require():
+        return fetch("vault", "2.0.1") / "vault"
+
+    def start_vault(self, agent):
+        vault = Api(free_port())
+        listener = {"address": f"127.0.0.1:{vault.port}", "cluster_address": f"127.0.0.1:{free_port()}", "tls_disable": True}
+        config = {"storage": {"consul": {"address": f"127.0.0.1:{agent.port}"}}, "listener": {"tcp": listener}, "disable_mlock": True,
+                  "api_addr": f"http://{listener['address']}", "cluster_addr": f"https://{listener['cluster_address']}"}
+        path = self.directory / f"vault-{agent.node}.json"
+        path.write_text(json.dumps(config))
+        vault.process = self.spawn(path.stem, [self.require(), "server", "-config", path], env=os.environ | {"HOME": str(self.directory)})
+        self.eventually(lambda: vault.answers("sys/seal-status"), True)
+        return vault
+
+    def test_secrets_survive_kills_of_the_leader_and_of_the_active_vault(self):
+        active, standby = self.start_vault(self.first), self.start_vault(self.second)
+        keys = active.ok("PUT", "sys/init", {"secret_shares": 1, "secret_threshold": 1})
+        for vault in active, standby:
+            vault.ok("PUT", "sys/unseal", {"key": keys["keys"][0]})
+            self.eventually(lambda: active.answers("sys/health"), True)
+
+        def call(vault, method, path, body=None):
+            response = vault.call(method, path, body, headers={"X-Vault-Token": keys["root_token"]})
+            self.assertIn(response.status, (200, 204), response.text)
+            return response.text and response.json()["data"]
+        call(active, "POST", "sys/mounts/secret", {"type": "kv"})
+        names = [f"{number:02}" for number in range(20)]
+        for name in names:
+            if name == "10":
+                self.ensemble.kill(self.ensemble.wait_leader())
+            call(active, "PUT", f"secret/shop/{name}", {"value": name})
+        self.assertEqual(standby.call("GET", "sys/health").status, 429)
+        end_process(active.process)
+        self.eventually(lambda: standby.answers("sys/health"), True)
+        self.assertEqual(call(standby, "GET", "secret/shop?list=true")["keys"], names)
+        self.assertEqual([call(standby, "GET", f"secret/shop/{name}")["value"] for name in names], names)
+        self.eventually(lambda: list(self.second.instances("vault", "passing&tag=active")), [f"b/vault:127.0.0.1:{standby.port}"])
 
 
 if __name__ == "__main__":

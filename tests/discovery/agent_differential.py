@@ -10,7 +10,7 @@ import random
 import re
 from urllib.parse import quote
 
-from agent_case import PATIENCE_S, AgentCase, Api, consul_program
+from agent_case import PATIENCE_S, AgentCase, Api, consul_program, operation
 from discovery_case import cases, parse
 from harness.servers import free_port
 
@@ -61,6 +61,9 @@ class Side:
     def send(self, method, path, body):
         path = re.sub(r"<(\d+)>", lambda match: self.sessions[int(match[1])], path)
         path = re.sub(r"<index of (.*)>", lambda match: str(self.indexes.get(match[1], (0, 1))[1]), path)
+        if isinstance(body, list):
+            body = re.sub(r"<(\d+)>", lambda match: self.sessions[int(match[1])], json.dumps(body))
+            body = re.sub(r'"<index of (.*?)>"', lambda match: str(self.indexes.get(match[1], (0, 1))[1]), body)
         response = self.api.call(method, path, body)
         if path == "session/create" and response.status == 200:
             self.sessions.append(response.json()["ID"])
@@ -136,6 +139,27 @@ class Differential(AgentCase):
             else:
                 self.same("PUT", f"kv/{key}?{choose.choice(queries)}", value)
             self.same("GET", "kv/?recurse")
+
+    def test_random_transactions(self):
+        def outcome(value):
+            return value["Results"] or None, [(one["OpIndex"], re.sub(r"\d+ != \d+", "", one["What"])) for one in value["Errors"] or []]
+        choose = random.Random(1)
+        sessions = [self.same("PUT", "session/create", {"LockDelay": "0s"})["ID"] for _ in range(2)]
+        verbs = ["set"] * 5 + ["cas", "lock", "lock", "unlock", "delete", "delete-cas", "delete-tree", "get", "get-tree", "check-index",
+                               "check-session", "check-not-exists"]
+        for _ in range(400):
+            steps = [operation(choose.choice(verbs), key, str(choose.random()), Flags=choose.choice([0, 7]),
+                               Index=choose.choice([0, f"<index of {key}>"]), Session=choose.choice(sessions))
+                     for key in choose.choices(KEYS[:6], k=choose.randint(1, 4))]
+            self.same("PUT", "txn", steps, outcome)
+            self.same("GET", "kv/?recurse")
+        for steps in ([], [operation("other", "a")], [operation("set", "")], [operation("lock", "a")], [operation("lock", "a", Session=UNKNOWN)],
+                      [operation("set", f"many/{number}/key") for number in range(64)], [operation("delete-tree", "")]):
+            self.same("PUT", "txn", steps, outcome)
+        for body in ("", "{}", "[1]", [operation("set", "a")] * 65, [operation("set", "a", "x" * (600 << 10))],
+                     [operation("set", "a", Value="?")], [operation("cas", "a", Index=-1)]):
+            self.same_status("PUT", "txn", body)
+        self.same_status("GET", "txn")
 
     def test_sessions_and_the_lock_delay(self):
         for body in (None, {"name": "x", "ttl": "10m", "lockdelay": "1ms", "behavior": "delete", "checks": []}, {"TTL": "0s"}, {"Other": 1},

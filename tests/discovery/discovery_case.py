@@ -15,8 +15,8 @@ from kazoo.client import KazooClient
 FAST_CHECKS = ("--check-interval", "50ms", "--check-timeout", "30s")
 
 
-def parse():
-    cases.parse(("--shell", {"type": Path, "required": True}))
+def parse(*more):
+    cases.parse(("--shell", {"type": Path, "required": True}), *more)
 
 
 class Backend(http.server.ThreadingHTTPServer):

@@ -3,6 +3,7 @@
 #include <variant>
 
 #include "client/agent/local_documents.h"
+#include "client/agent/responses.h"
 #include "protocol/base/paths.h"
 #include "protocol/services/consul_locks.h"
 #include "protocol/services/service_record.h"
@@ -42,6 +43,18 @@ void check_key(const PutKey& put) {
   PADDOCK_CHECK(decode_key({encode_key(entry), {}}) == entry, "a stored value has changed");
 }
 
+void check_txn(const KeyTxn& request) {
+  const Layout layout{"/consul"};
+  Reads empty;
+  empty.is_snapshot = true;
+  for (const KeyOperation& one : request.operations) empty.add({request.scope_of(one, layout)});
+  Transaction txn(layout, empty);
+  KeyTxnResult result;
+  plan(request, layout, {}, txn, &result);
+  for (const Write& write : txn.writes()) PADDOCK_CHECK(is_valid_path(write.path), "a write has no valid path");
+  render_txn(result, 1, request.is_read_only());
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
@@ -62,6 +75,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (const auto* local = std::get_if<LocalRequest>(&request)) check_registration(*local, node, body);
   const auto* command = std::get_if<Command>(&request);
   if (const auto* put = std::get_if<PutKey>(command)) check_key(*put);
+  if (const auto* txn = std::get_if<KeyTxn>(command)) check_txn(*txn);
   if (const auto* creation = std::get_if<CreateSession>(command)) {
     SessionRecord record = creation->record;
     record.agent = "agent";

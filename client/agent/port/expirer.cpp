@@ -51,12 +51,18 @@ void Expirer::look_for_sessions(Instant now) {
   });
 }
 
+// An agent replaces the seat of its previous session. It does so only once, because the clones of a machine
+// share their node id, and would keep restarting each other's periods.
 void Expirer::stand(Instant now) {
+  const SessionId session = source_.zk->session_id();
   std::optional<size_t> available;
   for (size_t seat = 0; seat < kSeats; ++seat) {
     const Node* node = seats_->subtree().find(layout_.expirer_path(seat));
-    if (node != nullptr && node->stat.ephemeral_owner == source_.zk->session_id().value) return begin_term(seat);
-    if (node == nullptr ? !available : node->data == node_id_) available = seat;
+    if (node != nullptr && node->stat.ephemeral_owner == session.value) {
+ seated_session_ = session;
+ return begin_term(seat);
+}
+    if (node == nullptr ? !available : node->data == node_id_ && seated_session_ != session) available = seat;
   }
   is_refused_ = is_refused_ && available.has_value();
   is_refused_ ? begin_term(kSeats) : term_.reset();

@@ -52,6 +52,7 @@ class Expirer {
   Writer& writer_;
   const std::string node_id_;
   client::Subscription first_session_;
+  SessionId seated_session_;  // the last one that has had a seat
   std::minstd_rand random_{std::random_device()()};
 
   // Of this source.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "protocol/client/subtree_read.h"
 #include "service.h"
 
 namespace paddock::znode::test {
@@ -184,6 +185,27 @@ TEST_CASE("a multiRead that ZooKeeper throws at has an error and what was answer
   CHECK(parts_of(ask({op_read(OpCode::get_data, "/open"), op_read(OpCode::get_data, {})})) ==
         Parts{{OpCode::get_data, 0}});
   CHECK(ask({op_read(OpCode::get_data, "/open"), op_remove("/open/a")}).body.empty());
+}
+
+TEST_CASE("a subtree read follows its filters, and shows nothing below an unreadable node") {
+  ReadScene scene;
+  for (const Request& asked : {create("/locked/secret", "x"), create("/open/a/key", "value"), create("/open/a/dir", "-")})
+    REQUIRE(scene.service.write(scene.owner, asked).err == ErrorCode::ok);
+  using Lines = std::set<std::string>;
+  const auto lines = [&](const Caller& caller, const client::SubtreeQuery& query) {
+    const Answer answer = scene.service.read(caller, {OpCode::multi_read, client::encode_subtree_request({query})});
+    const auto results = client::decode_subtree_response(answer.body);
+    Lines found;
+    for (const client::SubtreeEntry& entry : results.at(0))
+      found.insert(std::string(entry.path).append(entry.is_denied ? " denied" : "=").append(entry.data));
+    return found;
+  };
+  CHECK(lines(scene.owner, {"/locked"}) == Lines{"/=", "/locked=", "/locked/secret=x"});
+  CHECK(lines(scene.stranger, {"/locked"}) == Lines{"/=", "/locked denied"});
+  CHECK(lines(scene.stranger, {"/locked", 0, 9, {}, "-"}) == Lines{"/=", "/locked denied"});
+  CHECK(lines(scene.stranger, {"/open/missing/deep"}) == Lines{"/=", "/open="});
+  CHECK(lines(scene.stranger, {"/open", 1, 2, {"a"}}) == Lines{"/=", "/open=da", "/open/a="});
+  CHECK(lines(scene.stranger, {"/open", 0, 9, {}, "-"}) == Lines{"/=", "/open=data", "/open/a=", "/open/a/key=value"});
 }
 
 }  // namespace paddock::znode::test
