@@ -26,9 +26,9 @@ void Expiry::observe(const std::string& path, const Node* node, Instant now) {
 
 void Expiry::discount(int64_t outage_ms, Instant now) {
   for (auto& entry : sessions_) {
- Instant& since = entry.second.watched.since;
- since = std::min(since.plus_ms(outage_ms), now);
-}
+    Instant& since = entry.second.watched.since;
+    since = std::min(since.plus_ms(outage_ms), now);
+  }
 }
 
 std::vector<Command> Expiry::take_due(Instant now, int64_t patience_ms) {

@@ -37,7 +37,8 @@ bool Fences::pass(const std::vector<std::string>& keys) {
 Verdict Fences::hold(const std::string& prefix) {
   const std::vector<std::string> paths = layout_.fence_paths(prefix);
   const std::string owner = context_.command_id + " ";
-  if (std::all_of(paths.begin(), paths.end(), [&](const auto& path) { return data_of(path) == owner + prefix; })) {
+  if (std::all_of(paths.begin(), paths.end(),
+                  [&](const auto& path) { return data_of(path) == owner + prefix; })) {
     for (const std::string& path : paths) txn_.put(path, "");
     return Verdict::done;
   }

@@ -1,15 +1,15 @@
 // Fences: keep other agents from writing the keys below a prefix while one agent reads them and commits.
 //
-// A multi can check the znodes that it names, but not that no further key has appeared. It could also conflict
-// with a busy writer forever. So every write of a key checks the version of a fence znode, which is chosen by
-// the key's first byte:
+// A multi can check the znodes that it names, but not that no further key has appeared. It could also
+// conflict with a busy writer forever. So every write of a key checks the version of a fence znode, which is
+// chosen by the key's first byte:
 //
 //   A raises the fence for "jobs/" (v5); writes that were planned with v4 now fail
 //   B plans "jobs/7" again, sees the fence and waits
 //   A reads "jobs/", and commits its deletions together with the lowering of the fence v5
 //
 // A writer that has watched the same fence for kFenceMs lowers it, which makes the owner's multi fail. Safety
-// therefore depends on no clock. Agents of release 0.1 and other ZooKeeper clients ignore fences. Pure.
+// therefore depends on no clock. Agents of release 0.2 and other ZooKeeper clients ignore fences. Pure.
 #pragma once
 
 #include <cstdint>

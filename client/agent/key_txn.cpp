@@ -13,8 +13,8 @@ namespace {
 
 // In the order of KeyOperation::Verb.
 constexpr std::array<std::string_view, 13> kVerbNames = {
-    "set", "cas", "lock", "unlock", "delete", "delete-cas", "delete-tree", "get", "get-or-empty", "get-tree",
-    "check-index", "check-session", "check-not-exists"};
+    "set", "cas",          "lock",     "unlock",      "delete",        "delete-cas",      "delete-tree",
+    "get", "get-or-empty", "get-tree", "check-index", "check-session", "check-not-exists"};
 
 uint64_t unsigned_field(Fields& fields, std::string_view name) {
   const Json* value = fields.take(name);
@@ -62,7 +62,8 @@ bool KeyTxn::is_read_only() const {
 std::string KeyTxn::common_prefix() const {
   std::string prefix = operations.empty() ? "" : operations.front().key;
   for (const KeyOperation& one : operations)
-    prefix.erase(std::mismatch(prefix.begin(), prefix.end(), one.key.begin(), one.key.end()).first, prefix.end());
+    prefix.erase(std::mismatch(prefix.begin(), prefix.end(), one.key.begin(), one.key.end()).first,
+                 prefix.end());
   return prefix;
 }
 
@@ -70,7 +71,8 @@ std::string KeyTxn::common_prefix() const {
 Scope KeyTxn::scope_of(const KeyOperation& operation, const Layout& layout) const {
   if (!operation.is_recursive()) return Scope::of_key(layout, operation.key);
   const auto reads_values = [](const KeyOperation& one) { return one.verb == KeyOperation::Verb::get_tree; };
-  return Scope::of_prefix(layout, operation.key, std::any_of(operations.begin(), operations.end(), reads_values));
+  return Scope::of_prefix(layout, operation.key,
+                          std::any_of(operations.begin(), operations.end(), reads_values));
 }
 
 void check_key_length(std::string_view key) {

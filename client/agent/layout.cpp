@@ -46,8 +46,9 @@ std::string escape_name(std::string_view text) {
 }
 
 std::vector<std::string> escaped_prefixes(std::string_view prefix) {
-  return {percent_encoded(prefix, [](unsigned char) { return false; }),
-          percent_encoded(prefix, [](unsigned char byte) { return byte < ' ' || byte > '~' || byte == '.'; })};
+  return {
+      percent_encoded(prefix, [](unsigned char) { return false; }),
+      percent_encoded(prefix, [](unsigned char byte) { return byte < ' ' || byte > '~' || byte == '.'; })};
 }
 
 std::string agent_name(SessionId session) {

@@ -21,7 +21,8 @@ http::Response with_index(http::Response response, int64_t index) {
 }
 
 // Written as text, because a tree of JSON values would hold every value twice more.
-void append_entry(std::string& text, const std::string& key, const client::Stat& stat, const KeyEntry& entry, int64_t own_zxid = 0) {
+void append_entry(std::string& text, const std::string& key, const client::Stat& stat, const KeyEntry& entry,
+                  int64_t own_zxid = 0) {
   const auto resolved = [own_zxid](int64_t zxid) { return zxid == Transaction::kOwnZxid ? own_zxid : zxid; };
   text += fmt::format(R"({{"LockIndex":{},"Key":{},"Flags":{},"Value":)", entry.lock_index, dump(key),
                       entry.flags);
@@ -126,7 +127,8 @@ void mark_stale(http::Response& response, int64_t age_ms) {
 
 http::Response render_txn(const KeyTxnResult& result, int64_t zxid, bool is_read_only) {
   Json errors;
-  for (const auto& error : result.errors) errors.push_back({{"OpIndex", error.operation}, {"What", error.message}});
+  for (const auto& error : result.errors)
+    errors.push_back({{"OpIndex", error.operation}, {"What", error.message}});
   std::string entries;
   for (const KeyTxnResult::Entry& one : result.entries) {
     entries += entries.empty() ? R"({"KV":)" : R"(,{"KV":)";

@@ -48,7 +48,8 @@ class Planner {
     if (put.mode == PutKey::Mode::acquire) {
       if (const Verdict verdict = acquire(put, entry); verdict != Verdict::done) return verdict;
     }
-    // The parents are needed only for a new key. A KeyTxn has read its keys, and requests all parents at once.
+    // The parents are needed only for a new key. A KeyTxn has read its keys, and requests all parents at
+    // once.
     if (!txn_.is_complete() && !is_key_txn_) return Verdict::unfinished;
     if (old != entry) {
       txn_.put(path, encode_key(entry));
@@ -225,7 +226,8 @@ class Planner {
     }
     std::string error = operation.verb < Verb::get ? apply_write(operation) : apply_check(operation);
     auto found = find_key(operation.key);
-    if (found && operation.verb != Verb::get && operation.verb != Verb::get_or_empty) found->entry.value.clear();
+    if (found && operation.verb != Verb::get && operation.verb != Verb::get_or_empty)
+      found->entry.value.clear();
     if (found || operation.verb == Verb::get_or_empty)
       result_.entries.push_back(std::move(found).value_or(KeyTxnResult::Entry{operation.key}));
     return error;
@@ -261,14 +263,15 @@ class Planner {
     if (verb == Verb::check_not_exists) return found ? key + " exists" : "";
     if (verb == Verb::get) return found ? "" : key + " doesn't exist";
     if (!found)
-      return fmt::format("failed to check {}, {} doesn't exist", verb == Verb::check_index ? "index" : "session", key);
+      return fmt::format("failed to check {}, {} doesn't exist",
+                         verb == Verb::check_index ? "index" : "session", key);
     if (verb == Verb::check_index && static_cast<uint64_t>(found->stat.mzxid) != operation.index) {
-      return fmt::format("failed index check for {}, current modify index {} != {}", key, std::max<int64_t>(found->stat.mzxid, 0),
-                         operation.index);
+      return fmt::format("failed index check for {}, current modify index {} != {}", key,
+                         std::max<int64_t>(found->stat.mzxid, 0), operation.index);
     }
     if (verb == Verb::check_index || found->entry.session == operation.session) return "";
-    return fmt::format(R"(failed session check for {}, current session "{}" != "{}")", key, found->entry.session,
-                       operation.session);
+    return fmt::format(R"(failed session check for {}, current session "{}" != "{}")", key,
+                       found->entry.session, operation.session);
   }
 
   // As in a recursive read, keys that an ACL hides are left out.

@@ -111,7 +111,7 @@ using Command = std::variant<PutKey, DeleteKey, DeleteKeys, PruneDirectories, Cr
                              EndSession, RepairHold, EndDelay, KeyTxn, LowerFences, ClaimEphemeral>;
 
 struct PlanContext {
-  std::string agent;  // the name of this agent's ZooKeeper session
+  std::string agent;            // the name of this agent's ZooKeeper session
   std::string command_id = {};  // unique among all agents; without spaces
   // True if this agent first saw the znode with this mzxid at least so long ago.
   std::function<bool(const std::string& path, int64_t mzxid, int64_t period_ms)> has_lasted =
@@ -131,6 +131,7 @@ enum class Verdict : uint8_t {
 };
 
 // The verdict is void unless the transaction is complete afterwards. `result` gets that of a KeyTxn.
-Verdict plan(const Command& command, const Layout& layout, const PlanContext& context, Transaction& txn, KeyTxnResult* result = nullptr);
+Verdict plan(const Command& command, const Layout& layout, const PlanContext& context, Transaction& txn,
+             KeyTxnResult* result = nullptr);
 
 }  // namespace paddock::agent

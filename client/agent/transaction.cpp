@@ -120,7 +120,8 @@ void Transaction::erase(const std::string& path) {
 
 // A multi cannot check that a znode is missing, but it can create it and remove it again.
 void Transaction::depend_on(const std::string& path) {
-  if (std::any_of(writes_.begin(), writes_.end(), [&](const Write& write) { return write.path == path; })) return;
+  if (std::any_of(writes_.begin(), writes_.end(), [&](const Write& write) { return write.path == path; }))
+    return;
   if (read(path) != nullptr) return check(path);
   std::string top = path;
   while (parent_path(top) != "/" && read(std::string(parent_path(top))) == nullptr)

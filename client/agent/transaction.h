@@ -55,8 +55,8 @@ class Transaction {
   // As of this transaction's own writes. Null if the znode does not exist or has not been fetched.
   const Node* read(const std::string& path);
   std::vector<std::string> children(const std::string& path);
-  // The paths below the scope's anchor, sorted. The tree is requested only when nothing else is missing, so that
-  // it is read after its fence.
+  // The paths below the scope's anchor, sorted. The tree is requested only when nothing else is missing, so
+  // that it is read after its fence.
   std::vector<std::string> tree(const Scope& scope);
 
   // Creates the znode with its missing parents, or replaces its data.
@@ -75,7 +75,9 @@ class Transaction {
   void finish();
 
   // False: the plan is void.
-  bool is_complete() const { return missing_nodes_.empty() && missing_children_.empty() && missing_trees_.empty(); }
+  bool is_complete() const {
+    return missing_nodes_.empty() && missing_children_.empty() && missing_trees_.empty();
+  }
   bool is_snapshot() const { return reads_.is_snapshot; }
   const std::set<Scope>& missing_trees() const { return missing_trees_; }
   const std::vector<std::string>& missing_nodes() const { return missing_nodes_; }

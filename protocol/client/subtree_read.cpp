@@ -53,7 +53,8 @@ std::optional<std::vector<SubtreeQuery>> decode_subtree_request(std::string_view
     query.max_data_bytes = reader.read_int();
     query.name_prefixes.resize(read_bounded_count(reader, kMaxNamePrefixes));
     for (std::string& prefix : query.name_prefixes) prefix = reader.read_buffer().view();
-    if (const jute::Buffer text = reader.read_buffer(); !text.is_null()) query.summary_placeholder = text.str();
+    if (const jute::Buffer text = reader.read_buffer(); !text.is_null())
+      query.summary_placeholder = text.str();
     if (!query.path.starts_with('/') || query.depth < 0 || query.max_data_bytes < 0) return std::nullopt;
   }
   if (!reader.ok()) return std::nullopt;

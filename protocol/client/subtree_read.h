@@ -51,7 +51,8 @@ std::string_view first_subtree_path(std::string_view body);
 void begin_subtree_message(jute::Writer& writer);
 void write_subtree_entry(jute::Writer& writer, const SubtreeEntry& entry);
 void end_subtree_entries(jute::Writer& writer);
-// The entries of each query, which point into `body`. Empty if the server has declined, or if it is malformed.
+// The entries of each query, which point into `body`. Empty if the server has declined, or if it is
+// malformed.
 std::vector<std::vector<SubtreeEntry>> decode_subtree_response(std::string_view body);
 
 }  // namespace paddock::client

@@ -31,7 +31,9 @@ struct Service::Impl final : replica::SessionFrontEnd {
   }
 
   bool serves_stale_reader(const ClientConnection& connection, std::string_view frame, Now now) {
-    if (server.is_restoring || server.is_state_suspect || options.linearizable_reads || failover.in_progress()) return false;
+    if (server.is_restoring || server.is_state_suspect || options.linearizable_reads ||
+        failover.in_progress())
+      return false;
     if (connection.stage == Stage::fresh) {
       const auto request = jute::decoded<client::ConnectRequest>(frame);
       if (!request || request->protocol_version != client::kProtocolOfStaleReaders) return false;
@@ -44,10 +46,10 @@ struct Service::Impl final : replica::SessionFrontEnd {
     if (connection.stage == Stage::closing) return true;
     if (is_draining || connection.stage == Stage::joining) return false;
     if (!serves_clients() && !serves_stale_reader(connection, bytes, now)) {
-      const char* const reason = server.is_state_suspect ? replica::kSuspectRemark
- : !server.has_leader && !is_read_only() ? "it has no leader"
-                                 : server.is_restoring  ? replica::kRestoringRemark
-                                                        : "it leads, and leaderServes=no";
+      const char* const reason = server.is_state_suspect                 ? replica::kSuspectRemark
+                                 : !server.has_leader && !is_read_only() ? "it has no leader"
+                                 : server.is_restoring                   ? replica::kRestoringRemark
+                                                                         : "it leads, and leaderServes=no";
       remarks.refused(ClientRefused::Why::not_serving, reason, connection);
       return false;
     }
@@ -175,7 +177,9 @@ struct Service::Impl final : replica::SessionFrontEnd {
     if (failover.in_progress()) stop_serving("this server is shutting down");
   }
   bool is_idle() const override { return throttle.held() == 0 && !brakes.is_holding(); }
-  bool is_read_only() const override { return sessions.is_read_only() && !sessions.serves_only_stale_readers(); }
+  bool is_read_only() const override {
+    return sessions.is_read_only() && !sessions.serves_only_stale_readers();
+  }
   void describe(replica::ServerStatus& status) const override {
     status.serving = serves_clients();
     status.read_only = is_read_only();

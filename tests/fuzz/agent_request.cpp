@@ -51,7 +51,8 @@ void check_txn(const KeyTxn& request) {
   Transaction txn(layout, empty);
   KeyTxnResult result;
   plan(request, layout, {}, txn, &result);
-  for (const Write& write : txn.writes()) PADDOCK_CHECK(is_valid_path(write.path), "a write has no valid path");
+  for (const Write& write : txn.writes())
+    PADDOCK_CHECK(is_valid_path(write.path), "a write has no valid path");
   render_txn(result, 1, request.is_read_only());
 }
 

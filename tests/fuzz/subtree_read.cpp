@@ -9,7 +9,8 @@ using namespace paddock;
 namespace {
 
 struct NoEvents final : znode::WatchSink {
-  void deliver(ConnectionId, client::EventType, std::string_view, int64_t, const jute::Vector<client::Acl>*) override {}
+  void deliver(ConnectionId, client::EventType, std::string_view, int64_t,
+               const jute::Vector<client::Acl>*) override {}
 };
 
 }  // namespace
@@ -27,8 +28,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   NoEvents sink;
   std::string body;
   jute::Writer writer(body);
-  znode::read(state, watches, {ConnectionId{1}, SessionId{1}, client::OpCode::multi_read, bytes, nullptr, nullptr, kMaxBytes}, writer, sink);
+  znode::read(state, watches,
+              {ConnectionId{1}, SessionId{1}, client::OpCode::multi_read, bytes, nullptr, nullptr, kMaxBytes},
+              writer, sink);
   const size_t results = client::decode_subtree_response(body).size();
-  PADDOCK_CHECK(body.size() <= kMaxBytes && (results == 0 || results == queries->size()), "{} results in {} bytes", results, body.size());
+  PADDOCK_CHECK(body.size() <= kMaxBytes && (results == 0 || results == queries->size()),
+                "{} results in {} bytes", results, body.size());
   return 0;
 }

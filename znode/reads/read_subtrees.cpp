@@ -48,7 +48,8 @@ class SubtreeReader {
   void write(NodeIndex node, int32_t max_data_bytes) {
     const std::string path = tree_.path(node);
     const std::string_view data = tree_.data(node).view().substr(0, static_cast<size_t>(max_data_bytes));
-    client::write_subtree_entry(reading_.body, {path, !may_read(node), data, reading_.state.visible_stat(node)});
+    client::write_subtree_entry(reading_.body,
+                                {path, !may_read(node), data, reading_.state.visible_stat(node)});
   }
 
   template <class Visit>

@@ -9,8 +9,8 @@
 //
 // Without a server, requests for keys and sessions wait for up to 7 seconds, which covers an election, and at
 // most for a quarter of the session timeout. Then they fail with status 500, blocking queries included. The
-// client gives up a silent server after two thirds of that timeout at the latest (connection.h), so a holder of a lock hears of the outage
-// before the ZooKeeper session can expire.
+// client gives up a silent server after two thirds of that timeout at the latest (connection.h), so a holder
+// of a lock hears of the outage before the ZooKeeper session can expire.
 #pragma once
 
 #include <cstdint>

@@ -78,7 +78,8 @@ void ChildWatches::take_listing(const ParentPtr& parent, const client::Outcome<c
     // A mirror that was read between two listings may have a child that is in neither.
     const Subtree& subtree = mirror->subtree();
     const int64_t pzxid = subtree.membership_index();
-    const bool may_differ = pzxid != parent->pzxid && (subtree.scope.name_prefix.empty() || pzxid > earlier_pzxid);
+    const bool may_differ =
+        pzxid != parent->pzxid && (subtree.scope.name_prefix.empty() || pzxid > earlier_pzxid);
     if (update_watches(parent, *mirror) || is_first || may_differ) mirror->confirm();
   }
 }
@@ -86,7 +87,8 @@ void ChildWatches::take_listing(const ParentPtr& parent, const client::Outcome<c
 bool ChildWatches::update_watches(const ParentPtr& parent, Mirror& mirror) {
   const std::set<std::string> paths = paths_to_watch(mirror.subtree().scope, parent->names);
   Watches& watches = parent->mirrors.at(&mirror);
-  const size_t removed = std::erase_if(watches, [&](const auto& watch) { return !paths.contains(watch.first); });
+  const size_t removed =
+      std::erase_if(watches, [&](const auto& watch) { return !paths.contains(watch.first); });
   if (watches.size() == paths.size()) return removed > 0;
   const auto on_event = [&mirror](const client::Event& event) {
     if (event.type != client::EventType::children_changed && mirror.subtree().scope.contains(event.path))

@@ -23,9 +23,9 @@ class ChildWatches {
   // `connection` must outlive it.
   explicit ChildWatches(Connection& connection) : connection_(connection) {}
 
-  // Calls mirror.confirm() when the scope may have changed since a read that starts after this call. Without a
-  // name prefix, only the creation and removal of children count. The mirror and this object must outlive the
-  // subscription.
+  // Calls mirror.confirm() when the scope may have changed since a read that starts after this call. Without
+  // a name prefix, only the creation and removal of children count. The mirror and this object must outlive
+  // the subscription.
   [[nodiscard]] client::Subscription add(Mirror& mirror);
   void tick();
 

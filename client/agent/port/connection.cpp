@@ -108,8 +108,8 @@ void Connection::look_for_server(Instant now) {
       ++recent_moves_;
       zk_.move_to(server);
     };
-    client::send_word(zk_.executor(), {server, std::chrono::milliseconds(kSilenceMs), options_.transport}, "srvr",
-                      take);
+    client::send_word(zk_.executor(), {server, std::chrono::milliseconds(kSilenceMs), options_.transport},
+                      "srvr", take);
   }
 }
 
@@ -157,7 +157,8 @@ void Connection::read(const Source& source, std::vector<Scope> scopes,
   std::vector<client::SubtreeQuery> queries;
   queries.reserve(scopes.size());
   for (const Scope& scope : scopes) queries.push_back(subtree_query(scope, chroot));
-  auto take = [chroot, scopes = std::move(scopes), done = std::move(done)](const client::Outcome<std::string>& reply) {
+  auto take = [chroot, scopes = std::move(scopes),
+               done = std::move(done)](const client::Outcome<std::string>& reply) {
     client::Outcome<std::vector<Subtree>> outcome{reply.err, {}};
     const auto results = client::decode_subtree_response(reply.value);
     for (size_t at = 0; at < scopes.size() && results.size() == scopes.size(); ++at)
@@ -175,7 +176,8 @@ client::Subscription Connection::watch(const std::string& path,
                                        client::Callback<client::Nothing> done) {
   ++watchers_[path];
   zk_.add_watch(path, client::AddWatchMode::persistent_recursive, std::move(done));
-  const auto events = std::make_shared<client::Subscription>(zk_.listen_events_below(path, std::move(listener)));
+  const auto events =
+      std::make_shared<client::Subscription>(zk_.listen_events_below(path, std::move(listener)));
   return client::Subscription([this, path, events] {
     events->cancel();
     if (--watchers_[path] == 0) watchers_.erase(path);

@@ -1,8 +1,9 @@
 // Connection: keeps the agent's client on a server that responds, and tells the other parts where to read.
 //
-// It sends a heartbeat every second. A heartbeat waits behind the session's other requests, so it also detects
-// a server that answers pings but commits nothing. When one is two seconds late, the session moves to a server
-// that reports a quorum. If there is none, it stays, because a move puts the writes in flight in doubt.
+// It sends a heartbeat every second. A heartbeat waits behind the session's other requests, so it also
+// detects a server that answers pings but commits nothing. When one is two seconds late, the session moves to
+// a server that reports a quorum. If there is none, it stays, because a move puts the writes in flight in
+// doubt.
 //
 // During an outage, `stale` reads use a second, read-only client, which the first of them opens.
 //
@@ -41,9 +42,10 @@ class Connection {
 
   client::Client& client() const { return zk_; }
   Source source(bool allows_stale);
-  // Reads all scopes as of one zxid, linearizably unless the source is stale. The value is empty if the server
-  // lacks the subtree read, or if the result is too large for it.
-  void read(const Source& source, std::vector<Scope> scopes, client::Callback<std::vector<Subtree>> done) const;
+  // Reads all scopes as of one zxid, linearizably unless the source is stale. The value is empty if the
+  // server lacks the subtree read, or if the result is too large for it.
+  void read(const Source& source, std::vector<Scope> scopes,
+            client::Callback<std::vector<Subtree>> done) const;
   // Sets a recursive watch, which is removed with the last subscription to its path. Call it again for each
   // source, before dropping the old subscription.
   [[nodiscard]] client::Subscription watch(const std::string& path,

@@ -20,8 +20,8 @@ Expirer::Expirer(Connection& connection, const Layout& layout, Writer& writer, s
       layout_(layout),
       writer_(writer),
       node_id_(std::move(node_id)),
-      first_session_(connection.client().listen_events(layout.sessions(),
-                                                       [this](const client::Event&) { look_at_ = Instant{}; })) {}
+      first_session_(connection.client().listen_events(
+          layout.sessions(), [this](const client::Event&) { look_at_ = Instant{}; })) {}
 
 void Expirer::tick() {
   const Instant now = monotonic_now();
@@ -59,9 +59,9 @@ void Expirer::stand(Instant now) {
   for (size_t seat = 0; seat < kSeats; ++seat) {
     const Node* node = seats_->subtree().find(layout_.expirer_path(seat));
     if (node != nullptr && node->stat.ephemeral_owner == session.value) {
- seated_session_ = session;
- return begin_term(seat);
-}
+      seated_session_ = session;
+      return begin_term(seat);
+    }
     if (node == nullptr ? !available : node->data == node_id_ && seated_session_ != session) available = seat;
   }
   is_refused_ = is_refused_ && available.has_value();

@@ -1,10 +1,10 @@
 // Expirer: takes part in the election of the agents that end sessions and lock delays, and does that work if
 // this agent is elected. Only those agents hear renewals.
 //
-// There are kSeats ephemeral znodes, and an agent that sees a vacant one tries to create it. The election only
-// limits the load. Every expiry is conditional (store.h), so any number of agents may act at once. An agent
-// that is not allowed to create a seat therefore works without one. No agent stands before the first session
-// exists, so a fleet that only registers services writes nothing below the base.
+// There are kSeats ephemeral znodes, and an agent that sees a vacant one tries to create it. The election
+// only limits the load. Every expiry is conditional (store.h), so any number of agents may act at once. An
+// agent that is not allowed to create a seat therefore works without one. No agent stands before the first
+// session exists, so a fleet that only registers services writes nothing below the base.
 //
 // An elected agent starts all periods when it is elected and when it reconnects. It also confirms the quorum
 // twice a second, and does not count the time in which that takes too long.

@@ -22,7 +22,8 @@ Mirror::Mirror(Connection& connection, Scope scope, Listener listener, bool allo
       allows_stale_(allows_stale),
       subtree_{std::move(scope)} {}
 
-std::shared_ptr<Mirror> Mirror::open(Connection& connection, Scope scope, Listener listener, bool allows_stale) {
+std::shared_ptr<Mirror> Mirror::open(Connection& connection, Scope scope, Listener listener,
+                                     bool allows_stale) {
   auto mirror = std::make_shared<Mirror>(connection, std::move(scope), std::move(listener), allows_stale);
   mirror->tick();
   return mirror;
@@ -70,9 +71,10 @@ void Mirror::restart() {
   reading_.clear();
   unseen_.clear();
   const auto listener = [this](const client::Event& event) { on_event(event); };
-  watch_ = (follows_ || walks_) && !source_.is_stale
-               ? connection_.watch(subtree_.scope.anchor, listener, guarded<client::Nothing>([](const auto&) {}))
-               : client::Subscription();
+  watch_ =
+      (follows_ || walks_) && !source_.is_stale
+          ? connection_.watch(subtree_.scope.anchor, listener, guarded<client::Nothing>([](const auto&) {}))
+          : client::Subscription();
   start_round();
 }
 
@@ -81,7 +83,8 @@ void Mirror::on_event(const client::Event& event) {
   has_failed_ = !is_live();
   if (has_failed_ || event.type == client::EventType::children_changed) return;
   const auto touch = [this](const std::string& path) {
-    if (subtree_.scope.contains(path) && !reading_.contains(path) && !round_.contains(path)) changed_.insert(path);
+    if (subtree_.scope.contains(path) && !reading_.contains(path) && !round_.contains(path))
+      changed_.insert(path);
   };
   touch(event.path);
   if (event.type != client::EventType::data_changed && subtree_.scope.depth > 0)
@@ -166,8 +169,8 @@ void Mirror::start_barrier() {
 // A znode that is created later needs no listing, because each of its children has an event.
 void Mirror::start_read(const std::string& path, bool lists_children) {
   const Node* known = subtree_.find(path);
-  const size_t bytes =
-      known != nullptr ? kSmallResponseBytes + static_cast<size_t>(known->stat.data_length) : kUnknownResponseBytes;
+  const size_t bytes = known != nullptr ? kSmallResponseBytes + static_cast<size_t>(known->stat.data_length)
+                                        : kUnknownResponseBytes;
   bytes_in_flight_ += bytes;
   reading_.insert(path);
   const auto take_children = [this, path](const client::Outcome<client::Children>& children) {
@@ -177,7 +180,8 @@ void Mirror::start_read(const std::string& path, bool lists_children) {
       if (subtree_.scope.contains(child)) round_[std::move(child)] = true;
     }
   };
-  const auto take_node = [this, path, bytes, lists_children, take_children](client::Outcome<client::NodeData> node) {
+  const auto take_node = [this, path, bytes, lists_children,
+                          take_children](client::Outcome<client::NodeData> node) {
     bytes_in_flight_ -= bytes;
     reading_.erase(reading_.find(path));
     if (node.err == ErrorCode::no_node) {
@@ -189,8 +193,8 @@ void Mirror::start_read(const std::string& path, bool lists_children) {
       source_.zk->children(path, false, guarded<client::Children>(take_children));
     }
     std::string& data = node.value.data;
-    store(path, {subtree_.scope.keeps_values ? std::move(data) : data.substr(0, kMaxKeyHeaderBytes), node.value.stat,
-                 node.err == ErrorCode::no_auth});
+    store(path, {subtree_.scope.keeps_values ? std::move(data) : data.substr(0, kMaxKeyHeaderBytes),
+                 node.value.stat, node.err == ErrorCode::no_auth});
   };
   source_.zk->get(path, false, guarded<client::NodeData>(take_node));
 }

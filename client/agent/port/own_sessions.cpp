@@ -37,7 +37,8 @@ void OwnSessions::tick() {
   if (scan_) scan_->tick();
   const Instant now = monotonic_now();
   for (auto& [name, presence] : presences_) {
-    if (presence.owner != session_ && !presence.is_claiming && presence.claim_at <= now) take_over(name, presence);
+    if (presence.owner != session_ && !presence.is_claiming && presence.claim_at <= now)
+      take_over(name, presence);
   }
   for (auto& [id, session] : checked_) examine(id, session, now);
 }
@@ -45,7 +46,8 @@ void OwnSessions::tick() {
 void OwnSessions::take_over(const std::string& name, Presence& presence) {
   presence.is_claiming = true;
   const auto done = [this, name, &presence, session = session_](const http::Response& response) {
-    presence = {response.body == "true" ? session : presence.owner, false, monotonic_now().plus_ms(kOwnRetryMs)};
+    presence = {response.body == "true" ? session : presence.owner, false,
+                monotonic_now().plus_ms(kOwnRetryMs)};
     if (response.body == "false") presences_.erase(name);
   };
   writer_.submit(ClaimEphemeral{layout_.agent_path(name), node_.name}, done);

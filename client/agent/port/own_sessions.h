@@ -3,9 +3,9 @@
 // It ends a session when one of its checks fails. It learns of those sessions when they are created, and from
 // one read of all sessions for each ZooKeeper session, so it needs no watch.
 //
-// It also keeps the sessions without a TTL through an outage of the ensemble. The client gives up its ZooKeeper
-// session after the timeout, but the next leader keeps that session for another timeout. Within that time the
-// new ZooKeeper session takes over the ephemeral znodes of the old one, unless they have gone.
+// It also keeps the sessions without a TTL through an outage of the ensemble. The client gives up its
+// ZooKeeper session after the timeout, but the next leader keeps that session for another timeout. Within
+// that time the new ZooKeeper session takes over the ephemeral znodes of the old one, unless they have gone.
 //
 // Owner: the store service. Thread: the client's executor, which must have stopped before it is destroyed.
 #pragma once
@@ -29,7 +29,11 @@ class OwnSessions {
   // The references must outlive it.
   OwnSessions(Connection& connection, const Layout& layout, Writer& writer, const NodeInfo& node,
               HasFailed has_failed)
-      : connection_(connection), layout_(layout), writer_(writer), node_(node), has_failed_(std::move(has_failed)) {}
+      : connection_(connection),
+        layout_(layout),
+        writer_(writer),
+        node_(node),
+        has_failed_(std::move(has_failed)) {}
 
   // Call it before the creation is submitted, because its outcome may stay unknown.
   void add(const std::string& id, const SessionRecord& record);

@@ -31,12 +31,14 @@ StoreService::StoreService(Connection& connection, Layout layout, const NodeInfo
 void StoreService::write(Command command, Respond respond) {
   if (auto* txn = std::get_if<KeyTxn>(&command); txn != nullptr && txn->is_read_only())
     return txn_reader_.submit(std::move(*txn), std::move(respond));
-  if (const auto* creation = std::get_if<CreateSession>(&command)) own_sessions_.add(creation->id, creation->record);
+  if (const auto* creation = std::get_if<CreateSession>(&command))
+    own_sessions_.add(creation->id, creation->record);
   writer_.submit(std::move(command), std::move(respond));
 }
 
 Scope StoreService::scope_of(const Query& query) const {
-  if (const auto* tree = std::get_if<DeleteTree>(&query)) return Scope::of_prefix(layout_, tree->prefix, false);
+  if (const auto* tree = std::get_if<DeleteTree>(&query))
+    return Scope::of_prefix(layout_, tree->prefix, false);
   if (const auto* sessions = std::get_if<ReadSessions>(&query))
     return sessions->id ? Scope{layout_.session_path(*sessions->id)} : Scope{layout_.sessions(), 1};
   const auto& read = std::get<ReadKeys>(query);
@@ -99,8 +101,9 @@ void StoreService::watch(View& view) {
 
 http::Response StoreService::render(const Query& query, const Mirror& mirror) const {
   const auto* read = std::get_if<ReadKeys>(&query);
-  http::Response response = read != nullptr ? render_keys(*read, layout_, mirror.subtree())
-                                            : render_sessions(std::get<ReadSessions>(query), mirror.subtree());
+  http::Response response = read != nullptr
+                                ? render_keys(*read, layout_, mirror.subtree())
+                                : render_sessions(std::get<ReadSessions>(query), mirror.subtree());
   if (mirror.is_stale()) mark_stale(response, connection_.outage_ms());
   return response;
 }
@@ -138,7 +141,9 @@ void StoreService::serve(const ViewId& id) {
   for (auto next = view.waiters.begin(); next != view.waiters.end();) {
     const auto at = next++;
     Waiter& waiter = at->second;
-    if (has_fallen || (!mirror.is_stale() && connection_.is_from_before_restore(waiter.blocking.index, index))) waiter.blocking.index = 0;
+    if (has_fallen ||
+        (!mirror.is_stale() && connection_.is_from_before_restore(waiter.blocking.index, index)))
+      waiter.blocking.index = 0;
     if (!view.mirror->has_confirmed(waiter.confirmation)) continue;
     if (index <= waiter.blocking.index) {
       waiter.is_waiting = true;

@@ -29,7 +29,8 @@ class StoreService {
   using Query = std::variant<ReadKeys, ReadSessions, DeleteTree>;
 
   // `connection` and `node` must outlive it.
-  StoreService(Connection& connection, Layout layout, const NodeInfo& node, OwnSessions::HasFailed has_failed);
+  StoreService(Connection& connection, Layout layout, const NodeInfo& node,
+               OwnSessions::HasFailed has_failed);
 
   void write(Command command, Respond respond);
   // Returns a function that withdraws the query, for when its client has gone; null if it is answered.

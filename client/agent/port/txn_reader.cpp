@@ -16,7 +16,8 @@ void TxnReader::tick(bool is_stopping) {
   for (auto next = pending_.begin(); next != pending_.end();) {
     const auto at = next++;
     Pending& pending = at->second;
-    const bool has_no_server = pending.txn.allows_stale ? connection_.fails_stale_reads() : connection_.is_cut_off();
+    const bool has_no_server =
+        pending.txn.allows_stale ? connection_.fails_stale_reads() : connection_.is_cut_off();
     if (is_stopping || has_no_server || pending.deadline <= monotonic_now()) {
       pending_.extract(at).mapped().respond(no_leader_response());
     } else {
@@ -46,7 +47,8 @@ void TxnReader::answer(Pending pending, const std::vector<Subtree>& subtrees) {
   for (const Subtree& subtree : subtrees) reads.add(subtree);
   Transaction txn(layout_, reads);
   KeyTxnResult result;
-  if (plan(pending.txn, layout_, {}, txn, &result) == Verdict::denied) return pending.respond(denied_response());
+  if (plan(pending.txn, layout_, {}, txn, &result) == Verdict::denied)
+    return pending.respond(denied_response());
   http::Response response = render_txn(result, 0, true);
   if (pending.source.is_stale) mark_stale(response, connection_.outage_ms());
   pending.respond(std::move(response));

@@ -1,5 +1,5 @@
-// TxnReader: answers a transaction without writes from one subtree read, so that it never conflicts and can be
-// stale. If the server declines that read, the writer commits the transaction as a multi of checks.
+// TxnReader: answers a transaction without writes from one subtree read, so that it never conflicts and can
+// be stale. If the server declines that read, the writer commits the transaction as a multi of checks.
 //
 // Owner: the store service. Thread: the client's executor, which must have stopped before it is destroyed.
 #pragma once

@@ -112,7 +112,8 @@ struct Writer::Job {
 
 void Writer::submit(Command command, Respond done) {
   const bool is_urgent = std::holds_alternative<RenewSession>(command) ||
-                         std::holds_alternative<ClaimEphemeral>(command) || std::holds_alternative<LowerFences>(command);
+                         std::holds_alternative<ClaimEphemeral>(command) ||
+                         std::holds_alternative<LowerFences>(command);
   const auto place = is_urgent ? queue_.begin() : queue_.end();
   std::string subject = subject_of(command);
   queue_.insert(place, std::make_shared<Job>(Job{std::move(command), std::move(done), std::move(subject),
@@ -170,7 +171,8 @@ void Writer::attempt(const JobPtr& job) {
   job->began = monotonic_now();
   job->session = zk_.session_id();
   job->context.agent = agent_name(job->session);
-  if (job->context.command_id.empty()) job->context.command_id = fmt::format("{}-{}", job->context.agent, ++last_token_);
+  if (job->context.command_id.empty())
+    job->context.command_id = fmt::format("{}-{}", job->context.agent, ++last_token_);
   job->context.has_lasted = std::bind_front(&Writer::has_lasted, this);
   job->context.is_starving = job->conflicts >= kConflictsBeforeFence;
   job->zxid = 0;
@@ -247,8 +249,9 @@ void Writer::advance(const JobPtr& job) {
   const bool commits = job->verdict == Verdict::done || job->verdict == Verdict::unfinished;
   if (!commits || txn.writes().empty()) return committed(job);
   if (std::holds_alternative<RenewSession>(job->command)) {
-    return zk_.multi(operations_of(txn.writes()),
-                     [this, job](const auto& outcome) { outcome ? committed(job) : failed(job, outcome.err); });
+    return zk_.multi(operations_of(txn.writes()), [this, job](const auto& outcome) {
+      outcome ? committed(job) : failed(job, outcome.err);
+    });
   }
   const std::optional<Node>& receipt = job->reads.nodes.at(job->receipt);
   if (!receipt) return create_receipt(job);
@@ -286,12 +289,13 @@ void Writer::resolve(const JobPtr& job, int32_t receipt_version) {
     job->zxid = receipt.value.stat.mzxid;
     receipt.value.data == job->token ? committed(job) : attempt(job);
   };
-  zk_.set(job->receipt, receipt_token(0), receipt_version, [this, job, receipt_version, judge](const auto& fence) {
-    if (fence) return attempt(job);
-    if (is_interruption(fence.err)) return resolve(job, receipt_version);
-    if (fence.err != ErrorCode::bad_version) return finish(job, unknown_outcome());
-    zk_.freshly([&] { zk_.get(job->receipt, false, judge); });
-  });
+  zk_.set(job->receipt, receipt_token(0), receipt_version,
+          [this, job, receipt_version, judge](const auto& fence) {
+            if (fence) return attempt(job);
+            if (is_interruption(fence.err)) return resolve(job, receipt_version);
+            if (fence.err != ErrorCode::bad_version) return finish(job, unknown_outcome());
+            zk_.freshly([&] { zk_.get(job->receipt, false, judge); });
+          });
 }
 
 void Writer::committed(const JobPtr& job) {
@@ -323,7 +327,8 @@ void Writer::failed(const JobPtr& job, ErrorCode err) {
 void Writer::finish(const JobPtr& job, http::Response response) {
   const JobPtr finished = std::exchange(lanes_[job->lane], nullptr);
   finished->trees.clear();
-  if (finished->may_have_fence) submit(LowerFences{finished->context.command_id}, [](const http::Response&) {});
+  if (finished->may_have_fence)
+    submit(LowerFences{finished->context.command_id}, [](const http::Response&) {});
   finished->answer(std::move(response));
   start_jobs();
 }

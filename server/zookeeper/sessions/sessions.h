@@ -6,8 +6,9 @@
 // session may connect, too, and the next leader decides whether it lives on. ZooKeeper refuses those
 // since 3.7.
 //
-// Without `readonlymode.enabled`, the first stale reader (protocol/client/subtree_read.h) starts the same mode
-// for such readers only. All other clients, and the status reports, still find a server that is not serving.
+// Without `readonlymode.enabled`, the first stale reader (protocol/client/subtree_read.h) starts the same
+// mode for such readers only. All other clients, and the status reports, still find a server that is not
+// serving.
 //
 // Owner: Service. Threads: the loop thread.
 #pragma once

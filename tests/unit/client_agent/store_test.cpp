@@ -134,7 +134,8 @@ PutKey acquire(std::string key, std::string id, std::string value = "") {
 
 // An agent that has watched every delay and fence for so long.
 PlanContext after_ms(int64_t watched_ms) {
-  return {"agent", "patient", [watched_ms](const std::string&, int64_t, int64_t period_ms) { return period_ms <= watched_ms; }};
+  return {"agent", "patient",
+          [watched_ms](const std::string&, int64_t, int64_t period_ms) { return period_ms <= watched_ms; }};
 }
 
 KeyTxn txn_of(std::vector<KeyOperation> operations) {
@@ -217,9 +218,7 @@ TEST_CASE("a TTL runs twice from the last renewal that was seen, and does not co
   run_all(tree, {session("a")});
   Expiry expiry(kLayout);
   const std::string path = kLayout.session_path("a");
-  const auto is_due = [&](int64_t ms) {
-    return !expiry.take_due(Instant{}.plus_ms(ms), 0).empty();
-  };
+  const auto is_due = [&](int64_t ms) { return !expiry.take_due(Instant{}.plus_ms(ms), 0).empty(); };
   expiry.observe(path, &tree.nodes.at(path), Instant{});
   run_all(tree, {RenewSession{"a"}});
   expiry.observe(path, &tree.nodes.at(path), Instant{}.plus_ms(5000));
@@ -257,7 +256,9 @@ TEST_CASE("a key that is restored as held is released when its session ends") {
   Tree tree;
   run_all(tree, {session("a"), session("b"), PutKey{"lock"}});
   REQUIRE(tree.commit({{Write::Kind::set, kLayout.key_path("lock"), encode_key({.session = "a"})}}));
-  SECTION("after its hold has been repaired") { run_all(tree, {RepairHold{"lock"}, EndSession{"a"}}); }
+  SECTION("after its hold has been repaired") {
+    run_all(tree, {RepairHold{"lock"}, EndSession{"a"}});
+  }
   SECTION("by the next contender, who waits for the lock delay") {
     run_all(tree, {EndSession{"a"}});
     CHECK(Run(acquire("lock", "b")).finish(tree) == Verdict::refused);
@@ -268,10 +269,15 @@ TEST_CASE("a key that is restored as held is released when its session ends") {
 TEST_CASE("a transaction fails if a key that it only checks changes before the commit") {
   Tree tree;
   run_all(tree, {session("a"), acquire("lock", "a")});
-  Run late(txn_of({{Verb::check_not_exists, "new/key"}, {Verb::check_session, "lock", "", 0, 0, "a"}, {Verb::set, "x"}}));
+  Run late(txn_of(
+      {{Verb::check_not_exists, "new/key"}, {Verb::check_session, "lock", "", 0, 0, "a"}, {Verb::set, "x"}}));
   late.prepare(tree);
-  SECTION("created") { run_all(tree, {PutKey{"new/key"}}); }
-  SECTION("released") { run_all(tree, {EndSession{"a"}}); }
+  SECTION("created") {
+    run_all(tree, {PutKey{"new/key"}});
+  }
+  SECTION("released") {
+    run_all(tree, {EndSession{"a"}});
+  }
   CHECK(late.finish(tree) == Verdict::refused);
   CHECK_FALSE(tree.key("x"));
 }
@@ -307,7 +313,8 @@ std::optional<Values> after_txn(Values values, const KeyTxn& txn) {
 
 TEST_CASE("in any interleaving of agents, a transaction acts on the keys as they are at its commit") {
   const std::vector<std::string> keys = {"a", "a/", "a/b", "a/b/c", "ab", "b/c"};
-  const std::vector<Verb> verbs = {Verb::set, Verb::set, Verb::set, Verb::remove, Verb::remove_tree, Verb::get, Verb::check_not_exists};
+  const std::vector<Verb> verbs = {
+      Verb::set, Verb::set, Verb::set, Verb::remove, Verb::remove_tree, Verb::get, Verb::check_not_exists};
   size_t commits = 0;
   for (uint32_t seed = 1; seed <= 5; ++seed) {
     std::mt19937 random(seed);
