@@ -21,13 +21,23 @@ namespace paddock::client::tools {
 namespace {
 
 // etcd acknowledges a write when it is in the WAL, and updates its database later.
-Status compare_with_wal(shell::Shell& shell, const std::string& path, uint64_t applied_index) {
+Status compare_with_wal(shell::Shell& shell, const std::string& path,
+                        const etcd_snapshot::SnapshotInfo& info) {
   std::error_code unknown;
   const std::filesystem::path parent = std::filesystem::canonical(path, unknown).parent_path();
   const std::string directory = parent.parent_path() / "wal";
   const auto wal = parent.filename() == "snap" ? etcd_snapshot::summarize_wal(directory)
                                                : make_fault("the file is not in member/snap");
-  if (const int64_t missing = wal ? wal->writes_after(applied_index) : 0; missing > 0) {
+  const int64_t missing = wal ? wal->writes_after(info.applied_index) : 0;
+  // etcd 3.4 records its position only when a key changes, so the file may be complete.
+  if (missing > 0 && info.etcd_version.starts_with("3.4.")) {
+    shell.complain(fmt::format(
+        "Warning: unless etcd was shut down cleanly, up to {} of its last writes are only in its write-ahead "
+        "log (WAL), and are left out. To keep them, start etcd and use `etcdctl snapshot save`",
+        missing));
+    return ok_status();
+  }
+  if (missing > 0) {
     return make_fault(
         "{} lacks {} that etcd may have acknowledged, which only its write-ahead log (WAL) in {} holds. "
         "Start etcd on this directory, and use `etcdctl snapshot save`. To accept the loss, copy the file to "
@@ -65,7 +75,7 @@ Result<std::unique_ptr<etcd_snapshot::SnapshotFile>> open_etcd_snapshot(shell::S
   auto file = open_with_progress(
       path, arguments.has(shell::kSkipHashCheckFlag.name) ? Checksum::skipped : Checksum::required);
   if (!file || (*file)->summary().has_checksum) return file;
-  const Status compared = compare_with_wal(shell, path, (*file)->summary().info.applied_index);
+  const Status compared = compare_with_wal(shell, path, (*file)->summary().info);
   if (!compared) return compared.fault();
   return file;
 }

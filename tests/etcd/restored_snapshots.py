@@ -198,7 +198,8 @@ class Commands(SnapshotCase):
             self.assertIn("lacks 3 writes", self.paddock(*command, database, "--skip-hash-check", "--yes", code=1))
         copy = shutil.copy(database, self.directory)
         self.assertIn("WAL cannot be checked", self.paddock("etcd", "import", copy, "--skip-hash-check", "--dry-run"))
-        etcd.start()[1].terminate()
+        etcd.start().gateway().delete("missing")  # is logged, but changes nothing
+        etcd[1].terminate()
         self.assertNotIn("WAL", self.paddock("etcd", "import", database, "--skip-hash-check", "--yes"))
         self.assertEqual(client.get("key"), "2")
 
