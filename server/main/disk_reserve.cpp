@@ -48,12 +48,23 @@ void DiskReserve::evaluate() {
 }
 
 void DiskReserve::tick(Instant now) {
-  constexpr int64_t kCheckpointIntervalMs = 2000;
+  // Reclaiming reads the whole checkpoint, so it is rare unless data has been deleted.
+  constexpr int64_t kAfterDeletesMs = 5000;
+  constexpr int64_t kOtherwiseMs = 60'000;
+  constexpr int64_t kDeletedBytes = 256 << 10;
   evaluate();
-  if (!is_low_ || now < next_checkpoint_) return;
-  // Deletes give space back only after they have reached the checkpoint.
-  next_checkpoint_ = now.plus_ms(kCheckpointIntervalMs);
-  replica_.cut_delta();
+  if (!is_low_) {
+    reclaimed_.tree_bytes = INT64_MAX;  // replaced values may be what fills the disk next
+    return;
+  }
+  const znode::State& state = replica_.state();
+  if (state.last_applied() == reclaimed_.zxid) return;
+  const int64_t bytes = state.tree().data_bytes();
+  const bool has_shrunk = bytes + kDeletedBytes < reclaimed_.tree_bytes;
+  reclaimed_.tree_bytes = std::max(reclaimed_.tree_bytes, bytes);
+  if (now < reclaimed_.at.plus_ms(has_shrunk ? kAfterDeletesMs : kOtherwiseMs)) return;
+  reclaimed_ = {now, state.last_applied(), bytes};
+  store_.reclaim_space();
 }
 
 void DiskReserve::submitting(std::span<const store::LogWork> work) {

@@ -39,7 +39,12 @@ class DiskReserve {
   DiskMonitor monitor_;
   bool is_low_ = false;
   int64_t bytes_until_measurement_ = 0;
-  Instant next_checkpoint_;
+  // The last request to give space back.
+  struct {
+    Instant at;
+    Zxid zxid;
+    int64_t tree_bytes = 0;  // the largest size since then
+  } reclaimed_;
 };
 
 }  // namespace paddock

@@ -18,6 +18,7 @@ from etcd_space import NO_SPACE, accepts_puts
 from harness import etcd_cases
 from harness.etcd import end_process
 from harness.etcd_cases import EtcdCase
+from harness.http import ask
 from harness.jute import Writer
 from harness.servers import free_port
 from harness.wire import Session, create_body, path_body, set_body
@@ -56,13 +57,22 @@ class FullDisk(EtcdCase):
             if refused > 400:
                 return created
 
+    def fill_log(self, session):
+        for _ in range(100):
+            for _ in range(100):
+                session.submit("setData", set_body("/renewed", VALUE[:4000]))
+            self.assertEqual({session.reply()[2] for _ in range(100)}, {0})
+
     def check_filling(self, count):
         self.start_on_volumes(count, 96)
         session = self.session()
+        session.call("create", create_body("/renewed", VALUE[:4000]))
         created = self.fill(session)
         self.assertGreater(len(created) * len(VALUE), 24 << 20)
         for path in created * 2:
-            self.assertEqual(session.call("setData", set_body(path, VALUE))[1], 0)
+            self.assertIn(session.call("setData", set_body(path, VALUE))[1], (0, THROTTLED))
+        if count == 1:  # sessions and deletes need a log: write more than the reserve
+            self.fill_log(session)
         self.cluster.complain_of_the_dead()
         self.cluster.kill()
         self.cluster.start()
@@ -83,8 +93,9 @@ class FullDisk(EtcdCase):
             member.settings["paddock.diskReserveMiB"] = 2_000_000_000 if is_full else 0
             member.write_config(member.directory / "zoo.cfg")
             member.process.send_signal(signal.SIGHUP)
-        self.cluster.wait_for("the decision", lambda: all(int(member.metrics()["paddock_disk_full"]) == is_full
-                                                          for member in self.cluster))
+        for member in self.cluster:
+            self.wait_for("the decision", lambda port=member.settings["admin.serverPort"]:
+                          f"\npaddock_disk_full {is_full:d}" in ask(port, "/metrics").text)
 
     def test_etcd_clients_see_nospace_and_keep_their_leases(self):
         clients = self.start(3)

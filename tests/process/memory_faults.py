@@ -14,6 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import etcd_cases
 from harness.etcd_cases import EtcdCase
 from harness.etcd_gateway import EtcdError
+from harness.http import ask
 from harness.wire import Closed, Session, create_body, path_body, set_body
 
 RIGHT, WRONG = b"primary=database-0001", b"primary=database-0003"
@@ -71,7 +72,7 @@ class MemoryFaults(EtcdCase):
         self.assertIn(RIGHT, self.back_up(server))
         self.wait_repaired(server)
         self.assertIn("data in memory was repaired", self.paddock("health", code=1))
-        self.assertEqual(int(server.metrics()["paddock_state_repairs_total"]), 1)
+        self.assertIn("\npaddock_state_repairs_total 1", ask(server.settings["admin.serverPort"], "/metrics").text)
         server.kill()
         self.cluster.start()
         self.assertEqual(read(server), RIGHT)
@@ -109,7 +110,7 @@ class MemoryFaults(EtcdCase):
     def test_a_wrong_session_timeout_is_repaired(self):
         server = self.start_with_value(1)
         with closing(Session(server.address)) as session:
-            self.flip(server, *(struct.pack("=qi", session.session_id, session.timeout_ms ^ bit) for bit in (0, 1)))
+            self.flip(server, *(struct.pack("=qi", session.id, session.timeout_ms ^ bit) for bit in (0, 1)))
             self.back_up(server)
         server.wait_logged("event=state_corrupt .*sessions")
         self.wait_repaired(server)

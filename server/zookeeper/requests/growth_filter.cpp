@@ -12,7 +12,7 @@ namespace {
 
 constexpr int64_t kStoredNodeBytes = 128;  // beside its path and data
 constexpr int64_t kBookkeepingDataBytes = 32;
-constexpr int64_t kBookkeepingRecordBytes = 4096;  // limits the path and the ACL
+constexpr int64_t kBookkeepingRecordBytes = 4096;  // of a renewal, or of a create with its ACL
 constexpr int64_t kBookkeepingTotalBytes = 1 << 20;
 
 // The effect of one write on the size of the tree.
@@ -25,13 +25,13 @@ class TreeGrowth {
     jute::Reader reader(record);
     const std::string_view path = reader.read_buffer().view();
     const znode::NodeIndex node = tree_.find(path);
-    const int64_t old_bytes = node == znode::kNoNode ? 0 : std::ssize(tree_.data(node).view());
+    const std::string_view old_data = node == znode::kNoNode ? std::string_view() : tree_.data(node).view();
     if (type == client::OpCode::remove) {
       deletes_ = true;
-      bytes_ -= kStoredNodeBytes + std::ssize(path) + old_bytes;
+      bytes_ -= kStoredNodeBytes + std::ssize(path) + std::ssize(old_data);
     } else if (type == client::OpCode::set_data) {
       const bool is_ephemeral = node != znode::kNoNode && tree_.kind(node) == znode::NodeKind::ephemeral;
-      add_change(old_bytes, std::ssize(reader.read_buffer().view()), is_ephemeral);
+      add_change(old_data, reader.read_buffer().view(), is_ephemeral);
     } else if (grows(type, record)) {
       const int64_t data_bytes = std::ssize(reader.read_buffer().view());
       bytes_ += kStoredNodeBytes + std::ssize(record);
@@ -42,11 +42,16 @@ class TreeGrowth {
   }
 
   int64_t bytes() const { return bytes_; }
+  bool only_makes_garbage() const { return replaces_value_ && !deletes_; }
   bool is_bookkeeping() const { return !is_large_ && (deletes_ || (writes_ephemeral_ && !creates_data_)); }
 
  private:
   // Shrinking earns no credit, because a multi may set the same node many times.
-  void add_change(int64_t old_bytes, int64_t new_bytes, bool is_ephemeral) {
+  void add_change(std::string_view old_data, std::string_view new_data, bool is_ephemeral) {
+    const int64_t old_bytes = std::ssize(old_data);
+    const int64_t new_bytes = std::ssize(new_data);
+    const bool is_renewal = new_bytes <= kBookkeepingRecordBytes && new_data == old_data;
+    replaces_value_ |= new_bytes > kBookkeepingDataBytes && !is_renewal;
     writes_ephemeral_ |= is_ephemeral;
     // A receipt must be able to gain a digit after other clients have used up the allowance.
     if (is_ephemeral && new_bytes <= kBookkeepingDataBytes) return;
@@ -60,6 +65,7 @@ class TreeGrowth {
   bool writes_ephemeral_ = false;
   bool creates_data_ = false;
   bool is_large_ = false;
+  bool replaces_value_ = false;
 };
 
 }  // namespace
@@ -77,6 +83,7 @@ bool GrowthFilter::admits(const znode::Tree& tree, client::OpCode type, std::str
   } else {
     growth.add(type, body);
   }
+  if (growth.only_makes_garbage()) return false;
   return growth.bytes() <= 0 || (growth.is_bookkeeping() && tree_bytes + growth.bytes() <= limit);
 }
 

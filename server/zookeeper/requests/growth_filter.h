@@ -5,6 +5,9 @@
 // A write is bookkeeping if it deletes a node or writes an ephemeral one, adds at most 32 bytes to any node,
 // and creates only empty nodes unless it also deletes one. All of it may enlarge the tree by 1 MiB.
 //
+// A replaced value stays on disk until a merge, so even values of the same size can fill the reserve. A write
+// that deletes nothing may therefore set only values of up to 32 bytes, or renew a small node unchanged.
+//
 // Owner: RequestPath. Threads: the loop thread.
 #pragma once
 

@@ -47,7 +47,7 @@ TEST_CASE("full disk: a voter that is down has no room, also under the next lead
   CHECK(accepts_growth(ensemble, with_room));
 }
 
-TEST_CASE("full disk: reads, deletes, sessions and writes of the same size continue") {
+TEST_CASE("full disk: reads, deletes, sessions and small writes of the same size continue") {
   Ensemble ensemble;
   Client client = ensemble.follower().client();
   client.create("/a", 0, "12345");
