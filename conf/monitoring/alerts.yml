@@ -78,6 +78,29 @@ groups:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has a hung disk"
           description: Check the device and the kernel's log. Stop no other voter until the disk works or this server is replaced.
 
+      - alert: ZooKeeperStorageCorrupt
+        expr: paddock_storage_corrupt == 1
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.job }} has a corrupt file that it has not repaired"
+          description: Do not restart the server. `paddock events` gives the reason, such as a full disk.
+
+      - alert: ZooKeeperStorageRepaired
+        expr: time() - (paddock_last_storage_repair_timestamp_seconds > 0) < 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.job }} has repaired a corrupt file"
+          description: Check the device and the kernel's log, and replace the disk.
+
+      - alert: ZooKeeperScrubOld
+        expr: time() - (paddock_last_scrub_timestamp_seconds > 0 or process_start_time_seconds) > (paddock_scrub_interval_seconds > 0) + 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.job }} has a scrub that is more than a day overdue"
+          description: Check `paddock scrub --status`, and raise paddock.scrub.bytesPerSecond if the scrub is too slow.
+
       - alert: ZooKeeperMemoryFull
         expr: paddock_memory_full == 1
         labels: {severity: critical}

@@ -328,3 +328,42 @@ tests:
           - {labels: '{job="paddock", alertname="DiscoveryDataOld"}', value: 1}
           - {labels: '{job="paddock", alertname="DiscoveryRejectsQueries"}', value: 1}
           - {labels: '{job="paddock", alertname="DiscoverySkipsInstances"}', value: 1}
+
+  - name: corruption, its repair, and a scrub that never ends
+    interval: 1m
+    input_series:
+      - {series: 'paddock_storage_corrupt{job="paddock", instance="p1"}', values: '1x1600'}
+      - {series: 'paddock_storage_corrupt{job="paddock", instance="p2"}', values: '0x1600'}
+      - {series: 'paddock_last_storage_repair_timestamp_seconds{job="paddock", instance="p1"}', values: '60x1600'}
+      - {series: 'paddock_last_storage_repair_timestamp_seconds{job="paddock", instance="p2"}', values: '0x1600'}
+      - {series: 'paddock_last_scrub_timestamp_seconds{job="paddock", instance="p1"}', values: '0x1600'}
+      - {series: 'paddock_last_scrub_timestamp_seconds{job="paddock", instance="p2"}', values: '80000x1600'}
+      - {series: 'process_start_time_seconds{job="paddock", instance="p1"}', values: '0x1600'}
+      - {series: 'process_start_time_seconds{job="paddock", instance="p2"}', values: '0x1600'}
+      - {series: 'paddock_scrub_interval_seconds{job="paddock", instance="p1"}', values: '60x1600'}
+      - {series: 'paddock_scrub_interval_seconds{job="paddock", instance="p2"}', values: '60x1600'}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: ZooKeeperStorageCorrupt
+        exp_alerts:
+          - exp_labels: {severity: critical, job: paddock, instance: p1}
+            exp_annotations:
+              summary: p1 of paddock has a corrupt file that it has not repaired
+              description: Do not restart the server. `paddock events` gives the reason, such as a full disk.
+      - eval_time: 15m
+        alertname: ZooKeeperStorageRepaired
+        exp_alerts:
+          - exp_labels: {severity: warning, job: paddock, instance: p1}
+            exp_annotations:
+              summary: p1 of paddock has repaired a corrupt file
+              description: Check the device and the kernel's log, and replace the disk.
+      - eval_time: 26h
+        alertname: ZooKeeperScrubOld
+        exp_alerts:
+          - exp_labels: {severity: warning, job: paddock, instance: p1}
+            exp_annotations:
+              summary: p1 of paddock has a scrub that is more than a day overdue
+              description: Check `paddock scrub --status`, and raise paddock.scrub.bytesPerSecond if the scrub is too slow.
+      - eval_time: 26h
+        alertname: ZooKeeperStorageRepaired
+        exp_alerts: []

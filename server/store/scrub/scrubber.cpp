@@ -56,6 +56,7 @@ class Scrubber::Impl {
   bool begin_scrub();
   bool scrub(Checkpoint& checkpoint);
   bool admit(Checkpoint& checkpoint, size_t bytes);
+  ScrubClock::time_point next_read() const;
   void end_scrub();
   void verify_before_exit(Checkpoint& checkpoint);
   void publish();
@@ -68,7 +69,8 @@ class Scrubber::Impl {
   StoreRepair repair_{parts_, state_};
   std::set<StoredPart> corrupt_;
   ScrubClock::time_point scrubbed_at_ = ScrubClock::now();
-  ScrubClock::time_point next_read_;
+  ScrubClock::time_point last_read_;
+  size_t last_read_bytes_ = 0;
   ScrubClock::time_point next_maintenance_;
   ScrubClock::time_point next_repair_;
   std::chrono::seconds repair_delay_{0};
@@ -78,8 +80,8 @@ class Scrubber::Impl {
   mutable std::mutex mutex_;  // protects the next two fields
   ScrubOptions options_;
   ScrubStatus status_;
-  std::atomic<bool> is_requested_;     // changed under mutex_
-  ScrubClock::time_point search_end_;  // set before is_finishing_
+  std::atomic<bool> is_requested_;       // changed under mutex_
+  std::chrono::milliseconds search_{0};  // set before is_finishing_
   std::atomic<bool> is_finishing_ = false;
 
   std::thread thread_;
@@ -179,16 +181,22 @@ bool Scrubber::Impl::admit(Checkpoint& checkpoint, size_t bytes) {
     if (is_requested_ || is_finishing_ || is_corrupt(checkpoint) || repair_.is_cancelled()) return false;
     if (ScrubClock::now() >= next_maintenance_) maintain(checkpoint);
     publish();
-    const ScrubClock::duration left = next_read_ - ScrubClock::now();
+    const ScrubClock::duration left = next_read() - ScrubClock::now();
     // A scan keeps replaced tables on disk, so it hurries if their space is needed.
     if (left.count() <= 0 || is_short_of_space_) break;
     parts_.ledger.wait(std::min<ScrubClock::duration>(left, kScrubberPoll));
   }
   const std::lock_guard lock(mutex_);
   status_.bytes += bytes;
-  next_read_ = ScrubClock::now() +
-               std::chrono::microseconds(static_cast<int64_t>(bytes) * 1'000'000 / options_.bytes_per_s);
+  last_read_ = ScrubClock::now();
+  last_read_bytes_ = bytes;
   return true;
+}
+
+ScrubClock::time_point Scrubber::Impl::next_read() const {
+  const std::lock_guard lock(mutex_);
+  return last_read_ +
+         std::chrono::microseconds(static_cast<int64_t>(last_read_bytes_) * 1'000'000 / options_.bytes_per_s);
 }
 
 void Scrubber::Impl::end_scrub() {
@@ -201,7 +209,8 @@ void Scrubber::Impl::verify_before_exit(Checkpoint& checkpoint) {
   // An operator who has emptied or moved the directory does not want the files back.
   if (const auto exists = parts_.env.exists(parts_.directory + "/LOCK"); !exists.ok() || !*exists) return;
   repair_.verify_small_files(checkpoint);
-  ScrubEnv reader(parts_.env, [this](size_t) { return ScrubClock::now() < search_end_; });
+  const ScrubClock::time_point end = ScrubClock::now() + search_;
+  ScrubEnv reader(parts_.env, [end](size_t) { return ScrubClock::now() < end; });
   repair_.verify_log(reader);
   repair_.verify_checkpoint(checkpoint, reader);
   repair(checkpoint);
@@ -262,6 +271,7 @@ int64_t Scrubber::start_scrub() {
 void Scrubber::adjust(const ScrubOptions& options) {
   const std::lock_guard lock(impl_->mutex_);
   impl_->options_ = options;
+  impl_->parts_.ledger.wake();
 }
 
 ScrubStatus Scrubber::status() const {
@@ -270,7 +280,7 @@ ScrubStatus Scrubber::status() const {
 }
 
 void Scrubber::finish(std::chrono::milliseconds search) {
-  impl_->search_end_ = ScrubClock::now() + search;
+  impl_->search_ = search;
   impl_->is_finishing_ = true;
   impl_->parts_.ledger.wake();
   impl_->state_.serve_until_closed();
