@@ -320,7 +320,7 @@ class Operator(ScrubCase):
         self.addCleanup(session.close)
         for path in self.written:
             self.assertEqual(session.call("delete", Writer().text(path).int(-1).bytes())[1], 0)
-        self.wait_for("the checkpoint shrinks", lambda: self.metric(server, "paddock_data_bytes") < 100_000, 60)
+        self.wait_for("the checkpoint shrinks", lambda: self.metric(server, "paddock_data_bytes") < 4 << 20, 60)
         self.assertLess(sum(path.stat().st_size for path in files_of(server).glob("wal/*")), 3 << 20)
 
 

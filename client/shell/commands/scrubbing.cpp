@@ -29,13 +29,15 @@ struct ServerScrub {
   }
   Json field(const char* key) const { return latest.value(key, Json()); }
   bool is_finished() const {
-    return is_lost || field("repair_failing") == true ||
+    return is_lost || field("repair_failing") == true || field("corrupt") == "memory" ||
            number_in(latest, "completed") >= number_in(first, "number");
   }
   std::string_view result() const {
     if (is_lost) return "interrupted";
     if (field("corrupt").is_string()) return "corrupt";
-    if (number_in(latest, "repairs") > number_in(first, "repairs")) return "repaired";
+    for (const char* const count : {"repairs", "memory_repairs"}) {
+      if (number_in(latest, count) > number_in(first, count)) return "repaired";
+    }
     if (first.contains("number")) return is_finished() ? "intact" : "running";
     return field("running") == true ? "running" : "idle";
   }

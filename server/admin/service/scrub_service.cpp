@@ -77,7 +77,8 @@ void ScrubService::tick(Instant now) {
   sampled_at_ = now;
   const Zxid before = std::exchange(sampled_zxid_, state.last_applied());
   const bool is_quiet = sampled_zxid_.value - before.value <= kQuietTransactions;
-  if (!is_quiet || peak_bytes_ - bytes < std::max(kLeastReclaimedBytes, bytes / 4)) return;
+  const bool is_shrinking = std::exchange(sampled_bytes_, bytes) - bytes > kLeastReclaimedBytes / 64;
+  if (!is_quiet || is_shrinking || peak_bytes_ - bytes < std::max(kLeastReclaimedBytes, bytes / 4)) return;
   peak_bytes_ = bytes;
   parts_.store.reclaim_space();
 }

@@ -35,6 +35,7 @@ class ScrubService {
   int64_t peak_bytes_;  // of the tree, since space was last given back
   Instant sampled_at_;
   Zxid sampled_zxid_;
+  int64_t sampled_bytes_ = 0;
   store::Scrubber scrubber_;  // last, because its thread uses the other members
 };
 
