@@ -169,19 +169,30 @@ Result<bool> TableMerger::collect_garbage(TableSet::Version version) {
   // Tables without needed entries go first, because removing them frees space without taking any.
   const auto first_needed = std::stable_partition(usage.begin(), usage.end(),
                                                   [](const Usage& each) { return each.needed_bytes == 0; });
-  const uint64_t step_bytes = std::max(kRewriteStep * options_.delta_bytes, *live / 64);
+  const uint64_t step_bytes =
+      std::clamp<uint64_t>(options_.free_bytes ? options_.free_bytes() / 4 : UINT64_MAX, 1,
+                           std::max(kRewriteStep * options_.delta_bytes, *live / 64));
+  bool has_rewritten = false;
   for (auto next = usage.begin(); next != usage.end() && !is_interrupted();) {
     const auto end = next < first_needed ? first_needed : usage.end();
     std::vector<Usage> group;
-    for (uint64_t bytes = 0; next != end && bytes < step_bytes; ++next) {
+    // A rewrite that filled the disk would end the process.
+    const uint64_t room = options_.free_bytes ? options_.free_bytes() / 4 * 3 : UINT64_MAX;
+    for (uint64_t bytes = 0; next != end && bytes < step_bytes && bytes + next->needed_bytes <= room;
+         ++next) {
       bytes += next->needed_bytes;
       group.push_back(std::move(*next));
     }
+    if (group.empty()) {
+      ++next;
+      continue;
+    }
+    has_rewritten = true;
     if (Status done = rewrite(group); !done.ok()) return done.fault();
     group.clear();
     if (Status done = tables_.remove_replaced(); !done.ok()) return done.fault();
   }
-  return !usage.empty();
+  return has_rewritten;
 }
 
 // Returns the bytes of the state's keys and values.
