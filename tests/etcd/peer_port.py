@@ -113,8 +113,8 @@ class Certificates(PeerCase):
         cluster.start().gateway().put("key", "value")
         self.assertEqual(cluster[1].log().count("authenticates nobody"), 2)
         fixtures = cluster[1].flags["data-dir"] / "fixtures"
-        self.assertEqual((fixtures / "client/key.pem").stat().st_mode & 0o777, 0o600)
-        pinned = ssl.create_default_context(cafile=fixtures / "client/cert.pem")
+        self.assertEqual((fixtures / "client" / "key.pem").stat().st_mode & 0o777, 0o600)
+        pinned = ssl.create_default_context(cafile=fixtures / "client" / "cert.pem")
         cluster.kill()
         (fixtures / "peer/key.pem").write_text("")
         cluster.start()

@@ -180,7 +180,8 @@ Status RestoredDirectory::adjust(etcd_entry::Flags& flags, std::vector<std::stri
   if (is_pending()) {
     std::vector<std::string> members;
     for (const auto& [id, member] : wal_->members) {
-      for (const std::string& url : member.peer_urls) members.push_back(member.name + "=" + url);
+      for (const std::string& url : member.peer_urls)
+        members.push_back(fmt::format("{}={}", member.name, url));
     }
     // A lone member keeps the name and URL of its flags, because etcdutl is often run without them.
     const bool is_alone = wal_->members.size() == 1;
