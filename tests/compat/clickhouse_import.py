@@ -21,7 +21,7 @@ from harness.servers import free_port
 PATIENCE_S = 180
 SERVER_CONFIGURATION = """<yandex>
 <logger><level>warning</level><console>1</console></logger>
-<listen_host>127.0.0.1</listen_host><http_port>{http}</http_port>
+<listen_host>127.0.0.1</listen_host><http_port>{http}</http_port><tcp_port>{tcp}</tcp_port>
 <interserver_http_host>127.0.0.1</interserver_http_host><interserver_http_port>{peers}</interserver_http_port>
 <path>{directory}/data/</path><mark_cache_size>10000000</mark_cache_size><timezone>UTC</timezone>
 <zookeeper><node><host>127.0.0.1</host><port>{zookeeper}</port></node></zookeeper>
@@ -50,7 +50,8 @@ class ExactCounters(cases.ServerCase):
         directory = self.directory / "clickhouse"
         directory.mkdir(exist_ok=True)
         config = directory / "config.xml"
-        config.write_text(SERVER_CONFIGURATION.format(http=self.http, peers=free_port(), directory=directory, zookeeper=zookeeper.port))
+        config.write_text(SERVER_CONFIGURATION.format(http=self.http, tcp=free_port(), peers=free_port(), directory=directory,
+                                                      zookeeper=zookeeper.port))
         libraries = ":".join({str(path.parent) for path in root.rglob("lib*.so*")})
         with open(directory / "log", "ab") as log:
             process = subprocess.Popen([root / "usr/sbin/clickhouse-server", f"--config-file={config}"], cwd=directory, stdout=log,

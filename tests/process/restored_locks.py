@@ -10,6 +10,7 @@ import shutil
 import subprocess
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -195,6 +196,19 @@ class Consul(LockCase):
         self.restore("restore")
         self.wait_for_agent()
         self.check_locks_are_unchanged()
+
+    def test_a_blocking_query_from_before_a_restore_returns_the_restored_value(self):
+        def wait_for_change(index):
+            while (response := ask(self.port, f"/v1/kv/app/mode?index={index}&wait=10m")).status == 500:
+                time.sleep(0.2)
+            return base64.b64decode(response.json()[0]["Value"])
+        self.paddock("backup", self.folder)
+        for restore in lambda: self.restore("restore"), self.restore_offline:
+            self.wait_for_agent()
+            self.put("kv/app/mode", "wrong")
+            waiting = ThreadPoolExecutor(1).submit(wait_for_change, self.entry("mode")["ModifyIndex"])
+            restore()
+            self.assertEqual(waiting.result(120), b"right")
 
     def test_an_offline_restore_ends_all_sessions(self):
         self.paddock("backup", self.folder)
