@@ -79,6 +79,7 @@ class FullDisk(EtcdCase):
         session = self.session(count)
         for path in created:
             self.assertTrue(session.call("getData", path_body(path))[2].buffer() == VALUE)
+        for path in created[::2]:  # every table must be rewritten to give space back
             self.assertEqual(session.call("delete", Writer().text(path).int(-1).bytes())[1], 0)
         self.cluster.wait_for("room", lambda: session.call("create", create_body("/again", VALUE))[1] == 0, 120)
 
