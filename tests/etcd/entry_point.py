@@ -91,7 +91,8 @@ class OneMember(EntryCase):
         cluster.gateway().put("large", "x" * (3 << 20))
         listed = cluster.member_list(1)["solo"]
         self.assertEqual((listed["peerURLs"], listed["clientURLs"]), ([cluster.peer_urls["solo"]], [url]))
-        self.assertEqual(listening_ports(member.pid), {port_of(url)})
+        peer = port_of(cluster.peer_urls["solo"])
+        self.assertEqual(listening_ports(member.pid), {port_of(url), peer, peer + ELECTION_PORT_OFFSET})
         self.assertEqual(member.terminate(), 0)
         self.assertEqual(member.log().count("--snapshot-count"), 1)
         self.assertIn("ready to serve client requests", member.log())

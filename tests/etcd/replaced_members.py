@@ -81,22 +81,23 @@ class Members(cases.ServerCase):
         self.cluster.kill(1)
         self.cluster[1].flags["initial-cluster-state"] = "existing"
         self.cluster.start(1, wait=False)
-        self.wait_logged(1, "only after every voter has reported")
+        self.wait_logged(1, "waiting for a peer to report this member's id")
 
     def test_a_volume_that_has_moved_to_a_new_address_is_refused(self):
         self.cluster.kill(3)
         self.move(3)
         self.cluster.start(3, wait=False)
         self.wait_logged(3, "refuses this server")
+        self.wait_logged(2, "claims to be server 3")
 
     def test_a_replacement_at_a_new_address_is_refused_until_it_is_registered(self):
         self.take_volumes(1)
         self.move(1)
         self.cluster[1].flags["initial-cluster-state"] = "existing"
         self.cluster.start(1, wait=False)
-        self.wait_logged(1, "paddock reconfig")
-        self.wait_logged(2, "claims to be server 1")
-        self.assertNotIn("event=serving", self.cluster[1].log())
+        self.assertEqual(self.cluster[1].process.wait(120), 1)
+        self.assertIn("no member with the peer URL", self.cluster[1].log())
+        self.cluster[1].process = None
 
         self.cluster.kill()
         ports = {number: free_port(*PORTS) for number in (1, 2, 3)}
