@@ -317,6 +317,9 @@ void RoleCycle::link_down(LinkId link) {
 // one, too.
 void RoleCycle::take_config(ServerId from, const quorum::Notification& message) {
   const std::string& text = message.config;
+  // A restored cluster starts again at version 0, and members of the earlier one may still call it.
+  const auto account = state_.is_later_config(text) ? decode_account(message.extension) : std::nullopt;
+  if (account && are_two_histories(state_.own_history.summary().account, *account)) return;
   const bool looks = message.state == quorum::PeerState::looking;
   if (leading_ && looks && state_.configs.is_voter(from) && state_.is_later_config(text)) leading_->give_up();
   if (leading_ || learning_ || !state_.adopt_config(text) || !is_electing_) return;

@@ -132,7 +132,8 @@ class Faults(MemberCase):
     def test_force_new_cluster_raises_the_revision_and_does_not_split_the_cluster_later(self):
         cluster = self.start("ab")
         self.grow("c")
-        revision = cluster.gateway(2).put("before")
+        cluster.kill(1)
+        revision = cluster.wait_etcd(2).gateway(2).put("before")
         cluster.kill()
         cluster[2].flags["force-new-cluster"] = "true"
         self.assertGreater(cluster.start(2).gateway(2).put("after"), revision + 1_000_000)
