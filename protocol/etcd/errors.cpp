@@ -53,16 +53,19 @@ ErrorInfo error_info(Error error) {
     case Error::member_not_learner:
       return {GrpcCode::failed_precondition, "etcdserver: can only promote a learner member"};
     case Error::learner_not_ready:
-      return {GrpcCode::failed_precondition, "etcdserver: can only promote a learner member which is in sync with leader"};
+      return {GrpcCode::failed_precondition,
+              "etcdserver: can only promote a learner member which is in sync with leader"};
     case Error::too_many_learners:
       return {GrpcCode::failed_precondition, "etcdserver: too many learner members in cluster"};
     case Error::not_enough_started_members:
-      return {GrpcCode::failed_precondition, "etcdserver: re-configuration failed due to not enough started members"};
+      return {GrpcCode::failed_precondition,
+              "etcdserver: re-configuration failed due to not enough started members"};
     case Error::unhealthy_cluster:
       return {GrpcCode::unavailable, "etcdserver: unhealthy cluster"};
     case Error::member_changes_unsupported:
-      return {GrpcCode::failed_precondition, "etcdserver: not every member supports member changes; upgrade all members, or set "
- "paddock.etcd.memberChanges on all servers"};
+      return {GrpcCode::failed_precondition,
+              "etcdserver: not every member supports member changes; upgrade all members, or set "
+              "paddock.etcd.memberChanges on all servers"};
     case Error::permission_denied:
       return {GrpcCode::permission_denied, "etcdserver: permission denied"};
     case Error::no_space:

@@ -1,5 +1,5 @@
-// MemberDirectory: what a server reports to a peer that does not know its own id yet. The peer finds its id by
-// its address. All functions are pure.
+// MemberDirectory: what a server reports to a peer that does not know its own id yet. The peer finds its id
+// by its address. All functions are pure.
 #pragma once
 
 #include <optional>

@@ -308,9 +308,10 @@ void check_etcd(const ServerReport& report, const ServerFindings& out) {
                        "Only a client raises this alarm. Clear it with `etcdctl alarm disarm`.");
   }
   if (!joining.empty()) {
-    out.add_replicated(Condition::etcd_member_joining, Severity::warning, "etcd member without a vote",
-                       fmt::format("These etcd members were added, but do not vote yet: {:x}.", fmt::join(joining, ", ")),
-                       "Start, promote or remove them. See docs/etcd-members.md.");
+    out.add_replicated(
+        Condition::etcd_member_joining, Severity::warning, "etcd member without a vote",
+        fmt::format("These etcd members were added, but do not vote yet: {:x}.", fmt::join(joining, ", ")),
+        "Start, promote or remove them. See docs/etcd-members.md.");
   }
   if (!problem.empty()) {
     out.add(Condition::etcd_unavailable, Severity::warning, "etcd API unavailable",

@@ -63,13 +63,15 @@ MemberListResponse member_list(ExtensionHost& host) {
 MemberRole own_role(ExtensionHost& host) {
   const replica::FrontEndHost& replica = host.replica();
   const MemberRole role = host.store().header().roster.role_of(replica.server().self, replica.membership());
-  const bool is_known = role == MemberRole::voter || (host.options().member_changes && host.store().is_ready());
+  const bool is_known =
+      role == MemberRole::voter || (host.options().member_changes && host.store().is_ready());
   return is_known ? role : MemberRole::non_voter;
 }
 
 zab::MemberDirectory member_directory(const replica::FrontEndHost& host) {
   const replica::ServerState& server = host.server();
-  zab::MemberDirectory directory{host.membership(), {}, host.state().last_applied(), server.has_leader, server.is_leader};
+  zab::MemberDirectory directory{
+      host.membership(), {}, host.state().last_applied(), server.has_leader, server.is_leader};
   const Header header = read_header(host.state()).value_or(Header{});
   for (const auto& [id, joining] : header.roster.joining) {
     if (!directory.committed.members.contains(id)) directory.joining.members[id] = joining.server;
@@ -81,7 +83,8 @@ std::vector<AlarmMember> active_alarms(ExtensionHost& host) {
   const Header& header = host.store().header();
   std::vector<AlarmMember> alarms(header.alarms.begin(), header.alarms.end());
   const std::optional<ServerId> full = host.replica().server().full_disk;
-  if (full && !header.has_alarm(AlarmType::no_space)) alarms.push_back({member_id_of(*full), AlarmType::no_space});
+  if (full && !header.has_alarm(AlarmType::no_space))
+    alarms.push_back({member_id_of(*full), AlarmType::no_space});
   return alarms;
 }
 
@@ -133,8 +136,9 @@ std::string_view unimplemented_text(Method method) {
     case Method::member_remove:
     case Method::member_update:
     case Method::member_promote:
-      return "member changes need an open peer port, and with a zoo.cfg they need paddock.etcd.memberChanges=true; "
- "otherwise use `paddock reconfig`";
+      return "member changes need an open peer port, and with a zoo.cfg they need "
+             "paddock.etcd.memberChanges=true; "
+             "otherwise use `paddock reconfig`";
     case Method::hash:
       return "Paddock has no database file to hash; use `etcdctl endpoint hashkv` or `paddock health`";
     case Method::downgrade:

@@ -41,7 +41,7 @@ class Plan {
   virtual bool has_lease(int64_t id) const = 0;
   virtual bool has_leases() const = 0;
   virtual int64_t ttl_of(int64_t lease) const = 0;  // in seconds; 0: it does not exist
-  virtual Zxid zxid() const = 0;  // of the request that is being planned
+  virtual Zxid zxid() const = 0;                    // of the request that is being planned
   // Proposes the changes, and `header` unless it is null, as one transaction. The folders of the current
   // generation are created first. If the header names another generation, later writes wait until the store
   // has loaded it. On an error nothing has changed. At most one call for a request may succeed.

@@ -102,8 +102,8 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
     stats.held_bytes = store_.holds().held_bytes(store_.index(), store_.header().compact_revision);
     stats.quota_bytes = options_.quota_bytes;
     housekeeping_.add_to(stats);
-    stats.no_space_alarm =
-        store_.header().has_alarm(AlarmType::no_space) || (replica_ != nullptr && replica_->server().full_disk);
+    stats.no_space_alarm = store_.header().has_alarm(AlarmType::no_space) ||
+                           (replica_ != nullptr && replica_->server().full_disk);
     stats.corrupt_alarm = store_.header().has_alarm(AlarmType::corrupt);
     stats.leases = static_cast<int64_t>(store_.leases().all().size());
     return stats;

@@ -195,14 +195,16 @@ Cluster lone_cluster(const Cluster& source, int64_t id, int64_t version) {
   cluster.has_peer_tls = source.has_peer_tls;
   cluster.lone_peer_url = source.lone_peer_url;
   cluster.membership.version = version;
-  zab::Member& member = cluster.membership.members[ServerId{id}] = source.own_server().value_or(zab::Member{});
+  zab::Member& member = cluster.membership.members[ServerId{id}] =
+      source.own_server().value_or(zab::Member{});
   member.id = ServerId{id};
   member.observer = false;
   return cluster;
 }
 
 // The member keeps its id. Its data may have been copied to another machine, so the flags decide its address.
-Result<Cluster> forced_cluster(const Flags& flags, const Result<Cluster>& wanted, const DataDirectory& directory) {
+Result<Cluster> forced_cluster(const Flags& flags, const Result<Cluster>& wanted,
+                               const DataDirectory& directory) {
   const std::optional<Cluster>& stored = directory.cluster;
   const bool has_address = !listed_members(flags).empty() || !flags.text(kAdvertisePeerUrls).empty();
   if (stored && stored->own_server() && !has_address) return lone_cluster(*stored, stored->self, 0);
@@ -214,8 +216,8 @@ bool has_changed(const Cluster& cluster) {
   return cluster.membership.version != 0 && !cluster.is_alone();
 }
 
-Result<Cluster> local_cluster(const Flags& flags, const Result<Cluster>& wanted, const DataDirectory& directory,
-                              std::vector<std::string>& notices) {
+Result<Cluster> local_cluster(const Flags& flags, const Result<Cluster>& wanted,
+                              const DataDirectory& directory, std::vector<std::string>& notices) {
   const bool is_listed = !listed_members(flags).empty();
   const std::optional<Cluster>& stored = directory.cluster;
   // Until a member has data, corrected flags replace those of a start that failed. After a member change they
@@ -226,7 +228,8 @@ Result<Cluster> local_cluster(const Flags& flags, const Result<Cluster>& wanted,
       const int64_t version = directory.has_data ? stored->membership.version : 0;
       return lone_cluster(*wanted, version == 0 ? wanted->self : stored->self, version);
     }
-    const bool is_same = wanted && wanted->self == stored->self && wanted->member_names == stored->member_names &&
+    const bool is_same = wanted && wanted->self == stored->self &&
+                         wanted->member_names == stored->member_names &&
                          wanted->membership.members == stored->membership.members;
     if (is_listed && !is_same && !has_changed(*stored) && stored->is_listed()) {
       notices.push_back(fmt::format(
@@ -261,22 +264,26 @@ MemberLookup lookup_for(const Flags& flags, const Cluster& local, const Cluster&
 }
 
 bool has_same_ids(const zab::Membership& left, const zab::Membership& right) {
-  return std::ranges::equal(left.members, right.members, [](const auto& a, const auto& b) { return a.first == b.first; });
+  return std::ranges::equal(left.members, right.members,
+                            [](const auto& a, const auto& b) { return a.first == b.first; });
 }
 
 Result<Cluster> reported_cluster(const Flags& flags, const Environment& environment, Cluster cluster,
                                  const zab::MemberDirectory& reported) {
   const zab::Member* const own = reported.find(cluster.lookup.addresses);
-  const bool is_as_listed = reported.committed.version == 0 && has_same_ids(reported.committed, cluster.membership);
+  const bool is_as_listed =
+      reported.committed.version == 0 && has_same_ids(reported.committed, cluster.membership);
   if (own == nullptr) {
-    // The members of a new cluster may spell an address differently, and `paddock reconfig` adds a server only
-    // after its start. The peers still verify the address.
+    // The members of a new cluster may spell an address differently, and `paddock reconfig` adds a server
+    // only after its start. The peers still verify the address.
     const bool uses_reconfig =
-        to_lower(variable_of(environment, "PADDOCK_SETTINGS")).find("reconfigenabled=true") != std::string::npos;
+        to_lower(variable_of(environment, "PADDOCK_SETTINGS")).find("reconfigenabled=true") !=
+        std::string::npos;
     if (uses_reconfig || (is_as_listed && !joins_existing(flags))) return cluster;
     const zab::Address& address = cluster.lookup.addresses.front();
-    return make_fault("the cluster has no member with the peer URL {0}; first run: etcdctl member add {1} --peer-urls={0}",
-                      config::Url{cluster.has_peer_tls, address.host, address.port}.text(), flags.text("name", "default"));
+    return make_fault(
+        "the cluster has no member with the peer URL {0}; first run: etcdctl member add {1} --peer-urls={0}",
+        config::Url{cluster.has_peer_tls, address.host, address.port}.text(), flags.text("name", "default"));
   }
   if (is_as_listed && own->id.value == cluster.self) return cluster;
   cluster.membership = reported.committed;
@@ -296,14 +303,15 @@ std::optional<zab::Member> Cluster::own_server() const {
   return own;
 }
 
-Result<Cluster> choose_cluster(const Flags& flags, const Environment& environment, const DataDirectory& directory,
-                               std::vector<std::string>& notices) {
+Result<Cluster> choose_cluster(const Flags& flags, const Environment& environment,
+                               const DataDirectory& directory, std::vector<std::string>& notices) {
   const auto wanted = cluster_of_flags(flags, environment);
   if (directory.is_forced) return forced_cluster(flags, wanted, directory);
   auto cluster = local_cluster(flags, wanted, directory, notices);
   if (!cluster || directory.has_data || !cluster->own_server()) return cluster;
   cluster->is_established = has_changed(*cluster) || !cluster->is_listed();
-  cluster->lookup = lookup_for(flags, *cluster, wanted && !listed_members(flags).empty() ? *wanted : *cluster);
+  cluster->lookup =
+      lookup_for(flags, *cluster, wanted && !listed_members(flags).empty() ? *wanted : *cluster);
   if (!directory.reported) return cluster;
   return reported_cluster(flags, environment, std::move(*cluster), *directory.reported);
 }

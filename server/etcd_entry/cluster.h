@@ -5,7 +5,8 @@
 // 1. All members derive the same ids and ports, in whatever order their --initial-cluster lists the names.
 // 2. As in etcd, the --initial-* flags apply only until the member has data. A restart without them must not
 //    turn one member's data into a cluster of its own.
-// 3. Ids follow from the names only in a cluster that has never changed. Otherwise an empty member takes the id
+// 3. Ids follow from the names only in a cluster that has never changed. Otherwise an empty member takes the
+// id
 //    that its peers have for its peer URL.
 #pragma once
 
@@ -33,8 +34,8 @@ struct Cluster {
   int64_t self = 1;
   std::string member_names;  // the value of paddock.etcd.memberNames
   bool has_peer_tls = false;
-  std::string lone_peer_url;  // only for a lone member
-  std::string dynamic_file;   // the file that holds the membership after a change, or empty
+  std::string lone_peer_url;                 // only for a lone member
+  std::string dynamic_file;                  // the file that holds the membership after a change, or empty
   std::optional<zab::Member> unlisted_self;  // applies while this member joins or leaves
   MemberLookup lookup;
   bool is_established = false;  // the cluster is known to have data, so this member must not bootstrap it
@@ -48,9 +49,9 @@ struct Cluster {
 
 // What the data directory holds before the start, and what else the caller has found out.
 struct DataDirectory {
-  bool has_data = false;             // the server has been part of a cluster, or has run alone
-  std::optional<int64_t> server_id;  // with which it last ran in an ensemble
-  std::optional<Cluster> cluster;    // of the last start with etcd's flags
+  bool has_data = false;                           // the server has been part of a cluster, or has run alone
+  std::optional<int64_t> server_id;                // with which it last ran in an ensemble
+  std::optional<Cluster> cluster;                  // of the last start with etcd's flags
   std::optional<zab::MemberDirectory> reported{};  // the answer to Cluster::lookup
   std::string peer_port_problem{};                 // why a lone member cannot open its peer port
   bool is_forced = false;                          // --force-new-cluster applies to this start

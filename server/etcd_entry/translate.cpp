@@ -139,7 +139,8 @@ class Translator {
       // A member that has never voted has nothing to forget.
       if (cluster.is_listed()) set("db.autocreate", false);
     }
-    result_.may_bootstrap = !directory_.has_data && state == "new" && !cluster.is_alone() && !cluster.is_established;
+    result_.may_bootstrap =
+        !directory_.has_data && state == "new" && !cluster.is_alone() && !cluster.is_established;
 
     set("dataDir", data_dir_of(flags_));
     if (const std::string wal = flags_.text("wal-dir"); !wal.empty()) set("dataLogDir", wal);

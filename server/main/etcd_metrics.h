@@ -25,7 +25,7 @@ class EtcdMetrics {
     boost::asio::io_context& loop;
     const zab::Engine& engine;
     const store::Store& store;
-    const PeerStatus* peers;  // null: standalone
+    const PeerStatus* peers;    // null: standalone
     int64_t quorum_timeout_ms;  // a leader that no quorum has confirmed for this long counts as none
   };
 

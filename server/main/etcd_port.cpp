@@ -209,7 +209,8 @@ void EtcdPort::describe(reports::ServerReport& report) const {
     report.etcd->problem = "it is still loading the keyspace";
   if (stats.revision >= etcd::kMaxRevision) report.etcd->problem = "the revision has reached its maximum";
   report.etcd->has_corrupt_alarm = stats.corrupt_alarm;
-  for (const auto& entry : service_.directory().joining.members) report.etcd->joining.push_back(entry.first.value);
+  for (const auto& entry : service_.directory().joining.members)
+    report.etcd->joining.push_back(entry.first.value);
 }
 
 }  // namespace paddock

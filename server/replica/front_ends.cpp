@@ -29,7 +29,9 @@ class FrontEnds::Link final : public FrontEndHost, public RequestOwner {
   const znode::State& state() const override { return parts_.machine.state(); }
   const zab::Membership& membership() const override { return parts_.machine.membership(); }
   const ServerState& server() const override { return parts_.server; }
-  bool is_reconfiguring() const override { return parts_.engine.configs().proposed().version != membership().version; }
+  bool is_reconfiguring() const override {
+    return parts_.engine.configs().proposed().version != membership().version;
+  }
   std::vector<ConnectedServer> connected_servers() const override {
     std::vector<ConnectedServer> servers;
     for (const zab::EngineStatus::Peer& peer : parts_.engine.status().peers)

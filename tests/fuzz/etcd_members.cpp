@@ -9,12 +9,14 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view bytes = fuzz::text_of(data, size);
   if (const auto directory = zab::decode_directory(bytes)) {
     const auto again = zab::decode_directory(zab::encode_directory(*directory));
-    PADDOCK_CHECK(again && again->committed.to_text() == directory->committed.to_text(), "a directory has changed");
+    PADDOCK_CHECK(again && again->committed.to_text() == directory->committed.to_text(),
+                  "a directory has changed");
   }
   if (const auto roster = etcd::decode_roster(bytes)) {
     const auto again = etcd::decode_roster(etcd::encode_roster(*roster));
-    PADDOCK_CHECK(again && again->removed == roster->removed && again->joining.size() == roster->joining.size(),
-                  "a roster has changed");
+    PADDOCK_CHECK(
+        again && again->removed == roster->removed && again->joining.size() == roster->joining.size(),
+        "a roster has changed");
   }
   return 0;
 }

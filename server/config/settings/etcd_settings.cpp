@@ -239,7 +239,8 @@ Status set_etcd_peer_urls(const config::Config& config, etcd::ServiceOptions& op
   const auto urls = config::parse_urls(etcd_text(config, kPeerUrl));
   if (!urls) return etcd_fault(config, kPeerUrl, urls.fault().message);
   if (urls->size() > 1) return etcd_fault(config, kPeerUrl, "it takes one URL");
-  const bool is_lone = config.has_member_changes() && config.membership.members.size() == 1 && !config.unlisted_self;
+  const bool is_lone =
+      config.has_member_changes() && config.membership.members.size() == 1 && !config.unlisted_self;
   if (!config.is_standalone() && (!is_lone || urls->empty())) {
     if (!urls->empty()) ignored.push_back(fmt::format("{}, because the server.N line applies", kPeerUrl));
     return ok_status();

@@ -22,8 +22,8 @@ class MemberCalls final : public Extension {
   explicit MemberCalls(ExtensionHost& host) : host_(host) {}
 
   bool serves(Method method) const override {
-    return (method == Method::member_add || method == Method::member_promote || method == Method::member_remove ||
-            method == Method::member_update) &&
+    return (method == Method::member_add || method == Method::member_promote ||
+            method == Method::member_remove || method == Method::member_update) &&
            host_.options().member_changes;
   }
 
@@ -36,7 +36,8 @@ class MemberCalls final : public Extension {
     if (error == Error::ok && bytes.size() > kMaxMemberRequestBytes) error = Error::invalid_member_urls;
     if (error != Error::ok) return finish(change, {error});
     change.request = bytes;
-    change.member = {.id = target.id, .peer_urls = std::move(addition.peer_urls), .is_learner = addition.is_learner};
+    change.member = {
+        .id = target.id, .peer_urls = std::move(addition.peer_urls), .is_learner = addition.is_learner};
     submit(change);
   }
 
@@ -79,8 +80,8 @@ class MemberCalls final : public Extension {
     if (outcome.error == Error::ok && (!host_.store().is_ready() || change.member.id == 0))
       outcome = {Error::timeout_connection_lost};
     if (change.method == Method::member_remove) {
-      const MemberRole role =
-          host_.store().header().roster.role_of(server_of_member(change.member.id), host_.replica().membership());
+      const MemberRole role = host_.store().header().roster.role_of(server_of_member(change.member.id),
+                                                                    host_.replica().membership());
       if (outcome.error == Error::ok && role != MemberRole::removed) {
         change.has_begun = true;
         return submit(change);
@@ -99,13 +100,16 @@ class MemberCalls final : public Extension {
   void finish(const MemberCall& change, Outcome outcome) {
     using Result = replica::AuditRecord::Result;
     if (host_.replica().is_audited()) {
-      const bool is_unknown = code_of(outcome.error) == GrpcCode::unavailable && outcome.error != Error::unhealthy_cluster;
+      const bool is_unknown =
+          code_of(outcome.error) == GrpcCode::unavailable && outcome.error != Error::unhealthy_cluster;
       replica::AuditRecord record;
       if (!change.identity.user.empty()) record.user = "etcd:" + change.identity.user;
       record.address = change.address;
       record.operation = audited_name(change.method);
       record.znode = fmt::format("member {:x}", change.member.id);
-      record.result = outcome.error == Error::ok ? Result::success : is_unknown ? Result::invoked : Result::failure;
+      record.result = outcome.error == Error::ok ? Result::success
+                      : is_unknown               ? Result::invoked
+                                                 : Result::failure;
       host_.replica().audit(std::move(record));
     }
     host_.finish(change.call, std::move(outcome));

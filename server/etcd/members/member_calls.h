@@ -1,5 +1,5 @@
-// MemberAdd, MemberPromote, MemberRemove and MemberUpdate on the server that receives them. It sends each call to
-// the leader (member_planner.h), responds with the new member list, and writes the audit record.
+// MemberAdd, MemberPromote, MemberRemove and MemberUpdate on the server that receives them. It sends each
+// call to the leader (member_planner.h), responds with the new member list, and writes the audit record.
 //
 // Owner: Service.
 #pragma once

@@ -20,9 +20,11 @@ constexpr size_t kMaxMemberProbes = 64;
 
 class MemberPlanner final : public Extension {
  public:
-  MemberPlanner(ExtensionHost& host, Extension& authentication) : host_(host), authentication_(authentication) {}
+  MemberPlanner(ExtensionHost& host, Extension& authentication)
+      : host_(host), authentication_(authentication) {}
 
-  std::optional<Error> plan(uint8_t number, const Identity& identity, std::string_view body, Plan& plan) override {
+  std::optional<Error> plan(uint8_t number, const Identity& identity, std::string_view body,
+                            Plan& plan) override {
     const auto operation = static_cast<Operation>(number);
     if (!is_member_operation(operation)) return std::nullopt;
     if (!host_.options().member_changes) return Error::member_changes_unsupported;
@@ -82,8 +84,8 @@ class MemberPlanner final : public Extension {
     if (operation == Operation::member_update) return rules.update(request);
     if (operation != Operation::member_remove)
       return rules.promote(request.id, operation == Operation::member_promote);
-    const bool is_last_step =
-        header.roster.role_of(server_of_member(request.id), host_.replica().membership()) == MemberRole::leaving;
+    const bool is_last_step = header.roster.role_of(server_of_member(request.id),
+                                                    host_.replica().membership()) == MemberRole::leaving;
     return is_last_step ? rules.reconciled() : rules.remove(request.id);
   }
 
@@ -117,12 +119,14 @@ class MemberPlanner final : public Extension {
     for (auto& [request, probe] : probes_) {
       if (host_.replica().state().last_applied() < probe.last_refusal) probe.used_at = now;
     }
-    std::erase_if(probes_, [&](const auto& entry) { return now > entry.second.used_at.plus_ms(kMemberProbeIdleMs); });
+    std::erase_if(probes_,
+                  [&](const auto& entry) { return now > entry.second.used_at.plus_ms(kMemberProbeIdleMs); });
   }
 
   void submit(Operation operation, std::string body) {
     is_busy_ = true;
-    host_.propose(static_cast<uint8_t>(operation), {}, std::move(body), [this](const Outcome&) { is_busy_ = false; });
+    host_.propose(static_cast<uint8_t>(operation), {}, std::move(body),
+                  [this](const Outcome&) { is_busy_ = false; });
   }
 
   ExtensionHost& host_;

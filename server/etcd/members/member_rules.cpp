@@ -49,14 +49,16 @@ void MemberRules::reconcile() {
   Roster& roster = header_.roster;
   for (const auto& [id, member] : membership_.members) {
     roster.joining.erase(id);
-    roster.removed.erase(id);  // a restore into a new cluster, or `paddock reconfig`, has assigned the id again
+    roster.removed.erase(
+        id);  // a restore into a new cluster, or `paddock reconfig`, has assigned the id again
   }
   for (const ServerId id : std::set(roster.leaving)) {
     if (!membership_.members.contains(id)) roster.mark_removed(id);
   }
   for (auto& [id, member] : roster.joining) member.has_moved = member.has_moved && connected_.contains(id);
-  std::erase_if(roster.supporting,
-                [&](ServerId id) { return !membership_.members.contains(id) && !roster.joining.contains(id); });
+  std::erase_if(roster.supporting, [&](ServerId id) {
+    return !membership_.members.contains(id) && !roster.joining.contains(id);
+  });
   const auto is_removed = [&](const auto& entry) { return roster.removed.contains(ServerId{entry.first}); };
   std::erase_if(header_.client_urls, is_removed);
   std::erase_if(header_.member_details, is_removed);
@@ -88,7 +90,8 @@ std::optional<ServerId> MemberRules::unused_id() const {
 
 bool MemberRules::is_supported(bool is_repair) const {
   return !membership_.hierarchical && std::ranges::all_of(membership_.members, [&](const auto& entry) {
-    return header_.roster.supporting.contains(entry.first) || (is_repair && !connected_.contains(entry.first));
+    return header_.roster.supporting.contains(entry.first) ||
+           (is_repair && !connected_.contains(entry.first));
   });
 }
 
@@ -146,7 +149,8 @@ Error MemberRules::set_addresses(const std::vector<std::string>& urls, zab::Memb
   };
   const bool is_taken =
       std::ranges::any_of(membership_.members, [&](const auto& entry) { return collides(entry.second); }) ||
-      std::ranges::any_of(header_.roster.joining, [&](const auto& entry) { return collides(entry.second.server); });
+      std::ranges::any_of(header_.roster.joining,
+                          [&](const auto& entry) { return collides(entry.second.server); });
   return is_taken ? Error::peer_urls_exist : Error::ok;
 }
 
@@ -214,14 +218,16 @@ MemberStep MemberRules::update(const MemberUpdateRequest& request) const {
     return header;
   }
   zab::Membership next = membership_;
-  if (const Error error = set_addresses(request.peer_urls, next.members[*id]); error != Error::ok) return error;
+  if (const Error error = set_addresses(request.peer_urls, next.members[*id]); error != Error::ok)
+    return error;
   // TLS is a setting of the whole cluster, which a configuration cannot change.
   for (const std::string& text : request.peer_urls) {
     if (config::parse_url(text)->has_tls != options_.has_peer_tls) return Error::invalid_member_urls;
   }
   if (next.members[*id].quorum == membership_.members.at(*id).quorum) return Error::ok;
   if (!is_supported()) return Error::member_changes_unsupported;
-  // The new address may be wrong, so the others must be able to correct it. Fewer than three voters never are.
+  // The new address may be wrong, so the others must be able to correct it. Fewer than three voters never
+  // are.
   std::set<ServerId> remaining = active_;
   if (options_.strict_reconfig_check && next.voter_count() > 2) remaining.erase(*id);
   if (!next.is_quorum(remaining)) return Error::unhealthy_cluster;

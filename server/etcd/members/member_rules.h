@@ -38,7 +38,8 @@ class MemberRules {
   MemberStep remove(uint64_t member) const;
   MemberStep update(const MemberUpdateRequest& request) const;
 
-  // The header, brought up to date with the configuration and the connected servers. Every step includes this.
+  // The header, brought up to date with the configuration and the connected servers. Every step includes
+  // this.
   const Header& reconciled() const { return header_; }
 
  private:

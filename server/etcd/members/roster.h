@@ -1,11 +1,13 @@
-// Roster: what the member API stores in the header, in addition to ZAB's configuration. All functions are pure.
+// Roster: what the member API stores in the header, in addition to ZAB's configuration. All functions are
+// pure.
 //
 //   MemberAdd       joining
 //   a promotion     joining -> configuration
 //   MemberRemove    configuration -> configuration and leaving -> leaving -> removed, or joining -> removed
 //
 // Invariants
-// 1. The configuration takes precedence: a server in it is a member, whatever the roster says. A reconfiguration
+// 1. The configuration takes precedence: a server in it is a member, whatever the roster says. A
+// reconfiguration
 //    is therefore the only commit point of a promotion or a removal, and the leader updates the roster later.
 // 2. `removed` keeps its highest id, so no id is assigned twice.
 #pragma once

@@ -56,8 +56,9 @@ Status try_peer_ports(const Settings& settings) {
       if (auto loaded = net::TlsContext::load(*port.tls); !loaded) return loaded.fault();
     }
     const auto endpoint =
-        port.host.empty() ? Result<Endpoint>(Endpoint(boost::asio::ip::tcp::v4(), static_cast<uint16_t>(port.number)))
-                          : net::resolve_local(port.host, port.number, net::kOwnNamePatience);
+        port.host.empty()
+            ? Result<Endpoint>(Endpoint(boost::asio::ip::tcp::v4(), static_cast<uint16_t>(port.number)))
+            : net::resolve_local(port.host, port.number, net::kOwnNamePatience);
     if (!endpoint) continue;  // the listener waits for its name
     if (auto bound = reservation.reserve(*endpoint); !bound) return bound;
   }
@@ -73,9 +74,10 @@ Status force_new_cluster(const etcd_entry::Flags& flags, etcd_entry::Translation
   const auto epochs = store::read_epochs(context.env, data_dir + "/paddock");
   if (!epochs) return epochs.fault();
   translation.cluster.membership.version = Zxid::of(epochs->value_or(store::Epochs{}).accepted, 0).value;
-  translation.notices.push_back(fmt::format(
-      "{}: this member continues alone at revision {}; the others are removed, and writes that only they had are lost",
-      flags.source(kForceNewCluster), revision->value_or(1)));
+  translation.notices.push_back(
+      fmt::format("{}: this member continues alone at revision {}; the others are removed, and writes that "
+                  "only they had are lost",
+                  flags.source(kForceNewCluster), revision->value_or(1)));
   return ok_status();
 }
 
@@ -83,14 +85,16 @@ Status force_new_cluster(const etcd_entry::Flags& flags, etcd_entry::Translation
 
 Result<etcd_entry::Translation> resolve_membership(const etcd_entry::Flags& flags,
                                                    const etcd_entry::Environment& environment,
-                                                   etcd_entry::DataDirectory directory, bool is_being_restored) {
+                                                   etcd_entry::DataDirectory directory,
+                                                   bool is_being_restored) {
   const std::string data_dir = etcd_entry::data_dir_of(flags);
   const bool keeps_data = directory.has_data && !is_being_restored;
   const bool wants_force = keeps_data && flags.is_on(kForceNewCluster);
   directory.is_forced = wants_force && !std::filesystem::exists(force_marker(data_dir));
   if (keeps_data && !directory.is_forced && std::filesystem::exists(removal_marker(data_dir))) {
     return make_fault(
-        "the member has been permanently removed from the cluster; to use this machine again, delete {} and run "
+        "the member has been permanently removed from the cluster; to use this machine again, delete {} and "
+        "run "
         "`etcdctl member add`",
         data_dir);
   }
@@ -136,8 +140,11 @@ Status expect_no_later_members(const Settings& settings, const znode::State& sta
   const auto is_later = [&](const auto& membership) {
     return membership && membership->version > settings.membership.version && membership->members.size() > 1;
   };
-  const auto is_logged = [&](const store::Append& record) { return is_later(zab::membership_in(record.txn.view())); };
-  if (!is_later(zab::parse_membership(state.config_text())) && std::ranges::none_of(recovered.tail, is_logged))
+  const auto is_logged = [&](const store::Append& record) {
+    return is_later(zab::membership_in(record.txn.view()));
+  };
+  if (!is_later(zab::parse_membership(state.config_text())) &&
+      std::ranges::none_of(recovered.tail, is_logged))
     return ok_status();
   return make_fault("the cluster in {} has other members, so this member cannot run without its peer port",
                     settings.store.data_dir);

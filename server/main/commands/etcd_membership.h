@@ -14,18 +14,20 @@
 
 namespace paddock {
 
-// Like etcd_entry::translate(), but with these steps. An empty member in the state `existing` waits here until a
-// peer responds. A forced recovery changes the data only after the flags have been accepted.
+// Like etcd_entry::translate(), but with these steps. An empty member in the state `existing` waits here
+// until a peer responds. A forced recovery changes the data only after the flags have been accepted.
 // `is_being_restored`: a snapshot is about to replace the data, so nothing is forced.
 Result<etcd_entry::Translation> resolve_membership(const etcd_entry::Flags& flags,
                                                    const etcd_entry::Environment& environment,
-                                                   etcd_entry::DataDirectory directory, bool is_being_restored);
+                                                   etcd_entry::DataDirectory directory,
+                                                   bool is_being_restored);
 
-// Records whether this start had --force-new-cluster. Requires: the translation has been written, so that a start
-// which is interrupted before that repeats the recovery.
+// Records whether this start had --force-new-cluster. Requires: the translation has been written, so that a
+// start which is interrupted before that repeats the recovery.
 Status record_membership(const etcd_entry::Flags& flags);
 
-// The files of a member can lag behind its log. Fails if they make it standalone although its cluster has grown.
+// The files of a member can lag behind its log. Fails if they make it standalone although its cluster has
+// grown.
 Status expect_no_later_members(const Settings& settings, const znode::State& state,
                                const store::Recovered& recovered);
 

@@ -68,7 +68,8 @@ LookupRound ask_peers(boost::asio::io_context& io, const PeerSettings& settings,
     LookupRound round = summarize(queries, lookup);
     const bool needs_answer = lookup.is_required && !round.newest && !round.has_unsupported_peer;
     const auto deadline = began + (needs_answer ? kRequiredLookupTime : kOptionalLookupTime);
-    if (round.is_complete || (round.newest && round.newest->is_leader) || LookupClock::now() >= deadline) return round;
+    if (round.is_complete || (round.newest && round.newest->is_leader) || LookupClock::now() >= deadline)
+      return round;
     io.run_one_until(deadline);
   }
 }
@@ -99,7 +100,8 @@ Result<std::optional<zab::MemberDirectory>> look_up_members(const PeerSettings& 
   const auto keep_running = boost::asio::make_work_guard(io);
   PeerSettings secured = settings;
   if (settings.security) {
-    secured.election.security = std::make_shared<net::PeerSecurity>(io, *settings.security, [](std::string_view) {});
+    secured.election.security =
+        std::make_shared<net::PeerSecurity>(io, *settings.security, [](std::string_view) {});
     if (auto opened = secured.election.security->open(); !opened) return opened.fault();
   }
   const auto tasks = std::make_shared<errands::Errands>(io.get_executor());

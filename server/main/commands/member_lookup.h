@@ -12,8 +12,9 @@
 
 namespace paddock {
 
-// Returns the most recent directory of a peer that has data, which may not list this member. Nothing: the peers
-// cannot report one, or none has responded and the lookup is not required. Fails if a key cannot be loaded.
+// Returns the most recent directory of a peer that has data, which may not list this member. Nothing: the
+// peers cannot report one, or none has responded and the lookup is not required. Fails if a key cannot be
+// loaded.
 Result<std::optional<zab::MemberDirectory>> look_up_members(const PeerSettings& settings,
                                                             const etcd_entry::MemberLookup& lookup);
 

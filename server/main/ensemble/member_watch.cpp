@@ -15,7 +15,8 @@ MemberWatch::MemberWatch(const etcd::Service& service, Peers& peers, const std::
 
 zab::MemberDirectory MemberWatch::refresh() {
   zab::MemberDirectory directory = service_.directory();
-  is_alone_ = directory.committed.members.size() == 1 && directory.joining.members.empty() && directory.is_leader;
+  is_alone_ =
+      directory.committed.members.size() == 1 && directory.joining.members.empty() && directory.is_leader;
   if (directory.joining == joining_) return directory;
   for (const auto& [id, member] : directory.joining.members) {
     if (joining_.members.contains(id)) continue;
@@ -31,7 +32,8 @@ bool MemberWatch::tick() {
   refresh();
   if (is_removed_ || !service_.is_removed()) return false;
   is_removed_ = true;
-  logging::warn("etcd_member_removed", {{"remark", "the member has been permanently removed from the cluster"}});
+  logging::warn("etcd_member_removed",
+                {{"remark", "the member has been permanently removed from the cluster"}});
   // Without the marker, the next start synchronizes once more and then stops here again.
   std::error_code absent;
   if (!std::filesystem::exists(std::filesystem::path(marker_).parent_path(), absent)) return true;

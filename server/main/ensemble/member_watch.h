@@ -1,5 +1,5 @@
-// MemberWatch: applies the state of etcd's member API to this process. It lets joining members find their ids,
-// has their addresses verified like those of configured servers, and notices this member's removal.
+// MemberWatch: applies the state of etcd's member API to this process. It lets joining members find their
+// ids, has their addresses verified like those of configured servers, and notices this member's removal.
 //
 // Owner: Host, if paddock.etcd.memberChanges is set. Threads: the loop thread, between batches.
 #pragma once

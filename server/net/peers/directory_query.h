@@ -1,5 +1,5 @@
-// DirectoryQuery: asks one server for its member directory (protocol/quorum/address_check.h). The caller needs
-// no id, but it needs the certificate and the login of a peer.
+// DirectoryQuery: asks one server for its member directory (protocol/quorum/address_check.h). The caller
+// needs no id, but it needs the certificate and the login of a peer.
 //
 // Owner: the caller, which also sets the deadline. Threads: that of the io_context.
 #pragma once
@@ -26,7 +26,8 @@ class DirectoryQuery : private ElectionPeerOwner {
   };
 
   // Starts the query. Requires: `addresses` is not empty.
-  DirectoryQuery(boost::asio::io_context& io, ElectionMeshOptions options, std::vector<PeerAddress> addresses);
+  DirectoryQuery(boost::asio::io_context& io, ElectionMeshOptions options,
+                 std::vector<PeerAddress> addresses);
   ~DirectoryQuery() override;
   DirectoryQuery(const DirectoryQuery&) = delete;
   DirectoryQuery& operator=(const DirectoryQuery&) = delete;

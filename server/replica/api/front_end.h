@@ -103,8 +103,8 @@ class Proposer {
   // server can receive it, so the caller must know that every member runs Paddock. operation_timeout: a
   // connected learner is not known to, perhaps because it is still synchronizing.
   virtual ErrorCode propose_large(std::span<const znode::ReservedChange> changes) = 0;
-  // Proposes a reconfiguration instead, with the checks and errors of ZooKeeper's reconfig, but without its ACL.
-  // `next.version` is the version that it replaces. Requires: zab::EngineOptions::member_changes.
+  // Proposes a reconfiguration instead, with the checks and errors of ZooKeeper's reconfig, but without its
+  // ACL. `next.version` is the version that it replaces. Requires: zab::EngineOptions::member_changes.
   virtual ErrorCode reconfigure(const zab::Membership& next) = 0;
 
  protected:

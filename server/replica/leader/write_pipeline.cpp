@@ -67,7 +67,8 @@ class ReservedProposer final : public Proposer {
     answer.is_from_server = true;
     const znode::Identities server{{"super", ""}};
     znode::Prepared prepared = preparer_.prepare(
-        {write_.session, write_.cxid, OpCode::reconfig, body, &server, ErrorCode::ok, &answer}, write_.zxid, write_.now);
+        {write_.session, write_.cxid, OpCode::reconfig, body, &server, ErrorCode::ok, &answer}, write_.zxid,
+        write_.now);
     txn_ = std::move(prepared.txn);
     return prepared.err;
   }

@@ -21,8 +21,12 @@ class GrowingCluster : public Cluster {
   std::string add(int64_t host, bool is_learner) {
     return change(Method::member_add, MemberAddRequest{{url_of(host)}, is_learner});
   }
-  std::string promote(int64_t id) { return change(Method::member_promote, MemberIdRequest{static_cast<uint64_t>(id)}); }
-  std::string remove(int64_t id) { return change(Method::member_remove, MemberIdRequest{static_cast<uint64_t>(id)}); }
+  std::string promote(int64_t id) {
+    return change(Method::member_promote, MemberIdRequest{static_cast<uint64_t>(id)});
+  }
+  std::string remove(int64_t id) {
+    return change(Method::member_remove, MemberIdRequest{static_cast<uint64_t>(id)});
+  }
 
   Node& join_and_catch_up() {
     Node& node = join();
@@ -65,9 +69,11 @@ TEST_CASE("members: a voter that never starts stops nothing, and its id is not r
 
 TEST_CASE("members: an invalid peer URL changes nothing") {
   GrowingCluster cluster(1);
-  for (const char* url : {"", "host:1", "http://host", "http://host:0", "http://host:1/", "unix://a:1", "http://a\nserver.5=b:1"}) {
+  for (const char* url : {"", "host:1", "http://host", "http://host:0", "http://host:1/", "unix://a:1",
+                          "http://a\nserver.5=b:1"}) {
     CHECK(cluster.change(Method::member_add, MemberAddRequest{{url}}) == text_of(Error::invalid_member_urls));
-    CHECK(cluster.change(Method::member_update, MemberUpdateRequest{1, {url}}) == text_of(Error::invalid_member_urls));
+    CHECK(cluster.change(Method::member_update, MemberUpdateRequest{1, {url}}) ==
+          text_of(Error::invalid_member_urls));
   }
   CHECK(cluster.change(Method::member_add, MemberAddRequest{}) == text_of(Error::invalid_member_urls));
   CHECK(cluster.members().size() == 1);
@@ -85,7 +91,8 @@ TEST_CASE("members: a learner gets no vote before it starts, or just after it ha
   REQUIRE(cluster.add(2, true).empty());
   CHECK(cluster.promote(2) == text_of(Error::learner_not_ready));
   Node& learner = cluster.join_and_catch_up();
-  CHECK(cluster.change(Method::put, PutRequest{"a", "1"}, &learner) == text_of(Error::not_supported_for_learner));
+  CHECK(cluster.change(Method::put, PutRequest{"a", "1"}, &learner) ==
+        text_of(Error::not_supported_for_learner));
   cluster.ensemble().pause(learner.member());
   CHECK(cluster.promote(2) == text_of(Error::learner_not_ready));
   CHECK(cluster.leader().put("a", "1") == 2);
@@ -148,7 +155,8 @@ TEST_CASE("members: a restore keeps the live roster, and a recovery drops the jo
   GrowingCluster saved(1);
   GrowingCluster live(1);
   REQUIRE((saved.add(2, true).empty() && live.add(2, true).empty() && live.remove(2).empty()));
-  const std::string restored = restored_header(saved.leader().state(), live.leader().state(), {}).value_or("");
+  const std::string restored =
+      restored_header(saved.leader().state(), live.leader().state(), {}).value_or("");
   CHECK(decode_header(restored).value_or(Header{}).roster == live.leader().store().header().roster);
   const Roster recovered = recovered_header(saved.leader().state(), 0, {})->value_or(Header{}).roster;
   CHECK(recovered.joining.empty());

@@ -137,7 +137,8 @@ TEST_CASE("an empty member takes the id that its peers have for its URL, and nev
   const std::string line = std::string("--name=a") + kThree;
   CHECK(translated(line)->cluster.lookup.peers.size() == 2);
   zab::MemberDirectory reported{*zab::parse_membership("server.1=h3:2380:2491")};
-  CHECK_THAT(refusal(line, {}, {false, {}, {}, reported}), Catch::Contains("member add a --peer-urls=http://h1:2380"));
+  CHECK_THAT(refusal(line, {}, {false, {}, {}, reported}),
+             Catch::Contains("member add a --peer-urls=http://h1:2380"));
   reported.joining = *zab::parse_membership("server.7=H1:2380:2491");
   const Translation joined = *translated(line, {}, {false, {}, {}, reported});
   CHECK((joined.cluster.self == 7 && !joined.may_bootstrap));
