@@ -19,8 +19,8 @@ struct Condition {
   bool is_tolerated = false;  // the sender serves this tree although it is not sound
   bool is_disk_low = false;   // the sender's free space is below its reserve
   bool wants_reply = false;
-  Zxid found_at;        // the sender's zxid when it found the tree wrong
-  Zxid checked_at{-1};  // its zxid at the start of the last check that found its memory intact
+  Zxid found_at;                      // the sender's zxid when it found the tree wrong
+  Zxid checked_at{-1};                // its zxid at the start of the last check that found its memory intact
   std::optional<ServerId> full_disk;  // it refuses writes that add data because of that server's disk
 
   bool is_healthy() const { return tree == TreeCondition::sound && !is_disk_low && !full_disk; }

@@ -92,7 +92,8 @@ void Undo::perform(const std::shared_ptr<Task>& task) {
   }
   reply.status = status();
   if (host_.is_short_of_memory()) reply.message = kUndoMemoryAdvice;
-  if (host_.replica().server().full_disk) reply.message = "the disks are nearly full; paddock health names them";
+  if (host_.replica().server().full_disk)
+    reply.message = "the disks are nearly full; paddock health names them";
   if (request.step != UndoRequest::status && request.keyspace != reply.status.keyspace) {
     return task->done({UndoReply::refused,
                        "An import, a restore or a forced recovery has replaced the etcd keyspace meanwhile"});

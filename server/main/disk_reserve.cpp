@@ -41,7 +41,8 @@ void DiskReserve::evaluate() {
   replica_.set_disk_low(is_low_);
   const DiskSpace& volume = least == for_data ? volumes.data : volumes.log;
   if (is_low_) {
-    logging::warn("disk_low", {{"free_mib", volume.free_bytes >> 20}, {"reserve_mib", reserve_of(volume) >> 20}});
+    logging::warn("disk_low",
+                  {{"free_mib", volume.free_bytes >> 20}, {"reserve_mib", reserve_of(volume) >> 20}});
   } else {
     logging::info("disk_low_cleared", {{"free_mib", volume.free_bytes >> 20}});
   }

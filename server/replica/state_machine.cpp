@@ -61,9 +61,8 @@ int64_t StateMachine::last_write_ms() {
   return last_write_ms_;
 }
 
-znode::ApplyResult& StateMachine::apply(const txn::Txn& txn,
-                                        const history::LocalAuthor& author, znode::Watches& watches,
-                                        znode::WatchSink& events) {
+znode::ApplyResult& StateMachine::apply(const txn::Txn& txn, const history::LocalAuthor& author,
+                                        znode::Watches& watches, znode::WatchSink& events) {
   state_->apply(txn, watches, events, result_, recorder_ ? recorder_->before(txn, *state_, author) : nullptr);
   last_write_ms_ = txn.header.time_ms;
   return result_;

@@ -35,8 +35,8 @@ class StateMachine {
   int64_t last_write_ms();
 
   // The result is valid until the next call. The caller tells deltas() once it has judged the digest.
-  znode::ApplyResult& apply(const txn::Txn& txn, const history::LocalAuthor& author,
-                            znode::Watches& watches, znode::WatchSink& events);
+  znode::ApplyResult& apply(const txn::Txn& txn, const history::LocalAuthor& author, znode::Watches& watches,
+                            znode::WatchSink& events);
   void caught_up() { state_->caught_up(); }
   void begin_epoch(Zxid start, WallTime now);
   void set_membership(const zab::Membership& membership, WallTime now);

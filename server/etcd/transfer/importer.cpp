@@ -62,7 +62,8 @@ void report_import_outcome(const Outcome& outcome, const Importer::Done& done) {
   if (outcome.error == kImportNotEmpty)
     return report(ImportReply::refused, "The keyspace is not empty: a client has written to it meanwhile");
   if (outcome.error == Error::no_space)
-    return report(ImportReply::refused, "A server is near its memory limit or short of disk space; `paddock health` names it");
+    return report(ImportReply::refused,
+                  "A server is near its memory limit or short of disk space; `paddock health` names it");
   const bool may_pass = code_of(outcome.error) == GrpcCode::unavailable && outcome.message.empty();
   report(may_pass ? ImportReply::interrupted : ImportReply::refused, "The ensemble cannot import: " + cause);
 }

@@ -35,7 +35,8 @@ znode::NodeIndex next_below(const znode::Tree& tree, znode::NodeIndex top, znode
 std::string restore_failure_text(const Outcome& failure) {
   if (failure.error == kImportUnknown) return "the leader has changed";
   if (failure.error == kImportReplaced) return "another restore or import has replaced this one";
-  if (failure.error == Error::no_space) return "the leader is short of memory (paddock.maxMemoryMiB), or the disks are full";
+  if (failure.error == Error::no_space)
+    return "the leader is short of memory (paddock.maxMemoryMiB), or the disks are full";
   if (failure.error == Error::request_too_large)
     return "a key does not fit into a transaction; raise jute.maxbuffer on all servers";
   return failure.message.empty() ? std::string(text_of(failure.error)) : failure.message;

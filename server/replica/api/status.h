@@ -136,9 +136,9 @@ struct ServerStatus {
   IntegrityStatus integrity;
   bool is_disk_low = false;          // its free space is below the reserve
   std::optional<int64_t> full_disk;  // see ServerState
-  std::string outlook;        // why its history keeps it from serving, or empty
-  bool drained = false;       // it takes no clients until an operator says so
-  bool restoring = false;     // a snapshot is being restored, or a restore did not come to its end
+  std::string outlook;               // why its history keeps it from serving, or empty
+  bool drained = false;              // it takes no clients until an operator says so
+  bool restoring = false;            // a snapshot is being restored, or a restore did not come to its end
   uint16_t keeper_flags = 0;  // that a new connection gets (protocol/client/keeper.h); 0: the setting is off
   // Of the nodes whose sequence counters near their end, the one with the fewest numbers left. Empty: none.
   std::string sequence_node;

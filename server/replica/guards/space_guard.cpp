@@ -10,7 +10,8 @@ std::optional<ServerId> find_full_disk(const ServerState& server, bool is_own_di
   std::set<ServerId> low;
   if (is_own_disk_low) low.insert(server.self);
   for (const auto& [link, learner] : peers.learners()) {
-    if (learner.condition.is_disk_low && engine.configs().is_voter(learner.server)) low.insert(learner.server);
+    if (learner.condition.is_disk_low && engine.configs().is_voter(learner.server))
+      low.insert(learner.server);
   }
   if (low.empty()) return std::nullopt;
   std::set<ServerId> with_room{server.self};

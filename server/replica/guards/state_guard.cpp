@@ -49,8 +49,9 @@ void StateGuard::examine(Instant now) {
 
 // Apache leaders predict some digests incorrectly. Imported epochs have no mark at all.
 bool StateGuard::is_led_by_paddock(uint32_t epoch) const {
-  return std::ranges::any_of(engine_.account().lineage.marks,
-                             [epoch](const zab::EpochMark& mark) { return mark.epoch == epoch && mark.token != 0; });
+  return std::ranges::any_of(engine_.account().lineage.marks, [epoch](const zab::EpochMark& mark) {
+    return mark.epoch == epoch && mark.token != 0;
+  });
 }
 
 void StateGuard::found(Tree tree, std::string finding, Instant now) {
@@ -127,7 +128,8 @@ void StateGuard::consider_check() {
   const Zxid applied = machine_.state().last_applied();
   bool is_wanted = std::ranges::any_of(peers_.learners(), [&](const auto& entry) {
     const quorum::Condition& learner = entry.second.condition;
-    return learner.tree != Tree::sound && learner.found_at > peers_.own().checked_at && learner.found_at <= applied;
+    return learner.tree != Tree::sound && learner.found_at > peers_.own().checked_at &&
+           learner.found_at <= applied;
   });
   // Memory that has failed in one place may have failed in others.
   if (const uint64_t faults = engine_.cache_faults(); std::exchange(cache_faults_, faults) != faults) {

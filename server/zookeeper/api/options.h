@@ -52,7 +52,8 @@ struct ClientLimits {
   // Of this process. From 85 %, writes that add data get THROTTLEDOP, and only a reserve of sessions may
   // begin.
   int64_t memory_bytes = 0;
-  // The free space below which a disk counts as full. 0: no reserve. Nothing: it follows the size of the disk.
+  // The free space below which a disk counts as full. 0: no reserve. Nothing: it follows the size of the
+  // disk.
   std::optional<int64_t> disk_reserve_bytes = {};
 };
 

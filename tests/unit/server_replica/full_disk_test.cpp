@@ -60,7 +60,8 @@ TEST_CASE("full disk: reads, deletes, sessions and small writes of the same size
   client.remove("/a");
   client.close_session();
   ensemble.run();
-  CHECK(client.heard() == Heard{"1 ok", "2 -127", "3 ok", "4 ok", "5 ok", "6 -127", "7 ok", "8 ok", "closed"});
+  CHECK(client.heard() ==
+        Heard{"1 ok", "2 -127", "3 ok", "4 ok", "5 ok", "6 -127", "7 ok", "8 ok", "closed"});
 }
 
 TEST_CASE("full disk: bookkeeping is bounded, and a renewal passes even then") {

@@ -74,7 +74,8 @@ TEST_CASE("state guard: all servers recover from corruption at the same time") {
   for (int id = 1; id <= voters; ++id) ensemble.require_serves(ensemble.server(id), "right");
 }
 
-TEST_CASE("state guard: with a damaged checkpoint too, a server still completes the quorum and copies its peer") {
+TEST_CASE(
+    "state guard: with a damaged checkpoint too, a server still completes the quorum and copies its peer") {
   Guarded ensemble;
   Member& member = GENERATE(true, false) ? ensemble.leader() : ensemble.follower();
   ensemble.stop(ensemble.other_follower());
@@ -131,7 +132,8 @@ TEST_CASE("state guard: two diverged voters do not outvote the right one") {
   for (const int id : {1, 2, 3}) ensemble.require_serves(ensemble.server(id), "right");
 }
 
-TEST_CASE("state guard: a diverged server that wins an election sends no snapshot and transfers the leadership") {
+TEST_CASE(
+    "state guard: a diverged server that wins an election sends no snapshot and transfers the leadership") {
   Guarded ensemble(3, 1);
   Member& leader = ensemble.leader();
   Member& right = ensemble.follower();
@@ -195,7 +197,8 @@ TEST_CASE("state guard: seeded faults and restarts leave no server with a wrong 
       ensemble.pass(50);
       for (const int id : {1, 2, 3}) {
         Member& member = ensemble.server(id);
-        if (member.replica().serving() && !member.replica().is_state_corrupt()) REQUIRE(guarded_value(member) == "right");
+        if (member.replica().serving() && !member.replica().is_state_corrupt())
+          REQUIRE(guarded_value(member) == "right");
       }
     }
     for (const int id : {1, 2, 3}) ensemble.require_serves(ensemble.server(id), "right");

@@ -67,7 +67,8 @@ TEST_CASE("state check: transactions between the steps raise no false alarm") {
     if (random.one_in(3)) world.set_data(path, std::to_string(step));
     if (random.one_in(3)) world.set_acl(path, world.acl);
     if (random.one_in(3)) world.remove(path);
-    if (random.one_in(9)) random.one_in(2) ? world.create_session(session, step) : world.close_session(session, {});
+    if (random.one_in(9))
+      random.one_in(2) ? world.create_session(session, step) : world.close_session(session, {});
     const StateCheck::Result result = check.step(world.state, 300);
     REQUIRE(check.finding().empty());
     if (result == StateCheck::Result::running) continue;
@@ -85,7 +86,8 @@ TEST_CASE("state check: a digest mismatch lasts until a later digest matches") {
   world.create("/without-a-digest");
   CHECK(world.state.digest_mismatch() == Zxid{1});
   CHECK_FALSE(world.state.is_corrupt());
-  world.expected_digest = txn::TxnDigest{txn::kDigestVersion, static_cast<int64_t>(world.state.tree().digest())};
+  world.expected_digest =
+      txn::TxnDigest{txn::kDigestVersion, static_cast<int64_t>(world.state.tree().digest())};
   world.create_session(1, 4000);
   CHECK_FALSE(world.state.digest_mismatch());
 }
