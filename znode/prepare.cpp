@@ -92,7 +92,7 @@ ErrorCode reconfig(Preparation& preparation, jute::Writer& txn) {
   const bool is_from_server = answer != nullptr && answer->is_from_server;
   if (!preparation.options().reconfig_enabled && !is_from_server) return ErrorCode::reconfig_disabled;
   if (const ErrorCode err = preparation.session_error(); err != ErrorCode::ok) return err;
-  if (!answer || preparation.options().standalone) return ErrorCode::unimplemented;
+  if (!answer || (preparation.options().standalone && !is_from_server)) return ErrorCode::unimplemented;
   if (answer->err != ErrorCode::ok) return answer->err;
   return prepare_config(preparation, answer->config, txn);
 }

@@ -147,8 +147,12 @@ class Faults(MemberCase):
         self.assertEqual(cluster.start(2).gateway(2).get("meanwhile"), "value")
         self.assertEqual([member["ID"] for member in cluster.member_list(2).values()], ["2", "4", "5"])
 
+        marker = cluster[2].flags["data-dir"] / "etcd-entry/forced"
+        cluster.kill(2)
+        marker.unlink()
+        self.assertEqual(list(cluster.wait_etcd(4, 5).start(2).member_list(2)), ["b", "d", "e"])
         cluster.kill()
-        (cluster[2].flags["data-dir"] / "etcd-entry/forced").unlink()
+        marker.unlink()
         self.assertEqual(list(cluster.start(2).member_list(2)), ["b"])
 
     def test_only_root_changes_members(self):

@@ -31,13 +31,14 @@ class MemberCalls final : public Extension {
     const Caller* const caller = host_.caller_of(call);
     MemberCall change{call, method, identity, caller != nullptr ? caller->address : ""};
     MemberAddRequest addition;
-    MemberIdRequest target;
+    MemberUpdateRequest target;  // its id is that of a MemberIdRequest
     Error error = method == Method::member_add ? decode(bytes, addition) : decode(bytes, target);
     if (error == Error::ok && bytes.size() > kMaxMemberRequestBytes) error = Error::invalid_member_urls;
     if (error != Error::ok) return finish(change, {error});
     change.request = bytes;
-    change.member = {
-        .id = target.id, .peer_urls = std::move(addition.peer_urls), .is_learner = addition.is_learner};
+    change.member = {.id = target.id,
+                     .peer_urls = method == Method::member_update ? target.peer_urls : addition.peer_urls,
+                     .is_learner = addition.is_learner};
     submit(change);
   }
 
@@ -70,7 +71,8 @@ class MemberCalls final : public Extension {
                     Member& member = results_.emplace_back(change, std::move(outcome)).first.member;
                     // A later transaction of this batch may already change the new record.
                     for (const auto& [id, joining] : host_.store().header().roster.joining) {
-                      if (joining.peer_urls == member.peer_urls) member.id = member_id_of(id);
+                      if (member.id == 0 && joining.peer_urls == member.peer_urls)
+                        member.id = member_id_of(id);
                     }
                   });
   }
@@ -107,6 +109,10 @@ class MemberCalls final : public Extension {
       record.address = change.address;
       record.operation = audited_name(change.method);
       record.znode = fmt::format("member {:x}", change.member.id);
+      // Only accepted URLs are known to be printable.
+      if (outcome.error == Error::ok) {
+        for (const std::string& url : change.member.peer_urls) record.znode += " " + url;
+      }
       record.result = outcome.error == Error::ok ? Result::success
                       : is_unknown               ? Result::invoked
                                                  : Result::failure;

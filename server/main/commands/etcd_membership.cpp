@@ -65,6 +65,23 @@ Status try_peer_ports(const Settings& settings) {
   return ok_status();
 }
 
+// Whether the stored cluster has a leader, and still expects this member at its address.
+bool is_cluster_running(const etcd_entry::Flags& flags, const etcd_entry::Environment& environment,
+                        const etcd_entry::DataDirectory& directory) {
+  const auto forced = etcd_entry::translate(flags, environment, directory);
+  if (!forced || !directory.cluster) return false;
+  const auto settings = provisional_settings(*forced);
+  if (!settings) return false;
+  etcd_entry::MemberLookup lookup{{}, forced->cluster.own_server().value_or(zab::Member{}).quorum};
+  for (const auto& [id, member] : directory.cluster->membership.members) {
+    if (id.value != directory.cluster->self) lookup.peers.push_back(member);
+  }
+  const auto answer = look_up_members(settings->peers.value_or(PeerSettings{}), lookup);
+  if (!answer) return false;
+  const zab::MemberDirectory reported = answer->value_or(zab::MemberDirectory{});
+  return reported.has_leader && reported.find(lookup.addresses) != nullptr;
+}
+
 // The version of the new configuration outranks those that the log and the lost members hold.
 Status force_new_cluster(const etcd_entry::Flags& flags, etcd_entry::Translation& translation) {
   const std::string data_dir = etcd_entry::data_dir_of(flags);
@@ -90,7 +107,9 @@ Result<etcd_entry::Translation> resolve_membership(const etcd_entry::Flags& flag
   const std::string data_dir = etcd_entry::data_dir_of(flags);
   const bool keeps_data = directory.has_data && !is_being_restored;
   const bool wants_force = keeps_data && flags.is_on(kForceNewCluster);
-  directory.is_forced = wants_force && !std::filesystem::exists(force_marker(data_dir));
+  const bool is_repeated = std::filesystem::exists(force_marker(data_dir));
+  directory.is_forced = wants_force && !is_repeated;
+  if (directory.is_forced) directory.is_forced = !is_cluster_running(flags, environment, directory);
   if (keeps_data && !directory.is_forced && std::filesystem::exists(removal_marker(data_dir))) {
     return make_fault(
         "the member has been permanently removed from the cluster; to use this machine again, delete {} and "
@@ -118,9 +137,10 @@ Result<etcd_entry::Translation> resolve_membership(const etcd_entry::Flags& flag
     if (const auto settings = provisional_settings(*translation); !settings) return settings.fault();
     if (auto forced = force_new_cluster(flags, *translation); !forced) return forced.fault();
   } else if (wants_force) {
-    translation->notices.push_back(
-        fmt::format("{} is ignored, because the last start had it too; to force another recovery, delete {}",
-                    flags.source(kForceNewCluster), force_marker(data_dir)));
+    translation->notices.push_back(fmt::format(
+        "{} is ignored, because {}; to force a recovery, stop all members and delete {}",
+        flags.source(kForceNewCluster),
+        is_repeated ? "the last start had it too" : "the cluster has a leader", force_marker(data_dir)));
   }
   return translation;
 }
