@@ -108,11 +108,12 @@ class MemberCalls final : public Extension {
       if (!change.identity.user.empty()) record.user = "etcd:" + change.identity.user;
       record.address = change.address;
       record.operation = audited_name(change.method);
-      record.znode = fmt::format("member {:x}", change.member.id);
+      std::string subject = fmt::format("member {:x}", change.member.id);
       // Only accepted URLs are known to be printable.
       if (outcome.error == Error::ok) {
-        for (const std::string& url : change.member.peer_urls) record.znode += " " + url;
+        for (const std::string& url : change.member.peer_urls) subject += " " + url;
       }
+      record.znode = std::move(subject);
       record.result = outcome.error == Error::ok ? Result::success
                       : is_unknown               ? Result::invoked
                                                  : Result::failure;
