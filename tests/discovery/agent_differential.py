@@ -2,7 +2,7 @@
 """The same requests go to `paddock agent` and to a real Consul: agent_differential.py SERVER --shell PADDOCK.
 
 Session ids and indexes differ, so a request names them by placeholders, and a response is compared after they have been replaced.
-One known difference is not compared: Consul returns a service's empty address.
+Two known differences are not compared: Consul returns a service's empty address, and no type for a file's check outside a service.
 """
 import contextlib
 import json
@@ -51,6 +51,8 @@ class Side:
         if not isinstance(value, dict):
             return value
         result = {name: self.normalized(one) for name, one in value.items() if name not in ("CreateIndex", "ModifyIndex")}
+        if value.get("CheckID") == "disk":  # of HOST_FILE
+            result["Type"] = ""
         if "Key" in value:
             indexes = value["CreateIndex"], value["ModifyIndex"]
             before = self.indexes.get(value["Key"], (0, 0))
@@ -184,7 +186,7 @@ class Differential(AgentCase):
         def health(side):
             def view(entry):
                 service = {name: entry["Service"][name] or None for name in ("ID", "Service", "Tags", "Port", "Meta", "Weights")}
-                checks = sorted([check[name] for name in CHECK_FIELDS] for check in entry["Checks"])
+                checks = sorted([check[name] for name in CHECK_FIELDS] for check in side.normalized(entry["Checks"]))
                 return entry["Node"]["Node"], entry["Node"]["Address"], service, checks
             return [sorted(map(view, side.api.ok("GET", f"health/service/{query}")), key=str) for query in ("web", "web?passing", "db?tag=x")]
         self.same("GET", "agent/services")
