@@ -11,6 +11,8 @@ namespace {
 constexpr int64_t kConditionWaitMs = 2000;
 // How long a diverged quorum waits for the other voters before it serves again.
 constexpr int64_t kAbsentVoterWaitMs = 5000;
+// Likewise for a corrupt quorum, whose finding is far less likely to be a false alarm.
+constexpr int64_t kCorruptQuorumWaitMs = 60'000;
 // A finding within this time of the last one counts as a repetition. Mismatches are tolerated for as long.
 constexpr int64_t kRepetitionMs = 600'000;
 constexpr int kMaxReloads = 3;
@@ -169,7 +171,7 @@ void StateGuard::repair_as_leader(Instant now) {
   std::vector<std::pair<Tree, ServerId>> better;
   std::vector<ServerId> silent;
   for (const ServerId id : engine_.configs().everyone()) {
-    if (id == server_.self || !engine_.configs().is_voter(id)) continue;
+    if (id == server_.self || !engine_.configs().is_voter(id) || !engine_.configs().may_lead(id)) continue;
     const quorum::Condition* const theirs = peers_.of_learner(id);
     if (theirs == nullptr) {
       silent.push_back(id);
@@ -193,7 +195,8 @@ void StateGuard::repair_as_leader(Instant now) {
     if (engine_.hand_over_to(peer.server, waiting_since_)) return;
     if (tree_ == Tree::corrupt || !std::exchange(has_stood_back_, true)) return engine_.hand_over();
   }
-  if (tree_ == Tree::diverged && now >= waiting_since_.plus_ms(kAbsentVoterWaitMs))
+  const int64_t wait_ms = tree_ == Tree::diverged ? kAbsentVoterWaitMs : kCorruptQuorumWaitMs;
+  if (machine_.has_tree() && now >= waiting_since_.plus_ms(wait_ms))
     tolerate("no voter that is connected has a better tree", now);
 }
 

@@ -22,6 +22,11 @@ constexpr int64_t kUrgentDepartureMs = 100;
 // A requested successor may lag by this much, so that it still reads its name before the links are closed.
 constexpr int64_t kMaxSuccessorLagMs = 300;
 
+// A drained server is still a better leader than one whose tree is suspect.
+bool is_avoided(const EngineState& state, const LearnerHandle& link) {
+  return link.leaves && !state.orders.is_state_suspect();
+}
+
 }  // namespace
 
 void LeadershipTransfer::stop() {
@@ -69,7 +74,7 @@ bool LeadershipTransfer::has_live_quorum() const {
 const LearnerHandle* LeadershipTransfer::choose(Among among, std::optional<ServerId> preferred) const {
   // One that is about to be stopped is the last choice.
   const auto rank = [&](const LearnerHandle& link) {
-    return std::tuple(!link.leaves, link.server == preferred, !link.unacknowledged, link.server);
+    return std::tuple(!is_avoided(state_, link), link.server == preferred, !link.unacknowledged, link.server);
   };
   const LearnerHandle* best = nullptr;
   std::set<ServerId> followers;
@@ -93,7 +98,7 @@ bool LeadershipTransfer::keeps_up(const LearnerHandle& link) {
 
 bool LeadershipTransfer::hand_over_to(ServerId successor, Instant asked_at) {
   const LearnerHandle* const link = links_.of_server(successor);
-  if (link == nullptr || link->leaves || !keeps_up(*link)) return false;
+  if (link == nullptr || is_avoided(state_, *link) || !keeps_up(*link)) return false;
   if (link->followed_at < asked_at || choose(Among::connected, successor) != link) return false;
   preferred_ = successor;
   return hands_over_ = true;

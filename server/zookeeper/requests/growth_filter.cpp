@@ -42,7 +42,9 @@ class TreeGrowth {
   }
 
   int64_t bytes() const { return bytes_; }
-  bool only_makes_garbage() const { return replaces_value_ && !deletes_; }
+  bool only_makes_garbage() const {
+    return replaces_value_ && (!deletes_ || rewritten_bytes_ > kBookkeepingRecordBytes);
+  }
   bool is_bookkeeping() const { return !is_large_ && (deletes_ || (writes_ephemeral_ && !creates_data_)); }
 
  private:
@@ -52,6 +54,8 @@ class TreeGrowth {
     const int64_t new_bytes = std::ssize(new_data);
     const bool is_renewal = new_bytes <= kBookkeepingRecordBytes && new_data == old_data;
     replaces_value_ |= new_bytes > kBookkeepingDataBytes && !is_renewal;
+    // The release of a lock shortens its key, whatever the size of the value.
+    if (new_bytes >= old_bytes && !is_renewal) rewritten_bytes_ += old_bytes;
     writes_ephemeral_ |= is_ephemeral;
     // A receipt must be able to gain a digit after other clients have used up the allowance.
     if (is_ephemeral && new_bytes <= kBookkeepingDataBytes) return;
@@ -61,6 +65,7 @@ class TreeGrowth {
 
   const znode::Tree& tree_;
   int64_t bytes_ = 0;
+  int64_t rewritten_bytes_ = 0;
   bool deletes_ = false;
   bool writes_ephemeral_ = false;
   bool creates_data_ = false;

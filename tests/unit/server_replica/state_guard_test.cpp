@@ -151,6 +151,15 @@ TEST_CASE(
   CHECK(ensemble.status(right).integrity.divergences == 0);
 }
 
+TEST_CASE("state guard: the only right voter takes over although it is drained") {
+  Guarded ensemble;
+  Member& leader = ensemble.leader();
+  ensemble.follower().replica().engine().set_leaving(true);
+  ensemble.diverge({&leader, &ensemble.other_follower()});
+  ensemble.pass(10'000);
+  ensemble.require_serves(leader, "right");
+}
+
 TEST_CASE("state guard: a diverged server finds the mismatch again after a restart") {
   Guarded ensemble;
   Member& member = ensemble.follower();
