@@ -11,8 +11,8 @@ namespace paddock::consul_locks {
 // The data of a znode below <base>/kv that is only a parent of keys.
 inline constexpr std::string_view kDirectoryData = "#consul directory\n";
 // The children of the base in which agents keep track of sessions and locks.
-inline constexpr auto kStateDirectories = std::to_array<std::string_view>(
-    {"sessions", "delays", "guards", "agents", "receipts", "expirers", "checked"});
+inline constexpr auto kStateDirectories =
+    std::to_array<std::string_view>({"sessions", "delays", "guards", "agents", "receipts", "expirers"});
 
 // The session that holds the key, as a view into `data`. Empty: none.
 std::string_view holder_of(std::string_view data);
