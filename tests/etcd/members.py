@@ -12,7 +12,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.etcd import fetch
-from harness.etcd_entry import EntryCluster, entry_program
+from harness.etcd_entry import ELECTION_PORT_OFFSET, EntryCluster, entry_program
 from harness.etcd_gateway import EtcdError
 
 NOT_IN_SYNC = "in sync with leader"
@@ -154,6 +154,28 @@ class Faults(MemberCase):
         cluster.kill()
         marker.unlink()
         self.assertEqual(list(cluster.start(2).member_list(2)), ["b"])
+
+    def test_with_a_zoo_cfg_a_server_joins_only_if_the_operator_allows_it(self):
+        self.cluster = cluster = EntryCluster(cases.options.server, self.directory, "ab")
+        self.addCleanup(cluster.kill)
+        ports = [int(url.rpartition(":")[2]) for url in cluster.peer_urls.values()]
+        first, second = (f"127.0.0.1:{port}:{port + ELECTION_PORT_OFFSET}" for port in ports)
+
+        def start(number, *lines):
+            member = cluster[number]
+            member.kill()
+            member.command, member.flags = [Path(cases.options.server).resolve(), "zoo.cfg"], {}
+            (member.directory / "myid").write_text(str(number))
+            (member.directory / "zoo.cfg").write_text("\n".join([
+                "dataDir=.", "initLimit=20", "syncLimit=10", "standaloneEnabled=false", "admin.enableServer=false", f"server.1={first}",
+                f"paddock.etcd.listenUrls=http://{cluster.endpoints(number)}", *lines]))
+            cluster.start(number)
+        start(1, "reconfigEnabled=true")
+        self.assert_refused("memberChanges", "add", peerURLs=[cluster.peer_urls["b"]])
+        start(1, "paddock.etcd.memberChanges=true")
+        cluster.change_members("add", peerURLs=[cluster.peer_urls["b"]])
+        start(2, "paddock.etcd.memberChanges=true", f"paddock.ownServer={second}")
+        self.assertEqual(cluster.gateway(2).http("GET", "/readyz")[0], 200)
 
     def test_only_root_changes_members(self):
         cluster = self.start("a")
