@@ -39,7 +39,7 @@ KINDS = {
 }
 ONLY_IN_ENSEMBLES = ("identity", "base", "id")
 # A normal write replaces these, possibly before a scrub reads them.
-SHORT_LIVED = ("manifest", "old segment")
+SHORT_LIVED = ("manifest", "old segment", "end record")
 
 
 def name_of(server):
