@@ -18,9 +18,6 @@ EngineState::EngineState(const EngineOptions& given, const store::Recovered& rec
       masters(given, random),
       backing(given) {
   look_through_log();
-  // The files can be newer than restored data, and the next configuration needs a higher zxid as its version.
-  const uint32_t config_epoch = Zxid{given.membership.version}.epoch();
-  if (given.member_changes && config_epoch < kLastEpoch) orders.pass_epochs(config_epoch);
   if (given.unreadable_members) distrust_members(*given.unreadable_members);
   commit_to(recovered.confirmed.value_or(recovered.commit_point));
   // The state changes below, and may not show any more what is known of the history by now, or that nothing
@@ -29,6 +26,9 @@ EngineState::EngineState(const EngineOptions& given, const store::Recovered& rec
       recovered.lineage.empty() && (own_history.lineage().voters || recovered.from_zookeeper) && !alone();
   if (is_new && own_history.summary().account.holds == Account::Holds::something)
     disk.note_lineage(encode_lineage(own_history.lineage()));
+  // The files can be newer than restored data, and the next configuration needs a higher zxid as its version.
+  const uint32_t config_epoch = Zxid{given.membership.version}.epoch();
+  if (given.member_changes && config_epoch < kLastEpoch) orders.pass_epochs(config_epoch);
 }
 
 // --- The log

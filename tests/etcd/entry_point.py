@@ -59,7 +59,7 @@ class OneMember(EntryCase):
             (["--name=a"], {"ETCD_NAME": "b"}, 1, "conflicting environment variable"),
             (["--listen-client-urls=http://127.0.0.1:1"], {}, 1, "--advertise-client-urls is required"),
             (["--config-file=missing.yml"], {}, 1, "missing.yml"),
-            ([], {"ETCD_FORCE_NEW_CLUSTER": "true"}, 1, "ETCD_FORCE_NEW_CLUSTER is not supported"),
+            ([], {"ETCD_PROXY": "on"}, 1, "ETCD_PROXY is not supported"),
         ]:
             with self.subTest(text):
                 ended, said = self.exit_of(*words, **variables)
