@@ -36,6 +36,7 @@ std::string_view wal_bytes(std::string_view message, uint32_t tag) {
 bool is_wal_write(std::string_view request) {
   constexpr uint32_t kHeader = 100;
   // Put, DeleteRange, Txn, LeaseGrant, LeaseRevoke, and the calls of Auth that change something.
+  // A missing compaction or alarm loses no data.
   constexpr auto kWrites = std::to_array<uint32_t>(
       {4, 5, 6, 8, 9, 1000, 1011, 1100, 1102, 1103, 1104, 1105, 1200, 1201, 1203, 1204});
   bool has_header = false;

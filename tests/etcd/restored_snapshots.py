@@ -105,7 +105,8 @@ class Directories(SnapshotCase):
             cluster.kill()
             change()
             return cluster.start().gateway().get("key")
-        self.assertEqual(value_after((data / "member/snap/db").touch), "later")
+        database = data / "member/snap/db"
+        self.assertEqual(value_after(lambda: shutil.move(shutil.copy(database, member.directory), database)), "later")
         self.assertEqual(value_after(lambda: run("cp", "-r", data.rename(member.directory / "old"), data)), "later")
         self.assertEqual(value_after((data / "etcd-entry/restored").unlink), "later")
         self.assertEqual(value_after(lambda: self.restore(member, path)), "saved")
@@ -113,7 +114,9 @@ class Directories(SnapshotCase):
         self.assertEqual(sorted(kept.name for kept in data.glob("paddock-*")), ["paddock-1", "paddock-2"])
         cluster.kill()
         shutil.rmtree(data / "paddock")
-        self.assert_stops(member, "restore")
+        self.assert_stops(member, "has already been used")
+        database.unlink()
+        self.assert_stops(member, "To continue with Paddock's data")
 
     def test_an_interrupted_conversion_is_repeated(self):
         cluster = self.members("a")

@@ -36,8 +36,9 @@ Status provide_certificate(const etcd_entry::AutoCertificate& wanted) {
   const auto made = net::make_self_signed(wanted.hosts, wanted.years * 365);
   if (!made) return made.fault();
   Status done = make_private_directory(wanted.directory);
-  if (done) done = config::write_atomically(wanted.key_file(), made->key);
   std::error_code unsupported;
+  std::filesystem::permissions(wanted.directory, perms::owner_all, unsupported);
+  if (done) done = config::write_atomically(wanted.key_file(), made->key);
   std::filesystem::permissions(wanted.key_file(), perms::owner_read | perms::owner_write, unsupported);
   return done ? config::write_atomically(wanted.certificate_file(), made->certificate) : done;
 }

@@ -81,8 +81,13 @@ Result<RestoredDirectory> RestoredDirectory::inspect(const recovery::ServerPlace
   RestoredDirectory directory(place);
   Status done = directory.read_wal();
   if (done && directory.wal_) done = directory.read_database();
-  if (!done) return done.fault();
-  return directory;
+  if (done) return directory;
+  std::error_code unknown;
+  if (!std::filesystem::exists(directory.entry_directory() + "/restored", unknown)) return done.fault();
+  return make_fault(
+      "etcd's files in {0} have changed since Paddock started from them. To continue with Paddock's data, "
+      "move {0}/member and any .wal files away. To discard it instead: {1}",
+      place.data_dir, done.fault().message);
 }
 
 Status RestoredDirectory::read_wal() {
@@ -115,8 +120,9 @@ Status RestoredDirectory::read_database() {
   }
   std::error_code unknown;
   const auto modified = std::filesystem::last_write_time(path, unknown).time_since_epoch().count();
-  found_ = {file_identity(path), std::to_string(modified), file_identity(entry_directory()),
-            recorded_.content};
+  // Tools such as rsync replace a file in place, but only a restore replaces its directory.
+  found_ = {file_identity(place_.data_dir + "/member/snap"), std::to_string(modified),
+            file_identity(entry_directory()), recorded_.content};
   const bool is_recorded = !recorded_.content.empty();
   if (is_recorded && found_ == recorded_) return ok_status();
 
@@ -155,9 +161,9 @@ Status RestoredDirectory::read_database() {
 
 bool RestoredDirectory::store_has_token() const {
   const std::string directory = place_.data_dir + "/paddock";
-  const auto epochs = store::read_epochs(store::posix_env(), directory);
-  if (!epochs || !*epochs) return false;
-  const auto bytes = store::read_lineage(store::posix_env(), directory, (*epochs)->current);
+  const auto epoch = store::noted_epoch(store::posix_env(), directory);
+  if (!epoch || *epoch == 0) return false;
+  const auto bytes = store::read_lineage(store::posix_env(), directory, *epoch);
   const zab::Lineage lineage = bytes ? zab::decode_lineage(*bytes) : zab::Lineage();
   return !lineage.marks.empty() && lineage.marks.front().token == token_;
 }

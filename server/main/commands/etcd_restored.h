@@ -48,8 +48,8 @@ class RestoredDirectory {
 
  private:
   struct Record {
-    std::string database;   // the identity of member/snap/db as a file
-    std::string modified;   // its modification time
+    std::string database;   // the identity of the directory member/snap
+    std::string modified;   // the modification time of member/snap/db
     std::string directory;  // the identity of etcd-entry
     std::string content;    // a hash of the snapshot's records, and etcd's cluster id
     friend bool operator==(const Record&, const Record&) = default;

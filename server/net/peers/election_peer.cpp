@@ -135,7 +135,8 @@ void ElectionPeer::channel_answered(ChannelRequest::Outcome outcome, const std::
   if (outcome == Outcome::granted) return introduce(std::move(stream));
   if (outcome == Outcome::closed)
     return fall_back(reason.empty() ? "it closed the connection; see its log" : reason, true);
-  if (outcome == Outcome::etcd) owner_->peer_is_etcd(attempt_.shared.front());
+  if (outcome == Outcome::timed_out) return fall_back(reason, false);
+  owner_->peer_is_etcd(attempt_.shared.front());
   if (owner_ != nullptr) refused(Fault{reason});
 }
 
