@@ -123,6 +123,7 @@ class TreeImport {
     if (largest_bytes_ > shell::kDefaultMaxData)
       shell_.complain(
           fmt::format("A node has {} bytes. Set jute.maxbuffer above that on all servers", largest_bytes_));
+    if (is_exact) shell_.complain("Containers and nodes with a TTL, if there are any, are now persistent");
     if (is_exact) shell::note_walk_lacks_etcd(shell_, "/");
     const int64_t zxid = state_.last_applied().value;
     shell_.out().show(fmt::format("Imported {} nodes as of zxid {:#x}; the tree begins at zxid {:#x}", nodes_,

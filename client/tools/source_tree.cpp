@@ -37,6 +37,7 @@ class SourceReader {
       const ExitCode code = each_batch("nodes checked", tree_.nodes.size(), &SourceReader::check);
       if (code != ExitCode::ok || note_zxid() == before) return code;
     }
+    shell_.complain("The source is still committing transactions. Compare it later with diff --versions");
     return ExitCode::ok;
   }
 

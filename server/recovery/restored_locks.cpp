@@ -72,10 +72,20 @@ std::string_view data_at(const znode::State& state, std::string_view path) {
   return state.tree().data(state.tree().find(path)).view();
 }
 
-// The base paths of the agents that have sessions.
+// A lock delay outlasts the last session.
+bool has_lock_delays(const znode::Tree& tree, NodeIndex node) {
+  if (tree.name(node) != "delays") return false;
+  const std::string base = tree.path(tree.parent(node));
+  return tree.find(base + "/kv") != kNoNode && tree.find(base + "/sessions") != kNoNode &&
+         tree.find(base + "/receipts") != kNoNode;
+}
+
+// The base paths of the agents that have sessions or lock delays.
 void find_consul_bases(const znode::Tree& tree, std::set<std::string>& bases) {
   znode::for_each_below(tree, znode::kRoot, [&](NodeIndex node) {
-    if (tree.child_count(node) == 0 || tree.name(node) != "sessions") return;
+    if (tree.child_count(node) == 0) return;
+    if (has_lock_delays(tree, node)) bases.insert(tree.path(tree.parent(node)));
+    if (tree.name(node) != "sessions") return;
     for (NodeIndex child = tree.first_child(node); child != kNoNode; child = tree.next_sibling(child)) {
       if (!consul_locks::is_session(tree.data(child).view())) continue;
       bases.insert(tree.path(tree.parent(node)));

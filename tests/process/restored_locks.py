@@ -153,8 +153,8 @@ class Consul(LockCase):
                 return self.put("kv/probe").status == 200
         self.cluster.wait_for("the agent", writes, pause_s=0.2)
 
-    def session(self):
-        return self.put("session/create", json.dumps({"TTL": "600s", "LockDelay": "0s"})).json()["ID"]
+    def session(self, delay="0s"):
+        return self.put("session/create", json.dumps({"TTL": "600s", "LockDelay": delay})).json()["ID"]
 
     def entry(self, key):
         return ask(self.port, "/v1/kv/app/" + key).json()[0]
@@ -196,6 +196,16 @@ class Consul(LockCase):
         self.restore("restore")
         self.wait_for_agent()
         self.check_locks_are_unchanged()
+
+    def test_the_lock_delay_of_the_last_session_outlasts_a_restore(self):
+        self.put(f"session/destroy/{self.first}")
+        self.paddock("backup", self.folder)
+        holder = self.session(delay="60s")
+        self.assertTrue(self.put(f"kv/app/job?acquire={holder}").json())
+        self.put(f"session/destroy/{holder}")
+        self.restore("restore")
+        self.wait_for_agent()
+        self.assertFalse(self.put(f"kv/app/job?acquire={self.session()}").json())
 
     def test_a_blocking_query_from_before_a_restore_returns_the_restored_value(self):
         def wait_for_change(index):
