@@ -10,7 +10,8 @@ from concurrent.futures import ThreadPoolExecutor
 from agent_case import PATIENCE_S, Agent, AgentCase, operation
 from discovery_case import cases, parse
 from harness.discovery import PendingQuery
-from harness.etcd import fetch
+from harness.etcd import fetch, run
+from harness.servers import free_port
 
 
 @contextlib.contextmanager
@@ -90,6 +91,9 @@ class Load(FleetCase):
     def test_every_kind_of_blocking_query_wakes_and_leaves_no_watch(self):
         writer, reader = self.agent("a"), self.agent("b")
         self.check_wake_ups(writer, reader)
+        abandoned = blocking(reader, "kv/other/?recurse")
+        self.wait_for("the watch", lambda: "/consul/kv/other" in self.server.words("wchp"), PATIENCE_S)
+        abandoned.close()
         self.wait_for("the removal of the watches", lambda: "/consul/kv" not in self.server.words("wchp"), PATIENCE_S)
         waiting = blocking(reader, "session/list")
         session = writer.session(TTL="1h")
@@ -181,6 +185,18 @@ class Outages(FleetCase):
         agent.kill()
         agent.start().ok("PUT", "agent/check/fail/service:web")
         self.wait_equal(lambda: agent.ok("GET", f"session/info/{session}"), [])
+
+    def test_a_restore_wakes_the_queries_that_wait_and_those_that_come_back(self):
+        self.start({"admin.enableServer": "true", "admin.serverPort": free_port()})
+        agent, shell, backups = self.agent(), (cases.options.shell, "-s", self.servers), self.directory / "backups"
+        agent.put("app/mode", "right")
+        run(*shell, "backup", backups)
+        agent.put("app/mode", "wrong")
+        index = agent.index("kv/app/mode")
+        waiting = [blocking(agent, path) for path in ("kv/app/mode", "kv/ap?recurse")]
+        run(*shell, "restore", "--from", backups, "--yes")
+        for query in *waiting, PendingQuery(agent.port, f"/v1/kv/app/?recurse&index={index}"):
+            self.assertEqual(base64.b64decode(query.result()[2][0]["Value"]), b"right")
 
     def test_stale_reads_use_a_survivor_that_serves_nobody_else(self):
         ensemble = self.start_ensemble()
