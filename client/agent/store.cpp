@@ -149,7 +149,9 @@ class Planner {
     is_key_txn_ = true;
     const bool needs_fence = context_.is_starving || std::any_of(operations.begin(), operations.end(),
                                                                  std::mem_fn(&KeyOperation::is_recursive));
-    const std::string prefix = context_.is_starving ? "" : request.common_prefix();
+    // Removals of unrelated keys conflict through the guards, which a lone deletion of a tree hardly checks.
+    const bool is_lone_tree = operations.size() == 1 && operations.front().is_recursive();
+    const std::string prefix = context_.is_starving && !is_lone_tree ? "" : request.common_prefix();
     if (needs_fence) fences_.fetch(prefix);
     for (const KeyOperation& one : operations) {
       // An anchor lies outside the fence, so it is read after its guard like a key.
