@@ -7,6 +7,7 @@
 #include "server/store/java/java_export_note.h"
 #include "server/store/java/java_late_writes.h"
 #include "server/store/java/java_manifest.h"
+#include "server/store/little_endian.h"
 
 namespace paddock::store {
 
@@ -30,6 +31,7 @@ MetadataFiles::MetadataFiles(Env& env, const StoreDirectories& directories,
 void MetadataFiles::remember(Copy& copy) {
   auto content = read_whole_file(env_, copy.path());
   copy.content = content.ok() ? std::optional(std::move(*content)) : std::nullopt;
+  copy.checksum = checksum_of(copy.content.value_or(""));
 }
 
 Status MetadataFiles::scrub() {
@@ -57,6 +59,8 @@ Status MetadataFiles::update(const std::function<Status()>& write) {
 
 Status MetadataFiles::check(Copy& copy) {
   if (copy.name == kServerIdName && read_server_id(env_, copy.directory)) remember(copy);
+  // A fault in memory must not reach the file.
+  if (copy.content && checksum_of(*copy.content) != copy.checksum) remember(copy);
   if (!copy.content) return ok_status();
   const Status intact = expect_content(env_, copy.path(), *copy.content);
   if (intact.ok() || is_out_of_descriptors(intact.fault())) return ok_status();

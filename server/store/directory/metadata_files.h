@@ -34,6 +34,7 @@ class MetadataFiles {
     bool is_updated = false;
     bool is_optional = false;  // an operator may delete it
     std::optional<std::string> content = {};
+    uint64_t checksum = 0;  // of the content
 
     std::string path() const { return directory + "/" + name; }
   };

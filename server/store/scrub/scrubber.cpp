@@ -36,7 +36,7 @@ class Scrubber::Impl {
     if (const auto bytes = read_whole_file(parts_.env, parts_.directory + "/" + kScrubRecordName); bytes.ok())
       status_.record = decode_scrub_record(*bytes);
     const int64_t longest_ms = (std::chrono::seconds(options.interval_s) - kScrubStartDelay).count() * 1000;
-    if (status_.record.scrubbed_ms > 0 && longest_ms > 0) {
+    if (longest_ms > 0) {
       scrubbed_at_ -= std::chrono::milliseconds(
           std::clamp<int64_t>(hooks_.clock().ms - status_.record.scrubbed_ms, 0, longest_ms));
     }
@@ -178,7 +178,7 @@ bool Scrubber::Impl::scrub(Checkpoint& checkpoint) {
 
 bool Scrubber::Impl::admit(Checkpoint& checkpoint, size_t bytes) {
   while (true) {
-    if (is_requested_ || is_finishing_ || is_corrupt(checkpoint) || repair_.is_cancelled()) return false;
+    if (is_finishing_ || is_corrupt(checkpoint) || repair_.is_cancelled()) return false;
     if (ScrubClock::now() >= next_maintenance_) maintain(checkpoint);
     publish();
     const ScrubClock::duration left = next_read() - ScrubClock::now();

@@ -58,7 +58,7 @@ class Scrubber {
   Scrubber& operator=(const Scrubber&) = delete;
 
   void serve();
-  // Starts a scrub, from the beginning if one is running. Returns ScrubStatus::scrubs as of its end.
+  // Starts a scrub, after the one that is running. Returns ScrubStatus::scrubs as of its end.
   int64_t start_scrub();
   void adjust(const ScrubOptions& options);
   // Any thread.

@@ -10,7 +10,9 @@ namespace paddock::store {
 namespace {
 
 constexpr size_t kRepairCheckBytes = 256 << 10;
-// A rebuild leaves this much to the log and the deltas, whose failed writes would end the process.
+constexpr uint64_t kTableBytesPerNode = 80;  // besides its path and data
+// A rebuild leaves this much and one segment to the log and the deltas, whose failed writes would end the
+// process.
 constexpr uint64_t kRebuildReserveBytes = 8 << 20;
 
 // A truncation or a new base can bring a path back, but with another stamp.
@@ -92,13 +94,20 @@ Status StoreRepair::repair(Checkpoint& checkpoint) {
 }
 
 Status StoreRepair::rebuild(Checkpoint& checkpoint) {
-  const auto expect_space = [this](uint64_t bytes) -> Status {
-    if (!parts_.free_bytes || parts_.free_bytes() >= bytes + kRebuildReserveBytes) return ok_status();
+  uint64_t data_bytes = 0;
+  uint64_t reserve = kRebuildReserveBytes;
+  parts_.log.maintain([&](Wal& wal, Zxid) {
+    reserve += wal.segments().back().size;
+    return ok_status();
+  });
+  const auto expect_space = [&](uint64_t bytes) -> Status {
+    if (!parts_.free_bytes || parts_.free_bytes() >= bytes + reserve) return ok_status();
     return make_fault("{}: the disk has no space for a second copy of the data", parts_.directory);
   };
-  uint64_t data_bytes = 0;
-  Status done = state_.use(
-      [&](const znode::State& state) { data_bytes = static_cast<uint64_t>(state.tree().data_bytes()); });
+  Status done = state_.use([&](const znode::State& state) {
+    data_bytes =
+        static_cast<uint64_t>(state.tree().data_bytes()) + state.tree().node_count() * kTableBytesPerNode;
+  });
   if (done.ok()) done = expect_space(data_bytes);
   if (done.ok()) done = state_.check(kRepairCheckBytes, [this](size_t) { return !is_cancelled(); });
   if (!done.ok()) return done;
