@@ -10,6 +10,7 @@ namespace paddock::agent {
 namespace {
 
 constexpr int64_t kKeepViewMs = 2000;  // a client that has blocked usually asks again at once
+constexpr int64_t kSweepViewsMs = 1000;
 constexpr int kMaxDeletionScans = 50;
 constexpr int64_t kVerifyHoldsMs = 10'000;
 
@@ -65,6 +66,7 @@ std::function<void()> StoreService::query(Query query, Respond respond) {
   ++blocking_queries_;
   const auto jitter_ms = static_cast<int64_t>(random_()) % (waiter.blocking.wait_ms / 16 + 1);
   waiter.wait_until = monotonic_now().plus_ms(waiter.blocking.wait_ms + jitter_ms);
+  next_sweep_ = std::min(next_sweep_, waiter.wait_until);
   waiter.respond = [this, inner = std::move(waiter.respond)](http::Response response) {
     --blocking_queries_;
     inner(std::move(response));
@@ -212,22 +214,33 @@ void StoreService::expire_waiters(View& view, bool fails_all, Instant now) {
       waiter.blocking.index = 0;
       waiter.confirmation = view.mirror->confirm();
       waiter.deadline = now.plus_ms(kRequestMs);
+    } else if (waiter.blocking.index != 0) {
+      next_sweep_ = std::min(next_sweep_, waiter.wait_until);
     }
   }
 }
 
-void StoreService::tick(bool is_stopping) {
-  const Instant now = monotonic_now();
+// Visiting thousands of idle queries at every tick would cost more than the agent's other work.
+void StoreService::sweep_views(bool is_stopping, Instant now) {
+  const Connection::Source source = connection_.source(false);
+  const bool is_calm = std::exchange(swept_source_, source) == source && connection_.outage_ms() == 0;
+  if (is_calm && !is_stopping && now < next_sweep_) return;
+  next_sweep_ = now.plus_ms(is_calm ? kSweepViewsMs : 0);
   const bool fails_all = is_stopping || connection_.is_cut_off();
   const bool fails_stale = is_stopping || connection_.fails_stale_reads();
-  writer_.tick(fails_all);
-  txn_reader_.tick(is_stopping);
   for (auto next = views_.begin(); next != views_.end();) {
     const auto at = next++;
     View& view = at->second;
     expire_waiters(view, at->first.second ? fails_stale : fails_all, now);
     view.waiters.empty() && view.keep_until <= now ? void(views_.erase(at)) : view.mirror->tick();
   }
+}
+
+void StoreService::tick(bool is_stopping) {
+  const Instant now = monotonic_now();
+  writer_.tick(is_stopping || connection_.is_cut_off());
+  txn_reader_.tick(is_stopping);
+  sweep_views(is_stopping, now);
   if (is_stopping) return;
   child_watches_.tick();
   own_sessions_.tick();

@@ -67,6 +67,7 @@ class StoreService {
   http::Response render(const Query& query, const Mirror& mirror) const;
   void verify_holds(const Subtree& subtree);
   void expire_waiters(View& view, bool fails_all, Instant now);
+  void sweep_views(bool is_stopping, Instant now);
   void delete_tree(const DeleteTree& tree, const Respond& respond);
   void delete_in_batches(Waiter waiter, const Subtree& subtree);
   void continue_deletion(const std::shared_ptr<Deletion>& deletion);
@@ -79,6 +80,8 @@ class StoreService {
   Expirer expirer_;
   OwnSessions own_sessions_;
   std::map<ViewId, View> views_;
+  Instant next_sweep_;
+  Connection::Source swept_source_;
   std::set<std::pair<std::string, int64_t>> verified_holds_;  // the paths and mzxids of their keys
   Instant verified_since_;
   std::minstd_rand random_{std::random_device()()};
