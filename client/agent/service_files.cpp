@@ -8,6 +8,7 @@
 #include "client/agent/definition_reader.h"
 #include "client/agent/hcl.h"
 #include "protocol/base/text.h"
+#include "protocol/config/edit_distance.h"
 
 namespace paddock::agent {
 namespace {
@@ -26,6 +27,15 @@ bool is_block(const HclValue& value) {
   const auto is_object = [](const HclValue& one) { return one.kind == HclValue::Kind::object; };
   return is_object(value) ||
          (!value.items.empty() && std::all_of(value.items.begin(), value.items.end(), is_object));
+}
+
+// Otherwise a reload would take the block for one of Consul's other settings, and remove its service.
+void refuse_misspelled_block(const std::string& name, const Json& value) {
+  if (!value.is_structured()) return;
+  for (const char* known : {"service", "services", "check", "checks", "node_meta"}) {
+    if (config::edit_distance(to_lower(name), known, 2) <= 2)
+      throw Refusal{400, fmt::format(R"(unknown block "{}"; did you mean "{}"?)", name, known), &value};
+  }
 }
 
 // Converts the files to the JSON of requests, and remembers where each value is from. Throws Refusal.
@@ -50,7 +60,9 @@ class DirectoryReader {
       }
     }
     read_meta(fields, "nodemeta", "Node", result_.services[kNodeId].meta);
-    if (const std::vector<std::string> rest = fields.rest(); !rest.empty())
+    const std::vector<std::string> rest = fields.rest();
+    for (const std::string& name : rest) refuse_misspelled_block(name, document.at(name));
+    if (!rest.empty())
       warn(&document.at(rest.front()), fmt::format("ignored settings: {}", fmt::join(rest, ", ")));
   }
 

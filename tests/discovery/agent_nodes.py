@@ -88,6 +88,20 @@ class Nodes(AgentCase):
         agent.kill()
         self.assertEqual(sorted(agent.start().ok("GET", "agent/checks")), ["_node_maintenance", "memory"])
 
+    def test_a_registration_that_a_file_has_replaced_does_not_return(self):
+        agent = self.host()
+        agent.register("web", Port=1)
+        agent.ok("PUT", "agent/reload")
+        agent.register("db")  # waits for all earlier writes
+        agent.kill()
+        (self.files / "host.hcl").unlink()
+        self.assertEqual(list(agent.start().ok("GET", "agent/services")), ["db"])
+
+    def test_a_second_agent_with_the_same_node_name_is_warned(self):
+        self.host()
+        second = self.agent("host")
+        self.wait_for("the warning", lambda: "also has the node name Host" in second.process.log.read_text(), PATIENCE_S)
+
     def test_a_failed_reload_names_the_line_and_keeps_everything(self):
         agent = self.host()
         (self.files / "host.hcl").write_text(HOST.replace("r1", "r2"), encoding="utf-16", newline="\r\n")

@@ -8,9 +8,9 @@
 //
 // Invariants
 // 1. The catalog gets only snapshots: one subtree read, or mirrors that are all settled at once. So no index
-// covers a change that its response lacks, and an instance that one multi replaces is never missing.
+//    covers a change that its response lacks, and an instance that one multi replaces is never missing.
 // 2. The scopes depend on the data: on the spellings of a name, or on the instances that a node lists. A
-// snapshot that lacks a scope is discarded.
+//    snapshot that lacks a scope is discarded.
 #pragma once
 
 #include <map>

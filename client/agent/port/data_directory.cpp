@@ -91,6 +91,7 @@ std::string DataDirectory::checks_of(const std::string& id) const {
 }
 
 Status DataDirectory::save_checks(const std::string& id, std::string_view text) const {
+  ::unlinkat(descriptor_, file_name(id, ".service").c_str(), 0);  // a service file has replaced it
   return replace(file_name(id, ".checks"), text, true);
 }
 

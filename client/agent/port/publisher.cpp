@@ -6,6 +6,7 @@
 #include "client/agent/port/clock.h"
 #include "client/shell/output/errors.h"
 #include "protocol/base/paths.h"
+#include "protocol/services/service_record.h"
 
 namespace paddock::agent {
 namespace {
@@ -29,6 +30,24 @@ client::Async<void> end_registration(RegistrationPtr registration, client::Limit
   done();
 }
 
+services::AgentRegistration agent_in(std::string_view data) {
+  const auto record = services::parse_service_record(data);
+  return (record ? record->agent : std::nullopt).value_or(services::AgentRegistration());
+}
+
+// The agent that registers last takes the znode, as it must after the loss of its data directory.
+void warn_of_namesake(client::Client& zk, const std::string& directory,
+                      const recipes::ServiceInstance& node) {
+  const std::string own_id = agent_in(recipes::format_instance(node).value_or("")).node_id;
+  zk.get(directory + "/" + node.id, false, [own_id](const client::Outcome<client::NodeData>& found) {
+    const services::AgentRegistration other = agent_in(found.value.data);
+    if (other.node.empty() || other.node_id == own_id) return;
+    client::shell::print_notice(
+        fmt::format("the agent at {} also has the node name {}; give each agent its own with --node",
+                    other.node_address, other.node));
+  });
+}
+
 }  // namespace
 
 client::Limits Publisher::limits() const {
@@ -48,6 +67,7 @@ void Publisher::publish(const std::string& id, recipes::ServiceInstance instance
   published.instance = std::move(instance);
   published.directory = directory;
   if (is_new) {
+    if (id == kNodeId) warn_of_namesake(*zk_, directory, published.instance);
     published.registration = std::make_shared<recipes::ServiceRegistration>(
         zk_, std::string(parent_path(directory)), published.instance);
   }

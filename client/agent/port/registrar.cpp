@@ -72,6 +72,9 @@ Status Registrar::load_stored_services() {
       print_notice(fmt::format("{}: skipped: {}", path, service.fault().message));
     } else if (services_.find(service->id) == nullptr) {
       load_stored({LocalRequest::Action::register_service, service->id, *service}, path);
+    } else {
+      store_later(service->id,
+                  Decision::Change::definition);  // so that it does not return when the file goes
     }
   }
   return ok_status();
@@ -97,8 +100,8 @@ Status Registrar::start() {
   if (!files) return files.fault();
   if (Status applied = services_.apply_files(*files, monotonic_now()); !applied) return applied;
   for (const std::string& warning : files->warnings) print_notice(warning);
-  if (Status loaded = load_stored_services(); !loaded) return loaded;
   for (const auto& entry : files->services) load_stored_checks(entry.first);
+  if (Status loaded = load_stored_services(); !loaded) return loaded;
   held_back_ = all_ids();
   for (const std::string& id : held_back_) {
     LocalService service = *services_.find(id);
@@ -134,7 +137,8 @@ Status Registrar::apply_files(const ServiceFiles& files, Done done) {
   for (const auto& [id, old] : before.services()) {
     const LocalService* service = services_.find(id);
     if (service == nullptr) print_about(id, "deregistered, because no file defines it any more");
-    if (service == nullptr || service->added_checks() != old.added_checks())
+    if (service == nullptr || service->is_from_file != old.is_from_file ||
+        service->added_checks() != old.added_checks())
       store_later(id, Decision::Change::definition);
     ids.insert(id);
   }

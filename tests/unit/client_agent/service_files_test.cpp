@@ -54,6 +54,7 @@ TEST_CASE("an error names the file, the line and the cause") {
       {"port = \"80\"", "\"port\" must be a whole number"},
       {"port = 70000", "Invalid service port"},
       {"prot = 80", "unknown field \"prot\""},
+      {"} servce {", "did you mean \"service\""},
       {"port = var.port", "expressions"},
       {"port = 80 + 1", "expressions"},
       {"port 80", "expected NAME = VALUE"},
@@ -81,7 +82,7 @@ TEST_CASE("an error names the file, the line and the cause") {
 
 TEST_CASE("a field without effect causes a warning with its line") {
   for (const std::string line :
-       {R"(token = "t")", R"(Name = "web")", R"(} servce {)", R"(locality { zone = "a" })",
+       {R"(token = "t")", R"(Name = "web")", R"(} ports {)", R"(locality { zone = "a" })",
         R"(check { ttl = "1s" output_max_size = 9 })", R"(check { ttl = "1s" service_id = "db" })",
         R"(check { tcp = ":1" interval = "1s" method = "PUT" })"}) {
     const ServiceFiles files = one_file("service { name = \"web\"\n" + line + "\n}");
