@@ -70,8 +70,7 @@ TEST_CASE("a heartbeat survives a restart only for the rest of its TTL") {
 
 TEST_CASE("what the agent does not implement gets status 501 and registers nothing") {
   LocalServices services(kNode);
-  for (const char* path :
-       {"acl/token", "query", "connect/intentions", "event/fire/a", "catalog/register"})
+  for (const char* path : {"acl/token", "query", "connect/intentions", "event/fire/a", "catalog/register"})
     CHECK(put_request(services, path, "") == 501);
   for (const char* body :
        {R"({"Name":"a","Kind":"connect-proxy"})", R"({"Name":"a","Connect":{"Native":true}})",
