@@ -15,10 +15,12 @@ DiskReserve::DiskReserve(const Settings& settings, replica::Replica& replica, st
   evaluate();
 }
 
-// The log needs up to two new segments of a 24th of the volume each, and at most 64 MiB by default.
+// The log needs up to two new segments of a 24th of the volume each, and at most 64 MiB by default. A large
+// tree needs as much again for merges. A small one must not be stopped by a log that would shrink by itself.
 int64_t DiskReserve::reserve_of(const DiskSpace& volume) const {
   constexpr int64_t kLargestDefault = int64_t{512} << 20;
-  return settings_.zookeeper.limits.disk_reserve_bytes.value_or(std::min(volume.bytes / 6, kLargestDefault));
+  const int64_t share = std::clamp(replica_.state().tree().data_bytes(), volume.bytes / 12, volume.bytes / 6);
+  return settings_.zookeeper.limits.disk_reserve_bytes.value_or(std::min(share, kLargestDefault));
 }
 
 int64_t DiskReserve::headroom(const DiskSpace& volume) const {
@@ -29,11 +31,16 @@ int64_t DiskReserve::headroom(const DiskSpace& volume) const {
 }
 
 void DiskReserve::evaluate() {
+  constexpr size_t kBytesPerEntry = 70;
   constexpr int64_t kMinStepBytes = 128 << 10;
   constexpr int64_t kMaxStepBytes = 64 << 20;
   const DiskMonitor::Volumes volumes = monitor_.volumes();
-  const auto unwritten = static_cast<int64_t>(replica_.state().pending_delta_bytes() +
-                                              store_.load().checkpoint_queue * settings_.replica.delta_bytes);
+  const znode::State& state = replica_.state();
+  // A delta holds each node once, however often it was written.
+  const size_t tree_bytes =
+      static_cast<size_t>(state.tree().data_bytes()) + state.tree().node_count() * kBytesPerEntry;
+  const size_t queued = store_.load().checkpoint_queue * std::min(settings_.replica.delta_bytes, tree_bytes);
+  const auto unwritten = static_cast<int64_t>(state.pending_delta_bytes() + queued);
   const int64_t for_data = headroom(volumes.data) - unwritten;
   const int64_t least = std::min(for_data, headroom(volumes.log));
   bytes_until_measurement_ = std::clamp(least / 16, kMinStepBytes, kMaxStepBytes);
