@@ -9,7 +9,7 @@
 //   A reads "jobs/", and commits its deletions together with the lowering of the fence v5
 //
 // A writer that has watched the same fence for kFenceMs lowers it, which makes the owner's multi fail. Safety
-// therefore depends on no clock. Agents of release 0.2 and other ZooKeeper clients ignore fences. Pure.
+// therefore depends on no clock. Agents of release 0.1 and other ZooKeeper clients ignore fences. Pure.
 #pragma once
 
 #include <cstdint>
