@@ -103,6 +103,23 @@ DiskImage seed_directory(Deployment& site, const Backup& backup, int64_t age_ms,
   return complete(files, command, now);
 }
 
+DiskImage recover_directory(Deployment& site, const DiskImage& before, WallTime now) {
+  DirectoryFiles files(Random(site.random.next()));
+  files.write(before);
+  const auto command = [](const recovery::Context& context, const recovery::ServerPlace& place) -> Status {
+    const auto revision = recovery::force_recovery(context, place, 0);
+    return revision.ok() ? ok_status() : revision.fault();
+  };
+  for (uint64_t crashes = site.random.below(3); crashes > 0; --crashes) {
+    site.note("is interrupted in a forced recovery");
+    files.interrupt(command, now);
+    // A server that can already form a quorum by itself must be safe to start without another attempt.
+    Result<DiskImage> found = files.read();
+    if (found.ok() && found->lineage != before.lineage && site.random.one_in(2)) return std::move(*found);
+  }
+  return complete(files, command, now);
+}
+
 // The configuration that --force-new-cluster writes.
 void keep_only(Deployment& site, int64_t survivor) {
   site.note("forces a new cluster");
@@ -267,17 +284,7 @@ void force_recovery(Deployment& site) {
   const auto state = state_in(site.disk(survivor));
   expect_contents(site, znode_items(*state), etcd_items(*state));
 
-  DirectoryFiles files(Random(site.random.next()));
-  files.write(site.disk(survivor));
-  const auto command = [](const recovery::Context& context, const recovery::ServerPlace& place) -> Status {
-    const auto revision = recovery::force_recovery(context, place, 0);
-    return revision.ok() ? ok_status() : revision.fault();
-  };
-  for (uint64_t crashes = site.random.below(3); crashes > 0; --crashes) {
-    site.note("is interrupted in a forced recovery");
-    files.interrupt(command, server.now().wall);
-  }
-  site.history.mount_recovered(server, complete(files, command, server.now().wall));
+  site.history.mount_recovered(server, recover_directory(site, site.disk(survivor), server.now().wall));
   if (site.has_member_api) keep_only(site, survivor);
   site.settle();
   if (!newer || site.has_member_api || site.random.one_in(2)) return;
@@ -298,7 +305,7 @@ void restore_offline(Deployment& site) {
     expect_contents(site, backup.znodes, backup.keys);
     Server& server = site.server(site.any(site.members));
     site.history.mount_restored(
-        server, seed_directory(site, backup, backup.age_ms() + loss * kOutageMs, server.now().wall));
+        server, seed_directory(site, backup, backup.age_ms() + (loss - 1) * kOutageMs, server.now().wall));
     site.settle();
   }
 }
