@@ -17,6 +17,8 @@ void operate(Deployment& site) {
                                 replace_machines,
                                 restart_all,
                                 copy_directory,
+                                copy_directory,
+                                wipe_directory,
                                 revert_directory,
                                 wipe_majority,
                                 wipe_majority,

@@ -19,6 +19,7 @@ void replace_machines(Deployment& site);
 // --- Mistakes with data directories (directory_actions.cpp)
 void copy_directory(Deployment& site);
 void revert_directory(Deployment& site);
+void wipe_directory(Deployment& site);
 void wipe_majority(Deployment& site);
 void mount_foreign_directory(Deployment& site);
 // Starts a member on data of another cluster. It must stay out and keep that data, until it is quarantined.

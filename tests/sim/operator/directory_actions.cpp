@@ -21,7 +21,7 @@ Deployment::Ids stop_minority(Deployment& site, int64_t id) {
 // `id` and `lagging` may be a quorum that lacks acknowledged writes. The other servers are stopped, slow, or
 // heard only for a moment.
 void start_on_old_data(Deployment& site, int64_t id, Directory old, const Deployment::Ids& lagging) {
-  const uint64_t fate = site.random.below(4);
+  const uint64_t fate = site.random.below(5);
   if (fate == 0) site.stop_all();
   site.mount(id, std::move(old));
   Deployment::Ids holders = site.members_except(id);
@@ -31,8 +31,8 @@ void start_on_old_data(Deployment& site, int64_t id, Directory old, const Deploy
     if (fate == 1) site.server(holder).pause(site.world.scheduler.now().plus_ms(1000));
   }
   site.start(id);
-  if (fate == 2) {
-    site.wait_events(60);
+  if (fate == 2 || fate == 3) {
+    fate == 2 ? site.wait_events(60) : site.wait(1500);
     for (const int64_t holder : holders) site.stop(holder);
   }
   for (const int64_t each : lagging) site.start(each);
@@ -40,11 +40,13 @@ void start_on_old_data(Deployment& site, int64_t id, Directory old, const Deploy
   site.settle();
 }
 
-void write_to_foreign_cluster(Deployment& site, const Deployment::Ids& servers) {
+void write_to_foreign_cluster(
+    Deployment& site, const Deployment::Ids& servers,
+    const Deployment::Condition& is_enough = [] { return false; }) {
   ItemClient& client = site.add_foreign_client();
   for (uint64_t steps = 1 + site.random.below(6); steps > 0; --steps) {
     client.act(site.port(site.any(servers)), ItemClient::Action::write);
-    site.wait(100);
+    if (site.run_until(is_enough, 50)) break;
   }
   client.leave();
 }
@@ -90,9 +92,9 @@ void copy_directory(Deployment& site) {
   const Deployment::Ids lagging = stop_minority(site, to);
   Directory copy = site.history.copy_of(site.server(lagging.front()));
   // A copy of a whole volume differs from its original only in the server that uses it.
-  copy.image.is_copy = site.random.one_in(2);
-  if (site.random.one_in(3)) site.repair();
-  site.wait(2000);
+  copy.image.is_copy = site.random.one_in(3);
+  if (site.random.one_in(6)) site.repair();
+  site.await_clients();
   start_on_old_data(site, to, std::move(copy), lagging);
 }
 
@@ -105,8 +107,17 @@ void revert_directory(Deployment& site) {
   site.start(id);
   site.converge(site.members);
   const Deployment::Ids lagging = site.random.one_in(4) ? Deployment::Ids{} : stop_minority(site, id);
-  site.wait(2000);
+  site.await_clients();
   start_on_old_data(site, id, std::move(old), lagging);
+}
+
+void wipe_directory(Deployment& site) {
+  if (site.members.size() == 1) return;
+  site.note("wipes a server while a minority lags");
+  const int64_t id = site.any(site.members);
+  const Deployment::Ids lagging = stop_minority(site, id);
+  site.await_clients();
+  start_on_old_data(site, id, {}, lagging);
 }
 
 // All servers but one start on empty volumes and may bootstrap, like etcd members with unchanged flags.
@@ -141,12 +152,14 @@ void mount_foreign_directory(Deployment& site) {
   Server& foreign = site.server(kForeignServer);
   site.mount(kForeignServer);
   site.setups[kForeignServer].is_standalone = true;
+  // Its log then has no commit point yet.
+  const bool crashes_at_first_write = site.random.one_in(2);
   do {
     site.start(kForeignServer);
-    site.converge({kForeignServer});
-    write_to_foreign_cluster(site, {kForeignServer});
+    write_to_foreign_cluster(site, {kForeignServer},
+                             [&] { return crashes_at_first_write && site.history.has_served_data(foreign); });
     site.stop(kForeignServer);
-  } while (!site.history.has_served_data(foreign) || site.random.one_in(2));
+  } while (!site.history.has_served_data(foreign) || (!crashes_at_first_write && site.random.one_in(2)));
   if (site.random.one_in(2)) site.stop_all();
   expect_quarantine(site, site.any(site.members), site.history.directory_of(foreign));
 }

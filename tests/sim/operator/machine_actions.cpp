@@ -80,10 +80,17 @@ void grow(Deployment& site) {
   for (int64_t id = 1; larger.size() < size + 2; ++id) {
     if (std::ranges::count(larger, id) == 0) larger.push_back(id);
   }
-  if (site.random.one_in(2)) site.stop_all();
+  // A server that lags and the two new ones are a majority of the five. They start first.
+  const bool has_laggard = size == 3 && site.random.one_in(3);
+  if (has_laggard) {
+    site.stop(site.members.back());
+    site.await_clients();
+    std::ranges::reverse(larger);
+  }
+  if (has_laggard || site.random.one_in(2)) site.stop_all();
   if (size == 1 && site.random.one_in(3)) copy_to_new_servers(site, larger);
   site.configure(larger);
-  for (const int64_t id : site.shuffled(larger)) {
+  for (const int64_t id : has_laggard ? larger : site.shuffled(larger)) {
     site.stop(id);
     site.start(id);
     site.wait(2000);
