@@ -6,10 +6,10 @@
 //   <base>/sessions/<id>/app%2Flock a hold: the session has acquired "app/lock"
 //   <base>/delays/app%2Flock        the lock delay of a key, in milliseconds
 //   <base>/agents/<name>            ephemeral: the ZooKeeper session of an agent with sessions without a TTL
-//   <base>/agents/permanent         the agent of sessions without a TTL and checks, so that 0.1 keeps them
-//   too <base>/expirers/<0..2>          ephemeral: an agent that ends sessions and delays (port/expirer.h)
-//   <base>/guards/fence-<0..31>     "OWNER PREFIX" while one command has the prefix to itself (fences.h)
+//   <base>/agents/permanent         the agent of sessions without a TTL and checks; older agents need one
+//   <base>/expirers/<0..2>          ephemeral: an agent that ends sessions and delays (port/expirer.h)
 //   <base>/guards/<0..63>           their versions count removals (transaction.h)
+//   <base>/guards/fence-<0..31>     "OWNER PREFIX" while one command has the prefix to itself (fences.h)
 //   <base>/receipts/<name>-<lane>   ephemeral: the last write of an agent (port/writer.h)
 //
 // A key's znode holds the bare value, so that other ZooKeeper clients can read and write it. A header line
