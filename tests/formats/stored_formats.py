@@ -126,6 +126,10 @@ class StoredFormats(cases.ServerCase):
     def test_each_backup_is_restored_online_and_its_directory_takes_new_backups(self, deployment, expected):
         (server,), backups = deployment.start("standalone"), deployment.directory / "backups"
         for backup in expected["standalone"]["backups"]:
+            if "keyspace" in backup:  # a restore keeps the keys of the present leases beside the backup's
+                etcd = etcd_client(server.settings["paddock.etcd.port"])
+                for lease in etcd.call("lease/leases")["leases"]:
+                    etcd.call("lease/revoke", lease)
             deployment.paddock(server, "restore", "--from", backups, "--at", backup["zxid"], "--yes", "--digest", "super")
             self.check_restored(server, backup)
         deployment.paddock(server, "backup", "--digest", "super", backups)
