@@ -119,6 +119,19 @@ class Faults(MemberCase):
         cluster.start(2, 3)
         self.assert_serves(2, 3)
 
+    def test_the_survivor_of_two_restarts_alone_after_a_crash_that_follows_the_removal(self):
+        cluster = self.start("ab")
+        leader = cluster.wait_leader()
+        survivor, = cluster.others(leader)
+        config = cluster[survivor].flags["data-dir"] / "etcd-entry/zoo.cfg"
+        outdated = config.read_text()
+        cluster.change_members("remove", leader, ID=leader)
+        cluster.kill(survivor)
+        self.assert_exits(leader, 0, REMOVED)
+        config.write_text(outdated)
+        cluster.start(survivor)
+        self.assert_serves(survivor)
+
     def test_an_added_member_that_loses_its_disk_finds_its_id_again(self):
         cluster = self.start("z")
         self.grow("y")
