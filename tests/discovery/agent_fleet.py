@@ -53,6 +53,7 @@ class FleetCase(AgentCase):
             self.assertTrue(later[0] == earlier[0] or later[0] > earlier[-1], (earlier, later))
 
     def check_wake_ups(self, writer, reader):
+        writer.put("first")  # creating the base raises the index of every missing key, in a transaction of its own
         paths = "kv/app/x/y", "kv/app/?recurse", "kv/ap?recurse", "kv/app/x?keys", "kv/?keys&separator=/"
         for method, value in ("PUT", "1"), ("PUT", "2"), ("DELETE", None), ("PUT", "3"):
             waiting = [blocking(reader, path) for path in paths]
