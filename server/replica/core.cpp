@@ -136,6 +136,11 @@ void Core::examine_state(Now now) {
   if (std::exchange(server.is_state_suspect, is_suspect) == is_suspect) return;
   wake_guards();
   if (is_suspect) sessions.front_end().disrupted(Disruption::state_distrusted);
+  // No client could renew its session meanwhile, so the time counts like time without a leader.
+  if (!is_suspect && server.is_leader) {
+    machine.state().for_each_session(
+        [&](SessionId session, int32_t timeout_ms) { leader.sessions().touch(session, timeout_ms, now); });
+  }
   front_ends.update(now);
 }
 

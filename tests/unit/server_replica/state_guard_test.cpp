@@ -191,6 +191,22 @@ TEST_CASE("state guard: a mismatch on every running voter stops nobody and is re
   }
 }
 
+TEST_CASE("state guard: the wait for an absent voter expires no session") {
+  Guarded ensemble;
+  Member& leader = ensemble.leader();
+  Member& follower = ensemble.follower();
+  ensemble.stop(ensemble.other_follower());
+  const Client client = leader.client(4000);
+  ensemble.run();
+  const SessionId session = client.session();
+  ensemble.diverge({&leader, &follower});
+  ensemble.pass(8000);
+  REQUIRE(ensemble.status(leader).serving);
+  CHECK(leader.replica().state().has_session(session));
+  ensemble.pass(8000);
+  CHECK_FALSE(leader.replica().state().has_session(session));
+}
+
 TEST_CASE("state guard: seeded faults and restarts leave no server with a wrong value") {
   Random random(GENERATE(range(1U, 21U)));
   Guarded ensemble;
