@@ -58,7 +58,8 @@ void KeepAlives::work() {
       continue;
     }
     const Lease* lease = host_.store().leases().find(renewal.lease);
-    renewal.needs_write = renewal.needs_write || (lease != nullptr && lease->is_long());
+    // A write would extend a final lease.
+    if (lease != nullptr && lease->is_long() && !lease->record.is_final) renewal.needs_write = true;
     (renewal.needs_write ? writes : questions).push_back(renewal);
   }
   send(questions);

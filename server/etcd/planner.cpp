@@ -496,7 +496,7 @@ Error Planner::announce(std::string_view body) {
 // --- Leases
 
 void Planner::add_lease_record(Kind kind, int64_t id, int64_t ttl_s) {
-  const LeaseRecord record{ttl_s, store_.leases().lease_clock_ms() + ttl_s * 1000 + 1};
+  const LeaseRecord record{ttl_s, store_.leases().lease_clock_ms() + ttl_s * 1000 + 1, is_final(id)};
   add(kind, store_.paths().lease(id), keep(encode_lease(record)));
 }
 
@@ -536,7 +536,8 @@ Error Planner::renew(std::span<const int64_t> ids) {
   distinct.erase(std::unique(distinct.begin(), distinct.end()), distinct.end());
   for (const int64_t id : distinct) {
     const int64_t ttl_s = ttl_of(id);
-    if (ttl_s == 0 || is_final(id)) continue;
+    if (ttl_s == 0) continue;
+    // A final lease is extended too, because a server of release 0.1.0 acknowledges any committed renewal.
     store_.leases().renew(id);
     add_lease_record(Kind::set_data, id, ttl_s);
   }

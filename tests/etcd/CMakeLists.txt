@@ -28,6 +28,8 @@ paddock_etcd_test(members members.py Lifecycle)
 paddock_etcd_test(members_faults members.py Faults)
 paddock_etcd_test(members_upgrade members.py --commit ${PADDOCK_PREVIOUS_RELEASE} Upgrade)
 set_tests_properties(etcd_members_upgrade PROPERTIES LABELS "etcd;versions" FIXTURES_REQUIRED previous_release)
+paddock_etcd_test(mixed_restore mixed_restore.py --shell $<TARGET_FILE:paddock> --commit ${PADDOCK_PREVIOUS_RELEASE})
+set_tests_properties(etcd_mixed_restore PROPERTIES LABELS "etcd;versions" FIXTURES_REQUIRED previous_release)
 paddock_etcd_test(replaced_members replaced_members.py --shell $<TARGET_FILE:paddock>)
 
 paddock_etcd_go_test(differential_json differential.py Json)
