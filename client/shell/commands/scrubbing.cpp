@@ -101,8 +101,9 @@ ExitCode run_scrub(Shell& shell, const Arguments& arguments) {
   if (code != ExitCode::ok) return code;
   show_scrubs(shell, scrubs);
   if (scrubs.size() < inquiry.wanted_servers()) {
-    return shell.fail(ExitCode::refused, fmt::format("Only {} of {} servers responded", scrubs.size(),
-                                                     inquiry.wanted_servers()));
+    return shell.fail(ExitCode::refused,
+                      fmt::format("Only {} of {} servers responded. If the others run, list them all with -s",
+                                  scrubs.size(), inquiry.wanted_servers()));
   }
   const auto has_failed = [](const ServerScrub& scrub) {
     return scrub.is_lost || scrub.result() == "corrupt";

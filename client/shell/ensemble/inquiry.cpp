@@ -10,7 +10,9 @@ ExitCode Inquiry::begin(const Arguments& arguments, const std::string& server) {
   std::vector<HostPort> addresses;
   if (server.empty()) {
     if (const ExitCode code = shell_.ensure_session(); code != ExitCode::ok) return code;
-    addresses = all_servers(shell_);
+    const ServerList list = locate_servers(shell_);
+    addresses = list.addresses;
+    wanted_servers_ = addresses.size() + list.unlocated.size();
   } else {
     const auto parsed = parse_connect_string(server);
     if (!parsed) return shell_.wrong_usage(parsed.fault().message);
@@ -18,7 +20,6 @@ ExitCode Inquiry::begin(const Arguments& arguments, const std::string& server) {
       return shell_.wrong_usage("expected one server as HOST:PORT, not " + server);
     addresses = parsed->hosts;
   }
-  wanted_servers_ = addresses.size();
   ExitCode worst = ExitCode::ok;
   for (const HostPort& address : addresses) {
     auto attendance = std::make_unique<Attendance>(shell_, address);
