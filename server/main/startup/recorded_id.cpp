@@ -12,9 +12,9 @@ namespace {
 
 // Earlier versions wrote no ID file, but they stored the id with each epoch.
 std::optional<ServerId> id_in_epoch_history(store::Env& env, const std::string& directory) {
-  const auto epochs = store::read_epochs(env, directory);
-  if (!epochs) return std::nullopt;
-  const auto lineage = store::read_lineage(env, directory, epochs->value_or(store::Epochs{}).current);
+  const auto epoch = store::noted_epoch(env, directory);
+  if (!epoch) return std::nullopt;
+  const auto lineage = store::read_lineage(env, directory, *epoch);
   return lineage ? zab::decode_lineage(*lineage).owner : std::nullopt;
 }
 
