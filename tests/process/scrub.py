@@ -19,7 +19,7 @@ from harness.ensemble import Ensemble
 from harness.jute import Writer
 from harness.servers import Server, free_port
 from harness.tree import read_tree
-from harness.wire import Session, create_body
+from harness.wire import Session, create_body, set_body
 
 DEFINES = {"zookeeper.preAllocSize": "1024", "paddock.scrub.bytesPerSecond": str(1 << 30)}
 # Each kind of file, and the offsets that its checksums cover for certain.
@@ -137,8 +137,8 @@ class ScrubCase(cases.ServerCase):
     def damage(self, server, kind):
         pattern, offsets = KINDS[kind]
         paths = sorted(files_of(server).glob(pattern))
-        if kind == "table":
-            path = largest_table(server)
+        if kind in ("table", "change history"):
+            path = max(paths, key=lambda each: each.stat().st_size)
         elif kind == "old segment":
             path = paths[-2]
         else:
@@ -154,8 +154,18 @@ class ScrubCase(cases.ServerCase):
 
 
 class EveryFile(ScrubCase):
+    def fill_history(self, server):
+        """Each append rewrites the last page of the file, which would undo the damage if that were its first page."""
+        session = Session(server.address)
+        self.written["/n0"] = self.random.randbytes(100_000)
+        self.assertEqual(session.call("setData", set_body("/n0", self.written["/n0"]))[1], 0)
+        session.call("closeSession")
+        session.close()
+        self.wait_for("the change history", lambda: any(path.stat().st_size > 100_000 for path in files_of(server).glob("history/*.past")), 60)
+
     def damage_each_kind(self, server, kinds):
         """First one at a time, with a scrub after each. Then all at once."""
+        self.fill_history(server)
         for kind in self.random.sample(kinds, len(kinds)):
             self.write(server, 12 if kind == "old segment" else 1)
             before = self.scrub(server)["repairs"]
