@@ -146,9 +146,9 @@ groups:
           summary: "The last complete backup of {{ $labels.job }} is {{ $value | humanizeDuration }} old"
           description: Check the log of the job that runs `paddock backup`, and the free space of its directory.
 
-      # The metric exists only while a znode has used three quarters of its numbers.
+      # A znode has used three quarters of its numbers.
       - alert: ZooKeeperSequenceCounterHigh
-        expr: min by (job) (paddock_sequence_numbers_left)
+        expr: min by (job) (paddock_sequence_numbers_left) < 2^29
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -192,7 +192,7 @@ constexpr auto kMetricHelp = std::to_array<MetricHelp>({
     {"paddock_request_ms", "Milliseconds from the arrival of a request to its response, by operation."},
     {"paddock_resident_bytes", "Resident memory of the process in bytes."},
     {"paddock_sequence_numbers_left",
-     "The fewest sequence numbers that a znode has left. Absent while all have more than a quarter."},
+     "The fewest sequence numbers that a znode has left, up to a quarter of the range (536870912)."},
     {"paddock_serving", "1 if the server is standalone or part of a working quorum, otherwise 0."},
     {"paddock_slow_requests_total", "Requests that took 100 ms or more, by the stage that took longest."},
     {"paddock_state_corrupt", "1 while the data in memory is known to be wrong, otherwise 0."},

@@ -119,8 +119,9 @@ void add_later_ones(MetricList& to, const ServerStatus& status) {
     to.add(Kind::gauge,
            {{"paddock_keeper_writes_available", status.keeper_flags == client::keeper::kAllFlags ? 1 : 0}});
   }
-  if (!status.sequence_node.empty())
-    to.add(Kind::gauge, {{"paddock_sequence_numbers_left", status.sequence_numbers_left}});
+  // The tree tracks only the counters that are in their last quarter.
+  const int64_t numbers_left = status.sequence_node.empty() ? int64_t{1} << 29 : status.sequence_numbers_left;
+  to.add(Kind::gauge, {{"paddock_sequence_numbers_left", numbers_left}});
   if (status.reserved_nodes > 0) to.add(Kind::gauge, {{"paddock_etcd_znodes", status.reserved_nodes}});
 }
 

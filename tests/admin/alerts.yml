@@ -248,7 +248,7 @@ tests:
   - name: a sequence counter nears its end
     interval: 1m
     input_series:
-      - {series: 'paddock_sequence_numbers_left{job="paddock", instance="p1"}', values: '_x10 500000000x20'}
+      - {series: 'paddock_sequence_numbers_left{job="paddock", instance="p1"}', values: '536870912x9 500000000x20'}
     alert_rule_test:
       - {eval_time: 9m, alertname: ZooKeeperSequenceCounterHigh, exp_alerts: []}
       - eval_time: 17m

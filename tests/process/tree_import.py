@@ -145,7 +145,7 @@ class FromKeeper(ImportCase):
         for path in "/wrapped", "/high":
             self.assertIn(path, self.paddock(self.target, "health", code=1))
             new.delete(path)
-        self.assertNotIn("paddock_sequence_numbers_left", self.target.metrics())
+        self.assertEqual(int(self.target.metrics()["paddock_sequence_numbers_left"]), 1 << 29)
         new.create("/rising/child")
         self.assertEqual(int(self.target.metrics()["paddock_sequence_numbers_left"]), (1 << 29) - 1)
 
