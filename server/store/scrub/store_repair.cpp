@@ -87,7 +87,7 @@ void StoreRepair::verify_checkpoint(Checkpoint& checkpoint, ScrubEnv& reader) {
 }
 
 Status StoreRepair::repair(Checkpoint& checkpoint) {
-  const Status discarded = corrupt_segment_ ? discard_corrupt_segments(checkpoint) : ok_status();
+  Status discarded = corrupt_segment_ ? discard_corrupt_segments(checkpoint) : ok_status();
   if (!checkpoint.is_corrupt()) return discarded;
   const Status rebuilt = rebuild(checkpoint);
   return rebuilt.ok() && corrupt_segment_ ? discard_corrupt_segments(checkpoint) : rebuilt;
