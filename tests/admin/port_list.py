@@ -125,8 +125,10 @@ class EveryPort(AdminCase):
 
         urls = {"paddock.etcd.port": None, "paddock.etcd.listenUrls": f"https://127.0.0.1:{free_port()}"}
         listed |= checked_ports(check(self.directory, members[0].settings | urls)[1])
+        forwarded = {"paddock.sharedPeerPort": "true", "paddock.peerListenPort": free_port()}
+        listed |= checked_ports(check(self.directory, members[0].settings | forwarded)[1])
         declared = {(name, key) for name, key, _ in listed}
-        known = re.findall(r'(?m)^ *\{"([^"]+(?:Port|\.port|Urls))"(?!.*Effect::none)',
+        known = re.findall(r'(?m)^ *\{"([^"]+(?:Port|\.port|Urls))"(?!, kFlag|.*Effect::none)',
                            (TOP / "server/config/known_keys.cpp").read_text())
         self.assertEqual(set(known), {key for _, key in declared} - {"server.N"},
                          "declare each port in server/config/settings/port_list.cpp, and enable it in this test")

@@ -67,8 +67,9 @@ void declare_peer_ports(const Settings& settings, const PortFacts& facts, std::v
   const auto quorum = facts.self != nullptr ? peer_addresses(facts.self->quorum) : learners.own;
   const auto election = facts.self != nullptr ? peer_addresses(facts.self->election) : peers.election.own;
   const int32_t mapped = peers.election.listen_port;
+  const char* const key = mapped != 0 ? "paddock.peerListenPort" : "server.N";
   for (const net::PeerAddress& own : quorum)
-    declare({"quorum", "server.N", own.host, mapped != 0 ? mapped : own.port, Audience::peers, "learners"});
+    declare({"quorum", key, own.host, mapped != 0 ? mapped : own.port, Audience::peers, "learners"});
   const Audience electors = peers.shares_port ? Audience::optional : Audience::peers;
   for (const net::PeerAddress& own : election)
     declare({"election", "server.N", own.host, own.port, electors, "election"});
