@@ -40,7 +40,9 @@ void ViewChecker::read(const Start& start, const Items& items, int64_t position)
           position, start.position);
   require(position != latest_read_position_ || items == latest_read_, "H7", "two reads at {} {:#x} differ",
           unit_, position);
-  for (auto era = eras_.rbegin(); const Item wrong = find_mismatch(*era, start, items); ++era) {
+  for (auto era = eras_.rbegin();; ++era) {
+    const Item wrong = find_mismatch(*era, start, items);
+    if (wrong == 0) break;
     require(era->confirmed > start.time, "H6", "a read of {} items at {} {:#x} {} item {}", items.size(),
             unit_, position, items.contains(wrong) ? "must not have" : "lacks", wrong);
   }

@@ -6,7 +6,7 @@ namespace paddock::reports {
 
 TEST_CASE("Corruption is critical if its repair fails, and a repair is a warning for a day") {
   ServerReport own;
-  ServerReport::Scrub& scrub = own.scrub.emplace();
+  ServerReport::Scrub& scrub = own.scrub.emplace(ServerReport::Scrub{});
   const auto findings = [&own] {
     std::string text;
     for (const Finding& each :
