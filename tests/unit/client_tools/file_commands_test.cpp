@@ -16,7 +16,7 @@ TEST_CASE("the shell lists and finds the commands on files once they are added, 
     CHECK_FALSE(command->examples.empty());
   }
   CHECK(shell::usage_text(*shell::find_command("log")) ==
-        "log [--from ZXID] [--to ZXID] [--data] dump|verify FILE|DIRECTORY");
+        "log [--from ZXID] [--to ZXID] [--data] dump|verify FILE|DIRECTORY [DATADIR]");
 }
 
 }  // namespace paddock::client::tools
