@@ -1,4 +1,4 @@
-// What an agent shows of its own node, services and checks: the znodes that it publishes, and its responses
+// Renders an agent's own node, services and checks: the znodes that it publishes, and its responses
 // below /v1/agent/. Pure.
 #pragma once
 

@@ -61,7 +61,7 @@ class Catalog {
   // The znodes of the agents' nodes; null if there are none.
   const ServicePtr& nodes() const { return nodes_; }
   int64_t index_of(const std::string& key) const;
-  // Of a node's checks and instances. `name`: in lower case. A node without a znode has index_of_all().
+  // Covers a node's checks and instances. `name`: in lower case. A node without a znode has index_of_all().
   int64_t index_of_node(const std::string& name) const;
   // Null if no agent has registered this node. `name`: in lower case.
   const Instance* find_node(const std::string& name) const;

@@ -47,7 +47,7 @@ struct Cluster {
   }
 };
 
-// What the data directory holds before the start, and what else the caller has found out.
+// The state of the data directory before the start, and the caller's other findings.
 struct DataDirectory {
   bool has_data = false;                           // the server has been part of a cluster, or has run alone
   std::optional<int64_t> server_id;                // with which it last ran in an ensemble

@@ -74,7 +74,7 @@ class HistoryStore {
   // Reads all files through `reader` on the caller's thread, and waits for the repair of each corrupted one.
   // Requires: stop() has not been called.
   void verify(store::Env& reader, const std::function<bool()>& is_interrupted);
-  // What was wrong with the files that were repaired since the last call. Any thread.
+  // Returns the faults of the files that were repaired since the last call. Any thread.
   std::vector<std::string> take_repairs() { return files_->take_quarantined(); }
 
   // Reads no file.

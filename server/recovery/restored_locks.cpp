@@ -99,7 +99,7 @@ void keep_live_sessions(znode::State& backup, const znode::State& live, const st
   BackupEditor editor(backup, now);
   const std::string sessions = base + "/sessions";
   const auto is_live = [&](std::string_view path) { return live.tree().find(path) != kNoNode; };
-  // What a live session held in the backup, it may have released since.
+  // A live session may have released the keys that it held in the backup.
   for (const std::string& key : paths_below(backup.tree(), base + "/kv", consul_locks::is_held)) {
     const std::string_view data = data_at(backup, key);
     if (is_live(fmt::format("{}/{}", sessions, consul_locks::holder_of(data))))

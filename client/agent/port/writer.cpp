@@ -16,7 +16,7 @@ constexpr int kMaxTxnConflicts = 40;
 constexpr int64_t kFencePollMs = 20;
 constexpr int64_t kRememberSeenMs = 600'000;
 
-// Of constant length, because a server with a full disk rejects writes that make a znode longer.
+// The length is constant, because a server with a full disk rejects writes that make a znode longer.
 std::string receipt_token(uint64_t number) {
   return fmt::format("{:016x}", number);
 }

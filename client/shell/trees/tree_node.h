@@ -14,7 +14,7 @@
 
 namespace paddock::client::shell {
 
-// What a copy by ordinary requests cannot keep.
+// A copy by ordinary requests cannot keep these values.
 struct NodeVersions {
   int32_t version = 0;
   int32_t acl_version = 0;

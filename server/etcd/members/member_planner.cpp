@@ -91,7 +91,7 @@ class MemberPlanner final : public Extension {
 
   MemberStep reconcile(const Header& header) const {
     Header next = MemberRules(host_.replica(), host_.options(), header, Zxid{}).reconciled();
-    // What is left there belongs to a removal that was refused or abandoned.
+    // Any remaining entry belongs to a removal that was refused or abandoned.
     if (!last_removal_ || host_.now().monotonic > last_removal_->plus_ms(host_.options().request_timeout_ms))
       next.roster.leaving.clear();
     if (next.roster == header.roster && next.client_urls == header.client_urls) return Error::ok;

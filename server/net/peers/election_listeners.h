@@ -35,7 +35,7 @@ class ElectionListeners : public std::enable_shared_from_this<ElectionListeners>
 
   // Call it once. A fault names the address, and the object must then be destroyed.
   Status open(const ElectionMeshOptions& options);
-  // Of the first required address that is open, or 0.
+  // The port of the first required address that is open, or 0.
   uint16_t port() const;
 
  private:

@@ -9,7 +9,7 @@ namespace paddock::net {
 struct PeerAddress {
   std::string host;  // a name or an address without brackets
   int32_t port = 0;
-  // Of an election address: the quorum port, if that carries elections too. `port` is then the fallback.
+  // An election address has the quorum port here if that carries elections. `port` is then the fallback.
   int32_t shared_port = 0;
   friend bool operator==(const PeerAddress&, const PeerAddress&) = default;
 };

@@ -140,7 +140,7 @@ struct ServerStatus {
   bool drained = false;              // it takes no clients until an operator says so
   bool restoring = false;            // a snapshot is being restored, or a restore did not come to its end
   uint16_t keeper_flags = 0;  // that a new connection gets (protocol/client/keeper.h); 0: the setting is off
-  // Of the nodes whose sequence counters near their end, the one with the fewest numbers left. Empty: none.
+  // The node with the fewest sequence numbers left. Empty if no counter is near its end.
   std::string sequence_node;
   int64_t sequence_numbers_left = 0;
   ServerStats stats;
