@@ -2,7 +2,7 @@
 paddock_headers(server/store contract.h LINKS protocol/base)
 paddock_headers(server/store env.h LINKS protocol/base)
 paddock_headers(server/store little_endian.h)
-paddock_headers(server/replica/api status.h LINKS protocol/base)
+paddock_headers(server/replica/api status.h LINKS protocol/base protocol/membership)
 paddock_headers(server/replica/api audit_record.h LINKS protocol/base)
 paddock_headers(server/zookeeper/api status.h LINKS protocol/base)
 paddock_room(server/insight LINKS protocol/base)

@@ -26,6 +26,7 @@ constexpr bool may_be_overtaken(int32_t type) {
     case PacketType::ask_load:
     case PacketType::tell_load:
     case PacketType::condition:
+    case PacketType::priority:
       return true;
     default:
       return false;

@@ -45,6 +45,7 @@ enum class PacketType : int32_t {
   ask_load = 1003,   // LoadQuestion, to the leader and to learners
   tell_load = 1004,  // LoadAnswer, back on the same link
   condition = 1010,  // Condition (condition.h), in both directions
+  priority = 1011,   // PriorityNotice from the leader, PriorityReport to it (priority.h)
 };
 
 // The learner channel is an unframed stream of these.

@@ -87,6 +87,13 @@ void check_service(const ServerReport& report, const ServerFindings& out) {
     out.add(Condition::read_only, Severity::critical, "read-only", "has no quorum and serves only reads",
             "Start the missing servers, or repair the network between the servers.");
   }
+  if (const auto& preferred = report.preferred_leader) {
+    out.add(Condition::leader_not_preferred, preferred->is_overdue ? Severity::warning : Severity::info,
+            fmt::format("server {} is preferred: {}", preferred->server, preferred->reason),
+            fmt::format("leads although server {} has a higher priority: {}", preferred->server,
+                        preferred->reason),
+            "The leadership moves once that has passed. See docs/leader-priority.md.");
+  }
   if (report.is_dedicated_leader) {
     out.add(Condition::dedicated_leader, Severity::info, "accepts no clients", "leads and accepts no clients",
             "This follows from leaderServes=no.");
@@ -625,8 +632,9 @@ std::string_view name_of(Condition condition) {
                                                                   "etcd_space",
                                                                   "etcd_unavailable",
                                                                   "etcd_member_joining",
-                                                                  "keeper_extensions"});
-  static_assert(kNames.size() == static_cast<size_t>(Condition::keeper_extensions) + 1);
+                                                                  "keeper_extensions",
+                                                                  "leader_not_preferred"});
+  static_assert(kNames.size() == static_cast<size_t>(Condition::leader_not_preferred) + 1);
   return kNames.at(static_cast<size_t>(condition));
 }
 

@@ -62,6 +62,7 @@ enum class Condition : uint8_t {
   etcd_unavailable,
   etcd_member_joining,
   keeper_extensions,
+  leader_not_preferred,
 };
 
 struct Finding {

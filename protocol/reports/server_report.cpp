@@ -61,6 +61,22 @@ void add_scrub_lines(const ServerReport::Scrub& scrub, const auto& line) {
   if (!scrub.repaired.empty()) line("Storage repaired", scrub.repaired);
 }
 
+void parse_priority(std::string_view text, ServerReport& report) {
+  report.leader_priority = count_of(text, "Leader priority: ");
+  if (const auto server = count_of(text, "Preferred leader: ")) {
+    report.preferred_leader = {*server, text_of(text, "Preferred leader waits: "),
+                               value_of(text, "Preferred leader overdue: ") == "true"};
+  }
+}
+
+void add_priority_lines(const ServerReport& report, const auto& line) {
+  if (report.leader_priority) line("Leader priority", *report.leader_priority);
+  if (!report.preferred_leader) return;
+  line("Preferred leader", report.preferred_leader->server);
+  line("Preferred leader waits", report.preferred_leader->reason);
+  if (report.preferred_leader->is_overdue) line("Preferred leader overdue", true);
+}
+
 void parse_more(std::string_view text, ServerReport& report) {
   report.id = count_of(text, "Server id: ");
   report.instance = text_of(text, "Instance: ");
@@ -72,6 +88,7 @@ void parse_more(std::string_view text, ServerReport& report) {
   report.disk_size = count_of(text, "Disk size: ");
   if (const auto ms = count_of(text, "Disk hung ms: ")) report.hung_disk = {*ms, text_of(text, "Disk hung in: ")};
   report.scrub = scrub_of(text);
+  parse_priority(text, report);
   report.drained = value_of(text, "Drained: ") == "true";
   report.restoring = value_of(text, "Restoring: ") == "true";
   report.is_memory_full = value_of(text, "Memory full: ") == "true";
@@ -170,6 +187,7 @@ std::string more_of_srvr_text(const ServerReport& report) {
   if (report.scrub) add_scrub_lines(*report.scrub, line);
   if (!report.instance.empty()) line("Instance", report.instance);
   if (report.drained) line("Drained", true);
+  add_priority_lines(report, line);
   if (report.has_keeper_writes) line("Keeper writes", *report.has_keeper_writes);
   if (report.restoring) line("Restoring", true);
   if (report.is_memory_full) line("Memory full", true);

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "protocol/membership/leader_priority.h"
 #include "protocol/membership/membership.h"
 #include "protocol/reports/port_report.h"
 
@@ -124,6 +125,8 @@ struct ServerReport {
   std::optional<Sequence> sequence;  // the highest sequence counter, if it nears its end
   std::optional<Etcd> etcd;
   std::optional<zab::Membership> membership;
+  std::optional<int64_t> leader_priority;  // unless it is the default
+  std::optional<zab::PreferredLeader> preferred_leader;
 
   bool is_serving() const { return source == Source::leader || (source == Source::server && error.empty()); }
   bool is_paddock() const { return id || version.find("-paddock-") != std::string::npos; }

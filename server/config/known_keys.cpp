@@ -232,6 +232,8 @@ constexpr auto kKeys = std::to_array<KnownKey>({
     {"paddock.ioThreadsMinConnections", kPropertyNumber},
     {"paddock.keeperExtensions", kFlag},
     {"paddock.lastCounter", kPropertyNumber},
+    {"paddock.leaderPriority"},
+    {"paddock.leaderPriorityDelayMs", kPropertyNumber},
     {"paddock.leaderStallMs", kPropertyNumber},
     {"paddock.linearizableReads", kFlag},
     {"paddock.log.file"},

@@ -103,6 +103,7 @@ Json server_json(const StatusSnapshot& snapshot, size_t index,
   json["disk_size"] = number_if_any(report.disk_size);
   json["scrub_age_ms"] = report.scrub ? number_if_any(report.scrub->age_ms) : Json();
   json["version"] = report.version;
+  if (report.leader_priority) json["leader_priority"] = *report.leader_priority;
   json["history"] = report.history
                         ? Json{{"reach_ms", report.history->reach_ms}, {"limit", report.history->limit}}
                         : Json();

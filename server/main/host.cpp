@@ -144,6 +144,7 @@ void Host::adjust(const Settings& wanted) {
   zookeeper_.service().adjust(wanted.zookeeper, now());
   settings_.slow_sync_ms = wanted.slow_sync_ms;
   settings_.scrub = wanted.scrub;
+  replica_.engine().set_priority(wanted.replica.engine.priority);
   // What conf and the timers here go by.
   settings_.clients.max_per_address = wanted.clients.max_per_address;
   settings_.zookeeper.min_session_timeout_ms = wanted.zookeeper.min_session_timeout_ms;

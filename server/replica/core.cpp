@@ -153,7 +153,19 @@ bool Core::run_guards(Now now) {
   quorum::Condition& own = conditions.own();
   own.full_disk = server.full_disk = find_full_disk(server, own.is_disk_low, conditions, engine);
   if (server.has_leader) conditions.flush(now.monotonic);
+  engine.set_impairment(impairment());
+  for (zab::PriorityEvent& event : engine.take_priority_events()) remarks.emplace_back(std::move(event));
   return true;
+}
+
+quorum::Impairment Core::impairment() {
+  using quorum::Impairment;
+  if (server.is_restoring || restore.busy()) return Impairment::restoring;
+  if (is_stopping) return Impairment::stopping;
+  if (server.is_state_suspect || conditions.own().tree != quorum::TreeCondition::sound)
+    return Impairment::wrong_tree;
+  if (conditions.own().is_disk_low) return Impairment::low_disk;
+  return server.is_short_of_memory ? Impairment::low_memory : Impairment::none;
 }
 
 // --- Roles

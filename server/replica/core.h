@@ -59,6 +59,7 @@ class Core {
   std::vector<zab::MembershipChanged> configs;
   std::vector<Remark> remarks;
   int64_t learner_revalidates = 0;
+  bool is_stopping = false;
 
  private:
   void take(const zab::Committed& decided, Now now);
@@ -75,6 +76,7 @@ class Core {
   void take(const zab::MembershipChanged& changed, Now now);
   void take(const zab::MembershipUnreadable& unreadable, Now now);
   void end_role(bool is_transfer, Now now);
+  quorum::Impairment impairment();
 
   uint64_t reported_round_ = 0;
   bool are_guards_due_ = false;

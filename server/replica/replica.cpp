@@ -190,6 +190,8 @@ bool Replica::wants_turn() const {
 void Replica::drain(Now now) {
   core_->sessions.front_end().shut_down(now);
   is_draining_ = true;
+  core_->is_stopping = true;
+  core_->wake_guards();
   // A leader that does not serve yet must release its followers too, before the process flushes its files.
   const bool leads = core_->server.is_leader || core_->engine.role() == zab::Role::leading;
   hands_over_ = leads && core_->machine.membership().members.size() > 1;

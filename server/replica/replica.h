@@ -32,7 +32,7 @@ struct UnreadableMembers {
   std::string reason;
 };
 // An event for the operator's log.
-using Remark = std::variant<znode::QuotaExcess, UnreadableMembers, IntegrityEvent>;
+using Remark = std::variant<znode::QuotaExcess, UnreadableMembers, IntegrityEvent, zab::PriorityEvent>;
 
 struct HostWork {
   zab::Ready peers;  // disk work, messages, links and reads; its sequence is already consumed

@@ -63,6 +63,7 @@ void describe_role(const ReplicaOptions& options, const zab::Engine& engine,
                 : status.read_only ? "read-only"
                                    : kModes.at(static_cast<size_t>(role));
   if (options.standalone) return;
+  status.priority = counts.priority;
   status.peer_state =
       std::string(kRoles.at(static_cast<size_t>(role))) + kPhases.at(static_cast<size_t>(engine.phase()));
   for (const auto& [id, member] : membership.members) status.quorum_size += !member.observer;

@@ -237,6 +237,18 @@ void Engine::hand_over() {
   if (Leading* leading = impl_->roles.leading()) leading->hand_over();
 }
 
+void Engine::set_priority(const PriorityOptions& options) {
+  impl_->state.priority.options = options;
+}
+
+void Engine::set_impairment(quorum::Impairment impairment) {
+  impl_->state.priority.impairment = impairment;
+}
+
+std::vector<PriorityEvent> Engine::take_priority_events() {
+  return std::exchange(impl_->state.priority.events, {});
+}
+
 void Engine::set_leaving(bool leaves) {
   impl_->state.orders.set_leaving(leaves);
   if (Leading* leading = impl_->roles.leading(); leading && leaves) leading->begin_drain_check();
@@ -410,6 +422,8 @@ Remainder Engine::presumed_remainder() const {
 EngineStatus Engine::status() const {
   EngineStatus status;
   impl_->state.syncs.report(status);
+  status.priority.priority = impl_->state.priority.options.priority;
+  status.priority.transfers = impl_->state.priority.transfers;
   impl_->roles.with_role([&](const auto& role) { role.report(status); });
   return status;
 }

@@ -33,7 +33,9 @@
 #include "protocol/base/result.h"
 #include "protocol/base/summary.h"
 #include "protocol/base/time.h"
+#include "protocol/membership/leader_priority.h"
 #include "protocol/membership/membership.h"
+#include "protocol/quorum/priority.h"
 #include "protocol/quorum/records.h"
 #include "server/store/contract.h"
 #include "server/zab/history/account.h"
@@ -77,6 +79,7 @@ struct EngineOptions {
   int32_t silence_ms = 500;
   // A leader that sends nothing is replaced within this time, under the same conditions. 0: likewise.
   int32_t stall_ms = 1500;
+  PriorityOptions priority;               // until Engine::set_priority()
   size_t history_count = 500;             // committed transactions kept in memory for DIFF (commitLogCount)
   size_t max_txn_bytes = INT32_MAX;       // that a learner with the same settings accepts
   // A learner holds this much of a DIFF in memory before it applies the committed part (sync_receiver.h).
@@ -132,6 +135,7 @@ struct EngineStatus {
     bool has_member_changes = false;
   };
   std::vector<Peer> peers;  // of a leader: that take part
+  PriorityStatus priority;
 };
 
 // The ensemble without a server.
@@ -242,6 +246,11 @@ class Engine {
   // answered a PING sent at `asked_at` or later, which proves that it runs and keeps up. False: nothing
   // happens.
   [[nodiscard]] bool hand_over_to(ServerId successor, Instant asked_at);
+  // Rule "leader priority". Requires: options.delay_ms > 0.
+  void set_priority(const PriorityOptions& options);
+  // An impaired server gets no leadership because of its priority. It can still be elected.
+  void set_impairment(quorum::Impairment impairment);
+  std::vector<PriorityEvent> take_priority_events();
   // It is about to be stopped, or is not any more. A learner tells its leader, whose answer comes as a
   // FromLeader of type leave; one that is none of ours, or an earlier version, gives none.
   void set_leaving(bool leaves);

@@ -27,6 +27,7 @@
 #include "server/zab/membership/oracle.h"
 #include "server/zab/membership/reconfig.h"
 #include "server/zab/outgoing.h"
+#include "server/zab/priority/priority_state.h"
 #include "server/zab/time_limits.h"
 
 namespace paddock::zab {
@@ -55,6 +56,7 @@ struct EngineState {
   StallLimit stall_limit{limits};
   // --- Between the engine and its host
   HostOrders orders;
+  PriorityState priority{options.priority};
   SyncCounts syncs;
   Outgoing out;
 

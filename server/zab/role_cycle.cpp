@@ -268,11 +268,18 @@ void RoleCycle::release_promises() {
 void RoleCycle::advance() {
   with_role([](auto& role) { role.advance(); });
   release_promises();
+  if (!learning_) return;
+  for (const ServerId peer : learning_->priority_reporter().take_probe_targets()) election_.probe(peer);
 }
 
 // --- Notifications of voters
 
 void RoleCycle::hear(ServerId from, const quorum::Notification& message) {
+  // A probe that crosses a transfer names the old leader, which the election would take for a desertion.
+  if (message.version == quorum::kReachabilityProbe) {
+    if (learning_) learning_->priority_reporter().take_probe(from);
+    return;
+  }
   take_config(from, message);
   expect_vote_of(from, message);
   if (state_.configs.is_voter(from)) state_.commit_guard.hear(from, message, state_.now);

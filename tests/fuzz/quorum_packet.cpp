@@ -1,6 +1,7 @@
 // A packet of the learner channel, and its data as whatever a packet may carry.
 #include "protocol/jute/codec.h"
 #include "protocol/quorum/condition.h"
+#include "protocol/quorum/priority.h"
 #include "protocol/quorum/records.h"
 #include "tests/fuzz/fuzz_target.h"
 
@@ -18,5 +19,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   fuzz::obey(tests::is_read_soberly<quorum::SessionValid>(carried));
   if (const auto condition = quorum::decode_condition(carried))
     PADDOCK_CHECK(quorum::decode_condition(quorum::encode_condition(*condition)) == condition, "a condition changes");
+  if (const auto notice = quorum::decode_priority_notice(carried))
+    PADDOCK_CHECK(quorum::decode_priority_notice(quorum::encode_priority_notice(*notice)) == notice,
+                  "a notice changes");
+  if (const auto report = quorum::decode_priority_report(carried))
+    PADDOCK_CHECK(quorum::decode_priority_report(quorum::encode_priority_report(*report)) == report,
+                  "a report changes");
   return 0;
 }

@@ -64,6 +64,7 @@ Json document_of(size_t index, const ServerReport& report, const std::vector<Fin
                        : Json();
   row["scrub_age_ms"] = report.scrub && report.scrub->age_ms ? Json(*report.scrub->age_ms) : Json();
   row["storage_repairs"] = report.scrub ? Json(report.scrub->repairs) : Json();
+  if (report.leader_priority) row["leader_priority"] = *report.leader_priority;
   row["tolerated_failures"] = tolerance ? Json(tolerance->failures) : Json();
   row["findings"] = Json::array();
   for (const Finding& finding : all) {

@@ -179,7 +179,8 @@ std::vector<admin::Metric> LocalServer::details() const {
   details.push_back({"paddock_memory_full", int64_t{own.is_memory_full}});
   details.push_back({"paddock_disk_low", int64_t{own.is_disk_low}});
   details.push_back({"paddock_disk_full", int64_t{own.full_disk.has_value()}});
-  add_integrity(parts_.replica.status(now()).integrity, details);
+  const replica::ServerStatus status = parts_.replica.status(now());
+  add_integrity(status.integrity, details);
   const DiskWatchdog::Wait wait = parts_.disk_watchdog.longest_wait();
   details.push_back(gauge("paddock_disk_hung", wait.is_hung));
   details.push_back(gauge("paddock_disk_wait_ms", wait.ms));
@@ -188,6 +189,11 @@ std::vector<admin::Metric> LocalServer::details() const {
     details.push_back({"paddock_etcd_unavailable", int64_t{is_unavailable}});
   }
   if (parts_.peers == nullptr) return details;
+  const zab::PriorityStatus& priority = status.priority;
+  details.push_back(gauge("paddock_leader_priority", priority.priority));
+  details.push_back(
+      gauge("paddock_priority_transfer_overdue", priority.preferred && priority.preferred->is_overdue));
+  details.push_back({"paddock_priority_transfers_total", priority.transfers, Kind::counter});
   for (admin::Metric& metric : telemetry_.roles().details()) details.push_back(std::move(metric));
   return details;
 }

@@ -90,6 +90,9 @@ reports::ServerReport LocalServer::report() const {
   report.restoring = status.restoring;
   if (!status.sequence_node.empty()) report.sequence = {status.sequence_numbers_left, status.sequence_node};
   report.is_disk_low = status.is_disk_low;
+  if (status.priority.priority != zab::PriorityOptions::kDefault)
+    report.leader_priority = status.priority.priority;
+  report.preferred_leader = status.priority.preferred;
   report.full_disk = status.full_disk;
   report.is_state_wrong = status.integrity.is_wrong;
   report.state_repairs = status.integrity.repairs;

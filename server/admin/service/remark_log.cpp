@@ -159,6 +159,18 @@ void RemarkLog::take(const replica::IntegrityEvent& event, Instant) {
   }
 }
 
+void RemarkLog::take(const zab::PriorityEvent& event, Instant) {
+  using Kind = zab::PriorityEvent::Kind;
+  switch (event.kind) {
+    case Kind::transfer:
+      return logging::info("priority_transfer", {{"server", event.server}, {"attempt", event.attempt}});
+    case Kind::cancelled:
+      return logging::warn("priority_transfer_cancelled", {{"server", event.server}});
+    case Kind::overdue:
+      return logging::warn("priority_transfer_overdue", {{"server", event.server}, {"reason", event.reason}});
+  }
+}
+
 void RemarkLog::take(const replica::UnreadableMembers& unreadable, Instant now) {
   if (unreadable_members_.happened(now, kExcessIntervalMs) == 0) return;
   logging::error(

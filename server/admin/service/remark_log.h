@@ -43,6 +43,7 @@ class RemarkLog {
   void take(const zookeeper::SessionExpired& expired, Instant now);
   void take(const replica::UnreadableMembers& unreadable, Instant now);
   static void take(const replica::IntegrityEvent& event, Instant now);
+  static void take(const zab::PriorityEvent& event, Instant now);
   void take(const zookeeper::MaintenanceStep& step, Instant now);
   void take(const zookeeper::ReadsByTransactions& reads, Instant now);
   void take(const zookeeper::FailoverClosed& closed, Instant now);

@@ -30,13 +30,15 @@ constexpr auto kAdjustable = std::to_array<std::string_view>({
     "maxSessionTimeout",
     "minSessionTimeout",
     "netty.server.outstandingHandshake.limit",
+    "paddock.diskReserveMiB",
+    "paddock.leaderPriority",
+    "paddock.leaderPriorityDelayMs",
     "paddock.log.level",
     "paddock.maxAuthFailuresPerMinute",
     "paddock.maxConnectsPerSecond",
     "paddock.maxEventBytes",
     "paddock.maxIdentitiesPerConnection",
     "paddock.maxMemoryMiB",
-    "paddock.diskReserveMiB",
     "paddock.maxRequestBytesPerConnection",
     "paddock.maxRequestsPerConnection",
     "paddock.maxSessions",
@@ -49,6 +51,7 @@ constexpr auto kAdjustable = std::to_array<std::string_view>({
     "request_throttle_max_requests",
     "throttled_op_wait_time",
 });
+static_assert(std::ranges::is_sorted(kAdjustable));
 
 // -D options win over the file.
 std::map<std::string, std::string> values_of(const config::Config& config) {

@@ -11,6 +11,7 @@
 #include "server/config/settings/limit_settings.h"
 #include "server/config/settings/numbers.h"
 #include "server/config/settings/port_conflicts.h"
+#include "server/config/settings/priority_settings.h"
 #include "server/config/settings/security_checks.h"
 #include "server/config/settings/shown_settings.h"
 #include "server/config/settings/tls_settings.h"
@@ -354,6 +355,9 @@ Result<Settings> settings_of(const config::Config& config) {
     if (!peers) return peers.fault();
     settings.peers = std::move(*peers);
   }
+  const auto priority = priority_options(config, settings.ignored);
+  if (!priority) return priority.fault();
+  settings.replica.engine.priority = *priority;
   if (auto distinct = check_port_conflicts(config, settings, settings.ignored); !distinct)
     return distinct.fault();
   check_security_settings(config, settings, settings.ignored);

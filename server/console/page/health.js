@@ -51,9 +51,17 @@ function row(server, _, all) {
   const own = server.notes.filter((note) => !all.every((other) => other.notes.includes(note)));
   const notes = server.knowledge === 'asked' ? 'waiting for a response' : own.join('; ') || (server.notes.length > 0 && 'see above');
   const role = server.mode ?? (server.knowledge === 'told' ? 'not serving' : server.observer ? 'observer' : '–');
-  return {mark: server.notes?.length ? 'outlier' : undefined,
-          cells: [name, role, lag(server), count(server.requests), decimal(server.average_ms, 'ms'), count(server.waiting),
-                  count(server.clients), disk(server), server.history ? age(server.history.reach_ms) : '–', version(server.version), notes ? shown(notes) : 'healthy']};
+  const priority = server.leader_priority !== undefined &&
+      h('span', {class: 'more'}, `priority ${server.leader_priority}`);
+  return {
+    mark: server.notes?.length ? 'outlier' : undefined,
+    cells: [
+      name, [role, priority], lag(server), count(server.requests), decimal(server.average_ms, 'ms'),
+      count(server.waiting), count(server.clients), disk(server),
+      server.history ? age(server.history.reach_ms) : '–', version(server.version),
+      notes ? shown(notes) : 'healthy'
+    ]
+  };
 }
 
 const COLUMNS = [{name: 'Server'}, {name: 'Role'}, {name: 'Lag', number: true}, {name: 'Requests/s', number: true},

@@ -70,6 +70,11 @@ std::string understood(const config::Config& config, const Settings& settings) {
     add_address(text, "metricsProvider.httpsPort", admin.secure_metrics->address, admin.secure_metrics->port);
   text += front_end_settings(settings);
   if (config.is_standalone()) return text + "a server that stands alone\n";
+  if (config.property("paddock.leaderPriority")) {
+    const zab::PriorityOptions& own = settings.replica.engine.priority;
+    text += fmt::format("paddock.leaderPriority={}\npaddock.leaderPriorityDelayMs={}\n", own.priority,
+                        own.delay_ms);
+  }
   text += fmt::format("initLimit={}\nsyncLimit={}\n{}\n", config.init_limit_ticks, config.sync_limit_ticks,
                       config.membership.to_text());
   return text + fmt::format("server {} of {}\n", config.server_id, config.membership.members.size());

@@ -9,6 +9,7 @@
 
 #include "protocol/base/ids.h"
 #include "protocol/base/summary.h"
+#include "protocol/membership/leader_priority.h"
 
 namespace paddock::replica {
 
@@ -120,6 +121,7 @@ struct ServerStatus {
   std::string peer_state;   // "leading - broadcast"; empty stand-alone
   int64_t quorum_size = 0;  // voters; 0 stand-alone
   std::optional<LeaderStatus> leader;
+  zab::PriorityStatus priority;
   std::optional<int64_t> synced_observers;  // of a follower that has a port for them
   std::optional<int64_t> observer_master;   // of an observer: whom it learns from
   Zxid last_zxid;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "protocol/base/check.h"
+#include "protocol/quorum/priority.h"
 #include "server/zab/election/election_support.h"
 #include "server/zab/election/excluded_candidates.h"
 #include "server/zab/election/non_voters.h"
@@ -537,6 +538,10 @@ void Election::epoch_in_use(uint32_t epoch) {
 void Election::tell(ServerId peer, bool unheard) {
   impl_->send(peer);
   if (unheard) impl_->messages.back().message.version = quorum::kNoticeOfSilence;
+}
+void Election::probe(ServerId peer) {
+  impl_->send(peer);
+  impl_->messages.back().message.version = quorum::kReachabilityProbe;
 }
 bool Election::deserted() const {
   return impl_->support && impl_->support->lost(impl_->down);

@@ -85,6 +85,8 @@ class Election {
   void epoch_in_use(uint32_t epoch);
   // What answers carry, unasked. `unheard`: and that the leader is. Requires: a role.
   void tell(ServerId peer, bool unheard);
+  // The same message as a quorum::kReachabilityProbe.
+  void probe(ServerId peer);
   // After a decision, until epoch_in_use(): the chosen server is gone or chose another, or those who chose
   // this one are looking again. To be asked after each notification, and by a learner when its leader cannot
   // be reached; then start() anew, for waiting helps nobody.

@@ -21,6 +21,8 @@ constexpr int64_t kDepartureMs = 500;
 constexpr int64_t kUrgentDepartureMs = 100;
 // A requested successor may lag by this much, so that it still reads its name before the links are closed.
 constexpr int64_t kMaxSuccessorLagMs = 300;
+// An optional transfer holds up writes for at most this long, and one heartbeat.
+constexpr int64_t kAttemptMs = 500;
 
 // A drained server is still a better leader than one whose tree is suspect.
 bool is_avoided(const EngineState& state, const LearnerHandle& link) {
@@ -74,7 +76,8 @@ bool LeadershipTransfer::has_live_quorum() const {
 const LearnerHandle* LeadershipTransfer::choose(Among among, std::optional<ServerId> preferred) const {
   // One that is about to be stopped is the last choice.
   const auto rank = [&](const LearnerHandle& link) {
-    return std::tuple(!is_avoided(state_, link), link.server == preferred, !link.unacknowledged, link.server);
+    return std::tuple(!is_avoided(state_, link), link.server == preferred, link.rank, !link.unacknowledged,
+                      link.server);
   };
   const LearnerHandle* best = nullptr;
   std::set<ServerId> followers;
@@ -104,8 +107,36 @@ bool LeadershipTransfer::hand_over_to(ServerId successor, Instant asked_at) {
   return hands_over_ = true;
 }
 
+bool LeadershipTransfer::try_hand_over_to(ServerId successor) {
+  const LearnerHandle* const link = links_.of_server(successor);
+  if (link == nullptr || !keeps_up(*link) || choose(Among::connected, successor) != link) return false;
+  attempt_ = Attempt{successor, state_.now.plus_ms(kAttemptMs)};
+  return true;
+}
+
+// Every follower must be ready, because one that reads the name too late may lose its clients.
+void LeadershipTransfer::advance_attempt(Attempt attempt, bool is_drained) {
+  const LearnerHandle* const link = links_.of_server(attempt.successor);
+  if (link == nullptr || link->leaves || state_.now >= attempt.deadline) {
+    state_.priority.events.push_back({PriorityEvent::Kind::cancelled, attempt.successor.value, 0, {}});
+    attempt_.reset();
+    probes_.reset();
+    return;
+  }
+  bool are_all_ready = is_drained;
+  links_.for_each([&](const LearnerHandle& each) {
+    if (each.is_active() && (!each.ours || !is_alive(each) || each.unacknowledged)) are_all_ready = false;
+  });
+  if (are_all_ready && choose(Among::ready, attempt.successor) == link) name(attempt.successor);
+}
+
 bool LeadershipTransfer::advance(bool is_drained, Zxid last_proposed) {
+  if (attempt_ && is_required()) {
+    attempt_.reset();
+    probes_.reset();
+  }
   if (!probes_) probe(last_proposed);
+  if (attempt_) return advance_attempt(*attempt_, is_drained), true;
   if (is_urgent()) limit_wait(requested_at_.plus_ms(kTransferMs));
   if (!is_drained) return !deadline_ || state_.now < *deadline_;
   const LearnerHandle* const wanted = choose(Among::connected, preferred_);
@@ -114,7 +145,8 @@ bool LeadershipTransfer::advance(bool is_drained, Zxid last_proposed) {
   const bool is_late = state_.now >= *deadline_;
   const LearnerHandle* const ready = choose(Among::ready, preferred_);
   if (ready == nullptr) return !is_late;
-  const bool is_as_good = ready == wanted || (ready->leaves == wanted->leaves && wanted->server != preferred_);
+  const bool is_as_good = ready == wanted || (ready->leaves == wanted->leaves &&
+                                              ready->rank == wanted->rank && wanted->server != preferred_);
   if (is_as_good || is_late) name(ready->server);
   return true;
 }

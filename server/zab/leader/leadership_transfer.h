@@ -15,6 +15,8 @@
 //    the transfer began.
 // 6. A transfer is urgent if this server stops or its disk hangs. It then has a deadline from the start, and
 //    this server does not count towards the next quorum.
+// 7. A transfer for a priority is optional. It names the chosen server or nobody: after a short wait it is
+//    cancelled, and this server goes on leading. Any other request replaces it.
 #pragma once
 
 #include <cstdint>
@@ -49,7 +51,10 @@ class LeadershipTransfer {
   void hand_over() { hands_over_ = hands_over_ || remainder_without(state_.options.self).has_quorum; }
   // See Engine::hand_over_to(). If the successor is lost before it is named, another server leads.
   [[nodiscard]] bool hand_over_to(ServerId successor, Instant asked_at);
-  bool is_wanted() const { return stops_ || hands_over_; }
+  // Begins an optional transfer. False: `successor` lags or cannot lead, and nothing happens.
+  [[nodiscard]] bool try_hand_over_to(ServerId successor);
+  bool is_required() const { return stops_ || hands_over_; }
+  bool is_wanted() const { return is_required() || attempt_.has_value(); }
 
   // --- Under way
   // Names the successor when one is ready and `is_drained`, that is, no proposal is outstanding. False: none
@@ -77,10 +82,16 @@ class LeadershipTransfer {
     Instant at;
   };
 
+  struct Attempt {
+    ServerId successor;
+    Instant deadline;
+  };
+
   enum class Among { connected, ready };
 
   bool is_urgent() const { return stops_ || has_hung_disk_; }
   void probe(Zxid last_proposed);
+  void advance_attempt(Attempt attempt, bool is_drained);
   bool is_alive(const LearnerHandle& link) const;
   bool is_next_quorum(std::set<ServerId> followers) const;
   bool has_live_quorum() const;
@@ -96,6 +107,7 @@ class LeadershipTransfer {
   bool stops_ = false;
   bool hands_over_ = false;
   std::optional<ServerId> preferred_;
+  std::optional<Attempt> attempt_;  // the optional transfer
   std::optional<CommitMark> mark_;
   bool has_hung_disk_ = false;
   bool has_named_leader_ = false;

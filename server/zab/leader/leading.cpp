@@ -270,6 +270,9 @@ bool Leading::accept(LearnerHandle& link, const QuorumPacket& packet) {
       return true;
     case PacketType::leave:
       return drain_check_.take_leave(link, packet);
+    case PacketType::priority:
+      if (link.is_serving()) placement_.take_report(link, packet.data.view());
+      return link.is_serving();
     case PacketType::ask_load:
     case PacketType::tell_load:
     case PacketType::condition:
@@ -331,6 +334,7 @@ void Leading::tick() {
   watch_own_disk();
   note_backing(watch_.backed_at(links_));
   drain_check_.answer_learners();
+  if (may_propose()) placement_.tick();
   links_.for_each([&](LearnerHandle& link) {
     if (link.stage >= Stage::holding) links_.ping(link, last_proposed());
   });
@@ -414,9 +418,15 @@ void Leading::hand_over() {
   if (broadcast_) transfer_.hand_over();
 }
 
+bool Leading::hand_over_to(ServerId successor, Instant asked_at) {
+  if (!is_active() || !transfer_.hand_over_to(successor, asked_at)) return false;
+  placement_.note_requested_transfer(successor);
+  return true;
+}
+
 void Leading::resign() {
   hand_over();
-  if (!transfer_.is_wanted()) give_up();
+  if (!transfer_.is_required()) give_up();
 }
 
 void Leading::advance() {
@@ -458,7 +468,7 @@ void Leading::reconfigured() {
 std::string Leading::why_over() const {
   if (state_.orders.is_state_suspect()) return "this server's data in memory is wrong";
   if (transfer_.has_hung_disk()) return "this server's disk has completed no write within syncLimit";
-  if (transfer_.is_wanted() || successor()) return "this server has given up its leadership";
+  if (transfer_.is_required() || successor()) return "this server has given up its leadership";
   if (!state_.configs.is_voter(state_.options.self))
     return "a reconfiguration has removed this server's vote";
   if (discovery_.has_failed()) return "this server could not establish a new epoch";
@@ -478,6 +488,7 @@ void Leading::leave() {
 void Leading::report(EngineStatus& status) const {
   if (broadcast_) status.pending_syncs = broadcast_->waiting_syncs();
   links_.report(status);
+  status.priority.preferred = placement_.preferred();
   links_.for_each([&](const LearnerHandle& link) {
     if (!link.is_active()) return;
     EngineStatus::Peer peer{link.server, link.round_trip_us, {}, link.round_trips_us};

@@ -42,6 +42,7 @@
 #include "server/zab/leader/learners.h"
 #include "server/zab/leader/quorum_watch.h"
 #include "server/zab/leader/synchronizer.h"
+#include "server/zab/priority/leader_placement.h"
 
 namespace paddock::zab {
 
@@ -86,9 +87,7 @@ class Leading {
   void stop();
   // The same, if another server could lead.
   void hand_over();
-  [[nodiscard]] bool hand_over_to(ServerId successor, Instant asked_at) {
-    return is_active() && transfer_.hand_over_to(successor, asked_at);
-  }
+  [[nodiscard]] bool hand_over_to(ServerId successor, Instant asked_at);
   // Ends the role in any case, by a transfer if possible.
   void resign();
   void begin_drain_check() { drain_check_.begin_own(); }
@@ -153,6 +152,7 @@ class Leading {
   QuorumWatch watch_;
   LeadershipTransfer transfer_;
   DrainCheck drain_check_{state_, links_};
+  LeaderPlacement placement_{state_, links_, transfer_};
   Discovery discovery_;
   std::optional<Synchronizer> sync_;    // once the epoch is promised
   std::optional<Broadcast> broadcast_;  // once it is in use

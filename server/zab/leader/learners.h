@@ -69,6 +69,7 @@ struct LearnerHandle {
   bool waits_for_epoch = false;  // it knows a later configuration; it is to come again
   bool leaves = false;           // its server is about to be stopped
   bool has_member_changes = false;
+  SuccessorRank rank;  // kept by LeaderPlacement
   Stage stage = Stage::arrived;
   Zxid position;
   // It holds what the leader lacks. Its promise counts once that is known not to be committed.

@@ -62,6 +62,11 @@ class ObserverMaster {
   void leave();
 
   // --- Out
+  bool has_apache_observers() const {
+    bool found = false;
+    links_.for_each([&](const LearnerHandle& link) { found = found || (link.is_active() && !link.ours); });
+    return found;
+  }
   void report(EngineStatus& status) const { links_.report(status); }
   std::vector<LinkId> learners_of_ours() const { return links_.of_ours(); }
 

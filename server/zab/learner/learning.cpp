@@ -351,6 +351,7 @@ void Learning::take_broadcast(const QuorumPacket& packet) {
       return renew(packet);
     case PacketType::ping:
       take_leader_word(packet.data);
+      if (leader_is_ours_ && master_.server == leader_) priority_reporter_.pinged(link_);
       return state_.out.tell(LeaderPing{zxid});
     case PacketType::sync:
       if (observers_ && observers_->synced()) return;
@@ -363,6 +364,9 @@ void Learning::take_broadcast(const QuorumPacket& packet) {
       return state_.out.tell(FromLeader{static_cast<PacketType>(packet.type), own_bytes(packet.data)});
     case PacketType::hand_over:
       return take_hand_over(packet.data);
+    case PacketType::priority:
+      return priority_reporter_.take_notice(link_, packet.data.view(),
+                                            observers_ && observers_->has_apache_observers());
     default:
       return;  // passed over, as Java's learners do
   }

@@ -40,6 +40,7 @@
 #include "server/zab/learner/master_rota.h"
 #include "server/zab/learner/sync_receiver.h"
 #include "server/zab/learner/unheard.h"
+#include "server/zab/priority/priority_reporter.h"
 
 namespace paddock::zab {
 
@@ -124,6 +125,7 @@ class Learning {
     return sync_->backlog_bytes();
   }
   Unheard& unheard() { return unheard_; }
+  PriorityReporter& priority_reporter() { return priority_reporter_; }
   void report(EngineStatus& status) const {
     if (observers_ && !over_) observers_->report(status);
   }
@@ -176,6 +178,7 @@ class Learning {
   Instant answered_at_;               // the last of those that it has got
   std::optional<Instant> backed_at_;  // see Backing
   Unheard unheard_;
+  PriorityReporter priority_reporter_{state_, leader_};
   uint32_t epoch_ = 0;              // once LEADERINFO is here
   std::optional<uint32_t> in_use_;  // the epoch that is served
   bool promised_before_ = false;

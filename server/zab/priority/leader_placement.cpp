@@ -1,0 +1,305 @@
+#include "server/zab/priority/leader_placement.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "server/zab/packets.h"
+
+namespace paddock::zab {
+namespace {
+
+using quorum::Impairment;
+using NoticeKind = quorum::PriorityNotice::Kind;
+
+constexpr int64_t kLongestPollMs = 1000;
+constexpr int64_t kFinalCheckMs = 2000;
+constexpr int32_t kMaxDelayDoublings = 7;
+// A preferred server is overdue after this many delays.
+constexpr int64_t kOverdueDelays = 10;
+
+const char* impairment_text(Impairment impairment) {
+  switch (impairment) {
+    case Impairment::none:
+      return "";
+    case Impairment::stopping:
+      return "it is stopping";
+    case Impairment::wrong_tree:
+      return "its data in memory is wrong";
+    case Impairment::low_disk:
+      return "its disk is almost full";
+    case Impairment::slow_disk:
+      return "its disk is slow or hangs";
+    case Impairment::low_memory:
+      return "it has reached its memory limit";
+    case Impairment::restoring:
+      return "a snapshot is being restored";
+  }
+  return "it reports a problem";
+}
+
+std::string unreached_text(ServerId server) {
+  return fmt::format("it has no connection with server {}", server.value);
+}
+
+}  // namespace
+
+LeaderPlacement::LeaderPlacement(EngineState& state, Learners& links, LeadershipTransfer& transfer)
+    : state_(state),
+      links_(links),
+      transfer_(transfer),
+      manual_until_(std::exchange(state.priority.manual_until, {})) {}
+
+void LeaderPlacement::tick() {
+  std::erase_if(peers_, [this](const auto& entry) { return links_.find(entry.first) == nullptr; });
+  if (!is_in_use()) {
+    for (const auto& [id, peer] : peers_) links_.find(id)->rank = {};
+    polls_since_.reset();
+    check_.reset();
+    preferred_.reset();
+    return;
+  }
+  if (!polls_since_) polls_since_ = state_.now;
+  for (auto& [id, peer] : peers_) assess(*links_.find(id), peer);
+  std::optional<Obstacle> obstacle = ensemble_obstacle();
+  const std::optional<LinkId> chosen = obstacle ? std::nullopt : choose();
+  const bool was_checking = check_.has_value();
+  if (chosen) {
+    advance_check(*chosen);
+  } else {
+    check_.reset();
+  }
+  explain(std::move(obstacle));
+  // The poll after a check tells the candidate that its disk test does not count for the next one.
+  if (check_ || was_checking || state_.now >= next_poll_) poll();
+}
+
+// --- Notices and reports
+
+bool LeaderPlacement::is_in_use() const {
+  return state_.priority.options.priority != PriorityOptions::kDefault ||
+         std::ranges::any_of(peers_, [](const auto& entry) {
+           return entry.second.report.priority != PriorityOptions::kDefault;
+         });
+}
+
+int64_t LeaderPlacement::poll_ms() const {
+  return std::min<int64_t>(state_.priority.options.delay_ms / 4, kLongestPollMs);
+}
+
+void LeaderPlacement::poll() {
+  next_poll_ = state_.now.plus_ms(poll_ms());
+  quorum::PriorityNotice notice;
+  if (check_) {
+    notice.kind = NoticeKind::check;
+    notice.server = peers_.at(check_->link).server;
+  }
+  for (const auto& [id, peer] : peers_) notice.peers.insert(peer.server);
+  announce(std::move(notice));
+}
+
+void LeaderPlacement::announce(quorum::PriorityNotice notice) {
+  notice.round = ++round_;
+  const std::string data = quorum::encode_priority_notice(notice);
+  const Bytes packet = encode_packet(PacketType::priority, Zxid{}, quorum::Buffer(data));
+  links_.for_each([&](LearnerHandle& link) {
+    if (link.ours && link.is_active()) links_.send(link, packet);
+  });
+}
+
+void LeaderPlacement::take_report(LearnerHandle& link, std::string_view data) {
+  auto report = quorum::decode_priority_report(data);
+  if (!report) return;
+  const auto [entry, is_new] = peers_.try_emplace(link.id);
+  Peer& peer = entry->second;
+  peer.server = link.server;
+  if (is_new) peer.first_report = peer.stable_since = state_.now;
+  if (is_new || report->round != 0) peer.answered_at = state_.now;
+  // The next report may withdraw the impairment before the next tick.
+  if (report->impairment != Impairment::none) peer.stable_since = state_.now;
+  for (const ServerId from : report->heard) {
+    if (state_.configs.find(from) != nullptr) peer.probes[from] = {report->round, state_.now};
+  }
+  link.rank.priority = report->priority;
+  peer.report = std::move(*report);
+}
+
+// A leader with a wrong tree also chooses its successor, but not on an operator's request.
+void LeaderPlacement::note_requested_transfer(ServerId successor) {
+  if (is_in_use() && !state_.orders.is_state_suspect())
+    announce({.kind = NoticeKind::manual, .server = successor, .peers = {}});
+}
+
+// --- The state of each learner
+
+// Notices travel behind the transactions, so a late answer also reveals an observer that lags.
+bool LeaderPlacement::lags(const LearnerHandle& link, const Peer& peer) const {
+  constexpr int64_t kLagMs = PriorityState::kMaxLagMs;
+  const Instant answered_at = std::max(peer.answered_at, polls_since_.value_or(state_.now));
+  if (state_.now > answered_at.plus_ms(poll_ms() + state_.limits.beat_ms + kLagMs)) return true;
+  return link.round_trip_us > kLagMs * 1000 ||
+         (link.unacknowledged && state_.now > link.unacknowledged->oldest_sent.plus_ms(kLagMs));
+}
+
+// A server that the configuration does not name has no address to probe.
+bool LeaderPlacement::must_reach(const Peer& peer, const Peer& other) const {
+  return other.server != peer.server && state_.configs.find(other.server) != nullptr;
+}
+
+LeaderPlacement::Probe LeaderPlacement::last_exchange(const Peer& peer, const Peer& other) {
+  const auto there = other.probes.find(peer.server);
+  const auto back = peer.probes.find(other.server);
+  if (there == other.probes.end() || back == peer.probes.end()) return {};
+  return {std::min(there->second.round, back->second.round), std::min(there->second.at, back->second.at)};
+}
+
+void LeaderPlacement::assess(LearnerHandle& link, Peer& peer) {
+  std::string problem = impairment_text(peer.report.impairment);
+  if (problem.empty() && lags(link, peer)) problem = "it lags behind the leader";
+  // One attempt remains after any restart during the probation, so only a second one shows a fault.
+  link.rank = {problem.empty() && attempts_of(peer) < 2, 0, peer.report.priority};
+
+  const int64_t probe_timeout_ms = 3 * (poll_ms() + state_.limits.beat_ms) + PriorityState::kMaxLagMs;
+  const Instant polls_since = polls_since_.value_or(state_.now);
+  for (const auto& [id, other] : peers_) {
+    if (!must_reach(peer, other) || lags(*links_.find(id), other)) continue;
+    const Instant last =
+        std::max({last_exchange(peer, other).at, peer.first_report, other.first_report, polls_since});
+    if (state_.now <= last.plus_ms(probe_timeout_ms)) continue;
+    --link.rank.reach;
+    if (problem.empty()) problem = unreached_text(other.server);
+  }
+  if (link.leaves) problem = "it is drained";
+  // The delay also follows a change of priorities, which reaches the servers one by one.
+  const bool is_candidate = link.counts && outranks_leader(peer);
+  if (problem.empty() && is_candidate && state_.now > polls_since) return;
+  peer.stable_since = state_.now;
+  peer.last_problem = std::move(problem);
+}
+
+bool LeaderPlacement::outranks_leader(const Peer& peer) const {
+  return peer.report.priority > state_.priority.options.priority && state_.configs.is_voter(peer.server) &&
+         state_.configs.may_lead(peer.server);
+}
+
+int32_t LeaderPlacement::attempts_of(const Peer& peer) const {
+  return state_.priority.attempts.count(peer.server, peer.report.priority);
+}
+
+Instant LeaderPlacement::due_at(const Peer& peer) const {
+  const int32_t doublings = std::min(attempts_of(peer), kMaxDelayDoublings);
+  return peer.stable_since.plus_ms(int64_t{state_.priority.options.delay_ms} << doublings);
+}
+
+// --- The decision
+
+std::optional<LeaderPlacement::Obstacle> LeaderPlacement::ensemble_obstacle() const {
+  if (state_.now < manual_until_) {
+    const int64_t left_s = (manual_until_.ms() - state_.now.ms() + 999) / 1000;
+    return Obstacle{fmt::format("a manual transfer stands for another {} s", left_s), false};
+  }
+  if (state_.orders.leaves()) return Obstacle{"the leader is being drained", false};
+  if (state_.priority.impairment == Impairment::restoring)
+    return Obstacle{impairment_text(Impairment::restoring), false};
+  if (state_.configs.is_pending()) return Obstacle{"a reconfiguration is in progress"};
+  if (state_.disk.wait_ms(state_.now) > PriorityState::kMaxLagMs)
+    return Obstacle{"the leader's disk is slow or hangs"};
+  std::optional<Obstacle> found;
+  links_.for_each([&](const LearnerHandle& link) {
+    if (found || !link.is_serving() || is_recovering(link.server)) return;
+    const auto about = [&](const char* what, bool is_fault) {
+      found = Obstacle{fmt::format("server {} {}", link.server.value, what), is_fault};
+    };
+    const auto entry = peers_.find(link.id);
+    if (!link.ours) return about("is Apache ZooKeeper and would disconnect its clients", false);
+    if (entry == peers_.end()) return about("has not reported a priority (that needs Paddock 0.2.0)", false);
+    const quorum::PriorityReport& report = entry->second.report;
+    if (report.has_apache_observers) return about("has observers that are Apache ZooKeeper", false);
+    if (report.impairment == Impairment::slow_disk) return about("has a slow or hung disk", true);
+    if (lags(link, entry->second)) about("lags behind the leader", true);
+  });
+  return found;
+}
+
+// A candidate waits for a better one that is due soon, which saves a second transfer. A better one that keeps
+// failing is due later each time, so the wait is at most one more delay.
+std::optional<LinkId> LeaderPlacement::choose() const {
+  std::optional<Instant> first_due;
+  for (const auto& [id, peer] : peers_) {
+    if (due_at(peer) <= state_.now) first_due = std::min(first_due.value_or(state_.now), due_at(peer));
+  }
+  if (!first_due) return std::nullopt;
+  const Instant limit = std::max(state_.now, first_due->plus_ms(state_.priority.options.delay_ms));
+  const auto best = std::ranges::max_element(peers_, {}, [&](const auto& entry) {
+    const Peer& peer = entry.second;
+    return std::tuple(due_at(peer) <= limit, peer.report.priority, -due_at(peer).ns, peer.server);
+  });
+  return due_at(best->second) <= state_.now ? std::optional(best->first) : std::nullopt;
+}
+
+void LeaderPlacement::advance_check(LinkId chosen) {
+  if (!check_ || check_->link != chosen)
+    check_ = Check{chosen, round_ + 1, state_.now.plus_ms(kFinalCheckMs)};
+  const Check check = *check_;
+  Peer& peer = peers_.at(chosen);
+  std::string missing = missing_proof(peer, check.round);
+  if (missing.empty() && transfer_.try_hand_over_to(peer.server)) return begin_transfer(peer);
+  if (state_.now < check.deadline) return;
+  check_.reset();
+  peer.stable_since = state_.now;
+  peer.last_problem = missing.empty() ? "it lags behind the leader" : std::move(missing);
+}
+
+// The answer to the first round still lists probes from before the check.
+std::string LeaderPlacement::missing_proof(const Peer& peer, int64_t first_round) const {
+  if (peer.report.round < first_round || !peer.report.has_tested_disk)
+    return impairment_text(Impairment::slow_disk);
+  for (const auto& [id, other] : peers_) {
+    if (must_reach(peer, other) && last_exchange(peer, other).round <= first_round)
+      return unreached_text(other.server);
+  }
+  return {};
+}
+
+void LeaderPlacement::begin_transfer(Peer& peer) {
+  PriorityState& own = state_.priority;
+  own.attempts.add(peer.server, peer.report.priority);
+  ++own.transfers;
+  own.events.push_back({PriorityEvent::Kind::transfer, peer.server.value, attempts_of(peer), {}});
+  announce({NoticeKind::transfer, 0, peer.server, attempts_of(peer), peer.report.priority, {}});
+  check_.reset();
+  peer.stable_since = state_.now;
+  peer.last_problem.clear();
+}
+
+// --- Status
+
+void LeaderPlacement::explain(std::optional<Obstacle> obstacle) {
+  const auto best = std::ranges::max_element(peers_, {}, [this](const auto& entry) {
+    const Peer& peer = entry.second;
+    return std::tuple(outranks_leader(peer), !links_.find(entry.first)->leaves, peer.report.priority,
+                      peer.server);
+  });
+  if (best == peers_.end() || !outranks_leader(best->second)) return preferred_.reset();
+  const Peer& peer = best->second;
+  const bool is_drained = links_.find(best->first)->leaves;
+  if (is_drained || (!obstacle && peer.stable_since == state_.now && !peer.last_problem.empty()))
+    obstacle = Obstacle{peer.last_problem, !is_drained};
+  if (!obstacle) {
+    const int64_t left_s = std::max<int64_t>(1, (due_at(peer).ms() - state_.now.ms() + 999) / 1000);
+    std::string reason = fmt::format("it must stay stable for another {} s", left_s);
+    if (attempts_of(peer) > 0) reason += fmt::format(" (earlier attempts: {})", attempts_of(peer));
+    if (!peer.last_problem.empty()) reason += fmt::format(" (last problem: {})", peer.last_problem);
+    obstacle = Obstacle{std::move(reason)};
+  }
+  if (!preferred_ || !obstacle->is_fault) blocked_since_ = state_.now;
+  const bool is_overdue =
+      state_.now > blocked_since_.plus_ms(kOverdueDelays * state_.priority.options.delay_ms);
+  if (is_overdue && preferred_ && !preferred_->is_overdue)
+    state_.priority.events.push_back({PriorityEvent::Kind::overdue, peer.server.value, 0, obstacle->reason});
+  preferred_ = PreferredLeader{peer.server.value, std::move(obstacle->reason), is_overdue};
+}
+
+}  // namespace paddock::zab

@@ -1,0 +1,101 @@
+// LeaderPlacement: the leader's side of rule "leader priority". It polls the learners, ranks them as
+// successors, and begins a transfer to a voter whose priority is higher than this server's.
+//
+// Owner: Leading. Threads: that of the engine.
+//
+// Invariants
+// 1. A server's priority is the one that it reports itself, so servers with different configuration files
+//    cannot pass the leadership back and forth.
+// 2. A candidate has had no problem, on one link, for the whole delay. Each attempt doubles that delay.
+// 3. A final check precedes the transfer. After it began, the candidate has written to its disk, and has
+//    exchanged probes with every other learner.
+// 4. No transfer begins while a connected server would lose its clients by it.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "protocol/quorum/priority.h"
+#include "server/zab/engine_state.h"
+#include "server/zab/leader/leadership_transfer.h"
+#include "server/zab/leader/learners.h"
+
+namespace paddock::zab {
+
+class LeaderPlacement {
+ public:
+  // All of them must outlive it.
+  LeaderPlacement(EngineState& state, Learners& links, LeadershipTransfer& transfer);
+
+  // A malformed report is ignored.
+  void take_report(LearnerHandle& link, std::string_view data);
+  // Call it once per heartbeat while the leader may propose.
+  void tick();
+  // A transfer to `successor` has begun on request.
+  void note_requested_transfer(ServerId successor);
+  const std::optional<PreferredLeader>& preferred() const { return preferred_; }
+
+ private:
+  struct Probe {
+    int64_t round = 0;  // of the report that lists it
+    Instant at;
+  };
+  // A learner that has reported on its current link.
+  struct Peer {
+    ServerId server;
+    quorum::PriorityReport report;
+    Instant first_report;
+    Instant answered_at;
+    Instant stable_since;
+    std::string last_problem;
+    std::map<ServerId, Probe> probes;  // the last one that it has received from each server
+  };
+  struct Obstacle {
+    std::string reason;
+    bool is_fault = true;  // false: it follows from what an operator does
+  };
+  struct Check {
+    LinkId link;
+    int64_t round = 0;  // its first
+    Instant deadline;
+  };
+
+  bool is_in_use() const;
+  int64_t poll_ms() const;
+  void poll();
+  void announce(quorum::PriorityNotice notice);
+
+  void assess(LearnerHandle& link, Peer& peer);
+  bool lags(const LearnerHandle& link, const Peer& peer) const;
+  bool must_reach(const Peer& peer, const Peer& other) const;
+  // The older of the last probes in the two directions.
+  static Probe last_exchange(const Peer& peer, const Peer& other);
+  bool outranks_leader(const Peer& peer) const;
+  int32_t attempts_of(const Peer& peer) const;
+  Instant due_at(const Peer& peer) const;
+  std::optional<Obstacle> ensemble_obstacle() const;
+  std::optional<LinkId> choose() const;
+
+  void advance_check(LinkId chosen);
+  // Empty: the check has passed.
+  std::string missing_proof(const Peer& peer, int64_t first_round) const;
+  void begin_transfer(Peer& peer);
+  void explain(std::optional<Obstacle> obstacle);
+
+  EngineState& state_;
+  Learners& links_;
+  LeadershipTransfer& transfer_;
+  const Instant manual_until_;
+  std::map<LinkId, Peer> peers_;
+  int64_t round_ = 0;
+  Instant next_poll_;
+  std::optional<Instant> polls_since_;
+  std::optional<Check> check_;
+  std::optional<PreferredLeader> preferred_;
+  Instant blocked_since_;  // a fault has kept `preferred_` from leading since then
+};
+
+}  // namespace paddock::zab

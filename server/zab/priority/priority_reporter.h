@@ -1,0 +1,46 @@
+// PriorityReporter: a learner's side of rule "leader priority". It reports this server's priority and health
+// to the leader, tests the disk before a transfer, and tells which other learners this server hears.
+//
+// Owner: Learning, which uses it only in the broadcast phase. Threads: that of the engine.
+//
+// Invariant: with the default priority, it sends nothing until the leader asks.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "protocol/quorum/priority.h"
+#include "server/zab/engine_state.h"
+
+namespace paddock::zab {
+
+class PriorityReporter {
+ public:
+  // `state` must outlive it.
+  PriorityReporter(EngineState& state, ServerId leader);
+
+  // Reports a change. Call it for each PING that comes directly from a Paddock leader.
+  void pinged(LinkId link);
+  // Answers a PriorityNotice. A malformed one is ignored.
+  void take_notice(LinkId link, std::string_view data, bool has_apache_observers);
+  void take_probe(ServerId from);
+  // The servers to which a reachability probe is due.
+  std::vector<ServerId> take_probe_targets() { return std::exchange(probe_targets_, {}); }
+
+ private:
+  quorum::Impairment impairment() const;
+  void send(LinkId link, quorum::PriorityReport report);
+
+  EngineState& state_;
+  const ServerId leader_;
+  const Instant began_;
+  std::optional<quorum::PriorityReport> sent_;
+  std::optional<DiskSeq> disk_test_;
+  std::set<ServerId> heard_;
+  std::vector<ServerId> probe_targets_;
+};
+
+}  // namespace paddock::zab
