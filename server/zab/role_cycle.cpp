@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "protocol/base/check.h"
+#include "protocol/membership/membership_lines.h"
 #include "server/zab/election/excluded_candidates.h"
 #include "server/zab/election/vote.h"
 
@@ -73,6 +74,7 @@ void RoleCycle::settle() {
   } while ((leading_ && leading_->over()) || (learning_ && learning_->over()));
   note_epoch_in_use();
   if (state_.configs.revision() != told_revision_) reconfigured();
+  if (is_started_ && state_.configs.latest().version != peers_version_) tell_peers();
   if (learning_ && !learning_->over() && learning_->unheard().is_to_be_said()) say_unheard();
 }
 
@@ -120,6 +122,7 @@ void RoleCycle::look() {
   if (remains && state_.disk.log().appended() > Zxid{}) state_.log_trust.demand_snapshot();
   is_electing_ = false;
   if (*leader == state_.options.self) {
+    state_.configs.forget_report(0);
     state_.own_history.lead_without(state_.histories.skipped_voters());
     leading_.emplace(state_);
   } else {
@@ -281,6 +284,7 @@ void RoleCycle::hear(ServerId from, const quorum::Notification& message) {
     return;
   }
   take_config(from, message);
+  take_pending_config(from, message);
   expect_vote_of(from, message);
   if (state_.configs.is_voter(from)) state_.commit_guard.hear(from, message, state_.now);
   state_.histories.hold(state_.own_history.summary());
@@ -334,6 +338,17 @@ void RoleCycle::take_config(ServerId from, const quorum::Notification& message) 
   start_election();
 }
 
+// Rule "pending voters take part". A proposal that only new voters hold is not needed: the others can elect a
+// leader that discards it.
+void RoleCycle::take_pending_config(ServerId from, const quorum::Notification& message) {
+  Configs& configs = state_.configs;
+  if (leading_ || learning_ || !state_.options.reconfig_enabled || !configs.committed().is_voter(from)) return;
+  const auto account = decode_account(message.extension);
+  if (!account || !configs.is_new_report(version_in(account->pending_config))) return;
+  if (are_two_histories(state_.own_history.summary().account, *account)) return;
+  if (auto pending = parse_membership(account->pending_config)) configs.take_report(std::move(*pending));
+}
+
 // The other voter is there, so this server must not go alone while it looks for a leader. One that may have
 // lost a promise does not vote.
 void RoleCycle::expect_vote_of(ServerId from, const quorum::Notification& message) {
@@ -364,6 +379,7 @@ void RoleCycle::reconfigured() {
 }
 
 void RoleCycle::tell_peers() {
+  peers_version_ = state_.configs.latest().version;
   if (state_.alone()) return;
   ElectionPeers peers;
   for (const ServerId id : state_.configs.everyone()) {

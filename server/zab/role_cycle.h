@@ -95,6 +95,7 @@ class RoleCycle {
   void tell_observers();
   // Notifications of voters
   void take_config(ServerId from, const quorum::Notification& message);
+  void take_pending_config(ServerId from, const quorum::Notification& message);
   void expect_vote_of(ServerId from, const quorum::Notification& message);
   void say_unheard();
   void answer_unheard(ServerId from, const quorum::Notification& message);
@@ -118,6 +119,7 @@ class RoleCycle {
   bool is_handed_over_ = false;  // the last role has ended with a leadership transfer
   std::optional<uint32_t> told_epoch_;  // to the election
   uint64_t told_revision_ = 0;          // of the configurations
+  int64_t peers_version_ = 0;           // of the latest configuration at the last tell_peers()
   std::string why_looking_ = "this server has started";
 };
 

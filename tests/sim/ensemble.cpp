@@ -31,16 +31,14 @@ zab::Membership membership_of(const Knobs& knobs) {
   return membership;
 }
 
-// At least one of the voters, else it would be an ensemble of its own. It calls itself a voter: who is an
-// observer by its own file has no vote before it has heard of the reconfiguration that makes it a voter. If
-// that needs its vote and the leader ends before it has heard, nobody leads until the operator mends the file
-// (in ZooKeeper, too).
+// At least one of the voters, else it would be an ensemble of its own. It calls itself a voter or an observer.
 zab::Membership membership_given_to(ServerId server, const Knobs& knobs, Random& random) {
   const zab::Membership all = membership_of(knobs);
   if (all.members.empty() || all.members.contains(server)) return all;
   zab::Membership given;
   given.members[server] = member_of(server);
   const ServerId known{1 + static_cast<int64_t>(random.below(static_cast<uint64_t>(knobs.voters)))};
+  given.members[server].observer = known.value % 2 == 0;
   for (const auto& [id, member] : all.members) {
     if (id == known || random.one_in(2)) given.members[id] = member;
   }

@@ -29,6 +29,11 @@ MandateChecker::Servers MandateChecker::electors_of(ServerId leader, uint32_t ep
     if (!member.observer) ahead.erase(server);
   }
   if (!is_quorum(pending->before, holders)) electors.merge(ahead);
+  for (const ServerId server : ahead) {
+    const Standing& standing = candidacy.promises.at(server);
+    const bool is_later = standing.epoch > std::max(candidacy.own.epoch, pending->reconfig.epoch());
+    if (is_later && standing.last > Zxid{} && standing.last < pending->reconfig) electors.insert(server);
+  }
   return electors;
 }
 

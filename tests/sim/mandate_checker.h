@@ -2,8 +2,9 @@
 //   It gives learners a history once a quorum of voters has promised it to follow nobody below the epoch, of
 //   which none was ahead of it: what such a one holds may be committed, and would be cut. One that has no
 //   vote yet, because the reconfiguration that gives it one is pending, may be ahead of it, if that is held
-//   by so few that it cannot be committed: then nothing that came behind it is. It tells learners to serve
-//   (UPTODATE) once a quorum of voters holds the epoch's initial history.
+//   by so few that it cannot be committed: then nothing that came behind it is. It may also be ahead by an
+//   epoch that began without the reconfiguration, if its log ends before that.
+//   The leader tells learners to serve (UPTODATE) once a quorum of voters holds the epoch's initial history.
 // Promises last: a server that promises, and loses its disk or goes on to a later epoch, has promised all the
 // same. (That what is promised is durable is Z10.)
 #pragma once

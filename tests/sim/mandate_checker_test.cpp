@@ -90,6 +90,15 @@ TEST_CASE("who is to become a voter counts though it is ahead, if its reconfigur
     checker.promises(c, a, 6, beyond);
     CHECK_NOTHROW(checker.synchronizes(a, 6));
   }
+  SECTION("it has entered a later epoch, but only with a log that ends before the reconfiguration") {
+    checker.promises(b, a, 6, {4, reconfig});
+    for (const Zxid last : {reconfig, Zxid{}}) {
+      checker.promises(c, a, 6, {5, last});
+      CHECK_THROWS_AS(checker.synchronizes(a, 6), Violation);
+    }
+    checker.promises(c, a, 6, {5, Zxid::of(4, 4)});
+    CHECK_NOTHROW(checker.synchronizes(a, 6));
+  }
   SECTION("not if all hold it") {
     checker.promises(b, a, 6, {4, reconfig});
     checker.promises(c, a, 6, beyond);

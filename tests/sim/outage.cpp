@@ -159,12 +159,14 @@ void Outage::break_server(Server& server) {
   }
 }
 
-// The bound of docs/guarantees.md, "Progress".
-int64_t Outage::bound_ms() const {
-  const Knobs& knobs = world_.knobs;
+int64_t progress_bound_ms(const Knobs& knobs, size_t broken) {
   const int64_t attempt_ms =
       int64_t{knobs.tick_ms} * (2 * knobs.init_limit_ticks + knobs.sync_limit_ticks) + 10'000;
-  return static_cast<int64_t>(others_.size() + 1) * attempt_ms;
+  return static_cast<int64_t>(broken + 1) * attempt_ms;
+}
+
+int64_t Outage::bound_ms() const {
+  return progress_bound_ms(world_.knobs, others_.size());
 }
 
 void Outage::require_commit() {

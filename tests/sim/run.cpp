@@ -13,6 +13,7 @@
 #include "tests/sim/operator_run.h"
 #include "tests/sim/outage.h"
 #include "tests/sim/planned_stop_run.h"
+#include "tests/sim/promotion_run.h"
 #include "tests/sim/rules.h"
 #include "tests/sim/server.h"
 #include "tests/sim/session_run.h"
@@ -30,6 +31,7 @@ constexpr uint64_t kSlowEvery = 16;      // and one is a slow run
 constexpr uint64_t kSessionsEvery = 16;  // and one is a session run
 constexpr uint64_t kOutagesEvery = 8;
 constexpr uint64_t kPlannedStopsEvery = 32;
+constexpr uint64_t kPromotionsEvery = 32;
 constexpr uint64_t kMigrationEvery = 16;
 
 // Separate streams of random numbers, so that etcd clients change nothing in the seeds without them.
@@ -248,6 +250,7 @@ RunResult run(const RunOptions& options) {
   const bool operators = is_free && options.seed % kOperatorsEvery == 0;
   const bool is_slow = is_free && options.seed % kSlowEvery == 1;
   const bool is_of_sessions = is_free && options.seed % kSessionsEvery == 13;
+  if (options.promotions) return run_promotion(options);
   if (options.members) return run_operators(options);
   if (options.migration) return run_migration(options);
   if (options.sessions) return run_sessions(options);
@@ -256,6 +259,7 @@ RunResult run(const RunOptions& options) {
   if (options.operators || operators) return run_operators(options);
   if (is_free && options.seed % kPlannedStopsEvery == 19) return run_planned_stop(options);
   if (is_free && options.seed % kMigrationEvery == 7) return run_migration(options);
+  if (is_free && options.seed % kPromotionsEvery == 27) return run_promotion(options);
   Run run(options, Random(options.seed));
   const StandingRun standing(options.seed, run.trace());
   RunResult result;

@@ -43,6 +43,19 @@ TEST_CASE("operator runs are repeatable, and reach each kind of recovery and mem
   }
 }
 
+TEST_CASE("promotion runs elect a leader whichever server has missed the reconfiguration") {
+  Coverage reached;
+  for (uint64_t seed = 1; seed <= 200; ++seed) {
+    RunResult result = run({.seed = seed, .promotions = true});
+    INFO("seed " << seed);
+    CHECK_FALSE(result.violation);
+    reached.merge(result.coverage);
+  }
+  CHECK(reached.contains("promotion: the observer does not know of it"));
+  CHECK(reached.contains("promotion: the new server does not know of it"));
+  CHECK(reached.contains("promotion: a voter does not know the best candidate"));
+}
+
 TEST_CASE("two seeds are two runs") {
   CHECK(run({.seed = 11}).hash != run({.seed = 12}).hash);
 }

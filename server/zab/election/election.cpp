@@ -75,10 +75,15 @@ struct Election::Impl {
 
   bool looking() const { return !decided; }
   bool is_self(ServerId id) const { return id == options.self; }
-  bool observes() const { return configs.committed().is_observer(options.self); }
+  bool observes() const {
+    return configs.committed().is_observer(options.self) && !configs.is_voter(options.self);
+  }
   // Also whom no configuration names that it knows: it may be a voter of one that was proposed, and the
-  // leader that has it in its log needs this vote.
-  bool votes() const { return (configs.is_voter(options.self) || !observes()) && own.zxid != kNoVote; }
+  // leader that has it in its log needs this vote. For the same reason it may have forgotten a promise.
+  bool votes() const {
+    if (own.zxid == kNoVote) return false;
+    return configs.is_voter(options.self) || (!observes() && histories.has_all_promises());
+  }
 
   PeerState state() const {
     if (looking()) return PeerState::looking;
@@ -102,7 +107,8 @@ struct Election::Impl {
     const bool holds_more = std::tie(own.epoch, own.zxid) > std::tie(theirs.peer_epoch, theirs.zxid);
     const bool insists = is_voter_to_be(options.self) && part == ElectionRole::candidate && holds_more &&
                          round % kStandBackRounds != 0;
-    return insists ? candidacy() : first_vote();
+    // A report is not enough: a leader needs the configuration that gives it a vote in its own log.
+    return insists && configs.proposed().is_voter(options.self) ? candidacy() : first_vote();
   }
 
   // The best vote is for a voter to be. Those who vote already have had the time to see that, are enough for
@@ -152,6 +158,15 @@ struct Election::Impl {
   }
   void send_to_all() {
     for_each_other_voter([this](ServerId id) { send(id); });
+  }
+
+  // Rule "pending voters take part". A version with counter 0 only numbers the first configuration.
+  Account account() const {
+    Account told = histories.own();
+    const bool awaits_epoch = looking() || support.has_value();
+    if (awaits_epoch && configs.is_pending() && Zxid{configs.proposed().version}.counter() != 0)
+      told.pending_config = configs.proposed().to_text();
+    return told;
   }
 
   // A vote of this round that this server gives from now on.
@@ -281,11 +296,21 @@ struct Election::Impl {
            std::tie(theirs.zxid, theirs.peer_epoch) != std::tie(own.zxid, own.epoch);
   }
 
+  // A candidate that holds the reported configuration waits for a quorum of it, and may meanwhile adopt the
+  // vote of a new voter. A server that decided earlier would start a new round each time that happens.
+  bool lacks_reported_quorum(const std::set<ServerId>& electors) const {
+    const Membership* const reported = configs.reported();
+    if (reported == nullptr || is_self(vote.leader)) return false;
+    const Zxid version{reported->version};
+    return vote.zxid.epoch() == version.epoch() && vote.zxid >= version && !reported->is_quorum(electors);
+  }
+
   // Decides, or says when it will, if a quorum agrees with our vote.
   void consider(Now now) {
     if (!looking() || !votes()) return;
     std::set<ServerId> electors = ballots.agreeing_with({vote, PeerState::looking, true});
-    if (!configs.may_lead(vote.leader) || !configs.is_quorum_for_epoch(electors)) {
+    if (!configs.may_lead(vote.leader) || !configs.is_quorum_for_epoch(electors) ||
+        lacks_reported_quorum(electors)) {
       settled_at.reset();
       return;
     }
@@ -564,7 +589,7 @@ int64_t Election::round() const {
 std::vector<NotificationOut> Election::take_messages() {
   if (impl_->messages.empty()) return {};
   const std::string configuration = impl_->configs.committed().to_text();
-  const std::string account = encode_account(impl_->histories.own());
+  const std::string account = encode_account(impl_->account());
   for (NotificationOut& each : impl_->messages) {
     each.message.config = configuration;
     each.message.extension = account;

@@ -143,6 +143,8 @@ std::string encode_account(const Account& account) {
   writer.write_long(account.reached.zxid.value);
   writer.write_int(static_cast<int32_t>(account.established));
   writer.write_raw(encode_lineage(account.lineage));
+  // Paddock 0.1.0 ignores the bytes after the lineage.
+  if (!account.pending_config.empty()) writer.write_buffer(account.pending_config);
   return bytes;
 }
 
@@ -157,7 +159,8 @@ std::optional<Account> decode_account(std::string_view bytes) {
   account.reached.zxid = Zxid{reader.read_long()};
   account.established = static_cast<uint32_t>(reader.read_int());
   if (!reader.ok() || holds > static_cast<uint8_t>(Account::Holds::remains)) return std::nullopt;
-  account.lineage = decode_lineage(reader.rest());
+  account.lineage = read_lineage(reader);
+  if (reader.ok() && reader.remaining() > 0) account.pending_config = reader.read_buffer().view();
   return account;
 }
 

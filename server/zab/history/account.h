@@ -33,6 +33,8 @@ struct Account {
   Lineage lineage;
   Position reached = {};     // whatever its votes say
   uint32_t established = 0;  // the last epoch that it has seen in use since its start; 0: none
+  // Only in notifications, until the sender serves: the text of a configuration that is pending in its log.
+  std::string pending_config = {};
   friend bool operator==(const Account&, const Account&) = default;
 };
 

@@ -84,6 +84,8 @@ class Histories {
   // This server's own history is this from now on.
   void hold(Own own);
   const Account& own() const { return own_.account; }
+  // The directory is neither empty, damaged nor a copy, so it holds all that this server has promised.
+  bool has_all_promises() const { return own_.remembers && !own_.copied; }
 
   void connected(ServerId server) { may_repeat_.insert(server); }
   void hear(ServerId from, const quorum::Notification& message);

@@ -119,8 +119,15 @@ std::string encode_lineage(const Lineage& lineage) {
 
 Lineage decode_lineage(std::string_view bytes) {
   jute::Reader reader(bytes);
+  return read_lineage(reader);
+}
+
+Lineage read_lineage(jute::Reader& reader) {
   Lineage lineage;
-  if (reader.read_byte() != kLineageVersion) return {};
+  if (reader.read_byte() != kLineageVersion) {
+    reader.fail();
+    return {};
+  }
   const uint8_t flags = reader.read_byte();
   lineage.from_birth = (flags & kFromBirth) != 0;
   lineage.began_alone = (flags & kBeganAlone) != 0;

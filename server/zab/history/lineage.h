@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "protocol/base/ids.h"
+#include "protocol/jute/reader.h"
 #include "protocol/membership/membership.h"
 
 namespace paddock::zab {
@@ -59,5 +60,7 @@ bool same_voters(const Membership& a, const Membership& b);
 std::string encode_lineage(const Lineage& lineage);
 // Empty for anything that is none: what cannot be read is not known.
 Lineage decode_lineage(std::string_view bytes);
+// The same, for a lineage that other fields follow. `reader` fails if the bytes are no lineage.
+Lineage read_lineage(jute::Reader& reader);
 
 }  // namespace paddock::zab

@@ -90,6 +90,8 @@ Discovery::Answer Discovery::promised(LearnerHandle& link, int32_t current_epoch
   if (current_epoch < 0) return Answer::noted;
   const Position position{static_cast<uint32_t>(current_epoch), link.position};
   link.ahead = inherited_.is_ahead(position);
+  // Apache ZooKeeper can enter an epoch before it has that epoch's log, so its position proves nothing.
+  if (link.ours && is_voter_to_be(link) && inherited_.disproves_pending(position)) link.ahead = false;
   if (link.ahead && !may_be_cut_back(link)) {
     refuse_ahead(link);
     return Answer::refused;
@@ -115,10 +117,13 @@ void Discovery::forget(ServerId voter) {
 
 // --- Learners that are ahead
 
+bool Discovery::is_voter_to_be(const LearnerHandle& link) const {
+  return link.counts && !state_.configs.committed().is_voter(link.server);
+}
+
 // It waits until that is known.
 bool Discovery::may_be_cut_back(const LearnerHandle& link) const {
-  const bool is_voter_to_be = link.counts && !state_.configs.committed().is_voter(link.server);
-  return is_voter_to_be && inherited_.pending() != Fate::maybe_committed;
+  return is_voter_to_be(link) && inherited_.pending() != Fate::maybe_committed;
 }
 
 void Discovery::judge_those_ahead() {

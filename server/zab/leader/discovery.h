@@ -60,6 +60,7 @@ class Discovery {
   InheritedHistory what_is_inherited() const;
   void fix_epoch();
   void invite(LearnerHandle& link);
+  bool is_voter_to_be(const LearnerHandle& link) const;
   bool may_be_cut_back(const LearnerHandle& link) const;
   void judge_those_ahead();
   void refuse_ahead(const LearnerHandle& link);

@@ -26,6 +26,12 @@ bool InheritedHistory::is_ahead(const Position& other) const {
   return claimed(other) > claimed(own_);
 }
 
+bool InheritedHistory::disproves_pending(const Position& other) const {
+  if (!configs_->is_pending() || (oracle_ && configs_->has_two_voters())) return false;
+  const Zxid version{configs_->proposed().version};
+  return other.epoch > std::max(own_.epoch, version.epoch()) && other.zxid > Zxid{} && other.zxid < version;
+}
+
 Fate InheritedHistory::pending() const {
   const Membership& committed = configs_->committed();
   if (!configs_->is_pending() || (oracle_ && configs_->has_two_voters())) return Fate::maybe_committed;

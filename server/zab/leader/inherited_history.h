@@ -33,6 +33,9 @@ class InheritedHistory {
 
   // It has what this server lacks.
   bool is_ahead(const Position& other) const;
+  // `other` has entered a later epoch with a log that ends before the pending reconfiguration. So that was
+  // not committed before this epoch. A later commit would put a quorum of the current voters ahead, too.
+  bool disproves_pending(const Position& other) const;
   // Whether the reconfiguration that is pending here can have been committed anywhere. `unknown` until enough
   // voters have spoken. If none is pending there is nothing that could be disproved.
   Fate pending() const;

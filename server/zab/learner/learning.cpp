@@ -23,7 +23,7 @@ constexpr int64_t kOldestWordMs = int64_t{24} * 3600 * 1000;
 Learning::Learning(EngineState& state, ServerId leader)
     : state_(state),
       leader_(leader),
-      observes_(state.is_observer()),
+      observes_(state.is_observer() && !state.is_voter()),
       began_(state.now),
       unheard_(state, leader),
       recovering_(state.own_history.may_have_lost_promises()) {
@@ -282,6 +282,7 @@ void Learning::answer_idly(const QuorumPacket& packet) {
 void Learning::serve() {
   if (recovering_) return wait_for_proof();
   sync_->finish();
+  state_.configs.forget_report(epoch_);
   // The epoch is in use with a configuration in which this leader has no place, or this server another.
   if (!state_.configs.is_voter(leader_) || state_.is_observer() != observes_) {
     sync_.reset();

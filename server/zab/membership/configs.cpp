@@ -1,5 +1,6 @@
 #include "server/zab/membership/configs.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "server/zab/history/lineage.h"
@@ -15,8 +16,17 @@ bool gives_weight(const Membership& membership, ServerId id) {
 
 }  // namespace
 
+const Membership* Configs::reported() const {
+  return reported_ && reported_->version > proposed().version ? &*reported_ : nullptr;
+}
+
+const Membership& Configs::latest() const {
+  const Membership* const later = reported();
+  return later != nullptr ? *later : proposed();
+}
+
 bool Configs::is_voter(ServerId id) const {
-  return committed_.is_voter(id) || (proposed_ && proposed_->is_voter(id));
+  return committed_.is_voter(id) || (proposed_ && proposed_->is_voter(id)) || latest().is_voter(id);
 }
 
 bool Configs::is_quorum(const std::set<ServerId>& acks) const {
@@ -55,27 +65,30 @@ bool Configs::is_quorum_for(Zxid zxid, const std::set<ServerId>& acks) const {
 }
 
 bool Configs::has_weight(ServerId id) const {
-  return gives_weight(committed_.members.contains(id) ? committed_ : proposed(), id);
+  if (committed_.members.contains(id)) return gives_weight(committed_, id);
+  return gives_weight(proposed().members.contains(id) ? proposed() : latest(), id);
 }
 
 bool Configs::is_indispensable(ServerId id) const {
-  if (!proposed_ || !proposed_->is_voter(id) || !gives_weight(*proposed_, id)) return false;
+  if (!latest().is_voter(id) || !gives_weight(latest(), id)) return false;
   std::set<ServerId> others = everyone();
   others.erase(id);
-  return !is_quorum(others);
+  return !is_quorum(others) || !is_quorum_of(latest(), others);
 }
 
 const Member* Configs::find(ServerId id) const {
-  const auto next = proposed().members.find(id);
-  if (next != proposed().members.end()) return &next->second;
-  const auto known = committed_.members.find(id);
-  return known == committed_.members.end() ? nullptr : &known->second;
+  for (const Membership* membership : {&proposed(), &committed_, &latest()}) {
+    const auto found = membership->members.find(id);
+    if (found != membership->members.end()) return &found->second;
+  }
+  return nullptr;
 }
 
 std::set<ServerId> Configs::everyone() const {
   std::set<ServerId> ids;
   for (const auto& [id, member] : committed_.members) ids.insert(id);
   for (const auto& [id, member] : proposed().members) ids.insert(id);
+  for (const auto& [id, member] : latest().members) ids.insert(id);
   return ids;
 }
 
@@ -114,6 +127,19 @@ void Configs::withdraw() {
   if (!proposed_) return;
   proposed_.reset();
   ++revision_;
+}
+
+bool Configs::is_new_report(int64_t version) const {
+  return version > latest().version && Zxid{version}.epoch() >= established_;
+}
+
+void Configs::take_report(Membership pending) {
+  if (is_new_report(pending.version)) reported_ = std::move(pending);
+}
+
+void Configs::forget_report(uint32_t established) {
+  reported_.reset();
+  established_ = std::max(established_, established);
 }
 
 }  // namespace paddock::zab

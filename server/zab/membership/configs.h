@@ -18,12 +18,18 @@
 //                                                              without: if it holds more than all others,
 //                                                              nobody else can lead
 //   whom to connect to, and where                              the proposed one, then the committed one
-//   follower or observer, client port, FOLLOWERINFO            the committed one
+//   role while serving, client port, FOLLOWERINFO's version    the committed one
+//   who joins a leader as an observer                          an observer of the committed one that is no
+//                                                              voter of a later one
 //   notifications                                              the committed one
 //   NEWLEADER                                                  the proposed one if it is older than the
 //                                                              epoch, else the committed one
 //   what a reconfiguration starts from                         the committed one; it waits while one is
 //                                                              proposed
+//
+// Between two epochs, a server that lacks the proposal can also know a *reported* configuration: one that is
+// pending in another voter's log (rule "pending voters take part"). It adds voters, candidates and addresses.
+// It is part of no quorum here, and never becomes the proposed or the committed one. A leader has none.
 //
 // Where a configuration has two voters, one of them is a quorum by itself while rely_on() says so (oracle.h).
 //
@@ -60,6 +66,11 @@ class Configs {
   const Membership& proposed() const { return proposed_ ? *proposed_ : committed_; }
   bool is_pending() const { return proposed_.has_value(); }
 
+  // Null unless it is later than proposed().
+  const Membership* reported() const;
+  // The reported configuration, or else proposed().
+  const Membership& latest() const;
+
   bool is_voter(ServerId id) const;
   bool is_quorum(const std::set<ServerId>& acks) const;
   // To elect, and to agree on an epoch: a quorum of those who served last is needed, too.
@@ -73,7 +84,7 @@ class Configs {
   // Everybody knows that it may.
   bool has_weight(ServerId id) const;
   const Member* find(ServerId id) const;
-  // Everybody of both.
+  // The members of all known configurations.
   std::set<ServerId> everyone() const;
 
   // A reconfiguration is in the log here.
@@ -86,6 +97,14 @@ class Configs {
   void adopt(const Membership& known);
   // What was proposed is not in the log any more.
   void withdraw();
+
+  // Whether take_report() would accept a configuration of this version.
+  bool is_new_report(int64_t version) const;
+  // `pending` is in the log of another voter. Reports do not change revision().
+  void take_report(Membership pending);
+  // Drops the reported configuration. The epoch `established` has committed or discarded every proposal of
+  // earlier epochs, so reports of those are ignored from now on. 0: no such epoch is known.
+  void forget_report(uint32_t established);
 
   // These served last.
   void follow_up(const Membership& former) { former_ = former; }
@@ -112,6 +131,8 @@ class Configs {
 
   Membership committed_;
   std::optional<Membership> proposed_;
+  std::optional<Membership> reported_;
+  uint32_t established_ = 0;  // see forget_report()
   std::optional<Membership> former_;
   std::map<ServerId, ServerId> owners_;  // of the directories that these have
   std::optional<ServerId> sole_;

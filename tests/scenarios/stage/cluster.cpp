@@ -160,7 +160,12 @@ void Cluster::send(Machine& machine, const zab::SnapshotOut& out) {
 void Cluster::send(Machine& machine, const zab::NotificationOut& out) {
   const auto to = machines_.find(out.to.value);
   if (to == machines_.end() || !to->second.is_there()) return;
-  network_.notify({machine.id, out.to.value}, out.message);
+  quorum::Notification message = out.message;
+  if (auto account = zab::decode_account(message.extension); account && omits_reports_) {
+    account->pending_config.clear();
+    message.extension = zab::encode_account(*account);
+  }
+  network_.notify({machine.id, out.to.value}, std::move(message));
 }
 
 void Cluster::command(Machine& machine, const zab::ConnectToLeader& command) {

@@ -25,6 +25,8 @@ class Cluster {
   Safety& safety() { return safety_; }
   FakeNetwork& network() { return network_; }
   void set_piece_bytes(size_t bytes) { piece_bytes_ = bytes; }
+  // Notifications carry no pending configuration, like those of Paddock 0.1.0 and Apache ZooKeeper.
+  void omit_reports() { omits_reports_ = true; }
 
   // --- What befalls a server
   void boot(int64_t id);
@@ -91,6 +93,7 @@ class Cluster {
   std::map<int64_t, Machine> machines_;
   std::map<LinkId, std::string> arriving_;  // a snapshot, by the learner's end of its link
   Now now_;
+  bool omits_reports_ = false;
   size_t piece_bytes_ = 64;
 };
 

@@ -53,6 +53,8 @@ Status servers(Stage& stage, Words& words) {
       observers = true;
     } else if (words.take("reconfig")) {
       options.reconfig_enabled = true;
+    } else if (words.take("no-reports")) {
+      stage.cluster.omit_reports();
     } else if (words.take("spare")) {
       while (words.more()) spare.push_back(words.number());
     } else if (words.take("tick")) {

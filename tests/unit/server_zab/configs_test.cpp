@@ -26,6 +26,28 @@ constexpr Zxid zxid_at(uint32_t counter) {
 
 }  // namespace
 
+TEST_CASE("a reported configuration adds candidates, but changes no quorum and is never committed") {
+  Configs configs(servers({1, 2, 3}, 0));
+  const Membership pending = servers({1, 2, 3, 4}, zxid_at(5).value);
+  configs.take_report(pending);
+  CHECK(configs.is_voter(ServerId{4}));
+  CHECK(configs.may_lead(ServerId{4}));
+  CHECK(configs.find(ServerId{4}) != nullptr);
+  CHECK(configs.is_quorum(acks({1, 2})));
+  CHECK_FALSE(configs.is_quorum(acks({1, 4})));
+  configs.commit_to(zxid_at(5));
+  CHECK(configs.proposed().version == 0);
+
+  SECTION("a later configuration replaces it") {
+    configs.adopt(servers({1, 2}, zxid_at(6).value));
+  }
+  SECTION("it is ignored once a later epoch is established") {
+    configs.forget_report(4);
+  }
+  configs.take_report(pending);
+  CHECK_FALSE(configs.is_voter(ServerId{4}));
+}
+
 // Voters that do not know of the reconfiguration go by the committed one, and they may be needed.
 TEST_CASE(
     "who has the weight to lead is decided by the committed configuration, of newcomers by the proposed "

@@ -35,6 +35,16 @@ TEST_CASE("a later epoch is ahead, a longer log of the same epoch is, and its be
   CHECK_FALSE(InheritedHistory(configs, s4, {2, Zxid::of(1, 5)}, false).is_ahead({2, at(0)}));
 }
 
+TEST_CASE("only a later epoch with a log that ends before a pending reconfiguration disproves it") {
+  Configs configs(voters({1, 3, 4}, 0));
+  configs.propose(voters({1, 2, 3, 4}, at(1).value));
+  const InheritedHistory inherited = of_s4(configs);
+  CHECK(inherited.disproves_pending({3, Zxid::of(1, 5)}));
+  CHECK_FALSE(inherited.disproves_pending({2, Zxid::of(1, 5)}));
+  CHECK_FALSE(inherited.disproves_pending({3, at(1)}));
+  CHECK_FALSE(inherited.disproves_pending({3, Zxid{}}));  // a request for a snapshot
+}
+
 TEST_CASE("a reconfiguration is not committed if too many of those that vote already have lost it") {
   Configs configs(voters({1, 3, 4}, 0));
   configs.propose(voters({2}, at(1).value));

@@ -136,6 +136,17 @@ TEST_CASE("a history that went on without what is committed is another one") {
   }
 }
 
+TEST_CASE("a pending configuration follows the bytes that Paddock 0.1.0 reads of an account") {
+  const Account plain = account(Zxid::of(2, 5), {{2, 20, Zxid::of(1, 3)}});
+  Account pending = plain;
+  pending.pending_config = "server.1=a:1:2:participant\nversion=200000006";
+  const std::string bytes = encode_account(pending);
+  CHECK(decode_account(bytes) == pending);
+  REQUIRE(bytes.starts_with(encode_account(plain)));
+  for (size_t size = encode_account(plain).size(); size < bytes.size(); ++size)
+    CHECK(decode_account(bytes.substr(0, size)) == plain);
+}
+
 TEST_CASE("an account is read as it was written, and what others say behind a vote is none") {
   Account said = account(Zxid::of(2, 5), {{2, 20, Zxid::of(1, 3)}});
   said.holds = Account::Holds::remains;
