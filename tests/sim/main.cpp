@@ -128,6 +128,7 @@ int main(int argc, char** argv) {
   app.add_flag("--memory-faults", options.memory_faults, "bits change in the trees of the servers");
   app.add_flag("--promotions", options.promotions, "in every seed, the leader fails while it adds a voter");
   app.add_flag("--planned-stops", options.planned_stops, "every seed compares a planned stop with a crash");
+  app.add_flag("--priorities", options.priorities, "every seed has a preferred leader with a lasting fault");
   app.add_flag("--migration", options.migration, "every seed has Java peers that lose a DIFF in a crash");
   CLI11_PARSE(app, argc, argv);
   return simulate(arguments, options);

@@ -13,6 +13,7 @@
 #include "tests/sim/operator_run.h"
 #include "tests/sim/outage.h"
 #include "tests/sim/planned_stop_run.h"
+#include "tests/sim/priority_run.h"
 #include "tests/sim/promotion_run.h"
 #include "tests/sim/rules.h"
 #include "tests/sim/server.h"
@@ -33,12 +34,14 @@ constexpr uint64_t kOutagesEvery = 8;
 constexpr uint64_t kPlannedStopsEvery = 32;
 constexpr uint64_t kPromotionsEvery = 32;
 constexpr uint64_t kMigrationEvery = 16;
+constexpr uint64_t kPrioritiesEvery = 16;
 
 // Separate streams of random numbers, so that etcd clients change nothing in the seeds without them.
 constexpr uint64_t kEtcdKnobStream = 0x6574'6364'0000'0001;
 constexpr uint64_t kEtcdClientStream = 0x6574'6364'8000'0002;
 constexpr uint64_t kKeeperKnobStream = 0x6b65'6570'0000'0003;
 constexpr uint64_t kOutageStream = 0x6f75'7461'0000'0004;
+constexpr uint64_t kPriorityStream = 0x7072'696f'0000'0005;
 
 Knobs knobs_of(const RunOptions& options, Random random) {
   // Most partial partitions need five voters, which few other seeds have.
@@ -67,6 +70,7 @@ class Run {
     for (int client = 1; client <= world_.knobs.clients; ++client) {
       clients_.push_back(std::make_unique<Client>(world_, client, Random(random.next())));
     }
+    draw_priorities(Random(options.seed ^ kPriorityStream));
     nemesis_ = std::make_unique<Nemesis>(world_, clients_, Random(random.next()));
     if (world_.knobs.has_etcd_clients)
       etcd_ = std::make_unique<EtcdClients>(world_, Random(options.seed ^ kEtcdClientStream));
@@ -167,6 +171,17 @@ class Run {
   const Trace& trace() const { return trace_; }
 
  private:
+  // The short delay lets transfers happen between the faults.
+  void draw_priorities(Random random) {
+    if (!random.one_in(4)) return;
+    world_.coverage.insert("leader priorities");
+    const auto delay_ms = static_cast<int32_t>(20 + random.below(300));
+    for (const auto& server : world_.servers) {
+      if (!world_.knobs.java_peers.contains(server->id()))
+        server->set_priority({static_cast<int32_t>(random.below(4)), delay_ms});
+    }
+  }
+
   Instant bound(Instant from) const {
     const Knobs& knobs = world_.knobs;
     const int64_t ticks = 4 * (knobs.init_limit_ticks + knobs.sync_limit_ticks);
@@ -247,6 +262,7 @@ class Run {
 RunResult run(const RunOptions& options) {
   const bool is_free = options.voters == 0 && !options.etcd && !options.outages && !options.memory_faults;
   if (options.planned_stops) return run_planned_stop(options);
+  if (options.priorities) return run_priorities(options);
   const bool operators = is_free && options.seed % kOperatorsEvery == 0;
   const bool is_slow = is_free && options.seed % kSlowEvery == 1;
   const bool is_of_sessions = is_free && options.seed % kSessionsEvery == 13;
@@ -259,6 +275,7 @@ RunResult run(const RunOptions& options) {
   if (options.operators || operators) return run_operators(options);
   if (is_free && options.seed % kPlannedStopsEvery == 19) return run_planned_stop(options);
   if (is_free && options.seed % kMigrationEvery == 7) return run_migration(options);
+  if (is_free && options.seed % kPrioritiesEvery == 11) return run_priorities(options);
   if (is_free && options.seed % kPromotionsEvery == 27) return run_promotion(options);
   Run run(options, Random(options.seed));
   const StandingRun standing(options.seed, run.trace());

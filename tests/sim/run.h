@@ -28,6 +28,7 @@ struct RunOptions {
   bool planned_stops = false;  // a run of planned_stop_run.h, whatever the seed
   bool migration = false;      // a run of migration_run.h, whatever the seed
   bool members = false;        // an operator run that uses etcd's member API, whatever the seed
+  bool priorities = false;     // a run of priority_run.h, whatever the seed
   bool promotions = false;     // a run of promotion_run.h, whatever the seed
 };
 

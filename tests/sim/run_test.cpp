@@ -84,6 +84,7 @@ TEST_CASE("among two hundred seeds everything that matters comes about") {
                            "5 voters",
                            "observers",
                            "a hierarchical quorum",
+                           "leader priorities",
                            "counters near 2^32",
                            "a counter at its end",
                            "clocks drift",

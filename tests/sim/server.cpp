@@ -105,6 +105,7 @@ replica::TestOptions Server::options() const {
   options.engine.sync_limit_ticks = knobs.sync_limit_ticks;
   options.engine.silence_ms = knobs.silence_ms;
   options.engine.stall_ms = 3 * knobs.silence_ms;
+  options.engine.priority = priority_;
   options.engine.history_count = knobs.history_count;
   options.engine.snapshot_syncs = options.engine.diff_syncs = knobs.most_syncs;
   options.engine.last_counter = knobs.last_counter;
@@ -229,6 +230,13 @@ void Server::terminate(int64_t patience_ns) {
     if (life == life_) crash(false);
   });
   input([](replica::TestReplica& replica, Now now) { replica.drain(now); });
+}
+
+void Server::set_priority(const zab::PriorityOptions& priority) {
+  priority_ = priority;
+  world_.tell("s{} has priority {} with a delay of {} ms", id_.value, priority.priority, priority.delay_ms);
+  if (up())
+    input([priority](replica::TestReplica& replica, Now) { replica.engine().set_priority(priority); });
 }
 
 void Server::pause(Instant until) {

@@ -70,6 +70,8 @@ class Server {
 
   // Requires: !up().
   void set_up(const ServerSetup& setup) { setup_ = setup; }
+  // For the running process, as by a reload, and for later ones.
+  void set_priority(const zab::PriorityOptions& priority);
   // The outcome of Replica::restore() in this process, once.
   std::optional<replica::Restored> take_restored() { return std::exchange(restored_, std::nullopt); }
 
@@ -126,6 +128,7 @@ class Server {
   history::BaseNumber base_;  // that holds the state
   std::optional<JavaPersonality> java_;
   std::optional<ServerSetup> setup_;
+  zab::PriorityOptions priority_;
   FrontEndPort* front_end_ = nullptr;
   // The process
   std::unique_ptr<replica::TestReplica> replica_;
