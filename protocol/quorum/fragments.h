@@ -20,6 +20,7 @@ constexpr bool may_be_overtaken(int32_t type) {
     case PacketType::request:
     case PacketType::proposal:
     case PacketType::commit:
+    case PacketType::leader_ack:
     case PacketType::revalidate:
     case PacketType::sync:
     case PacketType::inform:

@@ -46,6 +46,8 @@ enum class PacketType : int32_t {
   tell_load = 1004,  // LoadAnswer, back on the same link
   condition = 1010,  // Condition (condition.h), in both directions
   priority = 1011,   // PriorityNotice from the leader, PriorityReport to it (priority.h)
+  // To a follower: the leader's log is durable up to the zxid (rule "follower commit").
+  leader_ack = 1020,
 };
 
 // The learner channel is an unframed stream of these.
@@ -71,6 +73,8 @@ inline constexpr int32_t kProtocolPaddock = 0x10001;
 inline constexpr int32_t kProtocolBacked = 0x10002;
 // It also follows member changes through etcd's API (paddock.etcd.memberChanges).
 inline constexpr int32_t kProtocolMemberChanges = 0x10003;
+// A flag in the int that a learner's ACK of NEWLEADER carries to a Paddock leader: it accepts leader_ack.
+inline constexpr int32_t kHasFollowerCommit = 1;
 
 // What PING and UPTODATE tell a learner that understands it. For others they carry no data.
 struct LeaderWord {

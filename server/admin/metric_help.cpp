@@ -148,6 +148,7 @@ constexpr auto kMetricHelp = std::to_array<MetricHelp>({
     {"paddock_failover_connections_held", "Client connections kept open when the leader was lost."},
     {"paddock_failover_writes_answered", "Writes in flight that were answered from the old leader's log."},
     {"paddock_failover_writes_resubmitted", "Writes in flight that were submitted again to a new leader."},
+    {"paddock_follower_commits", "Transactions that this server committed before their COMMIT arrived."},
     {"paddock_health_findings", "Current findings of the health check, by severity: warning or critical."},
     {"paddock_history_begins_ms", "Time at which the change history begins, in milliseconds since 1970."},
     {"paddock_history_begins_zxid", "Zxid after which the change history is complete."},

@@ -113,6 +113,7 @@ void add_later_ones(MetricList& to, const ServerStatus& status) {
                          {"paddock_failover_connections_closed", stats.failover.connections_closed},
                          {"paddock_failover_writes_answered", stats.failover.writes_answered},
                          {"paddock_failover_writes_resubmitted", stats.failover.writes_resubmitted}});
+  to.add(Kind::counter, {{"paddock_follower_commits", stats.follower_commits}});
   to.add(Kind::counter, {{"paddock_writes_delayed", stats.writes_delayed}});
   to.add(Kind::gauge, {{"paddock_writes_in_flight_bytes", stats.writes_in_flight_bytes}});
   if (status.keeper_flags != 0) {

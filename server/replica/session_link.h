@@ -59,6 +59,7 @@ class SessionLink final : public SessionHost, private RequestOwner {
     return parts_.server.is_leader ? &parts_.leader.sessions() : nullptr;
   }
   std::optional<Instant> backed_at() const override { return parts_.engine.backed_at(); }
+  Zxid last_proposed() const override { return parts_.engine.last_proposed(); }
   bool begin_read_only() override;
 
   void set_leaving(bool is_leaving) override { parts_.engine.set_leaving(is_leaving); }

@@ -59,6 +59,7 @@ void describe_role(const ReplicaOptions& options, const zab::Engine& engine,
   status.proposed = static_cast<int64_t>(engine.outstanding());
   status.stats.diff_syncs = static_cast<int64_t>(counts.diff_syncs);
   status.stats.snap_syncs = static_cast<int64_t>(counts.snap_syncs);
+  status.stats.follower_commits = static_cast<int64_t>(counts.follower_commits);
   status.mode = options.standalone ? "standalone"
                 : status.read_only ? "read-only"
                                    : kModes.at(static_cast<size_t>(role));

@@ -142,9 +142,9 @@ Zxid Engine::next_zxid() const {
   return impl_->roles.leading()->last_proposed().next();
 }
 
-void Engine::propose(Zxid zxid, Bytes txn) {
+void Engine::propose(Zxid zxid, Bytes txn, LinkId origin) {
   PADDOCK_CHECK(may_propose(), "{:#x} proposed by a server that may not", zxid.value);
-  impl_->roles.leading()->propose(zxid, std::move(txn));
+  impl_->roles.leading()->propose(zxid, std::move(txn), origin);
 }
 
 void Engine::pass_epochs(uint32_t last) {
@@ -424,6 +424,7 @@ EngineStatus Engine::status() const {
   impl_->state.syncs.report(status);
   status.priority.priority = impl_->state.priority.options.priority;
   status.priority.transfers = impl_->state.priority.transfers;
+  status.follower_commits = impl_->state.follower_commits;
   impl_->roles.with_role([&](const auto& role) { role.report(status); });
   return status;
 }

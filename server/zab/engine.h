@@ -57,6 +57,7 @@ struct EngineOptions {
   bool numbers_first_config = true;
   bool standalone_enabled = true;           // a reconfiguration must leave two voters
   bool has_oracle = false;                  // oracle_says() will be called
+  bool follower_commit = true;              // rule "follower commit"
   int32_t tick_ms = 3000;
   int32_t init_limit_ticks = 10;
   int32_t connect_limit_ticks = 0;  // how long a learner tries to reach its leader; 0: init_limit_ticks
@@ -119,6 +120,7 @@ struct EngineStatus {
   size_t pending_syncs = 0;
   uint64_t diff_syncs = 0;  // begun since the start
   uint64_t snap_syncs = 0;
+  uint64_t follower_commits = 0;  // transactions committed before their COMMIT arrived, since the start
   struct Observer {
     LinkId link;
     ServerId server;
@@ -202,7 +204,8 @@ class Engine {
   // The zxid that the next proposal must carry. Requires: may_propose().
   Zxid next_zxid() const;
   // Requires: may_propose(), zxid == next_zxid(), and the transaction's header carries it.
-  void propose(Zxid zxid, Bytes txn);
+  // `origin`: the link of the learner that has forwarded the request, if any.
+  void propose(Zxid zxid, Bytes txn, LinkId origin = {});
   // This server is to lead no epoch up to `last`: if it does, the next one begins as when the counter is used
   // up. For zxids that clients may have seen elsewhere. Volatile. Requires: last < kLastEpoch.
   void pass_epochs(uint32_t last);
@@ -234,8 +237,8 @@ class Engine {
   std::vector<LinkId> learners_of_ours() const;
   // sync (rule "sync asks a quorum"): Ready::sequence carries SyncPoint{id} once a quorum has answered a PING
   // sent after this, and all that was proposed before is committed. Without `awaits_writes` it is enough that
-  // all is in the sequence that was committed when this was called: a read needs no more. Dropped by a server
-  // that does not lead: StoppedServing is on its way.
+  // the sequence has all that any server had committed when this was called: a read needs no more. Dropped by
+  // a server that does not lead: StoppedServing is on its way.
   void request_sync(uint64_t id, bool awaits_writes = true);
   // SIGTERM: drain, hand over, close links. Ready::sequence says StoppedServing when all is drained.
   void stop_leading();

@@ -58,6 +58,7 @@ struct EngineState {
   HostOrders orders;
   PriorityState priority{options.priority};
   SyncCounts syncs;
+  uint64_t follower_commits = 0;  // for EngineStatus
   Outgoing out;
 
   // No other server will ever be there.
@@ -65,6 +66,7 @@ struct EngineState {
     return options.membership.members.empty() ||
            (options.membership.members.size() == 1 && !options.reconfig_enabled);
   }
+  bool has_follower_commit() const { return options.follower_commit && backing.is_heeded(); }
   bool is_voter() const { return configs.is_voter(options.self); }
   // A server that the configuration does not name is none: it follows without a vote.
   bool is_observer() const { return configs.committed().is_observer(options.self); }

@@ -16,6 +16,8 @@ const char* name_of(PacketType type) {
       return "PROPOSAL";
     case PacketType::ack:
       return "ACK";
+    case PacketType::leader_ack:
+      return "LEADERACK";
     case PacketType::commit:
       return "COMMIT";
     case PacketType::ping:

@@ -337,6 +337,12 @@ void Rules::check_leader(Server& server, PacketType type, Zxid zxid) {
   } else if (type == PacketType::up_to_date) {
     promises(server).holds_history(seat.offered_epoch, Zxid{});
     mandates_.activates(server.id(), seat.offered_epoch);
+  } else if (type == PacketType::leader_ack) {
+    promises(server).holds_entry(zxid);
+    const zab::Configs& configs = server.replica()->engine().configs();
+    for (const ServerId java : world_.knobs.java_peers)
+      require(!configs.is_voter(java), "Z11", "s{} announces a write beside a Java voter", server.id().value);
+    world_.coverage.insert("follower commit");
   }
 }
 

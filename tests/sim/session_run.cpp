@@ -78,6 +78,8 @@ class SessionRun {
         Scenario{"sessions: a busy client's server is cut off", &SessionRun::cut_off_busy_client},
         Scenario{"sessions: a client changes its timeout", &SessionRun::change_timeout},
         Scenario{"sessions: a busy client waits for the disks", &SessionRun::stall_busy_client},
+        Scenario{"sessions: only a follower knows of a commit", &SessionRun::commit_at_follower},
+        Scenario{"sessions: a follower syncs after it was cut off", &SessionRun::sync_after_cut},
     };
     world_.tell("{}", world_.knobs.describe());
     for (const auto& client : clients_) client->start();
@@ -311,6 +313,61 @@ class SessionRun {
     require(
         grows || world_.rules->elections() > elections || !leader().replica()->state().has_session(session),
         "C8", "session {:#x} outlives its new timeout of {} ms", session.value, given_ms);
+  }
+
+  // A follower commits a write, its ACK does not arrive, and the other followers' disks stall. Then clients
+  // turn to other servers, or the follower rejoins, perhaps with a wiped disk. (Rules "follower commit" and
+  // "announced writes may be visible"; Z8, Z19, C4, C15.)
+  void commit_at_follower() {
+    Server& current = leader();
+    Server& follower = any_server_but(current);
+    Client& writer = *clients_[0];
+    move(writer, follower);
+    move(*clients_[1], any_server_but(follower));
+    for (const auto& server : world_.servers) {
+      if (server.get() != &current && server.get() != &follower) server->disk().stall(in(between(20, 40)));
+    }
+    writer.ask(certain_write());
+    wait(kRoundTripsMs, [&] { return current.replica()->engine().outstanding() > 0; });
+    world_.net.cut(follower.machine(), current.machine());
+    wait(kRoundTripsMs, [&] { return writer.is_idle(); });
+    ask(*clients_[1], plain_read());
+    move(writer, current);
+    ask(writer, plain_read());
+    if (random_.one_in(2)) {
+      follower.learners().break_links();
+    } else {
+      follower.crash(true);
+      world_.damaged[follower.id()] = follower.disk().durable().last();
+      follower.disk().wipe();
+      follower.start();
+    }
+    world_.net.heal_all();
+    wait(timeout_ms(10), [&] { return follower.disk().durable().epochs.current > 0; });
+    if (random_.one_in(2)) pass(between(0, 5));
+    for (const auto& server : world_.servers) {
+      if (server.get() != &follower) server->crash(true);
+      if (!server->up() && server.get() != &current) server->start();
+    }
+    pass(timeout_ms(60));
+  }
+
+  // A follower receives an announcement and is cut off, and its disk completes much later. The response to a
+  // lease renewal would promise more time than the leader gives. (Rule "announced writes may be visible".)
+  void sync_after_cut() {
+    constexpr int64_t kStallMs = 1200;
+    Server& follower = any_server_but(leader());
+    move(*clients_[0], follower);
+    for (const auto& server : world_.servers) {
+      if (!leads(*server)) server->disk().stall(in(kStallMs));
+    }
+    ask(*clients_[0], certain_write());
+    cut_off(follower);
+    pass(kStallMs - 3 * kRoundTripsMs);
+    const uint64_t commits = follower.replica()->engine().status().follower_commits;
+    pass(4 * kRoundTripsMs);
+    require(follower.replica()->engine().status().follower_commits == commits, "C14",
+            "s{} commits a write more than a second after it was cut off", follower.id().value);
   }
 
   // Ends all faults, and lets the clients run their workload for a moment.

@@ -152,6 +152,8 @@ class SessionHost {
   // When a quorum last confirmed the current or the last leader. Nothing: no other server can lead, or the
   // leader does not say.
   virtual std::optional<Instant> backed_at() const = 0;
+  // The end of this server's log, including entries that are neither durable nor committed.
+  virtual Zxid last_proposed() const = 0;
   // Prepares the tree for reads without a leader. False: the server has found a leader and is synchronizing.
   [[nodiscard]] virtual bool begin_read_only() = 0;
 

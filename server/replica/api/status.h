@@ -78,6 +78,7 @@ struct ServerStats : ClientCounters {
   // Synchronizations of learners that this server has begun since its start, in any role.
   int64_t diff_syncs = 0;
   int64_t snap_syncs = 0;
+  int64_t follower_commits = 0;  // rule "follower commit"
   int64_t writes_in_flight_bytes = 0;
   Summary read_latency_us;
   Summary update_latency_us;

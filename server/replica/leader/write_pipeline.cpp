@@ -203,7 +203,7 @@ void WritePipeline::propose(const Submission& submission, Now now) {
   }
   znode::Prepared prepared = preparer_.prepare(request, zxid, now.wall);
   for (znode::QuotaExcess& excess : prepared.excesses) excesses_.push_back(std::move(excess));
-  hand_to_engine(zxid, submission.session, source_of(submission), std::move(prepared.txn));
+  hand_to_engine(zxid, submission.session, source_of(submission), std::move(prepared.txn), submission.from);
 }
 
 // A learner forwards any opcode that one of its clients sends, so the session decides who asked.
@@ -213,18 +213,20 @@ void WritePipeline::plan(const Submission& submission, Now now) {
   const ErrorCode outcome = is_front_end_session(submission.session)
                                 ? planner_.plan(submission.body, proposer, now)
                                 : ErrorCode::unimplemented;
-  hand_to_engine(proposer.zxid(), submission.session, source_of(submission), proposer.take_txn(outcome));
+  hand_to_engine(proposer.zxid(), submission.session, source_of(submission), proposer.take_txn(outcome),
+                 submission.from);
 }
 
 // Ending the process costs one election. Logging the transaction would stop the ensemble.
-void WritePipeline::hand_to_engine(Zxid zxid, SessionId session, Source source, std::string txn) {
+void WritePipeline::hand_to_engine(Zxid zxid, SessionId session, Source source, std::string txn,
+                                   SessionOwner from) {
   // The transaction may build on corrupt data. The role ends, and the request goes to the next leader.
   if (state_.is_corrupt() && !tolerates_corruption_) return engine_.set_state_suspect(true);
   PADDOCK_CHECK(znode::txn_fits(txn.size(), state_.options()) || is_front_end_session(session),
                 "{:#x} has {} bytes, which no follower accepts", zxid.value, txn.size());
   (source == Source::expiry ? expiry_bytes_ : proposed_bytes_) += txn.size();
   in_flight_.push_back({zxid, source, txn.size()});
-  engine_.propose(zxid, Bytes(std::move(txn)));
+  engine_.propose(zxid, Bytes(std::move(txn)), source == Source::own ? LinkId{} : LinkId{from.value});
 }
 
 void WritePipeline::applied(Zxid zxid) {

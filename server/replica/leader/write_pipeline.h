@@ -113,7 +113,7 @@ class WritePipeline {
   void judge_anew(Submission& submission, Now now);
   void propose(const Submission& submission, Now now);
   void plan(const Submission& submission, Now now);
-  void hand_to_engine(Zxid zxid, SessionId session, Source source, std::string txn);
+  void hand_to_engine(Zxid zxid, SessionId session, Source source, std::string txn, SessionOwner from = {});
 
   zab::Engine& engine_;
   SessionTracker& sessions_;

@@ -58,7 +58,10 @@ void Histories::hold(Own own) {
 }
 
 void Histories::hear(ServerId from, const quorum::Notification& message) {
-  const bool may_be_old = may_repeat_.erase(from) > 0 && !has_recent_report(from);
+  // A voter that still follows this server's previous process can commit more than it reports (rule "follower
+  // commit").
+  const bool is_following = message.state == quorum::PeerState::following && message.leader == self_;
+  const bool may_be_old = (may_repeat_.erase(from) > 0 || is_following) && !has_recent_report(from);
   auto account = decode_account(message.extension);
   if (!account) account = account_behind(from, message);
   if (account) hear(from, *account);

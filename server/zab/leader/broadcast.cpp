@@ -43,7 +43,7 @@ void note_committed(LearnerHandle& link, Zxid zxid, Instant now) {
 Broadcast::Broadcast(EngineState& state, Learners& links, Zxid epoch_start)
     : state_(state), links_(links), last_proposed_(epoch_start), tally_(state.configs, epoch_start) {}
 
-void Broadcast::propose(Zxid zxid, Bytes txn) {
+void Broadcast::propose(Zxid zxid, Bytes txn, LinkId origin) {
   PADDOCK_CHECK(zxid == last_proposed_.next(), "{:#x} proposed behind {:#x}", zxid.value,
                 last_proposed_.value);
   last_proposed_ = zxid;
@@ -53,6 +53,7 @@ void Broadcast::propose(Zxid zxid, Bytes txn) {
     if (packet.empty()) packet = encode_packet(PacketType::proposal, zxid, txn.view());
     links_.broadcast(link, zxid, packet);
     if (link.is_active()) note_sent(link, zxid, state_.now);
+    if (link.id == origin) link.forwarded = zxid;
   });
   state_.append(zxid, std::move(txn));
   links_.drop_overfull();
@@ -65,7 +66,16 @@ void Broadcast::catch_up(LearnerHandle& link) {
   }
 }
 
+void Broadcast::synchronized(LearnerHandle& link) {
+  if (link.counts && link.synchronized > state_.ledger.last_committed()) {
+    tally_.acknowledge(link.server, link.synchronized);
+    commit_agreed();
+  }
+  link.trim_queue(link.synchronized);
+}
+
 void Broadcast::activated(LearnerHandle& link) {
+  follower_commit_.activated(link);
   // What its queue holds, flushed by now, is on its way.
   if (!state_.ledger.tail().empty()) note_sent(link, state_.ledger.tail().back().zxid, state_.now);
   ask_in_round(link);
@@ -80,6 +90,7 @@ void Broadcast::reconfigured() {
 
 void Broadcast::forget(const LearnerHandle& link) {
   if (link.counts) tally_.forget(link.server);
+  follower_commit_.link_ended(link);
 }
 
 bool Broadcast::acknowledged(LearnerHandle& link, Zxid zxid) {
@@ -104,7 +115,8 @@ int64_t Broadcast::not_acknowledged(const LearnerHandle& link) const {
 // --- Rule "sync asks a quorum"
 
 void Broadcast::request_sync(uint64_t id, bool awaits_writes) {
-  rounds_.request(id, awaits_writes ? last_proposed_ : state_.ledger.last_committed());
+  rounds_.request(id, awaits_writes ? last_proposed_ : state_.ledger.last_committed(),
+                  follower_commit_.announced());
   go_round();
 }
 
@@ -122,6 +134,7 @@ void Broadcast::go_round() {
     if (!link.counts || !link.is_active()) return;
     ping(link);
     link.round_ping = link.pings_sent;
+    track_round(link);
   });
   look_at_round();
 }
@@ -130,6 +143,15 @@ void Broadcast::ask_in_round(LearnerHandle& link) {
   if (!rounds_.running() || !link.counts) return;
   ping(link);
   link.round_ping = link.pings_sent;
+  track_round(link);
+}
+
+void Broadcast::track_round(LearnerHandle& link) const {
+  if (link.pings_answered < link.awaited_ping) return;
+  link.answered_round = link.awaited_round;
+  if (link.round_ping <= link.pings_answered) return;
+  link.awaited_round = rounds_.started();
+  link.awaited_ping = link.round_ping;
 }
 
 void Broadcast::look_at_round() {
@@ -149,26 +171,35 @@ void Broadcast::ping(LearnerHandle& link) {
 
 bool Broadcast::ping_answered(LearnerHandle& link) {
   if (!link.answer_ping(state_.now)) return false;
+  track_round(link);
   if (link.pings_answered == link.round_ping) look_at_round();
   return true;
 }
 
 // --- Commit
 
-void Broadcast::answer_syncs() {
+void Broadcast::answer_syncs(uint64_t settled_round) {
   const auto& tail = state_.ledger.tail();
   const Zxid committed = tail.empty() ? last_proposed_ : Zxid{tail.front().zxid.value - 1};
-  rounds_.drain(committed, [this](uint64_t id) { state_.out.tell(SyncPoint{id}); });
+  const auto answer = [this](uint64_t id) { state_.out.tell(SyncPoint{id}); };
+  rounds_.drain(committed, answer, settled_round);
 }
 
 void Broadcast::advance() {
+  commit_agreed();
+  // A settled round counts only after the ACKs that preceded its answers have taken effect.
+  if (!rounds_.is_idle()) answer_syncs(follower_commit_.settled_round());
+  if (!handed_to_) follower_commit_.announce();
+  links_.drop_overfull();
+}
+
+void Broadcast::commit_agreed() {
   if (state_.is_voter()) tally_.acknowledge(state_.options.self, state_.disk.log().durable());
   if (!rounds_.is_idle()) answer_syncs();
   while (outstanding() > 0 && !handed_to_ && state_.ledger.tail().front().zxid <= tally_.agreed()) {
     commit_next();
     if (!rounds_.is_idle()) answer_syncs();
   }
-  links_.drop_overfull();
 }
 
 void Broadcast::commit_next() {

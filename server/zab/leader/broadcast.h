@@ -7,7 +7,7 @@
 // 1. Counters are 1, 2, 3, ... without a gap.
 // 2. A proposal is committed when a quorum has it and every earlier one is committed.
 // 3. A sync is answered behind every proposal that was made before it was asked for, or, if it awaits no
-//    writes, behind all that was committed by then.
+//    writes, behind all that any server had committed by then.
 // 4. A learner that takes part is told of every proposal and every commit, in order: voters by PROPOSAL and
 //    COMMIT, observers by INFORM. Each packet is encoded once.
 // 5. A reconfiguration and what is proposed behind it need the quorums of both configurations. The commit
@@ -22,6 +22,7 @@
 #include "protocol/base/ids.h"
 #include "server/zab/engine_state.h"
 #include "server/zab/leader/ack_tally.h"
+#include "server/zab/leader/follower_commit.h"
 #include "server/zab/leader/learners.h"
 #include "server/zab/leader/sync_rounds.h"
 
@@ -37,10 +38,13 @@ class Broadcast {
   // How many proposals this voter has not acknowledged.
   int64_t not_acknowledged(const LearnerHandle& link) const;
   size_t waiting_syncs() const { return rounds_.waiting(); }
+  const FollowerCommit& follower_commit() const { return follower_commit_; }
 
-  void propose(Zxid zxid, Bytes txn);
+  void propose(Zxid zxid, Bytes txn, LinkId origin);
   // A learner begins to take part: what is outstanding, which its plan did not cover.
   void catch_up(LearnerHandle& link);
+  // The learner has acknowledged NEWLEADER. This commits the announced writes in a voter's stream.
+  void synchronized(LearnerHandle& link);
   // UPTODATE has left.
   void activated(LearnerHandle& link);
   // Other links count.
@@ -65,13 +69,15 @@ class Broadcast {
   std::optional<ServerId> handed_to() const { return handed_to_; }
 
  private:
-  void answer_syncs();
+  void answer_syncs(uint64_t settled_round = 0);
+  void commit_agreed();
   void commit_next();
   void commit_reconfiguration(const Membership& next);
   ServerId leader_under(const Membership& next) const;
   void send_commit(const LogEntry& entry, std::optional<ServerId> leader);
   void go_round();
   void ask_in_round(LearnerHandle& link);
+  void track_round(LearnerHandle& link) const;
   void look_at_round();
 
   EngineState& state_;
@@ -80,6 +86,7 @@ class Broadcast {
   AckTally tally_;
   std::optional<ServerId> handed_to_;
   SyncRounds rounds_;
+  FollowerCommit follower_commit_{state_, links_};
 };
 
 }  // namespace paddock::zab

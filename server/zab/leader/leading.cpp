@@ -110,9 +110,12 @@ void Leading::begin_synchronization() {
 // A link is FIFO, so a learner that renews has all of the last epoch. The new one may be in use already.
 void Leading::synchronize(LearnerHandle& link) {
   if (link.renewing && link.position != renewed_at_) return close(link);
-  if (broadcast_) broadcast_->catch_up(link);
-  sync_->begin(link, broadcast_ ? Synchronizer::Covers::everything_committed
-                                : Synchronizer::Covers::everything_logged);
+  if (!broadcast_) return sync_->begin(link, state_.ledger.end());
+  const FollowerCommit& follower_commit = broadcast_->follower_commit();
+  // This voter may have committed a write as a Paddock server, and its stream would truncate that write.
+  if (link.counts && !link.ours && follower_commit.may_have_lost_ack()) return close(link);
+  broadcast_->catch_up(link);
+  sync_->begin(link, follower_commit.sync_end(link));
 }
 
 // What the operator wrote gets a version with the first epoch that is in use under it: from then on it wins
@@ -127,7 +130,10 @@ void Leading::number_first_config() {
 
 void Leading::took_history(LearnerHandle& link) {
   link.stage = Stage::held;
-  if (broadcast_) return activate_or_prove(link);
+  if (broadcast_) {
+    broadcast_->synchronized(link);
+    return activate_or_prove(link);
+  }
   if (link.counts) discovery_.hold_history(link.server);
   if (discovery_.history_held()) use_epoch();
 }
@@ -192,7 +198,7 @@ void Leading::renew() {
     link.stage = Stage::joined;
     link.renewing = true;
     link.unacknowledged.reset();
-    link.round_ping = 0;
+    link.round_ping = link.answered_round = link.awaited_round = 0;
   });
   begin_next_epoch();
 }
@@ -256,6 +262,8 @@ bool Leading::accept(LearnerHandle& link, const QuorumPacket& packet) {
     case PacketType::ack_epoch:
       return take_ack_epoch(link, packet);
     case PacketType::ack:
+      if (const auto flags = decode_int(packet.data); flags && link.ours)
+        link.has_follower_commit = (*flags & quorum::kHasFollowerCommit) != 0;
       return acknowledged(link, Zxid{packet.zxid});
     case PacketType::ping:
       if (!link.is_serving() || packet.data.is_null()) return !link.is_serving();

@@ -68,7 +68,7 @@ class Leading {
   bool may_propose() const { return is_active() && !state_.orders.is_state_suspect(); }
   Zxid last_proposed() const;
   size_t outstanding() const { return broadcast_ ? broadcast_->outstanding() : 0; }
-  void propose(Zxid zxid, Bytes txn) { broadcast_->propose(zxid, std::move(txn)); }
+  void propose(Zxid zxid, Bytes txn, LinkId origin) { broadcast_->propose(zxid, std::move(txn), origin); }
   // Nothing while the epoch is not in use.
   void request_sync(uint64_t id, bool awaits_writes);
   void refuse_learner(LinkId link, std::string reason);

@@ -70,6 +70,7 @@ struct LearnerHandle {
   bool leaves = false;           // its server is about to be stopped
   bool has_member_changes = false;
   SuccessorRank rank;  // kept by LeaderPlacement
+  bool has_follower_commit = false;
   Stage stage = Stage::arrived;
   Zxid position;
   // It holds what the leader lacks. Its promise counts once that is known not to be committed.
@@ -90,6 +91,15 @@ struct LearnerHandle {
   int64_t round_trip_us = 0;  // of that PING
   Zxid acknowledged;          // of what was proposed since it came; 0: nothing yet
   Summary round_trips_us;
+  // Rule "follower commit"
+  Zxid forwarded;  // the last proposal that it has requested
+  Zxid announced;
+  Zxid synchronized;  // the end of the stream before its NEWLEADER
+  // The last round of PINGs that it is known to have answered, and the next one to look for. A follower outside
+  // the fastest quorum answers a round after the next one has begun.
+  uint64_t answered_round = 0;
+  uint64_t awaited_round = 0;
+  uint64_t awaited_ping = 0;
 
   // Removes the packets of the transactions up to `last`.
   void trim_queue(Zxid last);

@@ -107,7 +107,7 @@ bool ObserverMaster::take_ack_epoch(LearnerHandle& link, const QuorumPacket& pac
   if (link.position.epoch() == epoch_ && is_ahead(link)) {
     ++ahead_;
   } else {
-    sync_.begin(link, Synchronizer::Covers::everything_committed);
+    sync_.begin(link);
   }
   return true;
 }
@@ -163,7 +163,7 @@ void ObserverMaster::synchronize_who_waited() {
       caught_up.push_back(&link);
     }
   });
-  for (LearnerHandle* link : caught_up) sync_.begin(*link, Synchronizer::Covers::everything_committed);
+  for (LearnerHandle* link : caught_up) sync_.begin(*link);
 }
 
 }  // namespace paddock::zab

@@ -15,7 +15,10 @@ namespace paddock::zab {
 class SyncRounds {
  public:
   // `behind`: the last proposal at this moment, or the last one committed.
-  void request(uint64_t id, Zxid behind) { waiting_.push_back({id, behind, started_ + 1}); }
+  // `announced`: followers may have committed up to here (rule "announced writes may be visible").
+  void request(uint64_t id, Zxid behind, Zxid announced = {}) {
+    waiting_.push_back({id, behind, announced, started_ + 1});
+  }
 
   // A round that begins from now on is wanted, by itself: which one it is.
   uint64_t want_round() { return wanted_ = started_ + 1; }
@@ -26,14 +29,17 @@ class SyncRounds {
     return !running() && (wanted_ > started_ || (!waiting_.empty() && waiting_.back().round > started_));
   }
   void start_round() { ++started_; }
+  uint64_t started() const { return started_; }
   bool running() const { return confirmed_ < started_; }
   void round_answered() { confirmed_ = started_; }
 
-  // Hands out, in order, every sync that may be answered once `committed` is.
+  // Hands out, in order, every sync that may be answered once `committed` is. The syncs of rounds up to
+  // `settled_round` do not wait for announced writes.
   template <class Synced>
-  void drain(Zxid committed, Synced&& synced) {
+  void drain(Zxid committed, Synced&& synced, uint64_t settled_round = 0) {
     while (!waiting_.empty() && waiting_.front().behind <= committed &&
            waiting_.front().round <= confirmed_) {
+      if (waiting_.front().announced > committed && waiting_.front().round > settled_round) return;
       synced(waiting_.front().id);
       waiting_.pop_front();
     }
@@ -46,6 +52,7 @@ class SyncRounds {
   struct Waiting {
     uint64_t id;
     Zxid behind;
+    Zxid announced;
     uint64_t round;  // the first that began after it arrived
   };
   std::deque<Waiting> waiting_;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -10,16 +11,17 @@
 
 namespace paddock::zab {
 
-std::vector<LogEntry> Synchronizer::entries_in_memory(bool with_tail) const {
+std::vector<LogEntry> Synchronizer::entries_in_memory(Zxid tail_end) const {
   const auto& committed = state_.ledger.history().entries();
   std::vector<LogEntry> entries(committed.begin(), committed.end());
-  if (with_tail) entries.insert(entries.end(), state_.ledger.tail().begin(), state_.ledger.tail().end());
+  const auto& tail = state_.ledger.tail();
+  entries.insert(entries.end(), tail.begin(), std::ranges::upper_bound(tail, tail_end, {}, &LogEntry::zxid));
   return entries;
 }
 
-void Synchronizer::begin(LearnerHandle& link, Covers covers) {
+void Synchronizer::begin(LearnerHandle& link, Zxid tail_end) {
   state_.ledger.verify_history();
-  std::vector<LogEntry> entries = entries_in_memory(covers == Covers::everything_logged);
+  std::vector<LogEntry> entries = entries_in_memory(tail_end);
   KnownLog known{state_.ledger.history().before(), {}, started_};
   for (const LogEntry& entry : entries) known.entries.push_back(entry.zxid);
   const SyncPlan plan = link.ours ? plan_sync(known, link.position) : plan_apache_sync(known, link.position);
@@ -93,6 +95,7 @@ void Synchronizer::went_on(LearnerHandle& link, SyncSender::Progress progress) {
 void Synchronizer::send_new_leader(LearnerHandle& link) {
   // The image may be newer than the plan; what it holds must not be proposed again.
   link.trim_queue(link.sync->sent());
+  link.synchronized = link.sync->sent();
   link.sync.reset();
   link.stage = LearnerHandle::Stage::holding;
   const Zxid epoch_start = Zxid::of(epoch_, 0);

@@ -33,9 +33,9 @@ class Synchronizer {
         started_(std::move(started)),
         last_progress_(state.now) {}
 
-  // Before the epoch is in use the tail is inherited: part of what it begins with.
-  enum class Covers { everything_logged, everything_committed };
-  void begin(LearnerHandle& link, Covers covers);
+  // The stream has all committed entries, and the uncommitted ones up to `tail_end`. The learner commits them
+  // at UPTODATE, so they must be committed by then.
+  void begin(LearnerHandle& link, Zxid tail_end = {});
   void drained(LearnerHandle& link);
   void fetched(const store::HistoryFetched& history);
   void image(const store::SnapshotPiece& piece);
@@ -43,7 +43,7 @@ class Synchronizer {
   Instant last_progress() const { return last_progress_; }
 
  private:
-  std::vector<LogEntry> entries_in_memory(bool with_tail) const;
+  std::vector<LogEntry> entries_in_memory(Zxid tail_end) const;
   LearnerHandle* link_with(const std::function<bool(const SyncSender&)>& wanted);
   void went_on(LearnerHandle& link, SyncSender::Progress progress);
   bool is_one_too_many(const LearnerHandle& link) const;

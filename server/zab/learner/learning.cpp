@@ -17,6 +17,9 @@ constexpr int64_t kRetryMs = 5;
 // A link that has served for so long has recovered from earlier failures.
 constexpr int64_t kStableLinkMs = 10'000;
 constexpr int64_t kOldestWordMs = int64_t{24} * 3600 * 1000;
+// A follower whose backing is older waits for the COMMIT. A disk that completes late would otherwise make a
+// server without a leader confirm the grant or the renewal of a lease.
+constexpr int64_t kMaxCommitBackingMs = 1000;
 
 }  // namespace
 
@@ -246,6 +249,7 @@ void Learning::state_refused() {
 
 void Learning::advance() {
   if (over_) return;
+  if (stage_ == Stage::serving) return commit_announced();
   if (stage_ == Stage::syncing && sync_->advance() == SyncReceiver::Outcome::refused)
     return refuse(sync_->reason());
   if (stage_ == Stage::waiting && state_.now >= proven_at_ && !std::exchange(entering_, true)) {
@@ -262,7 +266,9 @@ void Learning::deliver(const HistoryPromise& promise) {
   state_.log_trust.leaders_history_is_durable();
   if (!recovering_) state_.own_history.entered();
   if (!in_use_) answers_.sent(state_.now);
-  state_.out.send(link_, encode_packet(PacketType::ack, Zxid::of(promise.epoch, 0)));
+  const std::string flags = jute::encoded(state_.has_follower_commit() ? quorum::kHasFollowerCommit : 0);
+  state_.out.send(link_, encode_packet(PacketType::ack, Zxid::of(promise.epoch, 0),
+                                       leader_heeds_ ? quorum::Buffer(flags) : quorum::Buffer()));
   sync_->history_durable();
 }
 
@@ -327,6 +333,7 @@ void Learning::deliver(const ServingPromise& promise) {
 }
 
 void Learning::deliver(const LogPromise& promise) {
+  acknowledged_ = promise.zxid;
   state_.out.send(link_, encode_packet(PacketType::ack, promise.zxid), may_send_urgently());
 }
 
@@ -339,6 +346,8 @@ void Learning::take_broadcast(const QuorumPacket& packet) {
       return take_proposal(zxid, packet.data);
     case PacketType::commit:
       return take_commit(zxid);
+    case PacketType::leader_ack:
+      return take_announcement(zxid);
     case PacketType::commit_and_activate:
       take_commit(zxid, decode_leader(packet.data));
       return take_suggestion(packet.data);
@@ -400,6 +409,20 @@ void Learning::take_commit(Zxid zxid, std::optional<ServerId> leader) {
   const Bytes txn = tail.front().txn;
   state_.commit_to(zxid);
   observers_->committed(zxid, txn, leader);
+}
+
+void Learning::take_announcement(Zxid zxid) {
+  if (!state_.has_follower_commit() || zxid.epoch() != epoch_ || zxid > state_.ledger.end()) return refuse();
+  announced_ = zxid;
+}
+
+void Learning::commit_announced() {
+  const Zxid zxid = std::min(announced_, acknowledged_);
+  if (zxid <= state_.ledger.last_committed()) return;
+  if (!backed_at_ || state_.now > backed_at_->plus_ms(kMaxCommitBackingMs)) return;
+  const size_t uncommitted = state_.ledger.tail().size();
+  state_.commit_to(zxid);
+  state_.follower_commits += uncommitted - state_.ledger.tail().size();
 }
 
 void Learning::take_inform(Zxid zxid, const quorum::Buffer& txn) {

@@ -21,6 +21,8 @@
 // 9. Before syncLimit is over it leaves a leader whose machine gives no sign only with a quorum of voters
 //    (unheard.h). Meanwhile it gives that machine something to acknowledge at each beat.
 // 10. After repeated failures of the link it waits before it connects (link_failures.h).
+// 11. Without a COMMIT, it commits only what it has acknowledged and the leader has announced on this link
+//    (rule "follower commit").
 #pragma once
 
 #include <cstdint>
@@ -151,6 +153,8 @@ class Learning {
   void take_proposal(Zxid zxid, const quorum::Buffer& txn);
   // `leader`: that a reconfiguration names.
   void take_commit(Zxid zxid, std::optional<ServerId> leader = {});
+  void take_announcement(Zxid zxid);
+  void commit_announced();
   void take_suggestion(const quorum::Buffer& data);
   void take_hand_over(const quorum::Buffer& data);
   void take_leader_word(const quorum::Buffer& data);
@@ -177,6 +181,8 @@ class Learning {
   SentTimes answers_;                 // to its PINGs; before them the ACK of NEWLEADER
   Instant answered_at_;               // the last of those that it has got
   std::optional<Instant> backed_at_;  // see Backing
+  Zxid announced_;                    // by the leader
+  Zxid acknowledged_;
   Unheard unheard_;
   PriorityReporter priority_reporter_{state_, leader_};
   uint32_t epoch_ = 0;              // once LEADERINFO is here

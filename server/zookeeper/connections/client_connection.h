@@ -87,6 +87,7 @@ struct ClientConnection {
   Dialect dialect = Dialect::unknown;
   bool has_write_flags = false;  // it was told that Keeper's writes are available
   // Rule "moved sessions"
+  Zxid last_zxid_seen;          // from its connect request
   bool may_have_moved = false;  // the session's last transaction came from another server
   bool may_need_claim = false;  // it has resumed its session, and has not written or synced since
   // Rule "responses renew sessions" (response_gate.h)

@@ -100,7 +100,7 @@ void CommitPath::answer(ClientConnection& connection, std::string_view bytes, zn
 void CommitPath::synced(ConnectionId id, Now now) {
   ClientConnection* const connection = parts_.clients.find_open(id);
   if (connection == nullptr) return;
-  if (connection->stage == Stage::joining) return parts_.handshake.timeout_synced(*connection, now);
+  if (connection->stage == Stage::joining) return parts_.handshake.synced(*connection, now);
   const auto sync = std::ranges::find(connection->waiting, Kind::sync, &WaitingRequest::kind);
   if (sync == connection->waiting.end()) return;
   sync->kind = Kind::synced;

@@ -70,7 +70,7 @@ bool ConnectHandshake::connect(ClientConnection& connection, std::string_view fr
   }
   // The client has seen more than this server: a response would take it back in time.
   const Zxid here = parts_.host.state().last_applied();
-  if (request->last_zxid_seen > here.value) {
+  if (request->last_zxid_seen > here.value && !can_catch_up(*request)) {
     parts_.remarks.refused(
         Why::ahead, fmt::format("{:#x}, and this server is at {:#x}", request->last_zxid_seen, here.value),
         connection);
@@ -78,6 +78,7 @@ bool ConnectHandshake::connect(ClientConnection& connection, std::string_view fr
   }
   if (request->session_id == 0 && !may_begin_session(connection)) return false;
   connection.stage = Stage::joining;
+  connection.last_zxid_seen = Zxid{request->last_zxid_seen};
   connection.told_read_only = request->read_only.has_value();
   connection.joined_at = connection.busy_since = connection.touched_at = connection.renewed_at =
       now.monotonic;
@@ -89,6 +90,20 @@ bool ConnectHandshake::connect(ClientConnection& connection, std::string_view fr
     resume_session(connection, *request, now);
   }
   return true;
+}
+
+// Rule "announced writes may be visible". The response waits for a sync, or for the transaction that creates
+// the session. A new local session has neither.
+bool ConnectHandshake::can_catch_up(const client::ConnectRequest& request) const {
+  if (parts_.sessions.is_read_only() || (request.session_id == 0 && parts_.sessions.local())) return false;
+  return Zxid{request.last_zxid_seen} <= parts_.host.last_proposed();
+}
+
+// A connect response carries no zxid, so a client may also have seen the creation of its session.
+bool ConnectHandshake::is_behind(const ClientConnection& connection) const {
+  const znode::State& state = parts_.host.state();
+  if (connection.last_zxid_seen > state.last_applied()) return true;
+  return !state.has_session(connection.session) && !parts_.sessions.is_local(connection.session);
 }
 
 bool ConnectHandshake::may_begin_session(const ClientConnection& connection) {
@@ -166,7 +181,8 @@ void ConnectHandshake::end_earlier(SessionId session, Now now) {
 void ConnectHandshake::session_resumed(ClientConnection& connection, bool is_alive, Now now) {
   if (!is_alive) return refuse(connection);
   connection.may_have_moved = false;
-  if (parts_.sessions.is_read_only() || is_timeout_logged(connection)) return finish_resume(connection);
+  if (parts_.sessions.is_read_only() || (is_timeout_logged(connection) && !is_behind(connection)))
+    return finish_resume(connection);
   const std::string root = jute::encoded(client::PathRecord{"/"});
   parts_.host.submit(connection.id.value,
                      {connection.session, Xid{}, OpCode::sync, root, connection.identities}, now);
@@ -181,8 +197,9 @@ bool ConnectHandshake::is_timeout_logged(const ClientConnection& connection) con
   return !logged_ms || *logged_ms == connection.timeout_ms;
 }
 
-// Apache ZooKeeper and Paddock 0.1 log no change, and their successors would not honor a longer timeout.
-void ConnectHandshake::timeout_synced(ClientConnection& connection, Now now) {
+void ConnectHandshake::synced(ClientConnection& connection, Now now) {
+  if (connection.last_zxid_seen > parts_.host.state().last_applied()) return parts_.clients.close(connection);
+  // Apache ZooKeeper and Paddock 0.1 log no change, and their successors would not honor a longer timeout.
   if (const auto logged_ms = parts_.host.state().session_timeout_ms(connection.session))
     connection.timeout_ms = std::min(connection.timeout_ms, *logged_ms);
   // The leader's timer may run with a longer timeout: the requested one, or that of an earlier touch.

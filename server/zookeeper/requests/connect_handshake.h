@@ -42,13 +42,15 @@ class ConnectHandshake {
   // Asks whether the session that the connection wants to resume is alive.
   void ask_for_session(ClientConnection& connection, Now now);
   void session_resumed(ClientConnection& connection, bool is_alive, Now now);
-  // The sync that a joining connection has sent to change its timeout has returned.
-  void timeout_synced(ClientConnection& connection, Now now);
+  // The sync that a joining connection has sent, to catch up or to change its timeout, has returned.
+  void synced(ClientConnection& connection, Now now);
   // The options have changed.
   void adjust(Instant now) { throttle_.emplace(parts_.options.connection_throttle, random_, now); }
 
  private:
   int32_t negotiate_timeout_ms(int32_t requested_ms) const;
+  bool can_catch_up(const client::ConnectRequest& request) const;
+  bool is_behind(const ClientConnection& connection) const;
   bool may_begin_session(const ClientConnection& connection);
   void begin_session(ClientConnection& connection, Now now);
   void resume_session(ClientConnection& connection, const client::ConnectRequest& request, Now now);

@@ -237,6 +237,20 @@ TEST_CASE("a copy of a server's own directory waits until all have said what the
   }
 }
 
+TEST_CASE("a copy does not rely on the report of a voter that still follows its original") {
+  Voter voter({.account = served_by({1, 2, 3}), .copied = true});
+  voter.hear(2, served_by({1, 2, 3}));
+  quorum::Notification report;
+  report.state = quorum::PeerState::following;
+  report.leader = ServerId{3};
+  report.extension = encode_account(served_by({1, 2, 3}));
+  for (int repeats = 0; repeats < 2; ++repeats) voter.histories.hear(ServerId{1}, report);
+  CHECK(voter.histories.part() == ElectionRole::onlooker);
+  report.state = quorum::PeerState::looking;
+  voter.histories.hear(ServerId{1}, report);
+  CHECK(voter.histories.part() == ElectionRole::candidate);
+}
+
 TEST_CASE("what a vote says of a server that tells nothing else") {
   Voter voter;
   quorum::Notification vote;

@@ -14,6 +14,7 @@ const std::map<PacketType, std::string> kNames = {
     {PacketType::request, "REQUEST"},
     {PacketType::proposal, "P"},
     {PacketType::ack, "ACK"},
+    {PacketType::leader_ack, "LEADERACK"},
     {PacketType::commit, "C"},
     {PacketType::ping, "PING"},
     {PacketType::revalidate, "REVALIDATE"},
