@@ -64,7 +64,7 @@ class Bench {
         load_(options, layout_.keys, layout_.created, data_, static_cast<uint64_t>(clock_ns())) {
     report_.options = options;
     if (options.ops == Ops::clickhouse)
-      clickhouse_.emplace(options, layout_.run, data_, static_cast<uint64_t>(clock_ns()));
+      clickhouse_.emplace(options, layout_.run, static_cast<uint64_t>(clock_ns()));
   }
 
   Result<Report> run() {

@@ -1,5 +1,7 @@
 #include "client/bench/clickhouse_source.h"
 
+#include <fmt/format.h>
+
 #include <utility>
 #include <variant>
 
@@ -14,13 +16,27 @@ namespace {
 constexpr size_t kSequenceDigits = 10;
 constexpr uint64_t kFewestOps = 5;
 constexpr uint64_t kMostOps = 10;
+constexpr size_t kTextBytes = 1 << 20;
+
+// At least `bytes` of entries that announce new parts.
+std::string replication_log_text(size_t bytes, Random random) {
+  std::string text;
+  while (text.size() < bytes) {
+    text += fmt::format(
+        "format version: 4\ncreate_time: 2026-01-01 00:{0:02}:{1:02}\nsource replica: replica-{2}\n"
+        "block_id: all_{3}_{4}\nget\nall_{5}_{5}_0\npart_type: Compact\n",
+        random.below(60), random.below(60), random.below(20), random.next(), random.next(),
+        random.below(1'000'000));
+  }
+  return text;
+}
 
 }  // namespace
 
-ClickHouseSource::ClickHouseSource(const BenchOptions& options, const std::string& table,
-                                   std::string_view data, uint64_t seed)
+ClickHouseSource::ClickHouseSource(const BenchOptions& options, const std::string& table, uint64_t seed)
     : table_(table),
-      data_(data),
+      value_bytes_(static_cast<size_t>(options.size)),
+      text_(replication_log_text(kTextBytes + value_bytes_, Random(seed))),
       keys_(options.keys),
       connections_(options.connections),
       list_percent_(static_cast<uint64_t>(options.read_percent)),
@@ -76,12 +92,17 @@ bool ClickHouseSource::append(std::string& out, int32_t xid, size_t connection) 
   return true;
 }
 
+std::string_view ClickHouseSource::next_value() {
+  text_offset_ = (text_offset_ + value_bytes_) % kTextBytes;
+  return std::string_view(text_).substr(text_offset_, value_bytes_);
+}
+
 void ClickHouseSource::write_multi(jute::Writer& writer, size_t connection) {
   const uint64_t count = kFewestOps + random_.below(kMostOps - kFewestOps + 1);
   ops_.clear();
   for (size_t i = 0; i < (count - 1) / 2; ++i) add_replacement(directories_[i], connection);
   const std::string replica = replicas_.path(static_cast<int64_t>(connection));
-  while (ops_.size() < count) ops_.push_back({OpCode::set_data, SetDataRequest{replica, data_, -1}});
+  while (ops_.size() < count) ops_.push_back({OpCode::set_data, SetDataRequest{replica, next_value(), -1}});
   encode_multi(writer, ops_);
 }
 
@@ -94,8 +115,8 @@ void ClickHouseSource::add_replacement(Directory& directory, size_t connection) 
   if (directory.is_sequential) directory.created.resize(directory.created.size() - kSequenceDigits);
   const CreateMode mode =
       directory.is_sequential ? CreateMode::persistent_sequential : CreateMode::persistent;
-  ops_.push_back(
-      {OpCode::create, CreateRequest{directory.created, data_, open_acl(), static_cast<int32_t>(mode)}});
+  ops_.push_back({OpCode::create,
+                  CreateRequest{directory.created, next_value(), open_acl(), static_cast<int32_t>(mode)}});
   ops_.push_back({OpCode::remove, DeleteRequest{directory.deleted, -1}});
 }
 

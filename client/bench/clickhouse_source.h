@@ -4,7 +4,8 @@
 // The table has four directories with `keys` children each: `log` and `queue` with sequential nodes, and
 // `parts` and `blocks` with named ones. A write is a multi of five to ten operations. It replaces one child
 // in each of two to four directories, and sets the node of its replica once or twice. A read lists one
-// directory. Each connection is a replica.
+// directory. Each connection is a replica. The values that it writes are text like that of the replication
+// log, because a constant value would favour a server that compresses.
 //
 // Owner: the bench. Threads: the driver's.
 //
@@ -32,9 +33,8 @@ namespace paddock::client::bench {
 
 class ClickHouseSource final : public RequestSource {
  public:
-  // `table` is the path of a node that does not exist yet. `data` must outlive the source.
-  ClickHouseSource(const BenchOptions& options, const std::string& table, std::string_view data,
-                   uint64_t seed);
+  // `table` is the path of a node that does not exist yet.
+  ClickHouseSource(const BenchOptions& options, const std::string& table, uint64_t seed);
 
   // The nodes with the numbers from 0 to `count` - 1.
   struct Nodes {
@@ -65,11 +65,14 @@ class ClickHouseSource final : public RequestSource {
     std::string deleted = {};
   };
 
+  std::string_view next_value();
   void add_replacement(Directory& directory, size_t connection);
   void write_multi(jute::Writer& writer, size_t connection);
 
   const std::string table_;
-  const std::string_view data_;
+  const size_t value_bytes_;
+  const std::string text_;  // each value is a piece of it
+  size_t text_offset_ = 0;
   const int64_t keys_;
   const int64_t connections_;
   const uint64_t list_percent_;
