@@ -1,5 +1,6 @@
 #include "server/store/checkpoint/checkpoint.h"
 
+#include <algorithm>
 #include <mutex>
 #include <utility>
 
@@ -16,12 +17,30 @@ constexpr char kCheckpointAdvice[] =
     "and "
     "start it. It then copies all data from the leader. Restore a standalone server from a backup";
 
+// Compression costs CPU time at every scan, including the one at startup. It is therefore used only where a
+// small state is replaced again and again, as by a queue: there the writes far exceed what a scan reads.
+TableCompression compression_for(const znode::Delta& delta, uint64_t previous_state_bytes,
+                                 const CheckpointOptions& options) {
+  constexpr uint64_t kMaxStateInDeltas = 32;
+  constexpr uint64_t kMinEntryBytes = 256;  // on average; smaller entries cost more CPU time than I/O
+  const uint64_t max_state_bytes = kMaxStateInDeltas * options.delta_bytes;
+  const bool is_bulky =
+      delta.bytes >= std::max<uint64_t>(options.delta_bytes / 2, delta.entries.size() * kMinEntryBytes);
+  const bool is_state_small = delta.state_bytes != 0 && delta.state_bytes <= max_state_bytes;
+  const bool mostly_replaces = delta.state_bytes < previous_state_bytes + delta.bytes / 2;
+  if (!is_bulky || !is_state_small || !mostly_replaces) return TableCompression::none;
+  // A merge, a repair and a snapshot from the leader write the same data without compression.
+  const bool has_room = options.free_bytes && options.free_bytes() >= 8 * max_state_bytes;
+  return has_room ? TableCompression::snappy : TableCompression::none;
+}
+
 }  // namespace
 
 struct Checkpoint::Impl {
-  Impl(Env& env_in, const std::string& directory_in, const CheckpointOptions& options)
+  Impl(Env& env_in, const std::string& directory_in, CheckpointOptions options_in)
       : env(env_in),
         directory(directory_in),
+        options(std::move(options_in)),
         tables(env_in, directory_in, options.on_corruption),
         merger(env_in, tables, options) {}
 
@@ -32,6 +51,7 @@ struct Checkpoint::Impl {
 
   Env& env;
   const std::string directory;
+  const CheckpointOptions options;
   TableSet tables;
   TableMerger merger;
   std::mutex write_mutex;  // orders write() and repeat_mark()
@@ -73,7 +93,8 @@ Status Checkpoint::Impl::read_state(znode::State& state) const {
 
 Status Checkpoint::Impl::add(znode::Delta delta) {
   const uint64_t bytes = delta.bytes;
-  if (Status done = tables.add(std::move(delta)); !done.ok()) return done;
+  const TableCompression compression = compression_for(delta, tables.version().state_bytes, options);
+  if (Status done = tables.add(std::move(delta), compression); !done.ok()) return done;
   merger.added(bytes);
   return ok_status();
 }

@@ -42,12 +42,16 @@ constexpr std::array<uint32_t, 256> crc32c_table() {
   return table;
 }
 
-uint32_t masked_crc32c(std::string_view bytes) {
-  static constexpr std::array<uint32_t, 256> kTable = crc32c_table();
-  uint32_t crc = UINT32_MAX;
-  for (const char byte : bytes) crc = kTable[(crc ^ static_cast<uint8_t>(byte)) & 0xff] ^ crc >> 8;
-  return std::rotr(~crc, 15) + 0xa282ead8;
+#ifdef __x86_64__
+// Consumes all complete words of `bytes`.
+[[gnu::target("sse4.2")]] uint32_t crc32c_of_words(uint64_t crc, std::string_view& bytes) {
+  const size_t end = bytes.size() / sizeof(uint64_t) * sizeof(uint64_t);
+  for (size_t at = 0; at < end; at += sizeof(uint64_t))
+    crc = __builtin_ia32_crc32di(crc, load<uint64_t>(bytes.data() + at));
+  bytes.remove_prefix(end);
+  return static_cast<uint32_t>(crc);
 }
+#endif
 
 // `use`: bool(std::string_view record); false if the record is malformed.
 template <class Use>
@@ -232,6 +236,24 @@ bool decode_batch(std::string_view record, znode::Delta& entries) {
 }
 
 }  // namespace
+
+bool has_fast_crc32c() {
+#ifdef __x86_64__
+  return __builtin_cpu_supports("sse4.2") != 0;
+#else
+  return false;
+#endif
+}
+
+uint32_t masked_crc32c(std::string_view bytes) {
+  static constexpr std::array<uint32_t, 256> kTable = crc32c_table();
+  uint32_t crc = UINT32_MAX;
+#ifdef __x86_64__
+  if (has_fast_crc32c()) crc = crc32c_of_words(crc, bytes);
+#endif
+  for (const char byte : bytes) crc = kTable[(crc ^ static_cast<uint8_t>(byte)) & 0xff] ^ crc >> 8;
+  return std::rotr(~crc, 15) + 0xa282ead8;
+}
 
 std::string file_of_one_record(std::string_view record) {
   std::string file;

@@ -36,6 +36,11 @@ inline int compare_internal_keys(std::string_view left, std::string_view right) 
   return tag_of(left) > tag_of(right) ? -1 : 1;
 }
 
+// The checksum of a record or of a table's block.
+uint32_t masked_crc32c(std::string_view bytes);
+// True if masked_crc32c() uses a CPU instruction. Otherwise it is slower than the library's own code.
+bool has_fast_crc32c();
+
 struct ManifestTable {
   uint64_t number = 0;
   uint64_t file_bytes = 0;

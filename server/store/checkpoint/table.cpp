@@ -18,6 +18,8 @@ constexpr size_t kTableFooterBytes = 48;
 constexpr size_t kTableWriteBytes = 256 << 10;
 // A sync of the log may have to wait for a sync of a table, so that one must be short.
 constexpr uint64_t kTableSyncBytes = 8 << 20;
+// After a block that compresses poorly, this much is stored as it is before the next attempt.
+constexpr uint64_t kCompressionPauseBytes = 16 * kTableBlockBytes;
 
 std::string_view view_of(const leveldb::Slice& slice) {
   return {slice.data(), slice.size()};
@@ -39,12 +41,12 @@ class InternalKeyOrder final : public leveldb::Comparator {
   void FindShortSuccessor(std::string* /*key*/) const override {}
 };
 
-leveldb::Options table_options(const InternalKeyOrder& order) {
+leveldb::Options table_options(const InternalKeyOrder& order, bool compresses = false) {
   leveldb::Options options;
   options.comparator = &order;
   options.paranoid_checks = true;  // verifies the index
   options.block_size = kTableBlockBytes;
-  options.compression = leveldb::kNoCompression;
+  options.compression = compresses ? leveldb::kSnappyCompression : leveldb::kNoCompression;
   return options;
 }
 
@@ -106,6 +108,13 @@ bool is_plausible_footer(std::string_view footer, uint64_t file_bytes) {
   return true;
 }
 
+// A block ends with the checksum of all its other bytes.
+bool is_intact_block(std::string_view block) {
+  if (block.size() < sizeof(uint32_t)) return false;
+  const size_t checked = block.size() - sizeof(uint32_t);
+  return load<uint32_t>(block.data() + checked) == masked_crc32c(block.substr(0, checked));
+}
+
 // The one open file of a scan, and its first fault.
 struct ScanFile {
   Result<std::string> read(const Table& wanted, uint64_t offset, size_t count) {
@@ -155,6 +164,7 @@ class TableCursor final : public leveldb::RandomAccessFile {
     entries_.reset();
   }
 
+  // The library reads either the footer or one complete block.
   leveldb::Status Read(uint64_t offset, size_t count, leveldb::Slice* result, char* scratch) const override {
     const auto bytes = file_.read(*table_, offset, count);
     if (!bytes.ok()) {
@@ -163,9 +173,12 @@ class TableCursor final : public leveldb::RandomAccessFile {
     }
     if (bytes->size() < count) return leveldb::Status::Corruption("the file is truncated");
     const uint64_t file_bytes = table_->listed.file_bytes;
-    if (count == kTableFooterBytes && offset + count == file_bytes &&
-        !is_plausible_footer(*bytes, file_bytes))
-      return leveldb::Status::Corruption("the footer is invalid");
+    if (count == kTableFooterBytes && offset + count == file_bytes) {
+      if (!is_plausible_footer(*bytes, file_bytes))
+        return leveldb::Status::Corruption("the footer is invalid");
+    } else if (has_fast_crc32c() && !is_intact_block(*bytes)) {
+      return leveldb::Status::Corruption("block checksum mismatch");
+    }
     std::memcpy(scratch, bytes->data(), count);
     *result = leveldb::Slice(scratch, count);
     return {};
@@ -179,7 +192,8 @@ class TableCursor final : public leveldb::RandomAccessFile {
       reader_.reset(opened);
     }
     leveldb::ReadOptions reading;
-    reading.verify_checksums = true;
+    // Read() verifies the blocks where it can: Debian builds the library without the CPU's CRC instruction.
+    reading.verify_checksums = !has_fast_crc32c();
     entries_.reset(reader_->NewIterator(reading));
     if (suspended_at_.empty()) {
       entries_->SeekToFirst();
@@ -211,16 +225,36 @@ bool precedes(const std::unique_ptr<TableCursor>& left, const std::unique_ptr<Ta
 }  // namespace
 
 struct TableWriter::Impl {
-  explicit Impl(Env& env_in) : env(env_in) {}
+  Impl(Env& env_in, TableCompression compression)
+      : env(env_in), may_compress(compression == TableCompression::snappy) {}
+
+  void adapt_compression();
 
   Env& env;
+  const bool may_compress;
+  uint64_t compress_from = 0;  // an offset in the file
+  uint64_t block_offset = 0;   // of the open block
+  uint64_t entry_bytes_before_block = 0;
   std::shared_ptr<Table> table = std::make_shared<Table>();
   InternalKeyOrder order;
   TableOutput output;
   std::unique_ptr<leveldb::TableBuilder> builder;  // from the first entry until the table is finished
 };
 
-TableWriter::TableWriter(Env& env, std::string path, uint64_t number) : impl_(std::make_unique<Impl>(env)) {
+// Data that barely shrinks takes the longest to compress, and every later scan pays for it again.
+void TableWriter::Impl::adapt_compression() {
+  const uint64_t end = builder->FileSize();
+  if (end == block_offset) return;
+  const uint64_t entry_bytes = table->entry_bytes - entry_bytes_before_block;
+  if (block_offset >= compress_from && end - block_offset > entry_bytes / 2)
+    compress_from = end + kCompressionPauseBytes;
+  block_offset = end;
+  entry_bytes_before_block = table->entry_bytes;
+  builder->ChangeOptions(table_options(order, end >= compress_from));  // fails only for another comparator
+}
+
+TableWriter::TableWriter(Env& env, std::string path, uint64_t number, TableCompression compression)
+    : impl_(std::make_unique<Impl>(env, compression)) {
   impl_->table->path = std::move(path);
   impl_->table->listed.number = number;
 }
@@ -238,12 +272,14 @@ Status TableWriter::add(std::string_view key, uint64_t tag, std::string_view val
   if (!impl_->builder) {
     table.listed.smallest = table.listed.largest;
     impl_->output.open(impl_->env, table.path);
-    impl_->builder = std::make_unique<leveldb::TableBuilder>(table_options(impl_->order), &impl_->output);
+    impl_->builder = std::make_unique<leveldb::TableBuilder>(table_options(impl_->order, impl_->may_compress),
+                                                             &impl_->output);
   }
   // A large value gets a block of its own, which a scan can release.
   if (value.size() > kTableBlockBytes) impl_->builder->Flush();
   impl_->builder->Add(table.listed.largest, slice_of(value));
   table.entry_bytes += key.size() + value.size();
+  if (impl_->may_compress) impl_->adapt_compression();
   return impl_->output.status();
 }
 

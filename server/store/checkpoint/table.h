@@ -26,11 +26,16 @@ struct Table {
 // A table's file stays on disk while a pointer to the table exists.
 using Tables = std::vector<std::shared_ptr<Table>>;
 
+enum class TableCompression : uint8_t {
+  none,
+  snappy,  // for the parts of the table that shrink to half or less
+};
+
 // The destructor removes the file of a table that is not finished. A crash leaves it, unlisted.
 class TableWriter {
  public:
   // The first add() creates or overwrites the file.
-  TableWriter(Env& env, std::string path, uint64_t number);
+  TableWriter(Env& env, std::string path, uint64_t number, TableCompression compression);
   ~TableWriter();
 
   // Requires: ascending order of internal keys.

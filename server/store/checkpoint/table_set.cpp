@@ -148,17 +148,18 @@ Result<std::optional<std::string>> TableSet::read_mark() const {
   return std::optional<std::string>(first->value);
 }
 
-TableWriter TableSet::new_table() {
+TableWriter TableSet::new_table(TableCompression compression) {
   const uint64_t number = next_file_++;
-  return {env_, table_path(number), number};
+  return {env_, table_path(number), number, compression};
 }
 
-Result<std::shared_ptr<Table>> TableSet::write_table(znode::Delta delta, uint64_t sequence) {
+Result<std::shared_ptr<Table>> TableSet::write_table(znode::Delta delta, uint64_t sequence,
+                                                     TableCompression compression) {
   if (delta.entries.empty()) return std::shared_ptr<Table>();
   std::vector<znode::Delta::Entry>& entries = delta.entries;
   std::stable_sort(entries.begin(), entries.end(),
                    [](const auto& left, const auto& right) { return left.key < right.key; });
-  TableWriter writer = new_table();
+  TableWriter writer = new_table(compression);
   for (size_t index = 0; index < entries.size(); ++index) {
     const znode::Delta::Entry& entry = entries[index];
     if (index + 1 < entries.size() && entries[index + 1].key == entry.key) continue;
@@ -168,10 +169,10 @@ Result<std::shared_ptr<Table>> TableSet::write_table(znode::Delta delta, uint64_
   return writer.finish();
 }
 
-Status TableSet::add(znode::Delta delta) {
+Status TableSet::add(znode::Delta delta, TableCompression compression) {
   if (Status done = take_over(); !done.ok()) return done;
   const uint64_t state_bytes = delta.state_bytes;
-  const auto table = write_table(std::move(delta), ++last_sequence_);
+  const auto table = write_table(std::move(delta), ++last_sequence_, compression);
   if (!table.ok()) return note(table.fault());
   if (!*table) return ok_status();
   written_bytes_ += (*table)->listed.file_bytes;

@@ -61,8 +61,8 @@ class TableSet {
   uint64_t written_bytes() const { return written_bytes_; }
 
   // Adds the delta as a table, atomically and durably. Of its entries for one key, the last one counts.
-  Status add(znode::Delta delta);
-  TableWriter new_table();
+  Status add(znode::Delta delta, TableCompression compression = TableCompression::none);
+  TableWriter new_table(TableCompression compression = TableCompression::none);
   // Replaces `inputs` with `output`, which may be null, atomically and durably.
   Status replace(const Tables& inputs, std::shared_ptr<Table> output);
   // Removes the files of replaced tables that nobody reads any more.
@@ -88,7 +88,8 @@ class TableSet {
 
  private:
   Status recover_logs(const Manifest& manifest);
-  Result<std::shared_ptr<Table>> write_table(znode::Delta delta, uint64_t sequence);
+  Result<std::shared_ptr<Table>> write_table(znode::Delta delta, uint64_t sequence,
+                                             TableCompression compression = TableCompression::none);
   Status commit(Version next);
   Status remove_unlisted();
   std::string table_path(uint64_t number) const;

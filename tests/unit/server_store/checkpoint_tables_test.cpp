@@ -11,6 +11,7 @@
 
 #include "crash_points.h"
 #include "server/store/checkpoint/checkpoint.h"
+#include "server/store/checkpoint/table.h"
 #include "server/store/little_endian.h"
 #include "tests/disks/faulty_env.h"
 #include "tests/files/temporary_directory.h"
@@ -430,6 +431,92 @@ TEST_CASE("LevelDB and the checkpoint take turns on one directory") {
     tree.checkpoint.reset();
   }
   EarlierCheckpoint(directory.path()).check_holds(tree.state);
+}
+
+// Appends 1,000 nodes of repetitive data to a queue, and removes those that exceed `length`.
+void run_queue(CheckpointedTree& tree, int length, size_t value_bytes) {
+  REQUIRE(tree.open().ok());
+  for (int number = 0; number < 1000; ++number) {
+    tree.put(fmt::format("/{}", number), value_bytes);
+    if (number >= length) tree.remove(fmt::format("/{}", number - length));
+    tree.flush_if_due();
+  }
+  REQUIRE(tree.flush().ok());
+}
+
+CheckpointOptions on_volume_with(uint64_t free_bytes) {
+  return {.delta_bytes = 32 << 10, .free_bytes = [free_bytes] { return free_bytes; }};
+}
+
+TEST_CASE("the deltas of a short queue are compressed, and LevelDB reads them") {
+  const tests::TemporaryDirectory directory;
+  CheckpointedTree tree(posix_env(), on_volume_with(1 << 30), directory.path());
+  run_queue(tree, 100, 1024);
+  CHECK(tree.amplification() < 0.4);
+  tree.check_reload();
+  tree.checkpoint.reset();
+  EarlierCheckpoint(directory.path()).check_holds(tree.state);
+}
+
+TEST_CASE("growth, a large state, small values and a small volume each prevent compression") {
+  const auto amplification = [](const CheckpointOptions& options, int length, size_t value_bytes) {
+    FaultyEnv env;
+    CheckpointedTree tree(env, options);
+    run_queue(tree, length, value_bytes);
+    return tree.amplification();
+  };
+  CHECK(amplification(on_volume_with(1 << 30), 1000, 1024) > 1);
+  CHECK(amplification(on_volume_with(1 << 30), 300, 4096) > 1);
+  CHECK(amplification(on_volume_with(1 << 30), 150, 200) > 1);
+  CHECK(amplification(on_volume_with(4 << 20), 100, 1024) > 1);
+}
+
+// Writes one entry for each value, in the order of `values`.
+std::shared_ptr<Table> table_of(Env& env, const std::vector<std::string>& values,
+                                TableCompression compression) {
+  REQUIRE(env.make_directories(kTablesDirectory).ok());
+  TableWriter writer(env, std::string(kTablesDirectory) + "/000002.ldb", 2, compression);
+  for (size_t index = 0; index < values.size(); ++index)
+    REQUIRE(writer.add(fmt::format("{:04}", index), make_tag(1, true), values[index]).ok());
+  return *writer.finish();
+}
+
+// Nothing if the scan fails.
+std::optional<std::vector<std::string>> values_in(Env& env, const std::shared_ptr<Table>& table) {
+  std::vector<std::string> values;
+  TableScan scan(env, {table});
+  while (const TableScan::Entry* const entry = scan.next()) values.emplace_back(entry->value);
+  return scan.status().ok() ? std::optional(values) : std::nullopt;
+}
+
+TEST_CASE("compression pauses after a block that does not shrink, and resumes later") {
+  const size_t value_bytes = GENERATE(4096U, 65'536U);
+  std::vector<std::string> values((2 << 20) / value_bytes, std::string(value_bytes, '.'));
+  std::mt19937 random(1);
+  for (size_t at = 0; at < 65'536; ++at)
+    values[at / value_bytes][at % value_bytes] = static_cast<char>(random());
+  FaultyEnv env;
+  const std::shared_ptr<Table> table = table_of(env, values, TableCompression::snappy);
+  CHECK(table->listed.file_bytes > 512 << 10);
+  CHECK(table->listed.file_bytes < 768 << 10);
+  CHECK((values_in(env, table) == values));
+}
+
+TEST_CASE("no flipped bit in a table gives other values, with or without compression") {
+  const TableCompression compression = GENERATE(TableCompression::none, TableCompression::snappy);
+  // The checksum treats words and the remaining bytes differently.
+  const std::vector<std::string> values{std::string(100, 'a'), std::string(GENERATE(range(1U, 9U)), 'b')};
+  FaultyEnv env;
+  const std::shared_ptr<Table> table = table_of(env, values, compression);
+  REQUIRE(values_in(env, table) == values);
+  const std::string intact = env.content(table->path);
+  for (size_t at = 0; at < intact.size(); ++at) {
+    std::string content = intact;
+    content[at] = static_cast<char>(content[at] ^ 1 << at % 8);
+    env.overwrite(table->path, content);
+    INFO("offset " << at);
+    REQUIRE(values_in(env, table).value_or(values) == values);
+  }
 }
 
 // A database of LevelDB with several levels, and with its last two deltas in the log.
