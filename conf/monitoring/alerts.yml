@@ -71,6 +71,14 @@ groups:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has {{ $value | humanizePercentage }} left for its {{ $labels.directory }}"
           description: Free space or enlarge the disk. The server exits when the disk is full.
 
+      - alert: ZooKeeperLeaderNotPreferred
+        expr: paddock_priority_transfer_overdue == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.job }} leads although another voter has a higher priority"
+          description: Run `paddock health` for the reason.
+
       - alert: ZooKeeperDiskHangs
         expr: paddock_disk_hung == 1
         labels: {severity: critical}

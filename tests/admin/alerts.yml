@@ -228,6 +228,20 @@ tests:
               summary: CN=old expires in 7 days (p1, ssl.keyStore)
               description: Replace the file with the renewed certificate. The server loads it without a restart.
 
+  - name: a preferred server that cannot lead
+    interval: 1m
+    input_series:
+      - {series: 'paddock_priority_transfer_overdue{job="paddock", instance="p1"}', values: '1x10'}
+      - {series: 'paddock_priority_transfer_overdue{job="paddock", instance="p2"}', values: '0x10'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: ZooKeeperLeaderNotPreferred
+        exp_alerts:
+          - exp_labels: {severity: warning, job: paddock, instance: p1}
+            exp_annotations:
+              summary: p1 of paddock leads although another voter has a higher priority
+              description: Run `paddock health` for the reason.
+
   - name: backups that have stopped
     interval: 1h
     input_series:
