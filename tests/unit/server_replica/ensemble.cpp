@@ -139,7 +139,8 @@ void Ensemble::start(Member& member) {
   member.disk_.deltas.clear();  // the whole log is replayed
   TestOptions options = options_;
   options.engine.self = member.id();
-  member.replica_ = std::make_unique<TestReplica>(options, disk.base_state(), recovered, Random(++seed_), now_);
+  member.replica_ =
+      std::make_unique<TestReplica>(options, disk.base_state(), recovered, Random(++seed_), now_);
   mesh(member, true);
   member.step();
 }
@@ -157,6 +158,13 @@ void Ensemble::stop(Member& member) {
   member.listening_ = false;
   member.images_.clear();
   break_links(member);
+}
+
+void Ensemble::detect_stalls() {
+  options_.engine.stall_ms = zab::EngineOptions{}.stall_ms;
+  for (const auto& [id, member] : members_) stop(*member);
+  for (const auto& [id, member] : members_) start(*member);
+  serve();
 }
 
 void Ensemble::resume(Member& member) {

@@ -102,6 +102,8 @@ class Ensemble {
   void resume(Member& member);
   // Its links to the leader or to its learners close. Packets in flight are lost.
   void reset_links(const Member& member);
+  // Restarts all servers with the default limit for a stalled leader, which is otherwise off.
+  void detect_stalls();
   // From now on no log can be read, so a learner that lags by more than the cache gets a snapshot.
   void purge_logs() { logs_purged_ = true; }
   // From now on snapshots are read from the checkpoint, as on a real server, and not from the tree.

@@ -320,4 +320,15 @@ TEST_CASE("without transparent failover, a leader failure disconnects every clie
   CHECK(client.heard() == Heard{"closed"});
 }
 
+TEST_CASE("a session of 6 s stays connected while a frozen leader is replaced") {
+  Ensemble ensemble(3, 1);
+  ensemble.detect_stalls();
+  Client client = ensemble.server(GENERATE(1, 2, 4)).client(6'000);
+  ensemble.pass(500);
+  ensemble.pause(ensemble.leader());
+  client.create("/a");
+  ensemble.pass(1'500);
+  CHECK(client.heard() == Heard{"1 ok"});
+}
+
 }  // namespace paddock::replica

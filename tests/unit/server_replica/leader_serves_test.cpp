@@ -42,4 +42,16 @@ TEST_CASE(
   CHECK(bob.heard() == Heard{"1 ok"});
 }
 
+TEST_CASE("with leaderServes=no, only the follower that becomes the leader disconnects its clients") {
+  Ensemble ensemble(without_clients_of_the_leader());
+  Member& successor = ensemble.other_follower();
+  Client staying = ensemble.follower().client();
+  Client leaving = successor.client();
+  ensemble.stop(ensemble.leader());
+  ensemble.serve();
+  REQUIRE(&ensemble.leader() == &successor);
+  CHECK(leaving.heard() == Heard{"closed"});
+  CHECK(staying.heard().empty());
+}
+
 }  // namespace paddock::replica

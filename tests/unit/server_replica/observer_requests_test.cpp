@@ -124,13 +124,19 @@ TEST_CASE("what no leader could read ends the observer's link, and not its maste
     ensemble.run();
     CHECK(own.heard() == Heard{"closed"});
   };
-  SECTION("a request without a head") { bad(quorum::PacketType::request, "short"); }
+  SECTION("a request without a head") {
+    bad(quorum::PacketType::request, "short");
+  }
   SECTION("a request of which leaders make no transaction") {
     const quorum::ForwardedHead head{1, 1, static_cast<int32_t>(OpCode::create)};
     bad(quorum::PacketType::request, jute::encoded(head) + "nonsense");
   }
-  SECTION("a session without its time") { bad(quorum::PacketType::revalidate, "1234"); }
-  SECTION("half a touch") { bad(quorum::PacketType::ping, "123456789"); }
+  SECTION("a session without its time") {
+    bad(quorum::PacketType::revalidate, "1234");
+  }
+  SECTION("half a touch") {
+    bad(quorum::PacketType::ping, "123456789");
+  }
   CHECK(master.mode() == "follower");
   witness.create("/after");
   ensemble.run();
@@ -145,6 +151,24 @@ TEST_CASE("a master tells how many observers it has, and an observer whom it fol
   CHECK(master.replica().status(ensemble.now()).synced_observers == observers);
   CHECK(ensemble.server(4).replica().status(ensemble.now()).observer_master == master.id().value);
   CHECK_FALSE(ensemble.leader().replica().status(ensemble.now()).synced_observers.has_value());
+}
+
+TEST_CASE("an observer that loses its follower while the leader stays closes all connections") {
+  Masters ensemble;
+  Client idle = ensemble.server(4).client();
+  ensemble.stop(ensemble.master_of(4));
+  ensemble.serve();
+  CHECK(idle.heard() == Heard{"closed"});
+}
+
+TEST_CASE("an observer of a follower does not resubmit a write after a failover") {
+  Masters ensemble;
+  Client writer = ensemble.server(4).client();
+  writer.create("/in-doubt");
+  ensemble.stop(ensemble.leader());
+  ensemble.serve();
+  CHECK(writer.heard() == Heard{"closed"});
+  CHECK(ensemble.leader().replica().state().tree().find("/in-doubt") == znode::kNoNode);
 }
 
 }  // namespace paddock::replica

@@ -145,4 +145,16 @@ TEST_CASE("a server without a confirmed leader closes a connection after two thi
   CHECK(std::get<CutOffClosed>(remarks.front()).connections == 1);
 }
 
+TEST_CASE("the sessions of a learner that crashes last a full timeout from the crash") {
+  Ensemble ensemble(3, 1);
+  Member& learner = GENERATE(false, true) ? ensemble.server(4) : ensemble.follower();
+  const Client holder = learner.client(9'000);
+  ensemble.pass(5'500);
+  ensemble.stop(learner);
+  ensemble.pass(8'800);
+  CHECK(is_alive(ensemble, holder));
+  ensemble.pass(2'000);
+  CHECK_FALSE(is_alive(ensemble, holder));
+}
+
 }  // namespace paddock::replica

@@ -150,4 +150,22 @@ TEST_CASE("reaping keeps its pace") {
   }
 }
 
+TEST_CASE("watches of every kind end with their session") {
+  Server server;
+  Client client = server.client();
+  client.exists("/missing", true);
+  client.children("/", true);
+  client.send(OpCode::add_watch, jute::encoded(client::PathTypeRequest{"/persistent", 0}));
+  client.send(OpCode::add_watch, jute::encoded(client::PathTypeRequest{"/recursive", 1}));
+  REQUIRE(server.replica().status(server.now()).watch_count == 4);
+  SECTION("it is closed") {
+    client.close_session();
+  }
+  SECTION("it expires") {
+    server.pass(12'000);
+  }
+  server.persist();
+  CHECK(server.replica().status(server.now()).watch_count == 0);
+}
+
 }  // namespace paddock::replica

@@ -154,4 +154,34 @@ TEST_CASE("a local session is upgraded with the timeout of its last connection")
   CHECK(logged_timeout_ms(server, first) == 20'000);
 }
 
+TEST_CASE("the timeout of a reconnect is clamped to the configured range") {
+  TestOptions options;
+  options.min_session_timeout_ms = 5'000;
+  options.max_session_timeout_ms = 12'000;
+  Ensemble ensemble(options);
+  const Client client = ensemble.follower().client();
+  for (const auto& [requested_ms, given_ms] : {std::pair{4'999, 5'000}, std::pair{12'001, 12'000}}) {
+    Client resumed = ensemble.other_follower().come(with_timeout(client, requested_ms));
+    REQUIRE(resumed.heard() == Heard{"session"});
+    CHECK(resumed.response().timeout_ms == given_ms);
+  }
+}
+
+TEST_CASE("an outage that is longer than the timeout expires no session") {
+  Ensemble ensemble;
+  Member& survivor = GENERATE(false, true) ? ensemble.leader() : ensemble.follower();
+  const Client client = survivor.client(6'000);
+  ensemble.pass(3'000);
+  for (const int64_t id : {1, 2, 3}) {
+    if (id != survivor.id().value) ensemble.stop(ensemble.server(id));
+  }
+  ensemble.pass(20'000);
+  ensemble.start(ensemble.server(2));
+  ensemble.serve();
+  ensemble.pass(5'800);
+  CHECK(logged_timeout_ms(survivor, client) == 6'000);
+  ensemble.pass(2'000);
+  CHECK(logged_timeout_ms(survivor, client) == 0);
+}
+
 }  // namespace paddock::replica

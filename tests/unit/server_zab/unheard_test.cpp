@@ -327,6 +327,21 @@ TEST_CASE("a leader with a hung disk stays while its followers are no quorum and
   CHECK(leader->may_propose());
 }
 
+TEST_CASE("a leader with a hung disk resigns if its followers are no quorum and a write waits") {
+  BackedLeader leader;
+  leader->link_down(BackedLeader::link(2), leader.now());
+  leader->propose(Zxid::of(kEpoch, 1), Bytes("x"));
+  leader.look();
+  leader.say(BackedLeader::link(1), PacketType::ack, Zxid::of(kEpoch, 1));
+  int64_t led_ms = 0;
+  for (; led_ms < 20'000 && leader->role() == Role::leading; led_ms += 100) {
+    leader.answer_ping(1);
+    leader.pass(100);
+  }
+  CHECK(led_ms >= 10'000);
+  CHECK(led_ms <= 11'000);
+}
+
 TEST_CASE("a requested successor may lag for a moment, but answering PINGs is not enough") {
   const uint32_t lag_beats = GENERATE(1, 8);
   BackedLeader leader;
@@ -410,6 +425,9 @@ TEST_CASE("syncLimit applies to a frozen leader if the stall detector is off or 
   }
   SECTION("followers may have observers") {
     three.options.observer_master_port = 2191;
+  }
+  SECTION("an oracle may replace the quorum") {
+    three.options.has_oracle = true;
   }
   start_converged(three);
   three.pause(3);
