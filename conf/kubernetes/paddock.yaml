@@ -102,7 +102,8 @@ spec:
           command:
             - bash
             - -ec
-            - ZOO_MY_ID=$((${HOSTNAME##*-} + 1)) exec /docker-entrypoint.sh zkServer.sh start-foreground
+            - |-
+              ZOO_MY_ID=$((${HOSTNAME##*-} + 1)) exec /docker-entrypoint.sh zkServer.sh start-foreground
           env:
             - name: ZOO_SERVERS
               value: >-

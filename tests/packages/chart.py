@@ -20,7 +20,7 @@ from harness.etcd import fetch, run, start_cluster
 from harness.etcd_gateway import Gateway
 from harness.keys import Keys
 from kube_apiserver import TOKEN, Kubernetes
-from kubernetes import PATIENCE_S, REPOSITORY, PodCase, enter_namespaces
+from kubernetes import PATIENCE_S, REPOSITORY, PodCase, enter_namespaces, placed
 
 CHART = REPOSITORY / "conf" / "helm" / "paddock"
 EVERYTHING = ("tls.clientSecret=tls,tls.peerSecret=tls,tls.allowPlaintext=false,logins.jaasSecret=logins,logins.superUserSecret=logins,"
@@ -34,7 +34,7 @@ def helm_directory():
 
 def render(values):
     """Returns the objects by kind and name."""
-    text = run(helm_directory() / "helm", "template", "paddock", CHART, "--set", values)
+    text = run(helm_directory() / "helm", "template", "paddock", CHART, "--namespace=shop", "--set", values)
     return {(item["kind"], item["metadata"]["name"]): item for item in yaml.safe_load_all(text) if item}
 
 
@@ -51,10 +51,30 @@ class Rendered(cases.ServerCase):
 
     def test_mistyped_and_contradictory_values_are_refused(self):
         for values, cause in (("replicas=0", "minimum"), ("tls.clientsecret=a", "not allowed"), ("extraConfig={a=b c}", "pattern"),
+                              ("replicas=null", "missing property"), ("storage.size=10GB", "pattern"),
+                              ("resources.limit.memory=1Gi", "'limit'"), ("image.repository=paddock:1", "has a tag"),
+                              ("networkPolicy.clients[0].podSelector.matchLabel.app=a", "'matchLabel'"),
+                              ("extraConfig={reconfigEnabled=true}", "the chart sets the members"),
+                              ("extraConfig={4lw.commands.whitelist=stat}", "must include ruok"),
                               ("tls.allowPlaintext=false", "needs tls.clientSecret"),
                               ("etcd.enabled=true,backup.enabled=true", "needs a login")):
             with self.subTest(values), self.assertRaisesRegex(AssertionError, cause):
                 render(values)
+
+    def test_a_single_pod_does_not_start_on_the_volume_of_a_larger_ensemble(self):
+        def start(replicas):
+            [container] = render(f"replicas={replicas}")["StatefulSet", "paddock"]["spec"]["template"]["spec"]["containers"]
+            variables = {variable["name"]: variable["value"] for variable in container["env"]}
+            # As on a read-only root, the entry point cannot write to ZOO_CONF_DIR.
+            run(*(word.replace("zkServer.sh start-foreground", "true") for word in placed(container["command"])), env=variables | {
+                "PATH": os.environ["PATH"], "HOSTNAME": "paddock-0", "ZOO_DATA_DIR": self.directory, "ZOO_LOG_DIR": self.directory,
+                "ZOO_CONF_DIR": self.directory / "missing"})
+        for replicas in (1, 1, 3):
+            start(replicas)
+        for _ in range(2):
+            with self.assertRaisesRegex(AssertionError, "belongs to a larger ensemble"):
+                start(1)
+        start(3)
 
     def test_the_network_policy_keeps_clients_off_the_plaintext_peer_and_admin_ports(self):
         rules = render(EVERYTHING)["NetworkPolicy", "paddock"]["spec"]["ingress"]
@@ -72,8 +92,11 @@ class Installed(Kubernetes):
                    f"--kube-ca-file={self.keys.ca}", f"--kube-token={TOKEN}", "--namespace=shop", *arguments,
                    env=os.environ | {"HOME": str(self.directory)})
 
+    def upgrade(self, values):
+        self.helm("upgrade", "zk", CHART, "--reset-then-reuse-values", "--set", values)
+
     def resize(self, replicas):
-        self.helm("upgrade", "zk", CHART, "--reuse-values", "--set", f"replicas={replicas}")
+        self.upgrade(f"replicas={replicas}")
 
     def finish_rollout(self):
         """Reports what the StatefulSet controller would, and returns the number of pods."""
@@ -110,6 +133,21 @@ class Installed(Kubernetes):
         claim = json.loads(self.api.kubectl("get", "pvc", "zk-backups", "--output=json"))
         self.assertNotIn("deletionTimestamp", claim["metadata"])
 
+    def test_tls_between_running_servers_changes_only_one_step_at_a_time(self):
+        self.api = self.start_apiserver(start_cluster(self, cases.options.server, count=1))
+        self.helm("install", "zk", CHART, "--create-namespace")
+        self.finish_rollout()
+        with self.assertRaisesRegex(AssertionError, "from off to require in one step"):
+            self.upgrade("tls.peerSecret=tls")
+        self.upgrade("tls.peerSecret=tls,tls.peerMode=accept")
+        with self.assertRaisesRegex(AssertionError, "until all 3 pods are updated and ready"):
+            self.upgrade("tls.peerMode=connect")
+        for mode in ("connect", "require", "connect"):
+            self.finish_rollout()
+            self.upgrade(f"tls.peerMode={mode}")
+        with self.assertRaisesRegex(AssertionError, "from connect to off in one step"):
+            self.upgrade("tls.peerSecret=")
+
 
 class Running(PodCase):
     def setUp(self):
@@ -136,7 +174,10 @@ class Running(PodCase):
                     (directory / key).write_text(value)
                 replacements[mounts[volume["name"]]] = str(directory)
         for variable in container["env"]:
-            if reference := variable.pop("valueFrom", {}).get("secretKeyRef"):
+            source = variable.pop("valueFrom", {})
+            if source == {"fieldRef": {"fieldPath": "metadata.name"}}:
+                variable["value"] = replacements[f"$({variable['name']})"] = "$(POD_NAME)"  # each Pod fills it in
+            if reference := source.get("secretKeyRef"):
                 variable["value"] = replacements[f"$({variable['name']})"] = self.secrets[reference["name"]][reference["key"]]
             for old, new in replacements.items():
                 variable["value"] = variable["value"].replace(old, new)
@@ -155,6 +196,7 @@ class Running(PodCase):
         gateway = Gateway((address, 2379), context=self.keys.context("client"))
         gateway.put("key", "value")
         self.assertEqual(gateway.get("key"), "value")
+        self.assertEqual(gateway.call("cluster/member/list")["members"][0]["clientURLs"], ["https://paddock-0.paddock-headless.shop.svc:2379"])
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         self.assertIn(b"znode_count", direct.open(f"http://{address}:7000/metrics", timeout=PATIENCE_S).read())
 

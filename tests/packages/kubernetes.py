@@ -86,7 +86,7 @@ class Pod:
         self.environment = {
             "PATH": f"{cluster.programs}:/usr/sbin:/usr/bin:/sbin:/bin", "HOSTNAME": self.name, "ZOO_DATA_DIR": str(data),
             "ZOO_LOG_DIR": f"{data}/logs", "ZOO_CONF_DIR": f"{data}/conf", "ZOOCFGDIR": f"{data}/conf",
-            **{variable["name"]: variable["value"] for variable in self.container["env"]}}
+            **{variable["name"]: variable["value"].replace("$(POD_NAME)", self.name) for variable in self.container["env"]}}
         shutil.rmtree(data / "conf", ignore_errors=True)  # it is the container's
         (data / "conf").mkdir()
         sh(f"ip netns exec s{number} ip addr add {self.address}/24 dev eth0",
@@ -336,6 +336,12 @@ class Pods(PodCase):
             pass
         self.cluster.wait("livenessProbe", [0])
         self.assertFalse(self.cluster.pods[1].passes("livenessProbe"))
+        # The chart sets this variable. A mistake in the configuration must not end a running server.
+        for pod in self.cluster.pods.values():
+            pod.environment["ZOO_PORT_NUMBER"] = "2181"
+        (self.directory / "paddock-0/conf/zoo.cfg").write_text("tickTime=soon\n")
+        self.cluster.wait("livenessProbe", [0])
+        self.assertFalse(self.cluster.pods[1].passes("livenessProbe"))
 
     def test_the_documented_variable_opens_every_port_of_the_services(self):
         extra = re.search(r'kubectl set env statefulset paddock ZOO_CFG_EXTRA="(.*?)"', GUIDE.read_text(), re.DOTALL)[1]
@@ -377,7 +383,7 @@ class Pods(PodCase):
         self.grow(sized(self.stateful, 3), sized(self.stateful, 5))
 
     def test_five_shrink_to_three_and_grow_again_with_their_old_disks(self):
-        self.cluster.apply(sized(self.stateful, 5))
+        self.grow(sized(self.stateful, 5), sized(self.stateful, 3))
         self.grow(sized(self.stateful, 3), sized(self.stateful, 5))
 
     def test_pods_that_are_made_one_after_the_other(self):

@@ -22,7 +22,8 @@ zoneSpread: none
 
 # Each Secret has the keys tls.crt, tls.key and ca.crt, as cert-manager writes them.
 tls:
-  # Opens port 2281 for TLS clients, and requires TLS on the etcd port.
+  # Opens port 2281 for TLS clients, and requires TLS on the etcd port. The certificate must list the Services that clients
+  # use, and *.RELEASE-headless.NAMESPACE.svc for etcd clients that follow the member list.
   clientSecret: ""
   # Client certificates: "need", "want" or "none".
   clientAuth: need
@@ -71,5 +72,5 @@ prometheus:
   # The labels by which your Prometheus selects them.
   labels: {}
 
-# Further zoo.cfg settings, each as key=value without spaces.
+# Further zoo.cfg settings, each as key=value without spaces. The chart itself sets the members, directories and client port.
 extraConfig: []

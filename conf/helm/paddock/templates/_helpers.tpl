@@ -36,6 +36,12 @@ resources:
   requests: {storage: {{ .size }}}
 {{- end }}
 
+{{- /* How far the given settings have turned on TLS between servers: 0 (off), 1 (accept), 2 (connect) or 3 (require). */}}
+{{- define "paddock.peerTlsStep" -}}
+{{- $both := regexMatch "(^|\\s)portUnification=true" . }}
+{{- if contains "sslQuorum=true" . }}{{ ternary 2 3 $both }}{{ else }}{{ ternary 1 0 $both }}{{ end }}
+{{- end }}
+
 {{- /* The settings of zoo.cfg, one per line. */}}
 {{- define "paddock.settings" -}}
 quorumListenOnAllIPs=true
@@ -61,6 +67,8 @@ DigestAuthenticationProvider.superDigest=$(SUPER_DIGEST)
 {{- if .Values.etcd.enabled }}
 paddock.etcd.port=2379
 paddock.etcd.tls={{ not (empty .Values.tls.clientSecret) }}
+{{- /* Clients that follow the member list may run in other namespaces. */}}
+paddock.etcd.advertiseClientUrl=http{{ if .Values.tls.clientSecret }}s{{ end }}://$(POD_NAME).{{ .Release.Name }}-headless.{{ .Release.Namespace }}.svc:2379
 {{- end }}
 {{- if .Values.discovery.enabled }}
 paddock.discovery.httpPort=8500

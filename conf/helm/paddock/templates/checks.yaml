@@ -5,12 +5,29 @@
 {{- if and .Values.backup.enabled .Values.etcd.enabled (not .Values.logins.superUserSecret) }}
   {{- fail "a backup of etcd's keys needs a login: set logins.superUserSecret" }}
 {{- end }}
+{{- /* The name of a CronJob has at most 52 characters. */}}
+{{- if not (regexMatch "^[a-z][-a-z0-9]{0,44}$" .Release.Name) }}
+  {{- fail "the name of the release must start with a letter, and have no dot and at most 45 characters" }}
+{{- end }}
+{{- if and .Values.image.tag (contains ":" (base .Values.image.repository)) }}
+  {{- fail "image.repository has a tag or a digest: move the tag to image.tag, or set image.tag to an empty string" }}
+{{- end }}
+{{- range .Values.extraConfig }}
+  {{- if regexMatch "^((server|group|weight)\\.[0-9]+|dynamicConfigFile|reconfigEnabled|standaloneEnabled|peerType|data(Log)?Dir|clientPort(Address)?)=" . }}
+    {{- fail (printf "extraConfig cannot have %s: the chart sets the members, the directories and the client port" .) }}
+  {{- end }}
+  {{- if and (hasPrefix "4lw.commands.whitelist=" .) (not (regexMatch "[=,](ruok|\\*)(,|$)" .)) }}
+    {{- fail "4lw.commands.whitelist must include ruok, which the liveness probe sends" }}
+  {{- end }}
+{{- end }}
 
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
   {{- /* The servers know their list, not spec.replicas, which is 0 during a restore. */}}
   {{- $before := 0 }}
+  {{- $settings := "" }}
   {{- range (first .spec.template.spec.containers).env }}
     {{- if eq .name "ZOO_SERVERS" }}{{ $before = len (regexFindAll "server\\.[0-9]+=" .value -1) }}{{ end }}
+    {{- if eq .name "ZOO_CFG_EXTRA" }}{{ $settings = .value }}{{ end }}
   {{- end }}
   {{- $after := int $.Values.replicas }}
   {{- $majority := add1 (div $before 2) }}
@@ -19,7 +36,21 @@
   {{- end }}
   {{- $observed := eq (int .status.observedGeneration) (int .metadata.generation) }}
   {{- $settled := and $observed (eq (int .status.readyReplicas) $before) (eq (int .status.updatedReplicas) $before) }}
-  {{- if and (ne $after $before) (not $settled) }}
+  {{- /* A single pod has no rollout to disturb, and may have refused to start alone. */}}
+  {{- if and (ne $after $before) (not $settled) (gt $before 1) }}
     {{- fail (printf "cannot change the number of servers until all %d pods are updated and ready" $before) }}
+  {{- end }}
+
+  {{- /* Servers can connect to each other only if their modes are neighbors. */}}
+  {{- $modes := list "off" "accept" "connect" "require" }}
+  {{- $from := int (include "paddock.peerTlsStep" $settings) }}
+  {{- $to := int (include "paddock.peerTlsStep" (include "paddock.settings" $)) }}
+  {{- if and (ne $from $to) (gt (max $before $after) 1) (gt (int .spec.replicas) 0) }}
+    {{- if not (has (int (sub $to $from)) (list -1 1)) }}
+      {{- fail (printf "cannot change TLS between servers from %s to %s in one step: the order of tls.peerMode is %s"
+          (index $modes $from) (index $modes $to) (join ", " (rest $modes))) }}
+    {{- else if not $settled }}
+      {{- fail (printf "cannot change TLS between servers until all %d pods are updated and ready" $before) }}
+    {{- end }}
   {{- end }}
 {{- end }}

@@ -104,7 +104,15 @@ spec:
           command:
             - bash
             - -ec
-            - ZOO_MY_ID=$((${HOSTNAME##*-} + 1)) exec /docker-entrypoint.sh zkServer.sh start-foreground
+            - |-
+              {{- if eq (int .Values.replicas) 1 }}
+              {{- /* A lone server asks no peer, and a rollback or a new installation skips checks.yaml. The file is that of the last start. */}}
+              if grep -qs '^server\.2=' "$ZOO_DATA_DIR/conf/zoo.cfg"; then
+                echo "This volume belongs to a larger ensemble and may lack writes. Set replicas to its earlier value." >&2
+                exit 1
+              fi
+              {{- end }}
+              ZOO_MY_ID=$((${HOSTNAME##*-} + 1)) exec /docker-entrypoint.sh zkServer.sh start-foreground
           env:
             - name: ZOO_SERVERS
               value: >-
@@ -120,6 +128,11 @@ spec:
             - name: SUPER_DIGEST
               valueFrom:
                 secretKeyRef: {name: {{ quote . }}, key: digest}
+            {{- end }}
+            {{- if .Values.etcd.enabled }}
+            - name: POD_NAME
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
             {{- end }}
             # For etcd, add paddock.etcd.port=2379. For discovery, add paddock.discovery.httpPort=8500 paddock.discovery.dnsPort=8600.
             - name: ZOO_CFG_EXTRA
