@@ -20,15 +20,7 @@ include(PaddockRoom)        # paddock_room(): one target per room, arrows enforc
 include(PaddockPage)        # paddock_page(): files of a web page, in a room's library
 include(PaddockTest)        # paddock_test(): one Catch2 program per room
 
-find_package(Threads REQUIRED)
-include(PaddockBoost)
-find_package(fmt REQUIRED)
-find_package(spdlog REQUIRED)
-find_package(nlohmann_json REQUIRED)
-find_package(OpenSSL REQUIRED)
-find_package(ZLIB REQUIRED)
-find_package(CLI11 REQUIRED)
-find_package(leveldb REQUIRED)
+include(PaddockDependencies)
 
 # Everything that includes Asio shares one compilation of its code and one precompiled header.
 add_library(paddock_asio STATIC scripts/cmake/asio_impl.cpp)

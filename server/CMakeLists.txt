@@ -58,12 +58,18 @@ target_link_libraries(server_system PRIVATE protocol_version)
 
 paddock_room(server/discovery LINKS protocol/base protocol/client protocol/services protocol/txn znode server/http/messages
   server/replica/api/front_end)
-target_link_libraries(server_discovery PRIVATE ldns)
 # `paddock agent` uses the catalog alone. With these in units of their own, it does not need ldns.
 set_source_files_properties(discovery/dns/dns_message.cpp discovery/dns/zone.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 paddock_headers(server/discovery/port options.h)
 paddock_room(server/discovery/port PCH paddock_pch_asio
   LINKS protocol/base server/discovery server/http server/logging server/net server/system paddock_asio)
+if(PADDOCK_HAS_DNS)
+  target_link_libraries(server_discovery PRIVATE ldns)
+else()
+  set_source_files_properties(discovery/dns/dns_message.cpp discovery/dns/zone.cpp discovery/port/dns_server.cpp
+    PROPERTIES HEADER_FILE_ONLY ON)
+  set_property(TARGET server_discovery_port server_system APPEND PROPERTY COMPILE_DEFINITIONS PADDOCK_WITHOUT_DNS)
+endif()
 
 paddock_room(server/zookeeper/port PCH paddock_pch_asio
   LINKS server/logging server/net server/system server/zookeeper paddock_asio)

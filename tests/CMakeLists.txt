@@ -1,8 +1,5 @@
 # Tests are written for Catch2 2.13. With version 3 they get an adapter under the name of version 2's header.
-find_package(Catch2 REQUIRED)
-if(Catch2_VERSION VERSION_LESS 2.13)
-  message(FATAL_ERROR "The tests need Catch2 2.13 or later, not ${Catch2_VERSION}. -DPADDOCK_TESTS=OFF builds without them.")
-elseif(Catch2_VERSION VERSION_LESS 3)
+if(Catch2_VERSION VERSION_LESS 3)
   add_library(paddock_test_main STATIC test_main.cpp)
   target_link_libraries(paddock_test_main PUBLIC Catch2::Catch2 fmt::fmt paddock_test_flags)
 else()
@@ -49,7 +46,8 @@ paddock_room(tests/support/etcd LINKS server/etcd tests/sim/violation)
 paddock_room(tests/siege LINKS protocol/jute protocol/quorum protocol/txn tests/support/replica)
 
 # A test that is a Python program and works in a directory, which it leaves behind when it fails. ARGN: program and arguments.
-find_program(PADDOCK_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH)  # Debian's: it has kazoo
+execute_process(COMMAND "${CMAKE_SOURCE_DIR}/scripts/python" -c "import sys; print(sys.executable, end='')"
+  OUTPUT_VARIABLE PADDOCK_PYTHON ERROR_QUIET)
 function(paddock_directory_test name)
   add_test(NAME ${name} COMMAND "${CMAKE_SOURCE_DIR}/tests/harness/in_directory" "${CMAKE_BINARY_DIR}/black-box/${name}"
     ${PADDOCK_PYTHON} ${ARGN})
@@ -66,6 +64,12 @@ function(paddock_quick)
   if(ARG_PROGRAMS)
     add_dependencies(quick_programs ${ARG_PROGRAMS})
   endif()
+endfunction()
+
+# Stands in for a quick test that this build cannot run, so that the summary names it.
+function(paddock_skipped_test name reason)
+  add_test(NAME ${name} COMMAND sh -c "echo 'skipped: ${reason}' && exit 77")
+  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 LABELS quick)
 endfunction()
 
 # The commit of the previous release. tests/runner/prepare reads this line too.

@@ -5,7 +5,14 @@ if(EXISTS "${private_boost}/include/boost/version.hpp" AND NOT Boost_ROOT AND NO
   set(Boost_ROOT "${private_boost}")
   set(Boost_USE_STATIC_LIBS ON)  # the programs must not depend on the build directory
 endif()
-find_package(Boost 1.81 REQUIRED)
+find_package(Boost 1.81 QUIET)
+if(Boost_FOUND AND Boost_VERSION VERSION_GREATER_EQUAL 1.82)
+  find_package(Boost 1.81 QUIET COMPONENTS url)  # a compiled library since 1.82
+endif()
+if(NOT Boost_FOUND)
+  paddock_missing("Boost 1.81 or later, with Boost.URL" "libboost-url-dev, or libboost1.81-dev on Debian 12")
+  return()
+endif()
 
 # Targets that include a Boost header without linking Boost::headers would otherwise get the system's older copy.
 get_target_property(PADDOCK_BOOST_INCLUDE Boost::headers INTERFACE_INCLUDE_DIRECTORIES)

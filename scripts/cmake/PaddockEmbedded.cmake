@@ -3,6 +3,7 @@
 #
 #   paddock::client     needs Boost, fmt and OpenSSL
 #   paddock::recipes    needs nlohmann-json, too; without it there is none
+include(PaddockConda)
 find_package(Threads REQUIRED)
 find_package(Boost 1.81 REQUIRED)
 find_package(fmt REQUIRED)

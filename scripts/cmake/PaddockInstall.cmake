@@ -32,7 +32,7 @@ configure_package_config_file("${CMAKE_SOURCE_DIR}/scripts/cmake/paddock-config.
 write_basic_package_version_file("${CMAKE_BINARY_DIR}/paddock-config-version.cmake"
   COMPATIBILITY SameMajorVersion)
 install(FILES "${CMAKE_BINARY_DIR}/paddock-config.cmake" "${CMAKE_BINARY_DIR}/paddock-config-version.cmake"
-  DESTINATION "${package}" COMPONENT client)
+  "${CMAKE_CURRENT_LIST_DIR}/PaddockConda.cmake" DESTINATION "${package}" COMPONENT client)
 
 # Beside the programs their counterparts of ZooKeeper's scripts, which are in nobody's PATH unless it is said: they bear the same
 # names. What each component is for: `server` paddockd, `shell` paddock, `sample` a configuration to begin with.

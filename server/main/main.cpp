@@ -34,6 +34,7 @@
 #include "server/main/startup/start_checks.h"
 #include "server/net/polling_loop.h"
 #include "server/net/threads/mailbox.h"
+#include "server/system/build_features.h"
 #include "server/system/clock.h"
 #include "server/system/process.h"
 #include "server/system/version.h"
@@ -427,7 +428,8 @@ int run(std::string_view program, std::vector<std::string> arguments) {
   for (const std::string& argument : arguments) {
     if (argument == "--help" || argument == "-h") return tell(kHelp);
     if (argument == "--version") {
-      return tell(fmt::format("paddockd {} ({})\n", paddock_version(), zookeeper_version()));
+      return tell(
+          fmt::format("paddockd {} ({})\n{}", paddock_version(), zookeeper_version(), omitted_features()));
     }
   }
   return start(command_line_of(std::move(arguments)));

@@ -1,7 +1,7 @@
 # Black-box tests of the real program against real clients and against Apache ZooKeeper (docs/internals/testing.md). Each
 # can be run by hand on any server: tests/compat/<test> SERVER, where SERVER is a program or `apache`.
 if(NOT PADDOCK_PYTHON)
-  message(STATUS "No /usr/bin/python3: the black-box tests are left out")
+  message(STATUS "No Python 3.11 or later: the black-box tests are left out")
   return()
 endif()
 

@@ -117,3 +117,8 @@ paddock_wrong_arrow(client_to_server client/session server/zab/engine.h)
 paddock_wrong_arrow(shell_to_inspect client/shell server/inspect/log_walk.h)
 paddock_wrong_arrow(agent_to_sockets client/agent server/http/http_server.h)
 paddock_wrong_arrow(protocol_to_znode protocol/txn znode/state.h)
+
+if(NOT PADDOCK_HAS_DNS)
+  set_source_files_properties(server_discovery/zone_test.cpp PROPERTIES HEADER_FILE_ONLY ON)
+  paddock_skipped_test(server_discovery_dns "built without ldns")
+endif()

@@ -7,6 +7,7 @@
 #include "protocol/base/text.h"
 #include "protocol/config/urls.h"
 #include "server/config/settings/numbers.h"
+#include "server/system/build_features.h"
 #include "znode/reserved.h"
 
 namespace paddock {
@@ -54,6 +55,11 @@ Status check_discovery_ports(const config::Config& config, const discovery::Disc
     if (port != 0 && (port == config.client_port || port == config.secure_client_port))
       return make_fault("paddock.discovery.{}Port: {} is a client port",
                         port == options.http_port ? "http" : "dns", port);
+  }
+  if (options.dns_port != 0 && !is_built_with_dns()) {
+    return make_fault(
+        "paddock.discovery.dnsPort: this paddockd was built without ldns and has no DNS port. Remove the "
+        "key, or install ldns and build again (docs/installing.md)");
   }
   return ok_status();
 }

@@ -11,6 +11,7 @@
 #include "server/main/commands/data_to_take_over.h"
 #include "server/main/commands/front_end_check.h"
 #include "server/main/commands/port_check.h"
+#include "server/system/build_features.h"
 #include "server/system/process.h"
 
 namespace paddock {
@@ -84,6 +85,7 @@ std::string understood(const config::Config& config, const Settings& settings) {
 
 CheckOutcome check_configuration(const config::CommandLine& command_line) {
   CheckOutcome outcome;
+  outcome.text = omitted_features();
   const auto refused = [&](const Fault& fault) {
     outcome.text += fmt::format("{}\nno server would start with it\n", fault.message);
     return outcome;
