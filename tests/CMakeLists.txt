@@ -91,7 +91,7 @@ endif()
 
 if(PADDOCK_PYTHON)
   add_test(NAME runner COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/test_runner.py")
-  add_test(NAME new_files COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/lint.py")
+  add_test(NAME new_files COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/lint.py" --skip-missing)
   add_test(NAME citations COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/citations.py")
   add_test(NAME citations_check COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/test_citations.py")
   add_test(NAME lint_check COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/test_lint.py")
@@ -99,17 +99,17 @@ if(PADDOCK_PYTHON)
   # Whichever runs first downloads the linters.
   set_tests_properties(new_files lint_check PROPERTIES LABELS "unit;quick" TIMEOUT 1800 RESOURCE_LOCK linters)
   # The release check runs the slow linters on all files, so CI runs them only on what has changed since.
-  set(tidy ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/lint.py" --tidy)
+  set(tidy ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/lint.py" --skip-missing --tidy)
   add_test(NAME new_files_tidy COMMAND ${tidy})
   add_test(NAME changed_files_tidy COMMAND ${tidy} --since ${PADDOCK_PREVIOUS_RELEASE})
   set_tests_properties(new_files_tidy changed_files_tidy PROPERTIES LABELS unit PROCESSORS 2 TIMEOUT 14400 RESOURCE_LOCK tidy)
 
-  add_test(NAME mutants_apply COMMAND "${CMAKE_SOURCE_DIR}/scripts/mutants" --check)
-  add_test(NAME recipe_mutants_apply COMMAND "${CMAKE_SOURCE_DIR}/scripts/mutants" --check --recipes)
+  add_test(NAME mutants_apply COMMAND ${PADDOCK_PYTHON} "${CMAKE_SOURCE_DIR}/scripts/mutants" --check)
+  add_test(NAME recipe_mutants_apply COMMAND ${PADDOCK_PYTHON} "${CMAKE_SOURCE_DIR}/scripts/mutants" --check --recipes)
   set_tests_properties(mutants_apply recipe_mutants_apply PROPERTIES LABELS sim TIMEOUT 300)
 
   if(NOT PADDOCK_SANITIZE)  # such a build leaves out most entries
     add_test(NAME case_selection COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/selection.py" "${CMAKE_BINARY_DIR}")
-    set_tests_properties(case_selection PROPERTIES LABELS "unit;quick" TIMEOUT 300)
+    set_tests_properties(case_selection PROPERTIES LABELS "unit;quick" SKIP_RETURN_CODE 77 TIMEOUT 300)
   endif()
 endif()

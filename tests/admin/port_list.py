@@ -14,7 +14,7 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from harness import cases
+from harness import cases, missing
 from harness.admin import AdminCase
 from harness.aged_keys import CA, AgedKeys
 from harness.ensemble import Ensemble
@@ -338,6 +338,8 @@ class SecuritySettings(AdminCase):
             self.assertEqual(self.ignored(settings), "")
 
     def test_check_prints_the_settings_of_the_etcd_and_discovery_ports(self):
+        if not missing.has_dns(cases.options.server):
+            missing.skip_for_dns()
         settings = {"paddock.etcd.port": 2379, "paddock.etcd.localBackups": "false", "paddock.etcd.maxStreams": 50,
                     "paddock.etcd.requestTimeoutMs": 3000, "paddock.etcd.progressIntervalMs": 5000, "paddock.etcd.tokenTtlSeconds": 60,
                     "paddock.etcd.bcryptCost": 5, "paddock.discovery.httpPort": 8500, "paddock.discovery.dnsPort": 8600,

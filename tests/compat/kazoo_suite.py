@@ -20,6 +20,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 from harness.cases import report_skip
+from harness.missing import skip_for
 from harness.servers import APACHE, apache_classpath, free_ports_in_a_row
 
 FIRST_PORT = int(os.environ.get("PADDOCK_KAZOO_PORTS", 27600))  # a range of its own: single ports of others would break its rows
@@ -73,9 +74,9 @@ def main():
     parser.add_argument("--or-debian", action="store_true")
     parser.add_argument("--all", action="store_true", help="what is excluded, too")
     options, extra = parser.parse_known_args()
-    lacking = [package for module, package in MODULES.items() if importlib.util.find_spec(module) is None]
+    lacking = [module for module in MODULES if importlib.util.find_spec(module) is None]
     if lacking:
-        return f"missing packages: {' '.join(lacking)} (scripts/install-dependencies test)"
+        skip_for(f"the Python modules {', '.join(lacking)}", " ".join(MODULES[module] for module in lacking))
     kazoo = fetched(options.kazoo, options.or_debian) if options.kazoo else []
     directory = options.directory.resolve()
     shutil.rmtree(directory, ignore_errors=True)

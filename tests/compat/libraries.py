@@ -18,7 +18,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 sys.path.insert(0, str(HERE))
-from harness import cases
+from harness import cases, missing
 from harness.cases import ServerCase
 from harness.dynamic import DynamicEnsemble
 from harness.ensemble import Ensemble
@@ -52,7 +52,7 @@ class Programs:
     def c(self):
         if self._c is None:
             if not Path("/usr/include/zookeeper/zookeeper.h").exists():
-                raise RuntimeError("libzookeeper-mt-dev is missing: scripts/install-dependencies test")
+                missing.skip_for("ZooKeeper's C library", "libzookeeper-mt-dev")
             program = self.directory / "c_library"
             flags = ["-std=c11", "-D_GNU_SOURCE", "-DTHREADED", "-O1", "-g", "-Wall", "-Wextra", "-Werror"]
             sources = sorted((SOURCES / "c").glob("*.c"))

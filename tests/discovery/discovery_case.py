@@ -6,7 +6,7 @@ import threading
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from harness import cases
+from harness import cases, missing
 from harness.discovery import PendingQuery
 from harness.ensemble import Ensemble
 from harness.servers import free_port
@@ -56,8 +56,10 @@ class Backend(http.server.ThreadingHTTPServer):
 class DiscoveryCase(cases.ServerCase):
     @staticmethod
     def add_ports(server):
-        server.http_port, server.dns_port = free_port(), free_port()
-        server.settings.update({"paddock.discovery.httpPort": server.http_port, "paddock.discovery.dnsPort": server.dns_port})
+        server.http_port = server.settings["paddock.discovery.httpPort"] = free_port()
+        server.dns_port = None  # resolve() then skips the rest of the case
+        if missing.has_dns(server.program):
+            server.dns_port = server.settings["paddock.discovery.dnsPort"] = free_port()
         return server
 
     def start(self, settings=None):

@@ -90,6 +90,7 @@ paddock_fuzz(console_question LINKS server/console)
 
 if(NOT PADDOCK_SANITIZE)
   add_test(NAME fuzz_new_inputs COMMAND "${CMAKE_SOURCE_DIR}/tests/runner/sanitized" asan fuzzers
-    "${CMAKE_SOURCE_DIR}/scripts/fuzz")
-  set_tests_properties(fuzz_new_inputs PROPERTIES LABELS "fuzz;sanitizer" TIMEOUT 1800 PROCESSORS 2 DEPENDS asan_build)
+    ${PADDOCK_PYTHON} "${CMAKE_SOURCE_DIR}/scripts/fuzz")
+  set_tests_properties(fuzz_new_inputs PROPERTIES LABELS "fuzz;sanitizer" TIMEOUT 1800 PROCESSORS 2 DEPENDS asan_build
+    SKIP_RETURN_CODE 77)
 endif()

@@ -7,10 +7,10 @@ import time
 import unittest
 from pathlib import Path
 
+from .missing import SKIPPED, reason_to_skip
 from .servers import Server, free_port, is_apache
 
 options = None
-SKIPPED = 77  # the exit code of a program that has skipped all its cases
 
 
 class ServerCase(unittest.TestCase):
@@ -65,6 +65,9 @@ class Told(unittest.TextTestResult):
         report_skip(test.id().replace("__main__.", ""), reason)
 
     def addError(self, test, err):
+        if reason := reason_to_skip(err[1]):
+            self.addSkip(test, reason)
+            return
         super().addError(test, err)
         self.tell(self.errors)
 
@@ -73,6 +76,9 @@ class Told(unittest.TextTestResult):
         self.tell(self.failures)
 
     def addSubTest(self, test, subtest, err):
+        if err and (reason := reason_to_skip(err[1])):
+            self.addSkip(subtest, reason)
+            return
         super().addSubTest(test, subtest, err)
         if err is None:
             self.has_passes = True

@@ -5,6 +5,8 @@ import socket
 import struct
 from dataclasses import dataclass
 
+from .missing import skip_for_dns
+
 A, NS, CNAME, SOA, TXT, AAAA, SRV, OPT = 1, 2, 5, 6, 16, 28, 33, 41
 NOERROR, FORMERR, SERVFAIL, NXDOMAIN = 0, 1, 2, 3
 
@@ -78,6 +80,8 @@ def exchange_udp(address, query):
 
 
 def resolve(port, name, kind=A, edns=None, tcp=False, as_resolver=False):
+    if port is None:
+        skip_for_dns()
     query = dns_query(name, kind, edns, as_resolver)
     if not tcp:
         return exchange_udp(("127.0.0.1", port), query)

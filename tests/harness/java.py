@@ -1,6 +1,7 @@
 """Java programs of tests. They live for seconds, so a JVM's optimising compiler would cost more than it saves."""
-import shutil
 from pathlib import Path
+
+from .missing import require
 
 # PerfDisableSharedMem: a JVM otherwise stops as long as a busy disk takes for a page of its counters.
 SHORT_RUN = ("-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=5", "-XX:+UseSerialGC", "-XX:+PerfDisableSharedMem")
@@ -10,6 +11,5 @@ WITH_LOG = f"-Dlog4j.configuration=file:{Path(__file__).resolve().with_name('log
 
 def jdk_tool(name):
     """The command of a program such as javac or keytool, for a short run."""
-    if shutil.which(name) is None:
-        raise RuntimeError(f"{name} is missing: scripts/install-dependencies test")
+    require(name)
     return [name, *(f"-J{flag}" for flag in SHORT_RUN)]

@@ -3,6 +3,7 @@ ends all its processes."""
 import json
 import os
 import subprocess
+import sys
 from pathlib import Path
 
 from .etcd import PORTS, fetch, skip
@@ -45,7 +46,7 @@ class Node:
         self.log_path = directory / f"{name}.log"
         environment = os.environ | {"PYTHONPATH": str(fetch("patroni", PATRONI_VERSION)), "HOME": str(directory)}
         with open(self.log_path, "wb") as log:
-            self.process = subprocess.Popen([*OWN_HOST, "/usr/bin/python3", "-m", "patroni", configuration], cwd=directory,
+            self.process = subprocess.Popen([*OWN_HOST, sys.executable, "-m", "patroni", configuration], cwd=directory,
                                             env=environment, stdout=log, stderr=log)
 
     def has_role(self, role):

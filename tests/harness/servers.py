@@ -9,6 +9,7 @@ import subprocess
 import time
 from pathlib import Path
 
+from . import missing
 from .java import SHORT_RUN
 from .wire import four_letter
 
@@ -27,6 +28,7 @@ def is_apache(program):
 
 
 def apache_classpath(program=APACHE):
+    missing.require("java")
     if program != APACHE:
         cache = Path(os.environ.get("PADDOCK_CACHE", Path.home() / ".cache" / "paddock"))
         fetched = cache / program.replace(APACHE, "zookeeper")
@@ -36,7 +38,7 @@ def apache_classpath(program=APACHE):
         return ":".join([f"{fetched}/*", *(f"/usr/share/java/{name}.jar" for name in _ADMIN_JARS)])
     jars = [Path("/usr/share/java") / f"{name}.jar" for name in _JARS]
     if not jars[0].exists():
-        raise SystemExit(f"{jars[0]} is missing: scripts/install-dependencies test")
+        missing.skip_for("Apache ZooKeeper", "libzookeeper-java")
     return ":".join(str(jar) for jar in jars if jar.exists())
 
 
@@ -88,6 +90,8 @@ class Server:
         return self.wrapper + [self.program, *defines, config]
 
     def start(self, wait=True, stderr=None):
+        if "paddock.discovery.dnsPort" in self.settings and not missing.has_dns(self.program):
+            missing.skip_for_dns()
         data = Path(self.settings["dataDir"])
         data.mkdir(parents=True, exist_ok=True)
         self.write_config(self.directory / "zoo.cfg")

@@ -16,6 +16,10 @@ set_tests_properties(embedded PROPERTIES LABELS recipes)
 add_test(NAME build_scripts COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/build_scripts.py")
 set_tests_properties(build_scripts PROPERTIES LABELS "unit;quick" TIMEOUT 300)
 
+paddock_directory_test(dependencies "${CMAKE_CURRENT_SOURCE_DIR}/dependencies.py" $<TARGET_FILE:paddockd>
+  --cmake "${CMAKE_COMMAND}" --compiler "${CMAKE_CXX_COMPILER}" --dns ${PADDOCK_HAS_DNS})
+set_tests_properties(dependencies PROPERTIES LABELS "packages;quick")
+
 add_test(NAME release_number COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/release_number.py" "${CMAKE_BINARY_DIR}")
 set_tests_properties(release_number PROPERTIES LABELS "packages;quick" TIMEOUT 300)
 

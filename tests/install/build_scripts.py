@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Tests scripts/jobs against a fake /proc and /sys, and scripts/install-dependencies against fake apt programs."""
+"""Tests the build scripts against a fake /proc and /sys, and fake programs such as apt and pip."""
 import os
 import shutil
 import subprocess
@@ -82,7 +82,7 @@ class InstallDependencies(ScriptCase):
         self.log.write_text("")
         done = self.run_script(shutil.which("bash"), self.script, **{"OFFERED": "74 81"} | variables)
         self.assertEqual(done.returncode, code, done.stdout)
-        return done.stdout, [line for line in self.log.read_text().splitlines() if not line.startswith("update")]
+        return done.stdout, [line for line in self.log.read_text().splitlines() if not line.startswith(("update", "--version"))]
 
     def test_an_older_boost_stays_and_a_newer_one_is_unpacked_once(self):
         _, [call] = self.install(boost=74)
@@ -115,6 +115,56 @@ class InstallDependencies(ScriptCase):
     def test_catch2_is_not_installed_when_the_tests_are_off(self):
         self.assertIn("catch2", self.install(MISSING="catch2")[0])
         self.assertNotIn("catch2", self.install(MISSING="catch2", PADDOCK_TESTS="OFF")[0])
+
+    def test_a_user_whom_sudo_rejects_is_told_what_is_missing_and_the_build_continues(self):
+        self.program("id", "echo 1000")
+        self.program("sudo", "exit 1")
+        self.program("c++", "true")
+        output, calls = self.install(boost=81, MISSING="libedit-dev")
+        self.assertRegex(output, "root or sudo is needed to install: .*libedit-dev")
+        self.assertEqual(calls, [])
+
+    def test_a_conda_environment_replaces_apt_only_if_it_has_the_compiler(self):
+        self.assertNotEqual(self.install(CONDA_PREFIX=str(self.root))[1], [])
+        self.program("c++", "true")
+        self.assertEqual(self.install(CONDA_PREFIX=str(self.root))[1], [])
+
+    def test_protozero_is_downloaded_once_and_a_rejected_archive_leaves_nothing(self):
+        self.program("c++", "false")
+        header = "protozero/include/protozero/buffer_string.hpp"
+        self.write(f"osmium-1/contrib/{header}", "")
+        self.write("scripts/python", '#!/bin/bash\ntar -czf "${!#}/osmium-1.tar.gz" osmium-1\nexit $PIP_STATUS\n').chmod(0o755)
+        self.assertIn("cannot download protozero", self.install(PADDOCK_APT="OFF", PIP_STATUS="1")[0])
+        self.assertEqual(list((self.root / "build").iterdir()), [])
+        self.assertEqual(self.install(PADDOCK_APT="OFF", PIP_STATUS="0")[1], [])
+        self.assertTrue((self.root / "build" / header).exists())
+        self.assertNotIn("protozero", self.install(PADDOCK_APT="OFF")[0])
+
+
+class Python(ScriptCase):
+    def test_the_choice_follows_the_documented_order(self):
+        script = self.write("python", (TOP / "scripts/python").read_text().replace("/usr/bin/python3", f"{self.root}/bin/system"))
+
+        def chosen(**variables):
+            return self.run_script("bash", script, **variables).stdout.strip()
+
+        for name in ("python3", "system", "named"):
+            self.program(name, f"[[ $# -gt 0 ]] || echo {name}")
+        self.assertEqual(chosen(CONDA_PREFIX=str(self.root)), "system")
+        self.program("c++", "true")
+        self.assertEqual(chosen(CONDA_PREFIX=str(self.root)), "python3")
+        self.assertEqual(chosen(CONDA_PREFIX=str(self.root), PADDOCK_PYTHON="named"), "named")
+        self.program("system", "exit 1")  # too old
+        self.assertEqual(chosen(), "python3")
+
+
+class Package(ScriptCase):
+    def test_a_build_that_lacks_a_feature_is_not_packaged(self):
+        self.program("paddockd", "echo 'paddockd 0.2.0'; echo 'built without: the DNS port'")
+        self.program("paddock", "true")
+        done = self.run_script(TOP / "scripts/package", PADDOCK_BUILD=str(self.root))
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("packages must have every feature", done.stdout)
 
 
 if __name__ == "__main__":

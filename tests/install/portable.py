@@ -6,6 +6,7 @@ Exits with 77 (skipped) unless the machine has Debian 12's glibc. A newer one ma
 import os
 import platform
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -41,7 +42,7 @@ class Archive(unittest.TestCase):
 
 if __name__ == "__main__":
     Archive.build = Path(sys.argv.pop(1)).resolve()
-    if platform.libc_ver() != ("glibc", "2.36"):
-        print("skipped: the portable archive is built on Debian 12")
+    if platform.libc_ver() != ("glibc", "2.36") or not (shutil.which("dpkg") and shutil.which("patchelf")):
+        print("skipped: the portable archive is built on Debian 12, with patchelf")
         sys.exit(77)
     unittest.main()

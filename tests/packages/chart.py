@@ -12,8 +12,6 @@ import sys
 import urllib.request
 from pathlib import Path
 
-import yaml
-
 sys.path[:0] = [str(Path(__file__).resolve().parents[1]), str(Path(__file__).resolve().parents[1] / "etcd")]
 from harness import cases
 from harness.etcd import fetch, run, start_cluster
@@ -21,6 +19,9 @@ from harness.etcd_gateway import Gateway
 from harness.keys import Keys
 from kube_apiserver import TOKEN, Kubernetes
 from kubernetes import PATIENCE_S, REPOSITORY, PodCase, enter_namespaces, placed
+
+# isort: split
+import yaml  # after the harness, which skips the test if this is missing
 
 CHART = REPOSITORY / "conf" / "helm" / "paddock"
 EVERYTHING = ("tls.clientSecret=tls,tls.peerSecret=tls,tls.allowPlaintext=false,logins.jaasSecret=logins,logins.superUserSecret=logins,"

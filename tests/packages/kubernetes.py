@@ -18,8 +18,6 @@ import threading
 import time
 from pathlib import Path
 
-import yaml
-
 sys.path[:0] = [str(Path(__file__).resolve().parents[1]), str(Path(__file__).resolve().parents[1] / "process")]
 from harness import cases
 from harness.discovery import A, dns_query, exchange_udp
@@ -30,6 +28,9 @@ from harness.tree import read_tree
 from harness.wire import Closed, Session, create_body, four_letter, path_body
 from names import replace
 from partition import enter_namespaces, sh
+
+# isort: split
+import yaml  # after the harness, which skips the test if this is missing
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 GUIDE = REPOSITORY / "docs" / "installing.md"

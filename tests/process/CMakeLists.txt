@@ -132,14 +132,14 @@ if(TARGET paddockd)
   add_test(NAME sanitized_server COMMAND "${CMAKE_SOURCE_DIR}/tests/runner/sanitized" asan-draft paddockd
     "${CMAKE_SOURCE_DIR}/tests/harness/in_directory" "${CMAKE_BINARY_DIR}/black-box/sanitized_server"
     ${PADDOCK_PYTHON} "${process}/mixed_load.py" build/asan-draft/bin/paddockd --sanitized)
-  set_tests_properties(sanitized_server PROPERTIES LABELS sanitizer PROCESSORS 2 TIMEOUT 2400)
+  set_tests_properties(sanitized_server PROPERTIES SKIP_RETURN_CODE 77 LABELS sanitizer PROCESSORS 2 TIMEOUT 2400)
   set(rolling "${process}/rolling_upgrade.py" --shell $<TARGET_FILE:paddock>)
   paddock_process_test(rolling_restart ${rolling} ${server})
   paddock_quick(rolling_restart)
   add_test(NAME server_under_tsan COMMAND "${CMAKE_SOURCE_DIR}/tests/runner/sanitized" tsan-draft paddockd
     "${CMAKE_SOURCE_DIR}/tests/harness/in_directory" "${CMAKE_BINARY_DIR}/black-box/server_under_tsan"
     ${PADDOCK_PYTHON} ${rolling} build/tsan-draft/bin/paddockd --sanitized)
-  set_tests_properties(server_under_tsan PROPERTIES LABELS sanitizer PROCESSORS 2 TIMEOUT 3600
+  set_tests_properties(server_under_tsan PROPERTIES SKIP_RETURN_CODE 77 LABELS sanitizer PROCESSORS 2 TIMEOUT 3600
     ENVIRONMENT PADDOCK_TEST_IO_THREADS=2)
   add_test(NAME previous_release COMMAND "${CMAKE_SOURCE_DIR}/scripts/fetch-peer" paddock ${PADDOCK_PREVIOUS_RELEASE})
   set_tests_properties(previous_release PROPERTIES LABELS "process;setup" TIMEOUT 5400 PROCESSORS 2 SKIP_RETURN_CODE 77

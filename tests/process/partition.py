@@ -13,7 +13,7 @@ import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from harness import cases
+from harness import cases, missing
 from harness.cases import ServerCase
 from harness.ensemble import SETTINGS, Ensemble
 from harness.wire import Closed, Session, create_body, set_body
@@ -170,6 +170,7 @@ def enter_namespaces():
         sh("mount -t tmpfs none /run", "mkdir -p /run/netns", "ip link set lo up")
         Path("/proc/sys/net/ipv4/ip_forward").write_text("1")
         return
+    missing.require("ip")
     command = ["unshare", "-Urnm"]
     if subprocess.run([*command, "mount", "-t", "tmpfs", "none", "/run"], stderr=subprocess.DEVNULL).returncode != 0:
         print("namespaces are not allowed here")

@@ -14,5 +14,5 @@ if(NOT PADDOCK_SANITIZE)  # there `client_programs` are built, which meet real s
   set_property(TEST recipe_sim APPEND PROPERTY LABELS recipes)
 endif()
 
-add_test(NAME recipe_sim_new_seeds COMMAND "${CMAKE_SOURCE_DIR}/scripts/soak" --new-recipes 500 --sim $<TARGET_FILE:recipe_sim>)
+add_test(NAME recipe_sim_new_seeds COMMAND ${PADDOCK_PYTHON} "${CMAKE_SOURCE_DIR}/scripts/soak" --new-recipes 500 --sim $<TARGET_FILE:recipe_sim>)
 set_tests_properties(recipe_sim_new_seeds PROPERTIES LABELS sim TIMEOUT 1800 RUN_SERIAL ON)

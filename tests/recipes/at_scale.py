@@ -8,14 +8,13 @@ import time
 import uuid
 from pathlib import Path
 
-from kazoo.client import KazooClient
-
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.agent import Agent
 from harness.discovery import instance
 from harness.proxy import Proxy
 from harness.servers import Server, free_port
+from kazoo.client import KazooClient
 
 PORTS = (26600, 26699)
 MANY = 1000

@@ -8,13 +8,12 @@ import sys
 import time
 from pathlib import Path
 
-from kazoo.client import KazooClient
-from kazoo.exceptions import NoAuthError
-
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases  # noqa: E402
 from harness.proxy import Proxy  # noqa: E402
 from harness.servers import Server, free_port  # noqa: E402
+from kazoo.client import KazooClient
+from kazoo.exceptions import NoAuthError
 
 PORTS = (26600, 26699)
 SHORT_SESSION = ("--timeout", "6000")

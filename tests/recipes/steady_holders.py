@@ -11,12 +11,12 @@ import time
 from pathlib import Path
 
 import curator
-from kazoo.client import KazooClient
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.agent import Agent
 from harness.ensemble import Ensemble
+from kazoo.client import KazooClient
 
 PORTS = (26700, 26799)
 SETTINGS = {"tickTime": 2000, "initLimit": 30, "syncLimit": 10}

@@ -16,7 +16,7 @@ PYTHON = "3.11"  # Debian 12's
 
 
 class MissingChecker(Exception):
-    """A linter is not installed and could not be installed. The run must fail."""
+    """A linter is not installed and could not be installed. In CI, the run must fail."""
 
 
 def install_packages():
@@ -70,7 +70,7 @@ def mypy(files, top):
     # Scripts may use the test harness and libraries such as kazoo, which have no annotations.
     lenient = ["--ignore-missing-imports", "--follow-imports=silent", "--allow-untyped-calls", "--allow-untyped-decorators",
                "--allow-subclassing-any", "--no-warn-return-any", "--implicit-reexport"]
-    command = ["/usr/bin/python3", "-m", "mypy", "--strict", *lenient, f"--python-version={PYTHON}", "--no-error-summary",
+    command = [sys.executable, "-m", "mypy", "--strict", *lenient, f"--python-version={PYTHON}", "--no-error-summary",
                f"--cache-dir={top / 'build/mypy'}"]
     return "".join(findings([*command, path], top, PYTHONPATH=modules) for path in files)
 

@@ -1,12 +1,13 @@
 #!/usr/bin/python3
-"""Checks every file that tests/runner/exempt.txt does not list. A linter that is missing is installed, or the run fails.
+"""Checks every file that tests/runner/exempt.txt does not list. A linter that is missing is installed if possible.
 
   lint.py [FILE...]           clang-format, ruff, shellcheck, eslint and gofmt; mypy for Python outside tests/
   lint.py --tidy [FILE...]    clang-tidy and go vet
   lint.py --since COMMIT      only the files that differ from that commit; also with --tidy
   lint.py --prune             removes deleted files from the exempt list
 
-Files that are named are checked even if they are exempt.
+Files that are named are checked even if they are exempt. A linter that cannot be installed fails the run, unless
+--skip-missing is given. Then it is reported as a skipped case, which CI rejects.
 """
 import argparse
 import sys
@@ -17,11 +18,22 @@ from checkers import MissingChecker, assignments
 from sources import TOP, changed_since, checked_files, language, prune_exempt
 
 
-def run_checkers(files, top=TOP, slow=False):
+def report_missing(name, missing):
+    """Prints the line that skips.py reads."""
+    print(f"skipped case: {name} | {str(missing).splitlines()[0].rstrip(':')}", flush=True)
+
+
+def run_checkers(files, top=TOP, slow=False, skip_missing=False):
     """Prints the findings, and returns whether all files pass."""
     passed = True
     for check, paths in assignments(files, top, slow).items():
-        found = check(paths, top)
+        try:
+            found = check(paths, top)
+        except MissingChecker as missing:
+            if not skip_missing:
+                raise
+            report_missing(check.__name__, missing)
+            continue
         print(f"{found}{check.__name__.replace('_', '-')}: {len(paths)} files, {'FAILED' if found else 'passed'}", flush=True)
         passed = passed and not found
     return passed
@@ -31,6 +43,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--tidy", action="store_true")
     parser.add_argument("--since", metavar="COMMIT")
+    parser.add_argument("--skip-missing", action="store_true")
     parser.add_argument("--prune", action="store_true")
     parser.add_argument("files", nargs="*", type=lambda name: Path(name).resolve())
     options = parser.parse_args()
@@ -44,11 +57,13 @@ def main():
     if options.since:
         files = changed_since(options.since, files)
     try:
-        passed = run_checkers(files, slow=options.tidy)
+        passed = run_checkers(files, slow=options.tidy, skip_missing=options.skip_missing)
         if options.tidy:
             passed = tidy.run([path for path in files if language(path) == "c++"]) and passed
     except MissingChecker as missing:
-        sys.exit(f"lint: {missing}")
+        if not options.skip_missing:
+            sys.exit(f"lint: {missing}")
+        report_missing("clang_tidy", missing)
     return 0 if passed else 1
 
 

@@ -4,6 +4,7 @@
   selection.py BUILD        a configured build directory; nothing has to be built
 """
 import fnmatch
+import importlib.util
 import itertools
 import json
 import multiprocessing
@@ -75,8 +76,13 @@ def unselected_catch2_cases(files, compile_commands, entries):
 
 
 def main(build):
+    if lacking := [module for module in ("kazoo", "yaml") if importlib.util.find_spec(module) is None]:
+        print(f"skipped: the tests cannot be imported without the Python modules {', '.join(lacking)}")
+        return 77
     entries = tests(build)
     files = [TOP / path for path in project_files() if path.startswith("tests/")]
+    if "server_discovery_dns" in entries:  # reports these cases as skipped in a build without ldns
+        files.remove(TOP / "tests/unit/server_discovery/zone_test.cpp")
     unselected = [
         *unselected_python_cases([path for path in files if path.suffix == ".py"], [command for command, _ in entries.values()]),
         *unselected_catch2_cases([path for path in files if path.suffix == ".cpp"],

@@ -23,6 +23,15 @@ class ProjectCase(unittest.TestCase):
         self.write(sources.EXEMPT, f"# a comment\n{sources.EXEMPT}\nold.py\ndeleted.py\n")
         self.write("old.py", "import os\n")
 
+    @contextlib.contextmanager
+    def skipping_missing_linters(self):
+        try:
+            yield
+        except checkers.MissingChecker as missing:
+            print()  # ends unittest's line of dots
+            lint.report_missing(self.id().removeprefix("__main__."), missing)
+            self.skipTest(str(missing))
+
     def write(self, path, text=""):
         (self.top / path).parent.mkdir(parents=True, exist_ok=True)
         (self.top / path).write_text(text)
@@ -71,7 +80,7 @@ class Checkers(ProjectCase):
     def failing_checkers(self, path, text, slow=False):
         self.write(path, text)
         (self.top / path).chmod(0o755 if text.startswith("#!") else 0o644)
-        with contextlib.redirect_stdout(io.StringIO()) as output:
+        with self.skipping_missing_linters(), contextlib.redirect_stdout(io.StringIO()) as output:
             passed = lint.run_checkers([path], self.top, slow)
         failing = [line.split(":")[0] for line in output.getvalue().splitlines() if line.endswith("files, FAILED")]
         self.assertEqual(passed, not failing, output.getvalue())
@@ -149,7 +158,7 @@ class Tidy(ProjectCase):
         self.write(".clang-tidy", (sources.TOP / ".clang-tidy").read_text())
         self.write("server/exempt.h", "int ExemptName();\n")
         self.write("server/a.cpp", f'#include "exempt.h"\n{text}')
-        with mock.patch.multiple(tidy, TOP=self.top, BUILD=self.top / "build"):
+        with self.skipping_missing_linters(), mock.patch.multiple(tidy, TOP=self.top, BUILD=self.top / "build"):
             program = checkers.from_system("clang-tidy-14", "clang-tidy")
             return tidy.check(program, tidy.Unit("a", ["-std=c++20"], ["server/a.cpp"]))
 

@@ -154,6 +154,20 @@ class Skips(SuiteCase):
         self.assert_counts(results, "0 passed, 1 failed, 4 skipped")
         self.assertIn("whole (no namespaces)", results.summary())
 
+    def test_a_missing_package_is_a_named_skip_outside_ci_but_other_errors_fail(self):
+        start = f"import subprocess, sys, unittest\nsys.path.insert(0, '{TOP / 'tests'}')\nfrom harness import cases\n"
+        in_case = "class Some(unittest.TestCase):\n    def test_it(self): subprocess.run(['{}'])\ncases.main()"
+        for name, text in {"module": "import kazoo.client", "tool": in_case.format("tmux"), "typo": "import kazooo",
+                           "product": in_case.format("paddockd")}.items():
+            self.write(f"{name}.py", start + text)
+            self.add(name, f"PATH=/nonexistent {sys.executable} -IS {name}.py server")
+        results = self.run_suite()
+        self.assert_counts(results, "0 passed, 4 failed")
+        del os.environ["CI"]
+        self.assertCountEqual(results.failures(), ["typo", "product"])
+        self.assertIn("module (needs the Python module kazoo (Debian: python3-kazoo))", results.summary())
+        self.assertIn("tool | Some.test_it | needs tmux", results.summary())
+
     def test_skips_are_noticed_in_a_program_without_the_harness(self):
         self.add("plain", f"{sys.executable} program.py")
         self.assertIn("2 unnamed", self.run_suite().failures()["plain"])

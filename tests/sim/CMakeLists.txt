@@ -31,6 +31,6 @@ set_tests_properties(sim_memory_faults PROPERTIES LABELS sim TIMEOUT 1800)
 paddock_quick(sim_fixed_seeds PROGRAMS sim)
 
 # 500 seeds that nobody has run before.
-add_test(NAME sim_new_seeds COMMAND "${CMAKE_SOURCE_DIR}/scripts/soak" --new 500 --sim $<TARGET_FILE:sim>)
+add_test(NAME sim_new_seeds COMMAND ${PADDOCK_PYTHON} "${CMAKE_SOURCE_DIR}/scripts/soak" --new 500 --sim $<TARGET_FILE:sim>)
 set_tests_properties(sim_new_seeds PROPERTIES LABELS sim TIMEOUT 1800
   RUN_SERIAL ON)  # it takes all processors

@@ -4,9 +4,11 @@ add_custom_target(threaded_tests)  # of rooms that start threads: what the tsan 
 # A run of all tests builds with the sanitizers while the other tests wait for timers and disks, and gives way to them.
 function(paddock_sanitized_build sanitizer)
   if(NOT PADDOCK_SANITIZE)
+    list(JOIN ARGN " " targets)
     add_test(NAME ${sanitizer}_build WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}"
-      COMMAND nice -n 19 flock build/${sanitizer}.lock scripts/build ${sanitizer} --target ${ARGN})
-    set_tests_properties(${sanitizer}_build PROPERTIES LABELS "sanitizer;setup" TIMEOUT 14400 RESOURCE_LOCK sanitized_build)
+      COMMAND nice -n 19 tests/runner/sanitized ${sanitizer} "${targets}" true)
+    set_tests_properties(${sanitizer}_build PROPERTIES LABELS "sanitizer;setup" TIMEOUT 14400 RESOURCE_LOCK sanitized_build
+      SKIP_RETURN_CODE 77)
   endif()
 endfunction()
 paddock_sanitized_build(asan unit_tests fuzzers)
@@ -17,7 +19,7 @@ function(paddock_sanitized_test sanitizer name)
   if(NOT PADDOCK_SANITIZE)
     add_test(NAME ${sanitizer}_${name} COMMAND "${CMAKE_SOURCE_DIR}/tests/runner/sanitized" ${sanitizer} test_${name})
     set_tests_properties(${sanitizer}_${name} PROPERTIES LABELS sanitizer TIMEOUT 1800 PROCESSORS 2
-      DEPENDS ${sanitizer}_build)
+      DEPENDS ${sanitizer}_build SKIP_RETURN_CODE 77)
   endif()
 endfunction()
 
