@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/store/directory/base.h"
+#include "server/store/log/wal_segment.h"
 
 namespace paddock::store {
 namespace {
@@ -80,11 +81,10 @@ Result<bool> SpareSegment::fill() {
   auto file = env_.open(path_, Env::Open::create_new);
   if (!file.ok()) return file.fault();
   if (Status done = (*file)->preallocate(bytes_); !done.ok()) return done.fault();
-  const std::string zeros(std::min(kZeroPieceBytes, bytes_), '\0');
-  for (uint64_t at = 0; at < bytes_; at += zeros.size()) {
+  for (uint64_t at = 0; at < bytes_; at += kZeroPieceBytes) {
     if (stopping()) return false;
-    const std::string_view piece = std::string_view(zeros).substr(0, std::min(kZeroPieceBytes, bytes_ - at));
-    if (Status done = (*file)->write_at(at, piece); !done.ok()) return done.fault();
+    const uint64_t end = std::min(at + kZeroPieceBytes, bytes_);
+    if (Status done = write_zeros(**file, at, end); !done.ok()) return done.fault();
     if (Status done = (*file)->sync_data(); !done.ok()) return done.fault();
   }
   return true;

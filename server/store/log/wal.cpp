@@ -1,7 +1,6 @@
 #include "server/store/log/wal.h"
 
 #include <algorithm>
-#include <array>
 #include <random>
 #include <utility>
 
@@ -19,9 +18,6 @@ namespace {
 // Zeros are written this far ahead of the log: the first write into a reserved but never written extent makes
 // the next fdatasync commit metadata, too.
 constexpr uint64_t kZerosAhead = 1 << 20;
-
-// Not const, so that it takes no room in the program. Pages that are only read take no memory either.
-std::array<char, kZerosAhead> zeros_ahead{};
 
 uint64_t draw_stamp() {
   std::random_device device;
@@ -167,8 +163,7 @@ Status Wal::Impl::write_zeros_ahead(uint64_t end) {
   if (end <= zeros_end) return ok_status();
   const uint64_t target = std::min(current().size, end + kZerosAhead);
   zeros_end = target;
-  if (target <= end) return ok_status();
-  return file->write_at(end, {zeros_ahead.data(), target - end});
+  return write_zeros(*file, end, target);
 }
 
 Status Wal::Impl::remove(const Segment& segment) {

@@ -1,6 +1,7 @@
 #include "server/store/log/wal_segment.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 
 #include "server/store/little_endian.h"
@@ -49,6 +50,19 @@ Result<std::unique_ptr<File>> create_segment(Env& env, const Segment& segment) {
   if (!file.ok()) return file;
   if (Status done = (*file)->preallocate(segment.size); !done.ok()) return done.fault();
   return file;
+}
+
+// Linux caches a large write in one large folio, and every later write and sync of a part of it visits all of
+// its blocks.
+Status write_zeros(File& file, uint64_t from, uint64_t to) {
+  // Not const, so that it takes no room in the program.
+  static std::array<char, 64 << 10> zeros{};
+  while (from < to) {
+    const uint64_t count = std::min(to - from, zeros.size() - from % zeros.size());
+    if (Status done = file.write_at(from, {zeros.data(), count}); !done.ok()) return done;
+    from += count;
+  }
+  return ok_status();
 }
 
 Status write_header(const Segment& segment, File& file) {

@@ -46,6 +46,8 @@ std::optional<uint64_t> segment_index(std::string_view name);
 Result<std::unique_ptr<File>> create_segment(Env& env, const Segment& segment);
 // Durably, in a file that may have another name yet.
 Status write_header(const Segment& segment, File& file);
+// Fills [from, to) with zeros, without a sync.
+Status write_zeros(File& file, uint64_t from, uint64_t to);
 // Makes the segment durable, its header and its name.
 Status begin_segment(Env& env, const std::string& directory, const Segment& segment, File& file);
 
