@@ -133,8 +133,9 @@ void Replica::process_sequence(zab::Ready& work, Now now) {
     }
     for (size_t i = 0; i < ready.sequence.size(); ++i) {
       if (i % znode::Tree::kPrefetchedPaths == 0) core.prefetch(std::span(ready.sequence).subspan(i));
+      core.process(ready.sequence[i], now);
       // Each item is freed at once, because a recovered log tail may be as large as the tree.
-      core.process(std::exchange(ready.sequence[i], {}), now);
+      ready.sequence[i].emplace<zab::SyncPoint>();
     }
     if (!ready.sequence.empty() && core.server.is_leader) core.leader.writes().resume(now);
     append(work, std::move(ready));
@@ -181,8 +182,10 @@ HostWork Replica::take_ready(Now now) {
   return work;
 }
 
+// Without turns of its own, a delta would advance only with requests, and delay hundreds of them.
 bool Replica::wants_turn() const {
-  return core_->restore.wants_turn() || core_->front_ends.has_work() || core_->state_guard.has_work();
+  return core_->restore.wants_turn() || core_->front_ends.has_work() || core_->state_guard.has_work() ||
+         core_->machine.state().delta_begun();
 }
 
 // --- Shutdown

@@ -89,7 +89,7 @@ class Replica {
   // --- Output
   // Call it once after each batch of inputs, and then collect the output of the front ends.
   HostWork take_ready(Now now);
-  // A restore or a front end needs another take_ready() without waiting for input.
+  // A restore, a delta or a front end needs another take_ready() without waiting for input.
   bool wants_turn() const;
 
   // --- Shutdown
