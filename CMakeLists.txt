@@ -37,6 +37,12 @@ if(CMAKE_BUILD_TYPE STREQUAL "Draft" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AN
 endif()
 add_subdirectory(server)
 add_subdirectory(client)
+if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # Every write passes through these modules. Their units exhaust gcc's default budget for inlining, which leaves calls even
+  # for the loads of a hash function.
+  set_property(TARGET protocol_quorum protocol_txn znode server_zab server_replica server_zookeeper APPEND PROPERTY COMPILE_OPTIONS
+    --param=inline-unit-growth=100 --param=early-inlining-insns=14)
+endif()
 include(PaddockQuickBuild)
 if(PADDOCK_TESTS AND (BUILD_TESTING OR NOT DEFINED BUILD_TESTING))
   add_subdirectory(tests)

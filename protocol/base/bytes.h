@@ -12,15 +12,27 @@ namespace paddock {
 class Bytes {
  public:
   Bytes() = default;
-  explicit Bytes(std::string content) : content_(std::make_shared<const std::string>(std::move(content))) {}
+  explicit Bytes(std::string content) : size_(content.size()) {
+    auto owner = std::make_shared<const std::string>(std::move(content));
+    const char* const data = owner->data();
+    data_ = {std::move(owner), data};
+  }
+  // Requires: nobody changes the `size` bytes at `data` once they are shared.
+  Bytes(std::shared_ptr<const char> data, size_t size) : data_(std::move(data)), size_(size) {}
 
-  std::string_view view() const { return content_ ? std::string_view(*content_) : std::string_view(); }
-  size_t size() const { return content_ ? content_->size() : 0; }
+  std::string_view view() const { return {data_.get(), size()}; }
+  size_t size() const { return data_ ? size_ : 0; }
+  // As std::string_view::substr(). The part keeps all of the memory alive.
+  Bytes part(size_t offset, size_t count) && {
+    const std::string_view bytes = view().substr(offset, count);
+    return {{std::move(data_), bytes.data()}, bytes.size()};
+  }
   bool empty() const { return size() == 0; }
   friend bool operator==(const Bytes& a, const Bytes& b) { return a.view() == b.view(); }
 
  private:
-  std::shared_ptr<const std::string> content_;
+  std::shared_ptr<const char> data_;  // null after a move
+  size_t size_ = 0;
 };
 
 }  // namespace paddock

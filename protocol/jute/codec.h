@@ -15,6 +15,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <boost/pfr.hpp>
 #include <concepts>
 #include <optional>
@@ -54,6 +55,30 @@ constexpr size_t min_encoded_size() {
 }
 
 template <class T>
+concept Number = std::same_as<T, int32_t> || std::same_as<T, int64_t>;
+
+template <class Record, size_t... I>
+constexpr bool has_only_numbers(std::index_sequence<I...>) {
+  return sizeof...(I) > 0 && (Number<boost::pfr::tuple_element_t<I, Record>> && ...);
+}
+
+// Encodes a record of numbers, such as a header or a stat, without a string that grows for each field.
+template <class Record>
+[[gnu::flatten]] std::array<char, min_encoded_size<Record>()> encoded_numbers(const Record& record) {
+  std::array<char, min_encoded_size<Record>()> bytes;
+  char* at = bytes.data();
+  boost::pfr::for_each_field(record, [&at](const Number auto& field) {
+    if constexpr (sizeof field == sizeof(int32_t)) {
+      store_int(at, field);
+    } else {
+      store_long(at, field);
+    }
+    at += sizeof field;
+  });
+  return bytes;
+}
+
+template <class T>
 void encode(Writer& writer, const T& value) {
   if constexpr (std::same_as<T, bool>) {
     writer.write_bool(value);
@@ -71,6 +96,9 @@ void encode(Writer& writer, const T& value) {
     for (const auto& item : value.items) encode(writer, item);
   } else if constexpr (IsOptional<T>::value) {
     if (value) encode(writer, *value);
+  } else if constexpr (has_only_numbers<T>(std::make_index_sequence<boost::pfr::tuple_size_v<T>>())) {
+    const auto bytes = encoded_numbers(value);
+    writer.write_raw({bytes.data(), bytes.size()});
   } else {
     boost::pfr::for_each_field(value, [&](const auto& field) { encode(writer, field); });
   }

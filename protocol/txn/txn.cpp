@@ -159,20 +159,20 @@ bool fits(OpCode type, const TxnBody& body) {
 
 }  // namespace
 
+// It has one return statement, so that the large result is built in place.
 Result<Txn> decode_txn(std::string_view bytes) {
   jute::Reader reader(bytes);
   Result<Txn> result{Txn{}};
   Txn& txn = *result;
   if (!jute::decode(reader, txn.header)) {
-    return make_fault("a transaction of {} bytes ends inside its header of {}", bytes.size(), kHeaderSize);
+    result = make_fault("a transaction of {} bytes ends inside its header of {}", bytes.size(), kHeaderSize);
+  } else if (const auto type = static_cast<OpCode>(txn.header.type); !decode_body(type, reader, txn.body)) {
+    result = make_fault("transaction 0x{:x}: no readable record of type {} ({}) in its {} bytes",
+                        txn.header.zxid, txn.header.type, client::name_of(type), bytes.size());
+  } else if (reader.remaining() >= kDigestSize) {
+    // As in Java, an end inside the digest means that there is none.
+    jute::decode(reader, txn.digest);
   }
-  const auto type = static_cast<OpCode>(txn.header.type);
-  if (!decode_body(type, reader, txn.body)) {
-    return make_fault("transaction 0x{:x}: no readable record of type {} ({}) in its {} bytes",
-                      txn.header.zxid, txn.header.type, client::name_of(type), bytes.size());
-  }
-  // As in Java, an end inside the digest means that there is none.
-  if (reader.remaining() >= kDigestSize) jute::decode(reader, txn.digest);
   return result;
 }
 
@@ -180,8 +180,8 @@ Result<TxnBody> decode_sub_txn(const SubTxn& entry) {
   jute::Reader reader(entry.data.view());
   Result<TxnBody> result{TxnBody{}};
   if (!decode_entry(static_cast<OpCode>(entry.type), reader, *result)) {
-    return make_fault("a multi's entry of type {} holds no readable record in its {} bytes", entry.type,
-                      entry.data.size());
+    result = make_fault("a multi's entry of type {} holds no readable record in its {} bytes", entry.type,
+                        entry.data.size());
   }
   return result;
 }

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "protocol/base/bytes_pool.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/time.h"
 #include "server/zab/engine.h"
@@ -60,6 +61,8 @@ struct EngineState {
   SyncCounts syncs;
   uint64_t follower_commits = 0;  // for EngineStatus
   Outgoing out;
+  BytesPool txn_pool;
+  BytesPool request_pool;  // for what learners send to their leader
 
   // No other server will ever be there.
   bool alone() const {

@@ -9,6 +9,14 @@ namespace paddock::zab {
 namespace {
 
 constexpr size_t kPacketHead = 4 + 8 + 4 + 4;
+constexpr std::string_view kNullVector = "\xff\xff\xff\xff";
+
+struct PacketPrefix {
+  int32_t type;
+  int64_t zxid;
+  int32_t data_bytes;
+};
+static_assert(jute::min_encoded_size<PacketPrefix>() == kPacketDataOffset);
 
 std::string int_bytes(int32_t value) {
   std::string bytes;
@@ -31,6 +39,13 @@ Bytes encode_packet(PacketType type, Zxid zxid, const quorum::Buffer& data, std:
     writer.write_raw(authinfo);
   }
   return Bytes(std::move(bytes));
+}
+
+Bytes encode_packet(BytesPool& pool, PacketType type, Zxid zxid, std::string_view data,
+                    std::string_view authinfo) {
+  const auto prefix = jute::encoded_numbers(
+      PacketPrefix{static_cast<int32_t>(type), zxid.value, static_cast<int32_t>(data.size())});
+  return pool.join({{prefix.data(), prefix.size()}, data, authinfo.empty() ? kNullVector : authinfo});
 }
 
 Bytes encode_learner_info(ServerId self, bool votes, uint32_t accepted_epoch, int64_t config_version,

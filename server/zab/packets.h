@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "protocol/base/bytes.h"
+#include "protocol/base/bytes_pool.h"
 #include "protocol/base/ids.h"
 #include "protocol/quorum/records.h"
 
@@ -16,6 +17,11 @@ using quorum::PacketType;
 // `authinfo` is an encoded vector of identities; empty for null.
 Bytes encode_packet(PacketType type, Zxid zxid, const quorum::Buffer& data = {},
                     std::string_view authinfo = {});
+// The same, for the packets that every write needs.
+Bytes encode_packet(BytesPool& pool, PacketType type, Zxid zxid, std::string_view data,
+                    std::string_view authinfo = {});
+// Where the data of an encoded packet begins.
+inline constexpr size_t kPacketDataOffset = 16;
 
 // A server that may have lost a promise takes a leader's history under a second id, below this number (rule
 // "forgotten promises"). Java's leaders count what comes under a voter's id, even from a learner that calls

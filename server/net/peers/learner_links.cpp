@@ -119,7 +119,7 @@ struct LearnerLinks::Impl : LearnerLinkOwner, std::enable_shared_from_this<Impl>
   errands::Resolver resolver_{io_.get_executor()};  // for those
   uint64_t last_inbound_ = kFirstInboundLink;
   size_t inbound_ = 0;
-  std::unordered_map<LinkId, Entry> links_;
+  std::map<LinkId, Entry> links_;  // for a few links, faster than the division of a hash map
   std::set<LinkId> silent_;  // inbound links that have sent no packet yet
   std::unordered_map<LinkId, std::shared_ptr<Dial>> dials_;
   std::map<LinkId, std::shared_ptr<PeerHandshake>> handshakes_;  // behind a dial, then behind an accept

@@ -39,6 +39,7 @@ size_t OutputQueue::insert(size_t position, const Bytes& bytes) {
                      ? chunks_.emplace_back()
                      : *chunks_.emplace(chunks_.begin() + static_cast<std::ptrdiff_t>(position));
   if (is_small) {
+    chunk.gathered.swap(spare_);
     chunk.gathered = bytes.view();
   } else {
     chunk.shared = bytes;
@@ -95,6 +96,7 @@ void OutputQueue::consume(size_t count) {
   left_ += count;
   while (!chunks_.empty() && left_ >= chunks_.front().size()) {
     left_ -= chunks_.front().size();
+    if (chunks_.front().data.empty()) spare_.swap(chunks_.front().gathered);
     chunks_.pop_front();
     if (fixed_ > 0) --fixed_;
   }

@@ -55,6 +55,7 @@ class OutputQueue {
   size_t insert(size_t position, const Bytes& bytes);
 
   std::deque<Chunk> chunks_;
+  std::string spare_;  // the memory of a chunk that was sent, for the next one
   size_t fixed_ = 0;  // chunks at the front that must not be overtaken
   size_t left_ = 0;   // bytes of the first chunk that have been sent
   size_t size_ = 0;

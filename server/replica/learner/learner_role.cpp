@@ -1,8 +1,6 @@
 #include "server/replica/learner/learner_role.h"
 
 #include <memory>
-#include <string>
-#include <utility>
 
 #include "protocol/client/records.h"
 #include "protocol/jute/codec.h"
@@ -18,19 +16,15 @@ constexpr Zxid kNoZxid{-1};  // in REQUEST and REVALIDATE
 }  // namespace
 
 Bytes RequestEncoder::data_of(const Request& request) {
-  const quorum::ForwardedHead head{request.session.value, request.cxid.value,
-                                   static_cast<int32_t>(request.type)};
-  std::string data;
-  data.reserve(jute::encoded_size(head) + request.body.size());
-  jute::Writer writer(data);
-  jute::encode(writer, head);
-  writer.write_raw(request.body);
-  return Bytes(std::move(data));
+  const auto head = jute::encoded_numbers(
+      quorum::ForwardedHead{request.session.value, request.cxid.value, static_cast<int32_t>(request.type)});
+  return pool_.join({{head.data(), head.size()}, request.body});
 }
 
 // Like Apache's learners, it sends null for createSession and never for anything else.
-Bytes RequestEncoder::authinfo_of(const Request& request) {
-  if (request.type == client::OpCode::create_session) return {};
+const Bytes& RequestEncoder::authinfo_of(const Request& request) {
+  static const Bytes null;
+  if (request.type == client::OpCode::create_session) return null;
   static const auto nobody = std::make_shared<const znode::Identities>();
   const SharedIdentities& identities = request.identities ? request.identities : nobody;
   if (!identities_ || *identities_ != *identities) {
@@ -48,7 +42,7 @@ void LearnerRole::stop() {
 }
 
 Bytes LearnerRole::send(const Request& request, Now) {
-  Bytes data = RequestEncoder::data_of(request);
+  Bytes data = encoder_.data_of(request);
   if (request.type == client::OpCode::sync) {
     engine_.ask_for_sync({}, data, encoder_.authinfo_of(request));
   } else {

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "protocol/base/bytes_pool.h"
 #include "server/replica/learner/observer_requests.h"
 #include "server/replica/learner/revalidation.h"
 #include "server/replica/learner/touches.h"
@@ -19,11 +20,12 @@ namespace paddock::replica {
 // Encodes the fields of a REQUEST. It reuses the last encoding of identities, which rarely change.
 class RequestEncoder {
  public:
-  static Bytes data_of(const Request& request);
-  // Empty stands for null.
-  Bytes authinfo_of(const Request& request);
+  Bytes data_of(const Request& request);
+  // Empty stands for null. Valid until the next call.
+  const Bytes& authinfo_of(const Request& request);
 
  private:
+  BytesPool pool_;
   SharedIdentities identities_;
   Bytes authinfo_;
 };

@@ -50,11 +50,12 @@ void Broadcast::propose(Zxid zxid, Bytes txn, LinkId origin) {
   Bytes packet;
   links_.for_each([&](LearnerHandle& link) {
     if (link.observer || !link.takes_broadcast()) return;
-    if (packet.empty()) packet = encode_packet(PacketType::proposal, zxid, txn.view());
+    if (packet.empty()) packet = encode_packet(state_.txn_pool, PacketType::proposal, zxid, txn.view());
     links_.broadcast(link, zxid, packet);
     if (link.is_active()) note_sent(link, zxid, state_.now);
     if (link.id == origin) link.forwarded = zxid;
   });
+  if (!packet.empty()) txn = std::move(packet).part(kPacketDataOffset, txn.size());
   state_.append(zxid, std::move(txn));
   links_.drop_overfull();
 }

@@ -303,7 +303,7 @@ bool Leading::acknowledged(LearnerHandle& link, Zxid zxid) {
 }
 
 void Leading::pass_on(const LearnerHandle& link, const QuorumPacket& packet) {
-  state_.out.tell(passed_on(link, packet));
+  state_.out.tell(passed_on(link, packet, state_.request_pool));
 }
 
 void Leading::link_drained(LinkId id) {

@@ -12,13 +12,13 @@
 
 namespace paddock::zab {
 
-FromLearner passed_on(const LearnerHandle& link, const quorum::QuorumPacket& packet) {
+FromLearner passed_on(const LearnerHandle& link, const quorum::QuorumPacket& packet, BytesPool& pool) {
   return FromLearner{link.id,
                      link.server,
                      static_cast<PacketType>(packet.type),
                      Zxid{packet.zxid},
-                     own_bytes(packet.data),
-                     Bytes(jute::encoded(packet.authinfo)),
+                     pool.copy(packet.data.view()),
+                     pool.copy(jute::encoded(packet.authinfo)),
                      link.ours,
                      link.heeds_backing ? std::optional(link.followed_at) : std::nullopt};
 }

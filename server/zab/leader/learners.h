@@ -118,7 +118,7 @@ struct LearnerHandle {
 };
 
 // A learner's packet, for the replica.
-FromLearner passed_on(const LearnerHandle& link, const quorum::QuorumPacket& packet);
+FromLearner passed_on(const LearnerHandle& link, const quorum::QuorumPacket& packet, BytesPool& pool);
 
 class Learners {
  public:

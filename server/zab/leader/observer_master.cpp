@@ -64,7 +64,7 @@ bool ObserverMaster::accept(LearnerHandle& link, const QuorumPacket& packet) {
       return acknowledged(link, Zxid{packet.zxid});
     case PacketType::ping:
       if (!link.is_active() || packet.data.is_null()) return !link.is_active();
-      state_.out.tell(passed_on(link, packet));
+      state_.out.tell(passed_on(link, packet, state_.request_pool));
       return true;
     case PacketType::request:
     case PacketType::revalidate:
@@ -72,7 +72,7 @@ bool ObserverMaster::accept(LearnerHandle& link, const QuorumPacket& packet) {
     case PacketType::tell_load:
     case PacketType::condition:
       if (!link.is_active()) return false;
-      state_.out.tell(passed_on(link, packet));
+      state_.out.tell(passed_on(link, packet, state_.request_pool));
       return true;
     case PacketType::follower_info:
       return false;  // who votes needs the leader

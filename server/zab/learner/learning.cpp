@@ -397,7 +397,7 @@ void Learning::take_proposal(Zxid zxid, const quorum::Buffer& txn) {
   if (zxid.epoch() != epoch_ || zxid <= state_.ledger.end() || zxid <= state_.disk.log().appended())
     return refuse();
   if (const Status usable = state_.check_txn(zxid, txn); !usable.ok()) return refuse(usable.fault().message);
-  const DiskSeq logged = state_.append(zxid, own_bytes(txn));
+  const DiskSeq logged = state_.append(zxid, state_.txn_pool.copy(txn.view()));
   if (!observes_) state_.outbox.hold(logged, LogPromise{zxid});
 }
 
@@ -463,7 +463,8 @@ void Learning::send_to_leader(PacketType type, Zxid zxid, const Bytes& data, con
   const bool is_urgent = type == PacketType::ping && may_send_urgently();
   // The leader reads an observer's lag from the answer, and its PING may have overtaken transactions.
   if (is_urgent && observes_) zxid = std::min(zxid, std::max(state_.ledger.end(), Zxid::of(*in_use_, 0)));
-  state_.out.send(link_, encode_packet(type, zxid, data.view(), authinfo.view()), is_urgent);
+  state_.out.send(link_, encode_packet(state_.request_pool, type, zxid, data.view(), authinfo.view()),
+                  is_urgent);
 }
 
 void Learning::ask_for_sync(LinkId observer, const Bytes& data, const Bytes& authinfo) {

@@ -26,10 +26,8 @@ ClientConnection* ClientTable::find(ConnectionId id) {
 }
 
 ClientConnection* ClientTable::serving(SessionId session) {
-  if (ClientConnection* const recent = recent_by_session_.find(session)) return recent;
   const auto found = by_session_.find(session);
-  if (found == by_session_.end()) return nullptr;
-  return recent_by_session_.insert(session, found->second, by_session_.size());
+  return found == by_session_.end() ? nullptr : found->second;
 }
 
 void ClientTable::bind(ClientConnection& connection, SessionId session) {
@@ -113,7 +111,6 @@ void ClientTable::end(ClientConnection& connection) {
     connection.event_bytes = 0;
     continue_stream(connection);
   }
-  recent_by_session_.erase(connection.session);
   const auto bound = by_session_.find(connection.session);
   if (bound != by_session_.end() && bound->second == &connection) by_session_.erase(bound);
   watches_.drop_connection(connection.id);

@@ -5,6 +5,7 @@
 // Invariant: a session has at most one connection that is not closing.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -111,9 +112,8 @@ class ClientTable {
   LargeRequests& large_requests_;
   const size_t piece_bytes_;
   std::unordered_map<ConnectionId, std::unique_ptr<ClientConnection>> by_id_;
-  std::unordered_map<SessionId, ClientConnection*> by_session_;
+  boost::unordered_flat_map<SessionId, ClientConnection*, std::hash<SessionId>> by_session_;
   IdCache<ConnectionId, ClientConnection> recent_by_id_;
-  IdCache<SessionId, ClientConnection> recent_by_session_;
   std::vector<ConnectionId> due_;
   size_t held_ = 0;  // the first of them: their output may not be sent yet
 };

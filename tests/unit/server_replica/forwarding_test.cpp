@@ -21,7 +21,7 @@ TEST_CASE("a REQUEST carries session, cxid, type and body, and the client's iden
   RequestEncoder encoder;
   Request submission{kA, Xid{7}, OpCode::set_data, "body"};
   submission.identities = ip("1.2.3.4");
-  const Bytes data = RequestEncoder::data_of(submission);
+  const Bytes data = encoder.data_of(submission);
   jute::Reader reader(data.view());
   quorum::ForwardedHead head;
   REQUIRE(jute::decode(reader, head));
