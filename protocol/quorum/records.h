@@ -75,6 +75,8 @@ inline constexpr int32_t kProtocolBacked = 0x10002;
 inline constexpr int32_t kProtocolMemberChanges = 0x10003;
 // A flag in the int that a learner's ACK of NEWLEADER carries to a Paddock leader: it accepts leader_ack.
 inline constexpr int32_t kHasFollowerCommit = 1;
+// Another flag: after UPTODATE, a COMMIT also commits all earlier proposals.
+inline constexpr int32_t kHasCumulativeCommit = 2;
 
 // What PING and UPTODATE tell a learner that understands it. For others they carry no data.
 struct LeaderWord {

@@ -58,6 +58,9 @@ struct EngineOptions {
   bool standalone_enabled = true;           // a reconfiguration must leave two voters
   bool has_oracle = false;                  // oracle_says() will be called
   bool follower_commit = true;              // rule "follower commit"
+  // As a follower of a Paddock leader, use one ACK and one COMMIT for each batch instead of each proposal.
+  // Tests turn it off to model Apache ZooKeeper, or to script single packets.
+  bool cumulative_packets = true;
   int32_t tick_ms = 3000;
   int32_t init_limit_ticks = 10;
   int32_t connect_limit_ticks = 0;  // how long a learner tries to reach its leader; 0: init_limit_ticks

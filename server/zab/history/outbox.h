@@ -47,6 +47,11 @@ class Outbox {
       deliver(promise);
     }
   }
+  // Whether release(durable) hands out a LogPromise next.
+  bool is_log_promise_due(DiskSeq durable) const {
+    return !held_.empty() && held_.front().after <= durable &&
+           std::holds_alternative<LogPromise>(held_.front().promise);
+  }
   void clear() { held_.clear(); }
   bool empty() const { return held_.empty(); }
 

@@ -240,14 +240,16 @@ ServerId Broadcast::leader_under(const Membership& next) const {
 
 // `leader`: of a reconfiguration.
 void Broadcast::send_commit(const LogEntry& entry, std::optional<ServerId> leader) {
+  const bool next_follows = !state_.configs.is_pending() && outstanding() > 1 && entry.zxid < tally_.agreed();
   Bytes commit;
   Bytes inform;
   links_.for_each([&](LearnerHandle& link) {
     if (!link.takes_broadcast()) return;
+    note_committed(link, entry.zxid, state_.now);
+    if (next_follows && link.has_cumulative_commit && link.is_active() && !link.observer) return;
     Bytes& packet = link.observer ? inform : commit;
     if (packet.empty()) packet = encode_commit(entry.zxid, link.observer ? entry.txn : Bytes(), leader);
     links_.broadcast(link, entry.zxid, packet);
-    note_committed(link, entry.zxid, state_.now);
   });
 }
 

@@ -9,7 +9,8 @@
 // 3. A sync is answered behind every proposal that was made before it was asked for, or, if it awaits no
 //    writes, behind all that any server had committed by then.
 // 4. A learner that takes part is told of every proposal and every commit, in order: voters by PROPOSAL and
-//    COMMIT, observers by INFORM. Each packet is encoded once.
+//    COMMIT, observers by INFORM. Each packet is encoded once. A follower that accepts it gets only the last
+//    COMMIT of a batch, unless a reconfiguration is pending.
 // 5. A reconfiguration and what is proposed behind it need the quorums of both configurations. The commit
 //    names the leader from then on: this server if it is a voter with the same address, else the one of the
 //    new voters that has acknowledged most.

@@ -262,8 +262,10 @@ bool Leading::accept(LearnerHandle& link, const QuorumPacket& packet) {
     case PacketType::ack_epoch:
       return take_ack_epoch(link, packet);
     case PacketType::ack:
-      if (const auto flags = decode_int(packet.data); flags && link.ours)
+      if (const auto flags = decode_int(packet.data); flags && link.ours) {
         link.has_follower_commit = (*flags & quorum::kHasFollowerCommit) != 0;
+        link.has_cumulative_commit = (*flags & quorum::kHasCumulativeCommit) != 0;
+      }
       return acknowledged(link, Zxid{packet.zxid});
     case PacketType::ping:
       if (!link.is_serving() || packet.data.is_null()) return !link.is_serving();

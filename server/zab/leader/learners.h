@@ -71,6 +71,7 @@ struct LearnerHandle {
   bool has_member_changes = false;
   SuccessorRank rank;  // kept by LeaderPlacement
   bool has_follower_commit = false;
+  bool has_cumulative_commit = false;
   Stage stage = Stage::arrived;
   Zxid position;
   // It holds what the leader lacks. Its promise counts once that is known not to be committed.

@@ -266,7 +266,8 @@ void Learning::deliver(const HistoryPromise& promise) {
   state_.log_trust.leaders_history_is_durable();
   if (!recovering_) state_.own_history.entered();
   if (!in_use_) answers_.sent(state_.now);
-  const std::string flags = jute::encoded(state_.has_follower_commit() ? quorum::kHasFollowerCommit : 0);
+  const std::string flags = jute::encoded((state_.has_follower_commit() ? quorum::kHasFollowerCommit : 0) |
+                                          (is_cumulative() ? quorum::kHasCumulativeCommit : 0));
   state_.out.send(link_, encode_packet(PacketType::ack, Zxid::of(promise.epoch, 0),
                                        leader_heeds_ ? quorum::Buffer(flags) : quorum::Buffer()));
   sync_->history_durable();
@@ -333,6 +334,7 @@ void Learning::deliver(const ServingPromise& promise) {
 }
 
 void Learning::deliver(const LogPromise& promise) {
+  if (is_cumulative() && state_.outbox.is_log_promise_due(state_.disk.durable())) return;
   acknowledged_ = promise.zxid;
   state_.out.send(link_, encode_packet(PacketType::ack, promise.zxid), may_send_urgently());
 }
@@ -404,7 +406,8 @@ void Learning::take_proposal(Zxid zxid, const quorum::Buffer& txn) {
 void Learning::take_commit(Zxid zxid, std::optional<ServerId> leader) {
   if (zxid <= state_.ledger.last_committed()) return;
   const auto& tail = state_.ledger.tail();
-  if (tail.empty() || tail.front().zxid != zxid) return refuse();
+  if (tail.empty() || zxid < tail.front().zxid || zxid > (is_cumulative() ? tail.back() : tail.front()).zxid)
+    return refuse();
   if (!observers_) return state_.commit_to(zxid);
   const Bytes txn = tail.front().txn;
   state_.commit_to(zxid);

@@ -153,6 +153,8 @@ class Learning {
   void take_proposal(Zxid zxid, const quorum::Buffer& txn);
   // `leader`: that a reconfiguration names.
   void take_commit(Zxid zxid, std::optional<ServerId> leader = {});
+  // An ACK and a COMMIT cover all earlier proposals. Never on an observer master, which heeds no backing.
+  bool is_cumulative() const { return leader_heeds_ && state_.options.cumulative_packets; }
   void take_announcement(Zxid zxid);
   void commit_announced();
   void take_suggestion(const quorum::Buffer& data);

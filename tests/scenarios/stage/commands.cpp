@@ -44,6 +44,7 @@ Status servers(Stage& stage, Words& words) {
   zab::Membership membership;
   zab::EngineOptions options;
   options.tick_ms = 100;
+  options.cumulative_packets = false;  // scenarios deliver and lose the packets of single proposals
   options.asks_before_bootstrap = false;
   std::vector<int64_t> spare;
   options.check_txn = check_txn;

@@ -201,4 +201,35 @@ TEST_CASE("a follower does not commit on an announcement that is outdated or imp
   CHECK(follower->last_committed() == o(1));
 }
 
+TEST_CASE("only a follower that accepts cumulative commits gets one COMMIT for a batch") {
+  AnnouncingLeader leader;
+  leader.serve(quorum::kHasCumulativeCommit);
+  for (int i = 0; i < 3; ++i) leader.propose(LinkId{});
+  leader.persist();
+  leader.say(AnnouncingLeader::link(2), PacketType::ack, e(2));
+  CHECK(leader.sent(AnnouncingLeader::link(1)) == " P3.1 P3.2 P3.3 C3.1 C3.2");
+  CHECK(leader.sent(AnnouncingLeader::link(2)) == " P3.1 P3.2 P3.3 C3.2");
+}
+
+TEST_CASE("a follower of a Paddock leader acknowledges the last durable proposal of a batch") {
+  CommittingFollower follower;
+  follower.hear(PacketType::proposal, e(3), "x");
+  follower.sent(follower.link());
+  follower.persist(2);
+  CHECK(follower.sent(follower.link()) == " ACK3.2");
+  follower.persist();
+  CHECK(follower.sent(follower.link()) == " ACK3.3");
+}
+
+TEST_CASE("a cumulative COMMIT commits the earlier proposals, and must name a proposal") {
+  CommittingFollower follower;
+  const LinkId link = follower.link();
+  follower.hear(PacketType::proposal, e(3), "x");
+  follower.hear(PacketType::commit, e(2));
+  CHECK(follower.told() == " c3.1 c3.2");
+  follower.hear(PacketType::commit, e(4));
+  CHECK(follower.closed(link));
+  CHECK(follower->last_committed() == e(2));
+}
+
 }  // namespace paddock::zab::test
