@@ -230,8 +230,10 @@ TEST_CASE("an observer is told what is committed and acknowledges nothing") {
   }
 }
 
-TEST_CASE("a follower acknowledges each proposal, and nothing twice but its epoch") {
-  Three three(3);
+TEST_CASE("a follower acknowledges each sync of its log, and nothing twice but its epoch") {
+  Three three(1);
+  three.write(3, 1);
+  three.write(3, 1);
   CHECK(three.server(1).packets == " ACK1.0 ACK1.0 ACK1.1 ACK1.2 ACK1.3");
 }
 
