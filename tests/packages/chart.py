@@ -57,6 +57,7 @@ class Rendered(cases.ServerCase):
                               ("networkPolicy.clients[0].podSelector.matchLabel.app=a", "'matchLabel'"),
                               ("extraConfig={reconfigEnabled=true}", "the chart sets the members"),
                               ("extraConfig={4lw.commands.whitelist=stat}", "must include ruok"),
+                              ("leaderPriorities={1,2,3,4}", "more entries"), ("leaderPriorities={1001}", "maximum"),
                               ("tls.allowPlaintext=false", "needs tls.clientSecret"),
                               ("etcd.enabled=true,backup.enabled=true", "needs a login")):
             with self.subTest(values), self.assertRaisesRegex(AssertionError, cause):
@@ -205,6 +206,10 @@ class Running(PodCase):
         backups = self.directory / "backups"
         run(shell, *job["command"][1:-1], backups, env={variable["name"]: variable["value"] for variable in job["env"]})
         subprocess.run([shell, "backup", "--check", backups], check=True)
+
+    def test_the_pod_with_the_highest_priority_leads(self):
+        self.cluster.apply(self.stateful_set("leaderPriorities={10,0},extraConfig={paddock.leaderPriorityDelayMs=1000}"))
+        self.wait_for("the transfer", lambda: self.cluster.pods[0].mode() == "leader", PATIENCE_S)
 
     def test_an_ensemble_gets_peer_tls_in_three_upgrades_and_grows_under_load(self):
         self.cluster.apply(self.stateful_set("replicas=3"))

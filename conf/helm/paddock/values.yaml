@@ -20,6 +20,10 @@ storage:
 # Spreads the servers over zones: "none", "preferred" or "required".
 zoneSpread: none
 
+# The leader priority of each pod, from 0 to 1000, starting with pod 0. Further pods have 1. With [10, 5], pod 0 leads while
+# it is healthy, and otherwise pod 1.
+leaderPriorities: []
+
 # Each Secret has the keys tls.crt, tls.key and ca.crt, as cert-manager writes them.
 tls:
   # Opens port 2281 for TLS clients, and requires TLS on the etcd port. The certificate must list the Services that clients

@@ -45,6 +45,9 @@ resources:
 {{- /* The settings of zoo.cfg, one per line. */}}
 {{- define "paddock.settings" -}}
 quorumListenOnAllIPs=true
+{{- with .Values.leaderPriorities }}
+paddock.leaderPriority={{ range $pod, $priority := . }}{{ if $pod }},{{ end }}{{ add1 $pod }}={{ $priority }}{{ end }}
+{{- end }}
 {{- if .Values.tls.clientSecret }}
 secureClientPort=2281
 ssl.keyStore.location=/secrets/client-tls/tls.crt

@@ -12,6 +12,9 @@
 {{- if and .Values.image.tag (contains ":" (base .Values.image.repository)) }}
   {{- fail "image.repository has a tag or a digest: move the tag to image.tag, or set image.tag to an empty string" }}
 {{- end }}
+{{- if gt (len (.Values.leaderPriorities | default list)) (int .Values.replicas) }}
+  {{- fail "leaderPriorities has more entries than there are replicas" }}
+{{- end }}
 {{- range .Values.extraConfig }}
   {{- if regexMatch "^((server|group|weight)\\.[0-9]+|dynamicConfigFile|reconfigEnabled|standaloneEnabled|peerType|data(Log)?Dir|clientPort(Address)?)=" . }}
     {{- fail (printf "extraConfig cannot have %s: the chart sets the members, the directories and the client port" .) }}
