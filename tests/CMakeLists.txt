@@ -110,6 +110,7 @@ if(PADDOCK_PYTHON)
 
   if(NOT PADDOCK_SANITIZE)  # such a build leaves out most entries
     add_test(NAME case_selection COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/selection.py" "${CMAKE_BINARY_DIR}")
-    set_tests_properties(case_selection PROPERTIES LABELS "unit;quick" SKIP_RETURN_CODE 77 TIMEOUT 300)
+    add_test(NAME promises COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/promises.py" "${CMAKE_BINARY_DIR}")
+    set_tests_properties(case_selection promises PROPERTIES LABELS "unit;quick" SKIP_RETURN_CODE 77 TIMEOUT 300)
   endif()
 endif()

@@ -41,6 +41,8 @@ elseif(TARGET paddockd)
   set_tests_properties(curator steady_holders PROPERTIES SKIP_RETURN_CODE 77)  # Curator cannot be fetched
   paddock_recipes_test(recipes_failover ensemble.py $<TARGET_FILE:paddockd> --agent $<TARGET_FILE:agent>
     OnThreeServers.test_a_lock_has_one_holder_and_fences_increase)
+  paddock_recipes_test(guarded_token guarded.py $<TARGET_FILE:paddockd> --shell $<TARGET_FILE:paddock>
+    Guarded.test_the_command_gets_fence_and_node_and_its_exit_code_is_passed_on)
   paddock_quick(recipes recipes_failover PROGRAMS agent)
   paddock_quick(recipes_at_scale PROGRAMS agent sharing_agent)
 endif()

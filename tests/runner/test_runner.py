@@ -14,6 +14,7 @@ from pathlib import Path
 from unittest import mock
 
 import gate
+import promises
 import run
 import selection
 from ctest import TOP, Ctest, only_timed_out
@@ -253,6 +254,24 @@ class Selection(SuiteCase):
         compiled = [{"file": str(files[0]), "command": "c++ -o CMakeFiles/test_a.dir/a.o"}]
         self.assertEqual([case for _, case in selection.unselected_catch2_cases(files, compiled, {"a"})],
                          ['"hidden", "[.slow]"', '"forgotten"'])
+
+
+class Promises(unittest.TestCase):
+    def check(self, tests, guarantees="## Reads"):
+        gate_commands = {"znode": [], "sim_fixed_seeds": [], "disks": [str(TOP / "tests/process/faults.py"), "paddockd", "Disks"]}
+        return "\n".join(promises.problems(guarantees, f"| [Reads](../guarantees.md#reads) | Tests |\n|---|---|\n| A promise | {tests} |", gate_commands))
+
+    def test_cases_and_rules_of_the_gate_are_accepted(self):
+        self.assertEqual(self.check('`znode` "setData checks"; `sim_fixed_seeds` Z10, C6; `disks` "a failed sync"'), "")
+
+    def test_a_promise_without_a_test_of_the_gate_is_reported(self):
+        for tests, problem in (("none", "names no test"), ("`chaos`", "not in the gate"), ('`znode` "renamed"', "renamed"),
+                               ("`sim_fixed_seeds` Z99", "Z99"), ('`disks` "sigterm under load"', "sigterm"), ("Z10 `znode`", "names no test")):
+            with self.subTest(tests):
+                self.assertIn(problem, self.check(tests))
+
+    def test_a_section_without_rows_is_reported(self):
+        self.assertIn("Leases", self.check("`znode`", "## Reads\n### Leases"))
 
 
 if __name__ == "__main__":
