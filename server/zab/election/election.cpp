@@ -589,7 +589,11 @@ int64_t Election::round() const {
 std::vector<NotificationOut> Election::take_messages() {
   if (impl_->messages.empty()) return {};
   const std::string configuration = impl_->configs.committed().to_text();
-  const std::string account = encode_account(impl_->account());
+  std::string account = encode_account(impl_->account());
+  // Two of the largest configurations do not fit into one message, and the receiver would drop the vote.
+  constexpr size_t kFixedFieldBytes = 44;
+  if (kFixedFieldBytes + configuration.size() + account.size() > size_t{quorum::kMaxElectionMessage})
+    account = encode_account(impl_->histories.own());
   for (NotificationOut& each : impl_->messages) {
     each.message.config = configuration;
     each.message.extension = account;
