@@ -95,7 +95,8 @@ if(PADDOCK_PYTHON)
   add_test(NAME citations COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/citations.py")
   add_test(NAME citations_check COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/test_citations.py")
   add_test(NAME lint_check COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/test_lint.py")
-  set_tests_properties(runner citations citations_check PROPERTIES LABELS "unit;quick" TIMEOUT 300)
+  add_test(NAME benchmark_method COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/costs/test_benchmarks.py")
+  set_tests_properties(runner citations citations_check benchmark_method PROPERTIES LABELS "unit;quick" TIMEOUT 300)
   # Whichever runs first downloads the linters.
   set_tests_properties(new_files lint_check PROPERTIES LABELS "unit;quick" TIMEOUT 1800 RESOURCE_LOCK linters)
   # The release check runs the slow linters on all files, so CI runs them only on what has changed since.

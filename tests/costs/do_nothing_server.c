@@ -7,6 +7,7 @@
 // getData request for 100 bytes. A client that does not read its responses blocks the server.
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
+#include <sched.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -23,6 +24,7 @@ enum {
   kConnectResponseBytes = 37,
   kCloseSession = -11,
   kEvents = 256,
+  kIdlePolls = 1000,
 };
 
 struct Client {
@@ -95,6 +97,17 @@ static void accept_client(int listener, int poller) {
   if (epoll_ctl(poller, EPOLL_CTL_ADD, client->fd, &interest) != 0) drop(client);
 }
 
+// Polls before it sleeps, as Paddock does. This server is faster than the load generator, which would
+// otherwise spend part of its time waking it, and reach a lower rate than against a busy server.
+static int wait_for_events(int poller, struct epoll_event* events) {
+  for (int i = 0; i < kIdlePolls; ++i) {
+    const int count = epoll_wait(poller, events, kEvents, 0);
+    if (count > 0) return count;
+    sched_yield();
+  }
+  return epoll_wait(poller, events, kEvents, -1);
+}
+
 int main(int argc, char** argv) {
   const int port = argc == 2 ? atoi(argv[1]) : 0;
   if (port <= 0 || port > UINT16_MAX) {
@@ -116,7 +129,7 @@ int main(int argc, char** argv) {
   puts("listening");
   fflush(stdout);
   for (;;) {
-    const int count = epoll_wait(poller, events, kEvents, -1);
+    const int count = wait_for_events(poller, events);
     for (int i = 0; i < count; ++i) {
       struct Client* const client = events[i].data.ptr;
       if (client == NULL) {

@@ -1,17 +1,20 @@
 """scripts/bench-vs-zookeeper --clickhouse: the load of `paddock bench --ops clickhouse`. The script describes the method."""
 import bisect
-import shutil
 import threading
 import time
+from functools import partial
 
-from .benchmark import Table, bench, cpu_seconds, resident_mib, written_bytes
-from .many_clients import NATIVE_WARMUP_S, PADDOCK, SETUPS, ZOOKEEPER, run_servers
+from .bench_servers import PADDOCK, ZOOKEEPER, Load, Subject, side_by_side
+from .benchmark import cpu_seconds, resident_mib, written_bytes
 
 # The title of each row, and its percentage of lists.
 LOADS = {"mix": ("90 % multis, 10 % lists", 10), "multi": ("multis", 0), "list": ("50 % multis, 50 % lists", 50)}
 ROWS = tuple(LOADS)
 CONNECTIONS, INFLIGHT = 20, 4
 SAMPLE_S = 0.1
+NO_HISTORY = Subject("Paddock, no change history", PADDOCK.program, {"paddock.history.hours": 0})
+FIGURES = {"per_s": "requests per second", "cpu_us": "CPU of all servers, us per request", "p99": "p99, us",
+           "written": "bytes written per request and server", "rss": "RSS of the largest server, MiB"}
 
 
 class UsageSampler:
@@ -45,44 +48,25 @@ class UsageSampler:
         return cpu / seconds, written / seconds, max(sample[3] for sample in inside)
 
 
-def measure(endpoints, row, seconds):
-    with UsageSampler([endpoint.pid for endpoint in endpoints]) as sampler:
-        report = bench(endpoints, "clickhouse", seconds, "--read-percent", str(LOADS[row][1]), connections=CONNECTIONS,
-                       inflight=INFLIGHT, warmup=0, size=1024)
+def load_of(row):
+    return Load("clickhouse", CONNECTIONS, INFLIGHT, size=1024, extra=("--read-percent", str(LOADS[row][1])))
+
+
+def measure(row, seconds, deployment):
+    pids = [endpoint.pid for endpoint in deployment]
+    with UsageSampler(pids) as sampler:
+        report = load_of(row).run(deployment, seconds)
     rate = report["ops_per_s"]
     if not rate:
         raise SystemExit(f"no request was answered in {seconds} s")
     cpu, written, rss = sampler.between(report["began_s"], report["began_s"] + report["seconds"])
     return {"per_s": rate, "p99": report["latency_us"]["p99"], "cpu_us": cpu / rate * 1e6,
-            "written": written / rate / len(endpoints), "rss": rss}
+            "written": written / rate / len(pids), "rss": rss}
 
 
-def measure_subject(subject, setup, directory, options):
-    shutil.rmtree(directory, ignore_errors=True)
-    directory.mkdir(parents=True)
-    rounds = [{} for _ in range(options.rounds)]
-    with run_servers(subject, setup, directory, None) as endpoints:
-        if options.warmup > 0:
-            measure(endpoints, "mix", max(options.warmup, NATIVE_WARMUP_S) if subject is ZOOKEEPER else NATIVE_WARMUP_S)
-        for row in options.rows:
-            for number, result in enumerate(rounds, 1):
-                result[row] = measure(endpoints, row, options.duration)
-                print(f"{setup.title}, {subject.title}, round {number}: {row} {result[row]['per_s']:,.0f}/s, "
-                      f"{result[row]['cpu_us']:,.1f} us of CPU each", flush=True)
-    return rounds
-
-
-def compare_clickhouse(directory, options):
-    lines = []
-    for setup in (SETUPS[name] for name in options.setups):
-        table = Table(f"ClickHouse, {setup.title}, {CONNECTIONS} x {INFLIGHT} in flight",
-                      [measure_subject(subject, setup, directory, options) for subject in (ZOOKEEPER, PADDOCK)])
-        for row in options.rows:
-            title = LOADS[row][0]
-            table.row(f"{title}: requests per second", row, "per_s")
-            table.row(f"{title}: CPU of all servers, us per request", row, "cpu_us")
-            table.row(f"{title}: p99, us", row, "p99")
-            table.row(f"{title}: bytes written per request and server", row, "written")
-            table.row(f"{title}: RSS of the largest server, MiB", row, "rss")
-        lines += [*table.lines, ""]
-    return lines[:-1]
+def compare(setup, rows, options, running=None):
+    with side_by_side((ZOOKEEPER, PADDOCK, NO_HISTORY), setup, options, running) as comparison:
+        comparison.warm("clickhouse", load_of("mix").warmup_rate)
+        comparison.measure({row: partial(measure, row, options.long_duration) for row in rows})
+        comparison.print_table(f"ClickHouse, {setup.title}, {CONNECTIONS} x {INFLIGHT} in flight",
+                               [(row, key, f"{LOADS[row][0]}: {title}") for row in rows for key, title in FIGURES.items()])

@@ -1,4 +1,4 @@
-"""Loads, measurements and tables for the benchmark scripts."""
+"""Loads and measurements for the benchmark scripts."""
 import contextlib
 import datetime
 import json
@@ -6,7 +6,6 @@ import os
 import re
 import shutil
 import stat
-import statistics
 import subprocess
 import tempfile
 import time
@@ -49,16 +48,6 @@ def bench(servers, ops, duration, *extra, connections=20, inflight=16, warmup=60
     return json.loads(done.stdout)
 
 
-def load(servers, ops, duration, *extra, **how):
-    """One kind of load: rate, latencies, and what it cost the servers together, as shares of a core."""
-    before = sum(cpu_seconds(server.pid) for server in servers)
-    began = time.monotonic()
-    report = bench(servers, ops, duration, *extra, **how)
-    used = (sum(cpu_seconds(server.pid) for server in servers) - before) / (time.monotonic() - began)
-    return {"per_s": report["ops_per_s"], "p50": report["latency_us"]["p50"], "p99": report["latency_us"]["p99"],
-            "cpu": used, "warm": report["warm"], "errors": report["errors"]}
-
-
 def cpu_seconds(pid):
     fields = Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
     return (int(fields[11]) + int(fields[12])) / _TICKS_PER_S
@@ -96,44 +85,6 @@ def syncs_per_second(servers):
     calls = sum(int(line.split()[3]) for line in counted.stderr.splitlines()
                 if line.rstrip().endswith(("fsync", "fdatasync")))
     return calls / STRACE_S / len(servers) if calls else None
-
-
-class Table:
-    """Medians of both programs side by side. `results`: a list of rounds for each program, Apache's first."""
-
-    def __init__(self, title, results):
-        self.java, self.ours = results
-        self.lines = [f"| {title} | Apache ZooKeeper 3.8.0 | Paddock | ratio |", "|---|---|---|---|"]
-
-    def row(self, title, *keys, scale=1):
-        java, ours = (median(results, *keys) * scale for results in (self.java, self.ours))
-        self.lines.append(f"| {title} | {java:,.0f} | {ours:,.0f} | {ours / java if java else float('nan'):.2f} |")
-
-    def load(self, ops, title=None):
-        title = title or f"{ops}s"
-        self.row(f"{title} per second", ops, "per_s")
-        self.row(f"{title}: p50, us", ops, "p50")
-        self.row(f"{title}: p99, us", ops, "p99")
-        self.row(f"{title}: CPU of the servers, % of a core", ops, "cpu", scale=100)
-
-
-def median(results, *keys):
-    values = []
-    for result in results:
-        for key in keys:
-            result = result[key] if result is not None else None
-        if result is not None:
-            values.append(result)
-    return statistics.median(values) if values else float("nan")
-
-
-def say_round(number, name, result, loads):
-    print(f"round {number}, {name}: " + ", ".join(
-        f"{ops} {result[ops]['per_s']:,.0f}/s p99 {result[ops]['p99']:,.0f} us"
-        + ("" if result[ops]["warm"] else " (NOT WARM)") for ops in loads), flush=True)
-    errors = sum(result[ops]["errors"] for ops in loads)
-    if errors:
-        raise SystemExit(f"{errors} requests failed")
 
 
 def environment():

@@ -15,6 +15,7 @@ from pathlib import Path
 
 from .ensemble import Ensemble
 from .etcd_gateway import EtcdError, Gateway
+from .links import route_quorum
 from .servers import free_port
 
 TOP = Path(__file__).resolve().parents[2]
@@ -198,19 +199,22 @@ class _EtcdMember:
 
 
 class EtcdCluster(_EtcdPorts):
-    """Real etcd. `flags` are added to each server's command. `hosts` are as for Ensemble."""
+    """Real etcd. `flags` are added to each server's command. `hosts` are as for Ensemble. With `make_link`, the servers
+    reach each other through the relays that it returns (links.py)."""
 
-    def __init__(self, directory, count=1, flags=(), hosts=None):
+    def __init__(self, directory, count=1, flags=(), hosts=None, make_link=None):
         hosts = dict(enumerate(hosts or [("127.0.0.1", ())] * count, 1))
         self.etcd_addresses = {number: (host, free_port(*PORTS)) for number, (host, _) in hosts.items()}
-        peers = {number: f"http://{host}:{free_port(*PORTS)}" for number, (host, _) in hosts.items()}
+        bound = {number: (host, free_port(*PORTS)) for number, (host, _) in hosts.items()}
+        peers = {number: f"http://{host}:{make_link((host, port)).port if make_link else port}"
+                 for number, (host, port) in bound.items()}
         self.members = {}
-        for number, (_, wrapper) in hosts.items():
+        for number, (host, wrapper) in hosts.items():
             own, url = Path(directory) / f"etcd{number}", self.endpoints(number, scheme="http://")
             self.members[number] = _EtcdMember([
                 *wrapper, etcd_program("etcd"), f"--name={number}", f"--data-dir={own / 'data'}", "--log-level=warn",
-                f"--listen-client-urls={url}", f"--advertise-client-urls={url}", f"--listen-peer-urls={peers[number]}",
-                f"--initial-advertise-peer-urls={peers[number]}",
+                f"--listen-client-urls={url}", f"--advertise-client-urls={url}",
+                f"--listen-peer-urls=http://{host}:{bound[number][1]}", f"--initial-advertise-peer-urls={peers[number]}",
                 "--initial-cluster=" + ",".join(f"{name}={peer}" for name, peer in peers.items()), *flags], own)
 
     def __getitem__(self, number):
@@ -246,11 +250,14 @@ class EtcdCluster(_EtcdPorts):
         return self.wait_for("a leader", find, pause_s=0.2)
 
 
-def make_cluster(program, directory, count=3, settings=None, hosts=None):
+def make_cluster(program, directory, count=3, settings=None, hosts=None, make_link=None):
     """Returns a cluster that is not started yet. `program` is a paddockd, to which `settings` apply, or ETCD."""
     if str(program) == ETCD:
-        return EtcdCluster(directory, count, hosts=hosts)
-    return EtcdEnsemble(directory, [program] * count, settings, hosts=hosts)
+        return EtcdCluster(directory, count, hosts=hosts, make_link=make_link)
+    ensemble = EtcdEnsemble(directory, [program] * count, settings, hosts=hosts)
+    if make_link:
+        route_quorum(ensemble, make_link)
+    return ensemble
 
 
 def start_cluster(case, program, count=3, name="cluster", **options):

@@ -9,8 +9,9 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.ensemble import APACHE, Ensemble
+from harness.links import Link
 from harness.wire import create_body, set_body
-from slow_peers import SETTINGS, VALUE, Link, SlowCase
+from slow_peers import SETTINGS, VALUE, SlowCase
 
 TREE_MB = 24
 

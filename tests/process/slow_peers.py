@@ -3,9 +3,7 @@
 
 syncLimit is ten minutes here, so an election can only come from the failure detector or from a broken link.
 """
-import socket
 import sys
-import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -14,6 +12,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.ensemble import STALL_KEY, Ensemble
 from harness.jute import Reader, Writer
+from harness.links import route_quorum
 from harness.wire import (
     OPS,
     PING_XID,
@@ -26,50 +25,6 @@ from harness.wire import (
 
 SETTINGS = {"tickTime": 2000, "initLimit": 30, "syncLimit": 300, "maxClientCnxns": 0, "maxSessionTimeout": 600_000}
 VALUE = b"x" * 1_000_000
-PIECE_BYTES = 8192
-
-
-class Link:
-    """Relays the connections to one quorum port. `bytes_per_s` limits each direction, and `flows` stops both."""
-
-    def __init__(self, target):
-        self.target = target
-        self.bytes_per_s = None
-        self.flows = threading.Event()
-        self.flows.set()
-        self.listener = socket.create_server(("127.0.0.1", 0))
-        self.listener.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4 * PIECE_BYTES)
-        self.port = self.listener.getsockname()[1]
-        threading.Thread(target=self.accept, daemon=True).start()
-
-    def accept(self):
-        while True:
-            try:
-                learner, _ = self.listener.accept()
-            except OSError:
-                return
-            leader = socket.socket()
-            leader.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4 * PIECE_BYTES)
-            # The leader opens its port a moment after the election.
-            for _ in range(200):
-                if leader.connect_ex(self.target) == 0:
-                    break
-                time.sleep(0.01)
-            for source, sink in ((learner, leader), (leader, learner)):
-                source.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-                threading.Thread(target=self.relay, args=(source, sink), daemon=True).start()
-
-    def relay(self, source, sink):
-        try:
-            while data := source.recv(PIECE_BYTES if self.bytes_per_s else 1 << 20):
-                self.flows.wait()
-                if rate := self.bytes_per_s:
-                    time.sleep(len(data) / rate)
-                sink.sendall(data)
-            sink.shutdown(socket.SHUT_WR)
-        except OSError:
-            pass
-        source.close()
 
 
 class SlowCase(cases.ServerCase):
@@ -106,15 +61,9 @@ class SlowCase(cases.ServerCase):
 class SlowLinks(SlowCase):
     def start_with_links(self, settings, count=3, observers=()):
         self.make(settings, count, observers)
-        self.links = {}  # by the numbers of the learner and the leader
-        for member in self.ensemble:
-            key = f"server.{member.number}"
-            host, port, rest = member.settings[key].split(":", 2)
-            for other in self.ensemble:
-                if other is not member:
-                    link = self.links[other.number, member.number] = Link((host, int(port)))
-                    self.addCleanup(link.listener.close)
-                    other.settings[key] = f"{host}:{link.port}:{rest}"
+        self.links = route_quorum(self.ensemble)
+        for link in self.links.values():
+            self.addCleanup(link.listener.close)
         self.start()
 
     def test_reads_go_on_while_one_write_takes_longer_than_the_stall_limit_and_the_session_timeout(self):
