@@ -126,6 +126,7 @@ class Backups(ServerCase):
         self.create("/app", b"1")
         self.create("/app/db", b"2")
         # The admin port of any member will do.
+        ensemble.wait_equal()  # server 2 provides the backup
         self.assertEqual(self.ask("-s", f"127.0.0.1:{ensemble[1].port}", "backup", self.folder, port=ports[1])[::2], (0, ""))
         for number in range(300):
             self.create(f"/lost{number}")

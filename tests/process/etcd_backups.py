@@ -35,6 +35,7 @@ class Backups(EtcdCase):
         first.delete("large")
         first.put("later")
         seen = first.put("key", "changed")
+        self.cluster.wait_etcd()  # a server that lags would send the put to its new watcher
         watches = [self.enterContext(client.watch("key")) for client in clients]
 
         shown = self.restore()

@@ -311,6 +311,7 @@ class OneKeyspace(RecoveryCase):
         client.delete("many/", prefix=True)
         seen = client.put("later")
         client.compact(seen)
+        self.cluster.wait_etcd(2)  # a server that lags would send the deletion to its new watcher
         watch = self.enterContext(clients[1].watch("key"))
 
         self.paddock("etcd", "restore", "--from", self.folder, text="no\n", code=1)
