@@ -57,6 +57,8 @@ void CommitPath::note_origin(const txn::TxnHeader& header, const znode::ApplyRes
   const auto type = static_cast<OpCode>(header.type);
   ClientConnection* const connection = parts_.clients.serving(SessionId{header.session_id});
   if (connection == nullptr || type == OpCode::create_session) return;
+  // The client saw this transaction before it came here.
+  if (Zxid{header.zxid} <= connection->last_zxid_seen) return;
   const bool is_claim = type == OpCode::multi && is_claim_xid(header.cxid);
   const bool has_left = is_own_claim ? has_moved(result) : is_claim && !has_moved(result);
   if (has_left && connection->stage == Stage::established) return parts_.clients.close(*connection);

@@ -118,6 +118,36 @@ TEST_CASE("a follower refuses a session that has ended, a wrong password, and a 
   }
 }
 
+TEST_CASE("a client that is ahead of the leader waits for it, and then survives a leadership transfer") {
+  Ensemble ensemble;
+  Member& leader = ensemble.leader();
+  Member& follower = ensemble.follower();
+  Client client = follower.client();
+  client.create("/a");
+  for (int step = 0; step < 10 && leader.replica().engine().outstanding() == 0; ++step) ensemble.run(1);
+  leader.step();
+  ensemble.pause(leader);
+  ensemble.run();
+  REQUIRE(client.heard() == Heard{"1 ok"});
+
+  client::ConnectRequest request = again(client);
+  request.last_zxid_seen = follower.replica().state().last_applied().value;
+  REQUIRE(request.last_zxid_seen > leader.replica().state().last_applied().value);
+  Client moved = leader.connection();
+  REQUIRE(moved.ask_session(request));
+  ensemble.resume(leader);
+  ensemble.run();
+  CHECK(moved.heard() == Heard{"session"});
+
+  leader.replica().engine().hand_over();
+  ensemble.run();
+  ensemble.serve();
+  REQUIRE(leader.mode() == "follower");
+  moved.exists("/a");
+  ensemble.pass(500);
+  CHECK(moved.heard() == Heard{"1 ok"});
+}
+
 TEST_CASE("a new session does not get the id that somebody guesses just now") {
   Ensemble ensemble;
   Member& follower = ensemble.follower();
