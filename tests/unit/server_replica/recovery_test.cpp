@@ -227,6 +227,17 @@ TEST_CASE("a delta that is asked for is cut, however little it is, and takes man
   CHECK(server.deltas().size() == 2);
 }
 
+TEST_CASE("a server without requests asks for turns until its delta is complete") {
+  Server server;
+  Client client = server.client();
+  for (int i = 0; i < 1000; ++i) client.create("/n" + std::to_string(i));
+  server.persist();
+  server.replica().cut_delta();
+  for (int turn = 0; turn < 100 && server.replica().wants_turn(); ++turn) server.step();
+  CHECK(server.deltas().size() == 1);
+  CHECK_FALSE(server.replica().wants_turn());
+}
+
 TEST_CASE("a server that drains answers what it has, takes nothing new, and says when it is done") {
   Server server;
   Client client = server.client();
