@@ -7,6 +7,7 @@
 #include <leveldb/table_builder.h>
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <utility>
 
@@ -92,6 +93,40 @@ class TableOutput final : public leveldb::WritableFile {
   Status status_ = ok_status();
 };
 
+// Builds Table::outline.
+class OutlineWriter final : public leveldb::WritableFile {
+ public:
+  explicit OutlineWriter(const InternalKeyOrder& order) : builder_(table_options(order, true), this) {}
+  ~OutlineWriter() override {
+    if (!is_finished_) builder_.Abandon();
+  }
+
+  void add(std::string_view internal_key, size_t value_bytes) {
+    std::array<char, sizeof(uint32_t)> size{};
+    store_to(size.data(), static_cast<uint32_t>(value_bytes));
+    builder_.Add(slice_of(internal_key), {size.data(), size.size()});
+  }
+  // A copy without spare capacity. Empty if it would exceed `max_bytes`.
+  std::string finish(uint64_t max_bytes) {
+    is_finished_ = true;
+    builder_.Finish();
+    return bytes_.size() <= max_bytes ? bytes_ : std::string();
+  }
+
+  leveldb::Status Append(const leveldb::Slice& data) override {
+    bytes_.append(data.data(), data.size());
+    return {};
+  }
+  leveldb::Status Close() override { return {}; }
+  leveldb::Status Flush() override { return {}; }
+  leveldb::Status Sync() override { return {}; }
+
+ private:
+  std::string bytes_;
+  leveldb::TableBuilder builder_;
+  bool is_finished_ = false;
+};
+
 // The footer begins with two offsets and two sizes, as varints. It has no checksum, and LevelDB allocates
 // whatever size it finds there.
 bool is_plausible_footer(std::string_view footer, uint64_t file_bytes) {
@@ -137,14 +172,19 @@ struct ScanFile {
 class TableCursor final : public leveldb::RandomAccessFile {
  public:
   // It begins suspended, before the first entry.
-  TableCursor(ScanFile& file, std::shared_ptr<Table> table, size_t index)
-      : file_(file), table_(std::move(table)), index_(index), key_(table_->listed.smallest) {}
+  TableCursor(ScanFile& file, std::shared_ptr<Table> table, size_t index, TableScan::Values values)
+      : file_(file),
+        table_(std::move(table)),
+        index_(index),
+        reads_outline_(values == TableScan::Values::ignored && !table_->outline.empty()),
+        key_(table_->listed.smallest) {}
 
   size_t index() const { return index_; }
   std::string_view internal_key() const { return key_; }
   bool is_suspended() const { return !entries_; }
   // Requires: !is_suspended().
   std::string_view value() const { return value_; }
+  size_t value_bytes() const { return reads_outline_ ? load<uint32_t>(value_.data()) : value_.size(); }
 
   // Moves to the next entry, or resumes at the current one. False at the end, and after a fault.
   bool step(const leveldb::Options& options) {
@@ -166,13 +206,13 @@ class TableCursor final : public leveldb::RandomAccessFile {
 
   // The library reads either the footer or one complete block.
   leveldb::Status Read(uint64_t offset, size_t count, leveldb::Slice* result, char* scratch) const override {
-    const auto bytes = file_.read(*table_, offset, count);
+    const auto bytes = read_source(offset, count);
     if (!bytes.ok()) {
       if (file_.status.ok()) file_.status = bytes.fault();
       return leveldb::Status::IOError(bytes.fault().message);
     }
     if (bytes->size() < count) return leveldb::Status::Corruption("the file is truncated");
-    const uint64_t file_bytes = table_->listed.file_bytes;
+    const uint64_t file_bytes = source_bytes();
     if (count == kTableFooterBytes && offset + count == file_bytes) {
       if (!is_plausible_footer(*bytes, file_bytes))
         return leveldb::Status::Corruption("the footer is invalid");
@@ -185,10 +225,17 @@ class TableCursor final : public leveldb::RandomAccessFile {
   }
 
  private:
+  uint64_t source_bytes() const {
+    return reads_outline_ ? table_->outline.size() : table_->listed.file_bytes;
+  }
+  Result<std::string> read_source(uint64_t offset, size_t count) const {
+    if (reads_outline_) return table_->outline.substr(std::min(offset, source_bytes()), count);
+    return file_.read(*table_, offset, count);
+  }
   bool resume(const leveldb::Options& options) {
     if (!reader_) {
       leveldb::Table* opened = nullptr;
-      if (!passed(leveldb::Table::Open(options, this, table_->listed.file_bytes, &opened))) return false;
+      if (!passed(leveldb::Table::Open(options, this, source_bytes(), &opened))) return false;
       reader_.reset(opened);
     }
     leveldb::ReadOptions reading;
@@ -211,6 +258,7 @@ class TableCursor final : public leveldb::RandomAccessFile {
   ScanFile& file_;
   const std::shared_ptr<Table> table_;
   const size_t index_;
+  const bool reads_outline_;
   std::unique_ptr<leveldb::Table> reader_;
   std::unique_ptr<leveldb::Iterator> entries_;
   std::string suspended_at_;
@@ -238,6 +286,7 @@ struct TableWriter::Impl {
   std::shared_ptr<Table> table = std::make_shared<Table>();
   InternalKeyOrder order;
   TableOutput output;
+  std::unique_ptr<OutlineWriter> outline = may_compress ? std::make_unique<OutlineWriter>(order) : nullptr;
   std::unique_ptr<leveldb::TableBuilder> builder;  // from the first entry until the table is finished
 };
 
@@ -279,7 +328,10 @@ Status TableWriter::add(std::string_view key, uint64_t tag, std::string_view val
   if (value.size() > kTableBlockBytes) impl_->builder->Flush();
   impl_->builder->Add(table.listed.largest, slice_of(value));
   table.entry_bytes += key.size() + value.size();
-  if (impl_->may_compress) impl_->adapt_compression();
+  if (impl_->may_compress) {
+    impl_->outline->add(table.listed.largest, value.size());
+    impl_->adapt_compression();
+  }
   return impl_->output.status();
 }
 
@@ -290,6 +342,7 @@ Result<std::shared_ptr<Table>> TableWriter::finish() {
   impl_->output.finish();
   if (!impl_->output.status().ok()) return impl_->output.status().fault();
   impl_->table->listed.file_bytes = builder->FileSize();
+  if (impl_->may_compress) impl_->table->outline = impl_->outline->finish(impl_->table->entry_bytes / 32);
   return std::exchange(impl_->table, nullptr);
 }
 
@@ -333,9 +386,9 @@ void TableScan::Impl::sift_down() {
   }
 }
 
-TableScan::TableScan(Env& env, const Tables& tables) : impl_(std::make_unique<Impl>(env)) {
+TableScan::TableScan(Env& env, const Tables& tables, Values values) : impl_(std::make_unique<Impl>(env)) {
   for (size_t index = 0; index < tables.size(); ++index) {
-    impl_->heap.push_back(std::make_unique<TableCursor>(impl_->file, tables[index], index));
+    impl_->heap.push_back(std::make_unique<TableCursor>(impl_->file, tables[index], index, values));
   }
   std::sort(impl_->heap.begin(), impl_->heap.end(), precedes);
 }
@@ -353,7 +406,8 @@ const TableScan::Entry* TableScan::next() {
   const std::string_view key = key_of(cursor.internal_key());
   const bool is_newest = !std::exchange(scan.has_begun, true) || key != scan.last_key;
   if (is_newest) scan.last_key = key;
-  scan.entry = {key, cursor.value(), tag_of(cursor.internal_key()), cursor.index(), is_newest};
+  scan.entry = {key,       cursor.value(),      tag_of(cursor.internal_key()), cursor.index(),
+                is_newest, cursor.value_bytes()};
   return &scan.entry;
 }
 

@@ -22,6 +22,9 @@ struct Table {
   ManifestTable listed;
   // Of all keys and values. The manifest lacks it, so the scan that loads the checkpoint sets it.
   uint64_t entry_bytes = 0;
+  // The same table with the size of each value in place of the value, so that the search for garbage need not
+  // decompress the file. Only the writer of a compressed table makes it. At most 1/32 of `entry_bytes`.
+  std::string outline = {};
 };
 // A table's file stays on disk while a pointer to the table exists.
 using Tables = std::vector<std::shared_ptr<Table>>;
@@ -60,12 +63,18 @@ class TableScan {
     uint64_t tag = 0;
     size_t table = 0;        // index in the scanned tables
     bool is_newest = false;  // of the entries with this key
+    size_t value_bytes = 0;
 
     bool has_value() const { return (tag & 1) != 0; }
-    size_t bytes() const { return key.size() + value.size(); }
+    size_t bytes() const { return key.size() + value_bytes; }
   };
 
-  TableScan(Env& env, const Tables& tables);
+  enum class Values : uint8_t {
+    needed,
+    ignored,  // Entry::value is unspecified, and corruption of a file may go unnoticed
+  };
+
+  TableScan(Env& env, const Tables& tables, Values values = Values::needed);
   ~TableScan();
 
   // Valid until the next call. Null at the end, and after a fault.

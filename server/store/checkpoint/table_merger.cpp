@@ -201,7 +201,7 @@ Result<uint64_t> TableMerger::survey(const Tables& tables, std::vector<Usage>& u
   uint64_t live = 0;
   Usage* deleted_in = nullptr;  // the table with the current key's deletion, until that proves to be needed
   size_t deleted_at = 0;
-  TableScan scan(env_, tables);
+  TableScan scan(env_, tables, TableScan::Values::ignored);
   for (const TableScan::Entry* entry = scan.next(); entry != nullptr && !is_interrupted();
        entry = scan.next()) {
     Usage& home = usage[entry->table];

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "server/store/checkpoint/entry_order.h"
 #include "server/store/directory/durable_file.h"
 
 namespace paddock::store {
@@ -20,6 +21,14 @@ std::optional<uint64_t> file_number(std::string_view name, std::string_view suff
   const auto [rest, error] = std::from_chars(name.data(), end, number);
   if (error != std::errc() || std::string_view(rest, end) != suffix) return std::nullopt;
   return number;
+}
+
+// Inlined, because gcc drops a call to a function that only prefetches.
+[[gnu::always_inline]] inline void prefetch_content(const znode::Delta::Entry& entry) {
+  constexpr size_t kLineBytes = 64;
+  const std::string_view start = entry.value.value_or("").substr(0, 4 * kLineBytes);
+  __builtin_prefetch(entry.key.data());
+  for (size_t at = 0; at < start.size(); at += kLineBytes) __builtin_prefetch(start.data() + at);
 }
 
 }  // namespace
@@ -156,13 +165,16 @@ TableWriter TableSet::new_table(TableCompression compression) {
 Result<std::shared_ptr<Table>> TableSet::write_table(znode::Delta delta, uint64_t sequence,
                                                      TableCompression compression) {
   if (delta.entries.empty()) return std::shared_ptr<Table>();
-  std::vector<znode::Delta::Entry>& entries = delta.entries;
-  std::stable_sort(entries.begin(), entries.end(),
-                   [](const auto& left, const auto& right) { return left.key < right.key; });
+  constexpr size_t kLookahead = 4;
+  const std::vector<const znode::Delta::Entry*> entries = newest_entries_by_key(delta);
   TableWriter writer = new_table(compression);
   for (size_t index = 0; index < entries.size(); ++index) {
-    const znode::Delta::Entry& entry = entries[index];
-    if (index + 1 < entries.size() && entries[index + 1].key == entry.key) continue;
+    const znode::Delta::Entry& entry = *entries[index];
+    // In this order, the entries are scattered over memory that another core has written.
+    if (index + 2 * kLookahead < entries.size()) {
+      __builtin_prefetch(entries[index + 2 * kLookahead]);
+      prefetch_content(*entries[index + kLookahead]);
+    }
     const uint64_t tag = make_tag(sequence, entry.value.has_value());
     if (Status done = writer.add(entry.key, tag, entry.value.value_or("")); !done.ok()) return done.fault();
   }

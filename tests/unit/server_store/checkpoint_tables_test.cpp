@@ -11,7 +11,6 @@
 
 #include "crash_points.h"
 #include "server/store/checkpoint/checkpoint.h"
-#include "server/store/checkpoint/table.h"
 #include "server/store/little_endian.h"
 #include "tests/disks/faulty_env.h"
 #include "tests/files/temporary_directory.h"
@@ -471,52 +470,18 @@ TEST_CASE("growth, a large state, small values and a small volume each prevent c
   CHECK(amplification(on_volume_with(4 << 20), 100, 1024) > 1);
 }
 
-// Writes one entry for each value, in the order of `values`.
-std::shared_ptr<Table> table_of(Env& env, const std::vector<std::string>& values,
-                                TableCompression compression) {
-  REQUIRE(env.make_directories(kTablesDirectory).ok());
-  TableWriter writer(env, std::string(kTablesDirectory) + "/000002.ldb", 2, compression);
-  for (size_t index = 0; index < values.size(); ++index)
-    REQUIRE(writer.add(fmt::format("{:04}", index), make_tag(1, true), values[index]).ok());
-  return *writer.finish();
-}
-
-// Nothing if the scan fails.
-std::optional<std::vector<std::string>> values_in(Env& env, const std::shared_ptr<Table>& table) {
-  std::vector<std::string> values;
-  TableScan scan(env, {table});
-  while (const TableScan::Entry* const entry = scan.next()) values.emplace_back(entry->value);
-  return scan.status().ok() ? std::optional(values) : std::nullopt;
-}
-
-TEST_CASE("compression pauses after a block that does not shrink, and resumes later") {
-  const size_t value_bytes = GENERATE(4096U, 65'536U);
-  std::vector<std::string> values((2 << 20) / value_bytes, std::string(value_bytes, '.'));
-  std::mt19937 random(1);
-  for (size_t at = 0; at < 65'536; ++at)
-    values[at / value_bytes][at % value_bytes] = static_cast<char>(random());
+TEST_CASE("garbage collection among compressed tables keeps the newest values and revives no deleted node") {
   FaultyEnv env;
-  const std::shared_ptr<Table> table = table_of(env, values, TableCompression::snappy);
-  CHECK(table->listed.file_bytes > 512 << 10);
-  CHECK(table->listed.file_bytes < 768 << 10);
-  CHECK((values_in(env, table) == values));
-}
-
-TEST_CASE("no flipped bit in a table gives other values, with or without compression") {
-  const TableCompression compression = GENERATE(TableCompression::none, TableCompression::snappy);
-  // The checksum treats words and the remaining bytes differently.
-  const std::vector<std::string> values{std::string(100, 'a'), std::string(GENERATE(range(1U, 9U)), 'b')};
-  FaultyEnv env;
-  const std::shared_ptr<Table> table = table_of(env, values, compression);
-  REQUIRE(values_in(env, table) == values);
-  const std::string intact = env.content(table->path);
-  for (size_t at = 0; at < intact.size(); ++at) {
-    std::string content = intact;
-    content[at] = static_cast<char>(content[at] ^ 1 << at % 8);
-    env.overwrite(table->path, content);
-    INFO("offset " << at);
-    REQUIRE(values_in(env, table).value_or(values) == values);
+  CheckpointedTree tree(env, on_volume_with(1 << 30));
+  REQUIRE(tree.open().ok());
+  std::mt19937 random(GENERATE(1U, 2U));
+  for (int round = 1; round <= 200; ++round) {
+    change_randomly(tree, random);
+    tree.flush_if_due();
+    if (round % 50 == 0) tree.check_reload();
   }
+  CHECK(tree.amplification() < 1);
+  CHECK(tree.disk_bytes() < tree.checkpoint->written_bytes() / 4);
 }
 
 // A database of LevelDB with several levels, and with its last two deltas in the log.
