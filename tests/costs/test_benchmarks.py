@@ -99,6 +99,12 @@ class Links(unittest.TestCase):
         network.delay_s = 0.01
         self.assertGreaterEqual(network.measure_round_trip_ms(3), 20)
 
+    def test_a_stall_during_the_calibration_does_not_remove_the_delay(self):
+        network = DelayedNetwork()
+        network.measure_round_trip_ms = lambda: 30
+        network.set_round_trip_ms(2)
+        self.assertGreater(2 * network.delay_s, 0.0015)
+
     def test_all_bytes_arrive_before_the_end_of_the_stream(self):
         network, data = DelayedNetwork(), random.Random(1).randbytes(500_000)
         network.delay_s = 0.01

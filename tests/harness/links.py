@@ -7,6 +7,7 @@ import threading
 import time
 
 PIECE_BYTES = 8192
+MAX_RELAY_MS = 0.4  # of a round trip; anything more is a passing load on the machine
 
 
 class Link:
@@ -102,7 +103,7 @@ class DelayedNetwork:
     def set_round_trip_ms(self, wanted):
         """The relays' own latency counts as part of the round trip."""
         self.delay_s = wanted / 2000
-        self.delay_s = max(0.0, self.delay_s - (self.measure_round_trip_ms() - wanted) / 2000)
+        self.delay_s = (wanted - min(self.measure_round_trip_ms() - wanted, MAX_RELAY_MS)) / 2000
 
     def measure_round_trip_ms(self, count=11):
         """The median time that one byte takes there and back on a new link."""

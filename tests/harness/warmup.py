@@ -13,7 +13,7 @@ from .thread_cpu import read_cpu_ns, thread_name
 DEFAULT_LIMIT_S = 300
 MIN_WINDOWS = 6
 MAX_GAIN = 0.1
-MAX_COMPILER_CORES = 0.1
+MAX_COMPILER_SHARE = 0.1
 # The length of a window, and the least length of a server's first warm-up, in seconds. A new server also allocates its log files.
 NATIVE_TIMES, JVM_TIMES = (0.5, 10), (2, 45)
 
@@ -21,7 +21,7 @@ NATIVE_TIMES, JVM_TIMES = (0.5, 10), (2, 45)
 class Window(NamedTuple):
     end_s: float  # since the start of the warm-up
     rate: float
-    compiler_cores: float = 0  # used by the JIT compilers of all servers
+    compiler_share: float = 0  # of the servers' CPU time, used by JIT compilers
 
 
 def expected_gain(windows):
@@ -36,7 +36,7 @@ def is_steady(windows, min_s=0):
         return False
     latest = windows[-3:]
     return (all(window.rate > 0 for window in latest)
-            and statistics.mean(window.compiler_cores for window in latest) < MAX_COMPILER_CORES
+            and statistics.mean(window.compiler_share for window in latest) < MAX_COMPILER_SHARE
             and max(expected_gain(windows), expected_gain(windows[:-1])) < MAX_GAIN)
 
 
@@ -54,12 +54,11 @@ def run_windows(load, pids, window_s):
     """Yields a Window for each call of `load(window_s)`, which returns a rate."""
     start = time.monotonic()
     while True:
-        began, before = time.monotonic(), read_cpu_ns(pids)
+        before = read_cpu_ns(pids)
         rate = load(window_s)
-        compiler_ns = sum(used - before.get(thread, 0) for thread, used in read_cpu_ns(pids).items()
-                          if "CompilerThre" in thread_name(thread))  # the kernel truncates names
-        ended = time.monotonic()
-        yield Window(ended - start, rate, compiler_ns / 1e9 / (ended - began))
+        used = {thread: total - before.get(thread, 0) for thread, total in read_cpu_ns(pids).items()}
+        compilers = sum(used[thread] for thread in used if "CompilerThre" in thread_name(thread))  # the kernel truncates names
+        yield Window(time.monotonic() - start, rate, compilers / max(1, sum(used.values())))
 
 
 class Warmer:
@@ -78,7 +77,7 @@ class Warmer:
             windows, outcomes[name] = warm_up(run_windows(load, pids, window_s), self._limit_s, 0 if outcomes else first_min_s)
             shown = windows[::-(len(windows) // 12 + 1)][::-1]
             rates = " ".join(f"{window.rate:,.0f}" for window in shown)
-            compiler = "; cores of the JIT compiler: " + " ".join(f"{window.compiler_cores:.2f}" for window in shown)
+            compiler = "; share of the JIT compiler: " + " ".join(f"{window.compiler_share:.2f}" for window in shown)
             print(f"warm-up, {program}, {name}: {'steady' if outcomes[name] else 'NOT STEADY'} after {windows[-1].end_s:.0f} s; "
                   f"per second: {rates}{compiler if is_jvm else ''}", flush=True)
         return outcomes.get(name, False)
