@@ -344,7 +344,11 @@ void RoleCycle::take_pending_config(ServerId from, const quorum::Notification& m
   Configs& configs = state_.configs;
   if (leading_ || learning_ || !state_.options.reconfig_enabled || !configs.committed().is_voter(from)) return;
   const auto account = decode_account(message.extension);
-  if (!account || !configs.is_new_report(version_in(account->pending_config))) return;
+  if (!account) return;
+  const Zxid version{version_in(account->pending_config)};
+  // A commit in a later epoch shows, even after a restart, that the proposal is no longer pending.
+  if (!configs.is_new_report(version.value) || version.epoch() < state_.ledger.known_committed().epoch())
+    return;
   if (are_two_histories(state_.own_history.summary().account, *account)) return;
   if (auto pending = parse_membership(account->pending_config)) configs.take_report(std::move(*pending));
 }
