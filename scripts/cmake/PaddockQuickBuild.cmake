@@ -12,8 +12,10 @@ set(lightly_optimized client client_agent client_agent_port client_four_letter c
   server_config server_config_settings server_confinement server_console server_etcd_entry)
 # These serve monitoring and logins, or read whole logs.
 set(moderately_optimized protocol_sasl server_admin server_admin_service server_inspect server_logging)
-set_property(TARGET ${lightly_optimized} APPEND PROPERTY COMPILE_OPTIONS -Og)
-set_property(TARGET ${moderately_optimized} APPEND PROPERTY COMPILE_OPTIONS -O1)
+if(NOT CMAKE_BUILD_TYPE STREQUAL "Draft")  # there, these levels would add work and invalidate the precompiled headers
+  set_property(TARGET ${lightly_optimized} APPEND PROPERTY COMPILE_OPTIONS -Og)
+  set_property(TARGET ${moderately_optimized} APPEND PROPERTY COMPILE_OPTIONS -O1)
+endif()
 
 # Every unit instantiates the same templates of Asio, JSON, fmt and the standard library, which takes longer than its own code.
 get_property(modules GLOBAL PROPERTY PADDOCK_COMPILED_ROOMS)
