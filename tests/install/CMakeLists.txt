@@ -17,7 +17,7 @@ add_test(NAME build_scripts COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DI
 set_tests_properties(build_scripts PROPERTIES LABELS "unit;quick" TIMEOUT 300)
 
 paddock_directory_test(dependencies "${CMAKE_CURRENT_SOURCE_DIR}/dependencies.py" $<TARGET_FILE:paddockd>
-  --cmake "${CMAKE_COMMAND}" --compiler "${CMAKE_CXX_COMPILER}" --dns ${PADDOCK_HAS_DNS})
+  --cmake "${CMAKE_COMMAND}" --compiler "${CMAKE_CXX_COMPILER}" --dns=${PADDOCK_HAS_DNS})
 set_tests_properties(dependencies PROPERTIES LABELS "packages;quick")
 
 add_test(NAME release_number COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/release_number.py" "${CMAKE_BINARY_DIR}")

@@ -12,7 +12,7 @@ import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from harness import cases
+from harness import cases, missing
 from harness.keys import PASSWORD, Keys
 from harness.servers import free_port
 
@@ -133,6 +133,8 @@ class EntryPoint(cases.ServerCase):
                       f"cd {self.directory} && ./bin/zkCli.sh -server 127.0.0.1:{port} ls / | grep zookeeper",
                       "zkServer.sh status | grep 'Mode: standalone'"):
             with self.subTest(probe):
+                if " nc " in probe:
+                    missing.require("nc")
                 self.wait_until(probe)
         server.send_signal(signal.SIGTERM)
         self.assertEqual(server.wait(PATIENCE_S), 0)
