@@ -16,9 +16,10 @@ using NoticeKind = quorum::PriorityNotice::Kind;
 
 constexpr int64_t kLongestPollMs = 1000;
 constexpr int64_t kFinalCheckMs = 2000;
-constexpr int32_t kMaxDelayDoublings = 7;
 // A preferred server is overdue after this many delays.
 constexpr int64_t kOverdueDelays = 10;
+// A transfer would restart the synchronization of a learner, but one that never finishes must not prevent it.
+constexpr int64_t kSyncWaitDelays = 8;
 
 const char* impairment_text(Impairment impairment) {
   switch (impairment) {
@@ -62,6 +63,7 @@ void LeaderPlacement::tick() {
     return;
   }
   if (!polls_since_) polls_since_ = state_.now;
+  state_.priority.expire_attempts(state_.now);
   for (auto& [id, peer] : peers_) assess(*links_.find(id), peer);
   std::optional<Obstacle> obstacle = ensemble_obstacle();
   const std::optional<LinkId> chosen = obstacle ? std::nullopt : choose();
@@ -189,7 +191,7 @@ int32_t LeaderPlacement::attempts_of(const Peer& peer) const {
 }
 
 Instant LeaderPlacement::due_at(const Peer& peer) const {
-  const int32_t doublings = std::min(attempts_of(peer), kMaxDelayDoublings);
+  const int32_t doublings = std::min(attempts_of(peer), PriorityState::kMaxDelayDoublings);
   return peer.stable_since.plus_ms(int64_t{state_.priority.options.delay_ms} << doublings);
 }
 
@@ -206,9 +208,15 @@ std::optional<LeaderPlacement::Obstacle> LeaderPlacement::ensemble_obstacle() co
   if (state_.configs.is_pending()) return Obstacle{"a reconfiguration is in progress"};
   if (state_.disk.wait_ms(state_.now) > PriorityState::kMaxLagMs)
     return Obstacle{"the leader's disk is slow or hangs"};
+  const bool awaits_syncs =
+      state_.now < blocked_since_.plus_ms(kSyncWaitDelays * state_.priority.options.delay_ms);
   std::optional<Obstacle> found;
   links_.for_each([&](const LearnerHandle& link) {
-    if (found || !link.is_serving() || is_recovering(link.server)) return;
+    if (found) return;
+    if (!link.is_serving() || is_recovering(link.server)) {
+      if (awaits_syncs && link.takes_broadcast()) found = Obstacle{"another server is synchronizing"};
+      return;
+    }
     const auto about = [&](const char* what, bool is_fault) {
       found = Obstacle{fmt::format("server {} {}", link.server.value, what), is_fault};
     };
@@ -265,7 +273,7 @@ std::string LeaderPlacement::missing_proof(const Peer& peer, int64_t first_round
 
 void LeaderPlacement::begin_transfer(Peer& peer) {
   PriorityState& own = state_.priority;
-  own.attempts.add(peer.server, peer.report.priority);
+  own.attempts.add(peer.server, peer.report.priority, state_.now);
   ++own.transfers;
   own.events.push_back({PriorityEvent::Kind::transfer, peer.server.value, attempts_of(peer), {}});
   announce({NoticeKind::transfer, 0, peer.server, attempts_of(peer), peer.report.priority, {}});

@@ -9,7 +9,9 @@
 // 2. A candidate has had no problem, on one link, for the whole delay. Each attempt doubles that delay.
 // 3. A final check precedes the transfer. After it began, the candidate has written to its disk, and has
 //    exchanged probes with every other learner.
-// 4. No transfer begins while a connected server would lose its clients by it.
+// 4. No transfer begins while a connected server would lose its clients by it. leaderServes=no and the
+// Paddock
+//    observers of an observer master are exceptions.
 #pragma once
 
 #include <cstdint>

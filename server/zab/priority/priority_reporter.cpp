@@ -19,6 +19,7 @@ quorum::Impairment PriorityReporter::impairment() const {
 void PriorityReporter::pinged(LinkId link) {
   PriorityState& own = state_.priority;
   if (state_.now >= began_.plus_ms(own.probation_ms())) own.attempts.clear(leader_);
+  own.expire_attempts(state_.now);
   if (!sent_ && own.options.priority == PriorityOptions::kDefault) return;
   if (sent_ && sent_->priority == own.options.priority && sent_->impairment == impairment()) return;
   quorum::PriorityReport change;
@@ -32,9 +33,11 @@ void PriorityReporter::take_notice(LinkId link, std::string_view data, bool has_
   if (!notice) return;
   PriorityState& own = state_.priority;
   const bool is_chosen = notice->server == state_.options.self;
+  // A leader that hands over in good order has not failed.
+  if (notice->kind == Kind::transfer || notice->kind == Kind::manual) own.attempts.clear(leader_);
   if (notice->kind == Kind::transfer) {
     if (state_.configs.is_voter(notice->server))
-      own.attempts.add(notice->server, notice->priority, notice->attempts);
+      own.attempts.add(notice->server, notice->priority, state_.now, notice->attempts);
     return;
   }
   if (notice->kind == Kind::manual) {

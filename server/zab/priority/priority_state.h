@@ -26,17 +26,21 @@ class TransferAttempts {
     return found != entries_.end() && found->second.priority == priority ? found->second.count : 0;
   }
   // `reported` is the leader's count, which is higher if this server has missed a transfer.
-  void add(ServerId server, int32_t priority, int32_t reported = 0) {
+  void add(ServerId server, int32_t priority, Instant now, int32_t reported = 0) {
     constexpr int32_t kMaxCount = 1'000'000;
     const int32_t next = std::max(count(server, priority) + 1, reported);
-    entries_[server] = {priority, std::min(next, kMaxCount)};
+    entries_[server] = {priority, std::min(next, kMaxCount), now};
   }
   void clear(ServerId server) { entries_.erase(server); }
+  void forget_before(Instant limit) {
+    std::erase_if(entries_, [limit](const auto& entry) { return entry.second.last < limit; });
+  }
 
  private:
   struct Entry {
     int32_t priority = 0;
     int32_t count = 0;
+    Instant last;
   };
   std::map<ServerId, Entry> entries_;
 };
@@ -52,11 +56,16 @@ struct SuccessorRank {
 struct PriorityState {
   // A server whose disk or acknowledgements are later than this would keep clients waiting in a transfer.
   static constexpr int64_t kMaxLagMs = 500;
+  static constexpr int32_t kMaxDelayDoublings = 7;
 
   explicit PriorityState(const PriorityOptions& given) : options(given) {}
 
   // A transfer has succeeded once the new leader has lasted this long. A manual transfer stands as long.
   int64_t probation_ms() const { return int64_t{20} * options.delay_ms; }
+  // Attempts outlast the longest delay, so a server that keeps failing stays at that delay.
+  void expire_attempts(Instant now) {
+    attempts.forget_before(now.plus_ms(-(int64_t{2} * options.delay_ms << kMaxDelayDoublings)));
+  }
 
   PriorityOptions options;
   quorum::Impairment impairment = quorum::Impairment::none;  // see Engine::set_impairment()

@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "ensemble.h"
+#include "server/zab/priority/priority_state.h"
 
 namespace paddock::zab::test {
 namespace {
@@ -138,6 +139,28 @@ TEST_CASE("priority: the next leader backs off from a server that has crashed wi
   REQUIRE(three.leads_within(2, 5000));
   CHECK(three.leads_within(1, 3500) == has_lasted);
   CHECK(three.leads_within(1, 2000));
+}
+
+TEST_CASE("priority: attempts outlast the longest delay, and then expire") {
+  PriorityState state({.delay_ms = 1000});
+  state.attempts.add(ServerId{1}, 10, Instant{}, 7);
+  state.expire_attempts(Instant{}.plus_ms(200'000));
+  CHECK(state.attempts.count(ServerId{1}, 10) == 7);
+  CHECK(state.attempts.count(ServerId{1}, 11) == 0);
+  state.expire_attempts(Instant{}.plus_ms(257'000));
+  CHECK(state.attempts.count(ServerId{1}, 10) == 0);
+}
+
+TEST_CASE("priority: a server that synchronizes postpones the transfer, but not for ever") {
+  Prioritized three;
+  three.crash(2);
+  three.start(2);
+  REQUIRE(three.run_until([&] { return three.engine(2).phase() == Phase::synchronization; }));
+  three.pause(2);
+  three.prefer(1, 10);
+  CHECK_FALSE(three.leads_within(1, 3 * Prioritized::kDelayMs));
+  CHECK(three.preferred().reason == "another server is synchronizing");
+  CHECK(three.leads_within(1, 6 * Prioritized::kDelayMs));
 }
 
 TEST_CASE("priority: a manual transfer stands for twenty delays") {
