@@ -98,6 +98,7 @@ if(TARGET paddockd)
   paddock_process_test(hung_disk "${process}/hung_disk.py" ${server} --shell $<TARGET_FILE:paddock> --shim "${slow_sync_shim}")
   set(priority "${process}/leader_priority.py" ${server} --shell $<TARGET_FILE:paddock> --shim "${slow_sync_shim}")
   paddock_process_test(leader_priority_settings ${priority} Settings)
+  paddock_quick(leader_priority_settings)
   paddock_process_test(leader_priority ${priority} Transfers Apache)
   paddock_process_test(leader_priority_upgrade ${priority} --commit ${PADDOCK_PREVIOUS_RELEASE} PreviousRelease)
   set_tests_properties(leader_priority_upgrade PROPERTIES LABELS "process;versions" SKIP_RETURN_CODE 77

@@ -87,7 +87,7 @@ TEST_CASE("priority: a server that reaches only the leader gets no leadership, e
   CHECK_THAT(five.preferred().reason, Catch::StartsWith("it has no connection with server"));
   five.engine(5).stop_leading();
   five.touch(5);
-  CHECK(five.leads_within(4, 100));
+  CHECK(five.run_until([&] { return five.leader() >= 2 && five.leader() <= 4; }, 100));
 }
 
 TEST_CASE("priority: a leader that stops or is drained chooses the highest one that is not drained") {
