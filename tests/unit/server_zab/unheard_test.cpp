@@ -335,8 +335,8 @@ TEST_CASE("a leader with a hung disk resigns if its followers are no quorum and 
   leader.say(BackedLeader::link(1), PacketType::ack, Zxid::of(kEpoch, 1));
   int64_t led_ms = 0;
   for (; led_ms < 20'000 && leader->role() == Role::leading; led_ms += 100) {
-    leader.answer_ping(1);
     leader.pass(100);
+    leader.answer_ping(1);
   }
   CHECK(led_ms >= 10'000);
   CHECK(led_ms <= 11'000);
