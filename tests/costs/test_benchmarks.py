@@ -69,6 +69,10 @@ class Tables(unittest.TestCase):
                               ([5, LOST, LOST], "lost (5.00 to lost)")):
             self.assertEqual(figure_text(samples), text)
 
+    def test_rounding_neither_leaves_the_range_nor_changes_a_figure_much(self):
+        self.assertEqual(figure_text([0.62, 0.62, 1.3]), "0.62 (0.62 to 1.3)")
+        self.assertEqual(figure_text([5, 14, 30]), "14 (5.0 to 30)")
+
     def test_the_range_of_a_ratio_excludes_what_slowed_both_programs(self):
         self.assertEqual(ratio_text([68, 34, 136], [10, 5, 20]), "6.8 (6.8 to 6.8)")
         self.assertEqual(ratio_text([68, 51, 90], [10, 10, 10]), "7 (5.1 to 9.0)")

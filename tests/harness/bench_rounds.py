@@ -27,7 +27,9 @@ def with_range(value, samples, max_digits):
     digits = max_digits
     if value and low < high < LOST:
         supported = math.floor(math.log10(abs(value))) - math.floor(math.log10((high - low) / 2)) + 1
-        digits = max(1, min(digits, supported))
+        one_digit = float(f"{value:.1g}")
+        is_one_enough = low <= one_digit <= high and math.isclose(one_digit, value, rel_tol=0.05)
+        digits = max(1 if is_one_enough else 2, min(digits, supported))
     return f"{rounded(value, digits)} ({rounded(low, max(digits, 2))} to {rounded(high, max(digits, 2))})"
 
 

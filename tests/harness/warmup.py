@@ -3,6 +3,7 @@
 A JVM that shares its cores with the load can double its rate over minutes, by less than the noise from one window to the next.
 The rule therefore uses the trend of many windows, and also waits for the JIT compiler.
 """
+import itertools
 import statistics
 import time
 from pathlib import Path
@@ -11,7 +12,7 @@ from typing import NamedTuple
 from .thread_cpu import read_cpu_ns, thread_name
 
 DEFAULT_LIMIT_S = 300
-MIN_WINDOWS = 6
+MIN_WINDOWS, MAX_TREND_WINDOWS = 6, 30
 MAX_GAIN = 0.1
 MAX_COMPILER_SHARE = 0.1
 # The length of a window, and the least length of a server's first warm-up, in seconds. A new server also allocates its log files.
@@ -25,9 +26,12 @@ class Window(NamedTuple):
 
 
 def expected_gain(windows):
-    """The share by which the rate would rise in a warm-up of twice the length, by the trend of the last two thirds."""
-    times, rates, _ = zip(*windows[len(windows) // 3:], strict=True)
-    return statistics.linear_regression(times, rates).slope * times[-1] / statistics.mean(rates)
+    """The share by which the rate would rise in a warm-up of twice the length, by the trend of the second half.
+
+    The trend is the median of the slopes between all pairs (Theil-Sen), so a window with a snapshot or a pause does not tilt it."""
+    recent = windows[(len(windows) - 1) // 2:][-MAX_TREND_WINDOWS:]
+    slope = statistics.median((late.rate - early.rate) / (late.end_s - early.end_s) for early, late in itertools.combinations(recent, 2))
+    return slope * recent[-1].end_s / statistics.mean(window.rate for window in recent)
 
 
 def is_steady(windows, min_s=0):
