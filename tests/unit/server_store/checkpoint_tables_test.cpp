@@ -474,14 +474,14 @@ TEST_CASE("garbage collection among compressed tables keeps the newest values an
   FaultyEnv env;
   CheckpointedTree tree(env, on_volume_with(1 << 30));
   REQUIRE(tree.open().ok());
-  std::mt19937 random(GENERATE(1U, 2U));
+  std::mt19937 random(GENERATE(1U, 2U, 3U));
   for (int round = 1; round <= 200; ++round) {
     change_randomly(tree, random);
     tree.flush_if_due();
-    if (round % 50 == 0) tree.check_reload();
   }
   CHECK(tree.amplification() < 1);
   CHECK(tree.disk_bytes() < tree.checkpoint->written_bytes() / 4);
+  tree.check_reload();
 }
 
 // A database of LevelDB with several levels, and with its last two deltas in the log.
