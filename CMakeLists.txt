@@ -39,8 +39,11 @@ add_subdirectory(server)
 add_subdirectory(client)
 if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # Every write passes through these modules. Their units exhaust gcc's default budget for inlining, which leaves calls even
-  # for the loads of a hash function.
-  set_property(TARGET protocol_quorum protocol_txn znode server_zab server_replica server_zookeeper APPEND PROPERTY COMPILE_OPTIONS
+  # for the loads of a hash function. A precompiled header restores the parameters that it was built with, so they have their own.
+  set(write_path protocol_quorum protocol_txn znode server_zab server_replica server_zookeeper)
+  paddock_pch(paddock_pch_write_path LINKS fmt::fmt)
+  set_property(TARGET ${write_path} PROPERTY PRECOMPILE_HEADERS_REUSE_FROM paddock_pch_write_path)
+  set_property(TARGET ${write_path} paddock_pch_write_path APPEND PROPERTY COMPILE_OPTIONS
     --param=inline-unit-growth=100 --param=early-inlining-insns=14)
 endif()
 include(PaddockQuickBuild)

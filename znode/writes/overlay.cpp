@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "protocol/base/check.h"
+#include "protocol/base/id_cache.h"
 #include "protocol/jute/codec.h"
 #include "znode/digests/digest.h"
 
@@ -307,6 +308,7 @@ uint32_t Overlay::add_record(const Place& place) {
   records_[index].path = place.path_;
   records_[index].hash = place.hash_;
   index_.insert(index);
+  if (!free_.empty()) prefetch_object(&records_[free_.back()]);
   return index;
 }
 
@@ -332,6 +334,7 @@ void Overlay::applied(Zxid zxid) {
     changes_.pop_front();
     if (records_[change.record].zxid == change.zxid) drop_record(change.record);
   }
+  if (!changes_.empty()) prefetch_object(&records_[changes_.front().record]);  // for the next transaction
   if (closed_sessions_.empty()) return;
   boost::unordered::erase_if(closed_sessions_, [zxid](const auto& entry) { return entry.second <= zxid; });
 }
