@@ -148,13 +148,13 @@ TEST_CASE("a server without a confirmed leader closes a connection after two thi
 TEST_CASE("the sessions of a learner that crashes last a full timeout from the crash") {
   Ensemble ensemble(3, 1);
   Member& learner = GENERATE(false, true) ? ensemble.server(4) : ensemble.follower();
-  const Client holder = learner.client(9'000);
+  const SessionId session = learner.client(9'000).session();
   ensemble.pass(5'500);
   ensemble.stop(learner);
   ensemble.pass(8'800);
-  CHECK(is_alive(ensemble, holder));
+  CHECK(ensemble.leader().replica().state().has_session(session));
   ensemble.pass(2'000);
-  CHECK_FALSE(is_alive(ensemble, holder));
+  CHECK_FALSE(ensemble.leader().replica().state().has_session(session));
 }
 
 }  // namespace paddock::replica

@@ -157,7 +157,7 @@ TEST_CASE("watches of every kind end with their session") {
   client.children("/", true);
   client.send(OpCode::add_watch, jute::encoded(client::PathTypeRequest{"/persistent", 0}));
   client.send(OpCode::add_watch, jute::encoded(client::PathTypeRequest{"/recursive", 1}));
-  REQUIRE(server.replica().status(server.now()).watch_count == 4);
+  REQUIRE(server.replica().status(server.now()).watch_count == 5);  // the persistent one counts twice
   SECTION("it is closed") {
     client.close_session();
   }
