@@ -5,6 +5,7 @@ contains addresses, so the ports are fixed, and the caller must have a network n
 """
 import contextlib
 import os
+import re
 import subprocess
 import sys
 import time
@@ -17,6 +18,7 @@ from harness.etcd import PATIENT, end_process, run
 from harness.etcd_cases import EVERYTHING, SUPER_PASSWORD
 from harness.etcd_entry import EntryMember
 from harness.etcd_gateway import EtcdError, Gateway
+from harness.http import ask
 from kazoo.client import KazooClient
 
 SAMPLES = Path(__file__).resolve().with_name("samples")
@@ -24,6 +26,8 @@ SIZES = {"standalone": 1, "ensemble": 3}
 SESSION_TIMEOUT_MS = 600_000
 ETCD_PASSWORD = "sample"
 PATIENCE_S = 120
+PEER_URL = "http://127.0.0.1:2380"
+ENTRY_IDENTITY = {"name": "sample", "initial-advertise-peer-urls": PEER_URL, "initial-cluster": f"sample={PEER_URL}"}
 
 
 def wait_for(what, happened):
@@ -80,13 +84,13 @@ class Deployment(contextlib.ExitStack):
         wait_for("the agent", lambda: api.answers("session/list"))
         return api
 
-    def start_entry_point(self):
-        """Returns the port of a member that is started with etcd's flags."""
-        client, peer = "http://127.0.0.1:2379", "http://127.0.0.1:2380"
-        member = EntryMember(self.programs / "paddockd", self.directory / "entry-point", {
-            "name": "sample", "data-dir": "data", "listen-client-urls": client, "advertise-client-urls": client,
-            "listen-peer-urls": peer, "initial-advertise-peer-urls": peer, "initial-cluster": f"sample={peer}"})
-        member.command.append("--etcd")
+    def start_entry_point(self, name="entry-point", *flags):
+        """Returns the port of a member that is started with etcd's flags, in the directory `name`."""
+        client = "http://127.0.0.1:2379"
+        member = EntryMember(self.programs / "paddockd", self.directory / name, ENTRY_IDENTITY | {
+            "data-dir": "data", "listen-client-urls": client, "advertise-client-urls": client, "listen-peer-urls": PEER_URL})
+        member.command += ["--etcd", *flags]
+        member.log_path.unlink(missing_ok=True)
         member.start()
         self.callback(end_process, member.process)
         wait_for("the entry point", lambda: not member.is_running or "ready to serve client requests" in member.log())
@@ -136,6 +140,13 @@ def read_znodes(server):
     return nodes
 
 
+def read_scrub_time(server):
+    port = server.settings["admin.serverPort"]
+    server.wait_listening(("127.0.0.1", port))
+    metrics = ask(port, "/metrics").text
+    return float(re.search(r"^paddock_last_scrub_timestamp_seconds (\S+)", metrics, re.MULTILINE)[1])
+
+
 def read_keyspace(etcd):
     """Returns the part of etcd's state that a restore keeps."""
     leases = [etcd.call("lease/timetolive", lease | {"keys": True}) for lease in etcd.call("lease/leases")["leases"]]
@@ -158,6 +169,18 @@ def read_etcd(etcd):
     header = etcd.range("any")["header"]
     return {"keyspace": read_keyspace(etcd), "cluster_id": header["cluster_id"],
             "revisions": [keys_at(revision) for revision in range(1, header["revision"] + 1)]}
+
+
+def read_member(etcd):
+    """Unlike read_etcd(), this skips the earlier revisions, of which a forced recovery adds a billion."""
+    header = etcd.range("any")["header"]
+    return {"keyspace": read_keyspace(etcd), "cluster_id": header["cluster_id"], "revision": header["revision"],
+            "members": etcd.call("cluster/member/list")["members"]}
+
+
+def add_learner(etcd):
+    """Returns the id of a learner that is never started."""
+    return int(etcd.call("cluster/member/add", {"peerURLs": ["http://127.0.0.1:2390"], "isLearner": True})["member"]["ID"])
 
 
 def read_agent(api):

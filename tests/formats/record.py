@@ -15,26 +15,31 @@ import sys
 from pathlib import Path
 
 from deployment import (
+    ENTRY_IDENTITY,
     ETCD_PASSWORD,
     SAMPLES,
     SESSION_TIMEOUT_MS,
     SIZES,
     Deployment,
+    add_learner,
     etcd_client,
     read_agent,
     read_etcd,
     read_keyspace,
+    read_member,
+    read_scrub_time,
     read_znodes,
     super_user,
     wait_for,
 )
-from harness.etcd import run
+from harness.etcd import etcd_program, run
 from harness.jute import Writer
 from harness.wire import Session, create_body
 from kazoo.security import make_acl, make_digest_acl
 from partition import enter_namespaces
 
-FEATURES = ["history", "backups", "etcd", "merged_tables", "backup_time", "offline_restore", "entry_point", "agent"]
+FEATURES = ["history", "backups", "etcd", "merged_tables", "backup_time", "offline_restore", "entry_point", "agent",
+            "end_record", "scrub", "changed_timeouts", "ended_leases", "members", "agent_nodes", "compressed_tables"]
 DIRECTORY = Path("/run/sample")  # enter_namespaces() mounts an empty /run
 EPHEMERAL, CONTAINER, WITH_TTL = 1, 4, 5
 LONGEST_TTL_MS = 2**40 - 1  # 34 years
@@ -76,6 +81,14 @@ def leave_session(server, root):
     return [session.id, session.password.hex()]
 
 
+def change_timeout(server):
+    """Logs a second createSession for one session. Returns its id and password."""
+    first = Session(server.address, SESSION_TIMEOUT_MS // 2)
+    first.close()
+    Session(server.address, SESSION_TIMEOUT_MS, first.id, first.password).close()
+    return [first.id, first.password.hex()]
+
+
 def write_keys(etcd, prefix):
     etcd.put(f"{prefix}/changed", "first")
     second = etcd.put(f"{prefix}/changed", "second")
@@ -115,6 +128,12 @@ def record_servers(deployment, name):
             expected["etcd"] = read_etcd(etcd_client(first.settings["paddock.etcd.port"]))
         expected["versions"] += write_znodes(first, root)
         expected["sessions"].append(leave_session(first, root))
+        if "changed_timeouts" in deployment.features:
+            expected["sessions"].append(change_timeout(first))
+        if "scrub" in deployment.features and name == "standalone":
+            if settings:
+                deployment.paddock(first, "scrub", f"127.0.0.1:{first.port}")
+            expected["scrub_time"] = read_scrub_time(first)
         if "merged_tables" in deployment.features and root == "/checkpointed":
             write_until_merged(first)
         if "backups" in deployment.features and name == "standalone" and settings:  # a backup updates the checkpoint
@@ -128,6 +147,22 @@ def record_servers(deployment, name):
                 assert server.terminate() == 0, server.log_tail()
         deployment.close()
     return expected
+
+
+def record_compressed_table(deployment):
+    """Overwrites a tree of 5 MB twice, so that a delta replaces data and is compressed."""
+    value = b"compressed" * 10_000
+    with deployment:
+        (server,) = deployment.start("compressed")
+        with super_user(server) as client:
+            for number in [*range(50)] * 3:
+                client.ensure_path(f"/{number}")
+                client.set(f"/{number}", value)
+        znodes = read_znodes(server)
+        assert server.terminate() == 0, server.log_tail()
+    tables = [path.read_bytes() for path in (server.settings["dataDir"] / "paddock/checkpoint").glob("*.ldb")]
+    assert any(b"compressed" in table and value not in table for table in tables), "no table is compressed"
+    return znodes
 
 
 def record_offline_restores(deployment):
@@ -146,6 +181,24 @@ def record_entry_point(deployment):
         return {"etcd": read_etcd(etcd), "members": etcd.call("cluster/member/list")["members"]}
 
 
+def record_members(deployment):
+    """A member starts from etcdutl's restore, is forced into a new cluster, and gets a removed and a joining peer."""
+    snapshot = DIRECTORY / "snapshot.db"
+    with deployment:
+        port = deployment.start_entry_point()
+        run(etcd_program("etcdctl"), f"--endpoints=127.0.0.1:{port}", f"--user=root:{ETCD_PASSWORD}", "snapshot", "save", snapshot)
+    run(etcd_program("etcdutl"), "snapshot", "restore", snapshot, "--data-dir", DIRECTORY / "members/data",
+        *(f"--{name}={value}" for name, value in ENTRY_IDENTITY.items()))
+    snapshot.unlink()
+    with deployment:
+        write_keys(etcd_client(deployment.start_entry_point("members")), "/after-the-restore")
+    with deployment:
+        etcd = etcd_client(deployment.start_entry_point("members", "--force-new-cluster"))
+        etcd.call("cluster/member/remove", {"ID": add_learner(etcd)})
+        add_learner(etcd)
+        return read_member(etcd)
+
+
 def record_agent(deployment):
     with deployment:
         api = deployment.start_agent(*deployment.start("agent"))
@@ -153,16 +206,25 @@ def record_agent(deployment):
             assert api.put(key, value, query)
         assert api.put("app/lock", "held", f"acquire={api.session(Name='holder', TTL='24h', Checks=[])}")
         api.register("web", Port=8080, Tags=["blue"], Meta={"zone": "a"}, Check={"TTL": "24h"})
+        if "agent_nodes" in deployment.features:
+            assert api.put("app/permanent", "held", f"acquire={api.session(Name='permanent', Checks=[])}")
+            api.register("rpc", Check={"GRPC": "127.0.0.1:2371", "Interval": "1h"})
+            api.ok("PUT", "agent/check/register", {"Name": "disk", "TTL": "24h"})
+            api.ok("PUT", "agent/maintenance?enable=true&reason=sample")
         wait_for("the instance", lambda: api.instances("web"))
         return read_agent(api)
 
 
 def record(deployment):
     expected = {name: record_servers(deployment, name) for name in SIZES} | {"features": deployment.features}
+    if "compressed_tables" in deployment.features:
+        expected["compressed"] = record_compressed_table(deployment)
     if "offline_restore" in deployment.features:
         record_offline_restores(deployment)
     if "entry_point" in deployment.features:
         expected["entry_point"] = record_entry_point(deployment)
+    if "members" in deployment.features:
+        expected["members"] = record_members(deployment)
     if "agent" in deployment.features:
         expected["agent"] = record_agent(deployment)
     return expected | {"written_by": run(deployment.programs / "paddockd", "--version").strip()}
@@ -180,6 +242,8 @@ def main():
     if not (options.programs / "paddockd").is_file():
         parser.error(f"{options.programs} has no paddockd")
     if socket.gethostname() != "sample":
+        if "members" in options.features:
+            etcd_program("etcdutl")  # the namespaces have no route to a registry
         os.execvp("unshare", ["unshare", "-Uru", "sh", "-c", 'hostname sample && exec "$@"', "sh", sys.executable, *sys.argv])
     enter_namespaces()
     os.environ["PADDOCK_TEST_IO_THREADS"] = ""  # the version's own default

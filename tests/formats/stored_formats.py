@@ -5,16 +5,20 @@
 """
 import functools
 import json
+import os
 from pathlib import Path
 
 from deployment import (
     SAMPLES,
     SESSION_TIMEOUT_MS,
     Deployment,
+    add_learner,
     etcd_client,
     read_agent,
     read_etcd,
     read_keyspace,
+    read_member,
+    read_scrub_time,
     read_znodes,
     super_user,
     wait_for,
@@ -114,6 +118,24 @@ class StoredFormats(cases.ServerCase):
     def test_an_ensemble_serves_all_its_data_and_adds_to_it(self, deployment, expected):
         self.check_opens_and_continues(deployment, "ensemble", expected["ensemble"])
 
+    @for_each_sample("end_record")
+    def test_the_end_record_reveals_a_shortened_log(self, deployment, _):
+        data = deployment.directory / "standalone/1/data"
+        newest = max(data.glob("paddock/wal*/*.log"))
+        os.truncate(newest, newest.read_bytes().index(b"/logged"))
+        with self.assertRaisesRegex(AssertionError, "its end is lost"):
+            deployment.paddock(None, "log", "verify", data)
+
+    @for_each_sample("compressed_tables")
+    def test_a_compressed_table_is_read(self, deployment, expected):
+        self.assert_znodes(read_znodes(*deployment.start("compressed")), expected["compressed"])
+
+    @for_each_sample("scrub")
+    def test_the_time_of_the_last_scrub_is_kept(self, deployment, expected):
+        (server,) = deployment.start("standalone", {"paddock.scrub.intervalSeconds": 0})
+        self.assertGreater(expected["standalone"]["scrub_time"], 0)
+        self.assertEqual(read_scrub_time(server), expected["standalone"]["scrub_time"])
+
     @for_each_sample("backups")
     def test_each_backup_is_restored_offline(self, deployment, expected):
         for backup in expected["standalone"]["backups"]:
@@ -146,6 +168,21 @@ class StoredFormats(cases.ServerCase):
         self.assertIn("an offline restore was interrupted", server.log_tail())
         deployment.paddock(None, "restore", "--from", deployment.directory / "backups", "--data-dir", server.settings["dataDir"])
         self.check_restored(server.start(), expected["standalone"]["backups"][-1])
+
+    @for_each_sample("ended_leases")
+    def test_the_leases_of_a_restored_directory_cannot_be_renewed(self, deployment, _):
+        (server,) = deployment.start("restored")
+        etcd = etcd_client(server.settings["paddock.etcd.port"])
+        with etcd.stream("lease/keepalive", etcd.call("lease/leases")["leases"][0]) as renewals:
+            self.assertEqual(int(renewals.next().get("TTL", 0)), 0)
+
+    @for_each_sample("members")
+    def test_a_member_keeps_its_peers_and_repeats_neither_its_restore_nor_its_forced_recovery(self, deployment, expected):
+        etcd = etcd_client(deployment.start_entry_point("members", "--force-new-cluster"))
+        self.assert_kept(read_member(etcd), expected["members"])
+        learner = int(expected["members"]["members"][-1]["ID"])
+        etcd.call("cluster/member/remove", {"ID": learner})
+        self.assertGreater(add_learner(etcd), learner)
 
     @for_each_sample("entry_point")
     def test_the_etcd_entry_point_keeps_its_identity_and_keys(self, deployment, expected):
