@@ -55,7 +55,10 @@ void Broadcast::propose(Zxid zxid, Bytes txn, LinkId origin) {
     if (link.is_active()) note_sent(link, zxid, state_.now);
     if (link.id == origin) link.forwarded = zxid;
   });
-  if (!packet.empty()) txn = std::move(packet).part(kPacketDataOffset, txn.size());
+  // The host copies a small packet at once. A large one waits in the links' queues, where one wrong bit must
+  // not reach every copy of the transaction.
+  if (!packet.empty() && packet.size() <= BytesPool::kMaxPooledBytes)
+    txn = std::move(packet).part(kPacketDataOffset, txn.size());
   state_.append(zxid, std::move(txn));
   links_.drop_overfull();
 }

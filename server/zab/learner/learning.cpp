@@ -409,6 +409,7 @@ void Learning::take_commit(Zxid zxid, std::optional<ServerId> leader) {
   if (tail.empty() || zxid < tail.front().zxid || zxid > (is_cumulative() ? tail.back() : tail.front()).zxid)
     return refuse();
   if (!observers_) return state_.commit_to(zxid);
+  PADDOCK_CHECK(zxid == tail.front().zxid, "observers would miss the commits before {:#x}", zxid.value);
   const Bytes txn = tail.front().txn;
   state_.commit_to(zxid);
   observers_->committed(zxid, txn, leader);

@@ -221,13 +221,13 @@ void Ensemble::serve() {
 }
 
 void Ensemble::alter_last_proposal(Member& member, std::string_view from, std::string_view to) {
-  // A leader's log shares the bytes with its engine. The learners share a packet, so theirs is replaced.
+  // A leader's log shares the bytes with its engine and its packets, which a real link would have copied.
   std::string_view bytes = member.disk_.log.empty() ? std::string_view() : member.disk_.log.back().txn.view();
   for (const auto& link : links_) {
-    if (link->learner != member.id()) continue;
+    if (link->down.empty()) continue;
     Bytes& packet = link->down.back().bytes;
     packet = Bytes(std::string(packet.view()));
-    bytes = packet.view();
+    if (link->learner == member.id()) bytes = packet.view();
   }
   REQUIRE(bytes.find(from) != std::string_view::npos);
   std::ranges::copy(to, const_cast<char*>(bytes.data()) + bytes.find(from));
