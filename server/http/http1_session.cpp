@@ -61,6 +61,9 @@ class RequestParser final : public beast::http::basic_parser<true> {
   void on_body_init_impl(const boost::optional<uint64_t>&, Error&) override {}
   void on_chunk_header_impl(uint64_t, beast::string_view, Error&) override {}
   void on_finish_impl(Error&) override {}
+  // Recent releases of Beast require this function. Older ones lack it, so it cannot be marked as override.
+  [[maybe_unused]] void on_trailer_field_impl(beast::http::field, beast::string_view, beast::string_view,
+                                              Error&) {}
 
   Responder& responder_;
 };
