@@ -137,8 +137,10 @@ void StateGuard::consider_check() {
   if (const uint64_t faults = engine_.cache_faults(); std::exchange(cache_faults_, faults) != faults) {
     ++counts_.corruptions;
     ++counts_.repairs;
-    events_.push_back({IntegrityEvent::Kind::found, "a cached transaction has changed in memory"});
-    events_.push_back({IntegrityEvent::Kind::repaired, "the cache was emptied"});
+    // With push_back(), gcc 12 reports an overflow that cannot happen.
+    events_.insert(events_.end(),
+                   {{IntegrityEvent::Kind::found, "a cached transaction has changed in memory"},
+                    {IntegrityEvent::Kind::repaired, "the cache was emptied"}});
     is_wanted = true;
   }
   if (!is_wanted) return;
