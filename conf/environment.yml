@@ -13,7 +13,6 @@ dependencies:
   - git
   - ninja
   - ccache
-  - mold
   - python >=3.11,<3.14
   - pip
   # Libraries

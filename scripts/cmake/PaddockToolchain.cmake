@@ -83,5 +83,9 @@ endif()
 
 find_program(PADDOCK_MOLD mold)
 if(PADDOCK_MOLD AND NOT CMAKE_CROSSCOMPILING)  # Debian's cross compilers do not find it
-  add_link_options(-fuse-ld=mold)
+  include(CheckLinkerFlag)
+  check_linker_flag(CXX -fuse-ld=mold PADDOCK_MOLD_WORKS)  # mold 2.40 cannot read the linker scripts of gcc 16
+  if(PADDOCK_MOLD_WORKS)
+    add_link_options(-fuse-ld=mold)
+  endif()
 endif()
