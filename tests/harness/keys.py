@@ -27,7 +27,7 @@ class Keys:
         self.directory.mkdir(parents=True, exist_ok=True)
         self.ca = self.directory / "ca.pem"
         run("openssl", "req", "-x509", *self.EC, "-keyout", self.store("ca", "key"), "-out", self.ca, "-subj",
-            f"/CN={name}", "-days", "30")
+            f"/CN={name}", "-days", "30", "-addext", "keyUsage=keyCertSign,cRLSign,digitalSignature")  # Python 3.13 requires it
 
     def store(self, name, kind="pem"):
         return self.directory / f"{name}.{kind}"

@@ -61,8 +61,9 @@ def exit_if_skipped(kind, error, traceback):
 
 
 @functools.cache
-def has_dns(paddockd):
-    return "built without: the DNS port" not in subprocess.check_output([paddockd, "--version"], text=True)
+def has_dns(*paddockd):
+    """`paddockd`: the program, after the wrapper that it needs to start."""
+    return "built without: the DNS port" not in subprocess.check_output([*paddockd, "--version"], text=True)
 
 
 def skip_for_dns():

@@ -90,7 +90,7 @@ class Server:
         return self.wrapper + [self.program, *defines, config]
 
     def start(self, wait=True, stderr=None):
-        if "paddock.discovery.dnsPort" in self.settings and not missing.has_dns(self.program):
+        if "paddock.discovery.dnsPort" in self.settings and not missing.has_dns(*self.wrapper, self.program):
             missing.skip_for_dns()
         data = Path(self.settings["dataDir"])
         data.mkdir(parents=True, exist_ok=True)

@@ -17,7 +17,7 @@ from pathlib import Path
 TESTS = Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS), str(TESTS / "etcd")]
 import port as grpc
-from harness import cases, discovery
+from harness import cases, discovery, missing
 from harness.etcd import PATIENT, EtcdEnsemble
 from harness.http import ask
 from harness.jute import Writer
@@ -44,6 +44,8 @@ def sanitizer_wrapper():
 class MixedLoadCase(cases.ServerCase):
     def setUp(self):
         super().setUp()
+        if not missing.has_dns(*sanitizer_wrapper(), cases.options.server):
+            missing.skip_for_dns()
         keys = Keys(self.directory / "keys")
         keys.issue("server", "/CN=server")
         self.context = keys.context("server")
