@@ -125,6 +125,8 @@ TEST_CASE("among two hundred seeds everything that matters comes about") {
                            "sessions: a client leaves a write behind",
                            "sessions: a follower truncates a write in flight",
                            "sessions: commits stall",
+                           "sessions: only a follower knows of a commit",
+                           "promotion: the new server does not know of it",
                            "sessions: a client returns during its expiry",
                            "failover as in ZooKeeper",
                            "failover: a client stays",
