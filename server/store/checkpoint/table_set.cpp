@@ -166,7 +166,8 @@ Result<std::shared_ptr<Table>> TableSet::write_table(znode::Delta delta, uint64_
                                                      TableCompression compression) {
   if (delta.entries.empty()) return std::shared_ptr<Table>();
   constexpr size_t kLookahead = 4;
-  const std::vector<const znode::Delta::Entry*> entries = newest_entries_by_key(delta);
+  const znode::Delta consumed = std::move(delta);  // its memory is free before the manifest is synced
+  const std::vector<const znode::Delta::Entry*> entries = newest_entries_by_key(consumed);
   TableWriter writer = new_table(compression);
   for (size_t index = 0; index < entries.size(); ++index) {
     const znode::Delta::Entry& entry = *entries[index];
