@@ -2,6 +2,13 @@
 #
 # It omits debug information (PaddockToolchain.cmake), compiles each module as one unit, and spends less on the optimization of
 # code that serves no requests. Include this file after the modules and programs are defined, and before the tests.
+
+# Every unit instantiates the same templates of Asio, JSON, fmt and the standard library, which takes longer than its own code.
+# A sanitizer also instruments each copy.
+get_property(modules GLOBAL PROPERTY PADDOCK_COMPILED_ROOMS)
+if(PADDOCK_QUICK_BUILD OR PADDOCK_SANITIZE)
+  set_target_properties(${modules} paddockd PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
+endif()
 if(NOT PADDOCK_QUICK_BUILD)
   return()
 endif()
@@ -17,9 +24,6 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Draft")  # there, these levels would add work 
   set_property(TARGET ${moderately_optimized} APPEND PROPERTY COMPILE_OPTIONS -O1)
 endif()
 
-# Every unit instantiates the same templates of Asio, JSON, fmt and the standard library, which takes longer than its own code.
-get_property(modules GLOBAL PROPERTY PADDOCK_COMPILED_ROOMS)
-set_target_properties(${modules} paddockd PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 # The largest unit must fit into the memory that scripts/jobs allows for a compiler.
 target_compile_options(client_shell PRIVATE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-expand=30>)
 
