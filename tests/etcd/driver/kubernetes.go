@@ -2,12 +2,14 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"math/rand"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -48,7 +50,7 @@ func measureKubernetes() {
 		client, previous := connect(1), listed
 		for range compactions {
 			current := <-periodEnds
-			admitted(func() (*clientv3.CompactResponse, error) { return client.Compact(ctx, previous) })
+			compact(client, previous)
 			previous = current
 		}
 	})
@@ -59,25 +61,50 @@ func measureKubernetes() {
 	require(*keyCount >= workers, "--keys must be at least %d", workers)
 	var done atomic.Int64
 	measureCount(clients, *updateCount, func(client *clientv3.Client, worker, _ int) time.Duration {
-		// Each worker has its own keys, so every comparison succeeds.
-		number := rand.Intn(*keyCount/workers)*workers + worker
-		key, began := loadKey(number), time.Now()
-		response := admitted(client.Txn(ctx).If(clientv3.Compare(clientv3.ModRevision(key), "=", revisions[number])).
-			Then(clientv3.OpPut(key, anyLoadValue())).Else(clientv3.OpGet(key)).Commit)
+		number := rand.Intn(*keyCount/workers)*workers + worker // each worker has its own keys
+		began := time.Now()
+		revisions[number] = compareAndSwap(client, loadKey(number), revisions[number])
 		latency := time.Since(began)
-		require(response.Succeeded, "%s has changed since revision %d", key, revisions[number])
-		revisions[number] = response.Header.Revision
 
 		count := done.Add(1)
 		if count%updatesPerRenewal == 0 {
-			must(client.KeepAliveOnce(ctx, leases[rand.Intn(len(leases))]))
+			lease := leases[rand.Intn(len(leases))]
+			admitted(func() (*clientv3.LeaseKeepAliveResponse, error) { return client.KeepAliveOnce(ctx, lease) })
 		}
 		if count%period == 0 && count/period <= compactions {
-			periodEnds <- response.Header.Revision
+			periodEnds <- revisions[number]
 		}
 		return latency
 	})
 	background.Wait()
+}
+
+// compareAndSwap updates a key that no other caller writes, exactly once, and returns its new revision.
+func compareAndSwap(client *clientv3.Client, key string, revision int64) int64 {
+	value, attempts := anyLoadValue(), 0
+	response := admitted(func() (*clientv3.TxnResponse, error) {
+		attempts++
+		return client.Txn(context.Background()).If(clientv3.Compare(clientv3.ModRevision(key), "=", revision)).
+			Then(clientv3.OpPut(key, value)).Else(clientv3.OpGet(key)).Commit()
+	})
+	if response.Succeeded {
+		return response.Header.Revision
+	}
+	found := response.Responses[0].GetResponseRange().Kvs
+	require(attempts > 1 && len(found) == 1 && string(found[0].Value) == value, "%s has changed since revision %d", key, revision)
+	return found[0].ModRevision
+}
+
+func compact(client *clientv3.Client, revision int64) {
+	attempts := 0
+	admitted(func() (*clientv3.CompactResponse, error) {
+		attempts++
+		response, err := client.Compact(context.Background(), revision)
+		if attempts > 1 && errors.Is(err, rpctypes.ErrCompacted) {
+			err = nil
+		}
+		return response, err
+	})
 }
 
 // watchUpdates returns when it has seen every update with its previous value.

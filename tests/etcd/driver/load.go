@@ -74,11 +74,17 @@ func reportLatencies(latencies []time.Duration, elapsed, cpu time.Duration) {
 
 var shedCalls atomic.Int64
 
-// admitted repeats a call that an overloaded server rejects, as etcd does when a member applies entries too slowly.
+// isOverload reports the errors that etcd returns when a member applies entries too slowly or its disk stalls.
+func isOverload(err error) bool {
+	overloads := []error{rpctypes.ErrTooManyRequests, rpctypes.ErrTimeout, rpctypes.ErrTimeoutDueToLeaderFail, rpctypes.ErrLeaderChanged}
+	return slices.ContainsFunc(overloads, func(overload error) bool { return errors.Is(err, overload) })
+}
+
+// admitted repeats a call for up to a minute while the server is overloaded. An attempt that timed out may have taken effect.
 func admitted[T any](call func() (T, error)) T {
-	for {
+	for began := time.Now(); ; {
 		response, err := call()
-		if !errors.Is(err, rpctypes.ErrTooManyRequests) {
+		if !isOverload(err) || time.Since(began) > time.Minute {
 			return must(response, err)
 		}
 		shedCalls.Add(1)
