@@ -122,7 +122,8 @@ class Links(unittest.TestCase):
 class Scripts(unittest.TestCase):
     def test_an_unknown_row_is_rejected_with_the_known_ones(self):
         for script, *mode in (("bench-vs-zookeeper", "--ensemble"), ("bench-vs-etcd",)):
-            done = subprocess.run([TOP / "scripts" / script, *mode, "--rows", "far"], capture_output=True, text=True, check=False)
+            command = [sys.executable, TOP / "scripts" / script, *mode, "--rows", "far"]
+            done = subprocess.run(command, capture_output=True, text=True, check=False)
             self.assertEqual(done.returncode, 2, done.stderr)
             self.assertIn("distance", done.stderr)
 
