@@ -96,7 +96,7 @@ function(paddock_wrong_arrow name room include)
   target_link_libraries(wrong_arrow_${name} PRIVATE ${link})
   add_test(NAME wrong_arrow_${name}
     COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR} --target wrong_arrow_${name})
-  set_tests_properties(wrong_arrow_${name} PROPERTIES LABELS "unit;quick" RESOURCE_LOCK build
+  set_tests_properties(wrong_arrow_${name} PROPERTIES LABELS "unit;quick" RESOURCE_LOCK build ENVIRONMENT LC_ALL=C
     PASS_REGULAR_EXPRESSION "${include}: No such file;'${include}' file not found")
 endfunction()
 
