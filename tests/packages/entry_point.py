@@ -64,7 +64,7 @@ class EntryPoint(cases.ServerCase):
     def made(self, **variables):
         """The settings of a new container, which paddockd must take."""
         (self.directory / "conf" / "zoo.cfg").unlink(missing_ok=True)
-        self.run_one("bash", "-c", f"paddockd --check {self.directory}/conf/zoo.cfg", **variables)
+        self.run_one("bash", "-c", f"paddockd --check '{self.directory}/conf/zoo.cfg'", **variables)
         text = (self.directory / "conf" / "zoo.cfg").read_text()
         return dict(line.split("=", 1) for line in text.splitlines())
 
@@ -130,7 +130,7 @@ class EntryPoint(cases.ServerCase):
                       f"{{ echo ruok; sleep 1; }} | nc 127.0.0.1 {port} | grep imok",
                       f"exec 3<>/dev/tcp/127.0.0.1/{port}; printf ruok >&3; [[ $(cat <&3) == imok ]]",
                       f"[[ $(exec 3<>/dev/tcp/127.0.0.1/{port}; printf mntr >&3; grep zk_server_state <&3) == *standalone ]]",
-                      f"cd {self.directory} && ./bin/zkCli.sh -server 127.0.0.1:{port} ls / | grep zookeeper",
+                      f"cd '{self.directory}' && ./bin/zkCli.sh -server 127.0.0.1:{port} ls / | grep zookeeper",
                       "zkServer.sh status | grep 'Mode: standalone'"):
             with self.subTest(probe):
                 if " nc " in probe:
@@ -218,7 +218,7 @@ class EntryPoint(cases.ServerCase):
         (self.directory / "conf" / "zoo.cfg").unlink()  # the entry point has written one without the variables
         self.start(ZOOKEEPER_CLIENT_PORT=str(port), ZOOKEEPER_CLIENT_PORT_ADDRESS="127.0.0.1", ZOOKEEPER_ADMIN_ENABLE_SERVER="false",
                    KAFKA_OPTS="-Xmx1g\n -javaagent:/opt/exporter.jar=7071:/opt/rules.yml")
-        self.wait_until(f"grep 'binding to port .*127.0.0.1:{port}' {self.directory}/log.txt")
+        self.wait_until(f"grep 'binding to port .*127.0.0.1:{port}' '{self.directory}/log.txt'")
         self.wait_until(f"cub zk-ready 127.0.0.1:{port}/kafka 30")
         self.wait_until(f"zookeeper-shell 127.0.0.1:{port} ls / | grep -F '[zookeeper]'")
         self.wait_until(f"echo 'ls /' | zookeeper-shell 127.0.0.1:{port} | grep -F '[zookeeper]'")

@@ -9,7 +9,7 @@ class Disk:
     """A data directory below which only what was synced survives cut()."""
 
     def __init__(self, shim, root):
-        self.shim = str(shim)
+        self.shim = Path(shim).resolve()
         self.root = Path(root)
         self.shadow = self.root.with_name(self.root.name + ".durable")
         self.control = self.root.with_name(self.root.name + ".control")
@@ -18,8 +18,10 @@ class Disk:
         self.settle()
 
     def environment(self, entries_too=False):
-        env = {"LD_PRELOAD": self.shim, "PADDOCK_SHIM_ROOT": str(self.root), "PADDOCK_SHIM_SHADOW": str(self.shadow),
-               "PADDOCK_SHIM_CONTROL": str(self.control)}
+        # LD_PRELOAD cannot hold a path with a space.
+        search_path = ":".join(filter(None, (str(self.shim.parent), os.environ.get("LD_LIBRARY_PATH"))))
+        env = {"LD_PRELOAD": self.shim.name, "LD_LIBRARY_PATH": search_path, "PADDOCK_SHIM_ROOT": str(self.root),
+               "PADDOCK_SHIM_SHADOW": str(self.shadow), "PADDOCK_SHIM_CONTROL": str(self.control)}
         return dict(env, PADDOCK_SHIM_ENTRIES="1") if entries_too else env
 
     def mode(self, letter):

@@ -187,7 +187,7 @@ class Resuming(SuiteCase):
         self.add("first")
         # timeout does not pass on a signal that arrives before its fork() has returned, so the test waits until it sleeps.
         self.write("endless", "until grep -q '^State:.S' /proc/$PPID/status; do :; done; sleep 600 >running & wait")
-        self.add("second", f"test -e resumed || exec {TOP}/tests/harness/in_directory data sh endless", "DEPENDS first")
+        self.add("second", f"test -e resumed || exec '{TOP}/tests/harness/in_directory' data sh endless", "DEPENDS first")
         script = f"import pathlib, run; run.run_all('sources', pathlib.Path('{self.build}'))"
         for interruption in (signal.SIGINT, signal.SIGKILL):
             with subprocess.Popen(["env", "--default-signal=INT", sys.executable, "-c", script], cwd=Path(__file__).parent,
