@@ -8,6 +8,23 @@ if(NOT dns MATCHES "^(AUTO|ON|OFF)$")
 endif()
 
 include(PaddockConda)
+
+# CMake prefers the prefixes in PATH to /usr. It would combine the fmt of conda's base environment with the system's spdlog,
+# which was built with another fmt. So a conda environment is used only if it has the compiler or is in CMAKE_PREFIX_PATH.
+function(paddock_ignore_other_conda_environments)
+  string(REPLACE ":" ";" directories "$ENV{PATH}")
+  string(REPLACE ":" ";" requested "${CMAKE_PREFIX_PATH};$ENV{CMAKE_PREFIX_PATH}")
+  list(TRANSFORM requested REPLACE "/+$" "")
+  foreach(directory IN LISTS directories)
+    get_filename_component(prefix "${directory}/.." ABSOLUTE)
+    if(IS_DIRECTORY "${prefix}/conda-meta" AND NOT prefix IN_LIST requested)
+      list(APPEND CMAKE_IGNORE_PREFIX_PATH "${prefix}")
+    endif()
+  endforeach()
+  return(PROPAGATE CMAKE_IGNORE_PREFIX_PATH)
+endfunction()
+paddock_ignore_other_conda_environments()
+
 set(missing_dependencies "")
 
 macro(paddock_missing name debian)

@@ -1,8 +1,10 @@
 #!/usr/bin/python3
 """Tests what CMake and the server say about missing libraries: dependencies.py SERVER --cmake PROGRAM --compiler PROGRAM --dns BOOL"""
+import os
 import subprocess
 import sys
 from pathlib import Path
+from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
@@ -55,6 +57,15 @@ class Dependencies(cases.ServerCase):
         _, error = self.configure(f"-DCMAKE_PREFIX_PATH={prefix}")
         self.assertNotIn("libseccomp", error)
         self.assertIn("libyaml", error)
+
+    def test_a_conda_environment_without_the_compiler_is_used_only_on_request(self):
+        base = self.directory / "base"
+        for name in ("bin", "conda-meta", "lib/cmake/CLI11"):
+            (base / name).mkdir(parents=True)
+        (base / "lib/cmake/CLI11/CLI11Config.cmake").write_text('message(NOTICE "CLI11 from conda")')
+        with mock.patch.dict(os.environ, PATH=f"{base}/bin:{os.environ['PATH']}"):
+            self.assertNotIn("CLI11 from conda", self.configure()[0])
+            self.assertIn("CLI11 from conda", self.configure("-UCLI11_DIR", f"-DCMAKE_PREFIX_PATH={base}/")[0])
 
     def test_version_and_check_name_the_dns_port_exactly_if_it_was_left_out(self):
         is_left_out = cases.options.dns == "FALSE"
