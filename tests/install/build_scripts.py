@@ -141,6 +141,19 @@ class InstallDependencies(ScriptCase):
         self.assertNotIn("protozero", self.install(PADDOCK_APT="OFF")[0])
 
 
+class Build(ScriptCase):
+    def test_the_cache_is_discarded_only_if_cmake_has_never_succeeded(self):
+        script = self.write("scripts/build", (TOP / "scripts/build").read_text())
+        for name in ("scripts/install-dependencies", "scripts/jobs", "bin/ninja"):
+            self.write(name, "#!/bin/bash\n").chmod(0o755)
+        self.program("cmake", 'echo "$*" >&2')
+        for preset, directory in (("release", "build"), ("debug", "build/debug")):
+            self.write(f"{directory}/CMakeCache.txt", "")
+            self.assertIn("--fresh", self.run_script("bash", script, preset).stdout)
+            self.write(f"{directory}/build.ninja", "")
+            self.assertNotIn("--fresh", self.run_script("bash", script, preset).stdout)
+
+
 class Python(ScriptCase):
     def test_the_choice_follows_the_documented_order(self):
         script = self.write("python", (TOP / "scripts/python").read_text().replace("/usr/bin/python3", f"{self.root}/bin/system"))
