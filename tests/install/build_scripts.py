@@ -101,6 +101,7 @@ class InstallDependencies(ScriptCase):
     def test_the_boost_that_the_user_names_needs_no_package(self):
         self.write("opt/include/boost/version.hpp", "#define BOOST_VERSION 108500\n")
         self.assertEqual(self.install(boost=74, Boost_ROOT=str(self.root / "opt")), ("", []))
+        self.assertEqual(self.install(boost=74, OFFERED="74", CMAKE_PREFIX_PATH=f"/nowhere:{self.root}/opt"), ("", []))
 
     def test_a_release_without_a_suitable_boost_is_reported(self):
         output, calls = self.install(boost=74, code=1, OFFERED="74")
@@ -122,6 +123,7 @@ class InstallDependencies(ScriptCase):
         self.program("c++", "true")
         output, calls = self.install(boost=81, MISSING="libedit-dev")
         self.assertRegex(output, "root or sudo is needed to install: .*libedit-dev")
+        self.assertIn("PADDOCK_APT=OFF", output)
         self.assertEqual(calls, [])
 
     def test_a_conda_environment_replaces_apt_only_if_it_has_the_compiler(self):
