@@ -91,6 +91,7 @@ TEST_CASE("a leader that was paused expires nobody, deposed or not") {
   ensemble.run();
   on_follower.heard();
   SECTION("not deposed: whoever calls when it is back is alive") {
+    ensemble.pass(3'500);  // so that both sessions time out during the pause
     ensemble.pause(leader);
     for (int i = 0; i < 10; ++i) {
       ensemble.pass(200);

@@ -42,6 +42,26 @@ void expect_empty_and_damaged(StoreDriver& driver, const std::string& what) {
   CHECK(driver.state->checksum() == TreeHistory().after(0));
 }
 
+TEST_CASE("corruption in a received snapshot stops the store, and counts as a lost disk after a restart") {
+  FaultyEnv env;
+  make_used(env);
+  const std::string snapshot = "/data/paddock/snapshot.1";
+  {
+    StoreDriver driver(env, ensemble_options(true));
+    expect_open(driver);
+    driver.submit_snapshot(100, 100);
+    driver.submit(WriteEpochs{driver.next_seq(), {3, 3}});  // its completion shows that the file exists
+    REQUIRE(driver.wait());
+    REQUIRE((*env.open(snapshot, Env::Open::existing))->write_at(24, "corrupt").ok());
+    driver.submit(SnapshotEnd{driver.next_seq()});
+    // A store that accepts the snapshot copies it into the checkpoint and removes it.
+    while (driver.fault().empty() && *env.exists(snapshot)) std::this_thread::yield();
+    CHECK_THAT(driver.fault(), Catch::Contains(snapshot));
+  }
+  StoreDriver driver(env, ensemble_options(true));
+  expect_empty_and_damaged(driver, snapshot);
+}
+
 TEST_CASE(
     "damage of a member of an ensemble is put aside whole, and told until it holds an epoch's history "
     "again") {
