@@ -42,6 +42,13 @@ def apache_classpath(program=APACHE):
     return ":".join(str(jar) for jar in jars if jar.exists())
 
 
+def preload_environment(library):
+    """The variables that load a library into a server. LD_PRELOAD alone cannot hold a path with a space."""
+    library = Path(library).resolve()
+    search_path = ":".join(filter(None, (str(library.parent), os.environ.get("LD_LIBRARY_PATH"))))
+    return {"LD_PRELOAD": library.name, "LD_LIBRARY_PATH": search_path}
+
+
 class Server:
     """One standalone server: 'apache', 'apache-VERSION' or the path of a paddockd. Owns its process, not its directory."""
 

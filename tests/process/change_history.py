@@ -14,6 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.cases import ServerCase
 from harness.ensemble import Ensemble
+from harness.servers import preload_environment
 from harness.wire import Session, create_body, set_body
 
 HOUR_MS = 3_600_000
@@ -47,7 +48,7 @@ class OneServer(HistoryCase):
     def start_with_clock(self, shift_ms):
         self.clock = self.directory / "clock"
         self.clock.write_bytes(struct.pack("q", shift_ms))
-        environment = {"LD_PRELOAD": str(cases.options.shim.resolve()), "PADDOCK_CLOCK_FILE": str(self.clock)}
+        environment = {**preload_environment(cases.options.shim), "PADDOCK_CLOCK_FILE": str(self.clock)}
         return self.make_server(environment=environment).start()
 
     def shift_clock(self, shift_ms):

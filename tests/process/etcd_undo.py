@@ -19,6 +19,7 @@ from harness.etcd import end_process
 from harness.etcd_cases import EVERYTHING, EtcdCase
 from harness.jute import Reader, Writer
 from harness.keys import Keys
+from harness.servers import preload_environment
 from harness.wire import Session, Wire, create_body, path_body
 
 HOUR_MS = 3_600_000
@@ -256,7 +257,7 @@ class Times(UndoCase):
                 file.write(struct.pack("q", hours * HOUR_MS))
 
         set_clock(-10)
-        self.make()[1].environment |= {"LD_PRELOAD": str(cases.options.shim.resolve()), "PADDOCK_CLOCK_FILE": str(clock)}
+        self.make()[1].environment |= {**preload_environment(cases.options.shim), "PADDOCK_CLOCK_FILE": str(clock)}
         client = self.cluster.start().wait_etcd().gateway()
         client.put("/a", "first")
         set_clock(-8)

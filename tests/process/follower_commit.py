@@ -19,6 +19,7 @@ from harness import cases
 from harness.etcd import PATIENT, EtcdEnsemble
 from harness.jute import Writer
 from harness.links import Link, route_quorum
+from harness.servers import preload_environment
 from harness.wire import Session, create_body, path_body, read_stat, set_body
 from slow_peers import SETTINGS
 
@@ -82,7 +83,7 @@ class FollowerCommit(cases.ServerCase):
         self.ensemble = EtcdEnsemble(self.directory, [cases.options.server] * 3, SETTINGS | PATIENT | (settings or {}))
         self.addCleanup(self.ensemble.kill)
         for member in self.ensemble:
-            member.environment.update(LD_PRELOAD=str(cases.options.shim.resolve()), PADDOCK_SLOW_FILE=str(member.directory / "slow"))
+            member.environment.update(preload_environment(cases.options.shim), PADDOCK_SLOW_FILE=str(member.directory / "slow"))
         links = route_quorum(self.ensemble, HoldingLink)
         self.leader = self.ensemble[self.ensemble.start().wait_etcd().wait_leader()]
         self.follower, self.other = (self.ensemble[number] for number in self.ensemble.others(self.leader.number))

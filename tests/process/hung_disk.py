@@ -12,7 +12,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.ensemble import Ensemble
-from harness.servers import free_port
+from harness.servers import free_port, preload_environment
 from harness.wire import Session, create_body
 
 # The server with the hung disk stays connected, and keeps its role.
@@ -34,7 +34,7 @@ class HungDisk(cases.ServerCase):
         return self.directory / f"hangs-{server.address[1]}"
 
     def prepare(self, server):
-        server.environment = {"LD_PRELOAD": str(Path(cases.options.shim).resolve()), "PADDOCK_SLOW_FILE": str(self.switch_of(server))}
+        server.environment = {**preload_environment(cases.options.shim), "PADDOCK_SLOW_FILE": str(self.switch_of(server))}
         server.settings |= {"admin.enableServer": "true", "admin.serverPort": free_port()}
 
     def metrics_of(self, server):

@@ -10,6 +10,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.ensemble import Ensemble, write
+from harness.servers import preload_environment
 from harness.wire import Session, set_body
 
 SETTINGS = {"tickTime": 1000, "initLimit": 600, "syncLimit": 600}
@@ -21,7 +22,7 @@ class LastingFaults(cases.ServerCase):
         self.ensemble = Ensemble(self.directory, [cases.options.server] * count, {**SETTINGS, **settings})
         self.addCleanup(self.ensemble.kill)
         for member in self.ensemble:
-            member.environment.update(LD_PRELOAD=str(cases.options.shim.resolve()),
+            member.environment.update(preload_environment(cases.options.shim),
                                       PADDOCK_SLOW_FILE=str(self.hang_file(member)))
         self.ensemble.start()
         leader = self.ensemble[self.ensemble.wait_leader()]

@@ -16,7 +16,7 @@ from harness.ensemble import APACHE
 from harness.etcd import EtcdEnsemble, fetch
 from harness.etcd_entry import EntryCluster
 from harness.http import ask
-from harness.servers import free_port
+from harness.servers import free_port, preload_environment
 from harness.wire import Session, create_body
 
 KEY = "paddock.leaderPriority"
@@ -147,7 +147,7 @@ class Transfers(PriorityCase):
 
     def test_a_hung_disk_is_found_although_nobody_writes(self):
         for member in self.make():
-            member.environment = {"LD_PRELOAD": str(cases.options.shim.resolve()), "PADDOCK_SLOW_FILE": str(member.directory / "hangs")}
+            member.environment = {**preload_environment(cases.options.shim), "PADDOCK_SLOW_FILE": str(member.directory / "hangs")}
         leader, preferred = self.start()
         self.ensemble.wait_members()
         (preferred.directory / "hangs").touch()

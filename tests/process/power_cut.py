@@ -4,6 +4,8 @@ import shutil
 import subprocess
 from pathlib import Path
 
+from harness.servers import preload_environment
+
 
 class Disk:
     """A data directory below which only what was synced survives cut()."""
@@ -18,9 +20,7 @@ class Disk:
         self.settle()
 
     def environment(self, entries_too=False):
-        # LD_PRELOAD cannot hold a path with a space.
-        search_path = ":".join(filter(None, (str(self.shim.parent), os.environ.get("LD_LIBRARY_PATH"))))
-        env = {"LD_PRELOAD": self.shim.name, "LD_LIBRARY_PATH": search_path, "PADDOCK_SHIM_ROOT": str(self.root),
+        env = {**preload_environment(self.shim), "PADDOCK_SHIM_ROOT": str(self.root),
                "PADDOCK_SHIM_SHADOW": str(self.shadow), "PADDOCK_SHIM_CONTROL": str(self.control)}
         return dict(env, PADDOCK_SHIM_ENTRIES="1") if entries_too else env
 

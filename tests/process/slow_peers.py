@@ -13,6 +13,7 @@ from harness import cases
 from harness.ensemble import STALL_KEY, Ensemble
 from harness.jute import Reader, Writer
 from harness.links import route_quorum
+from harness.servers import preload_environment
 from harness.wire import (
     OPS,
     PING_XID,
@@ -35,7 +36,7 @@ class SlowCase(cases.ServerCase):
         # Syncs take no time unless this file exists, so a busy disk does not prolong an election.
         self.slow = self.directory / "slow"
         for member in self.ensemble:
-            member.environment.update(LD_PRELOAD=str(cases.options.shim.resolve()), PADDOCK_SLOW_FILE=str(self.slow))
+            member.environment.update(preload_environment(cases.options.shim), PADDOCK_SLOW_FILE=str(self.slow))
 
     def start(self):
         self.ensemble.start()
