@@ -13,6 +13,24 @@ if(NOT PADDOCK_QUICK_BUILD)
   return()
 endif()
 
+# Compiles the targets with -${level}. Recent versions of gcc reject a header that was precompiled at another level.
+function(paddock_optimize level)
+  set_property(TARGET ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -${level})
+  if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
+    return()
+  endif()
+  foreach(target IN LISTS ARGN)
+    get_target_property(pch ${target} PRECOMPILE_HEADERS_REUSE_FROM)
+    if(NOT TARGET ${pch}_${level})
+      get_target_property(headers ${pch} PRECOMPILE_HEADERS)
+      get_target_property(libraries ${pch} LINK_LIBRARIES)
+      paddock_pch(${pch}_${level} HEADERS ${headers} LINKS ${libraries})
+      target_compile_options(${pch}_${level} PRIVATE -${level})
+    endif()
+    set_property(TARGET ${target} PROPERTY PRECOMPILE_HEADERS_REUSE_FROM ${pch}_${level})
+  endforeach()
+endfunction()
+
 # These modules parse configuration, render reports or wait for a server.
 set(lightly_optimized client client_agent client_agent_port client_four_letter client_recipes client_shell client_tools
   protocol_config protocol_gssapi protocol_http protocol_reports
@@ -20,8 +38,8 @@ set(lightly_optimized client client_agent client_agent_port client_four_letter c
 # These serve monitoring and logins, or read whole logs.
 set(moderately_optimized protocol_sasl server_admin server_admin_service server_inspect server_logging)
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Draft")  # there, these levels would add work and invalidate the precompiled headers
-  set_property(TARGET ${lightly_optimized} APPEND PROPERTY COMPILE_OPTIONS -Og)
-  set_property(TARGET ${moderately_optimized} APPEND PROPERTY COMPILE_OPTIONS -O1)
+  paddock_optimize(Og ${lightly_optimized})
+  paddock_optimize(O1 ${moderately_optimized})
 endif()
 
 # The largest unit must fit into the memory that scripts/jobs allows for a compiler.
