@@ -112,8 +112,7 @@ Result<std::optional<zab::MemberDirectory>> look_up_members(const PeerSettings& 
   }
   auto directory = await_directory(io, secured, lookup);
   tasks->close();
-  // Cancelled operations share the handshake threads, which must end before the io_context does.
-  io.poll();
+  io.poll();  // completes the cancelled operations
   return directory;
 }
 

@@ -26,6 +26,29 @@ std::chrono::nanoseconds total_cpu_time(const std::vector<std::unique_ptr<IoThre
   return total;
 }
 
+// Asio shuts down a context's services before its scheduler, which discards the pending handlers without a
+// lock. From then on, no thread may post to the context.
+class StopWithLoop : public boost::asio::execution_context::service {
+ public:
+  static inline boost::asio::execution_context::id id;
+
+  explicit StopWithLoop(boost::asio::execution_context& loop) : service(loop) {}
+
+  void add(IoThreads& threads) {
+    std::erase_if(running_, [](const auto& entry) { return entry.expired(); });
+    running_.emplace_back(std::shared_ptr<IoThreads>(threads.lifetime().lock(), &threads));
+  }
+
+ private:
+  void shutdown() override {
+    for (const auto& entry : running_) {
+      if (IoThreads* const threads = entry.lock().get()) threads->stop();
+    }
+  }
+
+  std::vector<std::weak_ptr<IoThreads>> running_;  // an entry expires in stop()
+};
+
 }  // namespace
 
 IoThread::IoThread(const std::string& name, std::chrono::microseconds idle_poll)
@@ -65,6 +88,7 @@ void IoThread::stop() {
 
 IoThreads::IoThreads(boost::asio::io_context& loop, size_t count, std::chrono::microseconds idle_poll)
     : loop_(loop) {
+  boost::asio::use_service<StopWithLoop>(loop).add(*this);
   for (size_t i = 0; i < count; ++i)
     threads_.push_back(std::make_unique<IoThread>(fmt::format("paddock-io-{}", i), idle_poll));
 }

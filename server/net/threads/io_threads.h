@@ -2,8 +2,8 @@
 // that run TLS handshakes. Handshakes have threads of their own, so they never delay an established
 // connection.
 //
-// Owner: Host. Declare it before the objects that use it. Threads: the loop thread, unless a method says
-// otherwise.
+// Owner: Host or PeerSecurity. Declare it before the objects that use it. Threads: the loop thread, unless a
+// method says otherwise.
 //
 // Shutdown
 // 1. Each user closes its objects by posting to the thread that runs them.
@@ -12,6 +12,8 @@
 //
 // The loop's io_context outlives this object. A handler that is posted to the loop must therefore not own a
 // socket or timer of an I/O thread: pass a DetachedStream or a weak_ptr.
+//
+// If a pending handler of the loop still owns this object, the io_context's destructor calls stop() first.
 #pragma once
 
 #include <boost/asio/executor_work_guard.hpp>

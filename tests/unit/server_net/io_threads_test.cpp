@@ -81,6 +81,19 @@ TEST_CASE("Mailbox: another thread cannot overtake a message that the reader has
   CHECK(received == std::vector<int>{1, 2, 3});
 }
 
+TEST_CASE("IoThreads: threads that a pending handler owns stop before the loop discards its handlers") {
+  bool had_stopped = false;
+  {
+    boost::asio::io_context loop;
+    std::shared_ptr<IoThreads> threads(new IoThreads(loop, 1), [&](const IoThreads* discarded) {
+      had_stopped = discarded->lifetime().expired();
+      delete discarded;
+    });
+    boost::asio::post(loop, [threads = std::move(threads)] {});
+  }
+  CHECK(had_stopped);
+}
+
 TEST_CASE("IoThreads: without threads the loop serves, and stop() runs what was posted before it") {
   boost::asio::io_context loop;
   CHECK(&IoThreads(loop).next() == &loop);
