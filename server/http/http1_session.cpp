@@ -153,11 +153,14 @@ void Http1Session::parse() {
       head_due_ = responder_.thread.now.plus_ms(limits().head_timeout_ms);
     beast::error_code error;
     used += parser_->put(boost::asio::const_buffer(input_.data() + used, input_.size() - used), error);
-    if (error == beast::http::error::need_more) {
-      // Beast does not limit the header of a chunk.
-      if (input_.size() - used > limits().max_header_bytes) reject(431, "header limit exceeded");
-      break;
-    }
+    const bool needs_more = error == beast::http::error::need_more;
+    // Depending on its version, Beast does not limit the header of a chunk, or reports a bad extension. The
+    // first two bytes can be the end of the previous chunk.
+    const bool is_open_chunk_header =
+        error == beast::http::error::bad_chunk_extension && input_.find('\n', used + 2) == std::string::npos;
+    if ((needs_more || is_open_chunk_header) && input_.size() - used > limits().max_header_bytes)
+      return reject(431, "header limit exceeded");
+    if (needs_more) break;
     if (error) return reject(error == beast::http::error::header_limit ? 431 : 400, error.message());
     if (!exchange_ && parser_->is_header_done()) begin_exchange();
     if (!parser_->body.empty()) exchange_->receive(std::exchange(parser_->body, {}));

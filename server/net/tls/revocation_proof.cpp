@@ -119,7 +119,11 @@ Finding standing_by_crl(X509* certificate, X509* issuer, X509_CRL* crl) {
     return unknown(take_openssl_reason());
   X509_STORE_CTX_set0_crls(context.get(), crls.get());
   X509_STORE_CTX_set_flags(context.get(), X509_V_FLAG_CRL_CHECK | X509_V_FLAG_PARTIAL_CHAIN);
-  if (X509_verify_cert(context.get()) == 1) return {CertificateStatus::good, {}};
+  if (X509_verify_cert(context.get()) == 1) {
+    // OpenSSL 3.6 ignores the CRL for a self-signed certificate.
+    if (X509_self_signed(certificate, 0) == 1) return standing_by_plain_crl(certificate, issuer, crl);
+    return {CertificateStatus::good, {}};
+  }
   const int error = X509_STORE_CTX_get_error(context.get());
   ERR_clear_error();
   if (is_about_certificates(error)) return standing_by_plain_crl(certificate, issuer, crl);

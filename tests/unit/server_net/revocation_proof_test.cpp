@@ -57,4 +57,14 @@ TEST_CASE("a list decides if it is the issuer's, signed by it, and of this time"
         CertificateStatus::unknown);  // the same name, another key
 }
 
+TEST_CASE("only its own CRL proves that a self-signed certificate is not revoked") {
+  const Authority authority;
+  X509* const root = const_cast<X509*>(authority.certificate());
+  const auto status_by_crl_of = [&](const Authority& signer) {
+    return standing_by_crl(root, root, parse_crl(signer.revoke({}, 0, 3600)).get()).standing;
+  };
+  CHECK(status_by_crl_of(authority) == CertificateStatus::good);
+  CHECK(status_by_crl_of(Authority("Other CA")) == CertificateStatus::unknown);
+}
+
 }  // namespace paddock::net
