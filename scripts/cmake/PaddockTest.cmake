@@ -3,7 +3,7 @@
 # One Catch2 program per room. ctest runs it whole: starting a process per case costs more than the cases.
 # Half of a build is the tests' own files; better code would save them less time than it costs to make.
 add_library(paddock_test_flags INTERFACE)
-target_compile_options(paddock_test_flags INTERFACE -O0)
+target_compile_options(paddock_test_flags INTERFACE -O0 "SHELL:-U _FORTIFY_SOURCE")  # some glibc versions warn of it at -O0
 target_compile_definitions(paddock_test_flags INTERFACE CATCH_CONFIG_FAST_COMPILE)
 
 function(paddock_test)

@@ -357,7 +357,8 @@ class UndoRun {
   // node also starts closed if its ACL might keep this session from creating its children.
   bool starts_closed(const UndoStep& step) const {
     if (counting_.contains(step.path)) return true;
-    return parents_.contains(step.path) && step.then->acl != std::vector<OwnedAcl>{OwnedAcl{}};
+    if (!parents_.contains(step.path)) return false;
+    return step.then->acl != std::vector<OwnedAcl>{OwnedAcl{}};
   }
 
   UndoWrite creation_of(const UndoTask& task, bool with_data) const {
@@ -424,9 +425,11 @@ class UndoRun {
     if (bytes < refused_bytes_) {
       const Outcome<Stat> outcome = send({std::move(whole)}).front();
       if (outcome) accepted_bytes_ = bytes;
-      const bool was_dropped =
-          outcome.err == ErrorCode::connection_loss && !interrupt::requested() && !shell_.zk().ended() &&
-          send({{OpCode::sync, "/"}, write_for(OpCode::exists, task)}).back().err == ErrorCode::no_node;
+      const auto is_missing = [&] {
+        return send({{OpCode::sync, "/"}, write_for(OpCode::exists, task)}).back().err == ErrorCode::no_node;
+      };
+      const bool was_dropped = outcome.err == ErrorCode::connection_loss && !interrupt::requested() &&
+                               !shell_.zk().ended() && is_missing();
       if (!was_dropped) return settle(task, outcome, creation(true));
       refused_bytes_ = bytes;
     }
