@@ -80,11 +80,14 @@ func isOverload(err error) bool {
 	return slices.ContainsFunc(overloads, func(overload error) bool { return errors.Is(err, overload) })
 }
 
-// admitted repeats a call for up to a minute while the server is overloaded. An attempt that timed out may have taken effect.
+// overloadLimit is long because a lagging etcd member can reject its clients for as long as the other members accept writes.
+const overloadLimit = 10 * time.Minute
+
+// admitted repeats a call while the server is overloaded. An attempt that timed out may have taken effect.
 func admitted[T any](call func() (T, error)) T {
 	for began := time.Now(); ; {
 		response, err := call()
-		if !isOverload(err) || time.Since(began) > time.Minute {
+		if !isOverload(err) || time.Since(began) > overloadLimit {
 			return must(response, err)
 		}
 		shedCalls.Add(1)
