@@ -76,6 +76,7 @@ if(TARGET paddockd)
   paddock_black_box(hardening LABELS compat COMMAND "${compat}/hardening.py" $<TARGET_FILE:paddockd>)
   paddock_black_box(tickets LABELS compat COMMAND "${compat}/tickets.py" $<TARGET_FILE:paddockd>)
   paddock_black_box(audit LABELS compat COMMAND "${compat}/audit.py" $<TARGET_FILE:paddockd>)
+  set_property(TEST audit APPEND PROPERTY FIXTURES_REQUIRED zookeeper_3.9.5)
   paddock_black_box(behaviour LABELS compat COMMAND "${compat}/behaviour.py" $<TARGET_FILE:paddockd>)
   paddock_black_box(libraries_c LABELS compat COMMAND "${compat}/libraries.py" $<TARGET_FILE:paddockd> C)
   paddock_black_box(libraries_java LABELS compat

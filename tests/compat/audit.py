@@ -181,8 +181,8 @@ class Compared(ServerCase):
         self.compare(tour)
 
     def test_what_is_audited_since_3_9(self):
-        if self.oracle == APACHE:
-            self.skipTest("3.8.0 tells neither of createTTL nor of what it cannot read")
+        if self.oracle == APACHE:  # 3.8.0 audits neither createTTL nor malformed requests
+            self.oracle = "apache-3.9.5"
 
         def tour(server):
             client = Session(server.address)
