@@ -156,9 +156,9 @@ void Http1Session::parse() {
     const bool needs_more = error == beast::http::error::need_more;
     // Depending on its version, Beast does not limit the header of a chunk, or reports a bad extension. The
     // first two bytes can be the end of the previous chunk.
-    const bool is_open_chunk_header =
+    const bool is_long_chunk_header =
         error == beast::http::error::bad_chunk_extension && input_.find('\n', used + 2) == std::string::npos;
-    if ((needs_more || is_open_chunk_header) && input_.size() - used > limits().max_header_bytes)
+    if (is_long_chunk_header || (needs_more && input_.size() - used > limits().max_header_bytes))
       return reject(431, "header limit exceeded");
     if (needs_more) break;
     if (error) return reject(error == beast::http::error::header_limit ? 431 : 400, error.message());
