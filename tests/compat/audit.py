@@ -16,7 +16,7 @@ from harness.cases import ServerCase
 from harness.dynamic import DynamicEnsemble
 from harness.java import SHORT_RUN, WITH_LOG
 from harness.jute import Writer
-from harness.servers import APACHE, Server, free_port, is_apache
+from harness.servers import APACHE, Server, apache_classpath, free_port, is_apache
 from harness.wire import OPEN_ACL, OPS, Session, create_body, path_body, set_body
 
 PORTS = tuple(map(int, os.environ.get("PADDOCK_TEST_PORTS", "25500-25999").split("-")))
@@ -183,6 +183,10 @@ class Compared(ServerCase):
     def test_what_is_audited_since_3_9(self):
         if self.oracle == APACHE:  # 3.8.0 audits neither createTTL nor malformed requests
             self.oracle = "apache-3.9.5"
+            try:
+                apache_classpath(self.oracle)
+            except SystemExit as not_fetched:  # CI rejects this skip
+                self.skipTest(str(not_fetched))
 
         def tour(server):
             client = Session(server.address)
