@@ -135,8 +135,16 @@ groups:
         expr: sum without (kind) (paddock_state_faults_total) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} of {{ $labels.job }} has found wrong data in its memory"
-          description: Read the log event state_corrupt, and test the memory of the machine.
+          summary: "{{ $labels.instance }} of {{ $labels.job }} has found that its data was wrong"
+          description: Run paddock health. Unless the server only differed from the quorum, test the memory of the machine.
+
+      - alert: ZooKeeperReplicasDiffer
+        expr: paddock_state_differs == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.job }} has other data than another server"
+          description: Run paddock health, which names the servers and the remedy.
 
       - alert: ZooKeeperCertificateEnds
         expr: paddock_certificate_days < 14

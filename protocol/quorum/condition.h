@@ -11,8 +11,23 @@
 
 namespace paddock::quorum {
 
-// From the best to the worst.
+// From the best to the worst. `diverged` is only exchanged with release 0.2.0, which has no Comparison.
 enum class TreeCondition : uint8_t { sound = 0, diverged = 1, corrupt = 2 };
+
+struct TreeDigest {
+  Zxid zxid;
+  uint64_t digest = 0;
+  friend bool operator==(const TreeDigest&, const TreeDigest&) = default;
+};
+
+// The sender's part in the comparison of the trees (server/replica/guards/digest_comparison.h).
+struct Comparison {
+  bool is_wanted = false;            // by the sender or by one of its learners
+  std::optional<Zxid> requested;     // the leader wants each server's digest at this zxid
+  std::optional<TreeDigest> own;     // the sender's answer; later than `requested` if it had passed that zxid
+  std::optional<TreeDigest> agreed;  // a quorum of voters has given this answer
+  friend bool operator==(const Comparison&, const Comparison&) = default;
+};
 
 struct Condition {
   TreeCondition tree = TreeCondition::sound;
@@ -22,6 +37,7 @@ struct Condition {
   Zxid found_at;                      // the sender's zxid when it found the tree wrong
   Zxid checked_at{-1};                // its zxid at the start of the last check that found its memory intact
   std::optional<ServerId> full_disk;  // it refuses writes that add data because of that server's disk
+  std::optional<Comparison> comparison;  // nothing: the sender is release 0.2.0
 
   bool is_healthy() const { return tree == TreeCondition::sound && !is_disk_low && !full_disk; }
   friend bool operator==(const Condition&, const Condition&) = default;

@@ -110,10 +110,27 @@ void check_state(const ServerReport& report, const ServerFindings& out) {
             report.is_serving() ? "serves data that fails its checksums, because no server has better data"
                                 : "has wrong data in memory, and serves no clients until it is repaired",
             "Start all voters. If the finding stays, restore a backup. See docs/corruption.md.");
+  } else if (!report.differs_from.empty()) {
+    const std::string others = fmt::format("server{} {}", report.differs_from.size() > 1 ? "s" : "",
+                                           fmt::join(report.differs_from, ", "));
+    out.add(Condition::replicas_differ, Severity::warning, "data differs from " + others,
+            "has other data than " + others,
+            report.cannot_save_tree
+                ? "A quorum agrees on other data, but this server cannot save its own first. Free space in "
+                  "its dataDir; the log event state_not_repaired gives the cause."
+                : "Start all voters on this release, so that a quorum can decide. If the finding stays, "
+                  "compare the servers with `paddock diff` and choose one: see docs/corruption.md.");
+  } else if (!report.saved_tree.empty()) {
+    out.add(Condition::state_repaired, Severity::warning, "data was replaced by the quorum's",
+            "had other data than a quorum of the voters, and has copied theirs",
+            fmt::format("Its previous data is kept in its dataDir: compare it with `paddock diff "
+                        "snapshot:DATADIR/paddock/{} /`. A restart clears this finding.",
+                        report.saved_tree));
   } else if (report.state_tolerated > 0) {
-    out.add(Condition::state_corrupt, Severity::warning, "unresolved digest mismatch",
-            "has continued after a digest mismatch, because no server had better data",
-            "Check the transaction that the log event state_corrupt names. A restart clears this finding.");
+    out.add(
+        Condition::state_corrupt, Severity::warning, "unresolved digest mismatch",
+        "has continued after a digest mismatch, because no server had better data",
+        "Check the transaction that the log event state_not_repaired names. A restart clears this finding.");
   } else if (report.state_repairs > 0) {
     out.add(Condition::state_repaired, Severity::warning, "data in memory was repaired",
             "has found wrong data in its memory, and has repaired it",
@@ -618,6 +635,7 @@ std::string_view name_of(Condition condition) {
                                                                   "storage_repaired",
                                                                   "port_down",
                                                                   "etcd_keys_exposed",
+                                                                  "replicas_differ",
                                                                   "state_repaired",
                                                                   "older_epoch",
                                                                   "lagging",

@@ -47,6 +47,7 @@ enum class Condition : uint8_t {
   storage_repaired,
   port_down,
   etcd_keys_exposed,
+  replicas_differ,
   state_repaired,
   older_epoch,
   lagging,

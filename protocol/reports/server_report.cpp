@@ -97,6 +97,10 @@ void parse_more(std::string_view text, ServerReport& report) {
   report.is_state_wrong = value_of(text, "State corrupt: ") == "true";
   report.state_repairs = count_of(text, "State repairs: ").value_or(0);
   report.state_tolerated = count_of(text, "State not repaired: ").value_or(0);
+  for (const std::string_view id : parts_of(value_of(text, "State differs from: ").value_or(""), ','))
+    report.differs_from.push_back(parse_number(id).value_or(-1));
+  report.cannot_save_tree = value_of(text, "State cannot be saved: ") == "true";
+  report.saved_tree = text_of(text, "State saved as: ");
   if (const auto writes = value_of(text, "Keeper writes: ")) report.has_keeper_writes = *writes == "true";
   report.max_sessions = count_of(text, "Max sessions: ");
   for (const std::string_view id : parts_of(value_of(text, "Observers: ").value_or(""), ','))
@@ -196,6 +200,10 @@ std::string more_of_srvr_text(const ServerReport& report) {
   if (report.is_state_wrong) line("State corrupt", true);
   if (report.state_repairs > 0) line("State repairs", report.state_repairs);
   if (report.state_tolerated > 0) line("State not repaired", report.state_tolerated);
+  if (!report.differs_from.empty())
+    line("State differs from", fmt::format("{}", fmt::join(report.differs_from, ",")));
+  if (report.cannot_save_tree) line("State cannot be saved", true);
+  if (!report.saved_tree.empty()) line("State saved as", report.saved_tree);
   number("Max sessions", report.max_sessions);
   if (!report.observers.empty()) line("Observers", fmt::format("{}", fmt::join(report.observers, ",")));
   number("Quorum silent ms", report.quorum_silent_ms);

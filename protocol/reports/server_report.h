@@ -108,9 +108,12 @@ struct ServerReport {
   bool is_memory_full = false;  // it refuses writes that add data (paddock.maxMemoryMiB)
   bool is_disk_low = false;     // its free space is below paddock.diskReserveMiB
   std::optional<int64_t> full_disk;  // it refuses writes that add data because of that server's disk
-  bool is_state_wrong = false;       // its data in memory fails a checksum or the digest
+  bool is_state_wrong = false;       // its data in memory fails a checksum
   int64_t state_repairs = 0;         // of such findings, since the start
   int64_t state_tolerated = 0;       // findings for which no server had better data
+  std::vector<int64_t> differs_from;  // the ids of connected servers that have another tree
+  bool cannot_save_tree = false;      // and therefore does not replace it by the quorum's
+  std::string saved_tree;             // the file in dataDir/paddock with the tree that it has replaced last
   // With paddock.keeperExtensions: whether its leader supports ClickHouse Keeper's writes.
   std::optional<bool> has_keeper_writes;
   std::optional<int64_t> max_sessions;  // paddock.maxSessions

@@ -201,6 +201,7 @@ constexpr auto kMetricHelp = std::to_array<MetricHelp>({
     {"paddock_serving", "1 if the server is standalone or part of a working quorum, otherwise 0."},
     {"paddock_slow_requests_total", "Requests that took 100 ms or more, by the stage that took longest."},
     {"paddock_state_corrupt", "1 while the data in memory is known to be wrong, otherwise 0."},
+    {"paddock_state_differs", "1 while the tree differs from that of a connected server, otherwise 0."},
     {"paddock_state_faults_total", "Findings of wrong data in memory, by the check that failed."},
     {"paddock_state_repairs_total", "Repairs of the data in memory."},
     {"paddock_thread_cpu_seconds_total", "CPU time in seconds, by kind of thread: loop, io or tls."},

@@ -94,6 +94,7 @@ void Host::arm_tick() {
     if (peers_) peers_->tick();
     admin_.tick(now());
     disk_reserve_.tick(now().monotonic);
+    tree_saver_.tick();
     if (store_.wants_delta()) replica_.cut_delta();
     step();
     if (members_ && members_->tick() && !port_drain_deadline_) drain();
@@ -168,7 +169,7 @@ void Host::history_fetched(const store::HistoryFetched& history) {
 }
 
 void Host::snapshot_piece(const store::SnapshotPiece& piece) {
-  if (admin_.take(piece)) return;
+  if (tree_saver_.take(piece) || admin_.take(piece)) return;
   replica_.engine().snapshot_piece(piece, now());
   step();
 }

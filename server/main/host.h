@@ -28,6 +28,7 @@
 #include "server/main/ensemble/peers.h"
 #include "server/main/ensemble/reconfiguration.h"
 #include "server/main/front_end_port.h"
+#include "server/main/tree_saver.h"
 #include "server/net/threads/io_threads.h"
 #include "server/replica/replica.h"
 #include "server/store/store.h"
@@ -86,6 +87,7 @@ class Host {
   history::HistoryStore* const history_;
   DiskReserve disk_reserve_{settings_, replica_, store_};
   BatchClock clock_;
+  TreeSaver tree_saver_{io_, settings_.store.data_dir, replica_, store_, [this] { step(); }};
   net::IoThreads io_threads_;  // before its users
   Instant tick_due_;           // at the latest
   zookeeper::Port zookeeper_;

@@ -107,11 +107,11 @@ void Core::take(const zab::Committed& decided, Now now) {
   SessionFrontEnd& clients = sessions.front_end();
   const history::LocalAuthor author = clients.before(*txn, now);
   front_ends.before(*txn, origin, now);
+  divergence_guard.before_transaction();
   znode::ApplyResult& result = machine.apply(*txn, author, sessions.watches(), sessions.events());
   // Before any client is answered, and before the checkpoint can get the change.
-  if (result.digest_mismatch || state_guard.has_finding()) state_guard.examine(now.monotonic);
-  if (state_guard.is_suspect() && !server.is_state_suspect) examine_state(now);
-  are_guards_due_ = are_guards_due_ || server.is_state_suspect;
+  if (result.digest_mismatch) examine_state(now);
+  are_guards_due_ = are_guards_due_ || result.digest_mismatch || server.is_state_suspect;
   machine.deltas().applied(decided.txn.size());
   front_ends.applied(*txn, origin, now);
 
@@ -131,8 +131,10 @@ void Core::take(const zab::Committed& decided, Now now) {
 
 void Core::examine_state(Now now) {
   state_guard.examine(now.monotonic);
+  divergence_guard.examine(now.monotonic);
   leader.writes().tolerate_corruption(state_guard.tolerates_corruption());
   const bool is_suspect = state_guard.is_suspect();
+  engine.set_state_suspect(is_suspect || divergence_guard.is_outvoted_leader(now.monotonic));
   if (std::exchange(server.is_state_suspect, is_suspect) == is_suspect) return;
   wake_guards();
   if (is_suspect) sessions.front_end().disrupted(Disruption::state_distrusted);
@@ -149,6 +151,7 @@ bool Core::run_guards(Now now) {
   conditions.forget_closed_links();
   examine_state(now);
   state_guard.repair(now);
+  divergence_guard.repair(now);
   examine_state(now);
   quorum::Condition& own = conditions.own();
   own.full_disk = server.full_disk = find_full_disk(server, own.is_disk_low, conditions, engine);
@@ -162,8 +165,7 @@ quorum::Impairment Core::impairment() {
   using quorum::Impairment;
   if (server.is_restoring || restore.busy()) return Impairment::restoring;
   if (is_stopping) return Impairment::stopping;
-  if (server.is_state_suspect || conditions.own().tree != quorum::TreeCondition::sound)
-    return Impairment::wrong_tree;
+  if (state_guard.has_finding() || divergence_guard.has_doubt()) return Impairment::wrong_tree;
   if (conditions.own().is_disk_low) return Impairment::low_disk;
   return server.is_short_of_memory ? Impairment::low_memory : Impairment::none;
 }
@@ -174,7 +176,10 @@ void Core::take(const zab::Serving& begin, Now now) {
   const bool leads = begin.role == zab::Role::leading;
   const bool is_new_role = !server.has_leader;
   machine.caught_up();
-  if (is_new_role) state_guard.role_began(now.monotonic);
+  if (is_new_role) {
+    state_guard.role_began(now.monotonic);
+    divergence_guard.role_began(now.monotonic);
+  }
   examine_state(now);
   wake_guards();
   machine.begin_epoch(begin.epoch_start, now.wall);
@@ -232,6 +237,7 @@ void Core::take(const zab::StateReplaced& replaced, Now now) {
   machine.finish_snapshot(replaced.zxid, now.wall);
   server.is_restoring = machine.state().has_session(kRestoring);
   state_guard.state_replaced(is_reload, now.monotonic);
+  if (!is_reload) divergence_guard.state_replaced();
   wake_guards();
 }
 

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "server/replica/front_ends.h"
+#include "server/replica/guards/divergence_guard.h"
 #include "server/replica/guards/state_guard.h"
 #include "server/replica/load_questions.h"
 #include "server/replica/replica.h"
@@ -55,6 +56,7 @@ class Core {
   LoadQuestions load_questions;
   PeerConditions conditions{engine};
   StateGuard state_guard{server, machine, engine, conditions};
+  DivergenceGuard divergence_guard{server, machine, engine, conditions};
   // For the next HostWork
   std::vector<zab::MembershipChanged> configs;
   std::vector<Remark> remarks;

@@ -56,6 +56,8 @@ class DeltaCutter {
     if (state_.delta_begun()) build(SIZE_MAX);
     if (may_cut() && state_.pending_delta_bytes() > 0) add(state_.take_delta());
   }
+  // The zxid of the last delta. 0: none was cut for this state.
+  Zxid last_cut() const { return last_cut_; }
   // While the tree is suspect, its changes stay out of the checkpoint.
   void hold(bool is_held) { is_held_ = is_held; }
   // Another state is on its way.
@@ -68,6 +70,7 @@ class DeltaCutter {
     state_.record_changes(true);
     suspended_ = has_advanced_ = false;
     replaced_ = true;
+    last_cut_ = Zxid{};
   }
   // It does not come.
   void resume() { suspended_ = false; }
@@ -94,6 +97,7 @@ class DeltaCutter {
   }
   void add(znode::Delta delta) {
     if (state_.is_corrupt()) return;
+    last_cut_ = delta.applied;
     deltas_.push_back(std::move(delta));
     has_new_ = replaced_;
     logged_bytes_ = 0;
@@ -102,6 +106,7 @@ class DeltaCutter {
   znode::State& state_;
   const size_t bytes_;
   std::vector<znode::Delta> deltas_;
+  Zxid last_cut_;
   size_t logged_bytes_ = 0;   // since the last delta
   size_t pending_bytes_ = 0;  // after the last transaction
   bool suspended_ = false;

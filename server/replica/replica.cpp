@@ -117,6 +117,15 @@ bool Replica::restore(std::unique_ptr<znode::State> snapshot, Zxid newest, Resto
   return true;
 }
 
+std::optional<SaveRequest> Replica::save_request() const {
+  return core_->divergence_guard.save_request();
+}
+
+void Replica::tree_saved(uint64_t request, const Result<std::string>& file, Now now) {
+  core_->divergence_guard.tree_saved(request, file, now.monotonic);
+  core_->wake_guards();
+}
+
 // --- Output
 
 // Applying a transaction may submit or propose more, so this runs until the engine has nothing left.
@@ -175,6 +184,7 @@ HostWork Replica::take_ready(Now now) {
   work.remarks = std::exchange(core.remarks, {});
   for (znode::QuotaExcess& excess : core.leader.writes().take_excesses()) work.remarks.emplace_back(std::move(excess));
   for (IntegrityEvent& event : core.state_guard.take_events()) work.remarks.emplace_back(std::move(event));
+  for (IntegrityEvent& event : core.divergence_guard.take_events()) work.remarks.emplace_back(std::move(event));
   work.audit = std::exchange(core.audit, {});
   work.admin_requests = core.load_questions.take_questions();
   work.admin_replies = core.load_questions.take_answers();
@@ -218,7 +228,7 @@ bool Replica::serving() const {
 }
 
 bool Replica::is_state_corrupt() const {
-  return state().is_corrupt() || core_->state_guard.is_suspect();
+  return state().is_corrupt() || core_->state_guard.is_suspect() || core_->divergence_guard.withholds_backups();
 }
 
 ServerStatus Replica::status(Now now) const {
@@ -234,6 +244,7 @@ ServerStatus Replica::status(Now now) const {
   status.outlook = !serving() ? explain(core.engine.outlook()) : status.restoring ? kRestoringRemark : "";
   if (core.server.is_state_suspect) status.outlook = kSuspectRemark;
   status.integrity = core.state_guard.status();
+  core.divergence_guard.describe(status.integrity);
   status.is_disk_low = core.conditions.own().is_disk_low;
   if (const auto& full = core.server.full_disk) status.full_disk = full->value;
   status.stats.learner_revalidates = core.learner_revalidates;

@@ -86,6 +86,12 @@ class Replica {
   // `newest`: the highest zxid in it. HostWork::restored has the result. False: a restore is in progress.
   [[nodiscard]] bool restore(std::unique_ptr<znode::State> snapshot, Zxid newest, RestoreOptions options = {});
 
+  // A quorum agrees on another tree, and this one must be saved before it is replaced. The request stays
+  // until tree_saved() answers it. If it disappears or its id changes, the host abandons the file.
+  std::optional<SaveRequest> save_request() const;
+  // `file`: the name of the durable copy. After a fault, the server keeps its tree and asks again later.
+  void tree_saved(uint64_t request, const Result<std::string>& file, Now now);
+
   // --- Output
   // Call it once after each batch of inputs, and then collect the output of the front ends.
   HostWork take_ready(Now now);
@@ -100,7 +106,7 @@ class Replica {
   // --- Status
   // The server has a leader, or serves readers without one. ServerStatus::serving says if clients may connect.
   bool serving() const;
-  // The tree is corrupt or differs from the ensemble's. Nothing of it may be stored or exported.
+  // The tree is corrupt, or a comparison or repair of it is under way. Nothing of it may be exported.
   bool is_state_corrupt() const;
   ServerStatus status(Now now) const;
   DigestStatus digests() const;

@@ -316,6 +316,8 @@ tests:
       - {series: 'paddock_disk_full{job="paddock", instance="p1"}', values: '1x60'}
       - {series: 'paddock_state_corrupt{job="paddock", instance="p1"}', values: '1x60'}
       - {series: 'paddock_state_faults_total{kind="memory", job="paddock", instance="p1"}', values: '1x60'}
+      - {series: 'paddock_state_differs{job="paddock", instance="p1"}', values: '1x60'}
+      - {series: 'paddock_state_differs{job="calm", instance="c1"}', values: '0x39 1 0x19'}
       - {series: 'paddock_disk_full{job="calm", instance="c1"}', values: '0x60'}
       - {series: 'paddock_state_corrupt{job="calm", instance="c1"}', values: '0x60'}
       - {series: 'paddock_state_faults_total{kind="memory", job="calm", instance="c1"}', values: '0x60'}
@@ -335,6 +337,7 @@ tests:
           - {labels: '{job="paddock", alertname="ZooKeeperDiskReserveReached"}', value: 1}
           - {labels: '{job="paddock", alertname="ZooKeeperStateCorrupt"}', value: 1}
           - {labels: '{job="paddock", alertname="ZooKeeperStateFault"}', value: 1}
+          - {labels: '{job="paddock", alertname="ZooKeeperReplicasDiffer"}', value: 1}
           - {labels: '{job="paddock", alertname="EtcdSlowCalls"}', value: 1}
           - {labels: '{job="paddock", alertname="EtcdSlowWatchers"}', value: 1}
           - {labels: '{job="paddock", alertname="EtcdManyLeases"}', value: 1}

@@ -126,6 +126,7 @@ int main(int argc, char** argv) {
   app.add_flag("--sessions", options.sessions, "every seed has sessions that move, fall silent or wait");
   app.add_flag("--outages", options.outages, "every seed has a short safety phase before its outage");
   app.add_flag("--memory-faults", options.memory_faults, "bits change in the trees of the servers");
+  app.add_flag("--divergence", options.divergence, "every seed has replicas that differ with valid checksums");
   app.add_flag("--promotions", options.promotions, "in every seed, the leader fails while it adds a voter");
   app.add_flag("--planned-stops", options.planned_stops, "every seed compares a planned stop with a crash");
   app.add_flag("--priorities", options.priorities, "every seed has a preferred leader with a lasting fault");

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "tests/sim/client.h"
+#include "tests/sim/divergence_run.h"
 #include "tests/sim/election_mesh.h"
 #include "tests/sim/etcd/clients.h"
 #include "tests/sim/migration_run.h"
@@ -35,6 +36,7 @@ constexpr uint64_t kPlannedStopsEvery = 32;
 constexpr uint64_t kPromotionsEvery = 32;
 constexpr uint64_t kMigrationEvery = 16;
 constexpr uint64_t kPrioritiesEvery = 32;
+constexpr uint64_t kDivergenceEvery = 64;
 
 // Separate streams of random numbers, so that etcd clients change nothing in the seeds without them.
 constexpr uint64_t kEtcdKnobStream = 0x6574'6364'0000'0001;
@@ -262,6 +264,7 @@ class Run {
 RunResult run(const RunOptions& options) {
   const bool is_free = options.voters == 0 && !options.etcd && !options.outages && !options.memory_faults;
   if (options.planned_stops) return run_planned_stop(options);
+  if (options.divergence) return run_divergence(options);
   if (options.priorities) return run_priorities(options);
   const bool operators = is_free && options.seed % kOperatorsEvery == 0;
   const bool is_slow = is_free && options.seed % kSlowEvery == 1;
@@ -277,6 +280,7 @@ RunResult run(const RunOptions& options) {
   if (is_free && options.seed % kMigrationEvery == 7) return run_migration(options);
   if (is_free && options.seed % kPrioritiesEvery == 3) return run_priorities(options);
   if (is_free && options.seed % kPromotionsEvery == 27) return run_promotion(options);
+  if (is_free && options.seed % kDivergenceEvery == 43) return run_divergence(options);
   Run run(options, Random(options.seed));
   const StandingRun standing(options.seed, run.trace());
   RunResult result;

@@ -30,6 +30,7 @@ struct RunOptions {
   bool members = false;        // an operator run that uses etcd's member API, whatever the seed
   bool priorities = false;     // a run of priority_run.h, whatever the seed
   bool promotions = false;     // a run of promotion_run.h, whatever the seed
+  bool divergence = false;     // a run of divergence_run.h, whatever the seed
 };
 
 struct RunResult {

@@ -56,6 +56,18 @@ TEST_CASE("promotion runs elect a leader whichever server has missed the reconfi
   CHECK(reached.contains("promotion: a voter does not know the best candidate"));
 }
 
+TEST_CASE("divergence runs repair a minority, and keep all trees if no quorum agrees") {
+  Coverage reached;
+  for (uint64_t seed = 1; seed <= 100; ++seed) {
+    RunResult result = run({.seed = seed, .divergence = true});
+    INFO("seed " << seed);
+    CHECK_FALSE(result.violation);
+    reached.merge(result.coverage);
+  }
+  CHECK(reached.contains("divergence: a tree is replaced"));
+  CHECK(reached.contains("divergence: no quorum agrees"));
+}
+
 TEST_CASE("two seeds are two runs") {
   CHECK(run({.seed = 11}).hash != run({.seed = 12}).hash);
 }

@@ -47,11 +47,12 @@ Status StoredTree::acl(const quorum::SnapshotAcl& acl) {
   if (keeps_nodes_) acls_[acl.id] = hash_of(jute::encoded(acl.acl));
   // As in znode/reserved.h. No client can set an ACL with this scheme.
   if (acl.acl.size() == 1 && acl.acl.items.front().id.scheme == "paddock") reserved_acls_.insert(acl.id);
-  return ok_status();
+  return reader_ != nullptr ? reader_->acl(acl) : ok_status();
 }
 
 Status StoredTree::node(const quorum::SnapshotNode& node) {
   ++count_;
+  if (reader_ != nullptr && !reserved_acls_.contains(node.acl_id)) return reader_->node(node);
   const std::string_view path = node.path.view();
   if (!keeps_nodes_ || path == "/zookeeper/config") return ok_status();
   if (reserved_acls_.contains(node.acl_id)) {

@@ -18,6 +18,8 @@ class StoredTree : private quorum::SnapshotVisitor {
  public:
   // `keeps_nodes` false: it only counts them, and finds out whether the file is whole.
   explicit StoredTree(bool keeps_nodes) : keeps_nodes_(keeps_nodes) {}
+  // Keeps nothing, and passes the ACLs and all nodes but etcd's to `reader`, which must outlive it.
+  explicit StoredTree(quorum::SnapshotVisitor& reader) : keeps_nodes_(false), reader_(&reader) {}
   StoredTree(const StoredTree&) = delete;
   StoredTree& operator=(const StoredTree&) = delete;
 
@@ -44,6 +46,7 @@ class StoredTree : private quorum::SnapshotVisitor {
   Status node(const quorum::SnapshotNode& node) override;
 
   const bool keeps_nodes_;
+  quorum::SnapshotVisitor* const reader_ = nullptr;
   quorum::SnapshotParser parser_{*this, INT32_MAX, quorum::SnapshotClosing::nothing};
   std::string head_;
   size_t tail_bytes_ = 0;  // behind the nodes

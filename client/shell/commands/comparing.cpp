@@ -19,7 +19,7 @@ Result<Place> place_of(Shell& shell, const std::string& text) {
 ExitCode read_tree(Shell& shell, const Arguments& arguments, const Place& place, const TakeNode& take) {
   Endpoint end(shell, place);
   if (const ExitCode code = end.open(); code != ExitCode::ok) return code;
-  if (arguments.has(kVersionsFlag.name)) {
+  if (arguments.has(kVersionsFlag.name) && place.kind != Place::Kind::snapshot) {
     if (place.kind == Place::Kind::json || place.kind == Place::Kind::directory)
       return shell.wrong_usage("diff: --versions needs two servers, because files have no versions");
     if (const ExitCode code = end.probe_counters(); code != ExitCode::ok) return code;
@@ -115,6 +115,7 @@ Family comparing_commands() {
                         {kAtFlag.name, kAtFlag.value,
                          "read LEFT at this time or zxid; RIGHT defaults to its current state"}},
               .examples = {"diff /app zk://10.0.0.1:2181/app", "diff json:app.json /app",
+                           "diff snapshot:diverged-100000007.snapshot /",
                            "diff --at \"1 hour ago\" /app"},
               .least = 1,
               .most = 2,

@@ -102,6 +102,8 @@ ExitCode copy_command(Shell& shell, const Arguments& arguments, const CopyOption
   if (!from) return shell.wrong_usage(from.fault().message);
   const auto to = Place::parse(arguments.at(1), shell.here());
   if (!to) return shell.wrong_usage(to.fault().message);
+  if (from->kind == Place::Kind::snapshot || to->kind == Place::Kind::snapshot)
+    return shell.wrong_usage("Only diff reads snapshot:FILE. `paddock snapshot -l FILE PATH` shows its nodes");
   const bool same_node = !options.recursive && from->path != to->path;
   if (overlap(*from, *to) && !same_node) return shell.wrong_usage(kOverlap);
   return copy(shell, *from, *to, options);

@@ -3,6 +3,7 @@
 #include "client/shell/trees/directory_tree.h"
 #include "client/shell/trees/etcd_paths.h"
 #include "client/shell/trees/json_tree.h"
+#include "client/shell/trees/snapshot_source.h"
 #include "client/shell/trees/zk_tree.h"
 
 namespace paddock::client::shell {
@@ -43,6 +44,8 @@ std::unique_ptr<TreeSource> Endpoint::source(bool recursive, bool acl, JsonTreeR
       return std::make_unique<JsonSource>(shell_, place_.path, std::move(rules));
     case Place::Kind::directory:
       return std::make_unique<DirectorySource>(shell_, place_.path, acl);
+    case Place::Kind::snapshot:
+      return std::make_unique<SnapshotSource>(shell_, place_.path, acl);
     default:
       if (recursive && !elsewhere_) note_walk_lacks_etcd(shell_, place_.path);
       return std::make_unique<ZkSource>(shell_, connection(), place_.path,

@@ -9,11 +9,13 @@ namespace {
 constexpr std::string_view kElsewhere = "zk://";
 constexpr std::string_view kJson = "json:";
 constexpr std::string_view kDirectory = "dir:";
+constexpr std::string_view kSnapshotPlace = "snapshot:";
 
 }  // namespace
 
 bool Place::is_path(std::string_view text) {
-  return !text.starts_with(kJson) && !text.starts_with(kDirectory) && !text.starts_with(kElsewhere);
+  return !text.starts_with(kJson) && !text.starts_with(kDirectory) && !text.starts_with(kElsewhere) &&
+         !text.starts_with(kSnapshotPlace);
 }
 
 Result<Place> Place::parse(std::string_view text, std::string_view working) {
@@ -22,6 +24,8 @@ Result<Place> Place::parse(std::string_view text, std::string_view working) {
     place = {Kind::json, {}, std::string(text.substr(kJson.size()))};
   } else if (text.starts_with(kDirectory)) {
     place = {Kind::directory, {}, std::string(text.substr(kDirectory.size()))};
+  } else if (text.starts_with(kSnapshotPlace)) {
+    place = {Kind::snapshot, {}, std::string(text.substr(kSnapshotPlace.size()))};
   } else if (text.starts_with(kElsewhere)) {
     const std::string_view rest = text.substr(kElsewhere.size());
     const size_t slash = rest.find('/');

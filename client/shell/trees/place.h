@@ -4,6 +4,7 @@
 //   zk://HOST:PORT[,...]/app a node of another one
 //   json:FILE                a file (json_tree.h); json:- is standard input or output
 //   dir:FOLDER               a folder of files (directory_tree.h)
+//   snapshot:FILE            a ZooKeeper snapshot (snapshot_source.h); only diff reads it
 #pragma once
 
 #include <string>
@@ -14,7 +15,7 @@
 namespace paddock::client::shell {
 
 struct Place {
-  enum class Kind { here, elsewhere, json, directory };
+  enum class Kind { here, elsewhere, json, directory, snapshot };
   Kind kind = Kind::here;
   std::string servers;  // elsewhere: a connect string without chroot
   std::string path;     // of the node, of the file or of the folder

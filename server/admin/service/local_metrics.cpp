@@ -70,6 +70,7 @@ void add_threads(const net::ClientServer& clients, std::vector<admin::Metric>& t
 
 void add_integrity(const replica::IntegrityStatus& status, std::vector<admin::Metric>& to) {
   to.push_back({"paddock_state_corrupt", int64_t{status.is_wrong}});
+  to.push_back({"paddock_state_differs", int64_t{!status.differs_from.empty()}});
   for (const auto& [kind, count] : {std::pair{"memory", status.corruptions}, {"digest", status.divergences}})
     to.push_back({"paddock_state_faults_total", count, Kind::counter, admin::label("kind", kind)});
   to.push_back({"paddock_state_repairs_total", status.repairs, Kind::counter});

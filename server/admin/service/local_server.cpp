@@ -97,6 +97,9 @@ reports::ServerReport LocalServer::report() const {
   report.is_state_wrong = status.integrity.is_wrong;
   report.state_repairs = status.integrity.repairs;
   report.state_tolerated = status.integrity.tolerated;
+  report.differs_from = status.integrity.differs_from;
+  report.cannot_save_tree = status.integrity.cannot_save;
+  report.saved_tree = status.integrity.saved_file;
   if (const int64_t limit = parts_.settings.zookeeper.limits.sessions; limit > 0) report.max_sessions = limit;
   if (const DiskSpace disk = parts_.disks.fullest(); disk.bytes > 0) {
     report.disk_free = disk.free_bytes;

@@ -20,13 +20,22 @@ inline constexpr const char* kRestoringRemark =
 // Likewise, while ServerState::is_state_suspect is set.
 inline constexpr const char* kSuspectRemark = "its data in memory is wrong and is being repaired";
 
-// The findings about the tree in memory (guards/state_guard.h). The counts begin with the process.
+// The findings about the tree in memory (guards/state_guard.h and divergence_guard.h). The counts begin with
+// the process.
 struct IntegrityStatus {
-  bool is_wrong = false;
+  bool is_wrong = false;  // the tree fails its own checksums
   int64_t corruptions = 0;
-  int64_t divergences = 0;
+  int64_t divergences = 0;  // times that a quorum has agreed on another tree
   int64_t repairs = 0;
-  int64_t tolerated = 0;  // findings after which the server has served again without a repair
+  int64_t tolerated = 0;              // findings after which the server has served again without a repair
+  std::vector<int64_t> differs_from;  // the ids of connected servers that have another tree
+  bool cannot_save = false;           // this keeps an outvoted tree from being replaced
+  std::string saved_file;             // the name of the copy of the last tree that was replaced
+};
+// The host is to save the checkpoint to a file, as soon as the checkpoint has reached `zxid`.
+struct SaveRequest {
+  uint64_t id = 0;
+  Zxid zxid;
 };
 // For the operator's log.
 struct IntegrityEvent {

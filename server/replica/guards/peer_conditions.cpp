@@ -36,21 +36,39 @@ void PeerConditions::role_ended() {
   source_.reset();
   learners_.clear();
   sent_ = {};
+  comparison_ = sent_comparison_ = {};
   owes_reply_ = false;
+}
+
+// After a digest mismatch, release 0.2.0 copies any sound source without a quorum and without saving its
+// tree. It keeps its tree and serves only if the source tolerates the same finding.
+quorum::Condition PeerConditions::for_learner(LinkId link, quorum::Condition message) const {
+  using quorum::TreeCondition;
+  const auto learner = learners_.find(link);
+  if (learner == learners_.end() || learner->second.condition.tree != TreeCondition::diverged) return message;
+  if (message.tree == TreeCondition::sound) {
+    message.tree = TreeCondition::diverged;
+    message.is_tolerated = true;
+  }
+  return message;
 }
 
 void PeerConditions::flush(Instant now) {
   // The repetition reaches learners that have joined meanwhile.
   constexpr int64_t kRepeatMs = 200;
-  const bool is_due = own_ != sent_ || (!own_.is_healthy() && now >= sent_at_.plus_ms(kRepeatMs));
+  const bool has_problem = !own_.is_healthy() || comparison_.is_wanted || comparison_.requested;
+  const bool has_changed = own_ != sent_ || comparison_ != sent_comparison_;
+  const bool is_due = has_changed || (has_problem && now >= sent_at_.plus_ms(kRepeatMs));
   if (!std::exchange(owes_reply_, false) && !is_due) return;
   quorum::Condition message = sent_ = own_;
-  message.wants_reply = is_due && !own_.is_healthy();
+  message.comparison = sent_comparison_ = comparison_;
+  message.wants_reply = is_due && has_problem;
   if (is_due) sent_at_ = now;
-  const Bytes data(quorum::encode_condition(message));
-  if (engine_.learns_from_ours()) engine_.send_to_leader(quorum::PacketType::condition, Zxid{}, data, {});
+  constexpr auto kType = quorum::PacketType::condition;
+  if (engine_.learns_from_ours())
+    engine_.send_to_leader(kType, Zxid{}, Bytes(quorum::encode_condition(message)), {});
   for (const LinkId link : engine_.learners_of_ours())
-    engine_.send_to_learner(link, quorum::PacketType::condition, Zxid{}, data);
+    engine_.send_to_learner(link, kType, Zxid{}, Bytes(quorum::encode_condition(for_learner(link, message))));
 }
 
 }  // namespace paddock::replica

@@ -1,7 +1,5 @@
 #include "server/replica/guards/state_guard.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 namespace paddock::replica {
@@ -9,11 +7,9 @@ namespace {
 
 // A peer that has not reported its condition after this time is taken for one that never does.
 constexpr int64_t kConditionWaitMs = 2000;
-// How long a diverged quorum waits for the other voters before it serves again.
-constexpr int64_t kAbsentVoterWaitMs = 5000;
-// Likewise for a corrupt quorum, whose finding is far less likely to be a false alarm.
+// How long a corrupt quorum waits for the other voters before it serves again.
 constexpr int64_t kCorruptQuorumWaitMs = 60'000;
-// A finding within this time of the last one counts as a repetition. Mismatches are tolerated for as long.
+// A finding within this time of the last one counts as a repetition.
 constexpr int64_t kRepetitionMs = 600'000;
 constexpr int kMaxReloads = 3;
 constexpr int64_t kFirstCopyPauseMs = 1000;
@@ -25,76 +21,30 @@ constexpr size_t kCheckSliceBytes = 128 << 10;
 // --- Findings
 
 void StateGuard::examine(Instant now) {
-  const znode::State& state = machine_.state();
-  if (has_new_corruption()) return found(Tree::corrupt, state.corruption(), now);
-  if (tree_ == Tree::corrupt || machine_.is_replacing() || !state.is_caught_up()) return;
-  const std::optional<Zxid> mismatch = state.digest_mismatch();
-  if (!mismatch) {
-    if (has_finding()) repaired("a later digest matches");
-    return;
-  }
-  if (is_suspect() || mismatch == judged_mismatch_) return;
-  // Before the role, the lineage may not include the epoch yet.
-  if (server_.has_leader) judged_mismatch_ = mismatch;
-  if (!is_led_by_paddock(mismatch->epoch())) return;
-  if (now < tolerates_until_) {
-    tree_ = Tree::diverged;
-    is_tolerated_ = true;
-    return publish();
-  }
-  found(Tree::diverged,
-        fmt::format("after transaction {:#x}, the tree digest on this server differs from the one that the "
-                    "transaction records",
-                    mismatch->value),
-        now);
-}
-
-// Apache leaders predict some digests incorrectly. Imported epochs have no mark at all.
-bool StateGuard::is_led_by_paddock(uint32_t epoch) const {
-  return std::ranges::any_of(engine_.account().lineage.marks, [epoch](const zab::EpochMark& mark) {
-    return mark.epoch == epoch && mark.token != 0;
-  });
-}
-
-void StateGuard::found(Tree tree, std::string finding, Instant now) {
+  if (!has_new_corruption()) return;
   if (now >= std::exchange(found_at_, now).plus_ms(kRepetitionMs)) reloads_ = copies_ = 0;
-  tree_ = tree;
-  finding_ = std::move(finding);
-  step_ = tree == Tree::corrupt ? Step::leave_role : Step::none;
+  has_finding_ = true;
+  step_ = Step::leave_role;
   waiting_since_ = now;
-  is_tolerated_ = has_stood_back_ = false;
   check_.reset();
   peers_.own().found_at = machine_.state().last_applied();
   peers_.own().checked_at = Zxid{-1};
-  ++(tree == Tree::corrupt ? counts_.corruptions : counts_.divergences);
-  events_.push_back({IntegrityEvent::Kind::found, finding_});
+  ++counts_.corruptions;
+  events_.push_back({IntegrityEvent::Kind::found, machine_.state().corruption()});
   publish();
 }
 
-void StateGuard::repaired(const char* how) {
-  if (!is_tolerated_) {
-    ++counts_.repairs;
-    events_.push_back({IntegrityEvent::Kind::repaired, how});
-  }
-  tree_ = Tree::sound;
-  step_ = Step::none;
-  is_tolerated_ = false;
-  publish();
-}
-
-void StateGuard::tolerate(const char* reason, Instant now) {
+void StateGuard::tolerate(const char* reason) {
+  if (!machine_.has_tree()) return;
   is_tolerated_ = true;
-  tolerates_until_ = now.plus_ms(kRepetitionMs);
-  judged_mismatch_ = machine_.state().digest_mismatch();
   ++counts_.tolerated;
   events_.push_back({IntegrityEvent::Kind::tolerated, reason});
   publish();
 }
 
 void StateGuard::publish() {
-  engine_.set_state_suspect(is_suspect());
   machine_.deltas().hold(is_suspect());
-  peers_.own().tree = tree_;
+  peers_.own().tree = has_finding_ ? Tree::corrupt : Tree::sound;
   peers_.own().is_tolerated = is_tolerated_;
 }
 
@@ -104,10 +54,15 @@ void StateGuard::role_began(Instant now) {
 }
 
 void StateGuard::state_replaced(bool is_reload, Instant now) {
-  judged_mismatch_.reset();
-  // Replaying its own log gives a diverged server the same tree again.
-  if (!has_finding() || (is_reload && tree_ == Tree::diverged)) return;
-  repaired(is_reload ? "reloaded from this server's files" : "copied from the leader");
+  if (!has_finding_) return;
+  if (!is_tolerated_) {
+    ++counts_.repairs;
+    events_.push_back({IntegrityEvent::Kind::repaired,
+                       is_reload ? "reloaded from this server's files" : "copied from the leader"});
+  }
+  has_finding_ = is_tolerated_ = false;
+  step_ = Step::none;
+  publish();
   examine(now);
 }
 
@@ -126,11 +81,11 @@ IntegrityStatus StateGuard::status() const {
 // --- The check of the memory
 
 void StateGuard::consider_check() {
-  if (check_ || is_suspect() || tree_ == Tree::corrupt) return;
+  if (check_ || has_finding_) return;
   const Zxid applied = machine_.state().last_applied();
   bool is_wanted = std::ranges::any_of(peers_.learners(), [&](const auto& entry) {
     const quorum::Condition& learner = entry.second.condition;
-    return learner.tree != Tree::sound && learner.found_at > peers_.own().checked_at &&
+    return learner.tree == Tree::corrupt && learner.found_at > peers_.own().checked_at &&
            learner.found_at <= applied;
   });
   // Memory that has failed in one place may have failed in others.
@@ -177,16 +132,13 @@ void StateGuard::repair_as_leader(Instant now) {
     const quorum::Condition* const theirs = peers_.of_learner(id);
     if (theirs == nullptr) {
       silent.push_back(id);
-    } else if (theirs->tree < tree_) {
+    } else if (theirs->tree != Tree::corrupt) {
       better.emplace_back(theirs->tree, id);
     }
   }
-  if (better.empty() && silent.empty()) {
-    if (machine_.has_tree()) tolerate("no voter has a better tree", now);
-    return;
-  }
+  if (better.empty() && silent.empty()) return tolerate("no voter has a better tree");
   std::ranges::sort(better);
-  // Waiting for the answer to a new PING gives a follower time to report the same mismatch.
+  // Waiting for the answer to a new PING gives a follower time to report the same finding.
   for (const auto& [tree, id] : better) {
     if (engine_.hand_over_to(id, waiting_since_.plus_ms(1))) return;
   }
@@ -194,28 +146,23 @@ void StateGuard::repair_as_leader(Instant now) {
   // An earlier version can be named as the successor. Apache servers must hold an election.
   for (const zab::EngineStatus::Peer& peer : engine_.status().peers) {
     if (std::ranges::count(silent, peer.server) == 0) continue;
-    if (engine_.hand_over_to(peer.server, waiting_since_)) return;
-    if (tree_ == Tree::corrupt || !std::exchange(has_stood_back_, true)) return engine_.hand_over();
+    if (!engine_.hand_over_to(peer.server, waiting_since_)) engine_.hand_over();
+    return;
   }
-  const int64_t wait_ms = tree_ == Tree::diverged ? kAbsentVoterWaitMs : kCorruptQuorumWaitMs;
-  if (machine_.has_tree() && now >= waiting_since_.plus_ms(wait_ms))
-    tolerate("no voter that is connected has a better tree", now);
+  if (now >= waiting_since_.plus_ms(kCorruptQuorumWaitMs))
+    tolerate("no voter that is connected has a better tree");
 }
 
 void StateGuard::repair_as_learner(Now now) {
   if (const auto& source = peers_.source()) {
-    if (source->is_tolerated && source->tree >= tree_) {
-      if (machine_.has_tree()) tolerate("the leader has no better tree", now.monotonic);
-      return;
-    }
+    if (source->is_tolerated && source->tree == Tree::corrupt)
+      return tolerate("the leader has no better tree");
     const bool is_usable = source->tree == Tree::sound || source->is_tolerated;
     if (!is_usable || source->checked_at < peers_.own().found_at) return;
   } else if (now.monotonic < waiting_since_.plus_ms(kConditionWaitMs)) {
     return;
-  } else if (tree_ == Tree::diverged && copies_ > 0) {
-    return tolerate("the leader cannot check its tree, and its snapshot has not helped", now.monotonic);
   }
-  if (now.monotonic < next_copy_ || !engine_.distrust_state(finding_, now)) return;
+  if (now.monotonic < next_copy_ || !engine_.distrust_state(machine_.state().corruption(), now)) return;
   next_copy_ = now.monotonic.plus_ms(kFirstCopyPauseMs << std::min(copies_++, kMaxCopyPauseDoublings));
 }
 

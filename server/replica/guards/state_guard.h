@@ -1,9 +1,6 @@
-// StateGuard decides what a server does about a wrong tree (rule "equal digests"). There are two findings:
-//
-// * Corrupt: the memory differs from its own checksums. The server reloads the tree from its checkpoint and
-//   log. If they are damaged too, it copies the leader's snapshot.
-// * Diverged: the tree lacks the digest that a Paddock leader has recorded in the last transaction. Either
-//   side may be wrong, so the server copies the snapshot only after the leader has checked its own memory.
+// StateGuard decides what a server does about a corrupt tree, whose memory differs from its own checksums
+// (rule "equal digests"). The server reloads the tree from its checkpoint and log. If they are damaged too,
+// it copies the leader's snapshot, after the leader has checked its own memory.
 //
 // Until then the tree is suspect. The server still votes and acknowledges. If it is elected, it transfers the
 // leadership to a voter with a better tree. If no voter has one, all tolerate the finding and serve again.
@@ -12,7 +9,7 @@
 //
 // Invariants
 // 1. While the tree is suspect, nothing is proposed, no snapshot is sent, and no delta is cut. The checkpoint
-//    thus stays older than the fault, and a restart either repairs the tree or finds the mismatch again.
+//    thus stays older than the fault, and a restart repairs the tree.
 // 2. Corruption always ends the role, because the leader may have discarded a prepared transaction.
 #pragma once
 
@@ -36,7 +33,7 @@ class StateGuard {
   StateGuard(const ServerState& server, StateMachine& machine, zab::Engine& engine, PeerConditions& peers)
       : server_(server), machine_(machine), engine_(engine), peers_(peers) {}
 
-  // Looks for a new finding, or the end of one. It ends no role, so it may run between two transactions.
+  // Looks for a new finding. It ends no role, so it may run between two transactions.
   void examine(Instant now);
   // Takes the next step of a repair. Requires: the engine's sequence is consumed.
   void repair(Now now);
@@ -49,9 +46,9 @@ class StateGuard {
   void state_replaced(bool is_reload, Instant now);
   void reload_failed(Instant now);
 
-  bool has_finding() const { return tree_ != Tree::sound; }
+  bool has_finding() const { return has_finding_; }
   bool is_suspect() const { return has_finding() && !is_tolerated_; }
-  bool tolerates_corruption() const { return tree_ == Tree::corrupt && is_tolerated_; }
+  bool tolerates_corruption() const { return is_tolerated_; }
   IntegrityStatus status() const;
   std::vector<IntegrityEvent> take_events() { return std::exchange(events_, {}); }
 
@@ -60,11 +57,8 @@ class StateGuard {
   // The first steps after corruption.
   enum class Step : uint8_t { none, leave_role, await_role };
 
-  bool has_new_corruption() const { return tree_ != Tree::corrupt && machine_.state().is_corrupt(); }
-  bool is_led_by_paddock(uint32_t epoch) const;
-  void found(Tree tree, std::string finding, Instant now);
-  void repaired(const char* how);
-  void tolerate(const char* reason, Instant now);
+  bool has_new_corruption() const { return !has_finding_ && machine_.state().is_corrupt(); }
+  void tolerate(const char* reason);
   void publish();
   void consider_check();
   void repair_as_leader(Instant now);
@@ -76,19 +70,15 @@ class StateGuard {
   PeerConditions& peers_;
 
   // --- The current finding
-  Tree tree_ = Tree::sound;
-  std::string finding_;
+  bool has_finding_ = false;
   Step step_ = Step::none;
   Instant waiting_since_;  // for the peers' conditions
-  bool has_stood_back_ = false;
   bool is_tolerated_ = false;
   // --- Limits for a finding that keeps coming back
   Instant found_at_;
   int reloads_ = 0;
   int copies_ = 0;
   Instant next_copy_;
-  Instant tolerates_until_;
-  std::optional<Zxid> judged_mismatch_;
   // --- The check of this server's memory
   std::optional<znode::StateCheck> check_;
   Zxid check_began_at_;

@@ -9,7 +9,7 @@
 namespace paddock::sim {
 namespace {
 
-Knobs draw_operator_knobs(Random& random) {
+Knobs draw_operator_knobs(Random& random, Deployment::Logs logs) {
   const auto up_to = [&](uint64_t most) { return 1 + static_cast<int64_t>(random.below(most)); };
   Knobs knobs;
   knobs.real_log = false;
@@ -17,6 +17,7 @@ Knobs draw_operator_knobs(Random& random) {
   knobs.sync = {100 + up_to(4000), 50'000, 20};
   knobs.history_count = random.one_in(2) ? random.below(4) : 500;
   knobs.kept_log = random.one_in(2) ? 5 : 1000;
+  if (logs == Deployment::Logs::kept) knobs.kept_log = 1'000'000;
   knobs.snapshot_piece_bytes = 4096;
   knobs.think_ms = 100 + up_to(300);
   knobs.session_timeout_ms = 4000;
@@ -25,9 +26,9 @@ Knobs draw_operator_knobs(Random& random) {
 
 }  // namespace
 
-Deployment::Deployment(Trace& trace, Random seeded, bool serves_etcd, bool changes_members)
+Deployment::Deployment(Trace& trace, Random seeded, bool serves_etcd, bool changes_members, Logs logs)
     : random(seeded.next()),
-      world(draw_operator_knobs(random), trace, seeded),
+      world(draw_operator_knobs(random, logs), trace, seeded),
       has_etcd(serves_etcd),
       has_member_api(changes_members) {
   world.coverage.clear();

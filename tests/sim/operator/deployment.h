@@ -19,9 +19,10 @@ class Deployment {
   using Condition = std::function<bool()>;
   static constexpr int64_t kLimitMs = 60'000;
   enum class Load { none, reads, all };
+  enum class Logs { purged, kept };  // with kept logs, an ordinary synchronization rarely needs a snapshot
 
   // Without `serves_etcd`, an ensemble stays empty until a client connects.
-  Deployment(Trace& trace, Random seeded, bool serves_etcd, bool changes_members);
+  Deployment(Trace& trace, Random seeded, bool serves_etcd, bool changes_members, Logs logs = Logs::purged);
 
   Random random;
   World world;

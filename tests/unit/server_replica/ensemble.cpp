@@ -49,6 +49,11 @@ void Member::step() {
     if (ready.restored) restored_ = std::move(ready.restored);
     wrote = !ready.peers.disk.empty();
     if (wrote) replica_->persisted(seq_of(ready.peers.disk.back()), now());
+    if (const auto request = replica_->save_request()) {
+      if (can_save_) saved_trees_.push_back(disk_.state());
+      replica_->tree_saved(request->id, can_save_ ? Result<std::string>("file") : make_fault("no space"), now());
+      wrote = true;
+    }
     wrote = wrote || replica_->wants_turn();
   }
 }

@@ -49,6 +49,9 @@ class Member : public ClientHost {
   std::optional<Restored> restored() { return std::exchange(restored_, std::nullopt); }
   // All remarks since the last call.
   std::vector<zookeeper::Remark> remarks() { return std::exchange(remarks_, {}); }
+  // The checkpoints that it has saved before a repair.
+  const std::vector<std::shared_ptr<znode::State>>& saved_trees() const { return saved_trees_; }
+  void set_can_save(bool can_save) { can_save_ = can_save; }
   // Of what is replicated; the time in /zookeeper/config is each server's own.
   znode::StateChecksum checksum();
 
@@ -62,6 +65,8 @@ class Member : public ClientHost {
   bool listening_ = false;
   bool paused_ = false;
   bool is_checkpoint_damaged_ = false;
+  bool can_save_ = true;
+  std::vector<std::shared_ptr<znode::State>> saved_trees_;
   struct Image {
     Zxid zxid;
     std::string left;

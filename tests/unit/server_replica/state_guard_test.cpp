@@ -5,9 +5,12 @@
 namespace paddock::replica::testing {
 namespace {
 
+std::string_view guarded_value(const znode::State& state) {
+  return state.tree().data(state.tree().find("/db")).view();
+}
+
 std::string_view guarded_value(Member& member) {
-  const znode::Tree& tree = member.replica().state().tree();
-  return tree.data(tree.find("/db")).view();
+  return guarded_value(member.replica().state());
 }
 
 // Servers whose snapshots come from their checkpoints. Only the log has the value "right" of /db.
@@ -25,15 +28,27 @@ struct Guarded : Ensemble {
     znode::StateCheck check;
     REQUIRE(member.replica().check_state(check, SIZE_MAX, now()) == znode::StateCheck::Result::corrupt);
   }
-  // These servers log and apply another value than the leader has prepared. Returns when they have noticed.
-  void diverge(const std::vector<Member*>& members) {
+  // These servers log and apply another value than the leader has prepared. Their checksums stay valid.
+  void diverge(const std::map<Member*, std::string_view>& values) {
     leader().client().set("/db", "right");
-    for (Member* member : members) alter_last_proposal(*member, "right", "wrong");
-    const auto has_noticed = [&](Member* member) { return status(*member).integrity.divergences > 0; };
-    for (int packets = 0; !std::ranges::all_of(members, has_noticed); ++packets) {
+    for (const auto& [member, value] : values) alter_last_proposal(*member, "right", value);
+    const auto has_applied = [&](const auto& entry) { return guarded_value(*entry.first) == entry.second; };
+    for (int packets = 0; !std::ranges::all_of(values, has_applied); ++packets) {
       REQUIRE(packets < 1000);
       run(1);
     }
+  }
+  void require_kept(Member& member, std::string_view value) {
+    require_serves(member, value);
+    CHECK_FALSE(member.disk().base.has_value());
+    CHECK(status(member).integrity.repairs == 0);
+  }
+  void require_repaired(Member& member, std::string_view from, std::string_view to) {
+    require_serves(member, to);
+    REQUIRE_FALSE(member.saved_trees().empty());
+    CHECK(guarded_value(*member.saved_trees().back()) == from);
+    CHECK(status(member).integrity.saved_file == "file");
+    CHECK(status(member).integrity.differs_from.empty());
   }
   void require_serves(Member& member, std::string_view value) {
     REQUIRE(status(member).serving);
@@ -112,99 +127,156 @@ TEST_CASE("state guard: a leader proposes nothing once it knows of corruption, a
   CHECK(Zxid{client.replies().back().header.zxid}.epoch() > before.epoch());
 }
 
-TEST_CASE("state guard: a diverged server stops serving and copies a right one, each time") {
+TEST_CASE("state guard: the wait for an absent voter expires no session") {
   Guarded ensemble;
-  Member& member = GENERATE(true, false) ? ensemble.leader() : ensemble.follower();
-  ensemble.diverge({&member});
-  CHECK_FALSE(ensemble.status(member).serving);
-  ensemble.pass(3000);
-  for (const int id : {1, 2, 3}) ensemble.require_serves(ensemble.server(id), "right");
-  ensemble.diverge({&member});
-  ensemble.pass(3000);
-  ensemble.require_serves(member, "right");
+  const std::vector<Member*> running{&ensemble.leader(), &ensemble.follower()};
+  ensemble.stop(ensemble.other_follower());
+  const SessionId session = running.front()->client(4000).session();
+  for (Member* member : running) {
+    ensemble.damage_checkpoint(*member);
+    ensemble.corrupt(*member);
+  }
+  for (int steps = 0; steps == 0 || !ensemble.status(*running.front()).serving; ++steps) {
+    REQUIRE(steps < 200);
+    ensemble.pass(500);
+  }
+  ensemble.pass(2000);
+  CHECK(running.front()->replica().state().has_session(session));
+  ensemble.pass(8000);
+  CHECK_FALSE(running.front()->replica().state().has_session(session));
+}
+
+TEST_CASE("divergence: an outvoted server saves its tree and copies the quorum's, each time") {
+  Guarded ensemble;
+  Member& member = ensemble.server(GENERATE(1, 2, 3));
+  for (const std::string_view value : {"wrong", "worse"}) {
+    ensemble.diverge({{&member, value}});
+    ensemble.pass(3000);
+    ensemble.require_repaired(member, value, "right");
+  }
   CHECK(ensemble.status(member).integrity.repairs == 2);
+  for (const int id : {1, 2, 3}) {
+    if (&ensemble.server(id) == &member) continue;
+    ensemble.require_kept(ensemble.server(id), "right");
+    const IntegrityStatus status = ensemble.status(ensemble.server(id)).integrity;
+    CHECK(status.divergences + status.tolerated == 0);
+    CHECK(status.differs_from.empty());
+  }
 }
 
-TEST_CASE("state guard: two diverged voters do not outvote the right one") {
-  Guarded ensemble;
-  ensemble.diverge({&ensemble.leader(), &ensemble.other_follower()});
-  ensemble.pass(10'000);
-  for (const int id : {1, 2, 3}) ensemble.require_serves(ensemble.server(id), "right");
-}
-
-TEST_CASE(
-    "state guard: a diverged server that wins an election sends no snapshot and transfers the leadership") {
+TEST_CASE("divergence: an observer that has the outvoted leader's tree is repaired too") {
   Guarded ensemble(3, 1);
   Member& leader = ensemble.leader();
-  Member& right = ensemble.follower();
-  Member& diverged = ensemble.other_follower();  // it has the higher id
-  Member& empty = ensemble.server(4);
-  ensemble.stop(empty);
-  ensemble.wipe(empty);
-  ensemble.diverge({&diverged});
-  ensemble.stop(leader);
-  ensemble.start(empty);
-  ensemble.pass(10'000);
-  CHECK(ensemble.status(diverged).stats.snap_syncs > 0);  // it has led, and was asked for one
-  for (Member* member : {&right, &diverged, &empty}) ensemble.require_serves(*member, "right");
-  CHECK(ensemble.status(empty).integrity.divergences == 0);
-  CHECK(ensemble.status(right).integrity.divergences == 0);
+  ensemble.diverge({{&leader, "wrong"}});  // the observer is informed of the leader's copy
+  ensemble.pass(3000);
+  ensemble.require_repaired(leader, "wrong", "right");
+  ensemble.require_repaired(ensemble.server(4), "wrong", "right");
 }
 
-TEST_CASE("state guard: the only right voter takes over although it is drained") {
+TEST_CASE("divergence: the quorum decides, also against the digest that a transaction records") {
+  Guarded ensemble;
+  Member& single = ensemble.follower();
+  ensemble.diverge({{&ensemble.leader(), "other"}, {&ensemble.other_follower(), "other"}});
+  ensemble.pass(3000);
+  ensemble.require_repaired(single, "right", "other");
+}
+
+TEST_CASE("divergence: an outvoted leader yields to the quorum although its members are drained") {
   Guarded ensemble;
   Member& leader = ensemble.leader();
   ensemble.follower().replica().engine().set_leaving(true);
-  ensemble.diverge({&leader, &ensemble.other_follower()});
-  ensemble.pass(10'000);
-  ensemble.require_serves(leader, "right");
-}
-
-TEST_CASE("state guard: a diverged server finds the mismatch again after a restart") {
-  Guarded ensemble;
-  Member& member = ensemble.follower();
-  ensemble.diverge({&member});
-  const size_t deltas = member.disk().deltas.size();
-  member.replica().drain(ensemble.now());
-  member.step();
-  CHECK(member.disk().deltas.size() == deltas);
-  ensemble.stop(member);
-  ensemble.start(member);
+  ensemble.other_follower().replica().engine().set_leaving(true);
+  ensemble.diverge({{&leader, "wrong"}});
   ensemble.pass(3000);
-  ensemble.require_serves(member, "right");
+  CHECK(guarded_value(leader) == "right");
 }
 
-TEST_CASE("state guard: a mismatch on every running voter stops nobody and is reported") {
-  Guarded ensemble;
-  std::vector<Member*> members{&ensemble.leader(), &ensemble.follower(), &ensemble.other_follower()};
-  const bool is_one_down = GENERATE(false, true);
-  if (is_one_down) {
-    ensemble.stop(*members.back());
-    members.pop_back();
-  }
-  ensemble.diverge(members);
-  ensemble.pass(is_one_down ? 5500 : 100);
-  for (Member* member : members) {
-    ensemble.require_serves(*member, "wrong");
-    CHECK(ensemble.status(*member).integrity.tolerated == 1);
-    CHECK_FALSE(member->disk().base.has_value());
-  }
-}
-
-TEST_CASE("state guard: the wait for an absent voter expires no session") {
+TEST_CASE("divergence: without a quorum, both sides keep serving and name each other until a third decides") {
   Guarded ensemble;
   Member& leader = ensemble.leader();
   Member& follower = ensemble.follower();
-  ensemble.stop(ensemble.other_follower());
-  const Client client = leader.client(4000);
+  Member& absent = ensemble.other_follower();
+  ensemble.stop(absent);
+  Client client = follower.client(40'000);
+  ensemble.diverge({{&follower, "wrong"}});
+  ensemble.pass(8000);
+  client.create("/probe", 2);
   ensemble.run();
-  const SessionId session = client.session();
-  ensemble.diverge({&leader, &follower});
-  ensemble.pass(8000);
-  REQUIRE(ensemble.status(leader).serving);
-  CHECK(leader.replica().state().has_session(session));
-  ensemble.pass(8000);
-  CHECK_FALSE(leader.replica().state().has_session(session));
+  CHECK(client.heard() == Heard{"1 ok"});
+  ensemble.require_kept(leader, "right");
+  ensemble.require_kept(follower, "wrong");
+  CHECK(ensemble.status(leader).integrity.differs_from == std::vector{follower.id().value});
+  CHECK(ensemble.status(follower).integrity.differs_from == std::vector{leader.id().value});
+  CHECK_FALSE(follower.replica().is_state_corrupt());  // backups are possible again
+  ensemble.start(absent);
+  ensemble.pass(5000);
+  ensemble.require_repaired(follower, "wrong", "right");
+  CHECK(ensemble.status(leader).integrity.differs_from.empty());
+}
+
+TEST_CASE("divergence: three different trees are all kept, and an observer does not decide") {
+  Guarded ensemble(3, 1);
+  Member& leader = ensemble.leader();
+  Member& first = ensemble.follower();
+  Member& second = ensemble.other_follower();
+  ensemble.diverge({{&first, "first"}, {&second, "other"}});
+  ensemble.pass(20'000);
+  ensemble.require_kept(leader, "right");
+  ensemble.require_kept(first, "first");
+  ensemble.require_kept(second, "other");
+  CHECK(ensemble.status(leader).integrity.differs_from.size() == 2);
+}
+
+TEST_CASE("divergence: a server that cannot save its tree keeps it and serves until it can") {
+  Guarded ensemble;
+  Member& member = GENERATE(true, false) ? ensemble.leader() : ensemble.follower();
+  member.set_can_save(false);
+  ensemble.diverge({{&member, "wrong"}});
+  ensemble.pass(20'000);
+  ensemble.require_kept(member, "wrong");
+  CHECK(&ensemble.leader() != &member);
+  CHECK(ensemble.status(member).integrity.cannot_save);
+  member.set_can_save(true);
+  ensemble.pass(15'000);
+  ensemble.require_repaired(member, "wrong", "right");
+}
+
+TEST_CASE("divergence: no backup is taken between a mismatch and the repair") {
+  Guarded ensemble;
+  Member& member = ensemble.follower();
+  ensemble.diverge({{&member, "wrong"}});
+  for (int packets = 0; guarded_value(member) != "right"; ++packets) {
+    REQUIRE(packets < 1000);
+    REQUIRE(member.replica().is_state_corrupt());
+    ensemble.run(1);
+    if (packets % 20 == 19) ensemble.pass(50);
+  }
+}
+
+TEST_CASE("divergence: a server finds the mismatch again after a restart") {
+  Guarded ensemble;
+  Member& member = ensemble.follower();
+  ensemble.diverge({{&member, "wrong"}});
+  ensemble.stop(member);
+  ensemble.start(member);
+  ensemble.pass(3000);
+  ensemble.require_repaired(member, "wrong", "right");
+}
+
+TEST_CASE("divergence: a mismatch on every running voter stops nobody and is reported") {
+  Guarded ensemble;
+  std::map<Member*, std::string_view> values{{&ensemble.leader(), "wrong"}, {&ensemble.follower(), "wrong"}};
+  if (GENERATE(false, true)) {
+    ensemble.stop(ensemble.other_follower());
+  } else {
+    values[&ensemble.other_follower()] = "wrong";
+  }
+  ensemble.diverge(values);
+  ensemble.pass(100);
+  for (const auto& [member, value] : values) {
+    ensemble.require_kept(*member, value);
+    CHECK(ensemble.status(*member).integrity.tolerated == 1);
+  }
 }
 
 TEST_CASE("state guard: seeded faults and restarts leave no server with a wrong value") {
@@ -212,7 +284,7 @@ TEST_CASE("state guard: seeded faults and restarts leave no server with a wrong 
   Guarded ensemble;
   const auto any = [&]() -> Member& { return ensemble.server(1 + static_cast<int64_t>(random.next() % 3)); };
   for (int round = 0; round < 5; ++round) {
-    random.next() % 2 == 0 ? ensemble.corrupt(any()) : ensemble.diverge({&any()});
+    random.next() % 2 == 0 ? ensemble.corrupt(any()) : ensemble.diverge({{&any(), "wrong"}});
     ensemble.pass(static_cast<int64_t>(random.next() % 3) * 50);
     ensemble.run(random.next() % 30);
     Member& restarted = any();
