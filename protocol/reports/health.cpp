@@ -118,8 +118,8 @@ void check_state(const ServerReport& report, const ServerFindings& out) {
             report.cannot_save_tree
                 ? "A quorum agrees on other data, but this server cannot save its own first. Free space in "
                   "its dataDir; the log event state_not_repaired gives the cause."
-                : "Start all voters on this release, so that a quorum can decide. If the finding stays, "
-                  "compare the servers with `paddock diff` and choose one: see docs/corruption.md.");
+                : "Compare them with `paddock diff`, and let the right one lead. Then start all voters on "
+                  "this release, so that a quorum can decide. See docs/corruption.md.");
   } else if (!report.saved_tree.empty()) {
     out.add(Condition::state_repaired, Severity::warning, "data was replaced by the quorum's",
             "had other data than a quorum of the voters, and has copied theirs",

@@ -165,7 +165,7 @@ quorum::Impairment Core::impairment() {
   using quorum::Impairment;
   if (server.is_restoring || restore.busy()) return Impairment::restoring;
   if (is_stopping) return Impairment::stopping;
-  if (state_guard.has_finding() || divergence_guard.has_doubt()) return Impairment::wrong_tree;
+  if (state_guard.has_finding() || divergence_guard.was_outvoted()) return Impairment::wrong_tree;
   if (conditions.own().is_disk_low) return Impairment::low_disk;
   return server.is_short_of_memory ? Impairment::low_memory : Impairment::none;
 }

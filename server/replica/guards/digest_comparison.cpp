@@ -7,7 +7,8 @@
 namespace paddock::replica {
 namespace {
 
-constexpr int64_t kComparisonRoundMs = 1000;
+// The result of a round stays for this long, so that every learner acts on it before the next request.
+constexpr int64_t kRoundPauseMs = 1000;
 
 // This is how release 0.2.0 reports a digest mismatch.
 bool is_diverged(const quorum::Condition& condition) {
@@ -56,10 +57,11 @@ void DigestComparison::update(bool is_wanted, Instant now) {
     comparison.agreed = of_source().agreed;
   } else if (!comparison.is_wanted) {
     comparison.requested.reset();
-  } else if (!comparison.requested ||
-             (now >= round_began_.plus_ms(kComparisonRoundMs) && is_round_complete())) {
+  } else if (!comparison.requested || (completed_at_ && now >= completed_at_->plus_ms(kRoundPauseMs))) {
     comparison.requested = std::max(engine_.last_proposed(), state_.last_applied());
-    round_began_ = now;
+    completed_at_.reset();
+  } else if (!completed_at_ && is_round_complete()) {
+    completed_at_ = now;
   }
   take_digest();
   if (server_.is_leader) count_digests();

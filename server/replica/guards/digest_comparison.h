@@ -65,7 +65,7 @@ class DigestComparison {
   const znode::State& state_;
   const zab::Engine& engine_;
   PeerConditions& peers_;
-  Instant round_began_;
+  std::optional<Instant> completed_at_;  // of the current round
   std::set<ServerId> quorum_;
   std::set<ServerId> differing_;
 };

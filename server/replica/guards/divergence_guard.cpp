@@ -75,10 +75,12 @@ void DivergenceGuard::take(const DigestComparison::Verdict& verdict, Now now) {
 void DivergenceGuard::confirm(Zxid zxid, Instant now) {
   if (!doubt_ || zxid < doubt_->zxid) return;
   const Doubt doubt = *std::exchange(doubt_, std::nullopt);
+  // If a later write has removed a learner's mismatch, the two trees may simply have differed until then.
+  const bool is_shared = server_.is_leader || open_mismatch();
   confirmed_at_ = zxid;
   // A mismatch in an earlier epoch is explained by the leader that has been replaced since.
   if (doubt.outvoted_at || doubt.is_reported || doubt.zxid.epoch() != zxid.epoch()) return;
-  if (now < next_shared_report_) return;
+  if (!is_shared || now < next_shared_report_) return;
   next_shared_report_ = now.plus_ms(kRecurrenceMs);
   ++counts_.tolerated;
   events_.push_back({IntegrityEvent::Kind::tolerated,

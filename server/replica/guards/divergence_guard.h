@@ -48,7 +48,7 @@ class DivergenceGuard {
   std::optional<SaveRequest> save_request() const { return doubt_ ? doubt_->save : std::nullopt; }
   void tree_saved(uint64_t request, const Result<std::string>& file, Instant now);
 
-  bool has_doubt() const { return doubt_.has_value(); }
+  bool was_outvoted() const { return doubt_ && doubt_->outvoted_at; }
   bool withholds_backups() const { return doubt_ && doubt_->withholds_backups; }
   // Its transactions and snapshots would spread a tree that the quorum does not have.
   bool is_outvoted_leader(Instant now) const;

@@ -225,6 +225,39 @@ TEST_CASE("divergence: three different trees are all kept, and an observer does 
   ensemble.require_kept(first, "first");
   ensemble.require_kept(second, "other");
   CHECK(ensemble.status(leader).integrity.differs_from.size() == 2);
+
+  // The manual's remedy
+  first.replica().engine().set_priority({10, 1000});
+  leader.replica().engine().set_priority({1, 1000});
+  ensemble.pass(20'000);
+  REQUIRE(&ensemble.leader() == &first);
+  ensemble.stop(second);
+  ensemble.wipe(second);
+  ensemble.purge_logs();
+  first.replica().cut_delta();
+  first.step();
+  ensemble.start(second);
+  ensemble.pass(10'000);
+  ensemble.require_repaired(leader, "right", "first");
+}
+
+TEST_CASE("divergence: a voter that takes seconds to answer still counts") {
+  Guarded ensemble;
+  Member& member = ensemble.follower();
+  Member& slow = ensemble.other_follower();
+  Client client = ensemble.leader().client(40'000);
+  ensemble.pause(slow);
+  ensemble.diverge({{&member, "wrong"}});
+  for (int round = 0; round < 5; ++round) {
+    client.create("/probe", 2);
+    ensemble.pass(1500);
+    client.create("/probe", 2);
+    ensemble.run();
+    ensemble.resume(slow);
+    ensemble.run();
+    ensemble.pause(slow);
+  }
+  CHECK(guarded_value(member) == "right");
 }
 
 TEST_CASE("divergence: a server that cannot save its tree keeps it and serves until it can") {
