@@ -275,6 +275,8 @@ class Translator {
     set("tickTime", kTickMs);
     set("paddock.verifyPeerAddresses", true);
     set("paddock.sharedPeerPort", true);
+    // etcd's reads are linearizable by default, so they see a write that only a follower has committed.
+    set("paddock.followerCommit", true);
     // Paddock's defaults correspond to etcd's default of 1000 ms.
     const int64_t timeout_ms =
         std::clamp<int64_t>(flags_.number("election-timeout").value_or(0), 1000, 50'000);

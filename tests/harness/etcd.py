@@ -254,7 +254,8 @@ def make_cluster(program, directory, count=3, settings=None, hosts=None, make_li
     """Returns a cluster that is not started yet. `program` is a paddockd, to which `settings` apply, or ETCD."""
     if str(program) == ETCD:
         return EtcdCluster(directory, count, hosts=hosts, make_link=make_link)
-    ensemble = EtcdEnsemble(directory, [program] * count, settings, hosts=hosts)
+    # As with etcd's flags, a follower answers a write before the leader commits it.
+    ensemble = EtcdEnsemble(directory, [program] * count, {"paddock.followerCommit": "true"} | (settings or {}), hosts=hosts)
     if make_link:
         route_quorum(ensemble, make_link)
     return ensemble

@@ -6,7 +6,7 @@
 A round is a dozen faults: servers are killed (with --shim: lose their power, and with it all that was not synced),
 stopped, left without a majority or all at once, and with --machines each has one of its own (namespaces; ends with 77 where
 those are not allowed), which vanishes without a word; then everything is healed and must make progress. In the end everything
-acknowledged is on every server, and the servers agree.
+acknowledged is on every server, and the servers agree. An odd seed turns on paddock.followerCommit.
 """
 import argparse
 import random
@@ -34,7 +34,8 @@ class Chaos:
         shutil.rmtree(directory, ignore_errors=True)
         self.network = Machines(options.servers) if options.machines else None
         hosts = self.network and self.network.places(options.servers)
-        self.ensemble = Ensemble(directory, [options.server] * options.servers, {STALL_KEY: 1500}, hosts=hosts)
+        settings = {STALL_KEY: 1500, "paddock.followerCommit": "true" if options.seed % 2 else "false"}
+        self.ensemble = Ensemble(directory, [options.server] * options.servers, settings, hosts=hosts)
         self.paused = set()
         self.vanished = set()
         self.disks = {}

@@ -24,6 +24,8 @@ from harness.wire import Session, create_body, path_body, read_stat, set_body
 from slow_peers import SETTINGS
 
 KEY = "/key"
+SETTING = "paddock.followerCommit"
+ENABLED = {SETTING: "true"}
 ATTEMPTS, ATTEMPT_S = 10, 3
 WRONG_RESPONSE_S = 0.5  # the time that a server gets to respond too early
 
@@ -77,10 +79,10 @@ def sync_and_get(session):
 
 
 class FollowerCommit(cases.ServerCase):
-    def start(self, settings=None):
+    def start(self, settings=ENABLED):
         self.pool = ThreadPoolExecutor(4)
         self.addCleanup(self.pool.shutdown)
-        self.ensemble = EtcdEnsemble(self.directory, [cases.options.server] * 3, SETTINGS | PATIENT | (settings or {}))
+        self.ensemble = EtcdEnsemble(self.directory, [cases.options.server] * 3, SETTINGS | PATIENT | settings)
         self.addCleanup(self.ensemble.kill)
         for member in self.ensemble:
             member.environment.update(preload_environment(cases.options.shim), PADDOCK_SLOW_FILE=str(member.directory / "slow"))
@@ -144,7 +146,7 @@ class FollowerCommit(cases.ServerCase):
         self.assertNotEqual(get(self.readers[0]), value)
         self.assert_all_return(value, [partial(sync_and_get, reader) for reader in self.readers])
 
-    def test_linearizable_reads_elsewhere_include_the_write(self):
+    def test_linearizable_reads_turn_it_on_and_include_the_write(self):
         self.start({"paddock.linearizableReads": "true"})
         self.assert_all_return(self.write_held(self.set), [partial(get, reader) for reader in self.readers])
 
@@ -182,13 +184,28 @@ class FollowerCommit(cases.ServerCase):
         self.start()
         self.assert_survives_the_death_of(self.leader, self.follower)
 
-    def test_with_the_setting_off_the_follower_waits_for_the_commit(self):
-        self.start({"paddock.followerCommit": "false"})
+    def assert_follower_waits(self):
         value, written = self.begin_held(self.set)
         self.assertFalse(wait([written], ATTEMPT_S).done)
         self.release()
         written.result()
         self.assertEqual(get(self.writer), value)
+
+    def test_by_default_the_follower_waits_for_the_commit(self):
+        self.start({})
+        self.assert_follower_waits()
+
+    def test_the_setting_takes_precedence_over_linearizable_reads(self):
+        self.start({"paddock.linearizableReads": "true", SETTING: "false"})
+        self.assert_follower_waits()
+
+    def test_the_first_voter_that_restarts_without_the_setting_turns_it_off_for_all(self):
+        self.start()
+        self.ensemble.kill(self.other.number)
+        del self.other.settings[SETTING]
+        self.ensemble.start(self.other.number).wait_etcd()
+        self.readers[1] = self.session(self.other)
+        self.assert_follower_waits()
 
 
 if __name__ == "__main__":

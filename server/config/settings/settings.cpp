@@ -153,7 +153,10 @@ replica::ReplicaOptions replica_options(const config::Config& config, Numbers& n
   options.engine.connect_limit_ticks = numbers.get_int("connectToLearnerMasterLimit", 0, 0);
   if (config.sync_limit_ticks > 0) options.engine.sync_limit_ticks = config.sync_limit_ticks;
   options.engine.silence_ms = numbers.get_int("paddock.unreachableMs", options.engine.silence_ms, 0);
-  options.engine.follower_commit = config.flag("paddock.followerCommit", true);
+  // With follower commit, ordinary reads on other servers miss recent writes far more often than in
+  // ZooKeeper. Linearizable reads do not.
+  options.engine.follower_commit =
+      config.flag("paddock.followerCommit", config.flag("paddock.linearizableReads", false));
   options.engine.stall_ms = numbers.get_int("paddock.leaderStallMs", options.engine.stall_ms, 0);
   options.engine.history_count =
       static_cast<size_t>(std::max<int64_t>(500, numbers.get_int("commitLogCount", 500, 0)));

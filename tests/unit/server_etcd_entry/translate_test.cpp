@@ -72,6 +72,13 @@ TEST_CASE("without flags a lone member listens on localhost and can grow") {
       config_of("--listen-peer-urls=unix://peer:0 --peer-auto-tls --peer-cert-allowed-cn=x").is_standalone());
 }
 
+TEST_CASE("etcd's flags turn follower commit on, unless PADDOCK_SETTINGS turns it off") {
+  const std::string line = GENERATE(std::string(), kThree + std::string(" --name=a"));
+  CHECK(config_of(line).flag("paddock.followerCommit", false));
+  const Environment off = {{"PADDOCK_SETTINGS", "paddock.followerCommit=false"}};
+  CHECK(!config_of(line, off).flag("paddock.followerCommit", true));
+}
+
 TEST_CASE("Paddock's own variables open its ports and override settings") {
   const config::Config config =
       config_of("--log-level=warn", {{"PADDOCK_CLIENT_ADDRESS", "2181"},
