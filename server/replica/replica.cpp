@@ -88,6 +88,10 @@ void Replica::reply_to_server(uint64_t query, std::string_view body) {
   core_->load_questions.answer(query, body);
 }
 
+uint64_t Replica::last_read_round() const {
+  return core_->read_rounds.last_done();
+}
+
 void Replica::set_short_of_memory(bool is_short) {
   core_->server.is_short_of_memory = is_short;
 }

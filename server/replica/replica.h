@@ -75,6 +75,8 @@ class Replica {
   uint64_t ask_servers(std::string_view parameters);
   // Replies to one of HostWork::admin_requests.
   void reply_to_server(uint64_t query, std::string_view body);
+  // Rounds up to this one are complete (SessionHost::start_read_round()).
+  uint64_t last_read_round() const;
   void set_short_of_memory(bool is_short);
   // This server's free space is below its reserve (guards/space_guard.h).
   void set_disk_low(bool is_low);
