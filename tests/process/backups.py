@@ -147,6 +147,39 @@ class Backups(ServerCase):
         ensemble.wait_equal()
         self.assertEqual(self.ask("restore", "--from", self.folder, "--yes", port=ports[2])[:2], (0, "Nothing has to be done\n"))
 
+    def start_leader_of_three(self, settings):
+        """Returns the ensemble and its leader, which has acknowledged a write."""
+        ensemble = Ensemble(self.directory, [cases.options.server] * 3, ADMIN | settings)
+        self.addCleanup(ensemble.kill)
+        for member in ensemble:
+            member.settings["admin.serverPort"] = free_port()
+        leader = ensemble[ensemble.start().wait_leader()]
+        self.session = Session(leader.address)
+        self.create("/a")
+        return ensemble, leader
+
+    def assert_backup_warns(self, server):
+        port = server.settings["admin.serverPort"]
+        code, out, err = self.ask("-s", f"127.0.0.1:{server.port}", "-o", "json", "backup", self.folder, port=port)
+        self.assertEqual(code, 0, err)
+        self.assertIn("can lack the latest writes", err)
+        self.assertTrue(json.loads(out)["may_be_stale"])
+        self.assertGreaterEqual(int(json.loads(out)["zxid"], 16), self.session.last_zxid)
+        server.wait_logged("event=stale_snapshot")
+
+    def test_a_leader_whose_followers_hang_gives_a_backup_with_a_warning(self):
+        ensemble, leader = self.start_leader_of_three({"syncLimit": 3000})
+        self.assertNotIn("may_be_stale", self.taken("-s", f"127.0.0.1:{leader.port}", port=leader.settings["admin.serverPort"]))
+        for number in ensemble.others(leader.number):
+            ensemble[number].pause()
+        self.assert_backup_warns(leader)
+
+    def test_a_read_only_server_gives_a_backup_with_a_warning(self):
+        ensemble, leader = self.start_leader_of_three({"readonlymode.enabled": "true"})
+        ensemble.kill(*ensemble.others(leader.number))
+        ensemble.wait_for("read-only mode", lambda: leader.words("isro") == "ro")
+        self.assert_backup_warns(leader)
+
     def test_a_damaged_backup_is_named_and_never_restored(self):
         self.start()
         self.create("/a", b"x" * 1000)

@@ -7,9 +7,11 @@ Relays hold the messages, and syncLimit is ten minutes, so no result depends on 
 """
 import contextlib
 import itertools
+import re
 import socket
 import sys
 import threading
+import urllib.request
 from concurrent.futures import ThreadPoolExecutor, wait
 from functools import partial
 from pathlib import Path
@@ -19,7 +21,7 @@ from harness import cases
 from harness.etcd import PATIENT, EtcdEnsemble
 from harness.jute import Writer
 from harness.links import Link, route_quorum
-from harness.servers import preload_environment
+from harness.servers import free_port, preload_environment
 from harness.wire import Session, create_body, path_body, read_stat, set_body
 from slow_peers import SETTINGS
 
@@ -78,6 +80,13 @@ def sync_and_get(session):
     return get(session)
 
 
+def value_in_snapshot(member):
+    url = f"http://127.0.0.1:{member.settings['admin.serverPort']}/commands/snapshot"
+    with urllib.request.urlopen(urllib.request.Request(url, headers={"Authorization": "ip"}), timeout=120) as response:
+        assert "may_be_stale" not in response.headers
+        return re.search(rb"initial|value-\d{4}", response.read())[0].decode()
+
+
 class FollowerCommit(cases.ServerCase):
     def start(self, settings=ENABLED):
         self.pool = ThreadPoolExecutor(4)
@@ -86,6 +95,7 @@ class FollowerCommit(cases.ServerCase):
         self.addCleanup(self.ensemble.kill)
         for member in self.ensemble:
             member.environment.update(preload_environment(cases.options.shim), PADDOCK_SLOW_FILE=str(member.directory / "slow"))
+            member.settings.update({"admin.enableServer": "true", "admin.serverPort": free_port()})
         links = route_quorum(self.ensemble, HoldingLink)
         self.leader = self.ensemble[self.ensemble.start().wait_etcd().wait_leader()]
         self.follower, self.other = (self.ensemble[number] for number in self.ensemble.others(self.leader.number))
@@ -154,6 +164,20 @@ class FollowerCommit(cases.ServerCase):
         self.start()
         writer, *readers = (self.ensemble.gateway(member.number) for member in (self.follower, self.leader, self.other))
         self.assert_all_return(self.write_held(partial(writer.put, KEY)), [partial(reader.get, KEY) for reader in readers])
+
+    def test_snapshots_elsewhere_include_the_write(self):
+        self.start()
+        self.assert_all_return(self.write_held(self.set), [partial(value_in_snapshot, member) for member in (self.leader, self.other)])
+
+    def test_without_the_setting_the_snapshot_of_a_lagging_follower_includes_the_write(self):
+        self.start({})
+        self.links[1].flows.clear()
+        value = next(self.values)
+        self.set(value)
+        snapshot = self.pool.submit(value_in_snapshot, self.other)
+        wait([snapshot], WRONG_RESPONSE_S)
+        self.release()
+        self.assertEqual(snapshot.result(), value)
 
     def test_the_leader_accepts_the_writer_at_its_first_attempt_and_shows_it_the_write(self):
         def reconnect_and_get():

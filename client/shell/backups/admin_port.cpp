@@ -198,6 +198,7 @@ ExitCode AdminPort::try_snapshot(int64_t& zxid, const TakePiece& take) {
   const bool is_snapshot =
       client_->status() == 200 && client_->header("Content-Type") == "application/octet-stream";
   zxid = parse_decoded(client_->header("last_zxid")).value_or(0);
+  may_be_stale_ = client_->header("may_be_stale") == "true";
   std::string refusal;
   while (true) {
     const std::string come = client_->take_body();

@@ -57,6 +57,8 @@ class AdminPort {
 
   // The last refusal came from a server that serves nobody.
   bool is_out_of_service() const { return is_out_of_service_; }
+  // The last snapshot came from a server that reached no quorum, so it can lack acknowledged writes.
+  bool may_be_stale() const { return may_be_stale_; }
 
  private:
   using Error = http::Client::Error;
@@ -86,6 +88,7 @@ class AdminPort {
   std::string name_;  // of who is asked
   bool is_out_of_service_ = false;
   bool is_rate_limited_ = false;
+  bool may_be_stale_ = false;
   std::optional<std::chrono::seconds> retry_after_;
   std::chrono::milliseconds waited_{0};  // for rate limits, by this command
   std::chrono::seconds timeout_{0};

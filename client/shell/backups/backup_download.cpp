@@ -37,6 +37,8 @@ ExitCode download_backup(Shell& shell, AdminPort& port, BackupFolder* folder, St
     return shell.fail(ExitCode::refused, whole.fault().message);
   if (is_storing()) note(cutter.finish());
   download.backup.nodes = tree.nodes();
+  if (port.may_be_stale())
+    shell.complain("The server has reached no quorum, so this backup can lack the latest writes");
   return ExitCode::ok;
 }
 

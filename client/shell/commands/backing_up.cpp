@@ -161,6 +161,7 @@ ExitCode backup(Shell& shell, const Arguments& arguments) {
     port.confirm_backup();
     Json document = backup_json(taken.backup.name(), taken.backup);
     document["new_bytes"] = taken.new_bytes;
+    if (port.may_be_stale()) document["may_be_stale"] = true;
     shell.out().show(fmt::format("{}, {} of it new", summary_of(taken.backup), mebibytes(taken.new_bytes)),
                      document);
     if (retention) code = tell_fault(shell, retention->apply());

@@ -204,23 +204,31 @@ void HttpEndpoints::take_snapshot(const http::Request& request, const http::Repl
   const admin::Caller caller = admin::caller_of(backends_.server, request);
   // Such a client sends `backup_done` if and when it has stored the snapshot as a backup.
   const bool is_confirmed = request.target.parameter("confirm") == "true";
-  const bool begun =
-      backends_.snapshot.begin([this, reply, is_streamed, is_confirmed, caller](LiveSnapshot::Opened opened) {
-        if (!is_confirmed) opened.pieces = recording_backup(std::move(opened.pieces));
-        if (is_streamed) {
-          logging::info("snapshot_download", {{"address", logging::word(caller.address)},
-                                              {"user", user_of(caller)},
-                                              {"zxid", logging::hex(opened.zxid.value)}});
-        }
-        reply([opened, is_streamed] {
-          http::Response answer = admin::command_answer("snapshot");
-          answer.headers = {{"last_zxid", fmt::format("{:#x}", opened.zxid.value)}};
-          if (!is_streamed) return answer;
-          answer.type = "application/octet-stream";
-          answer.pieces = opened.pieces;
-          return answer;
-        });
+  const auto on_opened = [this, reply, is_streamed, is_confirmed,
+                          caller](std::optional<LiveSnapshot::Opened> opened) {
+    if (!opened) {
+      return reply([] {
+        return admin::command_fault("snapshot", "This server is replacing its tree; try again later", 500);
       });
+    }
+    if (!is_confirmed) opened->pieces = recording_backup(std::move(opened->pieces));
+    if (is_streamed) {
+      logging::info("snapshot_download", {{"address", logging::word(caller.address)},
+                                          {"user", user_of(caller)},
+                                          {"zxid", logging::hex(opened->zxid.value)}});
+      if (opened->may_be_stale) logging::warn("stale_snapshot", {{"zxid", logging::hex(opened->zxid.value)}});
+    }
+    reply([snapshot = std::move(*opened), is_streamed] {
+      http::Response answer = admin::command_answer("snapshot");
+      answer.headers = {{"last_zxid", fmt::format("{:#x}", snapshot.zxid.value)}};
+      if (snapshot.may_be_stale) answer.headers.emplace_back("may_be_stale", "true");
+      if (!is_streamed) return answer;
+      answer.type = "application/octet-stream";
+      answer.pieces = snapshot.pieces;
+      return answer;
+    });
+  };
+  const bool begun = backends_.snapshot.begin(on_opened);
   if (!begun) return reply(status_only("snapshot", 429));
   last_snapshot_ = now().monotonic;
 }

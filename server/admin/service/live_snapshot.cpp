@@ -9,7 +9,9 @@ namespace {
 
 // Learners' reads count from 1.
 constexpr uint64_t kOwnReads = uint64_t{1} << 63;
-constexpr std::chrono::milliseconds kCheckpointPause{1};
+constexpr std::chrono::milliseconds kPollInterval{1};
+// Long enough for an election or a lagging follower, and well below the timeouts of HTTP clients.
+constexpr std::chrono::seconds kRoundTimeout{10};
 constexpr std::chrono::seconds kReadPatience{120};  // longer than a reader has to take a piece
 
 }  // namespace
@@ -42,9 +44,35 @@ bool LiveSnapshot::begin(OnOpened on_opened) {
   const auto now = std::chrono::steady_clock::now();
   if (run_ && now < run_->read_at + kReadPatience) return false;
   if (run_) end(run_->id);  // its state was replaced, and its reads are never answered
-  run_.emplace(Run{++last_id_, replica_.state().last_applied(), std::move(on_opened), now});
-  reach_checkpoint();
+  run_.emplace(Run{++last_id_, std::move(on_opened), now});
+  if (replica::SessionHost& host = replica_.session_host(); host.server().has_leader) {
+    run_->round = host.start_read_round();
+    step_();
+  }
+  await_round();
   return true;
+}
+
+void LiveSnapshot::await_round() {
+  const auto now = std::chrono::steady_clock::now();
+  const bool is_confirmed = run_->round && replica_.last_read_round() >= *run_->round;
+  const bool has_tree = !replica_.is_replacing_state() && !replica_.session_host().server().is_restoring;
+  const bool is_ready = has_tree && (is_confirmed || !run_->round);
+  if (!is_ready && now < run_->read_at + kRoundTimeout) return continue_later(&LiveSnapshot::await_round);
+  if (!has_tree) {
+    run_->on_opened(std::nullopt);
+    return run_.reset();
+  }
+  run_->wanted = replica_.state().last_applied();
+  run_->may_be_stale = !is_confirmed;
+  reach_checkpoint();
+}
+
+void LiveSnapshot::continue_later(void (LiveSnapshot::*stage)()) {
+  pause_.expires_after(kPollInterval);
+  pause_.async_wait([this, stage, id = run_->id](const boost::system::error_code& stopped) {
+    if (!stopped && run_ && run_->id == id) (this->*stage)();
+  });
 }
 
 bool LiveSnapshot::is_reached() const {
@@ -62,10 +90,7 @@ void LiveSnapshot::reach_checkpoint() {
   // Each delta costs several syncs, so one that covers the wanted zxid is enough.
   if (last_delta_ < run_->wanted) replica_.cut_delta();
   step_();
-  pause_.expires_after(kCheckpointPause);
-  pause_.async_wait([this, id = run_->id](const boost::system::error_code& stopped) {
-    if (!stopped && run_ && run_->id == id) reach_checkpoint();
-  });
+  continue_later(&LiveSnapshot::reach_checkpoint);
 }
 
 void LiveSnapshot::read_on() {
@@ -79,10 +104,8 @@ bool LiveSnapshot::take(const store::SnapshotPiece& piece) {
   if (piece.failed) {
     if (run_->waiting) std::exchange(run_->waiting, nullptr)({"", true, true});
     if (run_->on_opened) {
-      std::exchange(run_->on_opened,
-                    nullptr)({piece.zxid, [](const std::function<void(http::Chunk)>& deliver) {
-                                deliver({"", true, true});
-                              }});
+      const auto broken = [](const std::function<void(http::Chunk)>& deliver) { deliver({"", true, true}); };
+      std::exchange(run_->on_opened, nullptr)(Opened{piece.zxid, broken});
     }
     end(piece.id);
     return true;
@@ -96,9 +119,8 @@ bool LiveSnapshot::take(const store::SnapshotPiece& piece) {
   }
   if (run_->on_opened) {
     const auto reader = std::make_shared<Reader>(*this, piece.id);
-    std::exchange(run_->on_opened, nullptr)({piece.zxid, [reader](std::function<void(http::Chunk)> deliver) {
-                                               reader->next(std::move(deliver));
-                                             }});
+    const auto next = [reader](std::function<void(http::Chunk)> to) { reader->next(std::move(to)); };
+    std::exchange(run_->on_opened, nullptr)(Opened{piece.zxid, next, run_->may_be_stale});
   }
   return true;
 }

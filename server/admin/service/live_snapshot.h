@@ -1,5 +1,6 @@
-// LiveSnapshot: the state of a server that goes on serving, as a snapshot file of Java's. What changed lately
-// is brought to the checkpoint first, so the file holds all that was committed when it was asked for.
+// LiveSnapshot streams the state of a running server in ZooKeeper's snapshot format. It first waits for a
+// read round, and then brings the checkpoint up to date. The file therefore has every write that any server
+// had acknowledged before the request. Without a quorum, it has what this server has applied, and is marked.
 //
 // Owner: the host. Loop thread, but for what Opened gives out.
 //
@@ -30,14 +31,16 @@ class LiveSnapshot {
   struct Opened {
     Zxid zxid;
     http::Chunks pieces;
+    bool may_be_stale = false;  // no quorum has confirmed it, so it can lack acknowledged writes
   };
-  using OnOpened = std::function<void(Opened)>;
+  // Empty: the server has begun to replace its tree, and has not finished in time.
+  using OnOpened = std::function<void(std::optional<Opened>)>;
 
   // `step`: carries out what the replica wants done.
   LiveSnapshot(boost::asio::io_context& io, replica::Replica& replica, store::Store& store,
                std::function<void()> step);
 
-  // False: another one is under way. `on_opened` is not called if the state is replaced meanwhile.
+  // False: another one is under way. `on_opened` is not called if the state is replaced after the round.
   [[nodiscard]] bool begin(OnOpened on_opened);
   // A delta is on its way to the checkpoint.
   void note_delta(Zxid applied) { last_delta_ = applied; }
@@ -47,9 +50,11 @@ class LiveSnapshot {
  private:
   struct Run {
     uint64_t id = 0;
-    Zxid wanted;
     OnOpened on_opened;
     std::chrono::steady_clock::time_point read_at;  // the last time
+    std::optional<uint64_t> round = {};             // none without a leader
+    Zxid wanted = {};
+    bool may_be_stale = false;
     store::JavaSnapshotStream file = {};
     std::optional<http::Chunk> ready = {};  // that nobody has asked for yet
     std::function<void(http::Chunk)> waiting = {};
@@ -58,6 +63,8 @@ class LiveSnapshot {
   // Whoever can ask for more holds it.
   class Reader;
 
+  void await_round();
+  void continue_later(void (LiveSnapshot::*stage)());
   void reach_checkpoint();
   bool is_reached() const;
   void read_on();

@@ -227,7 +227,7 @@ class Exporter final : public Extension {
     Empty ignored;
     const Error error = method == Method::hash_kv ? decode(request, call.hash) : decode(request, ignored);
     if (error != Error::ok) return host_.finish(id, {error});
-    if (!host_.replica().server().has_leader) return start(call);
+    if (!expects_leader()) return start(call);
     confirming_.insert(id);
     host_.after_read_round([this, call](Outcome round) {
       if (confirming_.erase(call.id) == 0) return;
@@ -251,6 +251,7 @@ class Exporter final : public Extension {
 
   // The calls take turns.
   void work(Budget& budget) override {
+    if (host_.replica().server().has_leader) had_leader_at_ = host_.now().monotonic;
     const auto next = std::find_if(exports_.begin(), exports_.end(), can_advance);
     if (next == exports_.end()) return;
     std::unique_ptr<Export> running = std::move(*next);
@@ -283,6 +284,13 @@ class Exporter final : public Extension {
 
   static bool can_advance(const std::unique_ptr<Export>& running) {
     return !running->is_blocked || !running->hold.is_held();
+  }
+
+  // A call waits for the end of an election, but not for a quorum that is lost.
+  bool expects_leader() const {
+    if (host_.replica().server().has_leader) return true;
+    const int64_t grace_ms = host_.options().no_leader_grace_ms;
+    return had_leader_at_ && host_.now().monotonic < had_leader_at_->plus_ms(grace_ms);
   }
 
   void start(const Call& call) {
@@ -328,6 +336,7 @@ class Exporter final : public Extension {
   ExtensionHost& host_;
   Authentication& authentication_;
   std::set<CallId> confirming_;  // wait for a read round
+  std::optional<Instant> had_leader_at_;
   std::deque<std::unique_ptr<Export>> exports_;
 };
 

@@ -85,6 +85,29 @@ TEST_CASE("a snapshot is sent as its client reads, and later writes and compacti
   check_rebuild(node);
 }
 
+TEST_CASE("a snapshot that is requested during an election has every acknowledged write") {
+  Cluster cluster;
+  replica::testing::Ensemble& ensemble = cluster.ensemble();
+  Node& leader = cluster.leader();
+  auto& lagging = ensemble.follower();
+  auto& other = ensemble.other_follower();
+  Node& node = cluster.node(lagging.id().value);
+  leader.put("a", "1");
+  ensemble.pause(lagging);
+  leader.put("b", "2");
+  ensemble.pause(other);
+  cluster.stop(leader);
+  ensemble.resume(lagging);
+  cluster.run();
+  REQUIRE(node.store().revision() == 2);
+  const Exchange& exchange = node.open(Method::snapshot);
+  cluster.run();
+  ensemble.resume(other);
+  cluster.serve();
+  cluster.run();
+  CHECK(saved_snapshot(exchange).changes == std::vector<std::string>{"PUT a=1@2", "PUT b=2@3"});
+}
+
 TEST_CASE("a server that has lost its quorum still saves a snapshot") {
   Cluster cluster;
   Node& node = cluster.follower();
