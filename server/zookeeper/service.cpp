@@ -203,7 +203,6 @@ struct Service::Impl final : replica::SessionFrontEnd {
   Remarks remarks{counters};
   znode::Watches watches;
   LargeRequests large_requests{options.large_requests};
-  LargeAnswers large_answers{options.answers};
   Observation observation{host.activity()};
   PinnedValues pinned_values{state};
   ClientTable clients{counters, watches, large_requests, options.answers.piece_bytes};
@@ -222,11 +221,9 @@ struct Service::Impl final : replica::SessionFrontEnd {
       {options, server, state, clients, replies, watches, notifier, pinned_values, remarks}};
 
   ConnectHandshake handshake{
-      {host, options, sessions, clients, replies, large_answers, maintenance, counters, remarks},
-      random,
-      started};
-  ReadPath reads{{options, state, sessions, clients, replies, watches, notifier, large_answers, observation,
-                  counters, remarks, maintenance, past_reads, operator_questions, keeper}};
+      {host, options, sessions, clients, replies, maintenance, counters, remarks}, random, started};
+  ReadPath reads{{options, state, sessions, clients, replies, watches, notifier, observation, counters,
+                  remarks, maintenance, past_reads, operator_questions, keeper}};
   LinearizableReads linearizable_reads{host, clients, reads};
   RequestPath requests{{host, server, state, options, sessions, gate, authentication, clients, replies, reads,
                         linearizable_reads, observation, remarks, keeper, audit.get()}};
@@ -266,7 +263,6 @@ bool Service::client_frame(ConnectionId connection, std::string_view frame, Now 
 void Service::client_disconnected(ConnectionId connection, Now now) {
   if (ClientConnection* found = impl_->clients.find(connection)) {
     impl_->brakes.disconnected(*found, now);
-    impl_->large_answers.connection_lost(found->session, connection, now.monotonic);
     impl_->throttle.disconnected(*found, now);
   }
   impl_->clients.drop(connection);

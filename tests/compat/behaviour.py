@@ -189,10 +189,7 @@ class Limits(ServerCase):
             session.reply()
         server.wait_logged("jute.maxbuffer allows 1048575")
 
-    def test_a_client_that_cannot_take_an_answer_is_told_so_in_the_end(self):
-        """What a client of ZooKeeper's own library does: it reads a length above its jute.maxbuffer, closes, comes back."""
-        if self.is_apache:
-            self.skipTest("Apache ZooKeeper sends it for ever")
+    def test_a_client_that_has_lost_connections_after_a_large_answer_still_gets_it(self):
         server = self.make_server().start()
         session = Session(server.address)
         session.call("create", create_body("/crowd"))
@@ -203,13 +200,24 @@ class Limits(ServerCase):
             session.wire.frame()
             session.close()
             session = Session(server.address, 30000, session.id, session.password)
-        _, err, reader = session.call("getChildren", path_body("/crowd"))
-        self.assertEqual(err, MARSHALLINGERROR)
-        self.assertEqual(session.call("getData", path_body("/crowd"))[1], 0)
-        # Who takes it gets it.
-        self.assertEqual(Session(server.address).call("getChildren", path_body("/crowd"))[1], 0)
-        server.wait_logged(r'event=large_answer op=getChildren path="/crowd" bytes=13\d{5} limit=1048575 '
-                           r'key=jute.maxbuffer done=sent session=0x[0-9a-f]+ address=127.0.0.1 times=1')
+        self.assertEqual(session.call("getChildren", path_body("/crowd"))[1], 0)
+        if not self.is_apache:
+            server.wait_logged(r'event=large_answer op=getChildren path="/crowd" bytes=13\d{5} limit=1048575 '
+                               r'key=jute.maxbuffer done=sent session=0x[0-9a-f]+ address=127.0.0.1 times=1')
+
+    def test_a_list_above_64_mib_is_refused_only_by_a_strict_server(self):
+        if self.is_apache:
+            self.skipTest("Paddock's own")
+        server = self.make_server().start()
+        session = Session(server.address, socket_timeout=120)
+        session.call("create", create_body("/crowd"))
+        for i in range(70):
+            self.assertEqual(session.call("create", create_body(f"/crowd/{i}{'c' * 1_000_000}"))[1], 0)
+        self.assertEqual(session.call("getChildren", path_body("/crowd"))[1], 0)
+        server.kill()
+        server.settings["paddock.hardening"] = "strict"
+        session = Session(server.start().address, socket_timeout=120)
+        self.assertEqual(session.call("getChildren", path_body("/crowd"))[1], MARSHALLINGERROR)
 
     def test_a_reader_that_does_not_read_does_not_hold_up_others(self):
         server = self.make_server().start()

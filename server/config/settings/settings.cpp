@@ -103,13 +103,18 @@ zookeeper::RequestThrottleOptions request_throttle_options(const config::Config&
   return options;
 }
 
-zookeeper::AnswerLimits answer_limits(Numbers& numbers) {
+zookeeper::AnswerLimits answer_limits(const config::Config& config, Numbers& numbers) {
+  constexpr int64_t kLargestResponse = 1 << 30;
   zookeeper::AnswerLimits limits;
   limits.usual_bytes = static_cast<size_t>(
       numbers.get("jute.maxbuffer", static_cast<int64_t>(limits.usual_bytes), 1, kIntMax));
-  // Java's limit is that of an array.
-  limits.max_bytes = static_cast<size_t>(
-      numbers.get("paddock.maxAnswerBytes", static_cast<int64_t>(limits.max_bytes), 1 << 16, 1 << 30));
+  // ZooKeeper lists any number of children. Keeper's responses need a lower limit, because they can be much
+  // larger than the tree.
+  const bool is_bounded =
+      config.property("paddock.hardening") == "strict" || config.flag("paddock.keeperExtensions", false);
+  const int64_t usual_max = is_bounded ? static_cast<int64_t>(limits.max_bytes) : kLargestResponse;
+  limits.max_bytes =
+      static_cast<size_t>(numbers.get("paddock.maxAnswerBytes", usual_max, 1 << 16, kLargestResponse));
   return limits;
 }
 
@@ -127,7 +132,7 @@ zookeeper::Options zookeeper_options(const config::Config& config, Numbers& numb
   options.connection_throttle = throttle_options(config, numbers);
   options.large_requests = large_request_options(numbers);
   options.request_throttle = request_throttle_options(config, numbers);
-  options.answers = answer_limits(numbers);
+  options.answers = answer_limits(config, numbers);
   return options;
 }
 

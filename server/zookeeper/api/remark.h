@@ -26,7 +26,6 @@ struct LargeAnswer {
   size_t limit = 0;
   enum class Outcome {
     sent,
-    refused,        // with an error, because the client has failed to receive it before
     above_maximum,  // refused with an error
     closed          // a multiRead above the maximum closes the connection
   } outcome = Outcome::sent;

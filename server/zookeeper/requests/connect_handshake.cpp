@@ -155,9 +155,9 @@ void ConnectHandshake::resume_session(ClientConnection& connection, const client
   const SessionPasswords& passwords = *parts_.options.passwords;
   // In ZooKeeper, even a wrong password closes the session's connection. That matters only if passwords are
   // secret.
-  if (!passwords.are_secret()) end_earlier(session, now);
+  if (!passwords.are_secret()) end_earlier(session);
   if (!passwords.accepts(session, request.password.view())) return refuse(connection);
-  end_earlier(session, now);
+  end_earlier(session);
   parts_.clients.bind(connection, session);
   if (parts_.sessions.is_local(session) &&
       parts_.sessions.local()->touch(session, connection.timeout_ms, now)) {
@@ -171,11 +171,8 @@ void ConnectHandshake::ask_for_session(ClientConnection& connection, Now now) {
     session_resumed(connection, *is_alive, now);
 }
 
-void ConnectHandshake::end_earlier(SessionId session, Now now) {
-  ClientConnection* const earlier = parts_.clients.serving(session);
-  if (earlier == nullptr) return;
-  parts_.large_answers.connection_lost(session, earlier->id, now.monotonic);
-  parts_.clients.close(*earlier);
+void ConnectHandshake::end_earlier(SessionId session) {
+  if (ClientConnection* const earlier = parts_.clients.serving(session)) parts_.clients.close(*earlier);
 }
 
 void ConnectHandshake::session_resumed(ClientConnection& connection, bool is_alive, Now now) {

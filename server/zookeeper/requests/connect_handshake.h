@@ -12,7 +12,6 @@
 
 #include "protocol/client/records.h"
 #include "server/replica/api/session_ids.h"
-#include "server/zookeeper/connections/large_answers.h"
 #include "server/zookeeper/connections/reply_writer.h"
 #include "server/zookeeper/operators/maintenance.h"
 #include "server/zookeeper/sessions/connection_throttle.h"
@@ -28,7 +27,6 @@ class ConnectHandshake {
     Sessions& sessions;
     ClientTable& clients;
     ReplyWriter& replies;
-    LargeAnswers& large_answers;
     Maintenance& maintenance;
     ServerCounters& counters;
     Remarks& remarks;
@@ -54,7 +52,7 @@ class ConnectHandshake {
   bool may_begin_session(const ClientConnection& connection);
   void begin_session(ClientConnection& connection, Now now);
   void resume_session(ClientConnection& connection, const client::ConnectRequest& request, Now now);
-  void end_earlier(SessionId session, Now now);
+  void end_earlier(SessionId session);
   bool is_timeout_logged(const ClientConnection& connection) const;
   void finish_resume(ClientConnection& connection);
   void accept(ClientConnection& connection);

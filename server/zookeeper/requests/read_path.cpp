@@ -1,5 +1,6 @@
 #include "server/zookeeper/requests/read_path.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "protocol/client/records.h"
@@ -14,6 +15,13 @@ using client::OpCode;
 using Kind = WaitingRequest::Kind;
 
 constexpr size_t kReplyHeader = 4 + 8 + 4;  // xid, zxid, err
+
+// A multiRead can be of any size and blocks the loop, so its limit is lower.
+size_t max_response_bytes(const AnswerLimits& limits, OpCode type) {
+  constexpr size_t kMultiReadFactor = 16;
+  if (type != OpCode::multi_read) return limits.max_bytes;
+  return std::min(limits.max_bytes, kMultiReadFactor * limits.usual_bytes);
+}
 
 // Of the requests with large responses, only multiRead does not begin with a path.
 std::string path_of(const znode::ReadRequest& request) {
@@ -44,7 +52,7 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
     return parts_.operator_questions.ask(connection, asked, body, identities, now);
   znode::ReadRequest request{connection.id, connection.session, asked.type, body, &identities};
   request.lists = &child_lists_;
-  request.max_bytes = parts_.large_answers.max_bytes(asked.type);
+  request.max_bytes = max_response_bytes(parts_.options.answers, asked.type);
   if (const ErrorCode refusal = watch_refusal(connection, request); refusal != ErrorCode::ok) {
     parts_.replies.header(connection, asked, now, refusal);
     return note_answer(connection, asked, body, now);
@@ -56,8 +64,8 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
     const size_t begin = writer.out().size();
     const ErrorCode err = znode::read(parts_.state, parts_.watches, request, writer, parts_.notifier);
     const size_t bytes = kReplyHeader + writer.out().size() - begin;
-    if (!parts_.large_answers.is_large(bytes)) return err;
-    outcome = decide_large(connection, request, bytes, now);
+    if (bytes < parts_.options.answers.usual_bytes) return err;
+    outcome = decide_large(connection, request, bytes);
     if (outcome == LargeAnswer::Outcome::sent) return err;
     writer.out().resize(begin);
     return ErrorCode::marshalling_error;
@@ -104,16 +112,18 @@ ErrorCode ReadPath::watch_refusal(const ClientConnection& connection, const znod
   return ErrorCode::throttled_op;
 }
 
+// The server cannot know the client's own limit, so it sends whatever is within its maximum. A multiRead gets
+// no error: its client may have combined unrelated reads, as Pulsar does, which repeats them one by one after
+// a lost connection, but fails them all after an error.
 LargeAnswer::Outcome ReadPath::decide_large(const ClientConnection& connection,
-                                            const znode::ReadRequest& request, size_t bytes, Instant now) {
-  LargeAnswers& large = parts_.large_answers;
-  const LargeAnswer::Outcome outcome = large.outcome_of(connection.session, request.type, bytes);
+                                            const znode::ReadRequest& request, size_t bytes) {
+  using Outcome = LargeAnswer::Outcome;
   const bool above = bytes > request.max_bytes;
+  const Outcome refusal = request.type == OpCode::multi_read ? Outcome::closed : Outcome::above_maximum;
+  const Outcome outcome = above ? refusal : Outcome::sent;
   parts_.remarks.add(LargeAnswer{request.type, path_of(request), bytes,
-                                 above ? request.max_bytes : large.usual_bytes(), outcome, connection.session,
-                                 connection.address()});
-  if (outcome == LargeAnswer::Outcome::sent && request.type != OpCode::multi_read)
-    large.sent(connection.session, connection.id, bytes, now);
+                                 above ? request.max_bytes : parts_.options.answers.usual_bytes, outcome,
+                                 connection.session, connection.address()});
   return outcome;
 }
 

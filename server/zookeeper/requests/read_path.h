@@ -6,7 +6,6 @@
 #include <string>
 #include <string_view>
 
-#include "server/zookeeper/connections/large_answers.h"
 #include "server/zookeeper/connections/notifier.h"
 #include "server/zookeeper/operators/maintenance.h"
 #include "server/zookeeper/operators/operator_questions.h"
@@ -28,7 +27,6 @@ class ReadPath {
     ReplyWriter& replies;
     znode::Watches& watches;
     Notifier& notifier;
-    LargeAnswers& large_answers;
     Observation& observation;
     const ServerCounters& counters;
     Remarks& remarks;
@@ -53,7 +51,7 @@ class ReadPath {
   void note_answer(ClientConnection& connection, const Asked& asked, std::string_view body, Instant now);
   ErrorCode watch_refusal(const ClientConnection& connection, const znode::ReadRequest& request);
   LargeAnswer::Outcome decide_large(const ClientConnection& connection, const znode::ReadRequest& request,
-                                    size_t bytes, Instant now);
+                                    size_t bytes);
   bool serve_head(ClientConnection& connection, Instant now);
   void answer_sync(ClientConnection& connection, const WaitingRequest& request, Instant now);
 

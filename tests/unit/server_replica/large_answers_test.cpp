@@ -1,5 +1,3 @@
-#include "server/zookeeper/connections/large_answers.h"
-
 #include <catch2/catch.hpp>
 
 #include "protocol/client/multi.h"
@@ -71,82 +69,28 @@ TEST_CASE("an answer that its client may not take is sent and remarked with path
   CHECK(crowded.remarks().size() == 1);
 }
 
-TEST_CASE("a session that loses its connection twice over an answer is told instead of sent it again") {
+TEST_CASE("a session gets a large answer however often it has lost its connection after one") {
   Crowded crowded;
   crowded.make_children(10);
   Client client = crowded.server.client();
-  for (int i = 0; i < 2; ++i) {
+  for (int i = 0; i < 4; ++i) {
     client.children("/big");
     CHECK(client.heard() == Heard{"1 ok"});
     client.disconnect();
     client = crowded.back(client);
   }
-  client.children("/big");
-  client.get("/big");
-  CHECK(client.heard() == Heard{"1 -5", "2 ok"});
-  CHECK(client.replies()[0].body.empty());
-  CHECK(crowded.remarks().back().outcome == Outcome::refused);
-  // Of somebody else nothing is known.
-  Client other = crowded.server.client();
-  other.children("/big");
-  CHECK(other.heard() == Heard{"1 ok"});
-}
-
-TEST_CASE("a client that comes back before its end is noticed is known by that") {
-  Crowded crowded;
-  crowded.make_children(10);
-  Client client = crowded.server.client();
-  for (int i = 0; i < 2; ++i) {
-    client.children("/big");
-    client = crowded.back(client);
-  }
-  client.children("/big");
-  CHECK(client.heard() == Heard{"1 -5"});
-}
-
-TEST_CASE("a client that has taken such answers for a while may lose its connection as often as it likes") {
-  Crowded crowded;
-  crowded.make_children(10);
-  Client client = crowded.server.client();
-  for (int i = 0; i < 5; ++i) {
-    client.children("/big");
-    CHECK(client.heard() == Heard{"1 ok"});
-    crowded.server.pass(6000);
-    client.children("/big");
-    client.disconnect();
-    client = crowded.back(client);
-  }
-}
-
-TEST_CASE("a connection whose end is told twice counts once") {
-  LargeAnswers answers({200, 2000});
-  const SessionId session{1};
-  answers.sent(session, ConnectionId{5}, 300, Instant{});
-  for (int i = 0; i < 2; ++i) answers.connection_lost(session, ConnectionId{5}, Instant{});
-  CHECK(answers.outcome_of(session, OpCode::get_children, 300) == Outcome::sent);
-}
-
-TEST_CASE("what is smaller than what was lost is still sent") {
-  LargeAnswers answers({200, 2000});
-  const SessionId session{7};
-  for (uint64_t connection = 1; connection <= 2; ++connection) {
-    answers.sent(session, ConnectionId{connection}, 900, Instant{});
-    answers.sent(session, ConnectionId{connection}, 500, Instant{});
-    CHECK(answers.outcome_of(session, OpCode::get_data, 500) == Outcome::sent);
-    answers.connection_lost(session, ConnectionId{connection}, Instant{});
-  }
-  CHECK(answers.outcome_of(session, OpCode::get_data, 499) == Outcome::sent);
-  CHECK(answers.outcome_of(session, OpCode::get_data, 500) == Outcome::refused);
-  CHECK(answers.outcome_of(SessionId{8}, OpCode::get_data, 500) == Outcome::sent);
 }
 
 TEST_CASE("a multiRead is held to sixteen times of what a client usually takes") {
-  const LargeAnswers answers({100, 5000});
-  const SessionId session{7};
-  CHECK(answers.outcome_of(session, OpCode::multi_read, 1600) == Outcome::sent);
-  CHECK(answers.outcome_of(session, OpCode::multi_read, 1601) == Outcome::closed);
-  CHECK(answers.outcome_of(session, OpCode::get_children, 5000) == Outcome::sent);
-  CHECK(answers.outcome_of(session, OpCode::get_children, 5001) == Outcome::above_maximum);
+  Crowded crowded;
+  crowded.server.options.answers.max_bytes = 5000;
+  crowded.make_children(0);
+  Client client = crowded.server.client();
+  Crowded::read_many(client, 30);
+  CHECK(client.heard() == Heard{"1 ok"});
+  Crowded::read_many(client, 45);
+  CHECK(client.heard() == Heard{"closed"});
+  CHECK(crowded.remarks().back().limit == 3200);
 }
 
 TEST_CASE("no answer is larger than the maximum, however it is asked for") {
@@ -166,21 +110,6 @@ TEST_CASE("no answer is larger than the maximum, however it is asked for") {
   CHECK(crowded.remarks().back().outcome == Outcome::closed);
   // It was not built as a whole before.
   CHECK(crowded.remarks().back().bytes < 2300);
-}
-
-TEST_CASE("connections that are lost over a multiRead make no later read fail") {
-  Crowded crowded;
-  crowded.make_children(20);
-  Client client = crowded.server.client();
-  for (int i = 0; i < 4; ++i) {
-    Crowded::read_many(client, 3);
-    CHECK(client.heard() == Heard{"1 ok"});
-    client.disconnect();
-    client = crowded.back(client);
-  }
-  client.children("/big");
-  CHECK(client.heard() == Heard{"1 ok"});
-  CHECK(crowded.remarks().size() == 5);
 }
 
 }  // namespace paddock::replica

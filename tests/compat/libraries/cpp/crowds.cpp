@@ -41,21 +41,20 @@ void crowds(const Arguments& arguments) {
   session.states.expect_next("and nothing else");
 }
 
-// A client that takes no more than others do, beside a server that does not repeat itself for ever.
+// A client that takes no more than others do.
 void narrow(const Arguments& arguments) {
   Session other(arguments.direct);
   crowd(other);
   ClientOptions options = options_of(kPatient_ms);
   options.session.max_frame = 0xfffff;
   Session session(arguments.servers, options);
-  step("an answer that the client was told not to take costs a connection, and another one");
+  step("an answer that the client was told not to take costs a connection each time");
   const int64_t id = session.id();
-  for (int connections = 2; connections <= 3; ++connections) {
+  for (int connections = 2; connections <= 4; ++connections) {
     expect_error(ErrorCode::connection_loss, session.zk.children(kRoot));
     session.wait_connections(connections);
   }
-  step("then whoever asks is told, and the session goes on");
-  expect_error(ErrorCode::marshalling_error, session.zk.children(kRoot));
+  step("the session goes on");
   expect_text("crowded", session.text(kRoot));
   expect_number(kChildren, session.stat(kRoot).num_children);
   expect_number(id, session.id());

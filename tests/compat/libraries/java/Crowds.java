@@ -23,14 +23,13 @@ final class Crowds {
         }
         other.zk.multi(creates);
       }
-      Expect.step("a list that the library does not take costs a connection, and another one");
+      Expect.step("a list that the library does not take costs a connection each time");
       final long id = session.zk.getSessionId();
-      for (int connections = 2; connections <= 3; connections++) {
+      for (int connections = 2; connections <= 4; connections++) {
         Expect.fails(Code.CONNECTIONLOSS, () -> session.children(ROOT));
         session.awaitConnections(connections);
       }
-      Expect.step("then whoever asks is told, and the session goes on");
-      Expect.fails(Code.MARSHALLINGERROR, () -> session.children(ROOT));
+      Expect.step("the session goes on");
       Expect.equal("crowded", session.text(ROOT));
       Expect.equal(CHILDREN, session.stat(ROOT).getNumChildren());
       Expect.equal(id, session.zk.getSessionId());
