@@ -51,8 +51,7 @@ std::string_view setting_advice(ErrorCode err) {
 std::string large_response_text(std::string_view path, const Outcome<Stat>& stat) {
   const bool is_list = stat && stat.value.num_children > 0;
   return fmt::format(
-      "The response for {}{} is too large. Raise paddock.maxAnswerBytes on the server (64 MiB by default, at "
-      "most 1 GiB)",
+      "The response for {}{} is too large. Raise paddock.maxAnswerBytes on the server (at most 1 GiB)",
       path, is_list ? fmt::format(", which has {} children,", stat.value.num_children) : "");
 }
 
