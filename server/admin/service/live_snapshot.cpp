@@ -9,7 +9,7 @@ namespace {
 
 // Learners' reads count from 1.
 constexpr uint64_t kOwnReads = uint64_t{1} << 63;
-constexpr std::chrono::milliseconds kPollInterval{1};
+constexpr std::chrono::milliseconds kSnapshotPollInterval{1};
 // Long enough for an election or a lagging follower, and well below the timeouts of HTTP clients.
 constexpr std::chrono::seconds kRoundTimeout{10};
 constexpr std::chrono::seconds kReadPatience{120};  // longer than a reader has to take a piece
@@ -69,7 +69,7 @@ void LiveSnapshot::await_round() {
 }
 
 void LiveSnapshot::continue_later(void (LiveSnapshot::*stage)()) {
-  pause_.expires_after(kPollInterval);
+  pause_.expires_after(kSnapshotPollInterval);
   pause_.async_wait([this, stage, id = run_->id](const boost::system::error_code& stopped) {
     if (!stopped && run_ && run_->id == id) (this->*stage)();
   });
