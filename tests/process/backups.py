@@ -158,9 +158,11 @@ class Backups(ServerCase):
         self.create("/a")
         return ensemble, leader
 
+    def back_up(self, server):
+        return self.paddock("-s", f"127.0.0.1:{server.port}", "-o", "json", "backup", self.folder)
+
     def assert_backup_warns(self, server):
-        port = server.settings["admin.serverPort"]
-        code, out, err = self.ask("-s", f"127.0.0.1:{server.port}", "-o", "json", "backup", self.folder, port=port)
+        code, out, err = self.back_up(server)
         self.assertEqual(code, 0, err)
         self.assertIn("can lack the latest writes", err)
         self.assertTrue(json.loads(out)["may_be_stale"])
@@ -169,14 +171,16 @@ class Backups(ServerCase):
 
     def test_a_leader_whose_followers_hang_gives_a_backup_with_a_warning(self):
         ensemble, leader = self.start_leader_of_three({"syncLimit": 3000})
-        self.assertNotIn("may_be_stale", self.taken("-s", f"127.0.0.1:{leader.port}", port=leader.settings["admin.serverPort"]))
-        for number in ensemble.others(leader.number):
+        code, out, err = self.back_up(leader)
+        self.assertEqual((code, err), (0, ""))
+        self.assertNotIn("may_be_stale", out)
+        for number in ensemble.followers():
             ensemble[number].pause()
         self.assert_backup_warns(leader)
 
     def test_a_read_only_server_gives_a_backup_with_a_warning(self):
         ensemble, leader = self.start_leader_of_three({"readonlymode.enabled": "true"})
-        ensemble.kill(*ensemble.others(leader.number))
+        ensemble.kill(*ensemble.followers())
         ensemble.wait_for("read-only mode", lambda: leader.words("isro") == "ro")
         self.assert_backup_warns(leader)
 
