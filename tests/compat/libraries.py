@@ -331,7 +331,8 @@ class Cpp(Secured, ServerCase):
                             TLS_STRANGERS=strangers)
 
     def test_more_than_jute_maxbuffer(self):
-        self.run_crowds("crowds,narrow")
+        # A client that does not take it Apache ZooKeeper has come back with the same for ever.
+        self.run_crowds("crowds" if self.is_apache else "crowds,narrow")
 
     def test_every_change(self):
         self.run_stages("no_changes" if self.is_apache else "changes", address(self.standalone()))
