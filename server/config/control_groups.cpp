@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <fstream>
-#include <iterator>
 #include <sstream>
 
 #include "protocol/base/text.h"
@@ -40,8 +39,10 @@ std::vector<fs::path> control_groups(const std::string& root, const std::string&
 }
 
 std::string text_of_kernel_file(const fs::path& path) {
-  std::ifstream file(path);
-  return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
+  // A stream iterator would throw if the file opens and the read fails.
+  std::ostringstream text;
+  text << std::ifstream(path).rdbuf();
+  return text.fail() ? std::string() : text.str();
 }
 
 }  // namespace paddock::config

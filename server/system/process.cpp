@@ -161,8 +161,15 @@ int64_t virtual_bytes() {
 DiskSpace disk_space(const std::string& directory) {
   struct statvfs told {};
   if (statvfs(directory.c_str(), &told) != 0) return {};
-  return {static_cast<int64_t>(told.f_bavail * told.f_frsize),
-          static_cast<int64_t>(told.f_blocks * told.f_frsize)};
+  return disk_space_of(told.f_frsize != 0 ? told.f_frsize : told.f_bsize, told.f_blocks, told.f_bavail);
+}
+
+DiskSpace disk_space_of(uint64_t block_bytes, uint64_t blocks, uint64_t free_blocks) {
+  constexpr uint64_t kSmallestVolume = 1 << 20;
+  constexpr uint64_t kLargestVolume = uint64_t{1} << 60;
+  if (block_bytes == 0 || free_blocks > blocks || blocks > kLargestVolume / block_bytes) return {};
+  if (blocks * block_bytes < kSmallestVolume) return {};
+  return {static_cast<int64_t>(free_blocks * block_bytes), static_cast<int64_t>(blocks * block_bytes)};
 }
 
 double processor_seconds() {

@@ -25,12 +25,15 @@ int64_t resident_bytes();
 // libraries, which the kernel can drop.
 int64_t anonymous_bytes();
 int64_t virtual_bytes();
-// Of the file system that a directory is on; -1: not known.
+// Of the file system that a directory is on. Both are -1 if unknown, otherwise free_bytes <= bytes <= 2^60.
 struct DiskSpace {
   int64_t free_bytes = -1;  // that this process may use
   int64_t bytes = -1;
 };
 DiskSpace disk_space(const std::string& directory);
+// From the fields of statvfs. FUSE and network file systems report placeholders such as 0 and 2^64 - 1, so a
+// size that no usable volume has counts as unknown.
+DiskSpace disk_space_of(uint64_t block_bytes, uint64_t blocks, uint64_t free_blocks);
 double processor_seconds();  // of all threads, since the start
 double start_seconds();      // since 1970-01-01 UTC
 

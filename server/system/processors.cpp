@@ -14,7 +14,8 @@ int64_t available_processors() {
   int64_t count = ::sched_getaffinity(0, sizeof mask, &mask) == 0
                       ? int64_t{CPU_COUNT(&mask)}
                       : int64_t{std::thread::hardware_concurrency()};
-  if (const auto quota = config::processor_quota()) count = std::min(count, static_cast<int64_t>(*quota));
+  if (const auto quota = config::processor_quota(); quota && *quota < static_cast<double>(count))
+    count = static_cast<int64_t>(*quota);
   return std::max<int64_t>(count, 1);
 }
 

@@ -1,6 +1,7 @@
 #include "server/system/room_left.h"
 
 #include <algorithm>
+#include <charconv>
 #include <filesystem>
 #include <optional>
 #include <sstream>
@@ -13,67 +14,93 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// "max" is no number, and no limit.
-std::optional<int64_t> number_in(const fs::path& path) {
-  int64_t number = 0;
-  if (!(std::istringstream(config::text_of_kernel_file(path)) >> number)) return std::nullopt;
-  return number;
+// The first version of control groups spells "no limit" as a larger number.
+constexpr int64_t kLargestSize = int64_t{1} << 60;
+// No server runs with less, so such a limit is a placeholder.
+constexpr int64_t kSmallestLimit = 4 << 20;
+
+// Reads the next word. Nothing: it is no number, such as "max", or no size.
+std::optional<int64_t> read_size(std::istream& words) {
+  std::string word;
+  words >> word;
+  int64_t size = 0;
+  const char* const end = word.data() + word.size();
+  const auto parsed = std::from_chars(word.data(), end, size);
+  if (parsed.ec != std::errc() || parsed.ptr != end || size < 0 || size >= kLargestSize) return std::nullopt;
+  return size;
+}
+
+std::optional<int64_t> size_in(const fs::path& path) {
+  std::istringstream words(config::text_of_kernel_file(path));
+  return read_size(words);
 }
 
 // Of lines "NAME[:] NUMBER ...".
-std::optional<int64_t> number_of(const std::string& text, const std::string& name) {
+std::optional<int64_t> size_named(const std::string& text, const std::string& name) {
   std::istringstream lines(text);
   for (std::string line; std::getline(lines, line);) {
     std::istringstream words(line);
     std::string found;
-    int64_t number = 0;
-    if (words >> found >> number && found == name) return number;
+    if (words >> found && found == name) return read_size(words);
   }
   return std::nullopt;
 }
 
-struct Names {
+struct GroupFiles {
   const char* limit;
   const char* used;
-  const char* cached;  // of memory.stat: files that were not used lately, which the kernel gives up first
+  const char* prefix;  // of the lines of memory.stat that include the groups below
 };
 // Of both versions of control groups.
-constexpr Names kNames[] = {{"memory.max", "memory.current", "inactive_file"},
-                            {"memory.limit_in_bytes", "memory.usage_in_bytes", "total_inactive_file"}};
+constexpr GroupFiles kGroupFiles[] = {{"memory.max", "memory.current", ""},
+                                      {"memory.limit_in_bytes", "memory.usage_in_bytes", "total_"}};
 
-int64_t left_in(const fs::path& group) {
-  for (const Names& names : kNames) {
-    const auto limit = number_in(group / names.limit);
-    const auto used = number_in(group / names.used);
-    if (!limit || !used) continue;
-    const std::string details = config::text_of_kernel_file(group / "memory.stat");
-    return std::max<int64_t>(0, *limit - *used + number_of(details, names.cached).value_or(0));
+// The kernel drops cached files, active or not, before it kills a process. Shared memory and tmpfs are on
+// neither list.
+std::optional<int64_t> unreclaimable_bytes(const fs::path& group, const GroupFiles& files) {
+  const std::string details = config::text_of_kernel_file(group / "memory.stat");
+  const auto used = size_in(group / files.used);
+  const auto active = size_named(details, std::string(files.prefix) + "active_file");
+  const auto inactive = size_named(details, std::string(files.prefix) + "inactive_file");
+  if (!used || !active || !inactive) return std::nullopt;
+  return *used - *active - *inactive - size_named(details, "slab_reclaimable").value_or(0);
+}
+
+// Calls visit(directory, files, limit) for each control group of the process that has a memory limit.
+template <class Visit>
+void for_each_limit(const fs::path& root, Visit visit) {
+  const std::string membership = config::text_of_kernel_file(root / "proc/self/cgroup");
+  for (const fs::path& group : config::control_groups(root / "sys/fs/cgroup", membership, "memory")) {
+    for (const GroupFiles& files : kGroupFiles) {
+      const int64_t limit = size_in(group / files.limit).value_or(0);
+      if (limit >= kSmallestLimit) visit(group, files, limit);
+    }
   }
-  return INT64_MAX;
 }
 
 }  // namespace
 
 int64_t memory_left() {
-  const auto available_kb = number_of(config::text_of_kernel_file("/proc/meminfo"), "MemAvailable:");
-  int64_t left = available_kb ? *available_kb * 1024 : INT64_MAX;
-  const std::string membership = config::text_of_kernel_file("/proc/self/cgroup");
-  for (const fs::path& group : config::control_groups("/sys/fs/cgroup", membership, "memory"))
-    left = std::min(left, left_in(group));
+  return memory_left("/", anonymous_bytes());
+}
+
+int64_t memory_left(const std::string& root, int64_t own_bytes) {
+  const std::string machine = config::text_of_kernel_file(fs::path(root) / "proc/meminfo");
+  const int64_t available_kb = size_named(machine, "MemAvailable:").value_or(0);
+  int64_t left = available_kb > 0 && available_kb < kLargestSize / 1024 ? available_kb * 1024 : INT64_MAX;
+  for_each_limit(root, [&](const fs::path& group, const GroupFiles& files, int64_t limit) {
+    // A group exceeds its limit only slightly, and only for a moment.
+    const std::optional<int64_t> reported = unreclaimable_bytes(group, files);
+    const int64_t used = reported && *reported >= 0 && *reported < 2 * limit ? *reported : own_bytes;
+    left = std::min(left, std::max<int64_t>(limit - used, 0));
+  });
   return left;
 }
 
-int64_t control_group_memory_limit() {
-  // The first version spells "no limit" as a huge number.
-  constexpr int64_t kUnlimitedFrom = int64_t{1} << 60;
+int64_t control_group_memory_limit(const std::string& root) {
   int64_t lowest = INT64_MAX;
-  const std::string membership = config::text_of_kernel_file("/proc/self/cgroup");
-  for (const fs::path& group : config::control_groups("/sys/fs/cgroup", membership, "memory")) {
-    for (const Names& names : kNames) {
-      const int64_t limit = number_in(group / names.limit).value_or(0);
-      if (limit > 0 && limit < kUnlimitedFrom) lowest = std::min(lowest, limit);
-    }
-  }
+  for_each_limit(
+      root, [&](const fs::path&, const GroupFiles&, int64_t limit) { lowest = std::min(lowest, limit); });
   return lowest;
 }
 

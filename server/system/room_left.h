@@ -1,7 +1,8 @@
 // How much memory and disk this process may still use.
 //
 // Sources: /proc/meminfo; memory.max, memory.current and memory.stat of the process's control groups, and
-// what the first version calls them; statvfs.
+// what the first version calls them; statvfs. A value that is missing, malformed or impossible limits
+// nothing.
 #pragma once
 
 #include <cstdint>
@@ -9,11 +10,13 @@
 
 namespace paddock {
 
-// In bytes, without what would have to be swapped out. INT64_MAX: nothing is known of a limit.
+// In bytes, with the caches that the kernel can drop, and without swap. INT64_MAX: no limit is known.
 int64_t memory_left();
+// `root` holds proc and sys. `own_bytes` counts as the usage of a control group that reports none.
+int64_t memory_left(const std::string& root, int64_t own_bytes);
 
 // The lowest memory limit of the process's control groups, in bytes. INT64_MAX: there is none.
-int64_t control_group_memory_limit();
+int64_t control_group_memory_limit(const std::string& root = "/");
 
 // In bytes, for a user without privileges; INT64_MAX: not known.
 int64_t disk_left(const std::string& directory);

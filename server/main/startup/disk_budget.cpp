@@ -27,10 +27,9 @@ std::string nearest_existing(std::filesystem::path directory) {
   return directory;
 }
 
-// Some FUSE file systems report a size of zero.
 uint64_t free_space_under(const std::string& directory) {
   const DiskSpace space = disk_space(nearest_existing(directory));
-  return space.bytes > 0 ? std::min(static_cast<uint64_t>(space.free_bytes), kUnknownSpace) : kUnknownSpace;
+  return space.bytes > 0 ? static_cast<uint64_t>(space.free_bytes) : kUnknownSpace;
 }
 
 uint64_t allocated_bytes(const std::filesystem::path& path) {
