@@ -26,7 +26,6 @@ constexpr int64_t kBacklogRequests = 100;
 constexpr double kHighLatencyMs = 200;
 constexpr double kSlowResponseMs = 100;
 constexpr double kTimesTheMedian = 5;
-constexpr double kDiskWarning = 0.1;
 constexpr double kDiskCritical = 0.03;
 constexpr int64_t kAmpleDiskBytes = int64_t{16} << 30;  // enough, however large the disk is
 constexpr double kEtcdQuotaWarning = 0.8;
@@ -194,12 +193,14 @@ void check_disk(const ServerReport& report, const ServerFindings& out) {
   }
   if (!report.disk_free || report.disk_size.value_or(0) <= 0) return;
   const double share = static_cast<double>(*report.disk_free) / static_cast<double>(*report.disk_size);
-  if (!report.is_disk_low && (share >= kDiskWarning || *report.disk_free >= kAmpleDiskBytes)) return;
-  out.add(Condition::low_disk, share < kDiskCritical ? Severity::critical : Severity::warning,
+  const int64_t level = report.disk_warning.value_or(least_disk_warning(*report.disk_size));
+  if (!report.is_disk_low && *report.disk_free >= level) return;
+  const bool is_critical = share < kDiskCritical && *report.disk_free < kAmpleDiskBytes;
+  out.add(Condition::low_disk, is_critical ? Severity::critical : Severity::warning,
           fmt::format("{:.0f} % of the disk free", share * 100),
           fmt::format("has only {:.0f} % of its disk free", share * 100),
-          "The server exits when the disk is full. Free space or enlarge the disk. Do not delete Paddock's "
-          "files.");
+          "Writes that add data fail at the reserve, and the server exits when the disk is full. Free space "
+          "or enlarge the disk. Do not delete Paddock's files.");
 }
 
 void check_certificates(const ServerReport& report, const ServerFindings& out) {
@@ -654,6 +655,10 @@ std::string_view name_of(Condition condition) {
                                                                   "leader_not_preferred"});
   static_assert(kNames.size() == static_cast<size_t>(Condition::leader_not_preferred) + 1);
   return kNames.at(static_cast<size_t>(condition));
+}
+
+int64_t least_disk_warning(int64_t disk_bytes) {
+  return std::min(disk_bytes / 10, kAmpleDiskBytes);
 }
 
 std::vector<Finding> check_server(const ServerReport& report) {

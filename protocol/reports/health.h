@@ -83,6 +83,9 @@ struct Finding {
 std::string_view name_of(Severity severity);
 std::string_view name_of(Condition condition);
 
+// The free bytes below which a disk of this size is reported, whatever its server's reserve.
+int64_t least_disk_warning(int64_t disk_bytes);
+
 // The findings that follow from one report alone.
 std::vector<Finding> check_server(const ServerReport& report);
 

@@ -86,6 +86,7 @@ void parse_more(std::string_view text, ServerReport& report) {
   report.latency_us = count_of(text, "Latency sum us: ");
   report.disk_free = count_of(text, "Disk free: ");
   report.disk_size = count_of(text, "Disk size: ");
+  report.disk_warning = count_of(text, "Disk warning below: ");
   if (const auto ms = count_of(text, "Disk hung ms: ")) report.hung_disk = {*ms, text_of(text, "Disk hung in: ")};
   report.scrub = scrub_of(text);
   parse_priority(text, report);
@@ -184,6 +185,7 @@ std::string more_of_srvr_text(const ServerReport& report) {
   number("Latency sum us", report.latency_us);
   number("Disk free", report.disk_free);
   number("Disk size", report.disk_size);
+  number("Disk warning below", report.disk_warning);
   if (report.hung_disk) {
     line("Disk hung ms", report.hung_disk->wait_ms);
     line("Disk hung in", report.hung_disk->setting);

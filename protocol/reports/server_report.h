@@ -101,6 +101,7 @@ struct ServerReport {
   std::optional<int64_t> latency_us;  // the sum of their latencies
   std::optional<int64_t> disk_free;   // bytes, on the fuller of the data disk and the log disk
   std::optional<int64_t> disk_size;
+  std::optional<int64_t> disk_warning;  // the free bytes below which that disk is close to its reserve
   std::optional<HungDisk> hung_disk;
   bool is_dedicated_leader = false;  // it leads and accepts no clients (leaderServes=no)
   bool drained = false;

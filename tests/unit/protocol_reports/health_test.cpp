@@ -113,6 +113,21 @@ TEST_CASE("followers of a frozen leader are not reported as serving") {
   CHECK(worst_of(ensemble.findings()) == Severity::warning);
 }
 
+TEST_CASE("a disk is reported below the level that its server names, and a large one is not critical") {
+  Ensemble ensemble(3);
+  ensemble[1].disk_free = 30;
+  ensemble[1].disk_size = 100;
+  CHECK(ensemble.findings().empty());
+  ensemble[1].disk_warning = 33;
+  CHECK(ensemble.summary() == "Server 1 (zk1) has only 30 % of its disk free.");
+  ensemble[1].disk_free = int64_t{100} << 30;
+  ensemble[1].disk_size = int64_t{10} << 40;
+  ensemble[1].disk_warning.reset();
+  CHECK(ensemble.findings().empty());
+  ensemble[1].disk_warning = int64_t{200} << 30;
+  CHECK(worst_of(ensemble.findings()) == Severity::warning);
+}
+
 TEST_CASE("a full disk, a certificate and a short history are found, and none of them rejects clients") {
   Ensemble ensemble(3);
   ensemble[1].disk_free = 2;
