@@ -63,13 +63,16 @@ groups:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has used {{ $value | humanizePercentage }} of its file descriptors"
           description: Raise the limit (LimitNOFILE, ulimit -n), or find the program that opens so many connections.
 
+      # The last term is for servers of release 0.2.0 and earlier, which report no warning level.
       - alert: ZooKeeperDiskFills
-        expr: paddock_disk_free_bytes / paddock_disk_bytes < 0.1
-        for: 10m
+        expr: |
+          paddock_disk_free_bytes / paddock_disk_bytes and (paddock_disk_free_bytes < paddock_disk_warning_bytes
+            or paddock_disk_free_bytes < clamp_max(paddock_disk_bytes / 10, 16 * 2^30))
+        for: 2m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has {{ $value | humanizePercentage }} left for its {{ $labels.directory }}"
-          description: Free space or enlarge the disk. The server exits when the disk is full.
+          description: Free space or enlarge the disk. Writes that add data fail at the reserve, and the server exits when the disk is full.
 
       - alert: ZooKeeperLeaderNotPreferred
         expr: paddock_priority_transfer_overdue == 1

@@ -116,6 +116,8 @@ constexpr auto kMetricHelp = std::to_array<MetricHelp>({
     {"paddock_disk_hung", "1 while a write or sync has been waiting so long that the disk counts as hung."},
     {"paddock_disk_low", "1 while this server's free disk space is below its reserve, otherwise 0."},
     {"paddock_disk_wait_ms", "Milliseconds for which the oldest unfinished write or sync has been waiting."},
+    {"paddock_disk_warning_bytes",
+     "Free bytes below which the disk of the data or log directory is nearly full."},
     {"paddock_etcd_calls_total", "etcd calls received."},
     {"paddock_etcd_compact_revision", "Revision up to which the etcd keyspace is compacted."},
     {"paddock_etcd_connections", "Open connections to the etcd port."},

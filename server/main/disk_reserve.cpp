@@ -19,15 +19,22 @@ DiskReserve::DiskReserve(const Settings& settings, replica::Replica& replica, st
 // tree needs as much again for merges. A small one must not be stopped by a log that would shrink by itself.
 int64_t DiskReserve::reserve_of(const DiskSpace& volume) const {
   constexpr int64_t kLargestDefault = int64_t{512} << 20;
+  if (volume.bytes <= 0) return 0;
   const int64_t share = std::clamp(replica_.state().tree().data_bytes(), volume.bytes / 12, volume.bytes / 6);
   return settings_.zookeeper.limits.disk_reserve_bytes.value_or(std::min(share, kLargestDefault));
 }
 
+// As large as the reserve, unless a configured reserve leaves little of the volume.
+int64_t DiskReserve::margin_of(const DiskSpace& volume) const {
+  const int64_t reserve = reserve_of(volume);
+  return reserve < volume.bytes ? std::min(reserve, (volume.bytes - reserve) / 5) : 0;
+}
+
 int64_t DiskReserve::headroom(const DiskSpace& volume) const {
   const int64_t reserve = reserve_of(volume);
-  if (reserve == 0 || volume.bytes <= 0) return INT64_MAX;
+  if (reserve == 0) return INT64_MAX;
   // The margin keeps the reuse of a log segment from ending the condition.
-  return volume.free_bytes - reserve - (is_low_ ? reserve / 2 : 0);
+  return volume.free_bytes - reserve - (is_low_ ? margin_of(volume) / 2 : 0);
 }
 
 void DiskReserve::evaluate() {
@@ -41,6 +48,15 @@ void DiskReserve::evaluate() {
       static_cast<size_t>(state.tree().data_bytes()) + state.tree().node_count() * kBytesPerEntry;
   const size_t queued = store_.load().checkpoint_queue * std::min(settings_.replica.delta_bytes, tree_bytes);
   const auto unwritten = static_cast<int64_t>(state.pending_delta_bytes() + queued);
+  const auto warning_level = [&](const DiskSpace& volume, int64_t coming_bytes) {
+    const int64_t reserve = reserve_of(volume);
+    return reserve == 0 ? 0 : reserve + margin_of(volume) + coming_bytes;
+  };
+  monitor_.set_warning_levels(warning_level(volumes.data, unwritten), warning_level(volumes.log, 0));
+  const auto free_on = [](const DiskSpace& volume) {
+    return volume.bytes > 0 ? volume.free_bytes : INT64_MAX;
+  };
+  free_bytes_ = std::min(free_on(volumes.data), free_on(volumes.log));
   const int64_t for_data = headroom(volumes.data) - unwritten;
   const int64_t least = std::min(for_data, headroom(volumes.log));
   bytes_until_measurement_ = std::clamp(least / 16, kMinStepBytes, kMaxStepBytes);
@@ -56,12 +72,18 @@ void DiskReserve::evaluate() {
 }
 
 void DiskReserve::tick(Instant now) {
-  // Reclaiming reads the whole checkpoint, so it is rare unless data has been deleted.
+  evaluate();
+  reclaim_if_due(now);
+}
+
+// Reclaiming reads the whole checkpoint, so it is rare unless data has been deleted, or the small writes that
+// still pass have replaced so much that the free space falls.
+void DiskReserve::reclaim_if_due(Instant now) {
   constexpr int64_t kAfterDeletesMs = 5000;
   constexpr int64_t kOtherwiseMs = 60'000;
   constexpr int64_t kDeletedBytes = 256 << 10;
-  evaluate();
   if (!is_low_) {
+    reclaimed_.free_bytes = 0;
     reclaimed_.tree_bytes = INT64_MAX;  // replaced values may be what fills the disk next
     return;
   }
@@ -70,8 +92,10 @@ void DiskReserve::tick(Instant now) {
   const int64_t bytes = state.tree().data_bytes();
   const bool has_shrunk = bytes + kDeletedBytes < reclaimed_.tree_bytes;
   reclaimed_.tree_bytes = std::max(reclaimed_.tree_bytes, bytes);
-  if (now < reclaimed_.at.plus_ms(has_shrunk ? kAfterDeletesMs : kOtherwiseMs)) return;
-  reclaimed_ = {now, state.last_applied(), bytes};
+  reclaimed_.free_bytes = std::max(reclaimed_.free_bytes, free_bytes_);
+  const bool is_filling = free_bytes_ < reclaimed_.free_bytes / 3 * 2;
+  if (!is_filling && now < reclaimed_.at.plus_ms(has_shrunk ? kAfterDeletesMs : kOtherwiseMs)) return;
+  reclaimed_ = {now, state.last_applied(), bytes, free_bytes_};
   store_.reclaim_space();
 }
 

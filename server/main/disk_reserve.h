@@ -4,6 +4,8 @@
 // A burst of writes can use up the reserve between two ticks, so the space is also measured by the bytes that
 // are logged. Data that has not reached the checkpoint yet counts as used.
 //
+// Health warns one margin above the reserve, and the disk has room again half a margin above it.
+//
 // Owner: Host. Threads: the loop thread.
 #pragma once
 
@@ -23,27 +25,33 @@ class DiskReserve {
   DiskReserve(const Settings& settings, replica::Replica& replica, store::Store& store);
 
   const DiskMonitor& monitor() const { return monitor_; }
+  // On the volume that has least, or INT64_MAX if that is unknown.
+  int64_t free_bytes() const { return free_bytes_; }
   void tick(Instant now);
   // This work is about to go to the log.
   void submitting(std::span<const store::LogWork> work);
 
  private:
   int64_t reserve_of(const DiskSpace& volume) const;
+  int64_t margin_of(const DiskSpace& volume) const;
   // The free bytes above the level at which is_low_ changes.
   int64_t headroom(const DiskSpace& volume) const;
   void evaluate();
+  void reclaim_if_due(Instant now);
 
   const Settings& settings_;
   replica::Replica& replica_;
   store::Store& store_;
   DiskMonitor monitor_;
   bool is_low_ = false;
+  int64_t free_bytes_ = INT64_MAX;
   int64_t bytes_until_measurement_ = 0;
   // The last request to give space back.
   struct {
     Instant at;
     Zxid zxid;
     int64_t tree_bytes = 0;  // the largest size since then
+    int64_t free_bytes = 0;  // likewise
   } reclaimed_;
 };
 

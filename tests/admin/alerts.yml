@@ -196,6 +196,15 @@ tests:
       - {series: 'paddock_disk_bytes{job="paddock", instance="p1", directory="log"}', values: '1000x20'}
       - {series: 'paddock_disk_free_bytes{job="paddock", instance="p1", directory="data"}', values: '500x20'}
       - {series: 'paddock_disk_bytes{job="paddock", instance="p1", directory="data"}', values: '1000x20'}
+      # A small disk near its reserve, and large ones with 5 % free, with and without a warning level.
+      - {series: 'paddock_disk_free_bytes{job="paddock", instance="small", directory="data"}', values: '300x20'}
+      - {series: 'paddock_disk_bytes{job="paddock", instance="small", directory="data"}', values: '1000x20'}
+      - {series: 'paddock_disk_warning_bytes{job="paddock", instance="small", directory="data"}', values: '333x20'}
+      - {series: 'paddock_disk_free_bytes{job="paddock", instance="large", directory="data"}', values: '500000000000x20'}
+      - {series: 'paddock_disk_bytes{job="paddock", instance="large", directory="data"}', values: '10000000000000x20'}
+      - {series: 'paddock_disk_warning_bytes{job="paddock", instance="large", directory="data"}', values: '17179869184x20'}
+      - {series: 'paddock_disk_free_bytes{job="paddock", instance="old", directory="data"}', values: '500000000000x20'}
+      - {series: 'paddock_disk_bytes{job="paddock", instance="old", directory="data"}', values: '10000000000000x20'}
       - {series: 'paddock_certificate_days{job="paddock", instance="p1", store="ssl.keyStore", subject="CN=old"}', values: '7x20'}
       - {series: 'paddock_certificate_days{job="paddock", instance="p1", store="ssl.keyStore", subject="CN=new"}', values: '70x20'}
     alert_rule_test:
@@ -219,7 +228,11 @@ tests:
           - exp_labels: {severity: critical, job: paddock, instance: p1, directory: log}
             exp_annotations:
               summary: p1 of paddock has 5% left for its log
-              description: Free space or enlarge the disk. The server exits when the disk is full.
+              description: Free space or enlarge the disk. Writes that add data fail at the reserve, and the server exits when the disk is full.
+          - exp_labels: {severity: critical, job: paddock, instance: small, directory: data}
+            exp_annotations:
+              summary: small of paddock has 30% left for its data
+              description: Free space or enlarge the disk. Writes that add data fail at the reserve, and the server exits when the disk is full.
       - eval_time: 15m
         alertname: ZooKeeperCertificateEnds
         exp_alerts:

@@ -1,10 +1,13 @@
 #include "server/admin/service/disk_monitor.h"
 
+#include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
 #include <thread>
 #include <utility>
+
+#include "protocol/reports/health.h"
 
 namespace paddock {
 
@@ -14,12 +17,14 @@ struct DiskMonitor::Shared {
   bool is_stopped = false;
   bool is_requested = false;
   Volumes volumes;
+  int64_t data_warning_bytes = 0;
+  int64_t log_warning_bytes = 0;
 };
 
 DiskMonitor::DiskMonitor(std::string data_directory, std::string log_directory)
     : shared_(std::make_shared<Shared>()) {
   const auto measure = [data = std::move(data_directory), log = std::move(log_directory)] {
-    return Volumes{disk_space(data), disk_space(log)};
+    return Volumes{{disk_space(data)}, {disk_space(log)}};
   };
   shared_->volumes = measure();
   std::thread([shared = shared_, measure] {
@@ -45,16 +50,27 @@ DiskMonitor::~DiskMonitor() {
 
 DiskMonitor::Volumes DiskMonitor::volumes() const {
   const std::scoped_lock lock(shared_->mutex);
-  return shared_->volumes;
+  Volumes both = shared_->volumes;
+  both.data.warning_bytes =
+      std::max(shared_->data_warning_bytes, reports::least_disk_warning(both.data.bytes));
+  both.log.warning_bytes = std::max(shared_->log_warning_bytes, reports::least_disk_warning(both.log.bytes));
+  return both;
 }
 
-DiskSpace DiskMonitor::fullest() const {
-  // A volume of unknown size comes last.
-  const auto free_share = [](const DiskSpace& space) {
-    return space.bytes > 0 ? static_cast<double>(space.free_bytes) / static_cast<double>(space.bytes) : 2.0;
+DiskMonitor::Volume DiskMonitor::fullest() const {
+  const auto rank = [](const Volume& volume) {
+    if (volume.bytes <= 0) return std::pair(true, 2.0);  // a volume of unknown size comes last
+    return std::pair(volume.free_bytes >= volume.warning_bytes,
+                     static_cast<double>(volume.free_bytes) / static_cast<double>(volume.bytes));
   };
   const Volumes both = volumes();
-  return free_share(both.log) < free_share(both.data) ? both.log : both.data;
+  return rank(both.log) < rank(both.data) ? both.log : both.data;
+}
+
+void DiskMonitor::set_warning_levels(int64_t data_bytes, int64_t log_bytes) {
+  const std::scoped_lock lock(shared_->mutex);
+  shared_->data_warning_bytes = data_bytes;
+  shared_->log_warning_bytes = log_bytes;
 }
 
 void DiskMonitor::refresh() {

@@ -4,6 +4,7 @@
 // Owner: the host. Threads: any. The destructor does not wait for the thread, which may be blocked.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -13,10 +14,13 @@ namespace paddock {
 
 class DiskMonitor {
  public:
+  struct Volume : DiskSpace {
+    int64_t warning_bytes = 0;  // health warns if less is free
+  };
   // They may be the same volume.
   struct Volumes {
-    DiskSpace data;
-    DiskSpace log;
+    Volume data;
+    Volume log;
   };
 
   // Takes the first measurement before it returns.
@@ -26,8 +30,10 @@ class DiskMonitor {
   DiskMonitor& operator=(const DiskMonitor&) = delete;
 
   Volumes volumes() const;
-  // The disk with the smallest free share.
-  DiskSpace fullest() const;
+  // A disk that is below its warning level, or else the one with the smallest free share.
+  Volume fullest() const;
+  // Raises the warning levels, in free bytes, above those that follow from the sizes of the volumes.
+  void set_warning_levels(int64_t data_bytes, int64_t log_bytes);
   // Begins the next measurement now, and does not wait for it.
   void refresh();
 

@@ -1,6 +1,7 @@
 // The metrics of LocalServer that the replica does not know: network, disk, roles and health.
 #include <algorithm>
 #include <initializer_list>
+#include <utility>
 
 #include "protocol/reports/health.h"
 #include "server/admin/details.h"
@@ -81,6 +82,14 @@ void add_findings(const std::vector<reports::Finding>& findings, std::vector<adm
     const int64_t count = std::ranges::count(findings, severity, &reports::Finding::severity);
     to.push_back({"paddock_health_findings", count, Kind::gauge,
                   admin::label("severity", std::string(name_of(severity)))});
+  }
+}
+
+void add_disk_warnings(const DiskMonitor::Volumes& volumes, std::vector<admin::Metric>& to) {
+  for (const auto& [name, volume] : {std::pair("data", volumes.data), std::pair("log", volumes.log)}) {
+    if (volume.bytes <= 0) continue;
+    to.push_back(
+        {"paddock_disk_warning_bytes", volume.warning_bytes, Kind::gauge, admin::label("directory", name)});
   }
 }
 
@@ -180,6 +189,7 @@ std::vector<admin::Metric> LocalServer::details() const {
   details.push_back({"paddock_memory_full", int64_t{own.is_memory_full}});
   details.push_back({"paddock_disk_low", int64_t{own.is_disk_low}});
   details.push_back({"paddock_disk_full", int64_t{own.full_disk.has_value()}});
+  add_disk_warnings(parts_.disks.volumes(), details);
   const replica::ServerStatus status = parts_.replica.status(now());
   add_integrity(status.integrity, details);
   const DiskWatchdog::Wait wait = parts_.disk_watchdog.longest_wait();

@@ -101,9 +101,10 @@ reports::ServerReport LocalServer::report() const {
   report.cannot_save_tree = status.integrity.cannot_save;
   report.saved_tree = status.integrity.saved_file;
   if (const int64_t limit = parts_.settings.zookeeper.limits.sessions; limit > 0) report.max_sessions = limit;
-  if (const DiskSpace disk = parts_.disks.fullest(); disk.bytes > 0) {
+  if (const DiskMonitor::Volume disk = parts_.disks.fullest(); disk.bytes > 0) {
     report.disk_free = disk.free_bytes;
     report.disk_size = disk.bytes;
+    report.disk_warning = disk.warning_bytes;
   }
   if (const DiskWatchdog::Wait wait = parts_.disk_watchdog.longest_wait(); wait.is_hung) {
     const std::string log_directory = parts_.settings.store.data_log_dir + "/paddock/";
