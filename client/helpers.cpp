@@ -110,7 +110,8 @@ Async<Outcome<Nothing>> remove_tree(ClientPtr zk, std::string path, Limits limit
 
 Async<bool> is_for_later(ClientPtr zk, ErrorCode err) {
   constexpr int64_t kPause_ms = 200;
-  const bool later = err == ErrorCode::throttled_op || err == ErrorCode::not_read_only;
+  const bool later =
+      err == ErrorCode::throttled_op || err == ErrorCode::system_error || err == ErrorCode::not_read_only;
   if (later) co_await pause_ms(zk->executor(), kPause_ms, std::stop_token());
   co_return later;
 }

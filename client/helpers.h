@@ -30,7 +30,7 @@ Async<Outcome<std::vector<std::string>>> list_tree(ClientPtr zk, std::string pat
 Async<Outcome<Nothing>> remove_tree(ClientPtr zk, std::string path, Limits limits = {});
 
 // True, after a pause: this error says nothing of the request, but that the server has too much to do, or has
-// no quorum. Later it may be done.
+// no quorum or no disk space. Later it may be done.
 Async<bool> is_for_later(ClientPtr zk, ErrorCode err);
 
 // Deletes this node of ours, through lost connections and what is_for_later(), until it is gone or nobody

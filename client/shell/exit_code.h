@@ -1,6 +1,8 @@
 // The exit codes of `paddock`, by class; promised in --help and docs/shell.md.
 #pragma once
 
+#include <string_view>
+
 #include "protocol/base/error_code.h"
 
 namespace paddock::client::shell {
@@ -15,6 +17,10 @@ enum class ExitCode : int {
   interrupted = 130,  // Ctrl-C
   unknown_command = 127,
 };
+
+// The usual cause of ErrorCode::system_error in response to a write.
+inline constexpr std::string_view kFullDiskAdvice =
+    "the servers' disks may have reached the limit paddock.diskReserveMiB; see `paddock health`";
 
 // Requires: err is not ok.
 ExitCode exit_code_of(ErrorCode err);

@@ -38,7 +38,9 @@ std::string_view setting_advice(ErrorCode err) {
   switch (err) {
     case ErrorCode::reconfig_disabled:
       return "set reconfigEnabled=true on every server";
-    case ErrorCode::throttled_op:
+    case ErrorCode::system_error:
+      return kFullDiskAdvice;
+    case ErrorCode::throttled_op:  // release 0.2.0 also sends it at the disk reserve
       return "the server has reached a limit: paddock.maxMemoryMiB, paddock.diskReserveMiB, "
              "paddock.maxWatches or paddock.maxWatchesPerConnection";
     case ErrorCode::session_closed_require_auth:

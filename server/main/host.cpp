@@ -95,6 +95,7 @@ void Host::arm_tick() {
     admin_.tick(now());
     disk_reserve_.tick(now().monotonic);
     tree_saver_.tick();
+    zookeeper_.service().set_free_disk_bytes(disk_reserve_.free_bytes());
     if (store_.wants_delta()) replica_.cut_delta();
     step();
     if (members_ && members_->tick() && !port_drain_deadline_) drain();

@@ -77,6 +77,7 @@ struct Service::Impl final : replica::SessionFrontEnd {
     if (audit) audit->before(txn, state);
     if (options.linearizable_reads) linearizable_reads.before(txn.header, now.monotonic);
     keeper.before(txn);
+    growth.before(txn);
     ClientConnection* const author =
         has_history ? clients.serving(SessionId{txn.header.session_id}) : nullptr;
     return author != nullptr ? history::LocalAuthor{author->identities.get(), &author->author}
@@ -111,6 +112,7 @@ struct Service::Impl final : replica::SessionFrontEnd {
       remarks.add(ReadsByTransactions{server.leader});
     maintenance.role_began();
     keeper.role_began();
+    growth.recount();
     if (server.is_leader && !options.leader_serves) {
       failover.abort("this server has become the leader, and leaderServes=no");
       clients.close_served();
@@ -225,8 +227,9 @@ struct Service::Impl final : replica::SessionFrontEnd {
   ReadPath reads{{options, state, sessions, clients, replies, watches, notifier, observation, counters,
                   remarks, maintenance, past_reads, operator_questions, keeper}};
   LinearizableReads linearizable_reads{host, clients, reads};
+  GrowthFilter growth{state};
   RequestPath requests{{host, server, state, options, sessions, gate, authentication, clients, replies, reads,
-                        linearizable_reads, observation, remarks, keeper, audit.get()}};
+                        linearizable_reads, observation, remarks, keeper, growth, audit.get()}};
   RequestThrottle throttle{options.request_throttle, requests, clients, large_requests, counters};
   Admission admission{host, requests, counters};
   BrakeQueue brakes{{options, sessions, clients, large_requests, admission, requests, throttle}};
@@ -372,6 +375,10 @@ void Service::past_answered(const history::Response& answer, Now now) {
 void Service::admin_reply(const replica::AdminReply& reply, Now now) {
   if (ClientConnection* connection = impl_->operator_questions.reply(reply, now.monotonic))
     impl_->reads.serve_waiting(*connection, now.monotonic);
+}
+
+void Service::set_free_disk_bytes(int64_t bytes) {
+  impl_->growth.set_free_disk_bytes(bytes);
 }
 
 void Service::adjust(const Options& options, Now now) {

@@ -90,6 +90,8 @@ class Service {
   bool has_output() const;
   void past_answered(const history::Response& answer, Now now);
   void admin_reply(const replica::AdminReply& reply, Now now);
+  // Sizes what locks may add while the disks are nearly full (requests/growth_filter.h).
+  void set_free_disk_bytes(int64_t bytes);
   // Applies the limits, the throttles, the bounds of session timeouts and the SASL passwords of `options`.
   void adjust(const Options& options, Now now);
 

@@ -22,9 +22,11 @@ from harness.http import ask
 from harness.jute import Writer
 from harness.servers import free_port
 from harness.wire import Session, create_body, path_body, set_body
+from kazoo.client import KazooClient
+from kazoo.exceptions import SystemZookeeperError
 from partition import enter_namespaces
 
-THROTTLED = -127
+SYSTEM_ERROR = -1
 VALUE = random.Random(1).randbytes(500_000)
 
 
@@ -34,8 +36,8 @@ class FullDisk(EtcdCase):
         self.addCleanup(session.close)
         return session
 
-    def start_on_volumes(self, count, size_mib):
-        for member in self.make(count):
+    def start_on_volumes(self, count, size_mib, settings=None):
+        for member in self.make(count, settings):
             volume = member.directory / "data"
             volume.mkdir(parents=True, exist_ok=True)
             subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size_mib}m", "none", volume], check=True)
@@ -51,9 +53,9 @@ class FullDisk(EtcdCase):
             for path in paths:
                 session.submit("create", create_body(path, VALUE))
             errors = [session.reply()[2] for _ in paths]
-            self.assertLessEqual(set(errors), {0, THROTTLED})
+            self.assertLessEqual(set(errors), {0, SYSTEM_ERROR})
             created += [path for path, error in zip(paths, errors) if error == 0]
-            refused += errors.count(THROTTLED)
+            refused += errors.count(SYSTEM_ERROR)
             if refused > 400:
                 return created
 
@@ -70,7 +72,7 @@ class FullDisk(EtcdCase):
         created = self.fill(session)
         self.assertGreater(len(created) * len(VALUE), 24 << 20)
         for path in created * 2:
-            self.assertIn(session.call("setData", set_body(path, VALUE))[1], (0, THROTTLED))
+            self.assertIn(session.call("setData", set_body(path, VALUE))[1], (0, SYSTEM_ERROR))
         if count == 1:  # sessions and deletes need a log: write more than the reserve
             self.fill_log(session)
         self.cluster.complain_of_the_dead()
@@ -88,6 +90,59 @@ class FullDisk(EtcdCase):
 
     def test_an_ensemble_survives_its_full_disks_and_deletes_make_room(self):
         self.check_filling(3)
+
+    def metric(self, series):
+        lines = ask(self.cluster[1].settings["admin.serverPort"], "/metrics").text.splitlines()
+        return next(float(line.split()[-1]) for line in lines if line.startswith(series))
+
+    def check_warning(self, size_mib, settings=None):
+        """Another program fills the volume until the server warns, and then by a further 3 %."""
+        self.start_on_volumes(1, size_mib, settings)
+        self.paddock("health")
+        with open(self.cluster[1].directory / "data" / "other", "wb", buffering=0) as other:
+            while self.metric('paddock_disk_free_bytes{directory="data"') >= self.metric('paddock_disk_warning_bytes{directory="data"'):
+                other.write(bytes(1 << 20))
+            other.write(bytes((size_mib << 20) // 32))
+        self.wait_for("the measurement", lambda: f"Disk free: {self.metric('paddock_disk_free_bytes'):.0f}\n"
+                      in self.cluster[1].words("srvr more"))
+        self.assertIn("of its disk free", self.paddock("health", code=1))
+        self.paddock("create", "/accepted", "value")
+
+    def test_health_warns_well_before_the_default_reserve(self):
+        self.check_warning(64)
+
+    def test_health_warns_well_before_a_large_configured_reserve(self):
+        self.check_warning(128, {"paddock.diskReserveMiB": 64})
+
+    def kazoo(self, number):
+        host, port = self.cluster[number].address
+        client = KazooClient(f"{host}:{port}")
+        self.addCleanup(client.stop)
+        client.start()
+        return client
+
+    def test_kazoo_survives_refusals_and_its_recipes_continue_beside_a_runaway_client(self):
+        self.start(3)
+        client, runaway = self.kazoo(1), self.kazoo(1)
+        self.set_full(True)
+        transaction = client.transaction()
+        transaction.create("/data", b"value")
+        for write in (client.create_async("/data", b"value"), transaction.commit_async()):
+            self.assertRaises(SystemZookeeperError, write.get, timeout=60)
+        self.assertIn("paddock.diskReserveMiB", self.paddock("create", "/data", "value", code=1))
+        for is_ephemeral in (False, True):
+            with self.assertRaises(SystemZookeeperError):
+                for _ in range(1000):
+                    runaway.create("/" + "r" * 3000, ephemeral=is_ephemeral, sequence=True)
+
+        identifier = "worker-7.example.com:8080/" * 10
+        for number, recipe in enumerate((client.Lock, client.ReadLock, client.WriteLock, client.Semaphore)):
+            with recipe(f"/new/{number}/lock", identifier):
+                pass
+        client.Election("/new/election", identifier).run(client.Party("/new/party", identifier).join)
+        self.assertEqual(list(client.Party("/new/party")), [identifier])
+        for command in ("lock", "elect"):
+            self.paddock(command, f"/shell/{command}", "--", "true")
 
     def set_full(self, is_full):
         for member in list(self.cluster)[:2]:

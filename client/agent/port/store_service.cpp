@@ -175,7 +175,8 @@ void StoreService::delete_tree(const DeleteTree& tree, const Respond& respond) {
   const KeyOperation deletion{KeyOperation::Verb::remove_tree, tree.prefix};
   writer_.submit(KeyTxn{{deletion}}, [this, tree, respond](http::Response response) {
     const bool needs_batches = response.status == 413 || response.body == Writer::kKeepsConflicting ||
-                               response.body.ends_with(name_of(ErrorCode::throttled_op));
+                               response.body.ends_with(name_of(ErrorCode::throttled_op)) ||
+                               response.body.ends_with(name_of(ErrorCode::system_error));
     if (needs_batches) return void(enqueue({tree, respond}));
     respond(response.status == 200 ? json_response("true") : std::move(response));
   });

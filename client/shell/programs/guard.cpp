@@ -8,6 +8,7 @@
 #include "client/recipes/lock.h"
 #include "client/recipes/semaphore.h"
 #include "client/recipes/session_heartbeat.h"
+#include "client/shell/exit_code.h"
 #include "client/shell/output/errors.h"
 #include "client/shell/programs/event_loop.h"
 #include "client/shell/programs/signal_reader.h"
@@ -35,7 +36,7 @@ bool lets_anyone_delete(const std::vector<OwnedAcl>& acl) {
   });
 }
 
-std::string_view remedy_for(ErrorCode err) {
+std::string remedy_for(ErrorCode err) {
   switch (err) {
     case ErrorCode::no_auth:
       return ": an ACL denies access; log in with --digest, --sasl, --kerberos or --cert";
@@ -43,6 +44,8 @@ std::string_view remedy_for(ErrorCode err) {
       return ": the server rejects --acl; the scheme 'auth' requires a login";
     case ErrorCode::bad_version:
       return ": the semaphore exists with a different number of leases";
+    case ErrorCode::system_error:
+      return fmt::format(": {}", kFullDiskAdvice);
     case ErrorCode::no_node:
       return ": the chroot of the connect string does not exist";
     default:

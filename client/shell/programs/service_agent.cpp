@@ -9,6 +9,7 @@
 
 #include "client/recipes/naming.h"
 #include "client/recipes/service_registration.h"
+#include "client/shell/exit_code.h"
 #include "client/shell/output/errors.h"
 #include "client/shell/programs/event_loop.h"
 #include "client/shell/programs/guard.h"
@@ -33,6 +34,8 @@ std::string registration_error_text(ErrorCode err) {
       return "the chroot of the connect string does not exist";
     case ErrorCode::node_exists:
       return "another client has registered the same id";
+    case ErrorCode::system_error:
+      return std::string(kFullDiskAdvice);
     default:
       return std::string(name_of(err));
   }

@@ -1,14 +1,14 @@
 // GrowthFilter decides which writes pass while the disks are nearly full: those that do not enlarge the tree,
-// and the bookkeeping of sessions, locks and deletions. `paddock agent`, for example, sets an ephemeral
-// receipt with every renewal, and creates a small node for the lock delay when it ends a session.
+// and the small writes of locks, elections and sessions, as far as the LockAllowance has room for them.
 //
-// A write is bookkeeping if it deletes a node or writes an ephemeral one, adds at most 32 bytes to any node,
-// and creates only empty nodes unless it also deletes one. All of it may enlarge the tree by 1 MiB.
+// A write is small if it writes only ephemeral nodes of up to 4 KiB, new nodes without a value, and values of
+// up to 32 bytes. A multi that deletes a node may also add 32 bytes to any node, old or new. `paddock agent`
+// needs that to release a lock and to end a session.
 //
 // A replaced value stays on disk until a merge, so even values of the same size can fill the reserve. A write
-// that deletes nothing may therefore set only values of up to 32 bytes, or renew a small node unchanged.
+// that deletes nothing may therefore only renew a larger value unchanged, and only up to 4 KiB.
 //
-// Owner: RequestPath. Threads: the loop thread.
+// Owner: Service. Threads: the loop thread.
 #pragma once
 
 #include <cstdint>
@@ -16,19 +16,34 @@
 #include <string_view>
 
 #include "protocol/client/opcode.h"
-#include "znode/tree.h"
+#include "server/zookeeper/requests/lock_allowance.h"
 
 namespace paddock::zookeeper {
 
 class GrowthFilter {
  public:
-  // It judges by the applied tree, without the writes in flight.
-  bool admits(const znode::Tree& tree, client::OpCode type, std::string_view body);
+  // `state` must outlive it.
+  explicit GrowthFilter(const znode::State& state) : state_(state) {}
+
+  // The free space at the first small write determines the size of the allowance.
+  void set_free_disk_bytes(int64_t bytes) { free_disk_bytes_ = bytes; }
+  // It judges by the applied tree.
+  bool admits(SessionId session, Xid xid, client::OpCode type, std::string_view body);
   // The disks have room again.
-  void reset() { max_tree_bytes_.reset(); }
+  void reset() { allowance_.reset(); }
+
+  // As in LockAllowance.
+  void before(const txn::Txn& txn) {
+    if (allowance_) allowance_->before(txn);
+  }
+  void recount() {
+    if (allowance_) allowance_->recount();
+  }
 
  private:
-  std::optional<int64_t> max_tree_bytes_;
+  const znode::State& state_;
+  int64_t free_disk_bytes_ = 0;
+  std::optional<LockAllowance> allowance_;
 };
 
 }  // namespace paddock::zookeeper

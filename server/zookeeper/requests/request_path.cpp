@@ -140,25 +140,30 @@ void RequestPath::submit(ClientConnection& connection, const Asked& asked, OpCod
                                  connection);
     return refuse(connection, asked, ErrorCode::throttled_op, now);
   }
-  if (!parts_.server.full_disk) {
-    growth_.reset();
-  } else if (!growth_.admits(parts_.state.tree(), type, body)) {
-    const std::optional<int64_t> reserve = parts_.options.limits.disk_reserve_bytes;
-    parts_.remarks.limit_reached("paddock.diskReserveMiB", reserve ? *reserve >> 20 : -1, connection);
-    return refuse(connection, asked, ErrorCode::throttled_op, now);
-  }
   if (parts_.options.access.eager_acl_check) {
     const ErrorCode refusal = znode::eager_acl_error(parts_.state, type, body, *connection.identities);
     if (refusal != ErrorCode::ok) return refuse(connection, asked, refusal, now);
   }
-  if (session_check == ErrorCode::ephemeral_on_local_session && creates_ephemeral(type, body)) {
-    if (parts_.options.upgrade_local_sessions) {
-      upgrade(connection, now);
-      session_check = ErrorCode::ok;
-    } else if (type != OpCode::multi && type != client::keeper::kExtendedMulti) {
-      // For a multi, the leader reports which operation failed.
-      return refuse(connection, asked, session_check, now);
-    }
+  const bool needs_global_session =
+      session_check == ErrorCode::ephemeral_on_local_session && creates_ephemeral(type, body);
+  // For a multi, the leader reports which operation failed.
+  if (needs_global_session && !parts_.options.upgrade_local_sessions && type != OpCode::multi &&
+      type != client::keeper::kExtendedMulti)
+    return refuse(connection, asked, session_check, now);
+  // The last check, because it reserves space for the write.
+  if (!parts_.server.full_disk) {
+    parts_.growth.reset();
+  } else if (!parts_.growth.admits(connection.session, asked.xid, type, body)) {
+    const std::optional<int64_t> reserve = parts_.options.limits.disk_reserve_bytes;
+    parts_.remarks.limit_reached("paddock.diskReserveMiB", reserve ? *reserve >> 20 : -1, connection);
+    // This limit is on by default, so every released client must know the code: -127 ends the connection
+    // thread of kazoo before 2.11. ClickHouse retries after a timeout.
+    const bool is_keeper = connection.dialect == Dialect::keeper;
+    return refuse(connection, asked, is_keeper ? ErrorCode::operation_timeout : ErrorCode::system_error, now);
+  }
+  if (needs_global_session && parts_.options.upgrade_local_sessions) {
+    upgrade(connection, now);
+    session_check = ErrorCode::ok;
   }
   if (connection.may_need_claim && asked.type != OpCode::close_session)
     claim_session(parts_.host, parts_.sessions, connection, asked, now);

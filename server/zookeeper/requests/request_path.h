@@ -42,6 +42,7 @@ class RequestPath {
     Observation& observation;
     Remarks& remarks;
     const KeeperExtensions& keeper;
+    GrowthFilter& growth;
     AuditTrail* audit;  // null without an audit log
   };
   explicit RequestPath(const Parts& parts) : parts_(parts) {}
@@ -77,7 +78,6 @@ class RequestPath {
   void upgrade(const ClientConnection& connection, Now now);
 
   const Parts parts_;
-  GrowthFilter growth_;
 };
 
 }  // namespace paddock::zookeeper

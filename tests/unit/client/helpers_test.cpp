@@ -137,7 +137,8 @@ TEST_CASE("a path is fine that is there, though one may not create it") {
 }
 
 TEST_CASE("a node is removed later when the server is busy or has no quorum") {
-  std::vector<ErrorCode> answers = {ErrorCode::ok, ErrorCode::not_read_only, ErrorCode::throttled_op};
+  std::vector<ErrorCode> answers = {ErrorCode::ok, ErrorCode::not_read_only, ErrorCode::throttled_op,
+                                    ErrorCode::system_error};
   const auto busy = [&](OpCode, std::string_view) {
     const Answer answer{.err = answers.back()};
     answers.pop_back();

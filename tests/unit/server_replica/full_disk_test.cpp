@@ -1,5 +1,7 @@
 #include <catch2/catch.hpp>
 
+#include <algorithm>
+
 #include "ensemble.h"
 #include "protocol/client/multi.h"
 
@@ -11,7 +13,7 @@ bool accepts_growth(Ensemble& ensemble, Member& member) {
   client.create("/n", 2);
   ensemble.run();
   const Heard heard = client.heard();
-  if (heard != Heard{"1 ok"}) REQUIRE(heard == Heard{"1 -127"});
+  if (heard != Heard{"1 ok"}) REQUIRE(heard == Heard{"1 -1"});
   return heard == Heard{"1 ok"};
 }
 
@@ -19,6 +21,47 @@ void set_disks_low(Ensemble& ensemble, std::initializer_list<Member*> members, b
   for (Member* member : members) member->replica().set_disk_low(is_low);
   ensemble.pass(100);
 }
+
+// The flags of a create.
+constexpr int32_t kPersistentNode = 0;
+constexpr int32_t kEphemeralNode = 1;
+constexpr int32_t kContainerNode = 4;
+
+// An ensemble at its reserve, with the smallest allowance of 1 MiB.
+struct AtReserve {
+  AtReserve() { set_disks_low(ensemble, {&ensemble.leader(), &ensemble.other_follower()}); }
+
+  // The number of responses since the last call that were no refusal.
+  int64_t accepted(Client& client) {
+    ensemble.run();
+    return std::ranges::count_if(client.heard(),
+                                 [](const std::string& line) { return line.ends_with(" ok"); });
+  }
+  // Sends creates of about 3 KiB each without waiting.
+  int64_t run_away(Client& client, int32_t flags, int count) {
+    for (int i = 0; i < count; ++i) {
+      const std::string path = "/" + std::to_string(++nodes) + std::string(3000, 'x');
+      client.send(flags == kContainerNode ? OpCode::create_container : OpCode::create,
+                  jute::encoded(client::CreateRequest{path, "", open_acl, flags}));
+    }
+    return accepted(client);
+  }
+  // The writes of a semaphore on a new path.
+  bool acquires(Client& client) {
+    const std::string path = "/lock" + std::to_string(++nodes);
+    client.create(path);
+    client.set(path, "3");
+    client.send(OpCode::create_container,
+                jute::encoded(client::CreateRequest{path + "/c", "", open_acl, kContainerNode}));
+    client.create(path + "/c/holder", kEphemeralNode, std::string(200, 'i'));
+    return accepted(client) == 4;
+  }
+
+  Ensemble ensemble;
+  Member& server = ensemble.follower();
+  const client::Vector<client::Acl> open_acl{{31, {"world", "anyone"}}};
+  int nodes = 0;
+};
 
 }  // namespace
 
@@ -47,24 +90,91 @@ TEST_CASE("full disk: a voter that is down has no room, also under the next lead
   CHECK(accepts_growth(ensemble, with_room));
 }
 
-TEST_CASE("full disk: reads, deletes, sessions and small writes of the same size continue") {
+TEST_CASE("full disk: reads, deletes, sessions and small writes continue") {
   Ensemble ensemble;
   Client client = ensemble.follower().client();
   client.create("/a", 0, "12345");
   set_disks_low(ensemble, {&ensemble.leader(), &ensemble.other_follower()});
+  client.set("/a", std::string(33, 'v'));
   client.set("/a", "123456");
-  client.set("/a", "54321");
   client.get("/a");
-  client.create("/lock", 1);
-  client.create("/member", 1, "data");
+  client.create("/member", kEphemeralNode, "data");
+  client.create("/large", kEphemeralNode, std::string(5000, 'v'));
+  client.create("/value", kPersistentNode, "data");
+  client.create("/a", kPersistentNode, "data");
   client.remove("/a");
   client.close_session();
   ensemble.run();
   CHECK(client.heard() ==
-        Heard{"1 ok", "2 -127", "3 ok", "4 ok", "5 ok", "6 -127", "7 ok", "8 ok", "closed"});
+        Heard{"1 ok", "2 -1", "3 ok", "4 ok", "5 ok", "6 -1", "7 -1", "8 -110", "9 ok", "10 ok", "closed"});
 }
 
-TEST_CASE("full disk: bookkeeping is bounded, and a renewal passes even then") {
+TEST_CASE("full disk: a lock can be taken any number of times, however it was released") {
+  AtReserve world;
+  const std::string identifier(3000, 'i');
+  Client client = world.server.client();
+  Client other = world.ensemble.leader().client();
+  for (int round = 0; round < 400; ++round) {
+    client.create("/lock", kEphemeralNode, identifier);
+    client.create("/missing/lock", kEphemeralNode, identifier);
+    REQUIRE(world.accepted(client) == 1);
+    client.set("/lock", identifier + "more");
+    REQUIRE(world.accepted(client) == 1);
+    Client& releaser = round % 2 == 0 ? client : other;
+    releaser.remove("/lock");
+    REQUIRE(world.accepted(releaser) == 1);
+
+    Client passing = world.server.client();
+    passing.create("/lock", kEphemeralNode, identifier);
+    passing.close_session();
+    REQUIRE(world.accepted(passing) == 2);
+  }
+}
+
+TEST_CASE("full disk: runaway sessions get a bounded share, and leave room for the locks of others") {
+  AtReserve world;
+  const int32_t flags = GENERATE(kPersistentNode, kEphemeralNode, kContainerNode);
+  Client first = world.server.client();
+  CHECK(world.run_away(first, flags, 400) == 82);
+  CHECK(world.run_away(first, flags, 10) == 0);
+  for (int session = 0; session < 60; ++session) {
+    Client runaway = world.server.client();
+    CHECK(world.run_away(runaway, flags, 50) < 50);
+  }
+  CHECK(world.server.replica().state().tree().data_bytes() < 1 << 20);
+  Client client = world.server.client();
+  for (int lock = 0; lock < 20; ++lock) CHECK(world.acquires(client));
+}
+
+TEST_CASE("full disk: persistent nodes of any number of sessions take nothing from ephemeral ones") {
+  AtReserve world;
+  for (int session = 0; session < 300; ++session) {
+    Client runaway = world.server.client();
+    world.run_away(runaway, kPersistentNode, 2);
+    runaway.close_session();
+  }
+  Client client = world.server.client();
+  CHECK(world.run_away(client, kPersistentNode, 1) == 0);
+  CHECK(world.server.replica().state().tree().data_bytes() < 1 << 20);
+  CHECK(world.run_away(client, kEphemeralNode, 50) == 50);
+}
+
+TEST_CASE("full disk: a multi cannot trade a lock's node for lasting data") {
+  AtReserve world;
+  Client client = world.server.client();
+  client.create("/lock", kEphemeralNode, std::string(3000, 'i'));
+  REQUIRE(world.accepted(client) == 1);
+  const std::string value(2000, 'v');
+  std::string multi;
+  jute::Writer writer(multi);
+  client::encode_multi(writer, {{OpCode::remove, client::DeleteRequest{"/lock", -1}},
+                                {OpCode::create, client::CreateRequest{"/data", value, world.open_acl, 0}}});
+  client.send(OpCode::multi, multi);
+  world.ensemble.run();
+  CHECK(client.heard() == Heard{"2 -1"});
+}
+
+TEST_CASE("full disk: a renewal passes after the session's share is used up") {
   Ensemble ensemble(1);
   Client client = ensemble.leader().client();
   client.create("/session", 0, "record");
@@ -74,7 +184,7 @@ TEST_CASE("full disk: bookkeeping is bounded, and a renewal passes even then") {
     client.create("/" + std::string(3000, 'e'), 3);
     ensemble.run();
   }
-  CHECK(client.heard().back() == "402 -127");
+  CHECK(client.heard().back() == "402 -1");
   CHECK(ensemble.leader().replica().state().tree().data_bytes() < 1 << 20);
   std::string multi;
   jute::Writer writer(multi);
