@@ -127,9 +127,10 @@ class FullDisk(EtcdCase):
         self.set_full(True)
         transaction = client.transaction()
         transaction.create("/data", b"value")
-        for write in (client.create_async("/data", b"value"), transaction.commit_async()):
-            self.assertRaises(SystemZookeeperError, write.get, timeout=60)
-        self.assertIn("paddock.diskReserveMiB", self.paddock("create", "/data", "value", code=1))
+        self.assertIsInstance(transaction.commit_async().get(timeout=60)[0], SystemZookeeperError)
+        self.assertRaises(SystemZookeeperError, client.create_async("/data", b"value").get, timeout=60)
+        for words, text in ((["create", "/data", "value"], ""), (["multi"], "create /data value\ncommit\n")):
+            self.assertIn("paddock.diskReserveMiB", self.paddock(*words, text=text, code=1))
         for is_ephemeral in (False, True):
             with self.assertRaises(SystemZookeeperError):
                 for _ in range(1000):

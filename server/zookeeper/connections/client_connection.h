@@ -47,7 +47,7 @@ struct WaitingRequest {
     synced,  // a sync that the leader has confirmed
     read,
     unproven,   // a read that waits for its round (linearizable_reads.h)
-    refused,    // a request that is answered with `refusal`
+    refused,    // a request that is answered with `refusal` and `body`
     local_end,  // the closeSession of a local session
     past,       // always the head; waits for the change history or the admin service
     unanswered  // a write of an earlier connection of the session, which gets no response

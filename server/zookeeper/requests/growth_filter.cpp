@@ -1,8 +1,10 @@
 #include "server/zookeeper/requests/growth_filter.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "protocol/client/keeper.h"
+#include "protocol/client/multi.h"
 #include "protocol/client/records.h"
 #include "protocol/jute/codec.h"
 #include "server/zookeeper/connections/request_summary.h"
@@ -112,6 +114,22 @@ class TreeGrowth {
 };
 
 }  // namespace
+
+std::string failed_multi_results(std::string_view multi, ErrorCode refusal) {
+  std::vector<client::MultiResult> results;
+  bool has_failed = false;
+  client::keeper::Operations operations(client::keeper::Operations::Of::multi, multi);
+  while (const auto operation = operations.next()) {
+    const bool adds_data = grows(operation->type, operation->record);
+    const ErrorCode err = has_failed ? ErrorCode::runtime_inconsistency : adds_data ? refusal : ErrorCode::ok;
+    has_failed |= adds_data;
+    results.push_back({client::OpCode::error, client::ErrorResponse{static_cast<int32_t>(err)}});
+  }
+  std::string body;
+  jute::Writer writer(body);
+  if (has_failed && operations.is_complete()) client::encode_multi_results(writer, results);
+  return body;
+}
 
 bool GrowthFilter::admits(SessionId session, Xid xid, client::OpCode type, std::string_view body) {
   if (!grows(type, body)) return true;

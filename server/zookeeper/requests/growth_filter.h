@@ -13,12 +13,18 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
+#include "protocol/base/error_code.h"
 #include "protocol/client/opcode.h"
 #include "server/zookeeper/requests/lock_allowance.h"
 
 namespace paddock::zookeeper {
+
+// Returns the body of the response to a multi that was not admitted: its first operation that adds data has
+// failed with `refusal`. An error in the header would make the C client abort. Empty: the multi is malformed.
+std::string failed_multi_results(std::string_view multi, ErrorCode refusal);
 
 class GrowthFilter {
  public:

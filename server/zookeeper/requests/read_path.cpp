@@ -154,7 +154,7 @@ bool ReadPath::serve_head(ClientConnection& connection, Instant now) {
     }
     case Kind::refused: {
       const WaitingRequest refused = parts_.clients.pop(connection);
-      parts_.replies.header(connection, refused.asked, now, refused.refusal);
+      parts_.replies.header(connection, refused.asked, now, refused.refusal, refused.body);
       return true;
     }
     case Kind::local_end: {

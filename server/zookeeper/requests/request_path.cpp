@@ -154,12 +154,7 @@ void RequestPath::submit(ClientConnection& connection, const Asked& asked, OpCod
   if (!parts_.server.full_disk) {
     parts_.growth.reset();
   } else if (!parts_.growth.admits(connection.session, asked.xid, type, body)) {
-    const std::optional<int64_t> reserve = parts_.options.limits.disk_reserve_bytes;
-    parts_.remarks.limit_reached("paddock.diskReserveMiB", reserve ? *reserve >> 20 : -1, connection);
-    // This limit is on by default, so every released client must know the code: -127 ends the connection
-    // thread of kazoo before 2.11. ClickHouse retries after a timeout.
-    const bool is_keeper = connection.dialect == Dialect::keeper;
-    return refuse(connection, asked, is_keeper ? ErrorCode::operation_timeout : ErrorCode::system_error, now);
+    return refuse_growth(connection, asked, body, now);
   }
   if (needs_global_session && parts_.options.upgrade_local_sessions) {
     upgrade(connection, now);
@@ -180,6 +175,21 @@ void RequestPath::turn_away(ClientConnection& connection, const Asked& asked, Er
 
 void RequestPath::refuse(ClientConnection& connection, const Asked& asked, ErrorCode refusal, Now now) {
   parts_.clients.push(connection, {Kind::refused, asked, {}, {}, refusal});
+  parts_.reads.serve_waiting(connection, now.monotonic);
+}
+
+// The disk reserve is on by default, so every released client must survive this response. -127 would end the
+// connection thread of kazoo before 2.11. ClickHouse retries after a timeout.
+void RequestPath::refuse_growth(ClientConnection& connection, const Asked& asked, std::string_view body,
+                                Now now) {
+  const std::optional<int64_t> reserve = parts_.options.limits.disk_reserve_bytes;
+  parts_.remarks.limit_reached("paddock.diskReserveMiB", reserve ? *reserve >> 20 : -1, connection);
+  if (connection.dialect == Dialect::keeper)
+    return refuse(connection, asked, ErrorCode::operation_timeout, now);
+  std::string results =
+      asked.type == OpCode::multi ? failed_multi_results(body, ErrorCode::system_error) : "";
+  const ErrorCode in_header = results.empty() ? ErrorCode::system_error : ErrorCode::ok;
+  parts_.clients.push(connection, {Kind::refused, asked, std::move(results), {}, in_header});
   parts_.reads.serve_waiting(connection, now.monotonic);
 }
 

@@ -69,6 +69,7 @@ class RequestPath {
   void submit(ClientConnection& connection, const Asked& asked, client::OpCode type, std::string_view body,
               std::string marks, ErrorCode session_check, Now now);
   void refuse(ClientConnection& connection, const Asked& asked, ErrorCode refusal, Now now);
+  void refuse_growth(ClientConnection& connection, const Asked& asked, std::string_view body, Now now);
   // As Sessions::check(). ephemeral_on_local_session: the session is alive and local.
   ErrorCode check_session(ClientConnection& connection, Now now);
   void drop_request(ClientConnection& connection);

@@ -159,7 +159,7 @@ TEST_CASE("full disk: persistent nodes of any number of sessions take nothing fr
   CHECK(world.run_away(client, kEphemeralNode, 50) == 50);
 }
 
-TEST_CASE("full disk: a multi cannot trade a lock's node for lasting data") {
+TEST_CASE("full disk: a multi that trades a lock's node for lasting data fails at that operation") {
   AtReserve world;
   Client client = world.server.client();
   client.create("/lock", kEphemeralNode, std::string(3000, 'i'));
@@ -171,7 +171,14 @@ TEST_CASE("full disk: a multi cannot trade a lock's node for lasting data") {
                                 {OpCode::create, client::CreateRequest{"/data", value, world.open_acl, 0}}});
   client.send(OpCode::multi, multi);
   world.ensemble.run();
-  CHECK(client.heard() == Heard{"2 -1"});
+  // The C client needs a result for each operation.
+  const Reply& reply = client.replies().back();
+  CHECK(reply.header.err == 0);
+  jute::Reader reader(reply.body);
+  std::vector<client::MultiResult> results;
+  REQUIRE(client::decode_multi_results(reader, results));
+  CHECK(results == std::vector<client::MultiResult>{{OpCode::error, client::ErrorResponse{0}},
+                                                    {OpCode::error, client::ErrorResponse{-1}}});
 }
 
 TEST_CASE("full disk: a renewal passes after the session's share is used up") {
