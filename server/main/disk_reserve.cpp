@@ -71,19 +71,22 @@ void DiskReserve::evaluate() {
   }
 }
 
-void DiskReserve::tick(Instant now) {
-  evaluate();
-  reclaim_if_due(now);
+// The small writes that pass at the reserve leave replaced values behind.
+void DiskReserve::reclaim_if_filling() {
+  peak_free_bytes_ = is_low_ ? std::max(peak_free_bytes_, free_bytes_) : 0;
+  if (free_bytes_ >= peak_free_bytes_ / 3 * 2) return;
+  peak_free_bytes_ = free_bytes_;
+  store_.reclaim_space();
 }
 
-// Reclaiming reads the whole checkpoint, so it is rare unless data has been deleted, or the small writes that
-// still pass have replaced so much that the free space falls.
-void DiskReserve::reclaim_if_due(Instant now) {
+void DiskReserve::tick(Instant now) {
+  // Reclaiming reads the whole checkpoint, so it is rare unless data has been deleted.
   constexpr int64_t kAfterDeletesMs = 5000;
   constexpr int64_t kOtherwiseMs = 60'000;
   constexpr int64_t kDeletedBytes = 256 << 10;
+  evaluate();
+  reclaim_if_filling();
   if (!is_low_) {
-    reclaimed_.free_bytes = 0;
     reclaimed_.tree_bytes = INT64_MAX;  // replaced values may be what fills the disk next
     return;
   }
@@ -92,10 +95,8 @@ void DiskReserve::reclaim_if_due(Instant now) {
   const int64_t bytes = state.tree().data_bytes();
   const bool has_shrunk = bytes + kDeletedBytes < reclaimed_.tree_bytes;
   reclaimed_.tree_bytes = std::max(reclaimed_.tree_bytes, bytes);
-  reclaimed_.free_bytes = std::max(reclaimed_.free_bytes, free_bytes_);
-  const bool is_filling = free_bytes_ < reclaimed_.free_bytes / 3 * 2;
-  if (!is_filling && now < reclaimed_.at.plus_ms(has_shrunk ? kAfterDeletesMs : kOtherwiseMs)) return;
-  reclaimed_ = {now, state.last_applied(), bytes, free_bytes_};
+  if (now < reclaimed_.at.plus_ms(has_shrunk ? kAfterDeletesMs : kOtherwiseMs)) return;
+  reclaimed_ = {now, state.last_applied(), bytes};
   store_.reclaim_space();
 }
 
@@ -106,6 +107,7 @@ void DiskReserve::submitting(std::span<const store::LogWork> work) {
   }
   if (bytes_until_measurement_ > 0) return;
   evaluate();
+  reclaim_if_filling();
   monitor_.refresh();
 }
 

@@ -37,7 +37,7 @@ class DiskReserve {
   // The free bytes above the level at which is_low_ changes.
   int64_t headroom(const DiskSpace& volume) const;
   void evaluate();
-  void reclaim_if_due(Instant now);
+  void reclaim_if_filling();
 
   const Settings& settings_;
   replica::Replica& replica_;
@@ -45,13 +45,13 @@ class DiskReserve {
   DiskMonitor monitor_;
   bool is_low_ = false;
   int64_t free_bytes_ = INT64_MAX;
+  int64_t peak_free_bytes_ = 0;  // since the disk became low, or reclaim_if_filling() last acted
   int64_t bytes_until_measurement_ = 0;
   // The last request to give space back.
   struct {
     Instant at;
     Zxid zxid;
     int64_t tree_bytes = 0;  // the largest size since then
-    int64_t free_bytes = 0;  // likewise
   } reclaimed_;
 };
 

@@ -10,7 +10,7 @@ namespace {
 
 bool accepts_growth(Ensemble& ensemble, Member& member) {
   Client client = member.client();
-  client.create("/n", 2);
+  client.create("/n", 2, "value");
   ensemble.run();
   const Heard heard = client.heard();
   if (heard != Heard{"1 ok"}) REQUIRE(heard == Heard{"1 -1"});
@@ -136,7 +136,7 @@ TEST_CASE("full disk: runaway sessions get a bounded share, and leave room for t
   const int32_t flags = GENERATE(kPersistentNode, kEphemeralNode, kContainerNode);
   Client first = world.server.client();
   CHECK(world.run_away(first, flags, 400) == 82);
-  CHECK(world.run_away(first, flags, 10) == 0);
+  CHECK(world.run_away(first, flags, 400) <= 1);  // a write in flight counts with its whole record
   for (int session = 0; session < 60; ++session) {
     Client runaway = world.server.client();
     CHECK(world.run_away(runaway, flags, 50) < 50);
