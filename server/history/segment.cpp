@@ -96,12 +96,9 @@ Result<std::string> unpack_block(const Segment& segment, const StoredBlock& bloc
 }
 
 Result<Segment> seal_file(store::File& file, const std::string& path, const StoredBlocks& blocks) {
-  const uint64_t end = blocks.back()->offset + blocks.back()->head.block_bytes();
-  const std::string index = encode_index(blocks, end);
-  if (Status done = file.truncate(end); !done.ok()) return done.fault();
-  if (Status done = file.write_at(end, index); !done.ok()) return done.fault();
-  if (Status done = file.sync_data(); !done.ok()) return done.fault();
-  return Segment{path, span_of(blocks), end + index.size(), true, {}};
+  const auto size = append_index(file, blocks, blocks.back()->offset + blocks.back()->head.block_bytes());
+  if (!size.ok()) return size.fault();
+  return Segment{path, span_of(blocks), *size, true, {}};
 }
 
 }  // namespace
@@ -123,6 +120,27 @@ std::string encode_index(const StoredBlocks& blocks, uint64_t block_bytes) {
   return index + trailer;
 }
 
+Result<uint64_t> append_index(store::File& file, const StoredBlocks& blocks, uint64_t block_bytes) {
+  const std::string encoded = encode_index(blocks, block_bytes);
+  const std::string_view index(encoded.data(), encoded.size() - kTrailerBytes);
+  Status done = file.truncate(block_bytes);
+  if (done.ok()) done = file.write_at(block_bytes, index);
+  // The blocks are synced even if there is no room for the index.
+  if (Status synced = file.sync_data(); done.ok()) done = std::move(synced);
+  if (done.ok()) done = file.write_at(block_bytes + index.size(), encoded.substr(index.size()));
+  if (done.ok()) done = file.sync_data();
+  if (!done.ok()) return done.fault();
+  return block_bytes + encoded.size();
+}
+
+bool is_unfinished_segment(store::Env& env, const std::string& path) {
+  const auto file = env.open(path, store::Env::Open::existing);
+  const auto head = file.ok() ? (*file)->read_at(0, BlockHead::kBytes) : file.fault();
+  if (!head.ok()) return false;
+  return head->size() < BlockHead::kBytes || head->find_first_not_of('\0') == head->npos ||
+         decode_head(*head);
+}
+
 Result<Segment> open_segment(store::Env& env, const std::string& path,
                              const std::function<void(uint64_t bytes)>& on_cut) {
   auto file = env.open(path, store::Env::Open::existing);
@@ -141,7 +159,9 @@ Result<Segment> open_segment(store::Env& env, const std::string& path,
   if (!rest.ok()) return rest.fault();
   // The last page is padded with zeros.
   if (rest->find_first_not_of('\0') != rest->npos) on_cut(*size - end);
-  return seal_file(**file, path, *blocks);
+  auto sealed = seal_file(**file, path, *blocks);
+  if (sealed.ok()) return sealed;
+  return Segment{path, span_of(*blocks), end, false, *blocks};
 }
 
 Result<StoredBlocks> read_index(store::Env& env, const Segment& segment) {

@@ -39,10 +39,18 @@ using Segments = std::vector<std::shared_ptr<const Segment>>;  // oldest first
 // Returns the index and the trailer for `blocks`, which take `block_bytes`.
 std::string encode_index(const StoredBlocks& blocks, uint64_t block_bytes);
 
+// Appends them after `block_bytes`, and syncs the file. The trailer is written once all before it is durable,
+// because startup does not verify a file that has one. Returns the new size.
+Result<uint64_t> append_index(store::File& file, const StoredBlocks& blocks, uint64_t block_bytes);
+
 // Opens a segment at startup. An unsealed one is truncated after its last complete transaction and sealed;
-// `on_cut` receives the number of bytes removed. Fails if it has no intact block, or on an I/O error.
+// `on_cut` receives the number of bytes removed. It stays unsealed if the disk is full. Fails if it has no
+// intact block, or cannot be read.
 Result<Segment> open_segment(store::Env& env, const std::string& path,
                              const std::function<void(uint64_t bytes)>& on_cut);
+
+// Whether a file without an intact block can be one whose first write a crash has interrupted.
+bool is_unfinished_segment(store::Env& env, const std::string& path);
 
 // These fail if the file is missing or corrupted. The fault begins with the path.
 Result<StoredBlocks> read_index(store::Env& env, const Segment& segment);

@@ -64,12 +64,22 @@ Status SegmentSet::open_segments() {
   for (const std::string& name : *names) {  // sorted, and therefore in zxid order
     if (!name.ends_with(kSegmentSuffix)) continue;
     const std::string path = options_.directory + "/" + name;
+    const uint64_t failures = env_.failures();
     auto segment = open_segment(env_, path, [&](uint64_t bytes) {
       const std::string reason = fmt::format("{}: its last {} bytes are an incomplete block", path, bytes);
       on_notice_({Notice::Kind::cut, {}, {}, reason});
     });
     if (!segment.ok()) {
-      quarantine(path, segment.fault().message);
+      if (env_.failures() == failures && is_unfinished_segment(env_, path)) {
+        discard(path, "it holds no complete block");
+      } else {
+        quarantine(path, segment.fault().message);
+      }
+      continue;
+    }
+    // A crash or a copy can bring back a file whose changes were void. Recording has gone on past them.
+    if (!segments_.empty() && segments_.back()->span.until > segment->span.until) {
+      discard(path, "another file covers its zxids");
       continue;
     }
     while (!segments_.empty() && segments_.back()->span.until > segment->span.after)
@@ -79,6 +89,11 @@ Status SegmentSet::open_segments() {
     segments_.push_back(std::make_shared<const Segment>(std::move(*segment)));
   }
   return ok_status();
+}
+
+void SegmentSet::discard(const std::string& path, std::string_view why) {
+  on_notice_({Notice::Kind::cut, {}, {}, fmt::format("{}: {}, so it is removed", path, why)});
+  static_cast<void>(env_.remove(path).ok());
 }
 
 void SegmentSet::reconcile(const BaseInUse& base, const store::Recovered& recovered, bool in_ensemble) {
@@ -235,15 +250,10 @@ Status SegmentSet::seal() {
   const std::unique_ptr<store::File> file = std::move(file_);
   if (growing_.blocks.empty()) return env_.remove(growing_.path);
   static_cast<void>(segments());  // if sealing fails, readers use the blocks in memory
-  const std::string index = encode_index(growing_.blocks, growing_.bytes);
-  if (Status done = file->truncate(growing_.bytes); !done.ok()) return done;
-  if (Status done = file->write_at(growing_.bytes, index); !done.ok()) {
-    static_cast<void>(file->sync_data().ok());
-    return done;
-  }
-  if (Status done = file->sync_data(); !done.ok()) return done;
+  const auto size = append_index(*file, growing_.blocks, growing_.bytes);
+  if (!size.ok()) return size.fault();
   const std::lock_guard lock(mutex_);
-  growing_.bytes += index.size();
+  growing_.bytes = *size;
   growing_.is_sealed = true;
   growing_.blocks.clear();
   segments_.back() = std::make_shared<const Segment>(growing_);

@@ -18,6 +18,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "protocol/base/result.h"
@@ -92,6 +93,7 @@ class SegmentSet {
 
   Status open_segments();
   void truncate_after(Zxid last);
+  void discard(const std::string& path, std::string_view why);
   void quarantine(const std::string& path, const std::string& why);
   // Replaces `old` by one segment for each sequence of blocks, which are read from `source`.
   Status replace(const Segment& old, const Segment& source, const std::vector<StoredBlocks>& sequences,

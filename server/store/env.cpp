@@ -215,6 +215,11 @@ class PosixEnv final : public Env {
     return ok_status();
   }
 
+  Status link(const std::string& from, const std::string& to) override {
+    if (::link(from.c_str(), to.c_str()) != 0) return errno_fault("link", from);
+    return ok_status();
+  }
+
   Status sync_directory(const std::string& path) override {
     const int fd = uninterrupted([&] { return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
     if (fd < 0) return errno_fault("open directory", path);

@@ -49,6 +49,10 @@ class Env {
   virtual Result<bool> exists(const std::string& path) = 0;
   virtual Status rename(const std::string& from, const std::string& to) = 0;
   virtual Status remove(const std::string& path) = 0;
+  // Gives a file a second name, which is durable when its directory is synced. Not every disk can.
+  virtual Status link(const std::string& from, const std::string& to) {
+    return make_fault("{}: cannot link to {}: not supported", to, from);
+  }
   virtual Status sync_directory(const std::string& path) = 0;
   // An exclusive lock held while the returned object lives. A fault if another process holds it.
   virtual Result<std::unique_ptr<File>> lock(const std::string& path) = 0;

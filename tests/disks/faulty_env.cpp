@@ -338,6 +338,15 @@ Status FaultyEnv::remove(const std::string& path) {
   return ok_status();
 }
 
+Status FaultyEnv::link(const std::string& from, const std::string& to) {
+  std::lock_guard guard(disk_->mutex);
+  if (const auto fault = disk_->step("link", from)) return *fault;
+  const auto found = disk_->now.find(from);
+  if (found == disk_->now.end()) return make_fault("{}: cannot link: No such file or directory", from);
+  disk_->enter(parent_of(to), {{to, found->second}});
+  return ok_status();
+}
+
 Status FaultyEnv::sync_directory(const std::string& path) {
   std::lock_guard guard(disk_->mutex);
   if (const auto fault = disk_->step("sync directory", path)) return *fault;
@@ -445,6 +454,23 @@ std::vector<uint64_t> FaultyEnv::unsynced() const {
     }
   }
   return {numbers.begin(), numbers.end()};
+}
+
+uint64_t FaultyEnv::used_bytes() const {
+  std::lock_guard guard(disk_->mutex);
+  std::set<const Inode*> counted;
+  uint64_t bytes = 0;
+  for (const auto& [path, inode] : disk_->now) {
+    if (counted.insert(inode.get()).second) bytes += inode->now.size();
+  }
+  return bytes;
+}
+
+std::vector<std::string> FaultyEnv::paths() const {
+  std::lock_guard guard(disk_->mutex);
+  std::vector<std::string> paths;
+  for (const auto& [path, inode] : disk_->now) paths.push_back(path);
+  return paths;
 }
 
 size_t FaultyEnv::fingerprint() const {

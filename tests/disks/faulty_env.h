@@ -61,6 +61,7 @@ class FaultyEnv : public Env {
   Result<bool> exists(const std::string& path) override;
   Status rename(const std::string& from, const std::string& to) override;
   Status remove(const std::string& path) override;
+  Status link(const std::string& from, const std::string& to) override;
   Status sync_directory(const std::string& path) override;
   Result<std::unique_ptr<File>> lock(const std::string& path) override;
   uint64_t failures() const override;
@@ -83,6 +84,11 @@ class FaultyEnv : public Env {
   std::vector<uint64_t> unsynced() const;
   // A hash of all names and bytes that a reader finds now.
   size_t fingerprint() const;
+
+  // The size of all files. One with several names counts once.
+  uint64_t used_bytes() const;
+  // The paths of all files, sorted.
+  std::vector<std::string> paths() const;
 
   // For tests that look at or damage bytes. Requires: the file exists.
   std::string content(const std::string& path) const;

@@ -126,6 +126,10 @@ class WatchedEnv : public store::Env {
     const DiskCalls::Scope call(calls_, path);
     return disk_.remove(path);
   }
+  Status link(const std::string& from, const std::string& to) override {
+    const DiskCalls::Scope call(calls_, to);
+    return disk_.link(from, to);
+  }
   Status sync_directory(const std::string& path) override {
     const DiskCalls::Scope call(calls_, path);
     return disk_.sync_directory(path);

@@ -84,6 +84,52 @@ TEST_CASE("synced batches survive every power cut, and those that survive have n
   }
 }
 
+TEST_CASE("a power cut at any operation leaves no file that counts as corrupted") {
+  for (uint64_t cut = 1;; ++cut) {
+    store::FaultyEnv env;
+    Files files(env);
+    const auto set = files.open();
+    env.cut_power_at(env.operations() + cut);
+    const bool is_complete =
+        is_added(*set, batch_of(0, 3000)) && is_added(*set, batch_of(1, 3000)) && set->seal().ok();
+    for (uint64_t seed = 0; seed < 60; ++seed) {
+      INFO("cut at " << cut << ", seed " << seed);
+      const auto crashed =
+          env.after_crash(seed % 2 == 0 ? store::Fate::random_subset(seed) : store::Fate::torn(seed));
+      Files found(*crashed);
+      const auto again = found.open();
+      for (const auto& segment : again->segments()) CHECK(verify_segment(*crashed, *segment).ok());
+      for (const Notice& notice : found.notices) CHECK(notice.kind == Notice::Kind::cut);
+    }
+    if (is_complete) break;
+  }
+}
+
+TEST_CASE("a file that a start cannot seal is still read") {
+  store::FaultyEnv env;
+  Files files(env);
+  REQUIRE(is_added(*files.open(), batch_of(0, 3000)));
+  env.fail_at(env.operations() + 2, "No space left on device");
+  const auto set = files.open();
+  REQUIRE(env.failed());
+  REQUIRE(is_added(*set, batch_of(1, 3000)));
+  CHECK(zxids_in(env, *set) == std::vector<int64_t>{1, 2});
+  CHECK(files.notices.empty());
+}
+
+TEST_CASE("a leftover file within the zxids of another does not displace it") {
+  store::FaultyEnv older;
+  REQUIRE(is_added(*Files(older).open(), batch_of(2, 100)));
+  store::FaultyEnv env;
+  Files files(env);
+  {
+    const auto set = files.open();
+    for (int64_t i = 0; i < 5; ++i) REQUIRE(is_added(*set, batch_of(i, 100)));
+  }
+  for (const std::string& path : older.paths()) env.overwrite(path, older.content(path));
+  CHECK(zxids_in(env, *files.open()) == std::vector<int64_t>{1, 2, 3, 4, 5});
+}
+
 TEST_CASE("a transaction that spans several blocks survives a power cut whole or not at all") {
   World world;
   world.keeps_model = false;
