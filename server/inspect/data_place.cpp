@@ -116,11 +116,12 @@ std::vector<std::string> segments_in(store::Env& env, const std::string& directo
 }
 
 // A dataDir knows which log counts. A dataLogDir does not: there must be no choice.
-Result<std::string> wal_of(store::Env& env, const std::string& paddock) {
-  const auto base = store::read_base(env, {paddock, paddock});
+Result<std::string> wal_of(store::Env& env, const std::string& paddock, const std::string& state_directory) {
+  const bool is_told = !state_directory.empty() && is_there(state_directory + "/BASE");
+  const auto base = store::read_base(env, {is_told ? state_directory : paddock, paddock});
   if (!base.ok()) return base.fault();
   const std::string counts = store::wal_directory({paddock, paddock}, base->number);
-  const bool knows = is_there(paddock + "/BASE") || is_there(paddock + "/checkpoint");
+  const bool knows = is_told || is_there(paddock + "/BASE") || is_there(paddock + "/checkpoint");
   if (knows && is_directory(counts)) return counts;
   std::vector<std::string> logs;
   for (const std::string& name : names_in(env, paddock)) {
@@ -134,7 +135,7 @@ Result<std::string> wal_of(store::Env& env, const std::string& paddock) {
       paddock);
 }
 
-Result<LogPlace> log_in(store::Env& env, const Home& home) {
+Result<LogPlace> log_in(store::Env& env, const Home& home, const std::string& state_directory) {
   LogPlace log;
   log.whole = true;
   log.directory = home.path;
@@ -146,7 +147,7 @@ Result<LogPlace> log_in(store::Env& env, const Home& home) {
       log.files = segments_in(env, home.path);
       return log;
     case Home::Kind::paddock: {
-      const auto wal = wal_of(env, home.path);
+      const auto wal = wal_of(env, home.path, state_directory);
       if (!wal.ok()) return wal.fault();
       log.files = segments_in(env, *wal);
       if (log.files.empty()) return make_fault("{} holds no log segment", *wal);
@@ -198,12 +199,12 @@ Result<TreePlace> tree_in(store::Env& env, const Home& home) {
 
 }  // namespace
 
-Result<LogPlace> find_log(store::Env& env, const std::string& named) {
+Result<LogPlace> find_log(store::Env& env, const std::string& named, const std::string& state_directory) {
   const std::string place = without_slash(named);
   if (!is_there(place)) return make_fault("{}: no such file or directory", place);
   if (is_directory(place)) {
     const auto home = home_of(env, place);
-    return home.ok() ? log_in(env, *home) : home.fault();
+    return home.ok() ? log_in(env, *home, state_directory) : home.fault();
   }
   const auto content = content_of(env, place);
   if (!content.ok()) return content.fault();

@@ -7,9 +7,11 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 #include "server/store/env.h"
 
@@ -22,9 +24,11 @@ struct LogPlace {
   std::vector<std::string> files;  // oldest first
   bool whole = false;              // all of a log: what is missing between two files is missed
   std::string directory;           // paddock or version-2, where one was named
+  std::optional<Zxid> checkpoint = {};  // of the stored state, if the caller knows it
 };
-// A fault says what is there instead.
-Result<LogPlace> find_log(store::Env& env, const std::string& place);
+// A fault says what is there instead. `state_directory`: the paddock directory of dataDir, if it is known. It
+// tells which log counts in a dataLogDir that holds several.
+Result<LogPlace> find_log(store::Env& env, const std::string& place, const std::string& state_directory = {});
 
 enum class TreeForm {
   checkpoint,          // a LevelDB directory

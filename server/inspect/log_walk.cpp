@@ -4,11 +4,13 @@
 #include <filesystem>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "server/inspect/log_tally.h"
 #include "server/store/directory/durable_file.h"
 #include "server/store/java/java_log.h"
 #include "server/store/log/end_record.h"
+#include "server/store/log/live_segments.h"
 #include "server/store/log/wal_segment.h"
 
 namespace paddock::inspect {
@@ -19,10 +21,12 @@ using Kind = LogNote::Kind;
 // The rules are those of server/store/log/wal_recovery.cpp, which repairs what it walks.
 class PaddockWalk {
  public:
-  PaddockWalk(store::Env& env, const LogPlace& log, LogTally& tally) : env_(env), log_(log), tally_(tally) {}
+  PaddockWalk(store::Env& env, LogPlace log, LogTally& tally)
+      : env_(env), log_(std::move(log)), tally_(tally) {}
 
   Status run() {
     if (Status done = read_recorded_end(); !done.ok()) return done;
+    if (Status done = leave_out_leftovers(); !done.ok()) return done;
     if (Status done = read_headers(); !done.ok()) return done;
     for (size_t i = 0; i < segments_.size() && !tally_.over(); ++i) {
       if (Status done = walk(i); !done.ok()) return done;
@@ -69,6 +73,15 @@ class PaddockWalk {
     } else if (recorded_.commit != Zxid{}) {
       note_commit(recorded_.commit);
     }
+  }
+
+  Status leave_out_leftovers() {
+    if (!log_.whole) return ok_status();
+    const auto live = store::find_live_segments(env_, log_.files, recorded_, log_.checkpoint);
+    if (!live.ok()) return live.fault();
+    log_.files.resize(live->end);
+    log_.files.erase(log_.files.begin(), log_.files.begin() + static_cast<ptrdiff_t>(live->begin));
+    return ok_status();
   }
 
   // Up to the first that is broken: what comes before it can be read.
@@ -184,7 +197,7 @@ class PaddockWalk {
   }
 
   store::Env& env_;
-  const LogPlace& log_;
+  LogPlace log_;
   LogTally& tally_;
   std::vector<Opened> segments_;  // oldest first
   std::string broken_header_;     // of that file; nothing behind it is read

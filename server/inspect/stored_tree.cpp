@@ -151,8 +151,9 @@ Result<Zxid> verify_stored_state(const std::string& directory) {
 
 Status replay_log(TreeOnDisk& tree, const std::string& log_place) {
   OverlayEnv env;
-  const auto log = find_log(env, log_place);
+  auto log = find_log(env, log_place, tree.place.directory);
   if (!log.ok()) return log.fault();
+  log->checkpoint = tree.zxid;
   // How far it is committed only the end of a log says.
   const auto report = walk_log(env, *log, [](const LoggedTxn&) { return true; });
   if (!report.ok()) return report.fault();

@@ -34,6 +34,7 @@ struct Store::Impl {
       : disk(env),
         free_bytes(options.checkpoint.free_bytes),
         directories(opened.directories),
+        leftovers(std::move(opened.leftovers)),
         ledger(std::move(ledger_in)),
         metadata(options.repairs ? std::make_unique<MetadataFiles>(env, directories,
                                                                    [this](const Fault& fault) {
@@ -56,7 +57,7 @@ struct Store::Impl {
                    fatal),
         log(env, std::move(opened.wal), opened.base, opened.noted_checkpoint,
             {opened.directories, options.wal, options.inline_write_under_us, opened.damaged, &spare,
-             options.free_log_bytes, metadata.get()},
+             options.free_log_bytes, metadata.get(), options.checkpoint},
             pins,
             {std::move(events.persisted), [this](Zxid durable) { checkpoint.log_durable(durable); },
              [this](const Base& base) { checkpoint.base_installed(base); },
@@ -86,6 +87,7 @@ struct Store::Impl {
   Env& disk;
   const std::function<uint64_t()> free_bytes;
   const StoreDirectories directories;
+  const std::vector<std::string> leftovers;
   const std::unique_ptr<ScrubLedger> ledger;
   const std::unique_ptr<MetadataFiles> metadata;  // null without StoreOptions::repairs
   const std::unique_ptr<File> data_lock;
@@ -140,6 +142,22 @@ void Store::read_history(const HistoryRead& wanted) {
 
 void Store::read_snapshot(const SnapshotRead& wanted) {
   impl_->reads.read(wanted);
+}
+
+std::optional<uint64_t> Store::admit_snapshot(uint64_t submitted_bytes, uint64_t more_bytes) {
+  return impl_->log.admit_snapshot(submitted_bytes, more_bytes);
+}
+
+uint64_t Store::free_bytes() const {
+  return impl_->free_bytes ? impl_->free_bytes() : 0;
+}
+
+uint64_t Store::segment_bytes() const {
+  return impl_->spare.bytes();
+}
+
+const std::vector<std::string>& Store::leftovers() const {
+  return impl_->leftovers;
 }
 
 void Store::reclaim_space() {

@@ -10,6 +10,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -106,6 +107,15 @@ class Store {
   // meanwhile.
   void read_history(const HistoryRead& wanted);
   void read_snapshot(const SnapshotRead& wanted);
+  // Decides whether the snapshot that is being received fits the disk, before its last `more_bytes` are
+  // submitted. Nothing: it fits. Otherwise it must be abandoned, and the result is the missing space; 0 means
+  // that the next attempt will fit. Waits for the submitted work if space is short.
+  std::optional<uint64_t> admit_snapshot(uint64_t submitted_bytes, uint64_t more_bytes);
+  // Of the volume of dataDir; 0 if it is not known.
+  uint64_t free_bytes() const;
+  uint64_t segment_bytes() const;
+  // The files and directories that open() has found obsolete, and has removed or renamed.
+  const std::vector<std::string>& leftovers() const;
   // Asks the scrubber to give back the space of deleted data and of the log before the checkpoint.
   void reclaim_space();
   // For the scrubber. Requires: StoreOptions::repairs.

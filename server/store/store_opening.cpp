@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/store/checkpoint/table_set.h"
 #include "server/store/directory/damage.h"
 #include "server/store/directory/directory_lock.h"
 #include "server/store/directory/durable_file.h"
@@ -12,6 +13,7 @@
 #include "server/store/directory/lineage_file.h"
 #include "server/store/directory/place_file.h"
 #include "server/store/directory/seeding.h"
+#include "server/store/directory/temporary_files.h"
 #include "server/store/java/java_continuation.h"
 #include "server/store/java/java_export_note.h"
 #include "server/store/java/java_guard.h"
@@ -46,11 +48,13 @@ class Opening {
     if (Status done = lock(); !done.ok()) return done.fault();
     if (Status done = expect_no_seeding(env_, store_.directories.data); !done.ok()) return done.fault();
     if (Status done = expect_no_late_writes(); !done.ok()) return done.fault();
-    // After a disk-full exit this file may hold the space that the next steps need.
-    if (Status done = SpareSegment::discard(env_, store_.directories.log); !done.ok()) return done.fault();
+    if (Status done = make_room(); !done.ok()) return done.fault();
     if (Status done = look_at_data_format(); !done.ok()) return done.fault();
     const uint64_t failures = env_.failures();
     Status done = recover();
+    if (env_.failures() == failures) {
+      if (Status settled = settle_seeding_mark(done.ok()); !settled.ok()) return settled.fault();
+    }
     if (!done.ok() && env_.failures() == failures) done = with_hint_at_copy(done.fault());
     if (!done.ok() && options_.ensemble && env_.failures() == failures && !java_data_beside_) {
       done = begin_anew(done.fault().message);
@@ -98,6 +102,36 @@ class Opening {
     return ok_status();
   }
 
+  // The renewal of the log's end can take a new segment, and the first writes another.
+  bool is_short_of_space() const {
+    constexpr uint64_t kSmallFileBytes = 1 << 20;
+    const uint64_t needed = 2 * options_.wal.segment_bytes + kSmallFileBytes;
+    const auto is_short = [&](const auto& free_bytes) { return free_bytes && free_bytes() < needed; };
+    return is_short(options_.free_log_bytes) || is_short(options_.checkpoint.free_bytes);
+  }
+
+  // After a disk-full exit, temporary files may hold the space that the next steps need. Those steps report
+  // what is wrong with the files that are read here.
+  Status make_room() {
+    if (Status done = SpareSegment::discard(env_, store_.directories.log); !done.ok()) return done;
+    if (!is_short_of_space()) return ok_status();
+    const auto is_used = has_format(env_, store_.directories.data);
+    const auto base = read_base(env_, store_.directories);
+    if (!is_used.ok() || !*is_used || !base.ok()) return ok_status();
+    store_.base = *base;
+    return log_has_segments().ok() ? remove_temporary_files(env_, store_.directories, *base) : ok_status();
+  }
+
+  // An earlier version that repeated a restore removed the data before FORMAT.
+  Status settle_seeding_mark(bool is_recovered) {
+    const std::string path = store_.directories.data + "/" + kSeedingMark;
+    const auto is_marked = env_.exists(path);
+    if (!is_marked.ok() || !*is_marked) return is_marked.ok() ? ok_status() : is_marked.fault();
+    if (!is_recovered) return interrupted_seeding(store_.directories.data);
+    store_.leftovers.push_back(path);
+    return remove_file_if_there(env_, store_.directories.data, path);
+  }
+
   Status expect_no_late_writes() { return expect_import_unchanged(env_, java_, store_.directories.data); }
 
   Status recover() {
@@ -135,13 +169,22 @@ class Opening {
     if (Status done = put_damage_aside(env_, store_.directories, why); !done.ok()) return done;
     fresh_ = true;
     store_.repaired = why;
+    store_.leftovers.clear();
     return recover();
   }
 
   Status read_note_of_damage() {
     const auto damage = read_damage(env_, store_.directories);
     if (!damage.ok()) return damage.fault();
-    if (!damage->empty() && !options_.ensemble) return make_fault("{}. {}", *damage, kAdvice);
+    // A quarantine resets the epochs, so this server has taken a leader's data since the note was written.
+    if (!damage->empty() && store_.recovered.epochs.current > 0) {
+      store_.leftovers.push_back(store_.directories.data + "/DAMAGE");
+      return forget_damage(env_, store_.directories);
+    }
+    if (!damage->empty() && !options_.ensemble) {
+      return make_fault("{}. {}. `paddock histories show {}` lists the quarantined data", *damage, kAdvice,
+                        options_.data_dir);
+    }
     store_.recovered.damage = *damage;
     store_.damaged = !damage->empty();
     return ok_status();
@@ -207,9 +250,12 @@ class Opening {
   }
 
   Status take_over_java_data() {
+    JavaImport import(env_, java_, store_.directories, options_.wal, options_.java_log_suffices);
+    if (!fresh_ && !exporting_) {
+      if (Status done = import.settle_leftovers(store_.leftovers); !done.ok()) return done;
+    }
     const auto found = has_java_data(env_, java_);
     if (!found.ok()) return found.fault();
-    JavaImport import(env_, java_, store_.directories, options_.wal, options_.java_log_suffices);
     const auto under_way = import.is_under_way();
     if (!under_way.ok()) return under_way.fault();
     store_.recovered.from_zookeeper = *under_way || (*found && fresh_);
@@ -293,7 +339,7 @@ class Opening {
     store_.base = *base;
     if (fresh_) return *base == Base() ? ok_status() : used_without_format("a BASE");
     if (Status done = log_has_segments(); !done.ok()) return done;
-    return remove_other_bases(env_, store_.directories, store_.base);
+    return remove_other_bases(env_, store_.directories, store_.base, &store_.leftovers);
   }
 
   Status log_has_segments() {
@@ -333,18 +379,26 @@ class Opening {
   Status open_checkpoint() {
     applied_ = store_.base.zxid;
     if (!store_.base.has_checkpoint) return ok_status();
-    auto opened = Checkpoint::open(env_, checkpoint_directory(store_.directories, store_.base.number),
-                                   options_.checkpoint);
+    const std::string directory = checkpoint_directory(store_.directories, store_.base.number);
+    // Loading the checkpoint removes them.
+    if (const auto unlisted = unlisted_tables(env_, directory); unlisted.ok()) note_leftovers(*unlisted);
+    auto opened = Checkpoint::open(env_, directory, options_.checkpoint);
     if (!opened.ok()) return opened.fault();
     store_.checkpoint = std::move(*opened);
     applied_ = store_.checkpoint->applied();
     return ok_status();
   }
 
-  // A member of an ensemble copies the leader's data instead.
+  void note_leftovers(const std::vector<std::string>& paths) {
+    store_.leftovers.insert(store_.leftovers.end(), paths.begin(), paths.end());
+  }
+
+  // A member of an ensemble copies the leader's data instead, unless its directory is a copy: a segment that
+  // was copied while it was written can look corrupt, and all members may have one.
   bool can_do_without_old_segments() const {
-    return options_.repairs && !options_.ensemble && !exporting_ && store_.checkpoint &&
-           store_.checkpoint->verify(env_).ok();
+    if (!options_.repairs || !store_.checkpoint) return false;
+    const auto copied = is_copy(env_, store_.directories.data);
+    return (!options_.ensemble || (copied.ok() && *copied)) && store_.checkpoint->verify(env_).ok();
   }
 
   Status open_log() {
@@ -397,6 +451,10 @@ class Opening {
     if (fresh_) {
       if (Status done = write_formats(); !done.ok()) return done;
     }
+    if (Status done = write_base_if_missing(env_, store_.directories); !done.ok()) return done;
+    if (Status done = remove_files(env_, contents_.obsolete); !done.ok()) return done;
+    note_leftovers(contents_.obsolete);
+    note_leftovers(contents_.set_aside);
     Recovered& recovered = store_.recovered;
     recovered.checkpoint = applied_;
     recovered.commit_point = std::max(contents_.commit_point, recovered.checkpoint);

@@ -7,6 +7,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "protocol/base/result.h"
 #include "server/store/checkpoint/checkpoint.h"
@@ -28,6 +29,7 @@ struct OpenedStore {
   Zxid noted_checkpoint;                   // in the log
   bool damaged = false;                    // Recovered::damage is told
   std::string repaired;                    // the corruption that this start has quarantined or removed
+  std::vector<std::string> leftovers;      // Store::leftovers()
   Recovered recovered;
 };
 

@@ -183,9 +183,11 @@ void CheckpointThread::fill() {
     std::lock_guard guard(mutex_);
     return stopping_ || !installed_.empty();
   };
-  auto filled = checkpoint_from_snapshot(env_, snapshot_path(options_.directories, base_.number), base_.zxid,
-                                         checkpoint_directory(options_.directories, base_.number),
-                                         options_.checkpoint, abandoned);
+  const std::string directory = checkpoint_directory(options_.directories, base_.number);
+  auto filled = base_.has_checkpoint
+                    ? open_patched_checkpoint(env_, directory, options_.checkpoint, abandoned)
+                    : checkpoint_from_snapshot(env_, snapshot_path(options_.directories, base_.number),
+                                               base_.zxid, directory, options_.checkpoint, abandoned);
   if (!fatal_.passed(filled.ok() ? ok_status() : filled.fault()) || !*filled) return;
   checkpoint_ = std::move(*filled);
   applied_ = base_.zxid.value;

@@ -33,6 +33,29 @@ std::optional<uint64_t> file_number(std::string_view name, std::string_view suff
 
 }  // namespace
 
+Result<std::vector<std::string>> unlisted_tables(Env& env, const std::string& directory) {
+  const auto current = read_whole_file(env, directory + "/" + kCurrentName);
+  if (!current.ok()) return current.fault();
+  const Fault corrupt = make_fault("{}: the list of tables is corrupt", directory);
+  if (!current->starts_with(kManifestPrefix) || !file_number(current->substr(kManifestPrefix.size()), "\n"))
+    return corrupt;
+  const auto content = read_whole_file(env, directory + "/" + current->substr(0, current->size() - 1));
+  if (!content.ok()) return content.fault();
+  RecordsEnd end = RecordsEnd::complete;
+  const std::optional<Manifest> manifest = decode_manifest(*content, end);
+  if (!manifest || end != RecordsEnd::complete) return corrupt;
+  std::set<uint64_t> listed;
+  for (const ManifestTable& table : manifest->tables) listed.insert(table.number);
+  const auto names = env.list(directory);
+  if (!names.ok()) return names.fault();
+  std::vector<std::string> paths;
+  for (const std::string& name : *names) {
+    const auto number = file_number(name, ".ldb");
+    if (number && !listed.contains(*number)) paths.push_back(directory + "/" + name);
+  }
+  return paths;
+}
+
 std::shared_ptr<Table> TableSet::Version::marked() const {
   std::shared_ptr<Table> newest;
   for (const std::shared_ptr<Table>& table : tables) {

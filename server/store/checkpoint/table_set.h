@@ -114,4 +114,8 @@ class TableSet {
   Status status_ = ok_status();
 };
 
+// The paths of the tables in `directory` that its manifest does not list. Changes nothing. Fails unless the
+// manifest is intact.
+Result<std::vector<std::string>> unlisted_tables(Env& env, const std::string& directory);
+
 }  // namespace paddock::store

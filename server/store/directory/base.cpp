@@ -103,6 +103,12 @@ Status write_base(Env& env, const StoreDirectories& directories, const Base& bas
   return write_whole_file(env, directories.data, kBaseName, encode_base(base));
 }
 
+Status write_base_if_missing(Env& env, const StoreDirectories& directories) {
+  const auto exists = env.exists(directories.data + "/" + kBaseName);
+  if (!exists.ok()) return exists.fault();
+  return *exists ? ok_status() : write_base(env, directories, Base());
+}
+
 Result<bool> holds_log(Env& env, const std::string& directory) {
   const auto names = env.list(directory);
   if (!names.ok()) return names.fault();
@@ -131,20 +137,27 @@ Status remove_file_if_there(Env& env, const std::string& directory, const std::s
   return env.sync_directory(directory);
 }
 
-Status remove_other_bases(Env& env, const StoreDirectories& directories, const Base& base) {
+Status remove_files(Env& env, const std::vector<std::string>& paths) {
+  for (const std::string& path : paths) {
+    if (Status done = env.remove(path); !done.ok()) return done;
+  }
+  return ok_status();
+}
+
+Status remove_other_bases(Env& env, const StoreDirectories& directories, const Base& base,
+                          std::vector<std::string>* removed) {
   const auto data = env.list(directories.data);
   if (!data.ok()) return data.fault();
   for (const std::string& name : *data) {
     const std::string path = directories.data + "/" + name;
     const auto checkpoint = number_in(name, kCheckpoint);
     const auto snapshot = number_in(name, kSnapshot);
-    Status done = ok_status();
-    if (checkpoint && (*checkpoint != base.number || !base.has_checkpoint))
-      done = remove_directory(env, path);
-    if (snapshot && (*snapshot != base.number || base.has_checkpoint)) {
-      done = remove_file_if_there(env, directories.data, path);
-    }
+    if (!checkpoint && !snapshot) continue;
+    if ((base.has_checkpoint ? checkpoint : snapshot) == base.number) continue;
+    Status done =
+        checkpoint ? remove_directory(env, path) : remove_file_if_there(env, directories.data, path);
     if (!done.ok()) return done;
+    if (removed != nullptr) removed->push_back(path);
   }
   const auto log = env.list(directories.log);
   if (!log.ok()) return log.fault();
@@ -152,6 +165,7 @@ Status remove_other_bases(Env& env, const StoreDirectories& directories, const B
     const auto wal = number_in(name, kWal);
     if (!wal || *wal == base.number) continue;
     if (Status done = remove_directory(env, directories.log + "/" + name); !done.ok()) return done;
+    if (removed != nullptr) removed->push_back(directories.log + "/" + name);
   }
   return ok_status();
 }

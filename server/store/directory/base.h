@@ -1,7 +1,7 @@
 // A base: what everything that a server stores stands on, a checkpoint and the log that follows it. A
 // snapshot from a leader becomes a new one beside the old; one small file, BASE, says which counts.
 //
-//   dataDir/paddock/     BASE  checkpoint.<n>/  snapshot.<n>   (n = 0: checkpoint/, and no BASE)
+//   dataDir/paddock/     BASE  checkpoint.<n>/  snapshot.<n>   (n = 0: checkpoint/)
 //   dataLogDir/paddock/  wal.<n>/                              (n = 0: wal/)   spare.log (spare_segment.h)
 //                        wal.<n>/*.used (used_segments.h)
 //
@@ -12,6 +12,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
@@ -41,6 +42,9 @@ std::string snapshot_path(const StoreDirectories& directories, uint64_t base);
 Result<Base> read_base(Env& env, const StoreDirectories& directories);
 // Durable when it returns.
 Status write_base(Env& env, const StoreDirectories& directories, const Base& base);
+// Writes BASE for base 0 too, as earlier versions did not. A copy over an older directory then replaces the
+// BASE there, which would name other data.
+Status write_base_if_missing(Env& env, const StoreDirectories& directories);
 
 // Whether the log of any base is in `directory`.
 Result<bool> holds_log(Env& env, const std::string& directory);
@@ -48,7 +52,11 @@ Result<bool> holds_log(Env& env, const std::string& directory);
 // Removes `directory` and the files in it; nothing if it is not there.
 Status remove_directory(Env& env, const std::string& directory);
 Status remove_file_if_there(Env& env, const std::string& directory, const std::string& path);
-// Removes what belongs to other bases than `base`, and of it what it does not need.
-Status remove_other_bases(Env& env, const StoreDirectories& directories, const Base& base);
+// Without a sync, for files that may come back after a power cut.
+Status remove_files(Env& env, const std::vector<std::string>& paths);
+// Removes what belongs to other bases than `base`, and of it what it does not need. Appends the paths to
+// `removed`, if that is given.
+Status remove_other_bases(Env& env, const StoreDirectories& directories, const Base& base,
+                          std::vector<std::string>* removed = nullptr);
 
 }  // namespace paddock::store

@@ -8,32 +8,35 @@ namespace {
 
 constexpr char kDamageNote[] = "DAMAGE";
 constexpr char kLock[] = "LOCK";
-constexpr char kAside[] = "damaged-";
 
-Result<std::string> unused_name(Env& env, const std::string& directory) {
+Result<std::string> unused_name(Env& env, const StoreDirectories& directories) {
   for (int number = 1;; ++number) {
-    const std::string path = fmt::format("{}/{}{}", directory, kAside, number);
-    const auto taken = env.exists(path);
+    std::string name = fmt::format("{}{}", kDamagedPrefix, number);
+    auto taken = env.exists(directories.data + "/" + name);
+    if (taken.ok() && !*taken) taken = env.exists(directories.log + "/" + name);
     if (!taken.ok()) return taken.fault();
-    if (!*taken) return path;
+    if (!*taken) return name;
   }
 }
 
-Status put_aside(Env& env, const std::string& directory) {
+Status put_aside(Env& env, const std::string& directory, const std::string& aside_name) {
   const auto names = env.list(directory);
   if (!names.ok()) return names.fault();
-  const auto aside = unused_name(env, directory);
-  if (!aside.ok()) return aside.fault();
-  if (Status done = env.make_directories(*aside); !done.ok()) return done;
+  const std::string aside = directory + "/" + aside_name;
+  if (Status done = env.make_directories(aside); !done.ok()) return done;
   for (const std::string& name : *names) {
-    if (name == kDamageNote || name == kLock || name == kServerIdName || name.starts_with(kAside)) continue;
-    if (Status done = env.rename(directory + "/" + name, *aside + "/" + name); !done.ok()) return done;
+    if (name == kDamageNote || name == kLock || name == kServerIdName || is_quarantined(name)) continue;
+    if (Status done = env.rename(directory + "/" + name, aside + "/" + name); !done.ok()) return done;
   }
-  if (Status done = env.sync_directory(*aside); !done.ok()) return done;
+  if (Status done = env.sync_directory(aside); !done.ok()) return done;
   return env.sync_directory(directory);
 }
 
 }  // namespace
+
+bool is_quarantined(std::string_view name) {
+  return name.starts_with(kDamagedPrefix) || name.starts_with("diverged-");
+}
 
 Result<std::string> read_damage(Env& env, const StoreDirectories& directories) {
   const std::string path = directories.data + "/" + kDamageNote;
@@ -48,10 +51,10 @@ Status put_damage_aside(Env& env, const StoreDirectories& directories, std::stri
   if (noted->empty()) {
     if (Status done = write_whole_file(env, directories.data, kDamageNote, why); !done.ok()) return done;
   }
-  if (Status done = put_aside(env, directories.data); !done.ok() || directories.log == directories.data) {
-    return done;
-  }
-  return put_aside(env, directories.log);
+  const auto name = unused_name(env, directories);
+  if (!name.ok()) return name.fault();
+  if (Status done = put_aside(env, directories.data, *name); !done.ok()) return done;
+  return directories.log == directories.data ? ok_status() : put_aside(env, directories.log, *name);
 }
 
 Status forget_damage(Env& env, const StoreDirectories& directories) {

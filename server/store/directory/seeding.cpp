@@ -19,8 +19,6 @@
 namespace paddock::store {
 namespace {
 
-// It names the directory of the log, so that a second attempt with another one does not clear that.
-constexpr char kSeedingMark[] = "RESTORING";
 constexpr uint64_t kSeededBase = 1;
 
 std::string resolved_path(const std::string& path) {
@@ -75,13 +73,26 @@ Status expect_vacant(Env& env, const std::string& directory, const std::string& 
   return ok_status();
 }
 
+// A mark beside data that a server has used since is a leftover, and must not let a seeding overwrite them.
+Result<bool> may_repeat_seeding(Env& env, const std::string& directory) {
+  auto is_marked = env.exists(directory + "/" + kSeedingMark);
+  if (!is_marked.ok() || !*is_marked) return is_marked;
+  const auto is_complete = has_format(env, directory);
+  if (!is_complete.ok()) return is_complete.fault();
+  if (!*is_complete) return true;
+  const auto base = read_base(env, {directory, directory});
+  if (!base.ok()) return base.fault();
+  const auto epoch = noted_epoch(env, directory);
+  if (!epoch.ok()) return epoch.fault();
+  return base->number == kSeededBase && !base->has_checkpoint && *epoch == base->zxid.epoch();
+}
+
 Status clear_interrupted_seeding(Env& env, const StoreDirectories& directories) {
-  if (Status done = remove_other_bases(env, directories, {UINT64_MAX, true, {}}); !done.ok()) return done;
   for (const char* name : {"/FORMAT", "/BASE", "/epochs", "/HISTORY"}) {
     if (Status done = remove_file_if_there(env, directories.data, directories.data + name); !done.ok())
       return done;
   }
-  return ok_status();
+  return remove_other_bases(env, directories, {UINT64_MAX, true, {}});
 }
 
 Status write_seed(Env& env, const StoreDirectories& directories, const znode::State& state,
@@ -105,7 +116,7 @@ Status expect_seedable(Env& env, const std::string& data_dir, const std::string&
   const std::string data = resolved_path(data_dir);
   const std::string log = log_dir.empty() ? data : resolved_path(log_dir);
   const std::string mark = data_dir + "/paddock/" + kSeedingMark;
-  const auto is_interrupted = env.exists(mark);
+  const auto is_interrupted = may_repeat_seeding(env, data_dir + "/paddock");
   if (!is_interrupted.ok()) return is_interrupted.fault();
   // The etcd entry point uses the directories of an etcd restore, whose other files stay.
   const auto names = list_if_there(env, data_dir);
@@ -133,6 +144,7 @@ Status seed_directories(Env& env, const std::string& data_dir, const std::string
 
   // A server may have run there since the first check.
   Status done = expect_seedable(env, data_dir, log_dir);
+  // It names the directory of the log, so that a second attempt with another one does not clear that.
   if (done.ok()) done = write_whole_file(env, directories.data, kSeedingMark, log);
   if (done.ok()) done = guard_against_java(env, data_dir + "/version-2");
   if (done.ok()) done = clear_interrupted_seeding(env, directories);
@@ -145,6 +157,12 @@ Status expect_no_seeding(Env& env, const std::string& directory) {
   const auto is_marked = env.exists(directory + "/" + kSeedingMark);
   if (!is_marked.ok()) return is_marked.fault();
   if (!*is_marked) return ok_status();
+  const auto is_complete = has_format(env, directory);
+  if (!is_complete.ok()) return is_complete.fault();
+  return *is_complete ? ok_status() : interrupted_seeding(directory);
+}
+
+Fault interrupted_seeding(const std::string& directory) {
   return make_fault(
       "{}: an offline restore was interrupted. Run `paddock restore --from --data-dir` again, or `paddock "
       "import` if that began it",

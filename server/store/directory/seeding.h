@@ -3,8 +3,9 @@
 //
 // Invariants
 // 1. It overwrites nothing except what an interrupted seeding has left.
-// 2. RESTORING exists in the data directory from before the first change until after the last. No server
-//    starts while it is there, so a crash leaves neither an empty nor a partial tree to be served.
+// 2. RESTORING exists in the data directory from before the first change until after the last. FORMAT is
+//    written last. No server starts with RESTORING and without FORMAT, so a crash leaves neither an empty nor
+//    a partial tree to be served.
 #pragma once
 
 #include <string>
@@ -27,5 +28,9 @@ Status seed_directories(Env& env, const std::string& data_dir, const std::string
 
 // Fails if a seeding of `directory`, which is dataDir/paddock, was interrupted.
 Status expect_no_seeding(Env& env, const std::string& directory);
+
+inline constexpr char kSeedingMark[] = "RESTORING";
+// What expect_no_seeding() reports.
+Fault interrupted_seeding(const std::string& directory);
 
 }  // namespace paddock::store

@@ -45,6 +45,10 @@ Result<bool> is_guarded_against_java(Env& env, const std::string& version_2) {
                       [&](std::string_view name) { return is_snapshot(name) && !is_guard(name); });
 }
 
+Result<bool> has_guard(Env& env, const std::string& version_2) {
+  return env.exists(version_2 + "/" + kGuardNames[0]);
+}
+
 Status guard_against_java(Env& env, const std::string& version_2) {
   for (const char* name : kGuardNames) {
     const auto there = env.exists(version_2 + "/" + name);

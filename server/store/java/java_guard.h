@@ -16,6 +16,8 @@ namespace paddock::store {
 // Whether a guard is there, and no snapshot: a Java server would not start, and has written nothing that
 // counts.
 Result<bool> is_guarded_against_java(Env& env, const std::string& version_2);
+// Whether a guard is there, whatever lies beside it.
+Result<bool> has_guard(Env& env, const std::string& version_2);
 // Requires: no data of a Java server is there. Durable when it returns.
 Status guard_against_java(Env& env, const std::string& version_2);
 Status remove_guard(Env& env, const std::string& version_2);

@@ -7,6 +7,7 @@
 #include "protocol/quorum/snapshot_stream.h"
 #include "server/store/directory/durable_file.h"
 #include "server/store/directory/epoch_file.h"
+#include "server/store/java/java_guard.h"
 #include "server/store/snapshot/staged_base.h"
 
 namespace paddock::store {
@@ -196,6 +197,28 @@ Status JavaImport::finish() {
     if (Status done = put_aside(from_.log); !done.ok()) return done;
   }
   return remove_file_if_there(env_, to_.data, to_.data + "/" + kMark);
+}
+
+Status JavaImport::settle_leftovers(std::vector<std::string>& leftovers) {
+  const auto is_over = has_guard(env_, from_.data);
+  if (!is_over.ok() || !*is_over) return is_over.ok() ? ok_status() : is_over.fault();
+  const auto is_marked = is_under_way();
+  if (!is_marked.ok()) return is_marked.fault();
+  if (*is_marked) {
+    leftovers.push_back(to_.data + "/" + kMark);
+    if (Status done = remove_file_if_there(env_, to_.data, leftovers.back()); !done.ok()) return done;
+  }
+  const auto found = has_java_data(env_, from_);
+  if (!found.ok() || !*found) return found.ok() ? ok_status() : found.fault();
+  const auto read = read_import_record(env_, to_.data);
+  if (!read.ok()) return read.fault();
+  const std::optional<ImportRecord>& record = *read;
+  const auto is_earlier = record ? precedes_manifest(env_, from_, record->manifest) : Result<bool>(false);
+  if (!is_earlier.ok() || !*is_earlier) return is_earlier.ok() ? ok_status() : is_earlier.fault();
+  leftovers.push_back(from_.data);
+  // The directory with the guard goes last, so that a start after a crash comes to the same result.
+  const Status done = from_.log != from_.data ? put_aside(from_.log) : ok_status();
+  return done.ok() ? put_aside(from_.data) : done;
 }
 
 Status JavaImport::retire() {

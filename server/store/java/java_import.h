@@ -10,6 +10,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "protocol/base/result.h"
 #include "server/store/directory/base.h"
@@ -38,6 +39,11 @@ class JavaImport {
   Result<bool> can_finish() const;
   // Renames version-2. Requires: FORMAT is durable. Does nothing unless an import is under way.
   Status finish();
+
+  // A copy without deletions can bring back IMPORTING and the files of version-2 from before an import. The
+  // guard files, which are written after it, give them away. This removes the mark, renames version-2 if
+  // IMPORTED covers its files, and appends the paths to `leftovers`. Requires: FORMAT is in dataDir.
+  Status settle_leftovers(std::vector<std::string>& leftovers);
 
   // Beside data of ours that the Java server's continue: they become the base behind `base`, at once or not
   // at all. `promised`: what this server's epochs must not fall below. Requires: observe().

@@ -107,6 +107,29 @@ Result<std::string> find_java_change(Env& env, const JavaDirectories& directorie
   return std::string();
 }
 
+Result<bool> precedes_manifest(Env& env, const JavaDirectories& directories, const JavaManifest& manifest) {
+  const auto paths = java_file_paths(env, directories);
+  if (!paths.ok()) return paths.fault();
+  for (const std::string& path : *paths) {
+    const std::string name = file_name_of(path);
+    if (name.ends_with("Epoch")) continue;
+    if (const auto recorded = manifest.files.find(name); recorded != manifest.files.end()) {
+      const auto length = measure_java_file(env, path, manifest.newest_log);
+      if (!length.ok()) return length.fault();
+      if (*length > recorded->second) return false;
+      continue;
+    }
+    const std::string_view kind = name.starts_with("log.") ? "log." : "snapshot.";
+    std::optional<Zxid> oldest;
+    for (const auto& [listed, value] : manifest.files) {
+      const std::optional<Zxid> zxid = zxid_in_java_name(listed, kind);
+      if (zxid && (!oldest || *zxid < *oldest)) oldest = zxid;
+    }
+    if (!oldest || zxid_in_java_name(name, kind) >= oldest) return false;
+  }
+  return true;
+}
+
 Status write_import_record(Env& env, const std::string& directory, const ImportRecord& record) {
   std::ostringstream text;
   text << kImportRecordHeader << std::quoted(record.data_suffix) << ' ' << std::quoted(record.log_suffix)

@@ -29,6 +29,10 @@ Result<JavaManifest> read_java_manifest(Env& env, const JavaDirectories& directo
 Result<std::string> find_java_change(Env& env, const JavaDirectories& directories,
                                      const JavaManifest& manifest);
 
+// Whether the files are an earlier state of those in `manifest`, and so hold no other transaction: each is
+// listed and has not grown, or is older than all listed files of its kind, which ZooKeeper had purged.
+Result<bool> precedes_manifest(Env& env, const JavaDirectories& directories, const JavaManifest& manifest);
+
 // The file IMPORTED in Paddock's data directory: what the last import read, and where those files are now.
 struct ImportRecord {
   std::string data_suffix;  // appended to "version-2" in dataDir: ".imported", ".imported.2"

@@ -31,6 +31,7 @@ LogThread::LogThread(Env& env, std::unique_ptr<Wal> wal, const Base& base, Zxid 
                      const LogPins& pins, Hooks hooks, Fatal& fatal)
     : env_(env),
       options_(std::move(options)),
+      receiving_{options_.directories, options_.wal, options_.checkpoint, options_.free_bytes},
       pins_(pins),
       hooks_(std::move(hooks)),
       fatal_(fatal),
@@ -123,6 +124,20 @@ void LogThread::run_task(const Task& task, const Notes& notes) {
 
 Status LogThread::update_metadata(const std::function<Status()>& write) const {
   return options_.metadata != nullptr ? options_.metadata->update(write) : write();
+}
+
+std::optional<uint64_t> LogThread::admit_snapshot(uint64_t submitted_bytes, uint64_t more_bytes) {
+  if (!is_snapshot_tight_ && ReceivedBase::fits_easily(receiving_, submitted_bytes + more_bytes))
+    return std::nullopt;
+  std::unique_lock lock(mutex_);
+  idle_.wait(lock, [this] { return pending_.empty() && !busy_; });
+  if (!staged_ || fatal_.met()) return std::nullopt;
+  const auto verdict = staged_->admit(more_bytes);
+  if (!fatal_.passed(verdict.ok() ? ok_status() : verdict.fault())) return std::nullopt;
+  const std::optional<ReceivedBase::Refusal>& refusal = *verdict;
+  next_plan_ = refusal ? refusal->next : ReceivedBase::Plan();
+  is_snapshot_tight_ = refusal.has_value();
+  return refusal ? std::optional(refusal->missing_bytes) : std::nullopt;
 }
 
 void LogThread::drain() {
@@ -233,7 +248,9 @@ bool LogThread::write_group(Notes notes) {
   const auto start = std::chrono::steady_clock::now();
   if (staged_ && !group_.empty()) {
     // The checkpoint that `notes` tells of is not this log's.
-    if (!fatal_.passed(staged_->wal().append_group(group_, {notes.commit}, Zxid{}))) return false;
+    const auto log = staged_->wal();
+    if (!fatal_.passed(log.ok() ? (*log)->append_group(group_, {notes.commit}, Zxid{}) : log.fault()))
+      return false;
     group_.clear();
     return true;
   }
@@ -323,7 +340,10 @@ Status LogThread::carry_out(const Append& append) {
 Status LogThread::carry_out(const Truncate& truncate) {
   PADDOCK_CHECK(!staged_, "a truncation to 0x{:x} while a base is staged", truncate.last.value);
   ++generation_;
-  return wal_->truncate(truncate.last);
+  const size_t segments = wal_->segments().size();
+  if (Status done = wal_->truncate(truncate.last); !done.ok()) return done;
+  // After a cut at the very end of a segment, a copy of the removed successor would still continue it.
+  return wal_->segments().size() < segments ? wal_->append_group({}, {}, Zxid{}) : ok_status();
 }
 
 Status LogThread::carry_out(const WriteEpochs& epochs) {
@@ -347,24 +367,37 @@ Status LogThread::carry_out(const Fence&) {
 
 Status LogThread::carry_out(const SnapshotBegin& begin) {
   if (Status done = drop_staged(); !done.ok()) return done;
-  auto staged = StagedBase::begin(env_, options_.directories, ++last_number_, begin.zxid, options_.wal);
-  if (!staged.ok()) return staged.fault();
-  staged_ = std::move(*staged);
-  return ok_status();
+  staged_ =
+      std::make_unique<ReceivedBase>(env_, receiving_, base_, next_plan_, [this] { return make_room(); });
+  Status done = staged_->begin(++last_number_, begin.zxid);
+  is_snapshot_tight_ = staged_->is_short_of_space();
+  return done;
+}
+
+Status LogThread::make_room() {
+  ++generation_;
+  Status done = wal_->purge(pins_.lowest(written_.checkpoint));
+  if (done.ok()) done = wal_->shrink_reusable_to(0);
+  return done.ok() && options_.spare != nullptr ? options_.spare->release() : done;
 }
 
 Status LogThread::carry_out(const SnapshotChunk& chunk) {
   PADDOCK_CHECK(staged_, "a piece of {} bytes of a snapshot that was not begun", chunk.bytes.size());
-  return staged_->append_chunk(chunk.bytes.view());
+  Status done = staged_->append_chunk(chunk.bytes.view());
+  is_snapshot_tight_ = staged_->is_short_of_space();
+  return done;
 }
 
 Status LogThread::carry_out(const SnapshotEnd& end) {
   PADDOCK_CHECK(staged_, "the end of a snapshot that was not begun, seq {}", end.seq.value);
-  if (Status done = update_metadata([&] { return staged_->install(end.committed); }); !done.ok()) return done;
+  const auto finished = staged_->finish();
+  if (!finished.ok()) return finished.fault();
+  StagedBase& next = **finished;
+  if (Status done = update_metadata([&] { return next.install(end.committed); }); !done.ok()) return done;
   ++generation_;
-  const Base old = std::exchange(base_, staged_->base());
-  end_record_thread_.follow(staged_->wal().end_record());
-  wal_ = staged_->take_wal();
+  const Base old = std::exchange(base_, next.base());
+  end_record_thread_.follow(next.wal().end_record());
+  wal_ = next.take_wal();
   if (options_.spare != nullptr) wal_->use(*options_.spare);
   staged_.reset();
   previous_checkpoint_ = base_.zxid;
@@ -386,7 +419,7 @@ Status LogThread::carry_out(const SnapshotAbandon&) {
 }
 
 Status LogThread::drop_staged() {
-  const std::unique_ptr<StagedBase> dropped = std::move(staged_);
+  const std::unique_ptr<ReceivedBase> dropped = std::move(staged_);
   return dropped ? dropped->abandon() : ok_status();
 }
 

@@ -4,8 +4,8 @@
 // Invariants
 // 1. Work is done in the order of submit(); persisted(seq) is told only when seq and all before it are
 //    durable.
-// 2. The log is touched by one thread at a time: this one, or a submit() that holds the mutex while it
-//    sleeps.
+// 2. The log is touched by one thread at a time: this one, or a submit() or admit_snapshot() that holds
+//    the mutex while it has no work.
 // 3. A segment goes only when a checkpoint point at or above its end has been noted durably, and another
 //    after it, and nobody has pinned it. Above the soft limit of the budget (log_budget.h) one checkpoint
 //    point is enough, and above the hard limit pins are ignored.
@@ -37,7 +37,7 @@
 #include "server/store/log/log_view.h"
 #include "server/store/log/spare_segment.h"
 #include "server/store/log/wal.h"
-#include "server/store/snapshot/staged_base.h"
+#include "server/store/snapshot/received_base.h"
 
 namespace paddock::store {
 
@@ -57,6 +57,7 @@ class LogThread {
     SpareSegment* spare = nullptr;  // outlives the thread; none: the log makes its segments itself
     std::function<uint64_t()> free_bytes = {};  // StoreOptions::free_log_bytes
     MetadataFiles* metadata = nullptr;          // outlives the thread; none: no copies are kept
+    CheckpointOptions checkpoint = {};
   };
   struct Hooks {
     std::function<void(DiskSeq)> on_persisted;
@@ -83,6 +84,8 @@ class LogThread {
   // point that the log has noted. Its fault is fail-stop. Requires: one caller at a time, before stop().
   using Task = std::function<Status(Wal& wal, Zxid checkpoint)>;
   void maintain(const Task& task);
+  // See Store::admit_snapshot(). The thread of submit().
+  std::optional<uint64_t> admit_snapshot(uint64_t submitted_bytes, uint64_t more_bytes);
   // Returns when all work handed in so far is done.
   void drain();
   // Finishes the work, notes what is to be noted, joins.
@@ -119,6 +122,7 @@ class LogThread {
   Status carry_out(const SnapshotEnd& end);
   Status carry_out(const SnapshotAbandon& abandon);
   Status drop_staged();
+  Status make_room();
   Status update_metadata(const std::function<Status()>& write) const;
   Status write_epoch_files(const WriteEpochs& epochs);
   void run_task(const Task& task, const Notes& notes);
@@ -134,6 +138,7 @@ class LogThread {
   // Fixed at construction.
   Env& env_;
   const Options options_;
+  const ReceivedBase::Options receiving_;
   const LogPins& pins_;
   const Hooks hooks_;
   Fatal& fatal_;
@@ -142,7 +147,8 @@ class LogThread {
   Base base_;
   std::unique_ptr<Wal> wal_;
   EndRecordThread end_record_thread_;  // uses wal_
-  std::unique_ptr<StagedBase> staged_;
+  std::unique_ptr<ReceivedBase> staged_;
+  ReceivedBase::Plan next_plan_;
   uint64_t last_number_;  // of a base, staged ones included
   bool damaged_;  // until an epoch is current: then this server holds that epoch's whole history again
   std::vector<Append> group_;
@@ -171,6 +177,7 @@ class LogThread {
 
   std::atomic<uint64_t> tail_bytes_ = 0;
   std::atomic<uint64_t> disk_bytes_ = 0;
+  std::atomic<bool> is_snapshot_tight_ = false;  // ReceivedBase::is_short_of_space() of the latest one
   std::atomic<bool> over_budget_ = false;
   std::atomic<bool> needs_checkpoint_ = false;
   std::atomic<uint64_t> syncs_ = 0;

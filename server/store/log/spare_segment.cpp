@@ -61,6 +61,14 @@ void SpareSegment::wait() {
   changed_.wait(lock, [this] { return stage_ != Stage::wanted; });
 }
 
+Status SpareSegment::release() {
+  wait();
+  std::lock_guard guard(mutex_);
+  if (stage_ != Stage::ready) return ok_status();
+  stage_ = Stage::none;
+  return remove_file_if_there(env_, directory_, path_);
+}
+
 void SpareSegment::run() {
   std::unique_lock lock(mutex_);
   while (true) {

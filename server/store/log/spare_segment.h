@@ -42,6 +42,8 @@ class SpareSegment {
   Result<std::unique_ptr<File>> take(const std::string& path);
   // Returns when none is being made.
   void wait();
+  // Removes the spare, to make room. prepare() makes another.
+  Status release();
 
  private:
   enum class Stage { none, wanted, ready, failed };

@@ -44,6 +44,10 @@ struct WalContents {
   // Discarded behind the last whole group; of a file that was written before, all there.
   uint64_t torn_bytes = 0;
   std::string discarded;  // the corruption, if WalOptions::discards_obsolete has applied
+  // Paths of leftovers (live_segments.h). The caller removes the old ones once it has verified the checkpoint
+  // that covers them. Those of a truncation have been renamed, and are never removed.
+  std::vector<std::string> obsolete;
+  std::vector<std::string> set_aside;
 };
 
 struct Segment;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/store/log/live_segments.h"
 #include "server/store/log/wal_renewal.h"
 
 namespace paddock::store {
@@ -12,6 +13,8 @@ constexpr char kDamagedLogAdvice[] =
     "Nothing was changed. If this server belongs to an ensemble whose other servers have a quorum with "
     "intact data, move the paddock directories out of dataDir and dataLogDir and start it again: it copies "
     "the data from the leader. If it is standalone, restore a backup";
+
+constexpr char kTruncatedSuffix[] = ".ignored";
 
 Fault damage(const Segment& segment, const LogPosition& at, std::string_view why) {
   return make_fault("{}: offset {}: the log is damaged after zxid 0x{:x}: {}. {}", segment.path, at.offset,
@@ -32,6 +35,7 @@ class Recovery {
       if (Status done = walk(i); !done.ok()) return done.fault();
     }
     if (Status done = check_recorded_end(); !done.ok()) return done.fault();
+    if (Status done = set_truncated_aside(); !done.ok()) return done.fault();
     if (Status done = end_record_.reset({0, 0, recorded_.last, recorded_.commit}); !done.ok())
       return done.fault();
     if (!log_.segments.empty()) {
@@ -89,6 +93,7 @@ class Recovery {
       if (!name.ends_with(kUnfinishedSegment) || name == kEndRecordName) continue;
       if (Status done = env_.remove(directory_ + "/" + name); !done.ok()) return done;
     }
+    if (Status done = leave_out_leftovers(indices); !done.ok()) return done;
     const uint64_t first = scope == RecoveryScope::needed ? first_needed(indices) : 0;
     for (const uint64_t index : indices) {
       if (index < first) {
@@ -96,6 +101,32 @@ class Recovery {
         continue;
       }
       if (Status done = read_header(index, index == indices.back()); !done.ok()) return done;
+    }
+    return ok_status();
+  }
+
+  Status leave_out_leftovers(std::vector<uint64_t>& indices) {
+    std::vector<std::string> paths;
+    paths.reserve(indices.size());
+    for (const uint64_t index : indices) paths.push_back(segment_path(directory_, index));
+    const auto live = find_live_segments(env_, paths, recorded_, above_);
+    if (!live.ok()) return live.fault();
+    const auto begin = static_cast<ptrdiff_t>(live->begin);
+    const auto end = static_cast<ptrdiff_t>(live->end);
+    log_.contents.obsolete.assign(paths.begin(), paths.begin() + begin);
+    log_.contents.set_aside.assign(paths.begin() + end, paths.end());
+    indices = {indices.begin() + begin, indices.begin() + end};
+    return ok_status();
+  }
+
+  // Their names are needed for the next segments. The end record that exposes them is about to be lowered.
+  // Newest first, because only the oldest may be recognizable by itself.
+  Status set_truncated_aside() {
+    std::vector<std::string>& paths = log_.contents.set_aside;
+    for (auto path = paths.rbegin(); path != paths.rend(); ++path) {
+      if (Status done = env_.rename(*path, *path + kTruncatedSuffix); !done.ok()) return done;
+      if (Status done = env_.sync_directory(directory_); !done.ok()) return done;
+      *path += kTruncatedSuffix;
     }
     return ok_status();
   }
@@ -142,6 +173,8 @@ class Recovery {
     const auto last = std::find_if(segments.rbegin(), segments.rend(),
                                    [](const Segment& s) { return s.header.begins_anew; });
     if (last == segments.rend()) return;
+    for (std::string& path : std::exchange(log_.contents.obsolete, {}))
+      restarted_.emplace_back().path = std::move(path);
     const auto keep = std::prev(last.base());
     restarted_.insert(restarted_.end(), segments.begin(), keep);
     segments.erase(segments.begin(), keep);

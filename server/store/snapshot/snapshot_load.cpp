@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "protocol/quorum/snapshot_stream.h"
+#include "server/store/checkpoint/entry_stream.h"
 #include "server/store/checkpoint/read_ahead.h"
+#include "server/store/checkpoint/table_set.h"
 #include "server/store/directory/base.h"
 #include "server/store/snapshot/snapshot_file.h"
 #include "znode/checkpoint/snapshot_entries.h"
@@ -118,6 +120,20 @@ Result<std::unique_ptr<Checkpoint>> checkpoint_from_snapshot(Env& env, const std
   if (!fed.ok()) return fed.fault();
   if (!*fed) return std::unique_ptr<Checkpoint>();
   if (Status done = filler.finish(zxid); !done.ok()) return done.fault();
+  return checkpoint;
+}
+
+Result<std::unique_ptr<Checkpoint>> open_patched_checkpoint(Env& env, const std::string& directory,
+                                                            const CheckpointOptions& options,
+                                                            const std::function<bool()>& abandoned) {
+  auto checkpoint = Checkpoint::open(env, directory, options);
+  if (!checkpoint.ok()) return checkpoint;
+  // The scan measures the tables, which the merger needs to find their garbage.
+  EntryStream entries(env, (*checkpoint)->tables().version().tables);
+  while (entries.next() != nullptr) {
+    if (abandoned()) return std::unique_ptr<Checkpoint>();
+  }
+  if (!entries.status().ok()) return entries.status().fault();
   return checkpoint;
 }
 

@@ -24,4 +24,9 @@ Result<std::unique_ptr<Checkpoint>> checkpoint_from_snapshot(Env& env, const std
                                                              const CheckpointOptions& options,
                                                              const std::function<bool()>& abandoned);
 
+// Opens a checkpoint that was written directly (checkpoint_patch.h). `abandoned` is as above.
+Result<std::unique_ptr<Checkpoint>> open_patched_checkpoint(Env& env, const std::string& directory,
+                                                            const CheckpointOptions& options,
+                                                            const std::function<bool()>& abandoned);
+
 }  // namespace paddock::store

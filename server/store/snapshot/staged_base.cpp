@@ -1,5 +1,7 @@
 #include "server/store/snapshot/staged_base.h"
 
+#include <utility>
+
 #include "server/store/log/end_record.h"
 
 namespace paddock::store {
@@ -19,11 +21,16 @@ Result<std::unique_ptr<StagedBase>> StagedBase::begin(Env& env, const StoreDirec
   return staged;
 }
 
+Status StagedBase::finish_snapshot_early() {
+  base_.has_checkpoint = true;
+  return std::exchange(snapshot_, nullptr)->finish();
+}
+
 Status StagedBase::install(Zxid committed) {
   if (committed > Zxid{}) {
     if (Status done = wal_->append_group({}, {committed}, Zxid{}); !done.ok()) return done;
   }
-  if (Status done = snapshot_->finish(); !done.ok()) return done;
+  if (Status done = snapshot_ ? snapshot_->finish() : ok_status(); !done.ok()) return done;
   snapshot_.reset();
   if (Status done = wal_->sync(); !done.ok()) return done;
   if (Status done = wal_->end_record().flush(); !done.ok()) return done;

@@ -21,6 +21,9 @@ class StagedBase {
                                                    uint64_t number, Zxid zxid, const WalOptions& options);
 
   Status append_chunk(std::string_view bytes) { return snapshot_->append(bytes); }
+  // Ends the snapshot file so that it can be read. The caller then provides the checkpoint of this base
+  // before install(), and removes the file.
+  Status finish_snapshot_early();
   // What is appended to it is durable, as far as a log without a base can be.
   Wal& wal() { return *wal_; }
   // Makes all of it durable, and the base in use. Only take_wal() may follow.
@@ -37,7 +40,7 @@ class StagedBase {
 
   Env& env_;
   const StoreDirectories directories_;
-  const Base base_;
+  Base base_;
   std::unique_ptr<SnapshotFileWriter> snapshot_;
   std::unique_ptr<Wal> wal_;
 };

@@ -72,7 +72,24 @@ class StoreDriver {
     next_ = zxid;
     submit_to(last, data_bytes);
   }
-  // Its end, waited for: the state is replaced by it. False after a fault.
+  // The same without transactions. Returns the space that the store lacks for it.
+  std::optional<uint64_t> offer_snapshot(int64_t zxid, size_t data_bytes) {
+    submit_snapshot(zxid, zxid, data_bytes);
+    return store_->admit_snapshot(snapshot_.size(), 0);
+  }
+  bool abandon_snapshot() {
+    submit(SnapshotAbandon{next_seq()});
+    next_ = state->last_applied().value;
+    return wait();
+  }
+  // Cuts off what settle() has not applied.
+  bool truncate_unsettled() {
+    in_flight_.clear();
+    next_ = state->last_applied().value;
+    submit(Truncate{next_seq(), Zxid{next_}});
+    return wait();
+  }
+  // The snapshot's end, waited for: the state is replaced by it. False after a fault.
   bool install_snapshot(size_t data_bytes = 20) {
     submit(SnapshotEnd{next_seq()});
     if (!wait()) return false;
