@@ -25,8 +25,8 @@ constexpr int kLoneAppends = 8;
 }  // namespace
 
 Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Replica& replica,
-           store::Store& store, const DiskWatchdog& watchdog, AuditLog* audit,
-           history::HistoryStore* history, const StartRecord& start, Random random)
+           store::Store& store, const DiskWatchdog& watchdog, AuditLog* audit, history::HistoryStore* history,
+           const StartRecord& start, Random random)
     : io_(io),
       settings_(settings),
       replica_(replica),
@@ -37,13 +37,13 @@ Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Repli
       zookeeper_(settings.zookeeper, settings.clients, replica.session_host(), random,
                  {io, io_threads_, clock_, tick_due_, [this] { end_client_batch(); },
                   [this](ConnectionId id, std::string_view word) { return admin_.answer_word(id, word); }}),
-      peers_(settings.peers
-                 ? std::make_unique<Peers>(io, *settings.peers, replica.engine(), clock_, [this] { step(); })
-                 : nullptr),
+      peers_(settings.peers ? std::make_unique<Peers>(io, *settings.peers, replica.engine(), store, clock_,
+                                                      [this] { step(); })
+                            : nullptr),
       tick_timer_(io),
       engine_timer_(io),
-      admin_({io, settings_, replica, zookeeper_.service(), store, watchdog, disk_reserve_.monitor(), clients_, peers_.get(), history,
-              start, [this] { step(); },
+      admin_({io, settings_, replica, zookeeper_.service(), store, watchdog, disk_reserve_.monitor(),
+              clients_, peers_.get(), history, start, [this] { step(); },
               [this](std::vector<admin::Metric>& metrics) {
                 for (const auto& port : ports_) port->add_metrics(metrics);
               },

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <chrono>
@@ -219,6 +220,15 @@ void warn_of_changed_id(const Settings& settings) {
   logging::warn("odd_setting", {{"remark", remark}});
 }
 
+void log_leftovers(const std::vector<std::string>& paths) {
+  constexpr size_t kMaxNamed = 10;
+  if (paths.empty()) return;
+  const auto named = static_cast<ptrdiff_t>(std::min(paths.size(), kMaxNamed));
+  logging::info("leftover_files", {{"count", paths.size()},
+                                   {"files", joined({paths.begin(), paths.begin() + named})},
+                                   {"consequence", "the data does not need them, so they are ignored"}});
+}
+
 // What the store and the change history report. Their threads and the loop itself (an inline log write)
 // produce these, so they share one Mailbox: asio::post would not keep their order.
 using Completion = std::variant<DiskSeq, store::HistoryFetched, store::SnapshotPiece, history::Response>;
@@ -268,11 +278,14 @@ int serve(const Settings& configured, AuditLog* audit, const Origin& origin) {
     const Status recorded = record_server_id(settings.store.data_dir, settings.server_id);
     if (!recorded) refuse(kBadDataDirectory, recorded.fault(), audit);
   }
+  log_leftovers((*store)->leftovers());
   if (!recovered.damage.empty()) {
-    logging::error("damaged", {{"reason", recovered.damage},
-                               {"consequence",
-                                "it may have lost votes or writes that it acknowledged, so it does not vote "
-                                "until it has synchronized with a leader"}});
+    logging::error("damaged",
+                   {{"reason", recovered.damage},
+                    {"consequence",
+                     "it may have lost votes or writes that it acknowledged, so it does not vote "
+                     "until it has synchronized with a leader. If no server has the data, `paddock "
+                     "histories show DATADIR` tells whether the quarantined files can be put back"}});
   }
   if (recovered.from_zookeeper) {
     logging::info("data_taken_over", {{"from", "Apache ZooKeeper"},

@@ -57,7 +57,7 @@ std::shared_ptr<net::PeerSecurity> make_security(boost::asio::io_context& io, co
 }  // namespace
 
 Peers::Peers(boost::asio::io_context& io, const PeerSettings& settings, zab::Engine& engine,
-             BatchClock& clock, std::function<void()> on_batch_end)
+             store::Store& store, BatchClock& clock, std::function<void()> on_batch_end)
     : engine_(engine),
       clock_(clock),
       on_batch_end_(std::move(on_batch_end)),
@@ -67,7 +67,8 @@ Peers::Peers(boost::asio::io_context& io, const PeerSettings& settings, zab::Eng
       links_(io, guarded(settings.learners, security_, logins_), *this),
       election_address_(settings.election.own),
       quorum_address_(settings.learners.own),
-      shares_port_(settings.shares_port) {}
+      shares_port_(settings.shares_port),
+      admission_(store) {}
 
 Peers::~Peers() {
   if (logins_) logins_->errands->close();
@@ -126,6 +127,11 @@ void Peers::pause_sync(bool paused) {
 void Peers::carry_out(const zab::ConnectToLeader& command) {
   receives_snapshot_ = false;
   etcd_handler_ = nullptr;
+  if (!admission_.may_connect(command.leader, clock_.now().monotonic)) {
+    withheld_link_ = command.link;
+    return;
+  }
+  admission_.connecting(command.leader, clock_.now().monotonic);
   // An observer master has a port of its own.
   const zab::Member* const member = engine_.configs().find(command.leader);
   const bool is_shared = shares_port_ && mesh_.shares_port(command.leader) && member != nullptr &&
@@ -133,7 +139,13 @@ void Peers::carry_out(const zab::ConnectToLeader& command) {
   links_.connect(command.link, peer_addresses(command.addresses), is_shared);
 }
 
+void Peers::fail_for_lack_of_space(LinkId link) {
+  engine_.link_failed(link, admission_.reason());
+  engine_.link_down(link, clock_.now());
+}
+
 void Peers::carry_out(const zab::CloseLink& command) {
+  if (withheld_link_ == command.link) withheld_link_.reset();
   if (!command.reason.empty()) {
     logging::error("peer_refused",
                    {{"remote", logging::word(links_.remote(command.link))}, {"reason", command.reason}});
@@ -206,6 +218,7 @@ void Peers::tick() {
   const Now now = clock_.now();
   for (const auto& [link, silent_ms] : links_.silences(now.monotonic))
     engine_.link_silent(link, silent_ms, now);
+  if (const auto link = std::exchange(withheld_link_, std::nullopt)) fail_for_lack_of_space(*link);
   if (wants_learners_ && !links_.is_listening()) listen_for_learners();
   pause_sync(false);  // one read in each tick keeps both sides within initLimit
   if (!engine_.began_without().empty() && !std::exchange(has_logged_lone_start_, true)) {
@@ -273,6 +286,14 @@ void Peers::on_packet(LinkId link, const quorum::QuorumPacket& packet) {
 void Peers::on_snapshot(LinkId link, Bytes piece, bool last) {
   receives_snapshot_ = !last;
   traffic_.received += static_cast<int64_t>(piece.size());
+  if (last) {
+    on_batch_end_();  // hands the earlier pieces to the store
+    if (!admission_.admit(piece.size(), clock_.now().monotonic)) {
+      links_.close(link);
+      return fail_for_lack_of_space(link);
+    }
+  }
+  admission_.received(piece.size());
   engine_.receive_snapshot(link, std::move(piece), last, clock_.now());
 }
 

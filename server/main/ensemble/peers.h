@@ -11,11 +11,13 @@
 #include <boost/asio/io_context.hpp>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "server/admin/service/server_parts.h"
 #include "server/config/settings/settings.h"
+#include "server/main/ensemble/snapshot_admission.h"
 #include "server/net/peers/election_mesh.h"
 #include "server/net/peers/learner_links.h"
 #include "server/net/peers/peer_logins.h"
@@ -29,8 +31,8 @@ namespace paddock {
 class Peers : public PeerStatus, private net::ElectionHandler, private net::LearnerLinkHandler {
  public:
   // `on_batch_end` is called behind every batch of what the engine was told.
-  Peers(boost::asio::io_context& io, const PeerSettings& settings, zab::Engine& engine, BatchClock& clock,
-        std::function<void()> on_batch_end);
+  Peers(boost::asio::io_context& io, const PeerSettings& settings, zab::Engine& engine, store::Store& store,
+        BatchClock& clock, std::function<void()> on_batch_end);
 
   ~Peers() override;
 
@@ -90,6 +92,7 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   void update_members();
   void listen_for_learners();
   void pause_sync(bool paused);
+  void fail_for_lack_of_space(LinkId link);
 
   zab::Engine& engine_;
   BatchClock& clock_;
@@ -105,6 +108,8 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   std::function<std::string()> directory_source_;
   zab::ElectionPeers configured_;
   zab::Membership joining_;
+  SnapshotAdmission admission_;
+  std::optional<LinkId> withheld_link_;  // was not opened, and fails at the next tick
   Traffic traffic_;
   int64_t election_messages_ = 0;
   int64_t learner_packets_ = 0;
