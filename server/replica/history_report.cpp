@@ -32,15 +32,19 @@ std::string explain(const zab::Outlook& outlook) {
   const auto if_confirmed = [&](std::string_view advice) { return outlook.is_confirmed ? advice : ""; };
   const std::string_view force = if_confirmed(
       ". Only if their data is permanently lost, force recovery with: paddock histories continue");
+  constexpr std::string_view kQuarantine =
+      "If a server has logged event=damaged, `paddock histories show DATADIR` lists its quarantined data, "
+      "and "
+      "`paddock histories back DATADIR damaged-N` puts usable data back";
   switch (outlook.kind) {
     case OutlookKind::clear:
       return {};
     case OutlookKind::first_start:
       return fmt::format(
           "this server holds no data, and waits for {}: a new ensemble starts only after every voter has "
-          "reported that it has no data. Only if the missing servers have never held data, you can start "
+          "reported that it has no data. {}. Only if the missing servers have never held data, you can start "
           "without them: create the file initialize in dataDir of the running servers, and restart those",
-          servers);
+          servers, kQuarantine);
     case OutlookKind::history_away:
       return fmt::format(
           "this server holds no data, and waits for a leader that has it; {} reported having data", servers);
@@ -52,9 +56,10 @@ std::string explain(const zab::Outlook& outlook) {
     case OutlookKind::voters_empty:
       return fmt::format(
           "{} belonged to this cluster but no longer hold{} its data, so acknowledged writes may be missing "
-          "here; this server waits for their data. Check that their disks are mounted. Only if the data is "
+          "here; this server waits for their data. Check that their disks are mounted. {}. Only if the data "
+          "is "
           "permanently lost, force recovery with: paddock histories continue",
-          servers, outlook.servers.size() == 1 ? "s" : "");
+          servers, outlook.servers.size() == 1 ? "s" : "", kQuarantine);
     case OutlookKind::copied:
       return fmt::format(
           "the data directory of this server is a copy, or a copy of it exists, so its data may be outdated; "
