@@ -48,22 +48,27 @@ Status read_into(HeldHistory& held, const std::string& data_dir, const std::stri
   auto tree = inspect::load_tree(data_dir);
   if (!tree.ok()) return tree.fault();
   if (Status done = inspect::replay_log(*tree, log_dir.empty() ? data_dir : log_dir); !done.ok()) return done;
-  held.last = held.account.committed = tree->state->last_applied();
-  held.nodes = static_cast<int64_t>(tree->state->tree().node_count()) + 1;
-  held.written_ms = znode::last_change_ms(tree->state->tree());
-  if (etcd::read_header(*tree->state)) held.etcd_revision = etcd::current_revision(*tree->state);
   inspect::OverlayEnv env;
   const auto epochs = store::read_epochs(env, tree->place.directory);
   if (!epochs.ok()) return epochs.fault();
-  if (*epochs) held.epoch = (*epochs)->current;
-  const auto lineage = store::read_lineage(env, tree->place.directory, held.epoch);
+  const uint32_t epoch = epochs->value_or(store::Epochs{}).current;
+  const auto lineage = store::read_lineage(env, tree->place.directory, epoch);
   if (!lineage.ok()) return lineage.fault();
-  held.account.lineage = zab::decode_lineage(*lineage);
-  if (held.epoch == 0 && held.last == Zxid{}) held.account.holds = Holds::nothing;
+  describe_state(held, *tree->state, epoch, *lineage);
   return ok_status();
 }
 
 }  // namespace
+
+void describe_state(HeldHistory& held, const znode::State& state, uint32_t epoch, std::string_view lineage) {
+  held.last = held.account.committed = state.last_applied();
+  held.nodes = static_cast<int64_t>(state.tree().node_count()) + 1;
+  held.written_ms = znode::last_change_ms(state.tree());
+  if (etcd::read_header(state)) held.etcd_revision = etcd::current_revision(state);
+  held.epoch = epoch;
+  held.account.lineage = zab::decode_lineage(lineage);
+  if (held.epoch == 0 && held.last == Zxid{}) held.account.holds = Holds::nothing;
+}
 
 HeldHistory parse_hist(std::string_view server, std::string_view text) {
   HeldHistory held;

@@ -10,6 +10,7 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 #include "server/zab/history/account.h"
+#include "znode/state.h"
 
 namespace paddock::client::tools {
 
@@ -27,6 +28,8 @@ struct HeldHistory {
 
 // The answer to `hist`.
 HeldHistory parse_hist(std::string_view server, std::string_view text);
+// Fills in what follows from a stored state, its current epoch and its encoded lineage.
+void describe_state(HeldHistory& held, const znode::State& state, uint32_t epoch, std::string_view lineage);
 // Of a stopped server; `log_dir`: its dataLogDir, or empty.
 HeldHistory read_held_history(const std::string& data_dir, const std::string& log_dir);
 

@@ -1,12 +1,16 @@
 // histories: which histories there are, and what an operator decides about them.
 #include <fmt/chrono.h>
 
+#include <algorithm>
+#include <optional>
+
 #include "client/shell/backups/backup_choice.h"
 #include "client/shell/backups/flags.h"
 #include "client/shell/ensemble/ensemble.h"
 #include "client/shell/ensemble/four_letter.h"
 #include "client/shell/output/json_forms.h"
 #include "client/shell/shell.h"
+#include "client/tools/damaged_data.h"
 #include "client/tools/file_commands.h"
 #include "client/tools/held_history.h"
 #include "client/tools/history_files.h"
@@ -56,6 +60,11 @@ std::vector<HeldHistory> read_histories(const Arguments& arguments) {
     for (const std::string& name : names_aside({directory, log})) {
       const std::string own = "/paddock-" + name;
       held.push_back(read_held_history(directory + own, log.empty() ? log : log + own));
+    }
+    for (const std::string& name : names_damaged({directory, log})) {
+      held.push_back(examine_damaged({directory, log}, name).held);
+      held.back().reason = fmt::format("usable; to put it back: paddock histories back {}{} {}",
+                                       log.empty() ? "" : "--log-dir " + log + " ", directory, name);
     }
   }
   return held;
@@ -134,14 +143,21 @@ ExitCode back(Shell& shell, const Arguments& arguments) {
   const ServerPlace place = place_of(arguments);
   const std::string& name = arguments.at(2);
   const std::string own = "/paddock-" + name;
+  std::optional<DamagedData> damaged;
+  if (std::ranges::count(names_aside(place), name) == 0 && std::ranges::count(names_damaged(place), name) > 0)
+    damaged = examine_damaged(place, name);
   const HeldHistory held =
-      read_held_history(place.data_dir + own, place.log_dir.empty() ? place.log_dir : place.log_dir + own);
+      damaged ? damaged->held
+              : read_held_history(place.data_dir + own, place.log_dir.empty() ? "" : place.log_dir + own);
+  if (damaged && !held.trouble.empty())
+    return shell.fail(ExitCode::refused,
+                      fmt::format("{} is {}. Nothing was changed", held.where, held.trouble));
   const std::string what = fmt::format(
       "{} holds {}. It will become the server's data again, and the server's current data will be "
       "quarantined",
-      place.data_dir + own, account_of(held));
+      held.where, account_of(held));
   if (!is_agreed(shell, arguments, what)) return not_agreed(shell);
-  const auto replaced = bring_back(place, name);
+  const auto replaced = damaged ? bring_back_damaged(place, *damaged) : bring_back(place, name);
   if (!replaced.ok()) return shell.fail(ExitCode::refused, replaced.fault().message);
   const std::string rest =
       replaced->empty() ? ""

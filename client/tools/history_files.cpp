@@ -180,6 +180,7 @@ Result<std::string> bring_back(const ServerPlace& place, const std::string& name
   const Status disowned =
       recovery::change_lineage(store::posix_env(), place.data_dir + suffix,
                                [](zab::Lineage& lineage) { lineage.owner = ServerId{-1}; });
+  give_to_owner(place, suffix.substr(1));
   if (!disowned.ok()) return disowned.fault();
   const auto now = store::posix_env().exists(place.data_dir + kOwn);
   if (!now.ok()) return now.fault();

@@ -45,12 +45,13 @@ class TreeImport {
     if (code == ExitCode::ok) code = read_source_tree(shell_, source_);
     if (code != ExitCode::ok) return code;
     if (const Status loaded = load(); !loaded) return refuse(loaded.fault());
-    const recovery::Context context = recovery::system_context();
-    if (const auto prepared = recovery::prepare_restore(state_, {source_.last_zxid}, {}, context.now);
+    const auto context = context_for_seeding(place_, state_);
+    if (!context) return refuse(context.fault());
+    if (const auto prepared = recovery::prepare_restore(state_, {source_.last_zxid}, {}, context->now);
         !prepared)
       return refuse(prepared.fault());
     if (shell::interrupt::requested()) return shell_.interrupted();
-    const Status seeded = recovery::seed_server(context, place_, state_);
+    const Status seeded = recovery::seed_server(*context, place_, state_);
     give_to_owner(place_);
     if (!seeded)
       return shell_.fail(ExitCode::refused,

@@ -172,7 +172,9 @@ class OfflineRestore {
 
   ExitCode write() {
     const Zxid zxid = state_->last_applied();
-    const Status seeded = recovery::seed_server(recovery::system_context(), place_, *state_);
+    const auto context = context_for_seeding(place_, *state_);
+    if (!context) return refuse(context.fault());
+    const Status seeded = recovery::seed_server(*context, place_, *state_);
     give_to_owner(place_);
     if (!seeded) {
       shell_.complain(seeded.fault().message);

@@ -3,11 +3,70 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <cstdint>
 #include <filesystem>
 #include <tuple>
 #include <vector>
 
+#include "server/store/log/log_budget.h"
+#include "server/store/snapshot/state_stream.h"
+
 namespace paddock::client::tools {
+namespace {
+
+struct SeedingVolume {
+  dev_t device = 0;
+  uint64_t free_bytes = uint64_t{1} << 60;  // if it is not known
+};
+
+// The files of an interrupted attempt count as free, because the next one removes them.
+SeedingVolume volume_for_seeding(const std::string& directory) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  fs::path existing = fs::absolute(directory, error);
+  struct stat about {};
+  while (stat(existing.c_str(), &about) != 0 && existing.has_relative_path())
+    existing = existing.parent_path();
+  SeedingVolume volume{about.st_dev};
+  const fs::space_info space = fs::space(existing, error);
+  if (error || space.capacity == 0 || space.available > volume.free_bytes) return volume;
+  volume.free_bytes = space.available;
+  for (fs::recursive_directory_iterator entry(fs::path(directory) / "paddock", error), end;
+       !error && entry != end; entry.increment(error)) {
+    if (lstat(entry->path().c_str(), &about) == 0)
+      volume.free_bytes += static_cast<uint64_t>(about.st_blocks) * 512;
+  }
+  return volume;
+}
+
+Status expect_free(const std::string& directory, const SeedingVolume& volume, uint64_t needed) {
+  if (needed <= volume.free_bytes) return ok_status();
+  const auto mib = [](uint64_t bytes) { return (bytes + (1 << 20) - 1) >> 20; };
+  return make_fault(
+      "The data needs {} MiB in {} until the server has written its checkpoint; {} MiB are missing",
+      mib(needed), directory, mib(needed - volume.free_bytes));
+}
+
+}  // namespace
+
+Result<recovery::Context> context_for_seeding(const ServerPlace& place, const znode::State& state) {
+  uint64_t snapshot_bytes = 0;
+  std::ignore = store::stream_state(state, quorum::SnapshotClosing::signature, [&](std::string_view piece) {
+    snapshot_bytes += piece.size();
+    return ok_status();
+  });
+  const std::string& log_dir = place.log_dir.empty() ? place.data_dir : place.log_dir;
+  const SeedingVolume data = volume_for_seeding(place.data_dir);
+  const SeedingVolume log = volume_for_seeding(log_dir);
+  recovery::Context context = recovery::system_context();
+  const uint64_t segment_bytes = store::segment_bytes_for(log.free_bytes, context.wal.segment_bytes);
+  context.wal.segment_bytes = segment_bytes;
+  Status fits =
+      expect_free(place.data_dir, data, 2 * snapshot_bytes + (data.device == log.device ? segment_bytes : 0));
+  if (fits.ok()) fits = expect_free(log_dir, log, segment_bytes);
+  if (!fits.ok()) return fits.fault();
+  return context;
+}
 
 void give_to_owner(const ServerPlace& place, const std::string& name) {
   namespace fs = std::filesystem;

@@ -5,10 +5,15 @@
 
 #include "client/tools/history_files.h"
 #include "server/recovery/context.h"
+#include "znode/state.h"
 
 namespace paddock::client::tools {
 
 using recovery::options_for_any_tree;
+
+// The context for recovery::seed_server(), with log segments that suit the volume. Fails with the missing
+// amount unless `state` fits, together with the checkpoint that the server will make of it.
+Result<recovery::Context> context_for_seeding(const ServerPlace& place, const znode::State& state);
 
 // If root runs the command, gives the server's files to the owner of its dataDir, so that the server can
 // write them. Errors are ignored: the server reports a file that it cannot use.

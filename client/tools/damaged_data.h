@@ -1,0 +1,28 @@
+// The directories DATADIR/paddock/damaged-<n>, to which a member of an ensemble has moved files that it took
+// for corrupt. The data may be usable all the same: an earlier version also quarantined leftover files, and
+// an operator may have put a missing file back. Nothing is ever deleted.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "client/tools/held_history.h"
+#include "client/tools/history_files.h"
+#include "protocol/base/result.h"
+
+namespace paddock::client::tools {
+
+struct DamagedData {
+  std::string name;                  // "damaged-1"
+  std::string log_directory;         // the matching one in dataLogDir; empty if the log is with the data
+  HeldHistory held;                  // its `trouble` says why no server could start on it
+  bool has_corrupt_old_log = false;  // the checkpoint covers it
+};
+
+std::vector<std::string> names_damaged(const ServerPlace& place);
+// Opens the data as a server would, but changes nothing. The server may be running.
+DamagedData examine_damaged(const ServerPlace& place, const std::string& name);
+// As bring_back(). The server keeps its id and its other quarantined data. Requires: `damaged` is usable.
+Result<std::string> bring_back_damaged(const ServerPlace& place, const DamagedData& damaged);
+
+}  // namespace paddock::client::tools

@@ -1,0 +1,114 @@
+#!/usr/bin/python3
+"""Files that a server had removed come back with a copy, and quarantined data is put back.
+
+  leftovers.py SERVER [--directory DIR] [test names]         SERVER: a paddockd
+"""
+import json
+import random
+import shutil
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import cases
+from harness.ensemble import Ensemble
+from harness.wire import Session, set_body
+from histories import HistoryCase
+
+VALUE = random.Random(1).randbytes(100_000)
+
+
+class LeftoverCase(HistoryCase):
+    def start(self, count, has_log_dir):
+        ensemble = Ensemble(self.directory / "ensemble", [cases.options.server] * count,
+                            defines={"zookeeper.preAllocSize": "1024", "paddock.checkpoint.tailBytes": "65536"})
+        self.addCleanup(ensemble.kill)
+        if has_log_dir:
+            for member in ensemble:
+                member.settings["dataLogDir"] = member.directory / "log"
+        ensemble.start()
+        self.write(ensemble[1], "first")
+        return ensemble
+
+    def directories_of(self, member):
+        return [Path(member.settings[key]) for key in ("dataLogDir", "dataDir") if key in member.settings]
+
+    def histories(self, member, command, *words, code=0):
+        log = ["--log-dir", member.settings["dataLogDir"]] if "dataLogDir" in member.settings else []
+        return self.paddock("-o", "json", "histories", command, *log, self.data_of(member), *words, code=code)
+
+
+class Copied(LeftoverCase):
+    def check(self, count, has_log_dir):
+        ensemble = self.start(count, has_log_dir)
+        directories = [directory for member in ensemble for directory in self.directories_of(member)]
+        ensemble.stop()
+        for directory in directories:
+            shutil.copytree(directory, f"{directory}.copy")
+        first_segments = [path for directory in directories for path in directory.glob("paddock/wal*/*.log")]
+        session = Session(ensemble.start()[1].address, 40_000)
+        self.addCleanup(session.close)
+
+        def are_purged():
+            self.assertEqual(session.call("setData", set_body("/first", VALUE))[1], 0)
+            return not any(path.exists() for path in first_segments)
+
+        ensemble.wait_for("the purge of the first segments", are_purged, 120)
+        self.write(ensemble[1], "last")
+        ensemble.stop()
+        for directory in directories:
+            shutil.copytree(directory, f"{directory}.copy", dirs_exist_ok=True)
+            shutil.rmtree(directory)
+            Path(f"{directory}.copy").rename(directory)
+        self.paddock("log", "verify", *self.directories_of(ensemble[1]))
+        self.assertEqual(json.loads(self.histories(ensemble[1], "show"))["history"], "A")
+        self.assert_all_hold(ensemble.start(), {"first", "last"})
+        for member in ensemble:
+            member.wait_logged(r"event=leftover_files .*\.log")
+            self.assertNotRegex(member.log_path.read_text(), "event=(damaged|storage_|history_damaged)")
+
+    def test_an_ensemble_starts_from_a_second_copy_over_the_first(self):
+        self.check(3, has_log_dir=False)
+
+    def test_a_single_server_with_a_log_directory_does(self):
+        self.check(1, has_log_dir=True)
+
+
+class Quarantined(LeftoverCase):
+    def check(self, has_log_dir):
+        ensemble = self.start(3, has_log_dir)
+        ensemble.stop()
+        for member in ensemble:
+            (self.data_of(member) / "paddock/epochs").rename(member.directory / "epochs")
+        ensemble.start(wait=False)
+        for member in ensemble:
+            member.wait_logged("event=awaits_servers .*paddock histories back", 60)
+        self.assertIn("paddock histories back", ensemble[1].words("srvr"))
+        servers = ",".join(f"{host}:{port}" for host, port in ensemble.addresses)
+        self.assertIn("paddock histories back", self.paddock("-s", servers, "-o", "json", "health", code=1))
+        ensemble.stop()
+        for member in ensemble:
+            own = self.data_of(member) / "paddock"
+            self.assertRegex(self.histories(member, "show"), "not usable: .*epochs is missing")
+            self.histories(member, "back", "damaged-1", "--yes", code=1)
+            (member.directory / "epochs").rename(own / "damaged-1/epochs")
+            (own / "diverged-1").touch()
+            if has_log_dir:  # as release 0.2.0 may have numbered it
+                log = Path(member.settings["dataLogDir"]) / "paddock"
+                (log / "damaged-1").rename(log / "damaged-2")
+            self.assertIn("usable; to put it back", self.histories(member, "show"))
+            self.histories(member, "back", "damaged-1", "--yes")
+            self.assertTrue((self.data_of(member) / "paddock-1/DAMAGE").exists())
+            self.assertTrue((own / "diverged-1").exists())
+            self.assertTrue((own / "ID").exists())
+        self.assert_all_hold(ensemble.start(), {"first"})
+
+    def test_servers_without_data_name_the_command_that_puts_it_back(self):
+        self.check(has_log_dir=False)
+
+    def test_the_log_is_put_back_from_its_own_directory(self):
+        self.check(has_log_dir=True)
+
+
+if __name__ == "__main__":
+    cases.main()
