@@ -2,6 +2,7 @@
 
 #include <netdb.h>
 #include <netinet/in.h>
+#include <pthread.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -136,8 +137,11 @@ void LookUps::tell(const std::string& host, const NameAnswer& answer) {
 }  // namespace
 
 void look_up(const std::string& host, Hear hear) {
-  static LookUps& all = *new LookUps;  // threads that nobody waits for use it
-  all.ask(host, std::move(hear));
+  static LookUps* all = new LookUps;  // threads that nobody waits for use it
+  // A forked child would wait for lookups whose threads it does not have.
+  [[maybe_unused]] static const int kRegistered =
+      ::pthread_atfork(nullptr, nullptr, [] { all = new LookUps; });
+  all->ask(host, std::move(hear));
 }
 
 }  // namespace paddock::errands
