@@ -16,11 +16,12 @@ Outcome<PastView> ask_past(BlockingClient& zk, const PastQuery& query, const Lim
 
 BlockingChangeStream::BlockingChangeStream(BlockingClient& zk, const std::string& path, const PastPoint& from)
     : loop_(zk.loop()) {
+  if (loop_->is_inherited()) return;
   loop_->call([&] { stream_ = std::make_unique<ChangeStream>(loop_->client()->changes(path, from)); });
 }
 
 BlockingChangeStream::~BlockingChangeStream() {
-  loop_->call([this] { stream_.reset(); });
+  loop_->destroy(stream_);
 }
 
 Outcome<ChangeSet> BlockingChangeStream::next(const Limits& limits) {

@@ -11,15 +11,45 @@ ConnectString parse_or_throw(std::string_view servers) {
   return std::move(parsed).value();
 }
 
+// Sets the watch in each later session, and again after the server has rejected it.
+Async<void> keep_persistent_watch(ClientPtr zk, std::string path, AddWatchMode mode, std::stop_token stop) {
+  constexpr int64_t kRetryMs = 1000;
+  Wakeup wake(zk->executor());
+  bool is_set = true;
+  const auto states = zk->listen_state([&](const ConnectionState& state) {
+    if (state == ConnectionState::lost) is_set = false;
+    wake.notify();
+  });
+  const Limits until_stopped(stop);
+  while (!stop.stop_requested() && !zk->ended()) {
+    if (std::exchange(is_set, true)) {
+      co_await wake.wait(until_stopped);
+      continue;
+    }
+    const Outcome<Nothing> added =
+        co_await zk->under(until_stopped).async_add_watch(path, mode, use_awaitable);
+    if (added) continue;
+    is_set = false;
+    const Limits pause(Deadline::in_ms(kRetryMs), stop);
+    co_await wake.wait(pause);
+  }
+}
+
 // Removes the watches of a path when its last listener has gone.
 struct PersistentWatch {
-  PersistentWatch(ClientPtr client, std::string watched) : zk(std::move(client)), path(std::move(watched)) {}
+  PersistentWatch(ClientPtr client, std::string watched, AddWatchMode mode)
+      : zk(std::move(client)), path(std::move(watched)) {
+    boost::asio::co_spawn(zk->executor(), keep_persistent_watch(zk, path, mode, stop.get_token()),
+                          boost::asio::detached);
+  }
   ~PersistentWatch() {
+    stop.request_stop();
     events.cancel();
     zk->forget_watches(path);
   }
   const ClientPtr zk;
   const std::string path;
+  std::stop_source stop;
   Subscription events;
 };
 
@@ -141,8 +171,9 @@ Outcome<std::vector<Identity>> BlockingClient::who_am_i(Limits limits) {
 
 Outcome<Subscription> BlockingClient::watch(const std::string& path, EventListener listener,
                                             AddWatchMode mode, Limits limits) {
+  if (is_inherited()) return {ErrorCode::api_error, {}, Cause::forked};
   Subscription events = loop_->subscribe([&](const CallbackScope& callbacks) {
-    auto watched = std::make_shared<PersistentWatch>(client(), path);
+    auto watched = std::make_shared<PersistentWatch>(client(), path, mode);
     watched->events = mode == AddWatchMode::persistent_recursive
                           ? client()->listen_events_below(path, callbacks.wrap(listener))
                           : client()->listen_events(path, callbacks.wrap(listener));
@@ -188,6 +219,7 @@ Subscription BlockingClient::listen_events_below(const std::string& path, EventL
 }
 Subscription BlockingClient::listen_state(std::function<void(const ConnectionState&)> listener) {
   return loop_->subscribe([&](const CallbackScope& callbacks) {
+    callbacks.make_urgent();
     return std::make_shared<Subscription>(client()->listen_state(callbacks.wrap(std::move(listener))));
   });
 }
@@ -216,10 +248,28 @@ void BlockingClient::close() {
 }
 
 void BlockingClient::set_servers(std::vector<HostPort> hosts) {
+  if (loop_->warn_if_inherited()) return;
   call([&] { client()->set_servers(std::move(hosts)); });
 }
 
+ConnectionState BlockingClient::connection_state() const {
+  return is_inherited() ? ConnectionState::closed : client()->connection_state();
+}
+
+SessionId BlockingClient::session_id() const {
+  return is_inherited() ? SessionId() : client()->session_id();
+}
+
+std::chrono::milliseconds BlockingClient::session_timeout() const {
+  return std::chrono::milliseconds(is_inherited() ? 0 : client()->negotiated_timeout_ms());
+}
+
+std::string BlockingClient::last_error() const {
+  return is_inherited() ? std::string(ProcessCheck::kExplanation) : client()->last_error();
+}
+
 SessionHandle BlockingClient::session_handle() const {
+  if (loop_->warn_if_inherited()) return {};
   return loop_->call([this] { return client()->session_handle(); });
 }
 

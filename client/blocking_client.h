@@ -5,9 +5,14 @@
 //   Outcome<NodeData> node = zk.get("/greeting", std::chrono::seconds(5));
 //
 // Thread rule: any number of threads may call any function at the same time. Listeners run on a callback
-// thread, one at a time, and may make blocking calls. An exception that leaves a listener terminates the
-// program. Only code that runs on the client's own thread (run(), call(), callbacks of client()) cannot wait:
-// there a blocking call returns invalid_callback at once.
+// thread, one at a time, and may make blocking calls. A state listener that has waited 100 ms for the others
+// runs beside them on another thread. An exception that leaves a listener terminates the program. Only code
+// that runs on the client's own thread (run(), call(), callbacks of client()) cannot wait: there a blocking
+// call returns invalid_callback at once.
+//
+// After fork() the client, its session and its locks stay with the parent. In the child, every call that
+// returns an Outcome fails with Outcome::forked(), guards count as lost, and close() and the destructors do
+// nothing. The child may create clients of its own.
 //
 // Failure: as in client.h. `limits` end a wait with operation_timeout; a request that was sent may still take
 // effect.
@@ -96,8 +101,9 @@ class BlockingClient {
   // destructor waits for a running listener, so do not hold a mutex that the listener needs.
 
   using EventListener = std::function<void(const Event&)>;
-  // Sets a persistent watch and calls `listener` for its events. The watch ends with the subscription or with
-  // the session.
+  // Sets a persistent watch and calls `listener` for its events. The watch ends with the subscription. With
+  // ClientOptions::renew_sessions it is set again in each new session. Changes during a disconnection have no
+  // events.
   [[nodiscard]] Outcome<Subscription> watch(const std::string& path, EventListener listener,
                                             AddWatchMode mode = AddWatchMode::persistent, Limits limits = {});
   // These set one-time watches. The events go to the listeners below, so subscribe first.
@@ -119,13 +125,13 @@ class BlockingClient {
   // Ends the session and with it the waits of all threads. Waits at most 2 s for the server's answer.
   void close();
   void set_servers(std::vector<HostPort> hosts);
-  ConnectionState connection_state() const { return client()->connection_state(); }
-  SessionId session_id() const { return client()->session_id(); }
+  ConnectionState connection_state() const;
+  SessionId session_id() const;
   SessionHandle session_handle() const;
-  std::chrono::milliseconds session_timeout() const {
-    return std::chrono::milliseconds(client()->negotiated_timeout_ms());
-  }
-  std::string last_error() const { return client()->last_error(); }
+  std::chrono::milliseconds session_timeout() const;
+  std::string last_error() const;
+  // True in a child process that has this object from fork().
+  bool is_inherited() const { return loop_->is_inherited(); }
 
   // --- The asynchronous interface
 

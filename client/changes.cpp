@@ -173,7 +173,7 @@ struct ChangeStream::State : std::enable_shared_from_this<ChangeStream::State> {
   void end() {
     events.cancel();
     states.cancel();
-    if (watched && !is_over()) client->forget_watches(path);
+    if (!is_over()) client->forget_watches(path);
     client = nullptr;
     look_again.cancel();
     patience.cancel();
@@ -232,6 +232,13 @@ void ChangeStream::next(Callback<ChangeSet> done, Deadline until) {
     state->has_news = true;
     state->go_on();
   });
+}
+
+std::function<void()> ChangeStream::withdrawal() const {
+  return [weak = std::weak_ptr(state_)] {
+    const auto self = weak.lock();
+    if (self && self->waiting) self->give({ErrorCode::operation_timeout, {}});
+  };
 }
 
 int64_t ChangeStream::position() const {

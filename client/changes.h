@@ -56,10 +56,13 @@ class ChangeStream {
   // is lost. The server is asked only when nothing is left of its last answer, so whoever takes his time
   // holds up nothing but himself. Requires: the call before has completed.
   void next(Callback<ChangeSet> done, Deadline until = Deadline::never());
+  // A call that Asio cancels loses nothing either.
   template <class Token>
   auto async_next(Token&& token, Deadline until = Deadline::never()) {
-    return async_call<ChangeSet>(executor(), token,
-                                 [this, until](Callback<ChangeSet> done) { next(std::move(done), until); });
+    return async_call<ChangeSet>(executor(), token, [this, until](Callback<ChangeSet> done) {
+      next(std::move(done), until);
+      return withdrawal();
+    });
   }
 
   // A zxid to go on from, in a PastPoint: next() has given all that had happened by then. 0: nothing is known
@@ -73,6 +76,8 @@ class ChangeStream {
   ChangeStream(Client& client, std::weak_ptr<const void> life, std::string chroot, std::string path,
                const PastPoint& from);
   boost::asio::any_io_executor executor() const;
+  // Ends the call that waits with operation_timeout.
+  std::function<void()> withdrawal() const;
 
   std::shared_ptr<State> state_;
 };

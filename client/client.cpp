@@ -4,6 +4,7 @@
 #include <map>
 #include <mutex>
 #include <random>
+#include <set>
 #include <type_traits>
 
 #include "client/changes.h"
@@ -23,6 +24,13 @@ bool take_nothing(std::string_view, Nothing&) {
 }
 
 }  // namespace
+
+std::string_view error_name_of(ErrorCode err, Cause cause) {
+  if (err == ErrorCode::operation_timeout && cause == Cause::busy) return "Busy";
+  if (err == ErrorCode::operation_timeout && cause == Cause::cancelled) return "Cancelled";
+  if (err == ErrorCode::api_error && cause == Cause::forked) return "UsedAfterFork";
+  return name_of(err);
+}
 
 struct Client::Impl : std::enable_shared_from_this<Client::Impl> {
   using OnReply = std::function<void(const Replied&)>;
@@ -115,6 +123,7 @@ struct Client::Impl : std::enable_shared_from_this<Client::Impl> {
       if (found == waiting.end()) return;
       const OnReply done = std::move(found->second);
       waiting.erase(found);
+      if (const auto request = watch_requests.extract(replied->tag)) watches_asked.erase(request.mapped());
       done(*replied);
     } else if (const auto* notified = std::get_if<Notified>(&event)) {
       events.tell({notified->type, chroot.to_client(notified->path), notified->zxid});
@@ -159,6 +168,7 @@ struct Client::Impl : std::enable_shared_from_this<Client::Impl> {
       return refuse(ErrorCode::marshalling_error, std::move(done));
     }
     const uint64_t tag = expect<T>(std::move(done), decode);
+    if (watch != WatchIntent::none) watch_requests.emplace(tag, watches_asked.emplace(watch_path));
     if (wants_fresh && kind_of(type) == OpKind::read) {
       link->session().submit_fresh(tag, type, std::move(body), watch, watch_path);
     } else {
@@ -188,7 +198,8 @@ struct Client::Impl : std::enable_shared_from_this<Client::Impl> {
   }
 
   void forget_watches(const std::string& path) {
-    if (events.hear_of(path)) return;
+    const std::string at = chroot.to_server(path);
+    if (events.hear_of(path) || !(link->session().has_watch(at) || watches_asked.contains(at))) return;
     const auto done = [weak = weak_from_this(), path](const Outcome<Nothing>& removed) {
       const auto self = weak.lock();
       // With the next connection they are set again.
@@ -205,6 +216,9 @@ struct Client::Impl : std::enable_shared_from_this<Client::Impl> {
   const std::shared_ptr<LoopThread> loop_thread;
   const std::shared_ptr<Link> link;
   std::map<uint64_t, OnReply> waiting;
+  // The paths of the unanswered requests that set a watch, and the same by tag.
+  std::multiset<std::string> watches_asked;
+  std::map<uint64_t, std::multiset<std::string>::iterator> watch_requests;
   uint64_t last_tag = 0;  // of the latest call
   bool wants_fresh = false;
   std::vector<Callback<Nothing>> closers;
@@ -404,7 +418,7 @@ void Client::remove_watches(std::string path, WatcherType type, Callback<Nothing
 
 void Client::forget_watches(const std::string& path) {
   impl_->loop_thread->require("Client::forget_watches");
-  if (path.starts_with('/')) impl_->forget_watches(path);
+  if (path.starts_with('/') && !ended()) impl_->forget_watches(path);
 }
 
 void Client::ephemerals(std::string prefix, Callback<std::vector<std::string>> done) {

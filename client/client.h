@@ -25,6 +25,8 @@
 // 2. An event is told before the completion of an operation that already sees its change.
 // 3. Destroying the client completes what is outstanding with connection_loss through the executor; listeners
 //    are not called any more.
+// 4. A child process sends nothing on the session of its parent. If the client had begun to connect before
+//    fork(), the child's copy closes itself without a request, and last_error() says why.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -51,12 +53,24 @@
 
 namespace paddock::client {
 
-// Why an operation ended with operation_timeout. Meaningless with other results.
+// Why an operation ended with operation_timeout or api_error. Meaningless with other results.
 enum class Cause {
   deadline,   // the deadline passed
-  cancelled,  // the caller's stop token was triggered
+  cancelled,  // the caller's stop token was triggered, or Asio cancelled the operation
   busy,       // a try_ function found the lock or semaphore taken
+  forked,     // with api_error: the BlockingClient belongs to the parent of this process
 };
+
+// Outcome::error_name() of such an outcome.
+std::string_view error_name_of(ErrorCode err, Cause cause);
+
+// A type that releases a lock when it is destroyed declares `using IsLockHandle = void`.
+template <class T>
+concept LockHandle = requires { typename T::IsLockHandle; };
+
+// For the members of a temporary lock handle.
+#define PADDOCK_DROPS_LOCK \
+  [[deprecated("this releases the lock at the end of the expression; store the result in a variable")]]
 
 // The error or the value of one operation.
 template <class T>
@@ -70,8 +84,38 @@ struct Outcome {
   bool timed_out() const { return err == ErrorCode::operation_timeout && cause == Cause::deadline; }
   bool cancelled() const { return err == ErrorCode::operation_timeout && cause == Cause::cancelled; }
   bool busy() const { return err == ErrorCode::operation_timeout && cause == Cause::busy; }
-  // For messages: "Busy", "Cancelled" or the name of `err`.
-  std::string_view error_name() const { return busy() ? "Busy" : cancelled() ? "Cancelled" : name_of(err); }
+  // A BlockingClient was used in a child process after fork().
+  bool forked() const { return err == ErrorCode::api_error && cause == Cause::forked; }
+  // For messages: "Busy", "Cancelled", "UsedAfterFork" or the name of `err`.
+  std::string_view error_name() const { return error_name_of(err, cause); }
+
+  PADDOCK_BINDS_TO(err, value)
+};
+
+// The same for a lock. The compiler warns if a program discards it or tests it as a temporary, because
+// `if (lock.acquire()) work();` releases the lock before the work.
+template <LockHandle T>
+struct [[nodiscard("the lock is released at once; store the result in a variable")]] Outcome<T> {
+  ErrorCode err = ErrorCode::ok;
+  T value{};
+  Cause cause = Cause::deadline;
+
+  explicit operator bool() const { return err == ErrorCode::ok; }
+  bool timed_out() const { return err == ErrorCode::operation_timeout && cause == Cause::deadline; }
+  bool cancelled() const { return err == ErrorCode::operation_timeout && cause == Cause::cancelled; }
+  bool busy() const { return err == ErrorCode::operation_timeout && cause == Cause::busy; }
+  bool forked() const { return err == ErrorCode::api_error && cause == Cause::forked; }
+  std::string_view error_name() const { return error_name_of(err, cause); }
+
+  // Only templates may overload the functions above, which have no ref-qualifier.
+  template <class = void>
+  PADDOCK_DROPS_LOCK explicit operator bool() && { return err == ErrorCode::ok; }
+  template <class = void>
+  PADDOCK_DROPS_LOCK bool timed_out() && { return std::as_const(*this).timed_out(); }
+  template <class = void>
+  PADDOCK_DROPS_LOCK bool cancelled() && { return std::as_const(*this).cancelled(); }
+  template <class = void>
+  PADDOCK_DROPS_LOCK bool busy() && { return std::as_const(*this).busy(); }
 
   PADDOCK_BINDS_TO(err, value)
 };
@@ -207,7 +251,7 @@ class Client {
   void add_watch(std::string path, AddWatchMode mode, Callback<Nothing> done);
   void remove_watches(std::string path, WatcherType type, Callback<Nothing> done);
   // For who listens no more: takes all watches of this client off the node, unless somebody else of it may
-  // want to hear of that node, or of everything.
+  // want to hear of that node, or of everything. Sends nothing if the node has no watch.
   void forget_watches(const std::string& path);
   // The session's ephemeral nodes that begin with `prefix`; with "/" all.
   void ephemerals(std::string prefix, Callback<std::vector<std::string>> done);

@@ -13,6 +13,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <memory>
 #include <utility>
@@ -39,7 +40,8 @@ class Wakeup {
       if (const auto state = weak.lock()) state->notify();
     };
   }
-  // False: a limit was reached first.
+  // False: a limit was reached first. If Asio cancels the coroutine, it throws operation_aborted as any
+  // co_await does, or returns false after this_coro::throw_if_cancelled(false).
   Async<bool> wait(Limits limits) {
     const auto state = state_;
     const std::stop_callback on_stop(limits.stop, [executor = state->timer.get_executor(),
@@ -48,6 +50,10 @@ class Wakeup {
       if (limits.reached()) co_return false;
       state->timer.expires_at(limits.deadline.at());
       co_await state->timer.async_wait(boost::asio::as_tuple(use_awaitable));
+      const auto cancellation = co_await boost::asio::this_coro::cancellation_state;
+      const bool throws = co_await boost::asio::this_coro::throw_if_cancelled();
+      const bool is_cancelled = cancellation.cancelled() != boost::asio::cancellation_type::none;
+      if (is_cancelled && !throws && !state->notified) co_return false;
     }
     state->notified = false;
     co_return !limits.reached();

@@ -61,6 +61,7 @@ Async<Outcome<Nothing>> ensure_directory(ClientPtr zk, std::string path, CreateM
     const Outcome<Created> created = co_await retried(ask);
     if (is_fine(created.err)) co_return Outcome<Nothing>{};
     if (created.err == ErrorCode::session_expired && !zk->ended()) continue;
+    if (created.cancelled()) co_return Outcome<Nothing>{created.err, {}, created.cause};
     if (created.err != ErrorCode::no_node) {
       // A create can be refused even though the node exists, so check.
       const Outcome<Stat> there = co_await retried(look);
@@ -209,9 +210,7 @@ Async<std::optional<Outcome<Created>>> find_again(ClientPtr zk, ProtectedNode no
   co_return Outcome<Created>{children.err, {}};
 }
 
-}  // namespace
-
-Async<Outcome<Created>> create_protected(ClientPtr zk, ProtectedNode node) {
+Async<Outcome<Created>> create_or_find(ClientPtr zk, ProtectedNode node) {
   const std::string path = child_path(node.directory, node.prefix + node.rest);
   for (;;) {
     const SessionId creator = zk->session_id();
@@ -226,6 +225,17 @@ Async<Outcome<Created>> create_protected(ClientPtr zk, ProtectedNode node) {
       co_return created;
     }
   }
+}
+
+}  // namespace
+
+Async<Outcome<Created>> create_protected(ClientPtr zk, ProtectedNode node) {
+  const auto work = [zk, node](std::stop_token abandoned) -> Async<Outcome<Created>> {
+    Outcome<Created> created = co_await create_or_find(zk, node);
+    if (created && abandoned.stop_requested()) co_await remove_surely(zk, created.value.path);
+    co_return created;
+  };
+  return abandonable<Created>(zk, Limits(), work);
 }
 
 std::string make_guid() {

@@ -70,7 +70,7 @@ struct ProtectedNode {
 };
 // Creates it, with the directory where that is missing. Its owner is the session of this moment: what an
 // older session left behind is deleted. Not to be given up half-way, so without limits; session_expired when
-// the session ended meanwhile: make a new GUID.
+// the session ended meanwhile: make a new GUID. If Asio cancels the caller, the node is deleted.
 Async<Outcome<Created>> create_protected(ClientPtr zk, ProtectedNode node);
 
 // 32 hexadecimal digits, never the same twice.

@@ -57,8 +57,11 @@ struct Limits {
 
   bool none() const { return deadline.is_never() && !stop.stop_possible(); }
   bool reached() const { return stop.stop_requested() || deadline.passed(); }
-  // For the Outcome of an operation that these limits may have ended.
-  Cause cause() const { return stop.stop_requested() ? Cause::cancelled : Cause::deadline; }
+  // For the Outcome of an operation that these limits may have ended. If neither limit is reached, Asio has
+  // cancelled it.
+  Cause cause() const {
+    return deadline.passed() && !stop.stop_requested() ? Cause::deadline : Cause::cancelled;
+  }
 };
 
 // Begins an operation: `start(Client&, Callback<T>)`. `done` is called once: with the outcome or, should a

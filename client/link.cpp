@@ -73,6 +73,8 @@ void Link::next_host() {
 }
 
 void Link::begin_attempt() {
+  if (leave_to_parent()) return;
+  if (!process_) process_.emplace();
   under_way_ = attempting_ = true;
   patience_ms_ = options_.connect_timeout_ms;
   // One server that does not answer must not cost a session: there has to be time for all of them. Once each
@@ -98,7 +100,7 @@ Transport::Listener Link::listener() {
   };
   listener.sent = [weak] {
     const auto self = weak.lock();
-    if (!self) return;
+    if (!self || self->leave_to_parent()) return;
     self->writing_ = false;
     self->write();
   };
@@ -237,7 +239,15 @@ void Link::leave(const HostPort& left) {
   lost("left for another server of a new list");
 }
 
+bool Link::leave_to_parent() {
+  if (!process_ || !process_->is_inherited()) return false;
+  session_.close(clock_now());
+  lost(ProcessCheck::kExplanation);
+  return true;
+}
+
 void Link::pump() {
+  if (leave_to_parent()) return;
   write();
   take_login_step();
   const bool renewed = tell_events();

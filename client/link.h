@@ -21,6 +21,7 @@
 #include "client/host_cycle.h"
 #include "client/scout.h"
 #include "client/session/session.h"
+#include "client/thread_check.h"
 #include "client/transport.h"
 #include "protocol/errands/errands.h"
 
@@ -86,6 +87,8 @@ class Link : public std::enable_shared_from_this<Link> {
   void received(std::string_view bytes);
   void write();
   void lost(std::string_view reason);
+  // In a forked child, ends this copy of the session without a request and returns true.
+  bool leave_to_parent();
   void pump();
   void tick();
   bool is_server_gone(Now now);
@@ -102,6 +105,7 @@ class Link : public std::enable_shared_from_this<Link> {
   Session session_;
   HostCycle hosts_;
   Handler handler_;
+  std::optional<ProcessCheck> process_;  // from the first attempt on: a daemon may fork before it
   bool stopped_ = false;
   bool wake_posted_ = false;
   mutable std::mutex last_error_lock_;  // held to write last_error_, and to read it on other threads

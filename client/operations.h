@@ -2,15 +2,24 @@
 // void(Outcome<T>). A refusal is in the Outcome, nothing throws. Completions go to the handler's associated
 // executor.
 //
+// Cancellation: a `terminal` or `partial` signal on the handler's cancellation slot acts like a stop token
+// (limits.h). A `total` signal cancels only a request that has not been sent. The result is
+// Outcome::cancelled().
+//
 // Owner: a view of a Client, cheap to copy; the client must outlive what it was asked.
 #pragma once
 
+#include <boost/asio/associated_cancellation_slot.hpp>
 #include <boost/asio/associated_executor.hpp>
 #include <boost/asio/async_result.hpp>
+#include <boost/asio/cancellation_type.hpp>
 #include <boost/asio/dispatch.hpp>
 #include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/post.hpp>
+#include <functional>
 #include <memory>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -20,21 +29,69 @@
 
 namespace paddock::client {
 
-// The one bridge between callbacks and tokens. `start` takes the Callback<T> and begins the operation.
+namespace coro_detail {
+
+// An operation that completes once: with its result, or because Asio cancels it. Used on the client's
+// executor.
+template <class T>
+struct CancellableCall {
+  void finish(Outcome<T> outcome) {
+    if (is_cancelled && outcome.err == ErrorCode::operation_timeout) outcome.cause = Cause::cancelled;
+    if (const Callback<T> first = std::exchange(done, nullptr)) first(std::move(outcome));
+  }
+  void cancel(boost::asio::cancellation_type type) {
+    using Type = boost::asio::cancellation_type;
+    if (!done || type == Type::none) return;
+    is_cancelled = true;
+    if (withdraw) withdraw();
+    if ((type & (Type::terminal | Type::partial)) != Type::none) finish({ErrorCode::operation_timeout, {}});
+  }
+
+  Callback<T> done;
+  std::function<void()> withdraw;
+  bool is_cancelled = false;
+};
+
+// Connects `call` to `slot`, which may belong to another executor. Returns the operation's callback.
+template <class T, class Slot>
+Callback<T> cancellable(const boost::asio::any_io_executor& executor, Slot slot,
+                        const std::shared_ptr<CancellableCall<T>>& call) {
+  slot.assign([executor, weak = std::weak_ptr(call)](boost::asio::cancellation_type type) {
+    boost::asio::post(executor, [weak, type] {
+      if (const auto pending = weak.lock()) pending->cancel(type);
+    });
+  });
+  return [call](Outcome<T> outcome) { call->finish(std::move(outcome)); };
+}
+
+}  // namespace coro_detail
+
+// The one bridge between callbacks and tokens. `start` takes the Callback<T> and begins the operation. It may
+// return a function that takes the operation back, as Client::withdrawal() does.
 template <class T, class Token, class Start>
 auto async_call(const boost::asio::any_io_executor& executor, Token&& token, Start start) {
   return boost::asio::async_initiate<Token, void(Outcome<T>)>(
       [executor]<class Handler>(Handler&& handler, Start begin) {
         auto target = boost::asio::get_associated_executor(handler, executor);
         auto work = boost::asio::make_work_guard(target);
+        auto slot = boost::asio::get_associated_cancellation_slot(handler);
         // A std::function is copyable, a handler need not be.
         auto shared = std::make_shared<std::decay_t<Handler>>(std::forward<Handler>(handler));
-        begin(Callback<T>([target, work, shared](Outcome<T> outcome) {
-          boost::asio::dispatch(target, [shared, outcome = std::move(outcome)]() mutable {
+        Callback<T> done([target, work, slot, shared](Outcome<T> outcome) {
+          boost::asio::dispatch(target, [ended = slot, shared, outcome = std::move(outcome)]() mutable {
+            if (ended.is_connected()) ended.clear();
             std::decay_t<Handler> ready(std::move(*shared));
             std::move(ready)(std::move(outcome));
           });
-        }));
+        });
+        if (!slot.is_connected()) return static_cast<void>(begin(std::move(done)));
+        const auto call = std::make_shared<coro_detail::CancellableCall<T>>();
+        call->done = std::move(done);
+        if constexpr (std::is_same_v<decltype(begin(Callback<T>())), std::function<void()>>) {
+          call->withdraw = begin(coro_detail::cancellable(executor, slot, call));
+        } else {
+          begin(coro_detail::cancellable(executor, slot, call));
+        }
       },
       token, std::move(start));
 }
@@ -163,6 +220,7 @@ class Operations {
                              begin_limited<T>(*client, limits, std::move(done), start);
                            };
                            fresh ? client->freshly(begin) : begin();
+                           return client->withdrawal();
                          });
   }
 

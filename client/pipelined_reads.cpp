@@ -54,7 +54,8 @@ Async<ReadResults<T>> read_each(ClientPtr zk, ReadOperation<T> read, std::vector
           *zk, limits, [pipeline, index](Outcome<T> result) { pipeline->complete(index, std::move(result)); },
           [&](Client& client, Callback<T> done) { (client.*read)(paths[index], false, std::move(done)); });
     }
-    co_await pipeline->progress.wait(unlimited);
+    const bool progressed = co_await pipeline->progress.wait(unlimited);
+    if (!progressed) co_return ReadResults<T>{ErrorCode::operation_timeout, {}, Cause::cancelled};
     if (pipeline->error != ErrorCode::ok) co_return ReadResults<T>{pipeline->error, {}, limits.cause()};
   }
   co_return ReadResults<T>{ErrorCode::ok, std::move(pipeline->results)};

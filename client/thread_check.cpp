@@ -1,6 +1,7 @@
 #include "client/thread_check.h"
 
 #include <fmt/format.h>
+#include <pthread.h>
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
@@ -49,7 +50,18 @@ bool loop_is_stopped(const boost::asio::any_io_executor& executor) {
   return erased != nullptr && loop_is_stopped(erased->get_inner_executor());
 }
 
+// One more in a child than in its parent. Unlike getpid(), it costs no system call.
+std::atomic<uint64_t> fork_depth = 0;
+
 }  // namespace
+
+ProcessCheck::ProcessCheck() : forks_(fork_depth.load(std::memory_order_relaxed)) {
+  [[maybe_unused]] static const int kRegistered = ::pthread_atfork(nullptr, nullptr, [] { ++fork_depth; });
+}
+
+bool ProcessCheck::is_inherited() const {
+  return forks_ != fork_depth.load(std::memory_order_relaxed);
+}
 
 LoopThread::LoopThread(boost::asio::any_io_executor executor)
     : executor_(std::move(executor)), enabled_(runs_here(executor_).has_value()) {}
@@ -67,6 +79,7 @@ bool LoopThread::is_here() {
 }
 
 bool LoopThread::is_elsewhere() {
+  if (process_.is_inherited()) return false;  // fork() copies no other thread
   return !is_here() && enabled_ && thread_.load() != std::thread::id() && !loop_is_stopped(executor_);
 }
 

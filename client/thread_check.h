@@ -9,12 +9,27 @@
 
 #include <atomic>
 #include <boost/asio/any_io_executor.hpp>
+#include <cstdint>
 #include <memory>
 #include <string_view>
 #include <thread>
 #include <utility>
 
 namespace paddock::client {
+
+// Remembers the process that created it. It takes no lock, so it is safe in the child of a threaded process.
+class ProcessCheck {
+ public:
+  static constexpr std::string_view kExplanation =
+      "the client was created before fork() and belongs to the parent process; create a new one in the child";
+
+  ProcessCheck();
+  // True in a process that has its copy from fork().
+  bool is_inherited() const;
+
+ private:
+  uint64_t forks_;
+};
 
 // Owner: a Client. Executors other than io_context, thread_pool and their strands are not checked.
 class LoopThread {
@@ -39,6 +54,7 @@ class LoopThread {
   std::atomic<std::thread::id> thread_{std::thread::id()};  // the last one that ran a handler of the client
   std::atomic<bool> dedicated_ = false;
   std::atomic<bool> enabled_;
+  const ProcessCheck process_;
 };
 
 // A handle for objects that may outlive their client. It checks nothing after the client is destroyed.

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "client/recipes/hold.h"
@@ -29,8 +30,12 @@ class Barrier {
 // Begins a common task when all `members` have come, and ends it when all have gone. One object is one
 // member.
 //
-// Who leaves as the last one deletes `ready`. When all have died before, it is there still, and whoever comes
-// next enters at once, as with kazoo and Curator: where that can be, use a path of its own for each task.
+// The members may use one path for any number of rounds, with the same objects or new ones. A round lasts
+// from the creation of `ready` until its last member has left. A further member that arrives meanwhile enters
+// at once. With members that use kazoo or Curator, each round needs a new path.
+//
+// A member gives up its node when enter() or leave() fails, and when it is destroyed. If a round ends without
+// a leave(), the first member of the next round deletes `ready`.
 class DoubleBarrier {
  public:
   DoubleBarrier(ClientPtr zk, std::string path, int32_t members, std::string identifier = {},
@@ -41,12 +46,14 @@ class DoubleBarrier {
   Async<Outcome<Nothing>> leave(Limits limits = {});
 
  private:
+  struct Round;
+
   const ClientPtr zk_;
   const std::string path_;
   const size_t members_;
   const std::string identifier_;
   const Parents parents_;
-  const std::string name_;  // of our node
+  std::shared_ptr<Round> round_;  // the latest; null before the first call
 };
 
 }  // namespace paddock::recipes

@@ -2,12 +2,17 @@
 //
 // Thread rule: any number of threads may call a recipe at the same time. A recipe must not be destroyed while
 // another thread is in one of its functions; BlockingClient::close() or a stop token ends such a call.
-// Callbacks run on the client's callback thread, one at a time, and may make blocking calls. The destructor
-// waits for a running callback of its recipe, and no callback starts after it.
+// Callbacks run on the client's callback thread, one at a time, and may make blocking calls. LeaderLatch has
+// an exception, so that other callbacks cannot delay a loss. The destructor waits for a running callback of
+// its recipe, and no callback starts after it.
+//
+// In a forked child, a function that returns an Outcome fails with Outcome::forked(), and error() returns
+// api_error. Any other function prints the reason to standard error and returns false or an empty value.
 #pragma once
 
 #include <functional>
 #include <memory>
+#include <type_traits>
 #include <utility>
 
 #include "client/blocking_client.h"
@@ -28,7 +33,7 @@ class OnClientThread {
   explicit OnClientThread(BlockingClient& zk) : loop_(zk.loop()), callbacks_(*loop_) {}
   ~OnClientThread() {
     callbacks_.close();
-    loop_->call([this] { recipe_.reset(); });
+    loop_->destroy(recipe_);
   }
   OnClientThread(const OnClientThread&) = delete;
   OnClientThread& operator=(const OnClientThread&) = delete;
@@ -36,6 +41,7 @@ class OnClientThread {
   // Call it last in the owner's constructor: callbacks may use the owner from then on.
   template <class... Args>
   void create(const Args&... args) {
+    if (loop_->warn_if_inherited()) return;
     loop_->call([&] { recipe_ = std::make_unique<Recipe>(loop_->client(), args...); });
   }
   // Invokes a coroutine of the recipe and waits for it.
@@ -46,6 +52,12 @@ class OnClientThread {
   // Invokes a plain function of the recipe and copies the result.
   template <class Function, class... Args>
   auto call(Function function, const Args&... args) const {
+    using Result = std::decay_t<std::invoke_result_t<Function&, Recipe&, const Args&...>>;
+    if constexpr (std::is_same_v<Result, ErrorCode>) {
+      if (loop_->is_inherited()) return ErrorCode::api_error;
+    } else if constexpr (std::is_void_v<Result> || std::is_default_constructible_v<Result>) {
+      if (loop_->warn_if_inherited()) return Result();
+    }
     return loop_->call([&] { return std::invoke(function, *recipe_, args...); });
   }
 

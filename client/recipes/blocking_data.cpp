@@ -107,16 +107,21 @@ Outcome<LockingQueue::Taken> LockingQueue::take(const Limits& limits) {
 
 Outcome<Nothing> LockingQueue::finish(Taken taken, const Limits& limits) {
   recipes::LockingQueue::Taken item{std::move(taken.data), std::move(taken.name), taken.mine.detach()};
-  if (!item.mine) return {ErrorCode::bad_arguments, {}};
+  if (!item.mine && !queue_.loop()->is_inherited()) return {ErrorCode::bad_arguments, {}};
   return queue_.run([&](recipes::LockingQueue& queue) { return queue.finish(std::move(item), limits); });
 }
 
-DataWatch::DataWatch(BlockingClient& zk, const std::string& path, Tell callback) : watch_(zk) {
-  watch_.create(path, watch_.callbacks().wrap(std::move(callback)));
+DataWatch::DataWatch(BlockingClient& zk, const std::string& path, Tell callback, OnWatchError on_error)
+    : watch_(zk) {
+  watch_.create(path, watch_.callbacks().wrap(std::move(callback)),
+                watch_.callbacks().wrap(std::move(on_error)));
 }
 
-ChildrenWatch::ChildrenWatch(BlockingClient& zk, const std::string& path, Tell callback) : watch_(zk) {
-  watch_.create(path, watch_.callbacks().wrap(std::move(callback)));
+ChildrenWatch::ChildrenWatch(BlockingClient& zk, const std::string& path, Tell callback,
+                             OnWatchError on_error)
+    : watch_(zk) {
+  watch_.create(path, watch_.callbacks().wrap(std::move(callback)),
+                watch_.callbacks().wrap(std::move(on_error)));
 }
 
 TreeCache::TreeCache(BlockingClient& zk, const std::string& path, Tell on_change,

@@ -20,6 +20,7 @@ namespace paddock::blocking {
 
 using recipes::CounterFormat;
 using recipes::kUsualPriority;
+using recipes::OnWatchError;
 using recipes::QueueLayout;
 
 class Barrier {
@@ -90,6 +91,8 @@ class LockingQueue {
  public:
   // The item returns to the queue if this is destroyed without finish().
   struct Taken {
+    using IsLockHandle = void;
+
     std::string data;
     std::string name;
     LockGuard mine;
@@ -111,7 +114,7 @@ class LockingQueue {
 class DataWatch {
  public:
   using Tell = recipes::DataWatch::Tell;
-  DataWatch(BlockingClient& zk, const std::string& path, Tell callback);
+  DataWatch(BlockingClient& zk, const std::string& path, Tell callback, OnWatchError on_error = nullptr);
 
  private:
   OnClientThread<recipes::DataWatch> watch_;
@@ -120,7 +123,7 @@ class DataWatch {
 class ChildrenWatch {
  public:
   using Tell = recipes::ChildrenWatch::Tell;
-  ChildrenWatch(BlockingClient& zk, const std::string& path, Tell callback);
+  ChildrenWatch(BlockingClient& zk, const std::string& path, Tell callback, OnWatchError on_error = nullptr);
 
  private:
   OnClientThread<recipes::ChildrenWatch> watch_;

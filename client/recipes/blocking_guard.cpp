@@ -1,9 +1,12 @@
 #include "client/recipes/blocking_guard.h"
 
 #include <algorithm>
+#include <atomic>
 #include <condition_variable>
 #include <map>
 #include <mutex>
+#include <system_error>
+#include <thread>
 
 #include "client/recipes/guard_owner.h"
 #include "client/recipes/per_client.h"
@@ -19,13 +22,18 @@ struct LockGuard::State : std::enable_shared_from_this<State> {
     Entries entries;
   };
 
+  static std::shared_ptr<State> create(std::shared_ptr<BlockingLoop> loop, recipes::Hold hold) {
+    return {new State(std::move(loop), std::move(hold)), [](const State* state) {
+              if (!state->loop->is_inherited()) delete state;
+            }};
+  }
   State(std::shared_ptr<BlockingLoop> client_loop, recipes::Hold held)
       : loop(std::move(client_loop)),
         hold(std::move(held)),
         fence(hold.fence()),
         path(hold.path()),
         period(hold.holding()->period()),
-        on_loss(hold.lost(), [source = over]() mutable { source.request_stop(); }) {
+        on_loss(hold.lost(), [this] { report_loss(); }) {
     hold.keep_until_released();  // the asynchronous recipe cannot tell threads apart
   }
   ~State() {
@@ -47,7 +55,22 @@ struct LockGuard::State : std::enable_shared_from_this<State> {
   void note_check() {
     if (!loop->on_client_thread()) owner.on_checked();
   }
-  bool is_lost() const { return over.stop_requested() || (period && period->is_over()); }
+  // On the client thread, where the program's stop callbacks would delay the losses of all other guards.
+  void report_loss() {
+    if (!has_token) return static_cast<void>(over.request_stop());
+    try {
+      std::thread([source = over]() mutable { source.request_stop(); }).detach();
+      is_reporting = true;
+    } catch (const std::system_error&) {
+      over.request_stop();
+    }
+  }
+  // Waits for the start of the reporting thread, so that is_lost() and the token never lag behind the client.
+  bool is_over() const {
+    while (is_reporting && !over.stop_requested()) std::this_thread::yield();
+    return over.stop_requested();
+  }
+  bool is_lost() const { return is_over() || (period && period->is_over()); }
   bool is_group_lost() const {
     return std::any_of(group.begin(), group.end(), [](const auto& lost) { return lost.stop_requested(); });
   }
@@ -63,6 +86,8 @@ struct LockGuard::State : std::enable_shared_from_this<State> {
   const std::string path;
   const std::shared_ptr<const recipes::ConfirmedPeriod> period;
   std::stop_source over;
+  std::atomic<bool> has_token = false;  // lost() was called, so `over` may have callbacks
+  std::atomic<bool> is_reporting = false;
   const std::stop_callback<std::function<void()>> on_loss;
   GuardOwner owner;
   // Constant after register_at()
@@ -73,17 +98,21 @@ struct LockGuard::State : std::enable_shared_from_this<State> {
 
 LockGuard::LockGuard() = default;
 LockGuard::LockGuard(std::shared_ptr<BlockingLoop> loop, recipes::Hold hold)
-    : state_(hold ? std::make_shared<State>(std::move(loop), std::move(hold)) : nullptr) {}
+    : state_(hold ? State::create(std::move(loop), std::move(hold)) : nullptr) {}
 LockGuard::LockGuard(std::shared_ptr<State> state) : state_(std::move(state)) {}
 LockGuard::~LockGuard() = default;
 
+bool LockGuard::is_usable() const {
+  return state_ && !state_->loop->is_inherited();
+}
+
 LockGuard::LockGuard(LockGuard&& other) noexcept : state_(std::move(other.state_)) {
-  if (state_) state_->owner.on_moved_to_new_object(this);
+  if (is_usable()) state_->owner.on_moved_to_new_object(this);
 }
 
 LockGuard& LockGuard::operator=(LockGuard&& other) noexcept {
   state_ = std::move(other.state_);
-  if (state_) state_->owner.on_assigned();
+  if (is_usable()) state_->owner.on_assigned();
   return *this;
 }
 
@@ -96,8 +125,10 @@ std::string LockGuard::path() const {
 }
 
 std::stop_token LockGuard::lost() const {
-  if (state_) {
+  if (is_usable()) {
     state_->note_check();
+    state_->has_token = true;
+    state_->is_over();
     return state_->over.get_token();
   }
   std::stop_source never_held;
@@ -106,7 +137,7 @@ std::stop_token LockGuard::lost() const {
 }
 
 bool LockGuard::is_lost() const {
-  if (!state_) return true;
+  if (!is_usable()) return true;
   state_->note_check();
   return state_->is_lost();
 }
@@ -133,18 +164,19 @@ Outcome<Nothing> LockGuard::set_data(const std::string& data, const Limits& limi
 
 Outcome<Nothing> LockGuard::release(const Limits& limits) {
   if (!state_) return {};
+  if (!is_usable()) return {ErrorCode::api_error, {}, Cause::forked};
   return state_->release(limits);
 }
 
 recipes::Hold LockGuard::detach() {
-  if (!state_) return {};
+  if (!is_usable()) return {};
   state_->over.request_stop();
   return state_->loop->call([this] { return std::move(state_->hold); });
 }
 
 LockGuard GuardIssuer::issue(recipes::Hold hold) const {
   if (!hold) return {};
-  auto state = std::make_shared<LockGuard::State>(loop, std::move(hold));
+  auto state = LockGuard::State::create(loop, std::move(hold));
   state->owner.on_assigned();
   state->register_at(path);
   return LockGuard(std::move(state));
@@ -159,6 +191,7 @@ void GuardIssuer::issue_into(std::vector<LockGuard>& guards, recipes::Hold hold,
 }
 
 void GuardIssuer::release_lost(const Limits& limits) const {
+  if (loop->is_inherited()) return;
   const auto registry = recipes::per_client<LockGuard::State::Registry>(loop->client());
   std::vector<std::shared_ptr<LockGuard::State>> lost;
   {

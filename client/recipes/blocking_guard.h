@@ -12,12 +12,14 @@
 //   then checks it with is_lost(), lost(), wait_lost() or operator bool. If several threads do, the one that
 //   moved it takes precedence. That one also gets it back when the other thread exits.
 //
-// Thread rule: any number of threads may call its functions. Moving and destroying need exclusive access.
+// Thread rule: any number of threads may call its functions. Moving and destroying need exclusive access. In
+// a forked child a guard counts as lost, and nothing that the child does releases the parent's lock.
 #pragma once
 
 #include <memory>
 #include <stop_token>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "client/recipes/blocking_base.h"
@@ -29,6 +31,8 @@ using recipes::LossPolicy;
 
 class LockGuard {
  public:
+  using IsLockHandle = void;
+
   LockGuard();
   // `hold` may be empty.
   LockGuard(std::shared_ptr<BlockingLoop> loop, recipes::Hold hold);
@@ -43,14 +47,28 @@ class LockGuard {
   // The fencing token and the path of the node. 0 and "" for an empty guard.
   Zxid fence() const;
   std::string path() const;
-  // Triggered when the guard is lost or released. After a loss, a std::stop_callback runs on the client's own
-  // thread and must not block.
+  // Triggered when the guard is lost or released. After a loss, a std::stop_callback runs on a thread that
+  // serves only this guard, so it may block.
   std::stop_token lost() const;
   // With LossPolicy::before_expiry it reads the clock. After a pause of the process it is therefore true at
   // once, even before lost() is triggered.
   bool is_lost() const;
   // Waits until is_lost(). Returns false if a limit was reached first.
   bool wait_lost(const Limits& limits = {}) const;
+
+  // The compiler warns if these are called on a temporary guard.
+  template <class = void>
+  PADDOCK_DROPS_LOCK explicit operator bool() && {
+    return !is_lost();
+  }
+  template <class = void>
+  PADDOCK_DROPS_LOCK Zxid fence() && {
+    return std::as_const(*this).fence();
+  }
+  template <class = void>
+  PADDOCK_DROPS_LOCK std::stop_token lost() && {
+    return std::as_const(*this).lost();
+  }
 
   // As Hold::set_data.
   Outcome<Nothing> set_data(const std::string& data, const Limits& limits = {}) const;
@@ -63,6 +81,8 @@ class LockGuard {
   friend struct GuardIssuer;
   struct State;
   explicit LockGuard(std::shared_ptr<State> state);
+  // False if the guard is empty or was inherited through fork().
+  bool is_usable() const;
 
   std::shared_ptr<State> state_;
 };

@@ -16,11 +16,17 @@ Outcome<LockGuard> guarded(const GuardIssuer& guards, Outcome<recipes::Hold> hol
   return {hold.err, guards.issue(std::move(hold.value)), hold.cause};
 }
 
-template <class Recipe, class Acquire>
+// `acquire` is one of the functions that take a caller, such as Lock::acquire_as.
+template <class Recipe, class Acquire, class... Args>
 Outcome<LockGuard> ask_for_guard(const GuardIssuer& guards, const OnClientThread<Recipe>& recipe,
-                                 Acquire acquire, const Limits& limits) {
+                                 Acquire acquire, const Limits& limits, const Args&... args) {
   guards.release_lost(limits);
-  return guarded(guards, recipe.run(acquire, limits));
+  return guarded(guards, recipe.run(acquire, number_of_this_thread(), args..., limits));
+}
+
+LockOptions with_callbacks(LockOptions options, const CallbackScope& callbacks) {
+  options.on_revoke = callbacks.wrap(std::move(options.on_revoke));
+  return options;
 }
 
 // As CallbackScope::wrap, but the latch keeps its node until the callback has returned or is discarded.
@@ -54,36 +60,17 @@ std::function<void(Args...)> delaying_handover(const GuardIssuer& guards,
 }  // namespace
 
 Lock::Lock(BlockingClient& zk, std::string path, LockOptions options)
-    : guards_{zk.loop(), std::move(path)}, options_(std::move(options)), lock_(zk) {
-  options_.on_revoke = lock_.callbacks().wrap(std::move(options_.on_revoke));
-  lock_.create(guards_.path, options_);
+    : guards_{zk.loop(), std::move(path)}, lock_(zk) {
+  lock_.create(guards_.path, with_callbacks(std::move(options), lock_.callbacks()));
 }
 
 Outcome<LockGuard> Lock::acquire(const Limits& limits) {
-  return limits.deadline.passed() ? try_acquire(single_attempt(limits)) : take(true, limits);
+  if (limits.deadline.passed()) return try_acquire(single_attempt(limits));
+  return ask_for_guard(guards_, lock_, &recipes::Lock::acquire_as, limits, true);
 }
 
 Outcome<LockGuard> Lock::try_acquire(const Limits& limits) {
-  return take(false, limits);
-}
-
-// An asynchronous Lock is reentrant for all its callers, so each thread needs its own.
-Outcome<LockGuard> Lock::take(bool wait, const Limits& limits) {
-  guards_.release_lost(limits);
-  const uint64_t caller = number_of_this_thread();
-  const auto acquire = [&]() -> Async<Outcome<recipes::Hold>> {
-    std::shared_ptr<recipes::Lock> lock = owners_lock_;
-    if (owner_ != caller)
-      lock = std::make_shared<recipes::Lock>(lock_.loop()->client(), guards_.path, options_);
-    Async<Outcome<recipes::Hold>> attempt = wait ? lock->acquire(limits) : lock->try_acquire(limits);
-    Outcome<recipes::Hold> hold = co_await std::move(attempt);
-    if (hold) {
-      owner_ = caller;
-      owners_lock_ = lock;
-    }
-    co_return hold;
-  };
-  return guarded(guards_, lock_.loop()->run(acquire));
+  return ask_for_guard(guards_, lock_, &recipes::Lock::acquire_as, limits, false);
 }
 
 Outcome<std::vector<std::string>> Lock::contenders(const Limits& limits) const {
@@ -100,32 +87,38 @@ Outcome<Nothing> revoke(BlockingClient& zk, const std::string& node) {
 
 ReadWriteLock::ReadWriteLock(BlockingClient& zk, const std::string& path, const LockOptions& options)
     : guards_{zk.loop(), path}, lock_(zk) {
-  lock_.create(path, options);
+  lock_.create(path, with_callbacks(options, lock_.callbacks()));
 }
 
 Outcome<LockGuard> ReadWriteLock::read(const Limits& limits) {
   if (limits.deadline.passed()) return try_read(single_attempt(limits));
-  return ask_for_guard(guards_, lock_, &recipes::ReadWriteLock::read, limits);
+  return ask_for_guard(guards_, lock_, &recipes::ReadWriteLock::acquire_as, limits, recipes::Claim::read,
+                       true);
 }
 
 Outcome<LockGuard> ReadWriteLock::write(const Limits& limits) {
   if (limits.deadline.passed()) return try_write(single_attempt(limits));
-  return ask_for_guard(guards_, lock_, &recipes::ReadWriteLock::write, limits);
+  return ask_for_guard(guards_, lock_, &recipes::ReadWriteLock::acquire_as, limits, recipes::Claim::write,
+                       true);
 }
 
 Outcome<LockGuard> ReadWriteLock::try_read(const Limits& limits) {
-  return ask_for_guard(guards_, lock_, &recipes::ReadWriteLock::try_read, limits);
+  return ask_for_guard(guards_, lock_, &recipes::ReadWriteLock::acquire_as, limits, recipes::Claim::read,
+                       false);
 }
 
 Outcome<LockGuard> ReadWriteLock::try_write(const Limits& limits) {
-  return ask_for_guard(guards_, lock_, &recipes::ReadWriteLock::try_write, limits);
+  return ask_for_guard(guards_, lock_, &recipes::ReadWriteLock::acquire_as, limits, recipes::Claim::write,
+                       false);
 }
 
 Outcome<LockGuard> ReadWriteLock::downgrade(LockGuard writer) {
   recipes::Hold hold = writer.detach();
-  if (!hold) return {ErrorCode::bad_arguments, {}};
-  return guarded(guards_,
-                 lock_.run([&](recipes::ReadWriteLock& lock) { return lock.downgrade(std::move(hold)); }));
+  if (!hold && !guards_.loop->is_inherited()) return {ErrorCode::bad_arguments, {}};
+  const uint64_t caller = number_of_this_thread();
+  return guarded(guards_, lock_.run([&](recipes::ReadWriteLock& lock) {
+    return lock.downgrade_as(caller, std::move(hold));
+  }));
 }
 
 bool MultiLock::Guards::is_lost() const {
@@ -135,9 +128,8 @@ bool MultiLock::Guards::is_lost() const {
 
 MultiLock::MultiLock(BlockingClient& zk, const std::vector<std::string>& paths, LockOptions options)
     : lock_(zk) {
-  options.on_revoke = lock_.callbacks().wrap(std::move(options.on_revoke));
   for (const std::string& path : std::set(paths.begin(), paths.end())) guards_.push_back({zk.loop(), path});
-  lock_.create(paths, options);
+  lock_.create(paths, with_callbacks(std::move(options), lock_.callbacks()));
 }
 
 Outcome<MultiLock::Guards> MultiLock::acquire(const Limits& limits) {
@@ -151,7 +143,7 @@ Outcome<MultiLock::Guards> MultiLock::try_acquire(const Limits& limits) {
 
 Outcome<MultiLock::Guards> MultiLock::take(bool wait, const Limits& limits) {
   for (const GuardIssuer& guards : guards_) guards.release_lost(limits);
-  auto holds = lock_.run(wait ? &recipes::MultiLock::acquire : &recipes::MultiLock::try_acquire, limits);
+  auto holds = lock_.run(&recipes::MultiLock::acquire_as, number_of_this_thread(), wait, limits);
   std::vector<recipes::Hold>& all = holds.value.all;
   std::vector<std::stop_token> group;
   group.reserve(all.size());
@@ -170,11 +162,13 @@ Semaphore::Semaphore(BlockingClient& zk, const std::string& path, int32_t leases
 
 Outcome<LockGuard> Semaphore::acquire(const Limits& limits) {
   if (limits.deadline.passed()) return try_acquire(single_attempt(limits));
-  return ask_for_guard(guards_, semaphore_, &recipes::Semaphore::acquire, limits);
+  guards_.release_lost(limits);
+  return guarded(guards_, semaphore_.run(&recipes::Semaphore::acquire, limits));
 }
 
 Outcome<LockGuard> Semaphore::try_acquire(const Limits& limits) {
-  return ask_for_guard(guards_, semaphore_, &recipes::Semaphore::try_acquire, limits);
+  guards_.release_lost(limits);
+  return guarded(guards_, semaphore_.run(&recipes::Semaphore::try_acquire, limits));
 }
 
 Outcome<std::vector<std::string>> Semaphore::holders(const Limits& limits) const {
@@ -183,18 +177,16 @@ Outcome<std::vector<std::string>> Semaphore::holders(const Limits& limits) const
 
 Election::Election(BlockingClient& zk, const std::string& path, LockOptions options)
     : guards_{zk.loop(), path}, election_(zk) {
-  options.on_revoke = election_.callbacks().wrap(std::move(options.on_revoke));
-  options.reentrant = false;  // it would make every thread that shares this object the leader
-  election_.create(path, options);
+  election_.create(path, with_callbacks(std::move(options), election_.callbacks()));
 }
 
 Outcome<LockGuard> Election::campaign(const Limits& limits) {
   if (limits.deadline.passed()) return try_campaign(single_attempt(limits));
-  return ask_for_guard(guards_, election_, &recipes::Election::campaign, limits);
+  return ask_for_guard(guards_, election_, &recipes::Election::campaign_as, limits, true);
 }
 
 Outcome<LockGuard> Election::try_campaign(const Limits& limits) {
-  return ask_for_guard(guards_, election_, &recipes::Election::try_campaign, limits);
+  return ask_for_guard(guards_, election_, &recipes::Election::campaign_as, limits, false);
 }
 
 Outcome<Nothing> Election::proclaim(const std::string& identifier, const Limits& limits) {
@@ -205,14 +197,16 @@ Outcome<Leader> Election::leader(const Limits& limits) const {
   return election_.run(&recipes::Election::leader, limits);
 }
 
-Subscription Election::observe(recipes::Election::Tell observer) {
+Subscription Election::observe(recipes::Election::Tell observer, recipes::OnWatchError on_error) {
   return election_.loop()->subscribe([&](const CallbackScope& callbacks) -> std::shared_ptr<void> {
-    return election_.call(&recipes::Election::observe, callbacks.wrap(std::move(observer)));
+    return election_.call(&recipes::Election::observe, callbacks.wrap(std::move(observer)),
+                          callbacks.wrap(std::move(on_error)));
   });
 }
 
 LeaderLatch::LeaderLatch(BlockingClient& zk, const std::string& path, LatchOptions options)
     : guards_{zk.loop(), path}, latch_(zk) {
+  latch_.callbacks().make_urgent();
   options.on_gained = delaying_handover(guards_, latch_, std::move(options.on_gained));
   options.on_lost = delaying_handover(guards_, latch_, std::move(options.on_lost));
   options.on_failed = latch_.callbacks().wrap(std::move(options.on_failed));

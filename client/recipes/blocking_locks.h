@@ -34,8 +34,9 @@ using recipes::LockOptions;
 using recipes::Naming;
 using recipes::SemaphoreOptions;
 
-// Threads that share a Lock exclude each other as separate processes do. LockOptions::reentrant applies to
-// the thread that acquired the lock. A guard may outlive its Lock, but on_revoke ends with the Lock.
+// Threads that share a Lock exclude each other as separate processes do. In every class of this file,
+// LockOptions::reentrant applies to the thread that acquired the lock. A guard may outlive its Lock, but
+// on_revoke ends with the Lock.
 class Lock {
  public:
   Lock(BlockingClient& zk, std::string path, LockOptions options = {});
@@ -47,13 +48,7 @@ class Lock {
   Outcome<std::vector<std::string>> nodes(const Limits& limits = {}) const;
 
  private:
-  Outcome<LockGuard> take(bool wait, const Limits& limits);
-
   const GuardIssuer guards_;
-  LockOptions options_;
-  // The last thread that acquired the lock, and the object that it used. Used on the client thread.
-  uint64_t owner_ = 0;
-  std::shared_ptr<recipes::Lock> owners_lock_;
   OnClientThread<recipes::Lock> lock_;
 };
 
@@ -80,6 +75,8 @@ class ReadWriteLock {
 class MultiLock {
  public:
   struct Guards {
+    using IsLockHandle = void;
+
     std::vector<LockGuard> all;  // in the order of the paths
     bool is_lost() const;
   };
@@ -118,7 +115,8 @@ class Election {
   [[nodiscard]] Outcome<LockGuard> try_campaign(const Limits& limits = {});
   Outcome<Nothing> proclaim(const std::string& identifier, const Limits& limits = {});
   Outcome<Leader> leader(const Limits& limits = {}) const;
-  [[nodiscard]] Subscription observe(recipes::Election::Tell observer);
+  [[nodiscard]] Subscription observe(recipes::Election::Tell observer,
+                                     recipes::OnWatchError on_error = nullptr);
 
  private:
   const GuardIssuer guards_;
@@ -127,8 +125,9 @@ class Election {
 
 // Start the leader's work on another thread in on_gained, and stop and join it in on_lost. While the session
 // lives, no other candidate leads until both callbacks have returned and every guard from hold() is released.
-// All callbacks of a client run one at a time, so a slow one delays on_lost; is_leader() is never delayed.
-// The destructor gives up the leadership without calling on_lost, so stop the work first.
+// The callbacks of one latch run one at a time. They wait at most 100 ms for the client's other callbacks,
+// and then run beside them on another thread, so protect what they share with a mutex. The destructor gives
+// up the leadership without calling on_lost, so stop the work first.
 class LeaderLatch {
  public:
   LeaderLatch(BlockingClient& zk, const std::string& path, LatchOptions options = {});
@@ -138,7 +137,7 @@ class LeaderLatch {
   std::optional<Zxid> fence() const;
   // A guard of the current term, for work that on_lost does not stop. Empty unless is_leader().
   [[nodiscard]] LockGuard hold() const;
-  // Counts as asking again, also inside on_lost. Do not wait here without a deadline in any other callback:
+  // Counts as asking again, also inside on_lost. Do not wait here without a deadline in on_gained:
   // the next term needs on_lost to run first.
   Outcome<Zxid> until_leader(const Limits& limits = {}) const;
   Outcome<Nothing> proclaim(const std::string& identifier, const Limits& limits = {});

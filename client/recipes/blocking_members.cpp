@@ -126,6 +126,10 @@ void ServiceProvider::note_error(const ServiceInstance& instance) {
   provider_.call(&recipes::ServiceProvider::note_error, instance);
 }
 
+ErrorCode ServiceProvider::error() const {
+  return provider_.call(&recipes::ServiceProvider::error);
+}
+
 ServiceProvider::Instances ServiceProvider::instances() const {
   return provider_.call(&recipes::ServiceProvider::instances);
 }
@@ -176,6 +180,7 @@ SetPartitioner::SetPartitioner(BlockingClient& zk, const std::string& path,
 }
 
 SetPartitioner::State SetPartitioner::state() const {
+  if (partitioner_.loop()->is_inherited()) return State::failure;
   return partitioner_.call(&recipes::SetPartitioner::state);
 }
 
@@ -192,7 +197,9 @@ void SetPartitioner::release_set() {
 }
 
 Outcome<SetPartitioner::State> SetPartitioner::next_state(State seen, const Limits& limits) const {
-  return partitioner_.run(&recipes::SetPartitioner::next_state, seen, limits);
+  Outcome<State> next = partitioner_.run(&recipes::SetPartitioner::next_state, seen, limits);
+  if (next.forked()) next.value = State::failure;
+  return next;
 }
 
 }  // namespace paddock::blocking

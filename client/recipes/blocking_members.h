@@ -95,6 +95,7 @@ class ServiceProvider {
   std::optional<ServiceInstance> pick();
   void note_error(const ServiceInstance& instance);
   Instances instances() const;
+  ErrorCode error() const;
 
  private:
   OnClientThread<recipes::ServiceProvider> provider_;

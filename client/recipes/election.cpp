@@ -1,7 +1,7 @@
 #include "client/recipes/election.h"
 
 #include "client/recipes/line.h"
-#include "client/recipes/watch.h"
+#include "client/recipes/watch_end.h"
 
 namespace paddock::recipes {
 namespace {
@@ -32,13 +32,15 @@ Election::Election(ClientPtr zk, std::string path, LockOptions options)
     : zk_(zk), path_(path), lock_(zk, path, std::move(options)) {}
 
 Async<Outcome<Hold>> Election::campaign(Limits limits) {
-  Outcome<Hold> hold = co_await lock_.acquire(limits);
-  if (hold) leadership_ = hold.value.holding();
-  co_return hold;
+  return campaign_as(0, true, std::move(limits));
 }
 
 Async<Outcome<Hold>> Election::try_campaign(Limits limits) {
-  Outcome<Hold> hold = co_await lock_.try_acquire(limits);
+  return campaign_as(0, false, std::move(limits));
+}
+
+Async<Outcome<Hold>> Election::campaign_as(uint64_t caller, bool wait, Limits limits) {
+  Outcome<Hold> hold = co_await lock_.acquire_as(caller, wait, limits);
   if (hold) leadership_ = hold.value.holding();
   co_return hold;
 }
@@ -52,32 +54,49 @@ Async<Outcome<Leader>> Election::leader(Limits limits) {
   return leader_of(zk_, path_, std::move(limits), nullptr);
 }
 
-std::unique_ptr<Background> Election::observe(Tell tell) {
-  const auto work = [zk = zk_, path = path_, tell](std::stop_token stop) -> Async<void> {
+std::unique_ptr<Background> Election::observe(Tell tell, OnWatchError on_error) {
+  const auto work = [zk = zk_, path = path_, tell, on_error](std::stop_token stop) -> Async<void> {
     client::Wakeup wake(zk->executor());
     // The watch says when the line moves; who is at its head is read behind that.
-    const ChildrenWatch line(
-        zk, path, [notify = wake.notifier()](const std::optional<std::vector<std::string>>&) { notify(); });
+    const auto notify = [notify = wake.notifier()](const auto&) { notify(); };
+    const ChildrenWatch line(zk, path, notify, notify);
     client::Subscription identifier_changes;
     const OnLeaderNode follow = [&](const std::string& node) {
-      identifier_changes =
-          zk->listen_events(node, [notify = wake.notifier()](const client::Event&) { notify(); });
+      identifier_changes = own_watches(zk, node, wake);
     };
     // A new session has no watch on the leader's node.
-    const auto states = zk->listen_state([notify = wake.notifier()](const client::ConnectionState& state) {
-      if (state == client::ConnectionState::connected) notify();
+    const auto states = zk->listen_state([notify](const client::ConnectionState& state) {
+      if (state == client::ConnectionState::connected) notify(state);
     });
-    const Limits limits(Deadline::never(), stop);
     bool first = true;
+    ErrorCode reported = ErrorCode::ok;
+    const auto report = [&](ErrorCode err) {
+      if (!on_error || stop.stop_requested() || std::exchange(reported, err) == err) return;
+      first = true;
+      on_error(err);
+    };
+    const auto outages = listen_outages(zk, [&] { report(ErrorCode::connection_loss); });
+    const Limits limits(Deadline::never(), stop);
     std::optional<Leader> told;
     for (;;) {
       const bool notified = co_await wake.wait(limits);
       if (!notified) co_return;
       const Outcome<Leader> found = co_await leader_of(zk, path, limits, follow);
       if (stop.stop_requested()) co_return;
-      // The next session finds the line as it was perhaps, and the watch has nothing to tell then.
-      if (found.err == ErrorCode::session_expired && !zk->ended()) wake.notify();
-      if (!found && found.err != ErrorCode::no_node) continue;
+      if (zk->ended() || found.err == ErrorCode::bad_arguments) {
+        report(zk->ended() ? ErrorCode::session_expired : found.err);
+        co_return;
+      }
+      if (!found && found.err != ErrorCode::no_node) {
+        // No event reports the end of an error. The next session can be asked at once.
+        if (found.err != ErrorCode::session_expired) {
+          report(found.err);
+          co_await client::pause_ms(zk->executor(), kLookAgainMs, stop);
+        }
+        wake.notify();
+        continue;
+      }
+      reported = ErrorCode::ok;
       const std::optional<Leader> now = found ? std::optional<Leader>(found.value) : std::nullopt;
       if (!std::exchange(first, false) && now == told) continue;
       told = now;

@@ -26,6 +26,7 @@
 
 #include "client/recipes/background.h"
 #include "client/recipes/lock.h"
+#include "client/recipes/watch.h"
 
 namespace paddock::recipes {
 
@@ -50,9 +51,13 @@ class Election {
   // Who leads at this moment; no_node: nobody.
   Async<Outcome<Leader>> leader(Limits limits = {});
   // Told of every leader, in order, and of nobody in between where that lasts; until the result goes. Also
-  // called when the leader changes its identifier.
+  // called when the leader changes its identifier. It recovers from errors and reports them as DataWatch
+  // does.
   using Tell = std::function<void(const std::optional<Leader>&)>;
-  [[nodiscard]] std::unique_ptr<Background> observe(Tell tell);
+  [[nodiscard]] std::unique_ptr<Background> observe(Tell tell, OnWatchError on_error = nullptr);
+
+  // For the blocking interface: see Lock::acquire_as.
+  Async<Outcome<Hold>> campaign_as(uint64_t caller, bool wait, Limits limits);
 
  private:
   const ClientPtr zk_;

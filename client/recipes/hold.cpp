@@ -113,6 +113,7 @@ Async<ErrorCode> Holding::end() {
     const ErrorCode further = co_await client::remove_surely(zk_, path);
     if (err == ErrorCode::ok) err = further;
   }
+  zk_->forget_watches(node_.path);  // it remains if the node is another holder's or could not be deleted
   co_return err;
 }
 

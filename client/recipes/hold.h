@@ -30,6 +30,7 @@
 #include <optional>
 #include <stop_token>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "client/coroutine.h"
@@ -123,6 +124,7 @@ class Hold {
   struct Share;
 
  public:
+  using IsLockHandle = void;
   // Refers to a handle without keeping its lock.
   using Reference = std::weak_ptr<Share>;
   Hold() = default;
@@ -145,6 +147,20 @@ class Hold {
   std::stop_token lost() const { return share_->holding->lost(); }
   // Exempts this handle from "Asking again" above.
   void keep_until_released() const { share_->holding->keep(); }
+
+  // The compiler warns if these are called on a temporary handle.
+  template <class = void>
+  PADDOCK_DROPS_LOCK explicit operator bool() && {
+    return share_ != nullptr;
+  }
+  template <class = void>
+  PADDOCK_DROPS_LOCK Zxid fence() && {
+    return std::as_const(*this).fence();
+  }
+  template <class = void>
+  PADDOCK_DROPS_LOCK std::stop_token lost() && {
+    return std::as_const(*this).lost();
+  }
 
   Reference reference() const { return share_; }
   // Another handle of the same node. Empty if all were released.

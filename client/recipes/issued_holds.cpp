@@ -55,4 +55,22 @@ Async<Outcome<Hold>> IssuedHolds::ask(std::shared_ptr<State> state, Async<Outcom
   co_return hold;
 }
 
+void ReentrantHolds::record(uint64_t caller, std::span<const Hold> holds) {
+  std::erase_if(held_, [caller](const auto& entry) {
+    return entry.first == caller ||
+           std::ranges::any_of(entry.second, [](const auto& one) { return one.expired(); });
+  });
+  for (const Hold& hold : holds) held_[caller].push_back(hold.reference());
+}
+
+std::vector<Hold> ReentrantHolds::again(uint64_t caller) const {
+  const auto found = held_.find(caller);
+  if (found == held_.end()) return {};
+  std::vector<Hold> holds;
+  for (const Hold::Reference& reference : found->second) {
+    if (holds.emplace_back(Hold::again(reference)).is_lost()) return {};
+  }
+  return holds;
+}
+
 }  // namespace paddock::recipes

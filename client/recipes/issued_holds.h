@@ -7,6 +7,8 @@
 // Thread rule: the client's executor.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <memory>
 #include <span>
 #include <vector>
@@ -67,6 +69,17 @@ class IssuedHolds {
   static Async<Outcome<Hold>> ask(std::shared_ptr<State> state, Async<Outcome<Hold>> attempt, Limits limits);
 
   std::shared_ptr<State> state_ = std::make_shared<State>();
+};
+
+// LockOptions::reentrant: what each caller of one recipe object acquired last. It keeps no lock alive.
+class ReentrantHolds {
+ public:
+  void record(uint64_t caller, std::span<const Hold> holds);
+  // New handles of the same nodes. Empty if one of them is released or lost.
+  std::vector<Hold> again(uint64_t caller) const;
+
+ private:
+  std::map<uint64_t, std::vector<Hold::Reference>> held_;
 };
 
 }  // namespace paddock::recipes

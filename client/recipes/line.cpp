@@ -144,7 +144,7 @@ Async<std::optional<Turn>> look(ClientPtr zk, LineOptions options, Place place, 
   if (!options.patient) co_return kGivenUp;
 
   const std::string path = child_path(options.directory, *before);
-  watching = zk->listen_events(path, [notify = wake.notifier()](const client::Event&) { notify(); });
+  watching = own_watches(zk, path, wake);
   const ErrorCode err = co_await watch_end(zk, path, limits);
   // Gone already, or unknown after a new session: look again.
   const bool passed = err == ErrorCode::no_node || err == ErrorCode::session_expired;

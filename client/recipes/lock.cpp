@@ -13,34 +13,28 @@ Lock::Lock(ClientPtr zk, std::string path, LockOptions options)
     : zk_(std::move(zk)), path_(std::move(path)), options_(std::move(options)) {}
 
 Async<Outcome<Hold>> Lock::acquire(Limits limits) {
-  return take(true, std::move(limits));
+  return acquire_as(0, true, std::move(limits));
 }
 
 Async<Outcome<Hold>> Lock::try_acquire(Limits limits) {
-  return take(false, std::move(limits));
+  return acquire_as(0, false, std::move(limits));
 }
 
-Async<Outcome<Hold>> Lock::take(bool patient, Limits limits) {
+Async<Outcome<Hold>> Lock::acquire_as(uint64_t caller, bool wait, Limits limits) {
   zk_->thread_check().require("Lock::acquire");
-  if (options_.reentrant) {
-    Hold again = Hold::again(held_);
-    if (again && !again.is_lost()) co_return Outcome<Hold>{ErrorCode::ok, std::move(again)};
-  }
+  std::vector<Hold> again = held_.again(caller);
+  if (!again.empty()) co_return Outcome<Hold>{ErrorCode::ok, std::move(again.front())};
   LineOptions line;
   line.directory = path_;
   line.naming = options_.naming;
   line.parents = options_.parents;
   line.data = options_.identifier;
   line.lost_when = options_.lost_when;
-  line.patient = patient;
-  if (options_.on_revoke) {
-    line.on_data = [asked = options_.on_revoke](const std::string& data) {
-      if (data == kRevoke) asked();
-    };
-  }
+  line.patient = wait;
+  line.on_data = revoke_listener(options_);
   Async<Outcome<Hold>> attempt = issued_.ask(stand_in_line(zk_, line, limits), limits);
   Outcome<Hold> hold = co_await std::move(attempt);
-  if (hold) held_ = hold.value.reference();
+  if (hold && options_.reentrant) held_.record(caller, {&hold.value, 1});
   co_return hold;
 }
 
@@ -55,6 +49,13 @@ Async<Outcome<std::vector<std::string>>> Lock::nodes(Limits limits) {
   for (const Position& position : one_per_contender(line.value))
     paths.value.push_back(child_path(path_, position.name));
   co_return paths;
+}
+
+Holding::OnData revoke_listener(const LockOptions& options) {
+  if (!options.on_revoke) return nullptr;
+  return [asked = options.on_revoke](const std::string& data) {
+    if (data == kRevoke) asked();
+  };
 }
 
 Async<Outcome<Nothing>> revoke(ClientPtr zk, std::string node) {

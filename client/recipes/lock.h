@@ -53,15 +53,21 @@ class Lock {
   // Their nodes, in order: the first is the one to revoke().
   Async<Outcome<std::vector<std::string>>> nodes(Limits limits = {});
 
- private:
-  Async<Outcome<Hold>> take(bool patient, Limits limits);
+  // For the blocking interface: acquire() or try_acquire() for one of several callers, each of which is a
+  // separate holder for LockOptions::reentrant. The functions above use caller 0.
+  Async<Outcome<Hold>> acquire_as(uint64_t caller, bool wait, Limits limits);
 
+ private:
   const ClientPtr zk_;
   const std::string path_;
   const LockOptions options_;
-  Hold::Reference held_;
+  ReentrantHolds held_;
   IssuedHolds issued_;
 };
+
+// For authors of recipes: calls options.on_revoke when the holder's node is revoked. Null without that
+// option.
+Holding::OnData revoke_listener(const LockOptions& options);
 
 // Asks the holder of this node, as Curator's Revoker does.
 Async<Outcome<Nothing>> revoke(ClientPtr zk, std::string node);

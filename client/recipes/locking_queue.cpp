@@ -5,6 +5,8 @@
 
 #include "client/helpers.h"
 #include "client/recipes/naming.h"
+#include "client/recipes/queue_backlog.h"
+#include "client/recipes/watch_end.h"
 
 namespace paddock::recipes {
 namespace {
@@ -62,24 +64,23 @@ Async<Outcome<Taken>> take_entry(ClientPtr zk, Paths paths, std::string name) {
   co_return Outcome<Taken>{ErrorCode::ok, std::move(taken)};
 }
 
-Async<Outcome<Taken>> take_some(ClientPtr zk, Paths paths, std::stop_token stop) {
+Async<Outcome<Taken>> take_some(ClientPtr zk, Paths paths, std::shared_ptr<QueueBacklog> backlog,
+                                std::stop_token stop) {
   client::Wakeup wake(zk->executor());
-  const auto notify = [notify = wake.notifier()](const client::Event&) { notify(); };
-  const auto items = zk->listen_events(paths.entries, notify);
-  const auto marks = zk->listen_events(paths.taken, notify);
+  const auto items = own_watches(zk, paths.entries, wake);
+  const auto marks = own_watches(zk, paths.taken, wake);
   const auto states =
       zk->listen_state([notify = wake.notifier()](const client::ConnectionState&) { notify(); });
   const Limits limits(Deadline::never(), stop);
-  const auto list_entries = [zk, limits, path = paths.entries] {
-    return zk->under(limits).async_children(path, true, use_awaitable);
-  };
-  const auto list_taken = [zk, limits, path = paths.taken] {
-    return zk->under(limits).async_children(path, true, use_awaitable);
-  };
-  for (;;) {
-    const Outcome<Children> entries = co_await client::retried(list_entries);
+  // The first pass uses the names that are known. Later ones list the entries and set the watches for a wait.
+  for (bool lists = backlog->empty();; lists = true) {
+    Async<ErrorCode> update = lists ? backlog->list(true, limits) : backlog->refresh(false, limits);
+    const ErrorCode entries = co_await std::move(update);
+    const auto list_taken = [&] {
+      return zk->under(limits).async_children(paths.taken, lists, use_awaitable);
+    };
     const Outcome<Children> taken = co_await client::retried(list_taken);
-    const ErrorCode err = entries ? taken.err : entries.err;
+    const ErrorCode err = entries == ErrorCode::ok ? taken.err : entries;
     if (err == ErrorCode::no_node) {
       const Outcome<Nothing> made = co_await ensure_paths(zk, paths, limits);
       if (!made) co_return Outcome<Taken>{made.err, {}};
@@ -88,12 +89,23 @@ Async<Outcome<Taken>> take_some(ClientPtr zk, Paths paths, std::stop_token stop)
     if (err == ErrorCode::session_expired && !zk->ended()) continue;
     if (err != ErrorCode::ok) co_return Outcome<Taken>{err, {}};
     const std::set<std::string> others(taken.value.names.begin(), taken.value.names.end());
-    for (const std::string& name : in_order(QueueLayout::kazoo, entries.value.names)) {
-      if (others.contains(name)) continue;
-      Outcome<Taken> mine = co_await take_entry(zk, paths, name);
+    for (auto name = backlog->first(); name && !stop.stop_requested(); name = backlog->after(*name)) {
+      if (others.contains(*name)) continue;
+      if (!lists) {
+        // A read costs less than a mark for an item that another consumer has finished.
+        const std::string path = child_path(paths.entries, *name);
+        const Outcome<client::Stat> entry =
+            co_await zk->under(limits).async_exists(path, false, use_awaitable);
+        if (entry.err == ErrorCode::no_node) {
+          backlog->erase(*name);
+          continue;
+        }
+      }
+      Outcome<Taken> mine = co_await take_entry(zk, paths, *name);
       const bool passed = mine.err == ErrorCode::no_node || mine.err == ErrorCode::session_expired;
       if (!passed) co_return mine;
     }
+    if (!lists) continue;
     const bool notified = co_await wake.wait(limits);
     if (!notified) co_return Outcome<Taken>{ErrorCode::operation_timeout, {}};
   }
@@ -102,7 +114,9 @@ Async<Outcome<Taken>> take_some(ClientPtr zk, Paths paths, std::stop_token stop)
 }  // namespace
 
 LockingQueue::LockingQueue(ClientPtr zk, std::string path)
-    : zk_(std::move(zk)), paths_{path + "/entries", path + "/taken"} {}
+    : zk_(std::move(zk)),
+      paths_{path + "/entries", path + "/taken"},
+      backlog_(std::make_shared<QueueBacklog>(zk_, paths_.entries, QueueLayout::kazoo)) {}
 
 Async<Outcome<Nothing>> LockingQueue::put(std::string data, int32_t priority, Limits limits) {
   std::vector<std::string> items;
@@ -128,7 +142,9 @@ Async<Outcome<Nothing>> LockingQueue::put_all(std::vector<std::string> items, in
 }
 
 Async<Outcome<Taken>> LockingQueue::take(Limits limits) {
-  const auto work = [zk = zk_, paths = paths_](std::stop_token stop) { return take_some(zk, paths, stop); };
+  const auto work = [zk = zk_, paths = paths_, backlog = backlog_](std::stop_token stop) {
+    return take_some(zk, paths, backlog, stop);
+  };
   co_return co_await client::abandonable<Taken>(zk_, limits, work);
 }
 
@@ -141,6 +157,7 @@ Async<Outcome<Nothing>> LockingQueue::finish(Taken taken, Limits limits) {
   while (!taken.mine.is_lost()) {
     const Outcome<client::TransactionResults> removed =
         co_await zk_->under(limits).async_commit(done, use_awaitable);
+    if (removed) backlog_->erase(taken.name);
     if (removed.err != ErrorCode::connection_loss)
       co_return Outcome<Nothing>{removed.err, {}, limits.cause()};
     const auto sync = [zk = zk_, limits, path = paths_.entries] {

@@ -3,9 +3,12 @@
 //
 //   <path>/entries/entry-100-0000000007  the item
 //   <path>/taken/entry-100-0000000007    somebody's, ephemeral
+//
+// Like a Queue, it remembers the names of the items. take() lists only the items that are being processed.
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -18,6 +21,8 @@ class LockingQueue {
  public:
   // An item that is ours for as long as `mine` is not lost; dropped, it goes back into the queue.
   struct Taken {
+    using IsLockHandle = void;
+
     std::string data;
     std::string name;
     Hold mine;
@@ -43,6 +48,7 @@ class LockingQueue {
  private:
   const ClientPtr zk_;
   const Paths paths_;
+  const std::shared_ptr<QueueBacklog> backlog_;
 };
 
 }  // namespace paddock::recipes

@@ -15,21 +15,24 @@ MultiLock::MultiLock(ClientPtr zk, std::vector<std::string> paths, LockOptions o
 }
 
 Async<Outcome<MultiLock::Holds>> MultiLock::acquire(Limits limits) {
-  return take(true, std::move(limits));
+  return acquire_as(0, true, std::move(limits));
 }
 
 Async<Outcome<MultiLock::Holds>> MultiLock::try_acquire(Limits limits) {
-  return take(false, std::move(limits));
+  return acquire_as(0, false, std::move(limits));
 }
 
-Async<Outcome<MultiLock::Holds>> MultiLock::take(bool wait, Limits limits) {
+Async<Outcome<MultiLock::Holds>> MultiLock::acquire_as(uint64_t caller, bool wait, Limits limits) {
   zk_->thread_check().require("MultiLock::acquire");
+  Holds again{held_.again(caller)};
+  if (!again.all.empty()) co_return Outcome<Holds>{ErrorCode::ok, std::move(again)};
   IssuedHolds::Request request(issued_);
   co_await request.release_lost(limits);
   for (;;) {
     Outcome<Holds> holds = co_await take_each(wait, limits);
     if (!holds.value.is_lost()) {
       if (holds) request.granted(holds.value.all);
+      if (holds && options_.reentrant) held_.record(caller, holds.value.all);
       co_return holds;
     }
     for (Hold& hold : holds.value.all) co_await hold.release(limits);

@@ -1,6 +1,6 @@
 // MultiLock: acquires all of several Locks or none. It takes them in the order of their paths, so two
-// programs that list them differently cannot deadlock. LockOptions::reentrant does not apply: a holder that
-// asks again waits for itself.
+// programs that list them differently cannot deadlock. With LockOptions::reentrant, a holder of all the locks
+// that asks again gets new handles at once.
 //
 // The result is lost as soon as one of its locks is. A request first releases all locks of this object's lost
 // results, so stop the work before you ask again, and give each coroutine its own MultiLock. If a lock is
@@ -25,6 +25,8 @@ class MultiLock {
  public:
   // What holds all of them. Lost as soon as one of them is lost.
   struct Holds {
+    using IsLockHandle = void;
+
     std::vector<Hold> all;  // in the order of the paths
     bool is_lost() const;
   };
@@ -36,13 +38,16 @@ class MultiLock {
   // Does not wait for a lock. operation_timeout with Outcome::busy(): another contender has one of them.
   Async<Outcome<Holds>> try_acquire(Limits limits = {});
 
+  // For the blocking interface: see Lock::acquire_as.
+  Async<Outcome<Holds>> acquire_as(uint64_t caller, bool wait, Limits limits);
+
  private:
-  Async<Outcome<Holds>> take(bool wait, Limits limits);
   Async<Outcome<Holds>> take_each(bool wait, Limits limits);
 
   const ClientPtr zk_;
   std::vector<std::string> paths_;
   const LockOptions options_;
+  ReentrantHolds held_;
   IssuedHolds issued_;
 };
 

@@ -1,6 +1,7 @@
 #include "client/recipes/own_node.h"
 
 #include "client/helpers.h"
+#include "client/recipes/watch_end.h"
 #include "protocol/base/paths.h"
 
 namespace paddock::recipes {
@@ -71,6 +72,12 @@ Async<ErrorCode> have_node(ClientPtr zk, OwnNode wanted) {
     }
     if (err != ErrorCode::ok) co_return err;
   }
+}
+
+Deadline next_attempt(ErrorCode err) {
+  const bool is_settled =
+      err == ErrorCode::ok || err == ErrorCode::node_exists || err == ErrorCode::bad_arguments;
+  return is_settled ? Deadline::never() : Deadline::in_ms(kLookAgainMs);
 }
 
 OurSessions::OurSessions(const ClientPtr& zk) {

@@ -30,6 +30,10 @@ struct OwnNode {
 // One attempt to have it; leaves a watch on the path.
 Async<ErrorCode> have_node(ClientPtr zk, OwnNode wanted);
 
+// How long to wait for an event after have_node() has returned `err`. No event reports the end of an error
+// such as no_auth or quota_exceeded.
+Deadline next_attempt(ErrorCode err);
+
 // The sessions that this client has had since: of one that we take to be over the servers may know nothing
 // yet, and what it has made is there.
 class OurSessions {

@@ -3,6 +3,8 @@
 // Thread rule: any thread.
 #pragma once
 
+#include <pthread.h>
+
 #include <map>
 #include <memory>
 #include <mutex>
@@ -19,7 +21,10 @@ std::shared_ptr<T> per_client(const client::ClientPtr& zk, const Args&... args) 
     std::mutex lock;
     std::map<const client::AsyncClient*, std::weak_ptr<T>> instances;
   };
-  static auto* const table = new Table;  // never destroyed: client threads may still run during exit()
+  static auto* table = new Table;  // never destroyed: client threads may still run during exit()
+  // Another thread may hold the mutex during fork(), and the child has no use for its parent's entries.
+  [[maybe_unused]] static const int kRegistered =
+      ::pthread_atfork(nullptr, nullptr, [] { table = new Table; });
   const std::scoped_lock guard(table->lock);
   if (auto instance = table->instances[zk.get()].lock()) return instance;
   std::erase_if(table->instances, [](const auto& entry) { return entry.second.expired(); });

@@ -1,6 +1,7 @@
 #include "client/recipes/persistent_node.h"
 
 #include "client/recipes/own_node.h"
+#include "client/recipes/watch_end.h"
 
 namespace paddock::recipes {
 
@@ -32,13 +33,11 @@ Async<Outcome<Nothing>> PersistentNode::until_present(Limits limits) {
 
 Async<void> PersistentNode::keep(ClientPtr zk, std::string path, Parents parents,
                                  std::shared_ptr<State> state, std::stop_token stop) {
-  const auto events =
-      zk->listen_events(path, [notify = state->wake.notifier()](const client::Event&) { notify(); });
+  const auto events = own_watches(zk, path, state->wake);
   const auto states = zk->listen_state([state](const client::ConnectionState& now) {
     if (now == client::ConnectionState::lost) state->present = false;
     state->wake.notify();
   });
-  const Limits limits(Deadline::never(), stop);
   const OurSessions ours(zk);
   while (!stop.stop_requested() && !zk->ended()) {
     OwnNode node;
@@ -50,12 +49,14 @@ Async<void> PersistentNode::keep(ClientPtr zk, std::string path, Parents parents
     state->present = state->err == ErrorCode::ok;
     state->tried.ring();
     if (state->err == ErrorCode::session_expired || (state->present && node.data != state->data)) continue;
+    const Limits limits(next_attempt(state->err), stop);
     co_await state->wake.wait(limits);
   }
   state->over = true;
   state->tried.ring();
   const IsMeant is_ours = [&ours](const client::Stat& node) { return ours.contains(node.ephemeral_owner); };
-  if (state->present) co_await drop_node(zk, path, is_ours);
+  // After an error the node may exist, too.
+  if (state->err != ErrorCode::node_exists) co_await drop_node(zk, path, is_ours);
 }
 
 }  // namespace paddock::recipes

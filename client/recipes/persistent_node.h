@@ -32,7 +32,7 @@ class PersistentNode {
     return state_->present;
   }
   // Why it was not, then: node_exists, it is somebody else's; no_auth, ... It is tried again when the node
-  // changes, and with each connection.
+  // changes, with each connection, and every second after an error of the server.
   ErrorCode error() const {
     background_.thread().require("PersistentNode::error");
     return state_->err;

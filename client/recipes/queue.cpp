@@ -6,6 +6,8 @@
 
 #include "client/helpers.h"
 #include "client/recipes/naming.h"
+#include "client/recipes/queue_backlog.h"
+#include "client/recipes/watch_end.h"
 
 namespace paddock::recipes {
 namespace {
@@ -32,21 +34,19 @@ Async<Outcome<std::string>> take_item(ClientPtr zk, std::string path, Limits lim
   }
 }
 
-// The first item; nothing: there is none, and a watch is left on the directory. no_node: there is no
+// The first item; nothing: there is none, and `watch` has left a watch on the directory. no_node: there is no
 // directory, and so no watch.
-Async<Outcome<std::optional<std::string>>> take_first(ClientPtr zk, std::string path, QueueLayout layout,
+Async<Outcome<std::optional<std::string>>> take_first(ClientPtr zk, std::string path,
+                                                      std::shared_ptr<QueueBacklog> backlog, bool watch,
                                                       Limits limits) {
   using First = std::optional<std::string>;
-  const auto list = [zk, path, limits] {
-    return zk->under(limits).async_children(path, true, use_awaitable);
-  };
   for (;;) {
-    const Outcome<Children> children = co_await client::retried(list);
-    if (!children) co_return Outcome<First>{children.err, {}, limits.cause()};
-    const auto names = in_order(layout, children.value.names);
-    if (names.empty()) co_return Outcome<First>{};
-    for (const std::string& name : names) {
-      Outcome<std::string> item = co_await take_item(zk, child_path(path, name), limits);
+    const ErrorCode err = co_await backlog->refresh(watch, limits);
+    if (err != ErrorCode::ok) co_return Outcome<First>{err, {}, limits.cause()};
+    if (backlog->empty()) co_return Outcome<First>{};
+    for (First name = backlog->first(); name; name = backlog->first()) {
+      Outcome<std::string> item = co_await take_item(zk, child_path(path, *name), limits);
+      if (item || item.err == ErrorCode::no_node) backlog->erase(*name);
       if (item.err != ErrorCode::no_node)
         co_return Outcome<First>{item.err, std::move(item.value), limits.cause()};
     }
@@ -85,7 +85,10 @@ std::vector<std::string> in_order(QueueLayout layout, const std::vector<std::str
 }
 
 Queue::Queue(ClientPtr zk, std::string path, QueueLayout layout)
-    : zk_(std::move(zk)), path_(std::move(path)), layout_(layout) {}
+    : zk_(std::move(zk)),
+      path_(std::move(path)),
+      layout_(layout),
+      backlog_(std::make_shared<QueueBacklog>(zk_, path_, layout)) {}
 
 Async<Outcome<Nothing>> Queue::put(std::string data, int32_t priority, Limits limits) {
   if (priority < 0 || priority > 999) co_return Outcome<Nothing>{ErrorCode::bad_arguments, {}};
@@ -101,7 +104,7 @@ Async<Outcome<Nothing>> Queue::put(std::string data, int32_t priority, Limits li
 }
 
 Async<Outcome<std::string>> Queue::try_take(Limits limits) {
-  Outcome<std::optional<std::string>> item = co_await take_first(zk_, path_, layout_, limits);
+  Outcome<std::optional<std::string>> item = co_await take_first(zk_, path_, backlog_, false, limits);
   const bool none = item && !item.value;
   co_return Outcome<std::string>{none ? ErrorCode::no_node : item.err, std::move(item.value).value_or(""),
                                  limits.cause()};
@@ -109,10 +112,10 @@ Async<Outcome<std::string>> Queue::try_take(Limits limits) {
 
 Async<Outcome<std::string>> Queue::take(Limits limits) {
   client::Wakeup wake(zk_->executor());
-  const auto events = zk_->listen_events(path_, [&wake](const client::Event&) { wake.notify(); });
+  const auto events = own_watches(zk_, path_, wake);
   const auto states = zk_->listen_state([&wake](const client::ConnectionState&) { wake.notify(); });
   for (;;) {
-    Outcome<std::optional<std::string>> item = co_await take_first(zk_, path_, layout_, limits);
+    Outcome<std::optional<std::string>> item = co_await take_first(zk_, path_, backlog_, true, limits);
     const bool again = item.err == ErrorCode::session_expired && !zk_->ended();
     if (again) continue;
     if (item.err == ErrorCode::no_node) {

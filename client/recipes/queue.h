@@ -2,11 +2,15 @@
 // (entry-100-..., lower priorities first) or with Curator's SimpleDistributedQueue and ZooKeeper's
 // DistributedQueue (qn-...). LockingQueue (locking_queue.h) is the one that loses nothing when a taker dies.
 //
+// A Queue remembers the names of the items, so keep one object while you drain a backlog. Each item then
+// costs the same however long the queue is, and a new item with a lower priority still comes first.
+//
 // Failure: connection_loss and operation_timeout of put(): it is unknown whether the item is in; of take(),
 // with an item in `value`: it may be ours or somebody else's. Nothing is done twice.
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -25,6 +29,8 @@ std::string item_prefix(QueueLayout layout, int32_t priority);
 
 inline constexpr int32_t kUsualPriority = 100;
 
+class QueueBacklog;
+
 class Queue {
  public:
   Queue(ClientPtr zk, std::string path, QueueLayout layout = QueueLayout::kazoo);
@@ -41,6 +47,7 @@ class Queue {
   const ClientPtr zk_;
   const std::string path_;
   const QueueLayout layout_;
+  const std::shared_ptr<QueueBacklog> backlog_;
 };
 
 }  // namespace paddock::recipes

@@ -1,9 +1,12 @@
 // ReadWriteLock: many readers or one writer, first come first served. In one line with kazoo's ReadLock and
 // WriteLock (Naming::kazoo), Curator's InterProcessReadWriteLock (Naming::curator), or both (Naming::bridge).
 //
-// Of LockOptions it has no use for `reentrant` and `on_revoke`, which are about one holder.
+// With LockOptions::reentrant, a reader may read again, and a writer may read or write again. They get
+// another handle of the node that they have, so a writer excludes everyone else until its last handle is
+// released.
 //
-// Whoever reads must not ask to write before giving that back: two who do wait for each other.
+// A reader must release its lock before it asks to write. Otherwise it waits for itself, or gets
+// bad_arguments with LockOptions::reentrant.
 //
 // A request first releases this object's lost handles (hold.h), so give each coroutine its own object.
 #pragma once
@@ -28,12 +31,18 @@ class ReadWriteLock {
   // says any more that a reader stands where a writer stood.
   Async<Outcome<Hold>> downgrade(Hold writer);
 
+  // For the blocking interface: see Lock::acquire_as. `claim` is read or write.
+  Async<Outcome<Hold>> acquire_as(uint64_t caller, Claim claim, bool wait, Limits limits);
+  Async<Outcome<Hold>> downgrade_as(uint64_t caller, Hold writer);
+
  private:
-  Async<Outcome<Hold>> take(Claim claim, bool patient, Limits limits);
+  Async<Outcome<Hold>> reenter(uint64_t caller, Claim claim, Async<Outcome<Hold>> attempt);
 
   const ClientPtr zk_;
   const std::string path_;
   const LockOptions options_;
+  ReentrantHolds readers_;
+  ReentrantHolds writers_;
   IssuedHolds issued_;
 };
 

@@ -4,6 +4,7 @@
 #include "client/pipelined_reads.h"
 #include "client/recipes/line.h"
 #include "client/recipes/session_heartbeat.h"
+#include "client/recipes/watch_end.h"
 
 namespace paddock::recipes {
 namespace {
@@ -63,8 +64,7 @@ Async<Outcome<Created>> make_lease(ClientPtr zk, Request request) {
 // Under the guard nobody else hands out leases, so a lease that is free now is ours.
 Async<Outcome<Hold>> lease_under_guard(ClientPtr zk, Request request, Hold guard, std::stop_token stop) {
   client::Wakeup wake(zk->executor());
-  const auto changes =
-      zk->listen_events(request.leases, [notify = wake.notifier()](const client::Event&) { notify(); });
+  const auto changes = own_watches(zk, request.leases, wake);
   const auto states =
       zk->listen_state([notify = wake.notifier()](const client::ConnectionState&) { notify(); });
   const Limits limits(Deadline::never(), stop);

@@ -52,6 +52,8 @@ class ServiceProvider {
     thread_.require("ServiceProvider::instances");
     return state_->instances;
   }
+  // Why the instances may be out of date (TreeCache::error).
+  ErrorCode error() const { return cache_.error(); }
 
  private:
   struct State {

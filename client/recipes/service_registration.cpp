@@ -4,6 +4,7 @@
 
 #include "client/recipes/naming.h"
 #include "client/recipes/own_node.h"
+#include "client/recipes/watch_end.h"
 
 namespace paddock::recipes {
 namespace {
@@ -66,15 +67,13 @@ ServiceRegistration::ServiceRegistration(ClientPtr zk, const std::string& base, 
 
 Async<void> ServiceRegistration::keep(ClientPtr zk, std::string path, StatePtr state, std::stop_token stop) {
   if (state->gone) co_return;  // what cannot be registered is not ours to take away either
-  const auto events =
-      zk->listen_events(path, [notify = state->wake.notifier()](const client::Event&) { notify(); });
+  const auto events = own_watches(zk, path, state->wake);
   const bool ephemeral = state->instance.type == ServiceType::dynamic;
   const OurSessions sessions(zk);
   const auto states = zk->listen_state([state](const ConnectionState& now) {
     if (now == ConnectionState::lost) state->present = false;
     state->wake.notify();
   });
-  const Limits limits(Deadline::never(), stop);
   int64_t session = 0;  // in which we have spoken last
   while (!stop.stop_requested() && !state->leaving && !zk->ended()) {
     const uint64_t wanted = state->wanted;
@@ -90,12 +89,15 @@ Async<void> ServiceRegistration::keep(ClientPtr zk, std::string path, StatePtr s
     if (err == ErrorCode::ok) session = zk->session_id().value;
     state->tell(err, wanted);
     if (err == ErrorCode::session_expired || state->wanted != wanted) continue;
+    const Limits limits(next_attempt(err), stop);
     if (!state->leaving) co_await state->wake.wait(limits);
   }
   const IsMeant is_ours = [&](const client::Stat& node) {
     return ephemeral ? sessions.contains(node.ephemeral_owner) : node.ephemeral_owner == 0;
   };
-  if (state->leaving || (ephemeral && state->present)) co_await drop_node(zk, path, is_ours);
+  // After an error the node may exist, too.
+  const bool may_exist = state->tried > 0 && state->err != ErrorCode::node_exists;
+  if (state->leaving || (ephemeral && may_exist)) co_await drop_node(zk, path, is_ours);
   if (state->err == ErrorCode::ok && zk->ended()) state->err = ErrorCode::session_expired;
   state->present = false;
   state->gone = true;

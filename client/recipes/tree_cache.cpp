@@ -1,6 +1,7 @@
 #include "client/recipes/tree_cache.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "client/pipelined_reads.h"
@@ -30,6 +31,7 @@ class ChangedPaths {
     if (event.type != client::EventType::data_changed) entry->second = events_;
   }
   bool empty() const { return ranks_.empty(); }
+  bool contains(const std::string& path) const { return ranks_.contains(path); }
   std::vector<std::string> take() {
     std::vector<std::pair<uint64_t, std::string>> ranked;
     for (const auto& [path, rank] : std::exchange(ranks_, {})) ranked.emplace_back(rank, path);
@@ -44,7 +46,102 @@ class ChangedPaths {
   uint64_t events_ = 0;
 };
 
+bool is_same_node(const client::Stat& a, const client::Stat& b) {
+  return a.czxid == b.czxid && a.ctime == b.ctime;
+}
+
+bool has_same_data(const client::Stat& a, const client::Stat& b) {
+  return a.mzxid == b.mzxid && a.mtime == b.mtime;
+}
+
 }  // namespace
+
+// Finds the changes that had no event (CheckSchedule). Each step checks the root and the next few nodes.
+struct TreeCache::Audit {
+  using Paths = std::vector<std::string>;
+
+  Audit(ClientPtr client, Place root, std::shared_ptr<State> cache, const ChangedPaths& pending)
+      : zk(std::move(client)), place(std::move(root)), state(std::move(cache)), touched(pending) {}
+
+  size_t reads_per_step() const {
+    return 1 + std::min(state->nodes.size() + unreadable.size(), client::kReadWindow);
+  }
+
+  Paths next_paths() {
+    std::set<std::string> next;
+    auto cached = state->nodes.upper_bound(last);
+    auto hidden = unreadable.upper_bound(last);
+    for (size_t i = 0; i < client::kReadWindow; ++i) {
+      if (cached != state->nodes.end()) next.insert((cached++)->first);
+      if (hidden != unreadable.end()) next.insert(*hidden++);
+    }
+    while (next.size() > client::kReadWindow) next.erase(std::prev(next.end()));
+    last = next.size() == client::kReadWindow ? *next.rbegin() : std::string();
+    if (last.empty())
+      std::erase_if(listed, [&](const auto& entry) { return !state->nodes.contains(entry.first); });
+    next.insert(place.path);
+    return {next.begin(), next.end()};
+  }
+
+  // Sorts the nodes into those that must be read and those whose children must be listed, and removes the
+  // deleted ones. Events arrive before responses, so a change that has an event is in `touched` by now.
+  void compare(const Paths& paths, const std::vector<Outcome<client::Stat>>& stats, Paths& stale,
+               Paths& parents) {
+    for (size_t i = paths.size(); i-- > 0;) {
+      if (stats[i].err != ErrorCode::no_node || touched.contains(paths[i])) continue;
+      unreadable.erase(paths[i]);
+      state->erase(paths[i]);
+    }
+    for (size_t i = 0; i < paths.size(); ++i) {
+      if (stats[i].err == ErrorCode::no_node || touched.contains(paths[i])) continue;
+      const client::Stat& now = stats[i].value;
+      const auto cached = state->nodes.find(paths[i]);
+      const bool is_current = cached != state->nodes.end() && is_same_node(cached->second.stat, now) &&
+                              has_same_data(cached->second.stat, now) &&
+                              cached->second.stat.aversion == now.aversion;
+      if (!is_current) stale.push_back(paths[i]);
+      if (now.num_children > 0 && place.holds(child_path(paths[i], "_")) && listed[paths[i]] != now.pzxid)
+        parents.push_back(paths[i]);
+    }
+  }
+
+  Async<ErrorCode> step(Limits limits) {
+    for (Paths level = next_paths(); !level.empty();) {
+      const client::ReadResults<client::Stat> stats = co_await client::stat_each(zk, level, limits);
+      if (limits.reached()) co_return ErrorCode::operation_timeout;
+      if (!stats) co_return stats.err;
+      Paths stale;
+      Paths parents;
+      compare(level, stats.value, stale, parents);
+      const ErrorCode err = co_await look_at(zk, stale, state, limits);
+      if (err != ErrorCode::ok) co_return err;
+      for (const std::string& path : stale) {
+        unreadable.erase(path);
+        if (!state->nodes.contains(path)) unreadable.insert(path);
+      }
+      const client::ReadResults<Children> lists = co_await client::list_each(zk, parents, limits);
+      if (!lists) co_return lists.err;
+      level.clear();
+      for (size_t i = 0; i < parents.size(); ++i) {
+        listed[parents[i]] = lists.value[i].value.stat.pzxid;
+        for (const std::string& name : lists.value[i].value.names) {
+          std::string child = child_path(parents[i], name);
+          if (!state->nodes.contains(child) && unreadable.insert(child).second)
+            level.push_back(std::move(child));
+        }
+      }
+    }
+    co_return ErrorCode::ok;
+  }
+
+  const ClientPtr zk;
+  const Place place;
+  const std::shared_ptr<State> state;
+  const ChangedPaths& touched;
+  std::string last;                       // the previous step ended here
+  std::set<std::string> unreadable;       // were listed, but are not in the cache
+  std::map<std::string, int64_t> listed;  // the pzxid of each parent when its children were listed
+};
 
 bool TreeCache::Place::holds(std::string_view node) const {
   if (!is_at_or_below(node, path)) return false;
@@ -79,9 +176,9 @@ Async<Outcome<TreeCache::Nodes>> TreeCache::scan(ClientPtr zk, Place place, Limi
 
 void TreeCache::State::put(const std::string& path, const NodeData& node) {
   const auto found = nodes.find(path);
-  const bool fresh = found == nodes.end() || (found->second.stat.czxid != node.stat.czxid &&
+  const bool fresh = found == nodes.end() || (!is_same_node(found->second.stat, node.stat) &&
                                               replacement == Replacement::deleted_and_created);
-  const bool same = !fresh && found->second.stat.mzxid == node.stat.mzxid;
+  const bool same = !fresh && has_same_data(found->second.stat, node.stat);
   if (fresh && found != nodes.end()) erase(path);
   nodes[path] = node;
   if (!same && tell) tell(fresh ? Change::created : Change::changed, path, node);
@@ -129,7 +226,7 @@ Async<ErrorCode> TreeCache::look_at_all(ClientPtr zk, Place place, std::shared_p
                                         Limits limits) {
   const Outcome<Nodes> found = co_await scan(zk, place, limits);
   if (limits.reached()) co_return ErrorCode::operation_timeout;
-  state->err = found.err;
+  if (found.err != ErrorCode::session_expired) state->err = found.err;
   if (!found) co_return found.err;
   state->put_all(found.value);
   const bool first = !std::exchange(state->complete, true);
@@ -161,13 +258,17 @@ Async<void> TreeCache::keep(ClientPtr zk, Place place, std::shared_ptr<State> st
     wake.notify();
   });
   const auto states = zk->listen_state([&](const client::ConnectionState& now) {
-    all |= now == client::ConnectionState::connected;
+    all |= now == client::ConnectionState::connected || now == client::ConnectionState::read_only;
     wake.notify();
   });
   const Limits limits(Deadline::never(), stop);
   const auto watch = [zk, path = place.path, limits] {
     return zk->under(limits).async_add_watch(path, client::AddWatchMode::persistent_recursive, use_awaitable);
   };
+  const auto outages = listen_outages(zk, [&] { state->err = ErrorCode::connection_loss; });
+  Audit audit(zk, place, state, touched);
+  CheckSchedule checks(zk);
+  Deadline next_check = checks.next(1);
   while (!stop.stop_requested() && !zk->ended() && state->err != ErrorCode::bad_arguments) {
     ErrorCode err = ErrorCode::ok;
     if (std::exchange(all, false)) {
@@ -175,17 +276,26 @@ Async<void> TreeCache::keep(ClientPtr zk, Place place, std::shared_ptr<State> st
       // The scan covers a connection that was made meanwhile, such as the client's first.
       if (watching) all = false;
       err = co_await look_at_all(zk, place, state, limits);
+      audit.listed.clear();
+      // Without its watch the cache would miss every later change.
+      if (err == ErrorCode::ok) err = watching.err;
+    } else if (next_check.passed()) {
+      err = co_await audit.step(limits);
+      next_check = checks.next(audit.reads_per_step());
     } else if (!touched.empty()) {
       const std::vector<std::string> paths = touched.take();
       err = co_await look_at(zk, paths, state, limits);
     } else {
-      co_await wake.wait(limits);
+      const Limits until_check(next_check, stop);
+      co_await wake.wait(until_check);
     }
     all |= err != ErrorCode::ok;
     // The next session can be asked at once.
     const bool refused = err != ErrorCode::ok && err != ErrorCode::session_expired;
+    if (refused) state->err = err;
     if (refused) co_await client::pause_ms(zk->executor(), kLookAgainMs, stop);
   }
+  if (zk->ended()) state->err = ErrorCode::session_expired;
   state->over = true;
   state->settled.ring();
   events.cancel();

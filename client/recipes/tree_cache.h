@@ -3,8 +3,11 @@
 // After a lost connection or session everything is read again, and what has changed meanwhile is told as if
 // it had just happened; what lasted only between two looks is not. Reads are pipelined (pipelined_reads.h).
 //
-// Invariant: a node is another one when its czxid is, and has changed when its mzxid has; versions begin anew
-// with a node that is made again.
+// A server sends no events while the client may not read a node. The cache therefore also compares the stats
+// of its nodes with the server's, normally 128 of them every 5 s.
+//
+// Invariant: a node is another one if its czxid or ctime differs, and has changed if its mzxid or mtime
+// differs. A node that is created again starts at version 0, and a wiped server repeats its zxids.
 //
 // Apache's servers before 3.9 know one kind of watch for each node and session (ZOOKEEPER-4466): there a
 // DataWatch of `path` itself, or whatever else of this client watches that very node, takes the place of
@@ -52,8 +55,8 @@ class TreeCache {
     background_.thread().require("TreeCache::is_complete");
     return state_->complete;
   }
-  // Why the latest look at everything failed. It looks again, unless it is bad_arguments: a path that cannot
-  // be.
+  // Why the cache may be out of date, with the errors of DataWatch (watch.h). It retries every second, except
+  // after bad_arguments and session_expired.
   ErrorCode error() const {
     background_.thread().require("TreeCache::error");
     return state_->err;
@@ -63,6 +66,7 @@ class TreeCache {
 
  private:
   struct State;
+  struct Audit;
   struct Place {
     std::string path;
     size_t depth;

@@ -1,6 +1,9 @@
 #include "client/recipes/watch.h"
 
 #include <algorithm>
+#include <array>
+
+#include "client/recipes/watch_end.h"
 
 namespace paddock::recipes {
 namespace {
@@ -28,68 +31,89 @@ Async<Outcome<Value>> read_or_await(ClientPtr zk, std::string path, Limits limit
   }
 }
 
-// `look`: Async<ErrorCode>(), reads with a watch and tells what is new.
-template <class Look>
-Async<void> follow(ClientPtr zk, std::string path, std::stop_token stop, Look look) {
-  client::Wakeup wake(zk->executor());
-  auto events = zk->listen_events(path, [notify = wake.notifier()](const client::Event&) { notify(); });
-  const auto states = zk->listen_state([notify = wake.notifier()](const client::ConnectionState& state) {
-    if (state == client::ConnectionState::connected || state == client::ConnectionState::closed) notify();
-  });
-  const Limits limits(Deadline::never(), stop);
-  while (!stop.stop_requested()) {
-    const ErrorCode err = co_await look(limits);
-    if (zk->ended()) co_return;
-    // A new session knows none of our watches.
-    if (err == ErrorCode::session_expired) continue;
-    co_await wake.wait(limits);
+// Returns after a notification, or when a check finds that the node is no longer as `seen`.
+Async<void> until_changed(ClientPtr zk, std::string path, client::Stat seen, client::Wakeup& wake,
+                          CheckSchedule& checks, std::stop_token stop) {
+  const Limits until_stopped(stop);
+  for (;;) {
+    const Limits until_check(checks.next(1), stop);
+    const bool notified = co_await wake.wait(until_check);
+    if (notified || stop.stop_requested()) co_return;
+    const Outcome<client::Stat> now =
+        co_await zk->under(until_stopped).async_exists(path, false, use_awaitable);
+    if ((!now && now.err != ErrorCode::no_node) || now.value != seen) co_return;
   }
-  events.cancel();
-  zk->forget_watches(path);
+}
+
+// `read`: Async<Outcome<Value>>(), reads with a watch. `take` gets the node or no_node, and whether it must
+// call the program even if nothing has changed.
+template <class Value, class Read, class Take>
+Async<void> follow(ClientPtr zk, std::string path, std::stop_token stop, Read read, Take take,
+                   OnWatchError on_error) {
+  client::Wakeup wake(zk->executor());
+  const auto events = own_watches(zk, path, wake);
+  const auto states = zk->listen_state([&](const client::ConnectionState& state) {
+    if (state == client::ConnectionState::connected || state == client::ConnectionState::read_only ||
+        zk->ended())
+      wake.notify();
+  });
+  ErrorCode reported = ErrorCode::ok;
+  const auto report = [&](ErrorCode err) {
+    if (on_error && !stop.stop_requested() && std::exchange(reported, err) != err) on_error(err);
+  };
+  const auto outages = listen_outages(zk, [&] { report(ErrorCode::connection_loss); });
+  CheckSchedule checks(zk);
+  const Limits until_stopped(stop);
+  while (!stop.stop_requested()) {
+    Outcome<Value> node = co_await read_or_await<Value>(zk, path, until_stopped, read);
+    if (stop.stop_requested()) co_return;
+    if (node || node.err == ErrorCode::no_node) {
+      const client::Stat seen = node.value.stat;
+      take(node, std::exchange(reported, ErrorCode::ok) != ErrorCode::ok);
+      if (!zk->ended()) co_await until_changed(zk, path, seen, wake, checks, stop);
+    } else if (zk->ended() || node.err == ErrorCode::bad_arguments) {
+      report(zk->ended() ? ErrorCode::session_expired : node.err);
+      co_return;
+    } else if (node.err != ErrorCode::session_expired) {
+      report(node.err);
+      const Limits pause(Deadline::in_ms(kLookAgainMs), stop);
+      co_await wake.wait(pause);
+    }
+  }
 }
 
 }  // namespace
 
-DataWatch::DataWatch(ClientPtr zk, std::string path, Tell tell)
-    : background_(zk, [zk, path, tell](std::stop_token stop) -> Async<void> {
-        // By the node's birth and last change: its version begins anew when it is made again.
-        std::optional<std::pair<int64_t, int64_t>> told;
-        const auto look = [&](Limits limits) -> Async<ErrorCode> {
-          const auto get = [zk, path, limits] {
-            return zk->under(limits).async_get(path, true, use_awaitable);
-          };
-          const Outcome<NodeData> node = co_await read_or_await<NodeData>(zk, path, limits, get);
-          if ((!node && node.err != ErrorCode::no_node) || stop.stop_requested()) co_return node.err;
-          const std::pair<int64_t, int64_t> now(node.value.stat.czxid, node.value.stat.mzxid);
-          if (told == now) co_return ErrorCode::ok;
+DataWatch::DataWatch(ClientPtr zk, std::string path, Tell tell, OnWatchError on_error)
+    : background_(zk, [zk, path, tell, on_error](std::stop_token stop) {
+        const auto get = [zk, path, stop] { return zk->under(stop).async_get(path, true, use_awaitable); };
+        // A node that is created again starts at version 0, and a wiped server repeats its zxids.
+        using Identity = std::array<int64_t, 3>;
+        auto take = [tell, told = std::optional<Identity>()](Outcome<NodeData>& node, bool again) mutable {
+          const Identity now{node.value.stat.czxid, node.value.stat.mzxid, node.value.stat.mtime};
+          if (told == now && !again) return;
           told = now;
-          tell(node ? std::optional<NodeData>(node.value) : std::nullopt);
-          co_return ErrorCode::ok;
+          tell(node ? std::optional<NodeData>(std::move(node.value)) : std::nullopt);
         };
-        co_await follow(zk, path, stop, look);
+        return follow<NodeData>(zk, path, stop, get, take, on_error);
       }) {}
 
-ChildrenWatch::ChildrenWatch(ClientPtr zk, std::string path, Tell tell)
-    : background_(zk, [zk, path, tell](std::stop_token stop) -> Async<void> {
+ChildrenWatch::ChildrenWatch(ClientPtr zk, std::string path, Tell tell, OnWatchError on_error)
+    : background_(zk, [zk, path, tell, on_error](std::stop_token stop) {
         using Names = std::optional<std::vector<std::string>>;
-        std::optional<Names> told;
-        const auto look = [&](Limits limits) -> Async<ErrorCode> {
-          const auto list = [zk, path, limits] {
-            return zk->under(limits).async_children(path, true, use_awaitable);
-          };
-          Outcome<Children> children = co_await read_or_await<Children>(zk, path, limits, list);
-          if ((!children && children.err != ErrorCode::no_node) || stop.stop_requested())
-            co_return children.err;
+        const auto list = [zk, path, stop] {
+          return zk->under(stop).async_children(path, true, use_awaitable);
+        };
+        auto take = [tell, told = std::optional<Names>()](Outcome<Children>& children, bool again) mutable {
           std::sort(children.value.names.begin(), children.value.names.end());
           Names names;
           if (children) names = std::move(children.value.names);
           // Not told == names: that takes "nothing told yet" and "no such node" for the same.
-          if (told && *told == names) co_return ErrorCode::ok;
+          if (told && *told == names && !again) return;
           told = names;
           tell(names);
-          co_return ErrorCode::ok;
         };
-        co_await follow(zk, path, stop, look);
+        return follow<Children>(zk, path, stop, list, take, on_error);
       }) {}
 
 }  // namespace paddock::recipes

@@ -268,7 +268,10 @@ bool Session::Impl::on_answer(const ReplyHeader& header, std::string_view body) 
     return true;
   }
   watches.answered(request->watch, request->watch_path, err);
-  if (request->removes && err == ErrorCode::ok) watches.removed(*request->removes, request->watch_path);
+  // A server drops a watch without an event if the client may not read the node.
+  const bool is_removed =
+      err == ErrorCode::ok || (err == ErrorCode::no_watcher && request->removes == WatcherType::any);
+  if (request->removes && is_removed) watches.removed(*request->removes, request->watch_path);
   if (request->part == Request::Part::fresh) {
     const FreshReads::Verdict verdict = fresh_reads.judge(*request);
     if (verdict == FreshReads::Verdict::unproven) {
@@ -455,6 +458,9 @@ Zxid Session::last_zxid() const {
 }
 size_t Session::outstanding() const {
   return impl_->outstanding.size();
+}
+bool Session::has_watch(std::string_view path) const {
+  return impl_->watches.contains(path);
 }
 
 }  // namespace paddock::client

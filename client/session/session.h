@@ -143,6 +143,8 @@ class Session {
   int32_t negotiated_timeout_ms() const;
   Zxid last_zxid() const;
   size_t outstanding() const;
+  // True if a server has confirmed a watch on `path` that has neither fired nor been removed.
+  bool has_watch(std::string_view path) const;
 
  private:
   struct Impl;

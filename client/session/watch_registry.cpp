@@ -60,6 +60,11 @@ bool WatchRegistry::empty() const {
   return data_.empty() && exist_.empty() && child_.empty() && persistent_.empty() && recursive_.empty();
 }
 
+bool WatchRegistry::contains(std::string_view path) const {
+  return data_.contains(path) || exist_.contains(path) || child_.contains(path) ||
+         persistent_.contains(path) || recursive_.contains(path);
+}
+
 std::vector<WatchRegistry::SetWatches> WatchRegistry::set_watches(Zxid last_seen, size_t limit) const {
   std::vector<SetWatches> requests;
   const bool only_one_shot = persistent_.empty() && recursive_.empty();

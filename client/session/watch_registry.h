@@ -24,6 +24,7 @@ class WatchRegistry {
   void removed(WatcherType type, std::string_view path);
   void clear() { *this = WatchRegistry(); }
   bool empty() const;
+  bool contains(std::string_view path) const;
 
   struct SetWatches {
     OpCode type;

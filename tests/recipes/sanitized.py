@@ -84,6 +84,17 @@ class Coroutines(ProgramCase):
         self.assertEqual(sorted(rejected), sorted(functions), built.stdout)
 
 
+class DroppedHandles(unittest.TestCase):
+    def test_the_compiler_warns_about_each_dropped_lock_handle_and_about_nothing_else(self):
+        built = build("dropped_handles")
+        self.assertEqual(built.returncode, 0, built.stdout)
+        lines = list(enumerate((PROJECT / "dropped_handles.cpp").read_text().splitlines(), 1))
+        warned = {int(number) for number in re.findall(r"dropped_handles\.cpp:(\d+):\d+: warning", built.stdout)}
+        if "#define __clang__ " not in run(cases.options.compiler, "-dM", "-E", "-x", "c++", "/dev/null").stdout:
+            warned |= {number for number, line in lines if line.endswith("clang warns")}
+        self.assertEqual(warned, {number for number, line in lines if line.endswith(" warns")}, built.stdout)
+
+
 if __name__ == "__main__":
     cases.parse(("--sanitizer", {"required": True}), ("--build", {"type": Path, "required": True}),
                 ("--cmake", {"default": "cmake"}), ("--compiler", {"default": "c++"}))

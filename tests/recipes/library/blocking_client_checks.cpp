@@ -156,8 +156,10 @@ void busy_cancelled_and_timed_out_differ(const std::string& servers) {
   Election election(zk, "/causes/lock");
   const LockGuard held = OK(lock.acquire());
   const LockGuard lease = OK(semaphore.acquire());
-  EXPECT(lock.try_acquire().busy() && semaphore.try_acquire().busy() && both.try_acquire().busy());
-  EXPECT(shared.try_read().busy() && shared.try_write().busy() && election.try_campaign().busy());
+  EXPECT(probed(lock.try_acquire()).busy() && probed(semaphore.try_acquire()).busy() &&
+         probed(both.try_acquire()).busy());
+  EXPECT(probed(shared.try_read()).busy() && probed(shared.try_write()).busy() &&
+         probed(election.try_campaign()).busy());
   EXPECT(lock.try_acquire().err == ErrorCode::operation_timeout && lock.try_acquire().error_name() == "Busy");
 
   Barrier gate(zk, "/causes/gate");
@@ -199,7 +201,8 @@ void use_every_recipe(BlockingClient& zk, const std::function<void()>& meanwhile
   const LeaderLatch latch(zk, "/acl/latch");
   OK(latch.until_leader());
   OK(Barrier(zk, "/acl/barrier").raise());
-  OK(DoubleBarrier(zk, "/acl/double", 1).enter());
+  DoubleBarrier task(zk, "/acl/double", 1);
+  OK(task.enter());
   OK(Counter(zk, "/acl/b/counter").add(1));
   OK(SharedValue(zk, "/acl/value").get());
   OK(zk.create_or_set("/acl/c/set", ""));

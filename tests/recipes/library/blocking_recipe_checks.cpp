@@ -4,6 +4,8 @@
 
 #include "checks.h"
 #include "client/recipes/blocking.h"
+#include "client/tcp_transport.h"
+#include "protocol/jute/codec.h"
 
 namespace paddock::checks {
 namespace {
@@ -36,7 +38,7 @@ void locks_exclude_the_threads_that_share_them(const std::string& servers) {
       stay(in_shared, 1);
       LockGuard reader = OK(shared.downgrade(std::move(writer)));
       OK(reader.release());
-      EXPECT(!reader && OK(shared.read()));
+      EXPECT(!reader && probed(OK(shared.read())));
       if (const auto guards = both.acquire()) stay(in_both, 1);
       const LockGuard lease = OK(semaphore.acquire());
       EXPECT(OK(semaphore.holders()).size() <= 2);
@@ -50,11 +52,11 @@ void a_guard_releases_and_reports_a_loss(const std::string& servers) {
   Mailbox<bool> revoked;
   Lock lock(zk, "/guard", {.on_revoke = [&] { revoked.put(true); }});
   Lock rival(other, "/guard");
-  EXPECT(OK(lock.acquire()));
+  EXPECT(probed(OK(lock.acquire())));
   // No other contender remains, so the only alternative to success is the limit of the single attempt.
   const Outcome<LockGuard> at_once = Lock(other, "/guard-free").acquire(0s);
   EXPECT(!at_once.busy() && (at_once || at_once.timed_out()));
-  EXPECT(OK(rival.try_acquire()));
+  EXPECT(probed(OK(rival.try_acquire())));
 
   LockGuard guard = OK(lock.acquire());
   OK(revoke(other, guard.path()));
@@ -240,10 +242,125 @@ void partitioners_divide_a_set(const std::string& servers) {
   const recipes::SetPartitioner passing(zk.client(), "/other-parts", {"z"});
 }
 
+void watches_recover_after_an_acl_hid_a_change(const std::string& servers) {
+  BlockingClient zk(servers), admin(servers, {.credentials = {digest_credential("admin", "secret")}});
+  const std::vector<OwnedAcl> hidden = {creator_acl()}, visible = {world_acl()};
+  OK(admin.create("/hidden", "old"));
+  OK(admin.create("/denied", "value", {CreateMode::persistent, hidden}));
+  Mailbox<std::string> data, denied;
+  Mailbox<size_t> children;
+  const DataWatch data_watch(zk, "/hidden", [&](const auto& node) { data.put(node->data); });
+  const ChildrenWatch children_watch(zk, "/hidden", [&](const auto& names) { children.put(names->size()); });
+  const TreeCache cache(zk, "/hidden");
+  const DataWatch denied_watch(
+      zk, "/denied", [&](const auto& node) { denied.put(node->data); },
+      [&](ErrorCode err) { denied.put(std::string(name_of(err))); });
+  OK(cache.until_ready(kPatience));
+  EXPECT(data.take() == "old" && children.take() == 0 && denied.take() == "NoAuth");
+
+  OK(admin.set_acl("/hidden", hidden));
+  OK(admin.set("/hidden", "new"));
+  OK(admin.create("/hidden/child", "", {CreateMode::persistent, hidden}));
+  for (const char* path : {"/hidden/child", "/hidden", "/denied"}) OK(admin.set_acl(path, visible));
+  EXPECT(data.take() == "new" && children.take() == 1 && denied.take() == "value");
+  EXPECT(eventually([&] {
+    return cache.find("/hidden").value_or(NodeData()).data == "new" && cache.find("/hidden/child");
+  }));
+  zk.close();
+  EXPECT(denied.take() == "SessionExpired");
+  EXPECT(eventually([&] { return cache.error() == ErrorCode::session_expired; }));
+}
+
+void recipes_remove_their_watches(const std::string& servers) {
+  BlockingClient zk(servers), other(servers);
+  const LockGuard held = OK(Lock(other, "/tidy/lock").acquire());
+  const LockGuard lease = OK(Semaphore(other, "/tidy/semaphore", 1).acquire());
+  OK(Barrier(other, "/tidy/gate").raise());
+  OK(other.create("/tidy/taken", "", CreateMode::ephemeral));
+  OK(zk.wait_connected(kPatience));
+  Queue queue(zk, "/tidy/queue");
+  LockingQueue work(zk, "/tidy/work");
+  EXPECT(!probed(Lock(zk, "/tidy/lock").acquire(200ms)) && !Barrier(zk, "/tidy/gate").wait(200ms));
+  EXPECT(!probed(Semaphore(zk, "/tidy/semaphore", 1).acquire(200ms)));
+  EXPECT(!queue.take(200ms) && !queue.try_take() && !probed(work.take(200ms)));
+  EXPECT(!DoubleBarrier(zk, "/tidy/double", 2).enter(200ms));
+  EXPECT(PersistentNode(zk, "/tidy/taken", "").until_present(kPatience).err == ErrorCode::node_exists);
+  {
+    Mailbox<bool> seen;
+    const Subscription observer = Election(zk, "/tidy/lock").observe([&](const auto&) { seen.put(true); });
+    seen.take();
+  }
+  for (const std::string& path :
+       Strings{held.path(), "/tidy/lock", "/tidy/semaphore", "/tidy/gate", "/tidy/queue",
+               "/tidy/work/entries", "/tidy/work/taken", "/tidy/double/ready", "/tidy/taken"}) {
+    const std::string request = jute::encoded(PathTypeRequest{path, static_cast<int32_t>(WatcherType::any)});
+    EXPECT(eventually([&] { return zk.raw(OpCode::check_watches, request).err == ErrorCode::no_watcher; }));
+  }
+  EXPECT(eventually([&] { return OK(zk.ephemerals()).empty(); }));
+}
+
+struct CountingTransport : Transport {
+  void open(const HostPort& server, Listener listener) override {
+    listener.received = [this, received = listener.received](std::string_view bytes) {
+      *total += bytes.size();
+      received(bytes);
+    };
+    tcp->open(server, std::move(listener));
+  }
+  void send(std::string bytes) override { tcp->send(std::move(bytes)); }
+  void close() override { tcp->close(); }
+
+  std::shared_ptr<Transport> tcp;
+  std::atomic<size_t>* total = nullptr;
+};
+
+// Two consumers take turns while a producer adds items. One listing of 2,000 items has 48,000 bytes.
+void a_backlog_is_not_listed_for_each_item(const std::string& servers) {
+  std::atomic<size_t> received = 0;
+  BlockingClient producer(servers);
+  BlockingClient zk(servers, {.transport = [&](const boost::asio::any_io_executor& executor) {
+                      auto transport = std::make_shared<CountingTransport>();
+                      transport->tcp = make_tcp_transport(executor);
+                      transport->total = &received;
+                      return transport;
+                    }});
+  Strings backlog;
+  for (int i = 0; i < 2000; ++i) backlog.push_back(std::to_string(i));
+  const auto drain = [&](const std::string& path, const std::function<std::string(int consumer)>& take) {
+    OK(LockingQueue(producer, path).put_all(backlog));
+    Queue entries(producer, path + "/entries");
+    EXPECT(take(0) == "0" && take(1) == "1");
+    const size_t before = received;
+    for (int i = 2; i < 22; ++i) {
+      OK(entries.put("late"));
+      EXPECT(take(i % 2) == std::to_string(i));
+    }
+    EXPECT(received - before < 48'000);
+    for (const char* urgent : {"of a new priority", "of a known priority"}) {
+      OK(entries.put(urgent, 7));
+      EXPECT(take(0) == urgent);
+    }
+    EXPECT(take(1) == "22");
+  };
+  Queue first(zk, "/backlog/plain/entries"), second(zk, "/backlog/plain/entries");
+  drain("/backlog/plain", [&](int consumer) { return OK((consumer == 0 ? first : second).take(kPatience)); });
+  LockingQueue one(zk, "/backlog/locking"), two(zk, "/backlog/locking");
+  drain("/backlog/locking", [&](int consumer) {
+    LockingQueue& queue = consumer == 0 ? one : two;
+    LockingQueue::Taken item = OK(queue.take(kPatience));
+    std::string data = item.data;
+    OK(queue.finish(std::move(item)));
+    return data;
+  });
+}
+
 }  // namespace
 
 Checks recipe_checks() {
   return {
+      {"watches recover after an ACL hid a change", watches_recover_after_an_acl_hid_a_change},
+      {"recipes remove their watches", recipes_remove_their_watches},
+      {"a backlog is not listed for each item", a_backlog_is_not_listed_for_each_item},
       {"locks exclude the threads that share them", locks_exclude_the_threads_that_share_them},
       {"a guard releases and reports a loss", a_guard_releases_and_reports_a_loss},
       {"simultaneous attempts get free leases", simultaneous_attempts_get_free_leases},

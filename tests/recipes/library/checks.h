@@ -34,6 +34,12 @@ T value_of(client::Outcome<T> outcome, const char* file, int line) {
 #define EXPECT(...) ((__VA_ARGS__) ? void() : ::paddock::checks::fail(__FILE__, __LINE__, #__VA_ARGS__))
 #define OK(...) ::paddock::checks::value_of((__VA_ARGS__), __FILE__, __LINE__)
 
+// For a check that only probes a lock, and so means to release it at the end of the expression.
+template <class T>
+const T& probed(const T& temporary) {
+  return temporary;
+}
+
 // Carries values from callbacks to the thread that checks them.
 template <class T>
 class Mailbox {

@@ -1,4 +1,8 @@
 // When a lost lock passes to the next contender: not before its holder has finished, and as soon as it has.
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <atomic>
 #include <memory>
 
 #include "checks.h"
@@ -81,7 +85,8 @@ void a_latch_hands_over_after_its_guards(const std::string& servers) {
   OK(latch->until_leader(kPatience));
   LockGuard term = latch->hold();
   client.disconnect();
-  EXPECT(term.is_lost() && !latch->hold() && leading_fence(client.zk, "/handover/guards") == term.fence());
+  EXPECT(term.is_lost() && !probed(latch->hold()) &&
+         leading_fence(client.zk, "/handover/guards") == term.fence());
   EXPECT(OK(latch->until_leader(kPatience)) > term.fence());
   term = latch->hold();
   latch.reset();
@@ -121,9 +126,9 @@ void a_destroyed_latch_does_not_wait_for_other_callbacks(const std::string& serv
 template <class Attempt>
 void check_asking_again(Disconnectable& client, const Attempt& attempt) {
   auto mine = attempt();
-  EXPECT(mine && attempt().busy());
+  EXPECT(mine && probed(attempt()).busy());
   client.disconnect();
-  in_threads(1, [&](int) { EXPECT(mine.value.is_lost() && attempt().busy()); });
+  in_threads(1, [&](int) { EXPECT(mine.value.is_lost() && probed(attempt()).busy()); });
   mine = attempt();
   EXPECT(mine);
 
@@ -134,7 +139,7 @@ void check_asking_again(Disconnectable& client, const Attempt& attempt) {
   });
   EXPECT(!started.take());
   client.disconnect();
-  EXPECT(attempt().busy());
+  EXPECT(probed(attempt()).busy());
   finish.put(true);
 }
 
@@ -168,10 +173,10 @@ void a_moved_guard_belongs_to_the_thread_that_checks_it(const std::string& serve
   Mailbox<bool> start;
   const std::jthread worker([&, guard = OK(lock.acquire(kPatience))] {
     start.take();
-    EXPECT(guard.is_lost() && lock.try_acquire());
+    EXPECT(guard.is_lost() && probed(lock.try_acquire()));
   });
   client.disconnect();
-  EXPECT(lock.try_acquire().busy());
+  EXPECT(probed(lock.try_acquire()).busy());
   start.put(true);
 }
 
@@ -181,7 +186,7 @@ void a_moved_guard_belongs_to_the_thread_that_checks_it(const std::string& serve
   Lock lock(client.zk, "/again/local", {.reentrant = true});
   const LockGuard outer = OK(lock.acquire(kPatience));
   client.disconnect();
-  EXPECT(OK(lock.try_acquire()).fence() > outer.fence());
+  EXPECT(probed(OK(lock.try_acquire())).fence() > outer.fence());
 }
 
 void an_asynchronous_recipe_releases_only_its_own_lost_handles(const std::string& servers) {
@@ -189,10 +194,10 @@ void an_asynchronous_recipe_releases_only_its_own_lost_handles(const std::string
   const auto attempt = [&](auto& recipe) { return client.zk.run([&] { return recipe.try_acquire(); }); };
   const auto check = [&](auto recipe) {
     auto mine = attempt(recipe);
-    EXPECT(mine && attempt(recipe).busy());
+    EXPECT(mine && probed(attempt(recipe)).busy());
     client.disconnect();
     auto copy = recipe;
-    EXPECT(attempt(copy).busy() && attempt(recipe));
+    EXPECT(probed(attempt(copy)).busy() && probed(attempt(recipe)));
   };
   check(recipes::Lock(client.zk.client(), "/async/lock"));
   check(recipes::Semaphore(client.zk.client(), "/async/semaphore", 1));
@@ -202,7 +207,7 @@ void an_asynchronous_recipe_releases_only_its_own_lost_handles(const std::string
   const recipes::Hold kept = OK(attempt(shared));
   kept.keep_until_released();
   client.disconnect();
-  EXPECT(kept.is_lost() && attempt(shared).busy());
+  EXPECT(kept.is_lost() && probed(attempt(shared)).busy());
 }
 
 void a_shared_asynchronous_recipe_releases_no_handle(const std::string& servers) {
@@ -212,7 +217,7 @@ void a_shared_asynchronous_recipe_releases_no_handle(const std::string& servers)
   const recipes::Hold first = OK(attempt());
   const recipes::Hold second = OK(attempt());
   client.disconnect();
-  EXPECT(first.is_lost() && second.is_lost() && attempt().busy());
+  EXPECT(first.is_lost() && second.is_lost() && probed(attempt()).busy());
 }
 
 void a_lost_queue_item_does_not_release_its_successor(const std::string& servers) {
@@ -243,10 +248,127 @@ void every_recipe_keeps_its_lock_through_a_reconnection(const std::string& serve
   EXPECT(parts.state() == SetPartitioner::State::acquired);
 }
 
+// Each callback waits until all others have started, so none of them may wait for another's thread.
+void no_callback_delays_a_loss(const std::string& servers) {
+  Disconnectable client(servers);
+  BlockingClient& zk = client.zk;
+  std::atomic<int> gained = 0, started = 0;
+  const auto meet = [&] {
+    ++started;
+    EXPECT(eventually([&] { return started >= 6; }));
+  };
+  const DataWatch slow(zk, "/loss/watched", [&](const auto&) { meet(); });
+  EXPECT(eventually([&] { return started == 1; }));
+  const LatchOptions options{.on_gained = [&](Zxid) { ++gained; }, .on_lost = meet};
+  const LeaderLatch first(zk, "/loss/a", options), second(zk, "/loss/b", options);
+  const LockGuard one = OK(Lock(zk, "/loss/c").acquire()), two = OK(Lock(zk, "/loss/d").acquire());
+  const std::stop_callback on_one(one.lost(), meet), on_two(two.lost(), meet);
+  const Subscription states = zk.listen_state([&](const ConnectionState& state) {
+    if (state == ConnectionState::suspended) meet();
+  });
+  EXPECT(eventually([&] { return gained == 2; }));
+  client.disconnect();
+  EXPECT(one.is_lost() && two.lost().stop_requested());
+  EXPECT(eventually([&] { return started == 6 && gained == 4; }));
+}
+
+void a_forked_child_leaves_the_locks_to_its_parent(const std::string& servers) {
+  pid_t child = 0;
+  {
+    BlockingClient zk(servers);
+    Lock lock(zk, "/fork/lock");
+    LockGuard guard = OK(lock.acquire(kPatience));
+    const LeaderLatch latch(zk, "/fork/latch", {.on_lost = [] {}});
+    const Zxid fence = OK(latch.until_leader(kPatience));
+    const Subscription watch = OK(zk.watch("/fork", [](const Event&) {}));
+    child = ::fork();
+    if (child == 0) {
+      ::alarm(kPatience.count());
+      ::close(STDERR_FILENO);  // is_leader() prints the reason
+      EXPECT(zk.get("/").error_name() == "UsedAfterFork" &&
+             zk.last_error().find("fork()") != std::string::npos);
+      EXPECT(lock.acquire().forked() && Lock(zk, "/fork/other").acquire().forked() &&
+             guard.release().forked());
+      EXPECT(guard.is_lost() && guard.wait_lost() && !latch.is_leader() && latch.until_leader().forked());
+    } else {
+      int status = -1;
+      EXPECT(::waitpid(child, &status, 0) == child && status == 0);
+      EXPECT(guard && latch.fence() == fence && leading_fence(zk, "/fork/lock") == guard.fence());
+    }
+  }
+  if (child == 0) std::_Exit(0);
+}
+
+void a_double_barrier_separates_its_rounds(const std::string& servers) {
+  constexpr int kMembers = 4, kRounds = 40;
+  {
+    BlockingClient zk(servers);
+    OK(DoubleBarrier(zk, "/rounds", 1).enter(kPatience));
+    EXPECT(eventually([&] { return OK(zk.ephemerals("/rounds")).empty(); }));
+    // The abandoned round has left `ready` behind.
+    EXPECT(DoubleBarrier(zk, "/rounds", 2).enter(std::chrono::milliseconds(200)).timed_out());
+    EXPECT(eventually([&] { return OK(zk.ephemerals("/rounds")).empty(); }));
+  }
+  std::atomic<int> arrived = 0, finished = 0;
+  in_threads(kMembers, [&](int index) {
+    BlockingClient zk(servers);
+    DoubleBarrier kept(zk, "/rounds", kMembers);
+    for (int round = 1; round <= kRounds; ++round) {
+      DoubleBarrier fresh(zk, "/rounds", kMembers);
+      DoubleBarrier& task = index % 2 == 0 ? kept : fresh;
+      ++arrived;
+      OK(task.enter(kPatience));
+      EXPECT(arrived == round * kMembers);
+      ++finished;
+      OK(task.leave(kPatience));
+      EXPECT(finished == round * kMembers);
+    }
+  });
+}
+
+// `attempt` calls a try_ function.
+template <class Attempt>
+void check_reentry(const Attempt& attempt) {
+  auto outer = attempt();
+  auto inner = attempt();
+  EXPECT(outer && inner);
+  outer = {};
+  in_threads(1, [&](int) { EXPECT(probed(attempt()).busy()); });
+  inner = {};
+  in_threads(1, [&](int) { OK(attempt()); });
+}
+
+void every_lock_is_reentrant_for_its_thread(const std::string& servers) {
+  BlockingClient zk(servers);
+  Mailbox<bool> revoked;
+  const LockOptions options{.reentrant = true, .on_revoke = [&] { revoked.put(true); }};
+  Lock lock(zk, "/reentrant/lock", options);
+  Election election(zk, "/reentrant/election", options);
+  MultiLock both(zk, {"/reentrant/a", "/reentrant/b"}, options);
+  ReadWriteLock shared(zk, "/reentrant/shared", options);
+  check_reentry([&] { return lock.try_acquire(); });
+  check_reentry([&] { return election.try_campaign(); });
+  check_reentry([&] { return both.try_acquire(); });
+  check_reentry([&] { return shared.try_write(); });
+
+  LockGuard writer = OK(shared.write());
+  OK(shared.try_read());
+  const LockGuard reader = OK(shared.downgrade(std::move(writer)));
+  const LockGuard again = OK(shared.try_read());
+  EXPECT(again.path() == reader.path() && shared.write().err == ErrorCode::bad_arguments);
+  OK(revoke(zk, reader.path()));
+  EXPECT(revoked.take());
+}
+
 }  // namespace
 
 Checks handover_checks() {
   return {
+      {"handover: no callback delays a loss", no_callback_delays_a_loss},
+      {"handover: a forked child leaves the locks to its parent",
+       a_forked_child_leaves_the_locks_to_its_parent},
+      {"handover: a double barrier separates its rounds", a_double_barrier_separates_its_rounds},
+      {"handover: every lock is reentrant for its thread", every_lock_is_reentrant_for_its_thread},
       {"handover: a latch hands over after its callbacks", a_latch_hands_over_after_its_callbacks},
       {"handover: a latch hands over after its guards", a_latch_hands_over_after_its_guards},
       {"handover: on lost may wait for the next term", on_lost_may_wait_for_the_next_term},

@@ -72,6 +72,22 @@ TEST_CASE("a deadline ends the wait for an answer, and a stop token does, from a
   CHECK(zk.sync("/", Limits(Deadline::never(), stop.get_token())).err == ErrorCode::operation_timeout);
 }
 
+TEST_CASE("a persistent watch is set again in a new session") {
+  std::atomic<int> added = 0;
+  std::promise<void> added_again;
+  ServedElsewhere served([&](OpCode type, std::string_view) {
+    if (type == OpCode::add_watch && ++added == 2) added_again.set_value();
+    return Answer{};
+  });
+  BlockingClient zk(served.address, {.renew_sessions = true});
+  const auto watch = zk.watch("/a", [](const Event&) {});
+  boost::asio::post(served.io, [&] {
+    served.server.forget_sessions(0x88);
+    served.server.drop_connections();
+  });
+  CHECK(added_again.get_future().wait_for(std::chrono::seconds(30)) == std::future_status::ready);
+}
+
 TEST_CASE("a client that never finds a server is given up") {
   BlockingClient zk({{{"127.0.0.1", 1}}, ""});
   CHECK(zk.wait_connected(Deadline::in_ms(50)).err == ErrorCode::operation_timeout);
