@@ -1,11 +1,11 @@
 #include "client/blocking_loop.h"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <atomic>
 #include <boost/asio/post.hpp>
 #include <condition_variable>
+#include <cstdio>
 #include <exception>
 #include <list>
 #include <mutex>
@@ -162,8 +162,9 @@ BlockingLoop::~BlockingLoop() {
 bool BlockingLoop::warn_if_inherited() const {
   static std::atomic<pid_t> warned = 0;
   if (!is_inherited()) return false;
-  if (warned.exchange(::getpid()) != ::getpid())
-    fmt::print(stderr, "paddock: {}\n", ProcessCheck::kExplanation);
+  // Not fmt::print, which throws if the child has closed its standard error.
+  const std::string message = "paddock: " + std::string(ProcessCheck::kExplanation) + "\n";
+  if (warned.exchange(::getpid()) != ::getpid()) std::fputs(message.c_str(), stderr);
   return true;
 }
 

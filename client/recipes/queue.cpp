@@ -12,7 +12,6 @@
 namespace paddock::recipes {
 namespace {
 
-using client::Children;
 using client::Created;
 using client::NodeData;
 
@@ -131,13 +130,7 @@ Async<Outcome<std::string>> Queue::take(Limits limits) {
 }
 
 Async<Outcome<int32_t>> Queue::size(Limits limits) {
-  const auto list = [zk = zk_, path = path_, limits] {
-    return zk->under(limits).async_children(path, false, use_awaitable);
-  };
-  const Outcome<Children> children = co_await client::retried(list);
-  if (children.err == ErrorCode::no_node) co_return Outcome<int32_t>{};
-  co_return Outcome<int32_t>{
-      children.err, static_cast<int32_t>(in_order(layout_, children.value.names).size()), limits.cause()};
+  co_return co_await backlog_->count(limits);
 }
 
 }  // namespace paddock::recipes

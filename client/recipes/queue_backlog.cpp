@@ -61,6 +61,7 @@ Async<ErrorCode> QueueBacklog::list(bool watch, Limits limits) {
     }
   }
   other_children_ = children.value.names.size() - items_.size();
+  children_ = static_cast<int32_t>(children.value.names.size());
   co_return children.err;
 }
 
@@ -71,6 +72,15 @@ Async<ErrorCode> QueueBacklog::refresh(bool watch, Limits limits) {
     if (added.value && !items_.empty()) co_return ErrorCode::ok;
   }
   co_return co_await list(watch, limits);
+}
+
+Async<Outcome<int32_t>> QueueBacklog::count(Limits limits) {
+  // The stat does not show which kind of child was deleted.
+  Async<ErrorCode> update = other_children_ == 0 ? refresh(false, limits) : list(false, limits);
+  const ErrorCode err = co_await std::move(update);
+  if (err == ErrorCode::no_node) co_return Outcome<int32_t>{};
+  if (err != ErrorCode::ok) co_return Outcome<int32_t>{err, 0, limits.cause()};
+  co_return Outcome<int32_t>{err, children_ - static_cast<int32_t>(other_children_)};
 }
 
 Async<Outcome<bool>> QueueBacklog::add_new_items(Limits limits) {
@@ -105,6 +115,7 @@ Async<Outcome<bool>> QueueBacklog::add_new_items(Limits limits) {
   }
   const bool is_complete = found == created && is_same_directory();
   if (is_complete) next_number_ = std::max(next_number_, end);
+  children_ = now.value.num_children;
   co_return Outcome<bool>{stats.err, is_complete};
 }
 

@@ -30,6 +30,9 @@ class QueueBacklog {
   // The same result, usually without a listing. If the backlog is empty afterwards, it has called list().
   Async<ErrorCode> refresh(bool watch, Limits limits);
 
+  // The number of items in the directory.
+  Async<Outcome<int32_t>> count(Limits limits);
+
   bool empty() const { return items_.empty(); }
   std::optional<std::string> first() const;
   std::optional<std::string> after(const std::string& name) const;
@@ -51,6 +54,7 @@ class QueueBacklog {
   uint32_t origin_ = 0;  // the sequence number of rank 0, because the numbers can wrap
   client::Stat listed_;  // of the directory at the last listing
   size_t other_children_ = 0;
+  int32_t children_ = 0;      // at the end of the last list() or refresh()
   uint32_t next_number_ = 0;  // the items with lower numbers are known
 };
 

@@ -10,13 +10,6 @@
 namespace paddock::recipe_sim {
 namespace {
 
-bool has_node_below(Seat& seat, std::string_view directory) {
-  const znode::Tree& tree = truth(seat).state().tree();
-  const auto nodes = tree.ephemerals_of(seat.zk()->session_id().value);
-  return std::any_of(nodes.begin(), nodes.end(),
-                     [&](znode::NodeIndex node) { return tree.path(node).starts_with(directory); });
-}
-
 // B1: before the barrier was opened, and after it was opened the last time but this, all were there once.
 void check_all_had_come(Seat& seat) {
   const std::string path(kBarrierPath), ready = path + "/ready";
@@ -43,8 +36,8 @@ void check_all_had_come(Seat& seat) {
 
 Async<void> use_double_barrier(Seat seat) {
   const std::string path(kBarrierPath);
+  recipes::DoubleBarrier barrier(seat.zk(), path, seat.stage().plan.programs);
   while (!seat.over()) {
-    recipes::DoubleBarrier barrier(seat.zk(), path, seat.stage().plan.programs);
     Limits limits = seat.short_patience();
     const Outcome<client::Nothing> entered = co_await barrier.enter(limits);
     seat.tell(entered ? "has entered" : fmt::format("has not entered: {}", name_of(entered.err)));
@@ -59,8 +52,7 @@ Async<void> use_double_barrier(Seat seat) {
       limits = seat.short_patience();
       const Outcome<client::Nothing> outcome = co_await barrier.leave(limits);
       if (!outcome) seat.went_without(outcome.err);
-      // Those whom one waits for may have come for the next time, and wait themselves.
-      left = outcome || !has_node_below(seat, path);
+      left = outcome.err == ErrorCode::ok;
     }
     co_await seat.rest();
   }

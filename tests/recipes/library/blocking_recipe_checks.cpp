@@ -343,7 +343,11 @@ void a_backlog_is_not_listed_for_each_item(const std::string& servers) {
     EXPECT(take(1) == "22");
   };
   Queue first(zk, "/backlog/plain/entries"), second(zk, "/backlog/plain/entries");
-  drain("/backlog/plain", [&](int consumer) { return OK((consumer == 0 ? first : second).take(kPatience)); });
+  drain("/backlog/plain", [&](int consumer) {
+    Queue& queue = consumer == 0 ? first : second;
+    EXPECT(OK(queue.size()) == OK(producer.exists("/backlog/plain/entries")).num_children);
+    return OK(queue.take(kPatience));
+  });
   LockingQueue one(zk, "/backlog/locking"), two(zk, "/backlog/locking");
   drain("/backlog/locking", [&](int consumer) {
     LockingQueue& queue = consumer == 0 ? one : two;
