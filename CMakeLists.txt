@@ -23,7 +23,7 @@ include(PaddockTest)        # paddock_test(): one Catch2 program per room
 include(PaddockDependencies)
 
 # Everything that includes Asio shares one compilation of its code and one precompiled header.
-add_library(paddock_asio STATIC scripts/cmake/asio_impl.cpp)
+add_library(paddock_asio STATIC scripts/cmake/asio_impl.cpp scripts/cmake/asio_ssl_impl.cpp scripts/cmake/beast_impl.cpp)
 target_link_libraries(paddock_asio PUBLIC Boost::headers OpenSSL::SSL Threads::Threads fmt::fmt)
 paddock_pch(paddock_pch_asio HEADERS <boost/asio.hpp> LINKS paddock_asio)
 

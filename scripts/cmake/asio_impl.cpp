@@ -1,9 +1,7 @@
-// The code of Asio and Beast, compiled once for the whole program (BOOST_*_SEPARATE_COMPILATION).
+// The code of Asio, compiled once for the whole program (BOOST_ASIO_SEPARATE_COMPILATION).
+//
+// In a user's program, these definitions replace the inline ones of the user's own files, so they must
+// support the deprecated interface too. The code of SSL and of Beast is in other object files, so that a
+// program which compiles one of the three itself gets no duplicate symbols.
+#undef BOOST_ASIO_NO_DEPRECATED
 #include <boost/asio/impl/src.hpp>
-#include <boost/asio/ssl/impl/src.hpp>
-
-// Beast's assertions are off, as in any release build, because input can make one fail. In Boost 1.81, the
-// HTTP parser asserts that the last chunk of a body has arrived whole when it looks at it a second time.
-#define BOOST_DISABLE_ASSERTS
-#include <boost/assert.hpp>
-#include <boost/beast/src.hpp>
