@@ -8,8 +8,19 @@ paddock_room(client/four_letter PCH paddock_pch_asio LINKS client protocol/repor
 paddock_large_units(client client_recipes)
 # In no header, so of no concern to those who install it.
 target_link_libraries(client_recipes PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+
+include(PaddockSharedLibrary)
+paddock_shared_library(client_recipes)
+target_precompile_headers(paddock_shared REUSE_FROM paddock_pch_asio)
+set_target_properties(paddock_shared PROPERTIES UNITY_BUILD ${PADDOCK_UNITY} LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/lib")
+if(NOT PADDOCK_SANITIZE)  # a sanitizer's runtime is part of the program
+  target_link_options(paddock_shared PRIVATE LINKER:-z,defs)
+endif()
+
 foreach(part bench shell tools agent main)
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt")
     add_subdirectory(${part})
   endif()
 endforeach()
+# `cmake --install` must work after a build of only the two programs.
+add_dependencies(paddock paddock_shared)

@@ -3,6 +3,7 @@
 #
 #   paddock::client     needs Boost, fmt and OpenSSL
 #   paddock::recipes    needs nlohmann-json, too; without it there is none
+#   paddock::paddock    the shared library; needs what paddock::recipes needs, and is built only if a target links it
 include(PaddockConda)
 find_package(Threads REQUIRED)
 find_package(Boost 1.81 REQUIRED)
@@ -27,12 +28,18 @@ if(kerberos)
   endif()
 endif()
 
-# Headers keep their paths. The rest of this tree is none of that project's includes.
-set(includes "${PROJECT_BINARY_DIR}/include")
-file(MAKE_DIRECTORY "${includes}")
-foreach(folder client protocol)
-  file(CREATE_LINK "${PROJECT_SOURCE_DIR}/${folder}" "${includes}/${folder}" SYMBOLIC)
-endforeach()
+# That project gets the same headers as from an installation.
+include(PaddockHeaders)
+set(includes "${PROJECT_BINARY_DIR}/public")
+paddock_copy_headers("${PROJECT_SOURCE_DIR}" "${includes}/paddock")
+list(TRANSFORM PADDOCK_PUBLIC_HEADERS PREPEND "${PROJECT_SOURCE_DIR}/" OUTPUT_VARIABLE originals)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${originals})
+
+# Our own files find the originals before any directory that that project has given to include_directories().
+function(paddock_embedded_options target)
+  # That project may take warnings for errors; what is worth one here is found by this project's own build.
+  target_compile_options(${target} PRIVATE -w "-iquote${PROJECT_SOURCE_DIR}")
+endfunction()
 
 # The files of a room are compiled as one: names in their anonymous namespaces are unique in a room, not beyond it.
 function(paddock_embedded target)
@@ -45,9 +52,7 @@ function(paddock_embedded target)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP CXX_EXTENSIONS OFF
     POSITION_INDEPENDENT_CODE ON)
   target_compile_features(${target} PUBLIC cxx_std_20)
-  target_compile_definitions(${target} PRIVATE BOOST_ASIO_NO_DEPRECATED)
-  # That project may take warnings for errors; what is worth one here is found by this project's own build.
-  target_compile_options(${target} PRIVATE -w)
+  paddock_embedded_options(${target})
 endfunction()
 
 set(recipes protocol/services client/recipes)  # the two that need nlohmann-json
@@ -61,7 +66,7 @@ paddock_embedded(paddock_client ${rooms})
 if(NOT kerberos)
   target_compile_definitions(paddock_client PRIVATE PADDOCK_WITHOUT_KERBEROS)
 endif()
-target_include_directories(paddock_client SYSTEM PUBLIC "${includes}")
+target_include_directories(paddock_client SYSTEM INTERFACE "${includes}/paddock" "${includes}")
 target_link_libraries(paddock_client PUBLIC Boost::headers fmt::fmt OpenSSL::SSL OpenSSL::Crypto Threads::Threads ${CMAKE_DL_LIBS})
 add_library(paddock::client ALIAS paddock_client)
 
@@ -69,6 +74,12 @@ if(nlohmann_json_FOUND)
   paddock_embedded(paddock_recipes ${recipes})
   target_link_libraries(paddock_recipes PUBLIC paddock_client PRIVATE nlohmann_json::nlohmann_json)
   add_library(paddock::recipes ALIAS paddock_recipes)
+
+  include(PaddockSharedLibrary)
+  paddock_shared_library(paddock_recipes)
+  paddock_embedded_options(paddock_shared)
+  set_target_properties(paddock_shared PROPERTIES UNITY_BUILD ON EXCLUDE_FROM_ALL ON)
+  add_library(paddock::paddock ALIAS paddock_shared)
 else()
-  message(STATUS "paddock::recipes is left out: it needs nlohmann-json")
+  message(STATUS "paddock::recipes and paddock::paddock are left out: they need nlohmann-json")
 endif()

@@ -1,7 +1,8 @@
 # Debian packages, which scripts/package has cpack make. Each has the name of its program:
 #   paddockd        the server, as a service
 #   paddock         the shell
-#   libpaddock-dev  the client library
+#   libpaddock      the shared library with its two headers, which needs no Boost
+#   libpaddock-dev  the static libraries with their headers
 set(debian "${CMAKE_SOURCE_DIR}/conf/debian")
 function(paddock_system_file file destination)  # ARGN: RENAME name
   install(FILES "${file}" DESTINATION "${destination}" ${ARGN} COMPONENT system EXCLUDE_FROM_ALL)
@@ -23,7 +24,7 @@ set(CPACK_PACKAGE_CONTACT "Paddock <paddock@localhost>")
 set(CPACK_SET_DESTDIR ON)  # for what lies outside of /usr
 set(CPACK_INSTALL_PREFIX /usr)
 set(CPACK_DEBIAN_DEBUGINFO_PACKAGE ON)  # strips the programs, and keeps their symbols in *-dbgsym_*.ddeb
-set(CPACK_COMPONENTS_ALL server system shell client)
+set(CPACK_COMPONENTS_ALL server system shell shared static)
 set(CPACK_COMPONENTS_GROUPING ONE_PER_GROUP)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
@@ -47,18 +48,28 @@ set(CPACK_DEBIAN_SHELL_DESCRIPTION "shell for Paddock and every other ZooKeeper-
 Commands of zkCli and more: copies, searches, watches, the health of an ensemble,
 locks for scripts, and what a stopped server has stored.")
 
+set(CPACK_DEBIAN_SHARED_LIBRARY_PACKAGE_NAME libpaddock)
+set(CPACK_DEBIAN_SHARED_LIBRARY_PACKAGE_SECTION libs)
+# Up to 0.2.0, libpaddock-dev had the CMake package.
+set(CPACK_DEBIAN_SHARED_LIBRARY_PACKAGE_REPLACES libpaddock-dev)
+set(CPACK_DEBIAN_SHARED_LIBRARY_DESCRIPTION "C++ library for locks, elections and settings on ZooKeeper-compatible servers
+The shared library, <paddock/paddock.h>, <paddock/testing.h>, and files for
+pkg-config and CMake. It needs no Boost.")
+
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libpaddock-dev)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libdevel)
-set(CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS "libboost${Boost_VERSION_MAJOR}.${Boost_VERSION_MINOR}-dev, libfmt-dev, libssl-dev, zlib1g-dev")
+set(CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS "libpaddock (>= ${PROJECT_VERSION}), libboost${Boost_VERSION_MAJOR}.${Boost_VERSION_MINOR}-dev, libfmt-dev, libssl-dev, zlib1g-dev")
 set(CPACK_DEBIAN_LIBRARY_DESCRIPTION "C++ client of ZooKeeper-compatible servers, with recipes
-Headers, static libraries and a CMake package: find_package(paddock) gives
+Headers and static libraries: find_package(paddock) gives
 paddock::client and paddock::recipes.")
 
 include(CPack)
 cpack_add_component_group(server)
 cpack_add_component_group(shell)
+cpack_add_component_group(shared_library)
 cpack_add_component_group(library)
 cpack_add_component(server GROUP server)
 cpack_add_component(system GROUP server)
 cpack_add_component(shell GROUP shell)
-cpack_add_component(client GROUP library)
+cpack_add_component(shared GROUP shared_library)
+cpack_add_component(static GROUP library)

@@ -1,0 +1,180 @@
+#include "client/facade/core.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <limits>
+
+#include "client/digest_login.h"
+#include "client/kerberos_login.h"
+#include "client/tls_transport.h"
+
+namespace paddock::facade {
+namespace {
+
+thread_local int calls_on_this_thread = 0;
+
+template <class T>
+T option_value(Result<T> result) {
+  if (!result) throw Error(Errc::bad_arguments, "connect: " + result.fault().message);
+  return std::move(result).value();
+}
+
+void require_option(bool is_valid, const std::string& problem) {
+  if (!is_valid) throw Error(Errc::bad_arguments, "connect: " + problem);
+}
+
+client::MakeTransport tls_transport(const TlsFiles& files) {
+  require_option(files.key.empty() || !files.certificate.empty(), "tls.key needs tls.certificate");
+  client::TlsOptions tls;
+  tls.trusted.location = files.ca;
+  tls.trusted.password = files.ca_password;
+  tls.keys.location = files.certificate;
+  tls.keys.key_location = files.key;
+  tls.keys.password = files.password;
+  tls.verify_host = files.verify_host;
+  return option_value(client::make_tls_transport(tls));
+}
+
+void add_login(const UserLogin& login, client::ClientOptions& options) {
+  if (login.method == UserLogin::Method::kerberos) {
+    options.session.login = option_value(client::kerberos_login({login.user, login.secret}));
+    return;
+  }
+  require_option(!login.user.empty(), "login.user is empty");
+  if (login.method == UserLogin::Method::sasl) {
+    options.session.login = client::digest_login(login.user, login.secret);
+  } else {
+    options.credentials = {client::digest_credential(login.user, login.secret)};
+  }
+}
+
+client::ClientOptions client_options(const ConnectOptions& given) {
+  const auto timeout_ms = given.session_timeout.count();
+  require_option(timeout_ms > 0 && timeout_ms <= std::numeric_limits<int32_t>::max(),
+                 "session_timeout must be between 1 ms and 24 days");
+  require_option(!given.private_nodes || given.login || (given.tls && !given.tls->certificate.empty()),
+                 "private_nodes needs a login or a client certificate");
+  client::ClientOptions options;
+  options.renew_sessions = true;
+  options.session.timeout_ms = static_cast<int32_t>(timeout_ms);
+  if (given.tls) options.transport = tls_transport(*given.tls);
+  if (given.login) add_login(*given.login, options);
+  if (given.private_nodes) options.default_acl = {client::creator_acl()};
+  return options;
+}
+
+std::string host_and_pid() {
+  std::array<char, 256> host{};
+  ::gethostname(host.data(), host.size() - 1);
+  return fmt::format("{}:{}", host.data(), ::getpid());
+}
+
+}  // namespace
+
+Core::Core(std::string_view servers, const ConnectOptions& options)
+    : id_(options.id.empty() ? host_and_pid() : options.id),
+      layout_(options.layout),
+      log_(std::make_unique<LogQueue>(options.log)),
+      zk_(option_value(client::parse_connect_string(servers)), client_options(options)) {
+  states_ = zk_.loop()->subscribe([this](const client::CallbackScope&) {
+    const client::ClientPtr& client = zk_.client();
+    if (client->connection_state() != client::ConnectionState::lost) log_state(client->connection_state());
+    return std::make_shared<client::Subscription>(
+        client->listen_state([this](const client::ConnectionState& state) { log_state(state); }));
+  });
+}
+
+Connection Core::open(std::string_view servers, const ConnectOptions& options) {
+  return Connection(make_process_local<Core>(servers, options));
+}
+
+recipes::Naming Core::naming() const {
+  if (layout_ == LockLayout::both) return recipes::Naming::bridge;
+  return layout_ == LockLayout::curator ? recipes::Naming::curator : recipes::Naming::kazoo;
+}
+
+recipes::GroupLayout Core::group_layout() const {
+  return layout_ == LockLayout::curator ? recipes::GroupLayout::curator : recipes::GroupLayout::kazoo;
+}
+
+void Core::log(LogLevel level, std::string message) {
+  const std::scoped_lock guard(lock_);
+  if (log_) log_->write(level, std::move(message));
+}
+
+void Core::log_state(client::ConnectionState state) {
+  const client::ClientPtr& client = zk_.client();
+  if (state == client::ConnectionState::connected) {
+    log(LogLevel::info,
+        fmt::format("connected to {} with session 0x{:x}", client::to_string(client->server()),
+                    static_cast<uint64_t>(client->session_id().value)));
+  } else if (state == client::ConnectionState::suspended) {
+    log(LogLevel::info, "disconnected: " + client->last_error());
+  } else if (state == client::ConnectionState::lost) {
+    log(LogLevel::warning, "the session has expired; starting a new one");
+  } else if (client->state() == client::SessionState::auth_failed) {
+    log(LogLevel::warning, "the server rejected the login");
+  }
+}
+
+Errc Core::enter() {
+  if (is_forked()) return Errc::forked;
+  const std::scoped_lock guard(lock_);
+  if (is_closing_) return Errc::closed;
+  ++running_;
+  ++calls_on_this_thread;
+  return Errc::ok;
+}
+
+void Core::leave() {
+  --calls_on_this_thread;
+  {
+    const std::scoped_lock guard(lock_);
+    if (--running_ > 0 || !is_closing_) return;
+    changed_.notify_all();
+  }
+  zk_.close();
+}
+
+void Core::close() {
+  if (is_forked()) return;
+  std::unique_lock guard(lock_);
+  is_closing_ = true;
+  guard.unlock();
+  closing_.request_stop();
+  guard.lock();
+  // A running call may be the caller, or may be waiting for it. The last one to leave closes the session.
+  const bool may_wait = calls_on_this_thread == 0 && !CallbackThread::is_current();
+  if (!may_wait && running_ > 0) return;
+  changed_.wait(guard, [this] { return running_ == 0; });
+  const std::unique_ptr<LogQueue> flushed_last = may_wait ? std::move(log_) : nullptr;
+  guard.unlock();
+  zk_.close();
+}
+
+}  // namespace paddock::facade
+
+namespace paddock {
+inline namespace v1 {
+
+Error::~Error() = default;
+
+Connection connect(std::string_view servers, const ConnectOptions& options) {
+  return facade::Core::open(servers, options);
+}
+
+Connection& Connection::operator=(Connection&& other) noexcept {
+  if (this == &other) return *this;
+  close();
+  core_ = std::move(other.core_);
+  return *this;
+}
+
+void Connection::close() const {
+  // The copy keeps the Core alive if a callback destroys this Connection meanwhile.
+  if (const auto core = core_) core->close();
+}
+
+}  // namespace v1
+}  // namespace paddock

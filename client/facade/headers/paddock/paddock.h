@@ -1,0 +1,343 @@
+// Locks, leader election, group membership and shared settings on Paddock or Apache ZooKeeper.
+//
+//   auto zk = paddock::connect("zk1,zk2,zk3");
+//   const auto done = zk.with_lock("/locks/report", 10s, [](std::stop_token lost, paddock::Fence fence) {
+//     while (!lost.stop_requested() && write_next_page(fence)) {}
+//   });
+//   if (!done) std::cerr << done.message() << '\n';
+//
+// Link with the CMake target paddock::paddock, or with `pkg-config --cflags --libs paddock`. Use C++20.
+//
+// Data is a tree of nodes with paths such as "/app/limit". A node holds up to 1 MiB and has a version.
+// Locks and memberships belong to a session, which the servers end when they have not heard from the client
+// for the session timeout. The client reconnects and starts new sessions by itself.
+//
+// Threads: any number of threads may call a Connection at the same time. Each call blocks until it is done.
+// Errors: calls return an Expected. Only connect() and Expected::value() throw an Error.
+// fork(): the parent keeps its locks. In the child, calls on an inherited Connection fail with Errc::forked,
+// no callback runs, and `lost` never fires. The child can destroy what it inherited, and connect() anew.
+#pragma once
+
+#include <chrono>
+#include <compare>
+#include <cstdint>
+#include <functional>
+#include <iosfwd>
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#pragma GCC visibility push(default)
+
+namespace paddock::facade {
+class Core;
+}
+
+namespace paddock {
+inline namespace v1 {
+
+// --- Results
+
+// Later releases may add values.
+enum class Errc {
+  ok,
+  timeout,          // the timeout passed, usually because another client has the lock
+  unavailable,      // no server was reachable or able to serve in time; a write has not happened
+  cancelled,        // the stop token of the Timeout was triggered
+  lost,             // the lock was lost while the work ran
+  already_held,     // this thread holds the lock, and would wait for itself
+  unknown_outcome,  // a write got no response; it may have happened, or may still happen
+  no_node,          // the node or its parent does not exist
+  node_exists,      // the node to create exists
+  bad_version,      // the node has another version, or the semaphore another number of permits
+  not_empty,        // the node to remove has children
+  no_auth,          // the node's ACL denies the operation
+  auth_failed,      // the servers rejected the login; all further calls fail too
+  bad_arguments,    // for example a malformed path, or too much data
+  rejected,         // another error of the server, such as an exceeded quota
+  closed,           // the Connection was closed or moved from
+  forked,           // the Connection belongs to the parent process
+};
+
+class Error : public std::runtime_error {
+ public:
+  Error(Errc code, const std::string& message) : runtime_error(message), code_(code) {}
+  ~Error() override;
+  Errc code() const { return code_; }
+
+ private:
+  Errc code_;
+};
+
+// The result of a call: success, or an error code with a message that names the call, the path and the cause.
+template <class T = void>
+class Expected;
+
+template <>
+class Expected<void> {
+ public:
+  Expected() = default;
+  Expected(const Error& error) : code_(error.code()), message_(error.what()) {}
+
+  explicit operator bool() const { return code_ == Errc::ok; }
+  Errc code() const { return code_; }
+  const std::string& message() const { return message_; }
+  // Throws the Error, if there is one.
+  void value() const {
+    if (code_ != Errc::ok) throw Error(code_, message_);
+  }
+
+ private:
+  Errc code_ = Errc::ok;
+  std::string message_;
+};
+
+class Registration;
+
+template <class T>
+class [[nodiscard]] Expected {
+ public:
+  Expected(T value) : value_(std::move(value)) {}
+  Expected(const Error& error) : status_(error) {}
+
+  explicit operator bool() const& { return value_.has_value(); }
+  // `if (zk.join(...))` would leave the group before the body runs. Keep the result in a variable.
+  explicit operator bool() const&& requires std::is_same_v<T, Registration>
+  = delete;
+  Errc code() const { return status_.code(); }
+  const std::string& message() const { return status_.message(); }
+  // These throw the Error, if there is one.
+  const T& value() const& { return status_.value(), *value_; }
+  T& value() & { return status_.value(), *value_; }
+  [[nodiscard]] T value() && { return std::move(value()); }
+  const T* operator->() const { return &value(); }
+  T* operator->() { return &value(); }
+
+ private:
+  Expected<> status_;
+  std::optional<T> value_;
+};
+
+// How long a call may wait: `10s`, a stop token that cancels the wait, or `{10s, token}`.
+struct Timeout {
+  Timeout() = default;
+  template <class Rep, class Period>
+  Timeout(std::chrono::duration<Rep, Period> limit, std::stop_token token = {})
+      : duration(limit), stop(std::move(token)) {}
+  Timeout(std::stop_token token) : Timeout(std::chrono::hours::max(), std::move(token)) {}
+  static Timeout never() { return std::chrono::hours::max(); }
+
+  std::chrono::duration<double> duration = std::chrono::seconds(30);
+  std::stop_token stop;
+};
+
+// --- Locks
+
+// A fencing token. Each holder of an exclusive lock and each leader gets a larger one than all before it.
+// A process can pause between a check of `lost` and its next action. To be safe against that, send the fence
+// with each write to the protected resource, which must reject a fence below the largest that it has seen.
+class Fence {
+ public:
+  constexpr Fence() = default;  // less than that of every holder
+  constexpr explicit Fence(std::int64_t value) : value_(value) {}
+  constexpr std::int64_t value() const { return value_; }
+  friend constexpr auto operator<=>(const Fence&, const Fence&) = default;
+
+ private:
+  std::int64_t value_ = 0;
+};
+std::string to_string(Fence fence);  // in decimal
+std::ostream& operator<<(std::ostream& out, Fence fence);
+
+// The function that runs under a lock, on the thread that asked for the lock. The lock is released when the
+// function returns or throws, and an exception passes on to the caller.
+//
+// `lost` fires when the lock is in danger: no server has confirmed the session for too long, or someone has
+// deleted the lock's node. Stop the work then. In the first case no other client gets the lock for another
+// quarter of the session timeout, at most 5 s. The restart of a server does not lose a lock. `lost` also
+// fires on Connection::close(), and after the function has ended.
+//
+// Each lock fires `lost` from a thread of its own, which also runs the token's std::stop_callbacks. No watch,
+// logging hook or callback of another lock can delay it.
+//
+// The writes that the function makes through the same Connection, on its own thread, are fenced: the servers
+// apply them only while the lock is held, and they fail with Errc::lost otherwise. The function may take
+// other locks. If the outer lock is lost, the inner wait ends or the inner `lost` fires.
+using Work = std::function<void(std::stop_token lost, Fence fence)>;
+
+// --- Data
+
+struct Node {
+  std::string data;
+  std::int32_t version = 0;  // 0 when the node is created; each write adds 1
+  friend bool operator==(const Node&, const Node&) = default;
+};
+
+// One operation of Connection::multi(). With a version, it fails unless the node has that version.
+struct WriteOp {
+  enum class Kind { create, set, remove, check };
+  using Version = std::optional<std::int32_t>;
+  // The parent must exist.
+  static WriteOp create(std::string path, std::string data);
+  // For these, the node must exist. check() changes nothing.
+  static WriteOp set(std::string path, std::string data, Version version = {});
+  static WriteOp remove(std::string path, Version version = {});
+  static WriteOp check(std::string path, Version version = {});
+
+  Kind kind = Kind::check;
+  std::string path;
+  std::string data;
+  Version version;
+};
+
+// Keeps a watch or a membership until it is destroyed or assigned to. It may outlive its Connection.
+// Ending a watch waits for its running callback, unless that callback is the caller.
+class [[nodiscard]] Registration {
+ public:
+  Registration() = default;
+  Registration(Registration&&) noexcept = default;
+  Registration& operator=(Registration&&) noexcept = default;
+
+ private:
+  friend class Connection;
+  explicit Registration(std::shared_ptr<void> state) : state_(std::move(state)) {}
+  std::shared_ptr<void> state_;
+};
+
+// --- Connecting
+
+// The node names of locks, elections and groups. kazoo and Curator do not see each other's nodes, so choose
+// the layout of the programs that share your paths.
+enum class LockLayout {
+  kazoo,
+  curator,
+  both,  // excludes the holders of either library; has no semaphores, and kazoo's layout for groups
+};
+
+enum class LogLevel { info, warning };
+
+// PEM, PKCS12 or JKS files. connect() reads them once.
+struct TlsFiles {
+  std::string ca = {};           // the authorities to trust; empty: those of the system
+  std::string certificate = {};  // the client's own, if the servers ask for one
+  std::string key = {};          // its private key, unless `certificate` contains it
+  std::string password = {};     // of the key
+  std::string ca_password = {};
+  bool verify_host = true;  // a server's certificate must name the host in the connect string
+};
+
+struct UserLogin {
+  // `digest` is ZooKeeper's ACL scheme, which sends the password in clear text. `sasl` is DIGEST-MD5.
+  enum class Method { digest, sasl, kerberos };
+  Method method = Method::digest;
+  std::string user = {};    // kerberos: the principal, or empty to use the tickets from kinit
+  std::string secret = {};  // the password; kerberos: the path of the principal's keytab
+};
+
+struct ConnectOptions {
+  // How long the locks of a crashed process stay taken. The servers may choose another value. With less than
+  // 30 s, a server that hangs can cost a lock.
+  std::chrono::milliseconds session_timeout = std::chrono::seconds(30);
+  LockLayout layout = LockLayout::kazoo;
+  std::string id = {};  // shown to others as the holder or leader; empty: "host:pid"
+  std::optional<TlsFiles> tls = {};
+  std::optional<UserLogin> login = {};
+  // Only clients with the same login or certificate may use the nodes that this one creates. By default,
+  // every client may read, change and delete them.
+  bool private_nodes = false;
+  // Gets changes of the connection, and each lock that was lost or not acquired. It runs on a thread of its
+  // own, one message at a time. Without a hook, warnings go to standard error.
+  std::function<void(LogLevel level, std::string_view message)> log = {};
+};
+
+class Connection {
+ public:
+  Connection(Connection&&) noexcept = default;
+  Connection& operator=(Connection&& other) noexcept;
+  ~Connection() { close(); }
+
+  // Waits for the lock, runs `work`, and releases the lock. Success means that the lock was held throughout.
+  // With Errc::lost, and possibly with Errc::closed, `work` has run but may have stopped early. With any
+  // other error it has not run. Contenders are served in order of arrival, and threads exclude each other
+  // as processes do. The timeout limits only the wait. With 0s, the call fails if the lock is taken.
+  Expected<> with_lock(std::string_view path, const Timeout& timeout, const Work& work) const;
+  // The same for a shared lock, which admits any number of readers or one writer.
+  Expected<> with_read_lock(std::string_view path, const Timeout& timeout, const Work& work) const;
+  Expected<> with_write_lock(std::string_view path, const Timeout& timeout, const Work& work) const;
+  // The same for a counted lock, which admits `permits` holders. All of them must give the same number.
+  Expected<> with_semaphore(std::string_view path, int permits, const Timeout& timeout,
+                            const Work& work) const;
+
+  // Waits to be elected, however long that takes, and runs `work` as the leader. After a loss, it waits for
+  // `work` to return and campaigns again. `shutdown` ends the campaign, and fires `lost`. Returns success
+  // after `shutdown`, or when `work` returns without a loss. Fails only if a retry would not help.
+  Expected<> lead(std::string_view path, const std::stop_token& shutdown, const Work& work) const;
+  Expected<> lead(std::string_view path, const std::stop_source& shutdown, const Work& work) const {
+    return lead(path, shutdown.get_token(), work);
+  }
+  // The ConnectOptions::id of the leader, or of an exclusive lock's holder. Errc::no_node: there is none.
+  Expected<std::string> leader(std::string_view path, const Timeout& timeout = {}) const;
+
+  // Makes `member` a member of the group until the Registration ends, also through new sessions. In Curator's
+  // layout, `member` must be a node name that no other member has.
+  Expected<Registration> join(std::string_view group, std::string_view member,
+                              const Timeout& timeout = {}) const;
+  // Sorted. A group that nobody has joined is empty.
+  Expected<std::vector<std::string>> members(std::string_view group, const Timeout& timeout = {}) const;
+
+  // These, leader() and members() see every write that was complete when they began. Names are sorted.
+  Expected<Node> get(std::string_view path, const Timeout& timeout = {}) const;
+  Expected<std::vector<std::string>> children(std::string_view path, const Timeout& timeout = {}) const;
+
+  // A write is never applied twice. After Errc::unknown_outcome, read the node or write with a version.
+  // create() and this set() create missing parents. set() also creates the node.
+  [[nodiscard]] Expected<> create(std::string_view path, std::string_view data,
+                                  const Timeout& timeout = {}) const;
+  [[nodiscard]] Expected<> set(std::string_view path, std::string_view data,
+                               const Timeout& timeout = {}) const;
+  [[nodiscard]] Expected<> remove(std::string_view path, const Timeout& timeout = {}) const;
+  // These fail with Errc::bad_version unless the node has `version`.
+  [[nodiscard]] Expected<> set(std::string_view path, std::string_view data, std::int32_t version,
+                               const Timeout& timeout = {}) const;
+  [[nodiscard]] Expected<> remove(std::string_view path, std::int32_t version,
+                                  const Timeout& timeout = {}) const;
+  // Applies all operations or none. The error is that of the first operation that failed.
+  [[nodiscard]] Expected<> multi(const std::vector<WriteOp>& operations, const Timeout& timeout = {}) const;
+
+  // Calls `callback` with the node's current value or an error, and again whenever that changes. A missing
+  // node is Errc::no_node, and 5 s without a connection are Errc::unavailable. The watch continues after an
+  // error. Each watch has a thread of its own, so the callback may block and may call the Connection. It
+  // then misses intermediate values, but never the latest. An exception that it throws is logged.
+  // If the watch cannot start, as with a malformed path, the callback gets the error before watch() returns.
+  Registration watch(std::string_view path, const std::function<void(const Expected<Node>&)>& callback) const;
+  // The same for members().
+  Registration watch_members(
+      std::string_view group,
+      const std::function<void(const Expected<std::vector<std::string>>&)>& callback) const;
+
+  // Ends all waits with Errc::closed, stops all watches, and fires every `lost`. Waits until the running
+  // calls and callbacks have returned, and only then ends the session, so that no lock passes on while its
+  // work runs. Inside a Work or a callback, it returns at once and the rest happens later.
+  void close() const;
+
+ private:
+  friend class facade::Core;
+  explicit Connection(std::shared_ptr<facade::Core> core) : core_(std::move(core)) {}
+  std::shared_ptr<facade::Core> core_;
+};
+
+// `servers` is a list such as "zk1,zk2:2182,[fd00::3]". The default port is 2181. A path at its end, as in
+// "zk1,zk2/app", must exist and becomes the root of all paths. Returns at once, even if no server is
+// running: each call waits for the connection. Throws an Error if `servers` or an option is invalid.
+[[nodiscard]] Connection connect(std::string_view servers, const ConnectOptions& options = {});
+
+}  // namespace v1
+}  // namespace paddock
+
+#pragma GCC visibility pop

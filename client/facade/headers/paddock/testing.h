@@ -1,0 +1,71 @@
+// A private paddockd for the tests of a program that uses <paddock/paddock.h> or any other ZooKeeper client.
+//
+//   paddock::testing::Server server;
+//   auto zk = paddock::connect(server.address());
+//   const auto done = zk.with_lock("/locks/a", 10s, [&](std::stop_token lost, paddock::Fence) {
+//     server.expire_session(zk);
+//     work_until(lost);
+//   });
+//   assert(done.code() == paddock::Errc::lost);
+//
+// Each Server has its own loopback port and temporary directory, so tests can run in parallel. The process
+// ends with the object, or with the test program if that crashes.
+//
+// Threads: any thread may call any function. Errors: every failure throws a paddock::Error that explains it.
+#pragma once
+
+#include <paddock/paddock.h>
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#pragma GCC visibility push(default)
+
+namespace paddock::facade {
+class TestServer;
+}
+
+namespace paddock {
+inline namespace v1 {
+namespace testing {
+
+struct ServerOptions {
+  // The path of paddockd. If it is empty, the variable PADDOCKD applies, then the paddockd that was installed
+  // or built with this library, and then PATH.
+  std::string program = {};
+  // Further lines for zoo.cfg, such as "enforceQuota=true".
+  std::vector<std::string> settings = {};
+};
+
+class Server {
+ public:
+  // Returns when the server accepts sessions. It grants session timeouts from 200 ms to 10 minutes.
+  explicit Server(const ServerOptions& options = {});
+  // Kills the server and deletes its data. In a forked child it does neither.
+  ~Server();
+  Server(const Server&) = delete;
+  Server& operator=(const Server&) = delete;
+
+  // The connect string. It never changes.
+  std::string address() const;
+
+  // Kills the server, and returns when it serves again. Its nodes and sessions survive.
+  void restart();
+  // Simulates a network partition until reconnect(): connections stay open, but deliver nothing. The server
+  // keeps running, and expires the sessions whose timeout passes.
+  void cut_off();
+  void reconnect();
+  // Ends the current session of `zk`, which deletes its locks and memberships without any warning. Returns
+  // when `zk` has started a new session, or at once if the server is cut off.
+  void expire_session(const Connection& zk);
+
+ private:
+  std::unique_ptr<facade::TestServer> server_;
+};
+
+}  // namespace testing
+}  // namespace v1
+}  // namespace paddock
+
+#pragma GCC visibility pop

@@ -1,0 +1,159 @@
+// The reads and writes of a Connection.
+#include <paddock/paddock.h>
+
+#include <algorithm>
+
+#include "client/facade/call.h"
+#include "protocol/base/paths.h"
+
+namespace paddock::facade {
+namespace {
+
+void add_operation(client::Transaction& transaction, const WriteOp& operation) {
+  const int32_t version = operation.version.value_or(-1);
+  switch (operation.kind) {
+    case WriteOp::Kind::create:
+      transaction.create(operation.path, operation.data);
+      break;
+    case WriteOp::Kind::set:
+      transaction.set(operation.path, operation.data, version);
+      break;
+    case WriteOp::Kind::remove:
+      transaction.remove(operation.path, version);
+      break;
+    case WriteOp::Kind::check:
+      transaction.check(operation.path, version);
+      break;
+  }
+}
+
+// Every write is a transaction that first checks the nodes of the calling thread's locks. No later holder has
+// the same node, so a write that was delayed until the lock has passed on is rejected.
+Expected<> commit_fenced(const Call& call, const std::vector<WriteOp>& operations) {
+  client::Transaction transaction;
+  for (const HeldLock* lock : call.held_locks()) transaction.check(lock->hold().path());
+  const size_t checks = call.held_locks().size();
+  for (const WriteOp& operation : operations) {
+    if (!is_valid_path(operation.path))
+      return call.error(Errc::bad_arguments, "malformed path " + operation.path);
+    add_operation(transaction, operation);
+  }
+  for (;;) {
+    if (call.has_lost_a_lock()) return call.error(Errc::lost);
+    // A timeout here proves that nothing was sent.
+    if (const ErrorCode err = call.await_connection(); err != ErrorCode::ok) return call.error(err);
+    const auto done = call.zk().commit(transaction, call.limits());
+    if (done) return {};
+    if (done.err == ErrorCode::connection_loss || done.err == ErrorCode::operation_timeout) {
+      return call.error(Errc::unknown_outcome);
+    }
+    if (call.may_retry(done.err)) continue;
+    const std::optional<size_t> failed = done.value.refused();
+    if (failed && *failed < checks && done.err == ErrorCode::no_node) return call.error(Errc::lost);
+    if (!failed || *failed < checks || operations.size() == 1) return call.error(done.err);
+    const size_t index = *failed - checks;
+    return call.error(done.err, "operation " + std::to_string(index) + ", " + operations.at(index).path);
+  }
+}
+
+Expected<> create_with_parents(const Call& call, const std::string& data) {
+  for (;;) {
+    Expected<> created = commit_fenced(call, {WriteOp::create(call.path(), data)});
+    if (created.code() != Errc::no_node) return created;
+    const auto parents = call.zk().ensure_path(std::string(parent_path(call.path())), call.limits());
+    if (!parents) return call.error(parents.err);
+  }
+}
+
+template <class Body>
+Expected<> perform_write(const std::shared_ptr<Core>& core, std::string_view function, std::string_view path,
+                         const Timeout& timeout, const Body& body) {
+  return perform<void>(core, {function, path, timeout, Fencing::by_held_locks}, body);
+}
+
+Expected<> write_one(const std::shared_ptr<Core>& core, std::string_view function, const WriteOp& operation,
+                     const Timeout& timeout) {
+  return perform_write(core, function, operation.path, timeout,
+                       [&](const Call& call) { return commit_fenced(call, {operation}); });
+}
+
+}  // namespace
+}  // namespace paddock::facade
+
+namespace paddock {
+inline namespace v1 {
+
+WriteOp WriteOp::create(std::string path, std::string data) {
+  return {Kind::create, std::move(path), std::move(data), std::nullopt};
+}
+
+WriteOp WriteOp::set(std::string path, std::string data, Version version) {
+  return {Kind::set, std::move(path), std::move(data), version};
+}
+
+WriteOp WriteOp::remove(std::string path, Version version) {
+  return {Kind::remove, std::move(path), {}, version};
+}
+
+WriteOp WriteOp::check(std::string path, Version version) {
+  return {Kind::check, std::move(path), {}, version};
+}
+
+Expected<Node> Connection::get(std::string_view path, const Timeout& timeout) const {
+  return facade::perform<Node>(core_, {"get", path, timeout}, [](const facade::Call& call) -> Expected<Node> {
+    auto node = call.read([&] { return call.zk().fresh().get(call.path(), call.limits()); });
+    if (!node) return call.error(node.err);
+    return Node{std::move(node.value.data), node.value.stat.version};
+  });
+}
+
+Expected<std::vector<std::string>> Connection::children(std::string_view path, const Timeout& timeout) const {
+  using Names = std::vector<std::string>;
+  return facade::perform<Names>(
+      core_, {"children", path, timeout}, [](const facade::Call& call) -> Expected<Names> {
+        auto listed = call.read([&] { return call.zk().fresh().children(call.path(), call.limits()); });
+        if (!listed) return call.error(listed.err);
+        std::sort(listed.value.names.begin(), listed.value.names.end());
+        return std::move(listed.value.names);
+      });
+}
+
+Expected<> Connection::create(std::string_view path, std::string_view data, const Timeout& timeout) const {
+  return facade::perform_write(core_, "create", path, timeout, [&](const facade::Call& call) {
+    return facade::create_with_parents(call, std::string(data));
+  });
+}
+
+Expected<> Connection::set(std::string_view path, std::string_view data, const Timeout& timeout) const {
+  return facade::perform_write(core_, "set", path, timeout, [&](const facade::Call& call) {
+    for (;;) {
+      Expected<> written = facade::commit_fenced(call, {WriteOp::set(call.path(), std::string(data))});
+      if (written.code() == Errc::no_node) written = facade::create_with_parents(call, std::string(data));
+      if (written.code() != Errc::node_exists) return written;
+    }
+  });
+}
+
+Expected<> Connection::set(std::string_view path, std::string_view data, std::int32_t version,
+                           const Timeout& timeout) const {
+  return facade::write_one(core_, "set", WriteOp::set(std::string(path), std::string(data), version),
+                           timeout);
+}
+
+Expected<> Connection::remove(std::string_view path, const Timeout& timeout) const {
+  return facade::write_one(core_, "remove", WriteOp::remove(std::string(path)), timeout);
+}
+
+Expected<> Connection::remove(std::string_view path, std::int32_t version, const Timeout& timeout) const {
+  return facade::write_one(core_, "remove", WriteOp::remove(std::string(path), version), timeout);
+}
+
+Expected<> Connection::multi(const std::vector<WriteOp>& operations, const Timeout& timeout) const {
+  if (operations.empty()) return {};
+  return facade::perform_write(
+      core_, "multi", operations.front().path, timeout,
+      [&](const facade::Call& call) { return facade::commit_fenced(call, operations); });
+}
+
+}  // namespace v1
+}  // namespace paddock

@@ -1,0 +1,81 @@
+#include "client/facade/test_proxy.h"
+
+#include <array>
+#include <boost/asio/redirect_error.hpp>
+#include <boost/asio/write.hpp>
+#include <future>
+
+namespace paddock::facade {
+
+namespace asio = boost::asio;
+using asio::ip::tcp;
+
+TestProxy::TestProxy(uint16_t server_port)
+    : server_(asio::ip::address_v4::loopback(), server_port),
+      acceptor_(io_, tcp::endpoint(asio::ip::address_v4::loopback(), 0)),
+      port_(acceptor_.local_endpoint().port()),
+      reconnected_(io_, asio::steady_timer::time_point::max()) {
+  asio::co_spawn(io_, accept_all(), asio::detached);
+  thread_ = std::thread([this] { io_.run(); });
+}
+
+TestProxy::~TestProxy() {
+  io_.stop();
+  thread_.join();
+}
+
+void TestProxy::set_cut_off(bool is_cut_off) {
+  execute([&] {
+    is_cut_off_ = is_cut_off;
+    reconnected_.cancel();
+  });
+}
+
+void TestProxy::execute(const std::function<void()>& function) {
+  const auto task = std::make_shared<std::packaged_task<void()>>(function);
+  std::future<void> done = task->get_future();
+  asio::post(io_, [task] { (*task)(); });
+  done.get();
+}
+
+client::Async<void> TestProxy::accept_all() {
+  for (;;) {
+    boost::system::error_code err;
+    const auto caller = std::make_shared<tcp::socket>(io_);
+    co_await acceptor_.async_accept(*caller, asio::redirect_error(asio::use_awaitable, err));
+    if (!err) asio::co_spawn(io_, serve(caller), asio::detached);
+    if (err) co_await client::pause_ms(io_.get_executor(), 10, std::stop_token());  // out of descriptors
+  }
+}
+
+client::Async<void> TestProxy::serve(Socket caller) {
+  co_await until_passable();
+  boost::system::error_code err;
+  const auto server = std::make_shared<tcp::socket>(io_);
+  co_await server->async_connect(server_, asio::redirect_error(asio::use_awaitable, err));
+  if (err) co_return;
+  for (const Socket& socket : {caller, server}) socket->set_option(tcp::no_delay(true), err);
+  asio::co_spawn(io_, forward(caller, server), asio::detached);
+  asio::co_spawn(io_, forward(server, caller), asio::detached);
+}
+
+client::Async<void> TestProxy::forward(Socket from, Socket to) {
+  std::array<char, 16384> bytes{};
+  boost::system::error_code err;
+  while (!err) {
+    const size_t size =
+        co_await from->async_read_some(asio::buffer(bytes), asio::redirect_error(asio::use_awaitable, err));
+    co_await until_passable();
+    if (err) break;
+    co_await asio::async_write(*to, asio::buffer(bytes, size),
+                               asio::redirect_error(asio::use_awaitable, err));
+  }
+  to->shutdown(tcp::socket::shutdown_send, err);
+}
+
+client::Async<void> TestProxy::until_passable() {
+  boost::system::error_code cancelled;
+  while (is_cut_off_) co_await reconnected_.async_wait(asio::redirect_error(asio::use_awaitable, cancelled));
+}
+
+}  // namespace paddock::facade
