@@ -7,7 +7,7 @@ add_executable(visits main.cpp)
 target_link_libraries(visits PRIVATE paddock::recipes)  # paddock::client is enough for one without recipes
 
 add_executable(leader leader.cpp)
-target_link_libraries(leader PRIVATE paddock::recipes)
+target_link_libraries(leader PRIVATE paddock::paddock)
 
 add_executable(recipes recipes/main.cpp recipes/locks.cpp recipes/members.cpp recipes/shared.cpp recipes/watches.cpp)
 target_link_libraries(recipes PRIVATE paddock::recipes)

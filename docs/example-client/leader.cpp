@@ -1,26 +1,22 @@
-#include <client/recipes/blocking.h>
+#include <paddock/paddock.h>
 
 #include <iostream>
 
-using namespace paddock::blocking;
 using namespace std::chrono_literals;
 
 int main(int argc, char** argv) {
-  BlockingClient zk(argc > 1 ? argv[1] : "127.0.0.1:2181", {.renew_sessions = true});
+  const auto zk = paddock::connect(argc > 1 ? argv[1] : "127.0.0.1:2181");
 
-  // With this policy, a lock survives the restart of a server.
-  Lock lock(zk, "/locks/report", {.lost_when = LossPolicy::before_expiry});
-  if (const auto guard = lock.acquire(10s)) {
-    std::cout << "holding the lock\n";
-  }  // released here
+  // Long work must stop when `lost` fires. The lock is released when the function returns.
+  const auto done = zk.with_lock("/locks/report", 10s, [](const std::stop_token& lost, paddock::Fence) {
+    for (int page = 1; page <= 2 && !lost.stop_requested(); ++page) std::cout << "page " << page << '\n';
+  });
+  if (!done) return 1;
 
-  Election election(zk, "/elections/scheduler",
-                    {.identifier = "node-1", .lost_when = LossPolicy::before_expiry});
-  auto leadership = election.campaign(10s);
-  if (!leadership) {
-    std::cerr << "not elected: " << leadership.error_name() << '\n';
-    return 1;
-  }
-  std::cout << election.leader(10s).value.identifier << " is the leader\n";
-  // A real leader works here until leadership.value.is_lost(), and then campaigns again.
+  // After a loss, lead() campaigns again. It ends at shutdown, or when the work is finished.
+  const std::stop_source shutdown;
+  const auto led = zk.lead("/elections/scheduler", shutdown, [](const std::stop_token& lost, paddock::Fence) {
+    if (!lost.stop_requested()) std::cout << "I am the leader\n";
+  });
+  return led ? 0 : 1;
 }

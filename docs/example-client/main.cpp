@@ -23,15 +23,16 @@ int complain(const std::string& problem) {
 int main(int argc, char** argv) {
   const auto servers = parse_connect_string(argc > 1 ? argv[1] : "127.0.0.1:2181");
   if (!servers) return complain(servers.fault().message);
-  BlockingClient zk(servers.value());
+  BlockingClient zk(servers.value(), {.renew_sessions = true});
 
-  Lock lock(zk.client(), "/visits/lock");
+  Lock lock(zk.client(), "/visits/lock", {.lost_when = LossPolicy::before_expiry});
   Outcome<Hold> hold = zk.run([&] { return lock.acquire(Deadline::in_ms(30000)); });
   if (!hold) return complain("no lock: " + std::string(name_of(hold.err)) + " " + zk.client()->last_error());
 
   Counter visits(zk.client(), "/visits/count");
   const Outcome<int64_t> count = zk.run([&] { return visits.add(1); });
   if (!count) return complain("no count: " + std::string(name_of(count.err)));
+  if (hold.value.is_lost()) return complain("the lock was lost, so another copy may have run meanwhile");
   std::cout << "visit " << count.value << " under fence " << hold.value.fence().value << std::endl;
 
   zk.run([&] { return hold.value.release(); });
