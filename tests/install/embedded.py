@@ -6,6 +6,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import host_project
 import plugin
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -21,12 +22,12 @@ project(mine LANGUAGES CXX)
 add_compile_options(-Wall -Wextra -Werror)
 add_library(client INTERFACE)
 add_library(recipes INTERFACE)
-include(FetchContent)
+{host_includes}include(FetchContent)
 FetchContent_Declare(paddock GIT_REPOSITORY "{url}" GIT_TAG main)
 FetchContent_MakeAvailable(paddock)
 add_executable(visits "{example}/main.cpp")
 target_link_libraries(visits PRIVATE paddock::recipes)
-get_directory_property(options COMPILE_OPTIONS)
+{host_target}get_directory_property(options COMPILE_OPTIONS)
 message(STATUS "settings: '${{CMAKE_BUILD_TYPE}}' '${{CMAKE_CXX_STANDARD}}' '${{options}}' '${{CMAKE_RUNTIME_OUTPUT_DIRECTORY}}'")
 """
 
@@ -53,7 +54,9 @@ class Embedded(cases.ServerCase):
     def test_a_project_gets_the_client_and_the_recipes_and_keeps_its_settings(self):
         source, build = self.directory / "mine", self.directory / "build"
         source.mkdir()
-        (source / "CMakeLists.txt").write_text(PROJECT.format(url=self.make_repository(), example=TOP / "docs/example-client"))
+        (source / "CMakeLists.txt").write_text(PROJECT.format(url=self.make_repository(), example=TOP / "docs/example-client",
+                                                              host_includes=host_project.INCLUDES, host_target=host_project.TARGET))
+        host_project.write(source)
         ccache = shutil.which("ccache")
         told = self.run_one(cases.options.cmake, "-G", "Ninja", "-S", source, "-B", build, f"-DCMAKE_CXX_COMPILER={cases.options.compiler}",
                             *([f"-DCMAKE_CXX_COMPILER_LAUNCHER={ccache}"] if ccache else []))
@@ -67,6 +70,7 @@ class Embedded(cases.ServerCase):
         self.addCleanup(server.kill)
         server.start()
         self.assertRegex(self.run_one(build / "visits", f"127.0.0.1:{server.port}"), r"^visit 1 under fence \d+\n$")
+        self.assertEqual(self.run_one(build / "host", cases.options.server), host_project.OUTPUT)
 
     def test_kerberos_headers_are_needed_only_if_kerberos_is_wanted(self):
         source, build, missing = self.directory / "mine", self.directory / "build", self.directory / "missing"

@@ -6,6 +6,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import host_project
 import plugin
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -51,6 +52,7 @@ class Installed(cases.ServerCase):
         """Configures a new project in the directory `name`, and returns CMake's output as one line."""
         source = self.directory / name
         source.mkdir()
+        host_project.write(source)
         (source / "plugin.cpp").write_text(plugin.SOURCE)
         (source / "CMakeLists.txt").write_text(f"cmake_minimum_required(VERSION 3.25)\nproject(mine CXX)\n{lines}\n")
         return " ".join(self.run_one(cases.options.cmake, "-G", "Ninja", "-S", source, "-B", source / "build", f"-DCMAKE_PREFIX_PATH={self.prefix}",
@@ -63,6 +65,11 @@ class Installed(cases.ServerCase):
         self.addCleanup(server.kill)
         self.assertIn("lock: Ok", plugin.run(self.directory / "plugin/build", server.start()))
 
+    def test_a_project_keeps_its_headers_and_its_asio_and_links_both_kinds_of_library(self):
+        self.configure("host", host_project.INCLUDES + "find_package(paddock REQUIRED)\n" + host_project.TARGET)
+        self.run_one(cases.options.cmake, "--build", self.directory / "host/build")
+        self.assertEqual(self.run_one(self.directory / "host/build/host", cases.options.server, timeout=RUN_SECONDS), host_project.OUTPUT)
+
     def test_the_package_satisfies_requests_for_earlier_releases_but_not_for_later_ones(self):
         self.configure("earlier", "find_package(paddock 0.1 REQUIRED)\nfind_package(paddock 0.2 REQUIRED)")
         self.assertIn("compatible with requested version", self.configure("later", "find_package(paddock 0.999 REQUIRED)", status=1))
@@ -72,8 +79,11 @@ class Installed(cases.ServerCase):
         boost.mkdir()
         (boost / "BoostConfig.cmake").write_text("add_library(Boost::headers INTERFACE IMPORTED)\n")
         (boost / "BoostConfigVersion.cmake").write_text("set(PACKAGE_VERSION 1.999.0)\nset(PACKAGE_VERSION_COMPATIBLE TRUE)\n")
-        output = self.configure("required", "find_package(paddock REQUIRED)", f"-DBoost_DIR={boost}", status=1)
-        self.assertRegex(output, r"built with Boost 1\.\d+, but this project uses Boost 1\.999\..*does not link")
+        for name, lines in (("linked", "find_package(paddock REQUIRED)\n" + plugin.TARGET),
+                            ("required", "find_package(paddock REQUIRED COMPONENTS recipes)")):
+            output = self.configure(name, lines, f"-DBoost_DIR={boost}", status=1)
+            self.assertRegex(output, r"built with Boost 1\.\d+, but this project uses Boost 1\.999\..*does not link")
+        self.configure("shared", "find_package(paddock REQUIRED)\n" + plugin.TARGET.replace("::recipes", "::paddock"), f"-DBoost_DIR={boost}")
         output = self.configure("optional", 'find_package(paddock QUIET)\nmessage("found: ${paddock_FOUND}")', f"-DBoost_DIR={boost}")
         self.assertIn("found: 0", output)
 
@@ -110,7 +120,7 @@ class Installed(cases.ServerCase):
         self.assertFalse((root / "client" / "shell").exists())
         missing = [f"{header.relative_to(root)}: {name}" for header in headers
                    for name in re.findall(r'^#include "(.*)"', header.read_text(), re.MULTILINE)
-                   if not (root / name).exists()]
+                   if not (header.parent / name).exists()]
         self.assertEqual(missing, [])
 
     def test_nothing_of_the_build_tree_is_named_in_the_package(self):

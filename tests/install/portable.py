@@ -30,7 +30,8 @@ class Archive(unittest.TestCase):
         root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         output("tar", "-xzf", archive, "-C", root, "--strip-components=1")
         programs = [root / "bin/paddockd", root / "bin/paddock"]
-        too_new = [f"{file.name}: {symbol}@GLIBC_2.{minor}" for file in [*programs, *root.glob("lib/**/*.so*")]
+        [library] = root.glob("sdk/**/libpaddock.so")
+        too_new = [f"{file.name}: {symbol}@GLIBC_2.{minor}" for file in [*programs, *root.glob("lib/**/*.so*"), library]
                    for minor, symbol in re.findall(r"GLIBC_2\.(\d+)\S* +(\S+)", output("objdump", "-T", file))
                    if int(minor) > OLDEST_GLIBC]
         self.assertEqual(too_new, [], "use an older function, or syscall()")

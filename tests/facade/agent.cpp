@@ -1,0 +1,98 @@
+// A client for facade.py that uses only <paddock/paddock.h>: agent SERVERS SESSION_TIMEOUT_MS LAYOUT [CA
+// CERTIFICATE KEY]. It runs until its input ends. Each input line is a request, whose responses begin with
+// its tag:
+//
+//   TAG lock|read|write|semaphore PATH   holds the lock until `ANY release TAG`; a semaphore has two permits
+//   TAG lead PATH                        campaigns; reports `started TIME FENCE` and `stopped TIME
+//   LAST_WRITE_TIME`
+//
+// Its logging hook, its watch and a callback of each `lost` block, as a careless program's would.
+#include <paddock/paddock.h>
+
+#include <future>
+#include <iostream>
+#include <map>
+#include <mutex>
+#include <thread>
+
+namespace {
+
+using namespace std::chrono_literals;
+
+void say(const std::string& line) {
+  static std::mutex lock;
+  const std::scoped_lock guard(lock);
+  std::cout << line << std::endl;
+}
+
+// The same clock as Python's time.monotonic().
+std::string now_ms() {
+  return std::to_string(std::chrono::steady_clock::now().time_since_epoch() / 1ms);
+}
+
+void await(const std::stop_token& token) {
+  std::promise<void> fired;
+  const std::stop_callback callback(token, [&] { fired.set_value(); });
+  fired.get_future().wait();
+}
+
+void hold(const paddock::Connection& zk, const std::string& tag, const std::string& kind,
+          const std::string& path, const std::stop_token& released) {
+  const auto work = [&](const std::stop_token&, paddock::Fence fence) {
+    say(tag + " ok " + to_string(fence));
+    await(released);
+  };
+  const auto result = kind == "lock"    ? zk.with_lock(path, released, work)
+                      : kind == "read"  ? zk.with_read_lock(path, released, work)
+                      : kind == "write" ? zk.with_write_lock(path, released, work)
+                                        : zk.with_semaphore(path, 2, released, work);
+  if (!result) say(tag + " " + result.message());
+}
+
+void lead(const paddock::Connection& zk, const std::string& tag, const std::string& path,
+          const std::stop_token& shutdown) {
+  const auto result = zk.lead(path, shutdown, [&](const std::stop_token& lost, paddock::Fence fence) {
+    std::string last_write = now_ms();
+    say(tag + " started " + last_write + " " + to_string(fence));
+    {
+      const std::stop_callback slow_to_stop(lost, [] { std::this_thread::sleep_for(1s); });
+      while (!lost.stop_requested()) {
+        const std::string began = now_ms();
+        if (zk.set(path + "-state", to_string(fence))) last_write = began;
+        std::this_thread::sleep_for(100ms);
+      }
+    }
+    say(tag + " stopped " + now_ms() + " " + last_write);
+  });
+  if (!result) say(tag + " " + result.message());
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  if (argc != 4 && argc != 7) return 2;
+  const std::map<std::string, paddock::LockLayout> layouts = {{"kazoo", paddock::LockLayout::kazoo},
+                                                              {"curator", paddock::LockLayout::curator},
+                                                              {"both", paddock::LockLayout::both}};
+  std::stop_source exiting;
+  const auto block = [&](const auto&...) { await(exiting.get_token()); };
+  paddock::ConnectOptions options{.session_timeout = std::chrono::milliseconds(std::stoi(argv[2])),
+                                  .layout = layouts.at(argv[3]),
+                                  .log = block};
+  if (argc == 7) options.tls = paddock::TlsFiles{.ca = argv[4], .certificate = argv[5], .key = argv[6]};
+  const auto zk = paddock::connect(argv[1], options);
+  const paddock::Registration watch = zk.watch("/setting", block);
+
+  std::map<std::string, std::jthread> requests;
+  for (std::string tag, command, argument; std::cin >> tag >> command >> argument;) {
+    if (command == "release") {
+      requests.erase(argument);
+      say(tag + " ok");
+      continue;
+    }
+    requests.emplace(tag, [=, &zk](const std::stop_token& stop) {
+      command == "lead" ? lead(zk, tag, argument, stop) : hold(zk, tag, command, argument, stop);
+    });
+  }
+  exiting.request_stop();
+}

@@ -1,0 +1,514 @@
+// Checks of <paddock/paddock.h> and <paddock/testing.h>, for facade.py. `checks` lists their names, and
+// `checks NAME` runs one against a server of its own. The program uses nothing but those two headers.
+#include <paddock/paddock.h>
+#include <paddock/testing.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <condition_variable>
+#include <cstdlib>
+#include <deque>
+#include <filesystem>
+#include <fstream>
+#include <future>
+#include <iostream>
+#include <map>
+#include <mutex>
+#include <sstream>
+#include <thread>
+
+namespace {
+
+using namespace paddock;
+using namespace std::chrono_literals;
+using testing::Server;
+using Names = std::vector<std::string>;
+
+constexpr auto kPatience = 60s;  // for waits that must succeed, on a machine that may be busy
+
+void expect(bool holds, int line, const std::string& what) {
+  if (holds) return;
+  std::cerr << "checks.cpp:" << line << ": " << what << std::endl;
+  std::_Exit(1);
+}
+
+template <class T>
+void expect_code(const Expected<T>& result, Errc wanted, int line) {
+  expect(result.code() == wanted, line, result ? "the call succeeded" : result.message());
+}
+
+#define EXPECT(...) expect(static_cast<bool>(__VA_ARGS__), __LINE__, #__VA_ARGS__)
+#define OK(...) expect_code((__VA_ARGS__), Errc::ok, __LINE__)
+#define FAILS(code, ...) expect_code((__VA_ARGS__), Errc::code, __LINE__)
+
+template <class T>
+class Mailbox {
+ public:
+  void put(T value) {
+    const std::scoped_lock guard(lock_);
+    values_.push_back(std::move(value));
+    changed_.notify_all();
+  }
+  T take() {
+    std::unique_lock guard(lock_);
+    EXPECT(changed_.wait_for(guard, kPatience, [this] { return !values_.empty(); }));
+    T value = std::move(values_.front());
+    values_.pop_front();
+    return value;
+  }
+  void skip_until(const T& wanted) {
+    while (take() != wanted) continue;
+  }
+
+ private:
+  std::mutex lock_;
+  std::condition_variable changed_;
+  std::deque<T> values_;
+};
+
+void await(const std::stop_token& token) {
+  Mailbox<bool> fired;
+  const std::stop_callback callback(token, [&] { fired.put(true); });
+  fired.take();
+}
+
+void idle(const std::stop_token&, Fence) {}
+void never_runs(const std::stop_token&, Fence) {
+  EXPECT(false);
+}
+
+// For a state that no callback announces.
+void await_children(const Connection& zk, const std::string& path, size_t count) {
+  const auto deadline = std::chrono::steady_clock::now() + kPatience;
+  for (auto names = zk.children(path); !names || names->size() != count; names = zk.children(path)) {
+    EXPECT(std::chrono::steady_clock::now() < deadline);
+    std::this_thread::sleep_for(5ms);
+  }
+}
+
+void delete_lock_node(const Connection& zk, const std::string& path) {
+  OK(zk.remove(path + "/" + zk.children(path)->at(0)));
+}
+
+template <class Action>
+Errc thrown_by(const Action& action) {
+  try {
+    action();
+  } catch (const Error& error) {
+    return error.code();
+  }
+  return Errc::ok;
+}
+
+std::string summary(const Expected<Node>& node) {
+  if (node) return node->data;
+  return node.code() == Errc::no_node       ? "missing"
+         : node.code() == Errc::no_auth     ? "denied"
+         : node.code() == Errc::unavailable ? "unavailable"
+                                            : node.message();
+}
+
+void threads_exclude_each_other(Server& server) {
+  const auto zk = connect(server.address());
+  std::atomic<int> inside = 0;
+  std::atomic<Fence> latest;
+  std::vector<std::jthread> threads(4);
+  for (auto& thread : threads) {
+    thread = std::jthread([&] {
+      for (int round = 0; round < 10; ++round) {
+        OK(zk.with_lock("/lock", kPatience, [&](const std::stop_token& lost, Fence fence) {
+          EXPECT(++inside == 1 && !lost.stop_requested() && latest.exchange(fence) < fence);
+          OK(zk.set("/holder", to_string(fence)));
+          --inside;
+        }));
+      }
+    });
+  }
+  threads.clear();
+  std::ostringstream printed;
+  printed << latest.load();
+  EXPECT(printed.str() == zk.get("/holder")->data && Fence(std::stoll(printed.str())) == latest.load());
+}
+
+void exception_releases(Server& server) {
+  const auto zk = connect(server.address());
+  std::stop_token kept;
+  const auto work = [&](const std::stop_token& lost, Fence) {
+    kept = lost;
+    throw Error(Errc::rejected, "from the work");
+  };
+  EXPECT(thrown_by([&] { zk.with_lock("/lock", kPatience, work); }) == Errc::rejected);
+  EXPECT(thrown_by([&] { zk.lead("/lock", std::stop_token(), work); }) == Errc::rejected);
+  EXPECT(kept.stop_requested());
+  OK(connect(server.address()).with_lock("/lock", 0s, idle));
+}
+
+void waits_end(Server& server) {
+  const auto holder = connect(server.address(), {.id = "ann"});
+  Mailbox<std::string> log;
+  const auto zk = connect(server.address(),
+                          {.log = [&](LogLevel, std::string_view line) { log.put(std::string(line)); }});
+  FAILS(no_node, zk.leader("/lock"));
+  OK(holder.with_lock("/lock", kPatience, [&](const std::stop_token&, Fence) {
+    EXPECT(zk.leader("/lock").value() == "ann");
+    FAILS(timeout, zk.with_lock("/lock", 0s, never_runs));
+    zk.with_lock("/lock", 50ms, never_runs);
+    log.skip_until("with_lock /lock: timed out");
+    await_children(zk, "/lock", 1);
+    const std::jthread waiter(
+        [&](const std::stop_token& stop) { FAILS(cancelled, zk.with_lock("/lock", stop, never_runs)); });
+    await_children(zk, "/lock", 2);
+  }));
+  await_children(zk, "/lock", 0);
+}
+
+void shared_and_counted(Server& server) {
+  for (const LockLayout layout : {LockLayout::kazoo, LockLayout::curator}) {
+    const auto a = connect(server.address(), {.layout = layout});
+    const auto b = connect(server.address(), {.layout = layout});
+    const auto c = connect(server.address(), {.layout = layout});
+    const std::string root = layout == LockLayout::kazoo ? "/kazoo" : "/curator";
+    OK(a.with_read_lock(root + "/shared", kPatience, [&](const std::stop_token&, Fence) {
+      OK(b.with_read_lock(root + "/shared", 0s, idle));
+      FAILS(timeout, b.with_write_lock(root + "/shared", 0s, never_runs));
+      FAILS(timeout, b.with_lock(root + "/shared", 0s, never_runs));
+    }));
+    OK(a.with_write_lock(root + "/shared", kPatience, [&](const std::stop_token&, Fence) {
+      FAILS(timeout, b.with_read_lock(root + "/shared", 0s, never_runs));
+    }));
+    OK(a.with_semaphore(root + "/counted", 2, kPatience, [&](const std::stop_token&, Fence) {
+      OK(b.with_semaphore(root + "/counted", 2, kPatience, [&](const std::stop_token&, Fence) {
+        FAILS(timeout, c.with_semaphore(root + "/counted", 2, 0s, never_runs));
+        OK(b.set(root + "/written", "under a permit"));
+      }));
+    }));
+  }
+  const auto zk = connect(server.address(), {.log = [](LogLevel, std::string_view) {}});
+  FAILS(bad_version, zk.with_semaphore("/kazoo/counted", 3, kPatience, never_runs));
+  FAILS(bad_arguments, zk.with_semaphore("/kazoo/counted", 0, kPatience, never_runs));
+}
+
+void nested_locks(Server& server) {
+  const auto zk = connect(server.address());
+  const auto other = connect(server.address());
+  FAILS(lost, zk.with_lock("/outer", kPatience, [&](const std::stop_token&, Fence) {
+    FAILS(already_held, zk.with_lock("/outer", Timeout::never(), never_runs));
+    OK(zk.with_lock("/inner", kPatience, idle));
+    FAILS(lost, zk.with_lock("/inner", kPatience, [&](const std::stop_token& lost, Fence) {
+      delete_lock_node(other, "/outer");
+      await(lost);
+    }));
+  }));
+  OK(other.with_lock("/taken", kPatience, [&](const std::stop_token&, Fence) {
+    const std::jthread waiter([&] {
+      FAILS(lost, zk.with_lock("/outer", kPatience, [&](const std::stop_token&, Fence) {
+        FAILS(lost, zk.with_lock("/taken", Timeout::never(), never_runs));
+      }));
+    });
+    await_children(other, "/taken", 2);
+    delete_lock_node(other, "/outer");
+  }));
+}
+
+void writes_are_fenced(Server& server) {
+  const auto zk = connect(server.address());
+  FAILS(lost, zk.with_lock("/lock", kPatience, [&](const std::stop_token& lost, Fence) {
+    OK(zk.set("/value", "in time"));
+    // Both writes leave before the client can know of the loss, so only the server can reject the second.
+    const std::string node = "/lock/" + zk.children("/lock")->at(0);
+    server.cut_off();
+    FAILS(unknown_outcome, zk.remove(node, 200ms));
+    FAILS(unknown_outcome, zk.set("/value", "too late", 200ms));
+    server.reconnect();
+    await(lost);
+    FAILS(lost, zk.remove("/value"));
+  }));
+  EXPECT(zk.get("/value")->data == "in time");
+}
+
+void nothing_delays_lost(Server& server) {
+  std::promise<void> unblock;
+  const std::shared_future<void> unblocked = unblock.get_future();
+  Mailbox<bool> blocked;
+  const auto block = [&] {
+    blocked.put(true);
+    unblocked.wait();
+  };
+  const auto zk =
+      connect(server.address(), {.session_timeout = 6s, .log = [&](LogLevel, std::string_view) { block(); }});
+  const Registration watch = zk.watch("/setting", [&](const Expected<Node>&) { block(); });
+  blocked.take();
+  blocked.take();
+  Mailbox<bool> holding;
+  std::vector<std::jthread> holders;
+  for (const char* path : {"/a", "/b", "/c"}) {
+    holders.emplace_back([&, path] {
+      FAILS(lost, zk.with_lock(path, kPatience, [&](const std::stop_token& lost, Fence) {
+        const std::stop_callback callback(lost, block);
+        holding.put(true);
+        unblocked.wait();
+      }));
+    });
+    holding.take();
+  }
+  server.cut_off();
+  for (size_t i = 0; i < holders.size(); ++i) blocked.take();
+  unblock.set_value();
+}
+
+void restart_keeps_and_expiry_loses(Server& server) {
+  const auto zk = connect(server.address());
+  OK(zk.with_lock("/lock", kPatience, [&](const std::stop_token&, Fence) {
+    server.restart();
+    EXPECT(zk.children("/lock")->size() == 1);
+  }));
+  FAILS(lost, zk.with_lock("/lock", kPatience, [&](const std::stop_token& lost, Fence) {
+    server.expire_session(zk);
+    await(lost);
+  }));
+  OK(zk.with_lock("/lock", 0s, idle));
+}
+
+void lead_campaigns_again(Server& server) {
+  const auto zk = connect(server.address());
+  std::stop_source shutdown;
+  std::vector<Fence> terms;
+  OK(zk.lead("/election", shutdown, [&](const std::stop_token& lost, Fence fence) {
+    terms.push_back(fence);
+    if (terms.size() == 1) server.expire_session(zk);
+    if (terms.size() == 2) delete_lock_node(connect(server.address()), "/election");
+    if (terms.size() == 3) shutdown.request_stop();
+    await(lost);
+    if (terms.size() == 3) OK(zk.set("/state", "saved after the shutdown"));
+  }));
+  EXPECT(terms.size() == 3 && terms[0] < terms[1] && terms[1] < terms[2]);
+  OK(zk.lead("/election", shutdown, never_runs));
+  OK(zk.lead("/election", std::stop_token(), idle));
+}
+
+void close_waits_for_work(Server& server) {
+  auto zk = std::make_unique<Connection>(connect(server.address()));
+  const Connection& shared = *zk;
+  const auto other = connect(server.address());
+  Mailbox<bool> holding;
+  std::atomic<bool> has_stopped = false;
+  const Registration outliving = shared.watch("/setting", [](const Expected<Node>&) {});
+  const auto member = shared.join("/group", "ann");
+  const std::jthread holder([&] {
+    FAILS(closed, shared.lead("/lock", std::stop_token(), [&](const std::stop_token& lost, Fence) {
+      holding.put(true);
+      await(lost);
+      FAILS(closed, shared.get("/"));
+      FAILS(timeout, other.with_lock("/lock", 300ms, never_runs));
+      has_stopped = true;
+    }));
+  });
+  holding.take();
+  const std::jthread waiter([&] { FAILS(closed, shared.with_lock("/lock", Timeout::never(), never_runs)); });
+  await_children(other, "/lock", 2);
+  zk.reset();
+  EXPECT(has_stopped && other.members("/group")->empty());
+  OK(other.with_lock("/lock", kPatience, idle));
+}
+
+void callbacks_destroy_their_owners(Server& server) {
+  std::optional<Connection> zk = connect(server.address());
+  FAILS(closed, zk->with_lock("/lock", kPatience, [&](const std::stop_token& lost, Fence) {
+    zk.reset();
+    await(lost);
+  }));
+  zk = connect(server.address());
+  OK(zk->with_lock("/lock", 0s, idle));
+  Mailbox<bool> assigned;
+  Mailbox<bool> done;
+  Registration watch;
+  watch = zk->watch("/setting", [&](const Expected<Node>&) {
+    assigned.take();
+    watch = Registration();
+    zk.reset();
+    done.put(true);
+  });
+  assigned.put(true);
+  done.take();
+}
+
+void reads_and_writes(Server& server) {
+  const auto zk = connect(server.address());
+  FAILS(no_node, zk.get("/a/b"));
+  EXPECT(thrown_by([&] { EXPECT(zk.get("/a/b")->data.empty()); }) == Errc::no_node);
+  OK(zk.create("/a/b", std::string("1\0", 2)));
+  FAILS(node_exists, zk.create("/a/b", "2"));
+  EXPECT(zk.get("/a/b").value() == Node{std::string("1\0", 2), 0});
+  OK(zk.set("/a/b", "2", 0));
+  FAILS(bad_version, zk.set("/a/b", "3", 0));
+  FAILS(no_node, zk.set("/a/c", "3", 0));
+  FAILS(bad_version, zk.remove("/a/b", 0));
+  FAILS(not_empty, zk.remove("/a"));
+  const Expected<> failed = zk.multi({WriteOp::create("/a/a", "new"), WriteOp::check("/a/b", 7)});
+  FAILS(bad_version, failed);
+  EXPECT(failed.message().ends_with("(operation 1, /a/b)") && zk.children("/a").value() == Names{"b"});
+  OK(zk.multi({WriteOp::create("/a/c", ""), WriteOp::create("/a/a", ""), WriteOp::set("/a", "x"),
+               WriteOp::remove("/a/b", 1)}));
+  EXPECT(zk.children("/a").value() == Names{"a", "c"} && zk.get("/a").value() == Node{"x", 1});
+  FAILS(bad_arguments, zk.get("a"));
+  FAILS(bad_arguments, zk.multi({WriteOp::check("/"), WriteOp::check("/a/")}));
+  FAILS(bad_arguments, zk.set("/a", std::string(2 << 20, 'x')));
+  FAILS(no_node, connect(server.address() + "/missing").set("/a/b", "x"));
+  server.cut_off();
+  FAILS(unknown_outcome, zk.set("/a", "late", 200ms));
+  server.reconnect();
+  EXPECT(zk.get("/a").value() == Node{"late", 2});
+}
+
+void watches_recover_or_report(Server& server) {
+  const auto zk =
+      connect(server.address(), {.session_timeout = 4s, .log = [](LogLevel, std::string_view) {}});
+  Mailbox<std::string> seen;
+  const Registration watch = zk.watch("/setting", [&](const Expected<Node>& node) {
+    seen.put(summary(node));
+    throw std::runtime_error("the watch continues");
+  });
+  EXPECT(seen.take() == "missing");
+  OK(zk.set("/setting", "1"));
+  EXPECT(seen.take() == "1");
+  server.expire_session(zk);
+  OK(zk.set("/setting", "2"));
+  EXPECT(seen.take() == "2");
+  server.cut_off();
+  EXPECT(seen.take() == "unavailable");
+  server.reconnect();
+  EXPECT(seen.take() == "2");
+  const auto owner = connect(server.address(),
+                             {.login = UserLogin{.user = "ann", .secret = "secret"}, .private_nodes = true});
+  OK(owner.multi({WriteOp::remove("/setting"), WriteOp::create("/setting", "hidden")}));
+  EXPECT(seen.take() == "denied");
+  OK(owner.remove("/setting"));
+  OK(zk.set("/setting", "3"));
+  seen.skip_until("3");
+  const Registration malformed =
+      zk.watch("setting", [&](const Expected<Node>& node) { seen.put(summary(node)); });
+  EXPECT(seen.take().starts_with("watch setting: invalid argument"));
+}
+
+template <class Result>
+concept TestableAsTemporary = requires {
+  static_cast<bool>(std::declval<Result>());
+};
+static_assert(TestableAsTemporary<Expected<Node>> && !TestableAsTemporary<Expected<Registration>>);
+
+void groups(Server& server) {
+  for (const LockLayout layout : {LockLayout::kazoo, LockLayout::curator}) {
+    const std::string group = layout == LockLayout::kazoo ? "/kazoo" : "/curator";
+    const auto zk = connect(server.address(), {.layout = layout});
+    Mailbox<Names> seen;
+    const Registration watch = zk.watch_members(group, [&](const Expected<Names>& names) {
+      if (names) seen.put(names.value());
+    });
+    EXPECT(seen.take().empty());
+    const Registration bob = zk.join(group, "bob").value();
+    Registration ann = zk.join(group, "ann").value();
+    EXPECT(zk.members(group).value() == Names{"ann", "bob"});
+    seen.skip_until({"ann", "bob"});
+    server.expire_session(zk);
+    await_children(zk, group, 2);
+    ann = Registration();
+    await_children(zk, group, 1);
+    seen.skip_until({"bob"});
+  }
+}
+
+void no_server_at_first(Server& server) {
+  server.cut_off();
+  const auto zk = connect(server.address());
+  FAILS(unavailable, zk.with_lock("/lock", 50ms, never_runs));
+  FAILS(unavailable, zk.set("/a", "never", 50ms));
+  FAILS(unavailable, zk.get("/a", 50ms));
+  FAILS(unavailable, zk.join("/group", "ann", 50ms));
+  connect(server.address()).close();
+  server.reconnect();
+  FAILS(no_node, zk.get("/a"));
+  OK(zk.with_lock("/lock", kPatience, idle));
+}
+
+void invalid_options(Server&) {
+  const auto error_of = [](const std::string& servers, const ConnectOptions& options) {
+    return thrown_by([&] { connect(servers, options).close(); });
+  };
+  EXPECT(error_of("", {}) == Errc::bad_arguments);
+  EXPECT(error_of("127.0.0.1:port", {}) == Errc::bad_arguments);
+  EXPECT(error_of("127.0.0.1:1", {.session_timeout = 0s}) == Errc::bad_arguments);
+  EXPECT(error_of("127.0.0.1:1", {.tls = TlsFiles{.ca = "missing.pem"}}) == Errc::bad_arguments);
+  EXPECT(error_of("127.0.0.1:1", {.private_nodes = true}) == Errc::bad_arguments);
+  EXPECT(thrown_by([] { Server missing({.program = "/missing/paddockd"}); }) == Errc::unavailable);
+  EXPECT(thrown_by([] { Server invalid({.settings = {"tickTime=soon"}}); }) == Errc::unavailable);
+}
+
+void sasl_logins(Server&) {
+  const std::string jaas = std::filesystem::absolute("jaas.conf");
+  std::ofstream(jaas)
+      << "Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_ann=\"secret\"; };\n";
+  const Server server(
+      {.settings = {"authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
+                    "java.security.auth.login.config=" + jaas}});
+  const auto ann = connect(server.address(), {.login = UserLogin{UserLogin::Method::sasl, "ann", "secret"},
+                                              .private_nodes = true});
+  OK(ann.with_lock("/lock", kPatience, [&](const std::stop_token&, Fence) { OK(ann.set("/private", "x")); }));
+  FAILS(no_auth, connect(server.address()).lead("/lock", std::stop_token(), never_runs));
+  const auto wrong = connect(server.address(), {.login = UserLogin{UserLogin::Method::sasl, "ann", "wrong"}});
+  FAILS(auth_failed, wrong.lead("/lock", std::stop_token(), never_runs));
+  FAILS(auth_failed, wrong.get("/"));
+}
+
+void forked_child(Server& server) {
+  auto zk = std::make_unique<Connection>(connect(server.address()));
+  Registration watch = zk->watch("/setting", [](const Expected<Node>&) {});
+  Registration member = zk->join("/group", "parent").value();
+  pid_t child = 0;
+  const Expected<> result = zk->with_lock("/lock", kPatience, [&](const std::stop_token&, Fence) {
+    child = ::fork();
+    if (child == 0) return;
+    int status = 1;
+    EXPECT(::waitpid(child, &status, 0) == child && status == 0);
+    EXPECT(zk->children("/lock")->size() == 1 && zk->members("/group").value() == Names{"parent"});
+  });
+  if (child != 0) return OK(result);
+  ::alarm(kPatience.count());
+  FAILS(forked, result);
+  FAILS(forked, zk->get("/"));
+  FAILS(forked, zk->with_lock("/lock", kPatience, never_runs));
+  watch = Registration();
+  member = Registration();
+  zk.reset();
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  const std::map<std::string, void (*)(Server&)> checks = {
+      {"threads of one connection exclude each other, with increasing fences", threads_exclude_each_other},
+      {"an exception releases the lock and reaches the caller", exception_releases},
+      {"a wait ends at its timeout or stop token, is logged, and leaves no node", waits_end},
+      {"shared and counted locks admit as many holders as they should", shared_and_counted},
+      {"a nested lock fails on the same path, and ends with the outer lock", nested_locks},
+      {"a write under a lost lock is not applied", writes_are_fenced},
+      {"no blocking callback delays lost", nothing_delays_lost},
+      {"a lock survives a restart but not its session", restart_keeps_and_expiry_loses},
+      {"lead campaigns again after a loss, until shutdown", lead_campaigns_again},
+      {"destruction stops the work before the lock passes on", close_waits_for_work},
+      {"a callback may destroy its watch and its connection", callbacks_destroy_their_owners},
+      {"writes respect versions, and a multi is atomic", reads_and_writes},
+      {"a watch delivers the current value or an error", watches_recover_or_report},
+      {"a member stays through a new session, until its registration ends", groups},
+      {"calls fail without a server, and work once there is one", no_server_at_first},
+      {"invalid options throw", invalid_options},
+      {"a login protects private nodes, and a rejected one ends a campaign", sasl_logins},
+      {"a forked child gets errors and exits, and the parent keeps its lock", forked_child},
+  };
+  if (argc == 1) {
+    for (const auto& [name, check] : checks) std::cout << name << '\n';
+    return 0;
+  }
+  Server server;
+  checks.at(argv[1])(server);
+}

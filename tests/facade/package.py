@@ -1,0 +1,167 @@
+#!/usr/bin/python3
+"""The installed shared library: package.py SERVER --build BUILD-DIRECTORY [--cmake PROGRAM] [--compiler PROGRAM]"""
+import os
+import re
+import resource
+import shlex
+import shutil
+import subprocess
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in (".", "recipes")]
+import curator
+from harness import cases
+from harness.agent import Agent
+from harness.keys import Keys
+from harness.servers import free_port
+from kazoo.client import KazooClient
+from recipes import Holders
+
+HERE = Path(__file__).resolve().parent
+SHORTEST = """#include <paddock/paddock.h>
+using namespace std::chrono_literals;
+int main(int, char** argv) {
+  std::stop_token shutdown;
+  auto zk = paddock::connect(argv[1]);
+  zk.with_lock("/locks/report", 10s, [](std::stop_token lost, paddock::Fence fence) { /* work */ });
+  zk.lead("/elections/scheduler", shutdown, [](std::stop_token lost, paddock::Fence fence) { /* work */ });
+}
+"""
+
+
+def run(*words, **more):
+    done = subprocess.run(list(map(str, words)), text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False, **more)
+    assert done.returncode == 0, f"{words}:\n{done.stdout}"
+    return done.stdout
+
+
+class InstalledCase(cases.ServerCase):
+    """Only the component `shared` is installed, and it is moved afterwards, as the archive's is."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.home = cases.options.directory.resolve() / cls.__name__
+        shutil.rmtree(cls.home, ignore_errors=True)
+        run(cases.options.cmake, "--install", cases.options.build, "--component", "shared", "--prefix", cls.home / "first")
+        cls.prefix = (cls.home / "first").rename(cls.home / "prefix")
+        [description] = cls.prefix.rglob("paddock.pc")
+        cls.library = description.parents[1] / "libpaddock.so"
+        cls.flags = shlex.split(run("pkg-config", "--cflags", "--libs", "paddock", env=os.environ | {"PKG_CONFIG_PATH": str(description.parent)}))
+        cls.agent_program = cls.compile(HERE / "agent.cpp")
+
+    @classmethod
+    def compile(cls, source, *options):
+        program = cls.home / source.stem
+        run(cases.options.compiler, "-std=c++20", "-Wall", "-Werror", *options, source, "-o", program, *cls.flags)
+        return program
+
+    def setUp(self):
+        super().setUp()
+        self.server = self.make_server()
+        self.address = f"127.0.0.1:{self.server.port}"
+
+    def agent(self, layout, *tls):
+        agent = Agent(self.agent_program, self.address, 30000, layout, *tls)
+        self.addCleanup(agent.close)
+        return agent
+
+    def kazoo(self):
+        client = KazooClient(self.address, timeout=30)
+        client.start(60)
+        self.addCleanup(client.stop)
+        return client
+
+    def contend(self, most, *contenders):
+        """Each contender is a function that acquires the lock, and returns one that releases it."""
+        holders = Holders(most)
+
+        def loop(acquire):
+            for _ in range(10):
+                release = acquire()
+                holders.enter(id(acquire))
+                time.sleep(0.01)  # so that another could come in
+                holders.leave(id(acquire))
+                release()
+
+        with ThreadPoolExecutor(len(contenders)) as pool:
+            list(pool.map(loop, contenders))
+        self.assertEqual(holders.broken, [])
+
+
+def through(agent, *words):
+    def acquire():
+        tag, _ = agent.ask(*words, timeout=120)
+        return lambda: agent.ask("release", tag)
+    return acquire
+
+
+def through_kazoo(lock):
+    return lambda: lock.acquire(timeout=120) and lock.release
+
+
+class Package(InstalledCase):
+    def test_it_exports_only_its_interface_and_needs_no_boost_or_fmt(self):
+        defined = run("nm", "--dynamic", "--demangle", "--defined-only", self.library).splitlines()
+        self.assertTrue(any("paddock::v1::connect" in line for line in defined))
+        self.assertEqual([line for line in defined if not re.match(r"\w+ \w (\w+( name)? for )?(paddock::v1::|PADDOCK_1$)", line)], [])
+        self.assertNotRegex(run("nm", "--dynamic", "--demangle", self.library), "boost|fmt::|nlohmann")
+        self.assertNotRegex(run("objdump", "-p", self.library), "NEEDED +lib(boost|fmt)")
+        included = {name for header in self.prefix.rglob("*.h") for name in re.findall(r"#include (.*)", header.read_text())}
+        self.assertEqual({name for name in included if not re.fullmatch(r"<\w+>", name)}, {"<paddock/paddock.h>"})
+
+    def test_the_shortest_program_compiles_without_a_warning_and_runs(self):
+        source = self.directory / "shortest.cpp"
+        source.write_text(SHORTEST)
+        before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+        program = self.compile(source)
+        print(f"compiled and linked in {sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - before:.1f} CPU s", file=sys.stderr)
+        self.server.start()
+        self.assertEqual(run(program, self.address, timeout=120), "")
+        self.assertEqual(self.kazoo().get_children("/elections"), ["scheduler"])
+
+    def test_cmake_finds_it_without_boost_and_fmt(self):
+        (self.directory / "app.cpp").write_text(SHORTEST)
+        (self.directory / "CMakeLists.txt").write_text("cmake_minimum_required(VERSION 3.25)\nproject(app CXX)\nfind_package(paddock REQUIRED)\n"
+                                                       "add_executable(app app.cpp)\ntarget_link_libraries(app PRIVATE paddock::paddock)\n")
+        run(cases.options.cmake, "-G", "Ninja", "-S", self.directory, "-B", self.directory / "build", f"-DCMAKE_PREFIX_PATH={self.prefix}",
+            f"-DCMAKE_CXX_COMPILER={cases.options.compiler}", "-DCMAKE_DISABLE_FIND_PACKAGE_Boost=ON", "-DCMAKE_DISABLE_FIND_PACKAGE_fmt=ON")
+        run(cases.options.cmake, "--build", self.directory / "build")
+
+    def test_it_shares_locks_with_kazoo(self):
+        self.server.start()
+        agent, client = self.agent("kazoo"), self.kazoo()
+        self.contend(1, through(agent, "lock", "/lock"), through(self.agent("both"), "lock", "/lock"), through_kazoo(client.Lock("/lock")))
+        self.contend(1, through(agent, "read", "/shared"), through_kazoo(client.WriteLock("/shared")))
+        self.contend(1, through(agent, "write", "/shared"), through_kazoo(client.ReadLock("/shared")))
+        self.contend(2, *(through(agent, "semaphore", "/counted") for _ in range(2)), through_kazoo(client.Semaphore("/counted", max_leases=2)))
+
+    def test_it_connects_with_tls_and_a_client_certificate(self):
+        keys = Keys(self.directory / "keys")
+        keys.issue("server", "/CN=server")
+        keys.issue("client", "/CN=client")
+        port = free_port()
+        self.server.settings |= {"secureClientPort": port, "secureClientPortAddress": "127.0.0.1",
+                                 "ssl.keyStore.location": keys.store("server"), "ssl.trustStore.location": keys.store("ca")}
+        self.server.start()
+        self.address = f"127.0.0.1:{port}"
+        self.agent("kazoo", keys.store("ca"), keys.store("client", "signed"), keys.store("client", "key")).ask("lock", "/lock")
+
+
+class BesideCurator(InstalledCase):
+    def test_it_shares_locks_with_curator(self):
+        cases.options.jars = curator.fetch("5.4.0")
+        self.server.start()
+        agent, java = self.agent("curator"), Agent(*curator.command(), self.address)
+        self.addCleanup(java.close)
+        self.contend(1, through(agent, "lock", "/lock"), through(self.agent("both"), "lock", "/lock"), through(java, "lock", "/lock"))
+        self.contend(1, through(agent, "read", "/shared"), through(java, "write", "/shared"))
+        self.contend(1, through(agent, "write", "/shared"), through(java, "read", "/shared"))
+        self.contend(2, *(through(agent, "semaphore", "/counted") for _ in range(2)), through(java, "semaphore", "/counted", "curator", "-", 2))
+
+
+if __name__ == "__main__":
+    cases.parse(("--build", {"type": Path, "required": True}), ("--cmake", {"default": "cmake"}), ("--compiler", {"default": "c++"}))
+    cases.run()
