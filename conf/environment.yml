@@ -36,4 +36,5 @@ dependencies:
   # Tests
   - catch2
   - kazoo
+  - pkg-config
   - pyyaml

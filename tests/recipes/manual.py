@@ -1,8 +1,9 @@
 #!/usr/bin/python3
 """The C++ examples of the manual: manual.py SERVER --build BUILD-DIRECTORY [--cmake PROGRAM] [--compiler PROGRAM]
 
-Each program is built with the installed library, and must print the text block that follows it. A block of recipes.md without a main()
+Each program is built with the installed library, and must print the text block that follows it. A block of library.md or recipes.md without a main()
 continues the first program of that page. The other blocks are compiled as the body of a function."""
+import os
 import re
 import subprocess
 import sys
@@ -19,7 +20,7 @@ PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(manual LANGUAGES CXX)
 find_package(paddock 0.1 REQUIRED)
 add_compile_options(-Wall -Wextra -Werror $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
-link_libraries(paddock::recipes)
+link_libraries(paddock::recipes paddock::paddock)
 add_executable(fragments fragments.cpp)
 target_precompile_headers(fragments PRIVATE <client/recipes/blocking.h> <iostream>)
 foreach(name {programs})
@@ -43,13 +44,13 @@ def examples(page):
         yield f"{Path(page).stem}_line_{line}", block[1], block[2]
 
 
-def recipe_programs():
-    """The examples of recipes.md, each completed with the first program up to the line that declares `zk`."""
-    first, *others = examples("recipes.md")
-    start = re.match(r".*?BlockingClient zk.*?\n", first[1], re.DOTALL)[0]
+def continued_programs(page):
+    """The examples of the page, each completed with the first program up to the line that declares `zk`."""
+    first, *others = examples(page)
+    start = re.match(r".*?(BlockingClient|auto) zk.*?\n", first[1], re.DOTALL)[0]
     yield first
     for name, code, output in others:
-        yield name, "".join(INCLUDE.findall(code)) + start + INCLUDE.sub("", code) + "}\n", output
+        yield name, code if "int main(" in code else "".join(INCLUDE.findall(code)) + start + INCLUDE.sub("", code) + "}\n", output
 
 
 def as_functions(fragments):
@@ -65,10 +66,11 @@ class Manual(cases.ServerCase):
         return done.stdout
 
     def test_every_example_compiles_and_prints_what_the_page_shows(self):
-        found = [*examples("client.md"), *recipe_programs(),
-                 ("leader", (DOCS / "example-client/leader.cpp").read_text(), "holding the lock\nnode-1 is the leader\n")]
+        found = [*examples("client.md"), *continued_programs("library.md"), *continued_programs("recipes.md"),
+                 ("leader", (DOCS / "example-client/leader.cpp").read_text(), "page 1\npage 2\nI am the leader\n")]
         programs = [example for example in found if "int main(" in example[1]]
         server = self.make_server().start()
+        os.environ["PADDOCKD"] = server.program
         source, build, prefix = (self.directory / name for name in ("source", "build", "prefix"))
         source.mkdir()
         for name, code, _ in programs:
