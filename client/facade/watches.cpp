@@ -61,7 +61,8 @@ class Watcher {
     const auto raise = [signal = signal_](const auto&) { signal->raise(); };
     return core.zk().loop()->subscribe([&](const client::CallbackScope&) {
       const client::ClientPtr& zk = core.zk().client();
-      return std::make_shared<Sources>(std::make_unique<Recipe>(zk, path, raise), zk->listen_state(raise));
+      return std::make_shared<Sources>(std::make_unique<Recipe>(zk, path, raise, raise),
+                                       zk->listen_state(raise));
     });
   }
 

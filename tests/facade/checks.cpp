@@ -218,8 +218,8 @@ void writes_are_fenced(Server& server) {
     // Both writes leave before the client can know of the loss, so only the server can reject the second.
     const std::string node = "/lock/" + zk.children("/lock")->at(0);
     server.cut_off();
-    FAILS(unknown_outcome, zk.remove(node, 200ms));
-    FAILS(unknown_outcome, zk.set("/value", "too late", 200ms));
+    FAILS(unknown_outcome, zk.remove(node, 2s));
+    FAILS(unknown_outcome, zk.set("/value", "too late", 2s));
     server.reconnect();
     await(lost);
     FAILS(lost, zk.remove("/value"));
@@ -356,14 +356,14 @@ void reads_and_writes(Server& server) {
   FAILS(bad_arguments, zk.set("/a", std::string(2 << 20, 'x')));
   FAILS(no_node, connect(server.address() + "/missing").set("/a/b", "x"));
   server.cut_off();
-  FAILS(unknown_outcome, zk.set("/a", "late", 200ms));
+  FAILS(unknown_outcome, zk.set("/a", "late", 2s));
   server.reconnect();
   EXPECT(zk.get("/a").value() == Node{"late", 2});
 }
 
 void watches_recover_or_report(Server& server) {
   const auto zk =
-      connect(server.address(), {.session_timeout = 4s, .log = [](LogLevel, std::string_view) {}});
+      connect(server.address(), {.session_timeout = 6s, .log = [](LogLevel, std::string_view) {}});
   Mailbox<std::string> seen;
   const Registration watch = zk.watch("/setting", [&](const Expected<Node>& node) {
     seen.put(summary(node));

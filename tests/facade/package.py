@@ -135,7 +135,11 @@ class Package(InstalledCase):
         agent, client = self.agent("kazoo"), self.kazoo()
         self.contend(1, through(agent, "lock", "/lock"), through(self.agent("both"), "lock", "/lock"), through_kazoo(client.Lock("/lock")))
         self.contend(1, through(agent, "read", "/shared"), through_kazoo(client.WriteLock("/shared")))
-        self.contend(1, through(agent, "write", "/shared"), through_kazoo(client.ReadLock("/shared")))
+        # kazoo 2.8's reader also waits for writers that came after it, so it would deadlock in a contest.
+        release = through(agent, "write", "/shared")()
+        self.assertFalse(client.ReadLock("/shared").acquire(blocking=False))
+        release()
+        self.assertTrue(client.ReadLock("/shared").acquire(timeout=120))
         self.contend(2, *(through(agent, "semaphore", "/counted") for _ in range(2)), through_kazoo(client.Semaphore("/counted", max_leases=2)))
 
     def test_it_connects_with_tls_and_a_client_certificate(self):
