@@ -126,11 +126,12 @@ class StreamTransport : public Transport, public std::enable_shared_from_this<St
     socket.set_option(integer<IPPROTO_TCP, TCP_KEEPCNT>(kMaxProbes), ignored);
   }
 
-  // A handler that is void once the connection is closed; until it is called, the stream is kept.
+  // A handler that is void once the connection is closed; until it is called, the stream is kept. Without its
+  // return type, Asio's deprecated overloads would instantiate the body with other arguments.
   template <class Handler>
   auto step(Handler handler) {
     return [self = this->shared_from_this(), stream = stream_, number = number_,
-            handler = std::move(handler)](auto&&... results) {
+            handler = std::move(handler)](auto&&... results) -> void {
       if (number == self->number_) handler(std::forward<decltype(results)>(results)...);
     };
   }
