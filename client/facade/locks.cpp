@@ -15,6 +15,8 @@ using client::Async;
 using client::Outcome;
 using recipes::Hold;
 
+constexpr std::chrono::seconds kReleaseTimeout(2);
+
 struct LockKind {
   recipes::Claim claim = recipes::Claim::lock;
   int permits = 1;
@@ -74,12 +76,20 @@ class Term {
     notifier_.reset();
     // Otherwise the handle's destructor deletes the node once the client has reconnected.
     if (call_.zk().connection_state() != client::ConnectionState::connected) return;
-    call_.zk().run([this] { return hold_.release(std::chrono::seconds(2)); });
+    call_.zk().run([this] { return hold_.release(kReleaseTimeout); });
   }
   Term(const Term&) = delete;
   Term& operator=(const Term&) = delete;
 
   bool is_lost() const { return hold_.is_lost() || call_.has_lost_a_lock(); }
+
+  // Asks the servers too, because the news of a deletion or of an expiry may still be on its way.
+  bool was_lost() const {
+    if (is_lost()) return true;
+    if (call_.zk().connection_state() != client::ConnectionState::connected) return false;
+    const ErrorCode err = call_.zk().fresh().exists(hold_.path(), kReleaseTimeout).err;
+    return err == ErrorCode::no_node || err == ErrorCode::session_expired;
+  }
 
   void run(const Work& work, const std::stop_token& shutdown) {
     notifier_.emplace([this, shutdown] { notify_loss(shutdown); });
@@ -131,7 +141,7 @@ Expected<> run_term(const Call& call, const LockKind& kind, const std::stop_toke
     if (term->is_lost() || call.limits().stop.stop_requested()) continue;
     term->run(work, shutdown);
     if (call.core().is_forked()) return call.error(Errc::forked);
-    if (term->is_lost()) return call.error(Errc::lost);
+    if (term->was_lost()) return call.error(Errc::lost);
     if (call.core().closing().stop_requested()) return call.error(Errc::closed);
     return {};
   }

@@ -225,6 +225,12 @@ void writes_are_fenced(Server& server) {
     FAILS(lost, zk.remove("/value"));
   }));
   EXPECT(zk.get("/value")->data == "in time");
+  FAILS(lost, zk.with_lock("/lock", kPatience, [&](const std::stop_token&, Fence) {
+    const std::string node = "/lock/" + zk.children("/lock")->at(0);
+    server.cut_off();
+    FAILS(unknown_outcome, zk.remove(node, 2s));
+    server.reconnect();
+  }));
 }
 
 void nothing_delays_lost(Server& server) {
@@ -480,6 +486,10 @@ void forked_child(Server& server) {
   watch = Registration();
   member = Registration();
   zk.reset();
+#ifndef __SANITIZE_THREAD__  // ThreadSanitizer does not support new threads in the child of a threaded
+                             // program
+  FAILS(timeout, connect(server.address()).with_lock("/lock", 0s, never_runs));
+#endif
 }
 
 }  // namespace
@@ -491,7 +501,7 @@ int main(int argc, char** argv) {
       {"a wait ends at its timeout or stop token, is logged, and leaves no node", waits_end},
       {"shared and counted locks admit as many holders as they should", shared_and_counted},
       {"a nested lock fails on the same path, and ends with the outer lock", nested_locks},
-      {"a write under a lost lock is not applied", writes_are_fenced},
+      {"a loss that the client has not heard of rejects writes and fails the call", writes_are_fenced},
       {"no blocking callback delays lost", nothing_delays_lost},
       {"a lock survives a restart but not its session", restart_keeps_and_expiry_loses},
       {"lead campaigns again after a loss, until shutdown", lead_campaigns_again},

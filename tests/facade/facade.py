@@ -29,7 +29,7 @@ ELECTIONS = ("/first", "/second", "/third")
 def setUpModule():
     if not cases.options.tsan:
         return
-    os.environ["TSAN_OPTIONS"] = "halt_on_error=1 die_after_fork=0"
+    os.environ["TSAN_OPTIONS"] = "halt_on_error=1"
     subprocess.run([cases.options.cmake, "-G", "Ninja", "-S", Path(__file__).parent / "sanitized", "-B", cases.options.programs,
                     f"-DCMAKE_CXX_COMPILER={cases.options.compiler}", f"-DCMAKE_CXX_COMPILER_LAUNCHER={shutil.which('ccache') or ''}"],
                    check=True)
