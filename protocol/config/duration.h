@@ -1,0 +1,31 @@
+// Parses the durations that the options of `paddock` take. Pure, and independent of the locale.
+//
+//   5, 0.3             a bare number, in the unit of the option
+//   500ms, 5s, 1.5h    ms, s, m, h, d or w
+//   1h30m              the sum of the parts
+//   10 min, 2 days     the name of a unit, its plural, or at least its first three letters
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "protocol/base/result.h"
+
+namespace paddock::config {
+
+inline constexpr int64_t kMsPerSecond = 1000;
+inline constexpr int64_t kMsPerHour = 3600 * kMsPerSecond;
+inline constexpr int64_t kMsPerDay = 24 * kMsPerHour;
+
+// What one option accepts.
+struct DurationRule {
+  int64_t bare_unit_ms = kMsPerSecond;  // of a number without a unit; 0: a unit is required
+  int64_t min_ms = 0;
+  int64_t max_ms = 365'000 * kMsPerDay;
+};
+
+// Returns milliseconds, rounded up. The result is capped at a century, so that it can be added to any clock.
+// A fault begins with `option`.
+Result<int64_t> parse_duration(std::string_view option, std::string_view text, const DurationRule& rule = {});
+
+}  // namespace paddock::config
