@@ -1,2 +1,2 @@
 paddock_room(client/bench
-  LINKS client protocol/base protocol/errands protocol/jute protocol/client nlohmann_json::nlohmann_json CLI11::CLI11)
+  LINKS client protocol/base protocol/config protocol/errands protocol/jute protocol/client nlohmann_json::nlohmann_json CLI11::CLI11)

@@ -3,6 +3,7 @@
 #include <fstream>
 
 #include "client/bench/bench.h"
+#include "protocol/config/duration.h"
 
 namespace paddock::client::bench {
 namespace {
@@ -12,7 +13,7 @@ Creates its nodes below the root, warms up until two windows of 5 s differ by le
 reached), measures, and deletes what it created. Examples:
 
   paddock bench -s 127.0.0.1:2181 --ops write
-  paddock bench -s 127.0.0.1:2181 --ops read --connections 50 --duration 30 --json -
+  paddock bench -s 127.0.0.1:2181 --ops read --connections 50 --duration 2m --json -
   paddock --ca ca.pem bench -s localhost:2281 --ops write                   # by TLS
   paddock bench -s 127.0.0.1:2181 --nodes 1000000 --duration 0 --keep       # fill a server, for its memory
 
@@ -34,6 +35,15 @@ CLI::Validator within(T least, T most) {
   return CLI::Range(least, most).description("");
 }
 
+void add_seconds(CLI::App& app, const char* name, double& seconds, const char* help) {
+  const auto take = [name, &seconds](const std::string& text) {
+    const auto ms = config::parse_duration(name, text, {.max_ms = 14 * config::kMsPerDay});
+    if (!ms) throw CLI::ValidationError(ms.fault().message);
+    seconds = static_cast<double>(*ms) / 1000;
+  };
+  app.add_option_function<std::string>(name, take, help)->type_name("SECONDS");
+}
+
 void declare(CLI::App& app, BenchOptions& options, std::string& servers, std::string& ops) {
   const auto add = [&](const char* name, auto& value, const char* unit, const char* what) {
     return app.add_option(name, value, what)->type_name(unit);
@@ -51,9 +61,8 @@ void declare(CLI::App& app, BenchOptions& options, std::string& servers, std::st
       ->check(within(1, 99'999'999));
   add("--nodes", options.nodes, "N", "create that many nodes more before the load (0)")
       ->check(within(0, 99'999'999));
-  add("--duration", options.duration_s, "S", "seconds to measure; 0: only prepare (10)")
-      ->check(within(0.0, 1e6));
-  add("--warmup", options.warmup_cap_s, "S", "cap of the warm-up; 0: none (60)")->check(within(0.0, 1e6));
+  add_seconds(app, "--duration", options.duration_s, "time to measure; 0: only prepare (10)");
+  add_seconds(app, "--warmup", options.warmup_cap_s, "cap of the warm-up; 0: none (60)");
   add("--root", options.root, "PATH", "where its nodes live (/paddock-bench)");
   app.add_flag("--keep", options.keep, "leave the nodes in place");
   add("--json", options.json, "FILE", "the result as JSON; - is standard output, instead of the text");

@@ -133,6 +133,14 @@ Result<std::optional<int64_t>> Arguments::number(std::string_view flag) const {
   return std::optional<int64_t>(parsed.value());
 }
 
+Result<std::optional<int64_t>> Arguments::duration_ms(std::string_view flag,
+                                                      const config::DurationRule& rule) const {
+  if (!has(flag)) return std::optional<int64_t>();
+  const auto parsed = config::parse_duration(flag, text(flag), rule);
+  if (!parsed) return parsed.fault();
+  return std::optional<int64_t>(parsed.value());
+}
+
 Result<size_t> Arguments::count_of(std::string_view flag, int64_t otherwise) const {
   const auto given = number(flag);
   if (!given) return given.fault();

@@ -11,6 +11,7 @@
 
 #include "client/shell/input/words.h"
 #include "protocol/base/result.h"
+#include "protocol/config/duration.h"
 
 namespace paddock::client::shell {
 
@@ -46,6 +47,9 @@ class Arguments {
 
   // As number(), not negative, `otherwise` without the flag.
   Result<size_t> count_of(std::string_view flag, int64_t otherwise) const;
+
+  // Milliseconds. Nothing without the flag; a fault that names the flag if its value breaks `rule`.
+  Result<std::optional<int64_t>> duration_ms(std::string_view flag, const config::DurationRule& rule) const;
 
   size_t count() const { return positional_.size(); }
   // Requires: index < count().

@@ -75,6 +75,7 @@ std::string help_text() {
       "\n"
       "'help COMMAND' or 'COMMAND --help' shows the flags of a command and examples.\n"
       "Quote words that contain spaces with ' or \": create /a \"two words\".\n"
+      "A value in SECONDS, MS or DAYS may instead have the unit ms, s, m, h, d or w, as in 5s or 1h30m.\n"
       "Paths may be relative to the working node (cd, pwd). The Tab key completes commands, flags and "
       "paths.\n"
       "paddockd imports Apache ZooKeeper's data directory at its first start; 'paddock export' converts it "

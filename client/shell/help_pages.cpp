@@ -31,6 +31,7 @@ Examples:
   paddock lock backup -- pg_dump app           run a program while holding a lock
   paddock log verify /var/lib/paddock          check a server's transaction log
 
+A value in SECONDS, MS or DAYS may instead have the unit ms, s, m, h, d or w, as in 5s or 1h30m.
 Results go to standard output. Errors and watch events go to standard error.
 A script continues after a failed command and exits with the code of the last failure. Use --stop to
 exit at the first failure.

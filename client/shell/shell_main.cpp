@@ -19,6 +19,7 @@
 #include "client/shell/programs/guarded_main.h"
 #include "client/shell/programs/service_main.h"
 #include "client/shell/security.h"
+#include "protocol/config/duration.h"
 #include "protocol/version/version.h"
 
 namespace paddock::client::shell {
@@ -64,15 +65,24 @@ Format guess_output_format(const std::vector<std::string>& arguments) {
   return format ? *format : Format::plain;
 }
 
-// Leaves `target` unchanged if the option was not given. `scale` converts the option's unit to the target's.
-template <class T>
-Status read_positive(const Invocation& invocation, std::string_view option, double scale, T& target) {
+// These two leave `target` unchanged if the option was not given.
+Status read_size(const Invocation& invocation, std::string_view option, size_t& target) {
   if (!invocation.has(option)) return ok_status();
   const std::string text = invocation.text(option);
   char* end = nullptr;
-  const double value = std::strtod(text.c_str(), &end) * scale;
+  const double value = std::strtod(text.c_str(), &end);
   if (*end != '\0' || !(value >= 1)) return make_fault("{} needs a positive number, not '{}'", option, text);
-  target = static_cast<T>(std::min<double>(value, INT32_MAX));
+  target = static_cast<size_t>(std::min<double>(value, INT32_MAX));
+  return ok_status();
+}
+
+template <class T>
+Status read_duration(const Invocation& invocation, std::string_view option, const config::DurationRule& rule,
+                     T& target_ms) {
+  if (!invocation.has(option)) return ok_status();
+  const auto ms = config::parse_duration(option, invocation.text(option), rule);
+  if (!ms) return ms.fault();
+  target_ms = static_cast<T>(*ms);
   return ok_status();
 }
 
@@ -104,9 +114,10 @@ Result<ShellOptions> shell_options_of(const Invocation& invocation) {
     if (!given.value.empty()) options.security_words.push_back(given.value);
   }
   for (const Status& status :
-       {read_positive(invocation, "--connect-timeout", 1000, options.connection.connect_timeout_ms),
-        read_positive(invocation, "--timeout", 1, options.connection.session_timeout_ms),
-        read_positive(invocation, "--max-data", 1, options.max_data),
+       {read_duration(invocation, "--connect-timeout", {.min_ms = 1}, options.connection.connect_timeout_ms),
+        read_duration(invocation, "--timeout", {.bare_unit_ms = 1, .min_ms = 1, .max_ms = INT32_MAX},
+                      options.connection.session_timeout_ms),
+        read_size(invocation, "--max-data", options.max_data),
         apply_security(Security::of(invocation), options)}) {
     if (!status) return status.fault();
   }

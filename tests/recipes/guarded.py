@@ -276,7 +276,7 @@ class Guarded(cases.ServerCase):
         self.assertIn("'x' is not kazoo", self.run_one("lock", "job", "--style", "x", "--", "true")[2])
         self.assertIn("Usage: paddock lock [OPTIONS] NAME -- COMMAND", self.run_one("lock", "--help")[1])
         self.assertEqual(self.run_one("semaphore", "seats", "--", "true")[0], 125)
-        for words in (("",), ("job", "--wait", ""), ("job", "--wait", "5m"), ("job", "--acl", "all"), ("job", "--digest", ""),
+        for words in (("",), ("job", "--wait", ""), ("job", "--wait", "5 years"), ("job", "--acl", "all"), ("job", "--digest", ""),
                       ("job", "--stop-on-suspension", "--through-suspension")):
             self.assertEqual(self.run_one("lock", *words, "--", "echo", "ran")[:2], (125, ""), words)
 

@@ -10,6 +10,8 @@
 namespace paddock::client::shell {
 namespace {
 
+constexpr int64_t kMaxTtlMs = (int64_t{1} << 40) - 1;
+
 Result<CreateMode> create_mode(const Arguments& arguments) {
   const bool ephemeral = arguments.has("-e");
   const bool sequential = arguments.has("-s");
@@ -56,7 +58,6 @@ std::string_view create_advice(ErrorCode err, const TxnOp& operation) {
   if (!is_valid_path(operation.path + (is_sequential(mode) ? "1" : ""))) {
     return "the path contains a character that servers do not allow";
   }
-  constexpr int64_t kMaxTtlMs = (int64_t{1} << 40) - 1;
   if (has_ttl && (operation.create.ttl_ms < 1 || operation.create.ttl_ms > kMaxTtlMs)) {
     return "a TTL is between 1 and 1099511627775 ms";
   }
@@ -66,7 +67,9 @@ std::string_view create_advice(ErrorCode err, const TxnOp& operation) {
 Result<CreateOptions> create_options(const Arguments& arguments, size_t acl_index) {
   const auto mode = create_mode(arguments);
   if (!mode) return mode.fault();
-  const auto ttl_ms = arguments.number("-t");
+  // As with zkCli, the server checks the range of a whole number.
+  auto ttl_ms = arguments.number("-t");
+  if (!ttl_ms) ttl_ms = arguments.duration_ms("-t", {.bare_unit_ms = 1, .min_ms = 1, .max_ms = kMaxTtlMs});
   if (!ttl_ms) return ttl_ms.fault();
   CreateOptions options;
   options.mode = mode.value();

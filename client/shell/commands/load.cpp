@@ -216,8 +216,8 @@ std::string reach_text(size_t servers) {
   return servers == 1 ? "on this server alone" : fmt::format("on {} servers, on each for itself", servers);
 }
 
-constexpr std::array<std::pair<const char*, const char*>, 3> kLimitFlags = {
-    {{"--requests", "requests_per_s"}, {"--bytes", "bytes_per_s"}, {"--for", "seconds"}}};
+constexpr std::array<std::pair<const char*, const char*>, 2> kLimitFlags = {
+    {{"--requests", "requests_per_s"}, {"--bytes", "bytes_per_s"}}};
 
 ExitCode add_limit(Shell& shell, const Arguments& arguments, Inquiry& inquiry) {
   Json wanted = target_json(arguments.at(1));
@@ -226,6 +226,10 @@ ExitCode add_limit(Shell& shell, const Arguments& arguments, Inquiry& inquiry) {
     if (!number) return shell.wrong_usage(number.fault().message);
     if (number->has_value()) wanted[key] = **number;
   }
+  const auto for_ms = arguments.duration_ms("--for", {.min_ms = 1, .max_ms = 366 * config::kMsPerDay});
+  if (!for_ms) return shell.wrong_usage(for_ms.fault().message);
+  // Servers take whole seconds.
+  if (*for_ms) wanted["seconds"] = (**for_ms + config::kMsPerSecond - 1) / config::kMsPerSecond;
   if (!wanted.contains("requests_per_s") && !wanted.contains("bytes_per_s"))
     return shell.wrong_usage("limit add: give the rate per second with --requests or --bytes");
   Said said;

@@ -21,7 +21,7 @@ using Clock = std::chrono::steady_clock;
 using Stage = MaintenanceStage;
 
 constexpr auto kAskAgain = std::chrono::milliseconds(50);
-constexpr int64_t kPatienceS = 10;
+constexpr int64_t kDrainPatienceMs = 10'000;
 // Behind that: the last clients go, and the lead.
 constexpr auto kEndOfDraining = std::chrono::seconds(60);
 
@@ -89,12 +89,12 @@ bool has_left_with_hung_disk(Shell& shell, const HostPort& server) {
 
 ExitCode drain(Shell& shell, const Arguments& arguments) {
   const auto server = server_in(shell, arguments.at(0));
-  const auto patience_s = arguments.count_of("--patience", kPatienceS);
-  if (!patience_s) return shell.wrong_usage(patience_s.fault().message);
+  const auto patience_ms = arguments.duration_ms("--patience", {});
+  if (!patience_ms) return shell.wrong_usage(patience_ms.fault().message);
   if (!server) return ExitCode::usage;
   Attendance attendance(shell, *server);
   if (const ExitCode code = attendance.begin(arguments); code != ExitCode::ok) return code;
-  const auto patience = std::chrono::seconds(*patience_s);
+  const auto patience = std::chrono::milliseconds(patience_ms->value_or(kDrainPatienceMs));
   const auto deadline = Clock::now() + patience + kEndOfDraining;
   const std::string& name = attendance.name();
   const auto still_draining = [&](std::string_view why) {
@@ -103,7 +103,7 @@ ExitCode drain(Shell& shell, const Arguments& arguments) {
   };
   PassingLine line;
   ServerMaintenance last;
-  auto now = attendance.ask(MaintenanceTask::drain, std::chrono::milliseconds(patience).count());
+  auto now = attendance.ask(MaintenanceTask::drain, patience.count());
   for (; Clock::now() < deadline; now = attendance.ask(MaintenanceTask::report)) {
     if (interrupt::requested()) return shell.fail(ExitCode::interrupted, still_draining("Interrupted"));
     if (now) last = now.value;

@@ -32,7 +32,7 @@ Family program_commands() {
   return {
       "Programs ('paddock NAME --help' lists their options)",
       {program("lock", "NAME -- COMMAND", "run a program while holding a distributed lock",
-               {"paddock lock backup -- pg_dump app", "paddock lock nightly --wait 0 -- ./job.sh"}),
+               {"paddock lock backup -- pg_dump app", "paddock lock nightly --wait 5s -- ./job.sh"}),
        program("elect", "NAME -- COMMAND", "run a program after winning a leader election",
                {"paddock elect scheduler --id \"$HOSTNAME\" -- ./scheduler"}),
        program("semaphore", "-n LEASES NAME -- COMMAND", "run a program while holding a lease of a semaphore",

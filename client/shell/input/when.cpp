@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "protocol/base/text.h"
+#include "protocol/config/duration.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -18,35 +19,11 @@ namespace {
 constexpr int64_t kSecondMs = 1000;
 constexpr int64_t kDayS = 24 * 60 * 60;
 
-struct Unit {
-  std::string_view letter;
-  std::string_view name;  // its beginning, from three letters on, and its plural stand for it, too
-  int64_t seconds;
-};
-constexpr std::array<Unit, 5> kUnits = {{{"s", "second", 1},
-                                         {"m", "minute", 60},
-                                         {"h", "hour", 3600},
-                                         {"d", "day", kDayS},
-                                         {"w", "week", 7 * kDayS}}};
-
-std::optional<int64_t> seconds_of(std::string_view unit) {
-  std::string name = to_lower(unit);
-  if (name.size() > 3 && name.ends_with('s')) name.pop_back();
-  for (const Unit& known : kUnits) {
-    if (name == known.letter || (name.size() >= 3 && known.name.starts_with(name))) return known.seconds;
-  }
-  return std::nullopt;
-}
-
 // "10 min ago", "10min ago"
 std::optional<int64_t> parse_age(std::string_view text) {
   if (!text.ends_with("ago")) return std::nullopt;
-  const std::string_view span = trim(text.substr(0, text.size() - 3));
-  const size_t digits = std::min(span.find_first_not_of("0123456789"), span.size());
-  const auto count = paddock::parse_number(span.substr(0, digits));
-  const auto unit = seconds_of(trim(span.substr(digits)));
-  if (!count || !unit || *count > 1'000'000'000) return std::nullopt;
-  return *count * *unit * kSecondMs;
+  const auto age_ms = config::parse_duration("", text.substr(0, text.size() - 3), {.bare_unit_ms = 0});
+  return age_ms ? std::optional(*age_ms) : std::nullopt;
 }
 
 // A date and time as written, not yet validated.

@@ -11,7 +11,7 @@
 namespace paddock::client::shell {
 
 //   0x10000001f                    the state after the transaction with this zxid
-//   10 min ago                     s, min, h, d or w, also written out
+//   10 min ago                     any duration with a unit (protocol/config/duration.h)
 //   14:30, 14:30:05.608            the last time that the clock showed this
 //   2026-11-22 14:30:05.608        the time may be shortened or missing; also with T, or a comma
 //   20261122T143005Z               as in the name of a backup

@@ -5,6 +5,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <boost/asio/ip/host_name.hpp>
+#include <cstdlib>
 
 #include "client/shell/output/errors.h"
 #include "client/shell/output/standard_output.h"
@@ -12,6 +13,7 @@
 #include "client/shell/programs/holders.h"
 #include "client/shell/programs/program_options.h"
 #include "protocol/base/paths.h"
+#include "protocol/base/text.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -24,7 +26,7 @@ increases from one holder to the next. SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1
 
 The command keeps running while the client reconnects. It and its child processes get SIGTERM, then SIGKILL,
 before the session can expire, even if paddock itself is killed or stopped. The session timeout is set by
-'paddock --timeout MS'.
+'paddock --timeout MS'. Every duration may have a unit, as in 500ms, 5s, 10m or 2h.
 
 Exit codes: the command's own; 123 the lock was lost and the command was stopped; 124 the lock was not acquired
 within --wait; 125 invalid arguments, no server, or a request was rejected; 127 the command could not be run.)";
@@ -74,6 +76,13 @@ std::string host_and_pid() {
   return fmt::format("{}:{}", boost::asio::ip::host_name(ignored), ::getpid());
 }
 
+// A negative number without a unit, or "inf".
+bool means_no_limit(const std::string& wait) {
+  char* end = nullptr;
+  const double seconds = std::strtod(wait.c_str(), &end);
+  return *end == '\0' && (seconds < 0 || to_lower(wait) == "inf" || to_lower(wait) == "infinity");
+}
+
 void declare_guard_options(CLI::App& app, GuardedLine& line) {
   GuardOptions& guard = line.guard;
   app.formatter(std::make_shared<UsageWithCommand>());
@@ -89,13 +98,12 @@ void declare_guard_options(CLI::App& app, GuardedLine& line) {
   app.add_option("--id", guard.identifier, "identifier shown to other contenders (default: HOST:PID)");
   add_text_option(app, "--wait", "SECONDS", "maximum time to wait; 0 tries once (default: no limit)",
                   [&](const std::string& text) {
-                    const double seconds = seconds_in("--wait", text);
-                    if (seconds >= 0) guard.wait_ms = as_milliseconds(seconds);
+                    if (!means_no_limit(text)) guard.wait_ms = duration_option("--wait", text);
                   });
   add_text_option(app, "--kill-after", "SECONDS",
                   "time between SIGTERM and SIGKILL (default: 5, less if the session timeout requires it)",
                   [&](const std::string& text) {
-                    guard.kill_after_ms = as_milliseconds(seconds_in("--kill-after", text));
+                    guard.kill_after_ms = duration_option("--kill-after", text);
                   });
   add_text_option(app, "--style", "STYLE",
                   line.kind == "semaphore"

@@ -1,7 +1,5 @@
 #include "client/shell/programs/program_options.h"
 
-#include <algorithm>
-#include <cmath>
 #include <cstdlib>
 
 #include "client/shell/input/passwords.h"
@@ -22,18 +20,10 @@ Credential digest_of(const std::string& login) {
 
 }  // namespace
 
-double seconds_in(const char* option, const std::string& text) {
-  char* end = nullptr;
-  const double seconds = std::strtod(text.c_str(), &end);
-  if (text.empty() || *end != '\0' || std::isnan(seconds)) {
-    throw CLI::ValidationError(option, "'" + text + "' is not a number of seconds");
-  }
-  return seconds;
-}
-
-int64_t as_milliseconds(double seconds) {
-  constexpr double kCentury = 100 * 365 * 86400.0;
-  return static_cast<int64_t>(std::ceil(std::clamp(seconds, 0.0, kCentury) * 1000));
+int64_t duration_option(const char* option, const std::string& text, const config::DurationRule& rule) {
+  const auto ms = config::parse_duration(option, text, rule);
+  if (!ms) throw CLI::ValidationError(ms.fault().message);
+  return *ms;
 }
 
 void add_digest_option(CLI::App& app, ClientOptions& client) {

@@ -7,13 +7,12 @@
 #include <string>
 
 #include "client/client.h"
+#include "protocol/config/duration.h"
 
 namespace paddock::client::shell {
 
-// CLI11 would read an empty value, as of an unset shell variable, as 0.
-double seconds_in(const char* option, const std::string& text);
-// Rounds up, and limits the result to the range from 0 to a century.
-int64_t as_milliseconds(double seconds);
+// Returns milliseconds.
+int64_t duration_option(const char* option, const std::string& text, const config::DurationRule& rule = {});
 
 template <class Take>
 CLI::Option* add_text_option(CLI::App& app, const char* name, const char* value, const char* help,

@@ -20,7 +20,7 @@ namespace paddock::client::shell {
 namespace {
 
 constexpr const char* kServiceFooter = R"(
-A DURATION is a number of seconds, or a number with the unit ms, s or m. The global options, such as --server
+A DURATION is a number of seconds, or has a unit: 500ms, 5s, 10m, 2h. The global options, such as --server
 and --timeout for the session timeout, come before 'service'. With '-o json', list, show and watch print one
 JSON object for each row.
 
@@ -56,18 +56,6 @@ struct ServiceLine {
   int usage_code() const { return action == "register" ? kGuardFailed : static_cast<int>(ExitCode::usage); }
 };
 
-int64_t duration_option(const char* option, const std::string& text, int64_t least_ms) {
-  char* end = nullptr;
-  const double number = std::strtod(text.c_str(), &end);
-  const std::string_view unit = end;
-  const double scale = unit.empty() || unit == "s" ? 1 : unit == "ms" ? 0.001 : unit == "m" ? 60 : 0;
-  if (end == text.c_str() || scale == 0 || !(number >= 0))
-    throw CLI::ValidationError(option, "'" + text + "' is not a duration, such as 500ms, 2s or 1m");
-  const int64_t ms = as_milliseconds(number * scale);
-  if (ms < least_ms) throw CLI::ValidationError(option, fmt::format("the minimum is {}ms", least_ms));
-  return ms;
-}
-
 int32_t count_option(const char* option, const std::string& text, int32_t most) {
   const int64_t number = paddock::parse_number(std::string_view(text)).value_or(0);
   if (number < 1 || number > most)
@@ -84,7 +72,7 @@ void add_repeated_option(CLI::App& app, const char* name, const char* value, con
 }
 
 void declare_check_options(CLI::App& app, ServiceLine& line) {
-  constexpr int64_t kLeastMs = 10;
+  constexpr config::DurationRule kCheckTime{.min_ms = 10};
   constexpr int32_t kMostAttempts = 1'000'000;
   recipes::HealthCheck& schedule = line.schedule;
   add_repeated_option(app, "--check-http", "URL", "check that GET returns a status from 200 to 299",
@@ -99,12 +87,12 @@ void declare_check_options(CLI::App& app, ServiceLine& line) {
   add_text_option(app, "--check-interval,--interval", "DURATION", "time between checks (default: 2s)",
                   [&](const std::string& text) {
                     schedule.interval =
-                        std::chrono::milliseconds(duration_option("--check-interval", text, kLeastMs));
+                        std::chrono::milliseconds(duration_option("--check-interval", text, kCheckTime));
                   });
   add_text_option(app, "--check-timeout", "DURATION", "time after which a check fails (default: 5s)",
                   [&](const std::string& text) {
                     schedule.timeout =
-                        std::chrono::milliseconds(duration_option("--check-timeout", text, kLeastMs));
+                        std::chrono::milliseconds(duration_option("--check-timeout", text, kCheckTime));
                   });
   add_text_option(app, "--check-successes,--successes", "COUNT",
                   "consecutive successes that enable the instance (default: 1)",
@@ -132,12 +120,12 @@ void declare_register_options(CLI::App& app, ServiceLine& line) {
   app.add_option("--payload", line.payload, "Curator payload, to which tags and metadata are added")
       ->type_name("JSON");
   declare_check_options(app, line);
-  add_text_option(
-      app, "--drain", "DURATION", "time between removing the instance and stopping COMMAND (default: 0)",
-      [&](const std::string& text) { line.agent.drain_ms = duration_option("--drain", text, 0); });
+  add_text_option(app, "--drain", "DURATION",
+                  "time between removing the instance and stopping COMMAND (default: 0)",
+                  [&](const std::string& text) { line.agent.drain_ms = duration_option("--drain", text); });
   add_text_option(
       app, "--kill-after", "DURATION", "time between SIGTERM and SIGKILL (default: 10s)",
-      [&](const std::string& text) { line.agent.kill_after_ms = duration_option("--kill-after", text, 0); });
+      [&](const std::string& text) { line.agent.kill_after_ms = duration_option("--kill-after", text); });
   app.add_flag("--start-unregistered", line.agent.starts_unregistered,
                "start COMMAND at once, and register whenever a server responds");
   add_acl_option(app, line.client,

@@ -39,6 +39,7 @@ TEST_CASE("an age counts back from now, however it is written") {
     CHECK(ms_of(text) == kNowMs - 90'000);
   CHECK(ms_of("10 min ago") == kNowMs - 600'000);
   CHECK(ms_of("2 days ago") == kNowMs - 48 * kHourMs);
+  CHECK(ms_of("1h30m ago") == kNowMs - 5'400'000);
   CHECK(ms_of("1w ago") == kNowMs - 168 * kHourMs);
 }
 
