@@ -35,7 +35,7 @@ ExitCode tell_fault(Shell& shell, const Status& done) {
 // --keep. Requires: the directory is locked for writing.
 class Retention {
  public:
-  Retention(BackupFolder& folder, int64_t days) : folder_(folder), keep_ms_(days * kDayMs) {
+  Retention(BackupFolder& folder, int64_t keep_ms) : folder_(folder), keep_ms_(keep_ms) {
     const int64_t now_ms = clock_ms();
     const auto catalog = folder.catalog(now_ms);
     const int64_t last_run_ms = folder.exchange_last_run(now_ms);
@@ -136,16 +136,16 @@ ExitCode backup(Shell& shell, const Arguments& arguments) {
   BackupFolder folder(arguments.at(0));
   if (arguments.has("--list")) return list_backups(shell, folder);
   if (arguments.has("--check")) return check_backups(shell, folder);
-  const auto days = arguments.number("--keep");
-  if (!days.ok()) return shell.wrong_usage(days.fault().message);
-  if (*days && (**days < 1 || **days > 100'000))
-    return shell.wrong_usage("--keep: expected a number of days from 1 to 100000");
+  // The minimum rejects "6m", which may mean months and would remove nearly all backups.
+  const auto keep_ms =
+      arguments.duration_ms("--keep", {.bare_unit_ms = kDayMs, .min_ms = config::kMsPerHour});
+  if (!keep_ms.ok()) return shell.wrong_usage(keep_ms.fault().message);
   AdminPort port(shell);
   if (const ExitCode code = find_admin_port(shell, arguments, AdminUse::backup, port); code != ExitCode::ok)
     return code;
   if (const Status begun = folder.begin_writing(); !begun.ok()) return tell_fault(shell, begun);
   std::optional<Retention> retention;
-  if (*days) retention.emplace(folder, **days);
+  if (*keep_ms) retention.emplace(folder, **keep_ms);
 
   BackupDownload taken;
   ExitCode code = take_backup(shell, port, folder, taken);
@@ -177,7 +177,7 @@ Command backup_command() {
       .name = "backup",
       .parameters = "DIR",
       .summary = "save the whole tree as a new backup in DIR; only changed data takes space",
-      .flags = {{"--keep", "DAYS", "remove backups older than DAYS; the newest backup always stays"},
+      .flags = {{"--keep", "DAYS", "remove backups older than this; the newest backup always stays"},
                 {"--list", "", "only list the backups, the oldest first"},
                 {"--check", "", "only verify all backups and report damaged ones"},
                 kAdminFlag,
