@@ -14,6 +14,7 @@
 #include "client/shell/trees/zk_past.h"
 #include "client/tools/etcd_snapshot_source.h"
 #include "client/tools/stopped_store.h"
+#include "protocol/config/duration.h"
 #include "server/etcd/transfer/restored_header.h"
 #include "server/recovery/restored_locks.h"
 #include "server/recovery/restored_state.h"
@@ -25,8 +26,6 @@ namespace paddock::client::tools {
 namespace {
 
 using shell::ExitCode;
-
-constexpr int64_t kMaxLockDelayS = 3600;
 
 // A snapshot is not older than its last change.
 int64_t estimated_age_ms(const znode::State& state) {
@@ -45,11 +44,9 @@ class OfflineRestore {
   ExitCode run() {
     const auto extra = shell::revision_bump_of(arguments_);
     if (!extra) return shell_.wrong_usage(extra.fault().message);
-    const auto delay_s = arguments_.number(shell::kLockDelayFlag.name);
-    if (!delay_s) return shell_.wrong_usage(delay_s.fault().message);
-    lock_delay_s_ = delay_s->value_or(etcd::kDefaultLockDelayMs / 1000);
-    if (lock_delay_s_ < 0 || lock_delay_s_ > kMaxLockDelayS)
-      return shell_.wrong_usage(fmt::format("--lock-delay: expected 0 to {} seconds", kMaxLockDelayS));
+    const auto delay_ms = arguments_.duration_ms(shell::kLockDelayFlag.name, {.max_ms = config::kMsPerHour});
+    if (!delay_ms) return shell_.wrong_usage(delay_ms.fault().message);
+    lock_delay_ms_ = delay_ms->value_or(etcd::kDefaultLockDelayMs);
     if (place_.data_dir.empty()) return shell_.wrong_usage("--data-dir: the name is empty");
     if (const Status vacant = store::expect_seedable(store::posix_env(), place_.data_dir, place_.log_dir);
         !vacant) {
@@ -166,7 +163,7 @@ class OfflineRestore {
         recovery::prepare_restore(*state_, {newest_, seen_}, {age_ms_, extra}, WallTime{shell::clock_ms()});
     if (!revision) return revision.fault();
     revision_ = *revision;
-    recovery::end_all_locks(*state_, lock_delay_s_ * 1000, WallTime{shell::clock_ms()});
+    recovery::end_all_locks(*state_, lock_delay_ms_, WallTime{shell::clock_ms()});
     return ok_status();
   }
 
@@ -188,10 +185,10 @@ class OfflineRestore {
       report["revision"] = *revision_;
     }
     shell_.out().show(text, report);
-    if (revision_ && lock_delay_s_ > 0) {
+    if (revision_ && lock_delay_ms_ > 0) {
       shell_.complain(fmt::format(
           "No etcd lock is granted for {} s, so that earlier holders notice their loss (--lock-delay)",
-          lock_delay_s_));
+          static_cast<double>(lock_delay_ms_) / 1000));
     }
     shell_.complain(
         "Start this server, and the other servers with empty data directories: they copy its data");
@@ -204,7 +201,7 @@ class OfflineRestore {
   const ServerPlace place_;
   std::unique_ptr<znode::State> state_;
   int64_t age_ms_ = 0;
-  int64_t lock_delay_s_ = 0;
+  int64_t lock_delay_ms_ = 0;
   // The highest that clients are known or assumed to have seen
   Zxid newest_;
   int64_t seen_ = 0;  // a revision; 0: none
