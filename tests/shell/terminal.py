@@ -1,7 +1,10 @@
 #!/usr/bin/python3
 """A person at a terminal, played by tmux: terminal.py SERVER --shell build/bin/paddock."""
+import base64
 import json
 import os
+import pty
+import select
 import subprocess
 import sys
 import tempfile
@@ -214,6 +217,27 @@ class Terminal(ShellCase):
         self.wait_for("Created /grüße")
         self.assertEqual(self.out("get", "/grüße"), "日\n")
 
+    def test_wide_characters_are_edited_in_place_without_a_locale(self):
+        del self.environment["LANG"]
+        self.start()
+        self.type("create /city 東京-Zürich")
+        self.press(*["Left"] * 7, "BSpace", "Home", "DC", "c", "End", "!")
+        self.wait_for_end("] create /city 東-Zürich!")
+        self.press("Enter", "C-r")
+        self.type("Zü")
+        self.wait_for("1] create /city 東-Zürich!")
+        self.assertEqual(self.out("get", "/city"), "東-Zürich!\n")
+
+    def test_a_long_list_of_completions_is_shown_on_request(self):
+        self.out(text="create /many\n" + "".join(f"create /many/n{i:03}\n" for i in range(101)))
+        self.start()
+        self.type("get /many/")
+        self.press("Tab", "Tab")
+        self.wait_for_end("Display all 101 possibilities? (y or n)")
+        self.press("y")
+        self.wait_for("/many/n100")
+        self.wait_for_end("] get /many/n")
+
     def test_there_are_colours_on_a_terminal_and_none_in_a_pipe(self):
         self.open("sh")
         server = f"{cases.options.shell} -s {self.address}"
@@ -254,6 +278,80 @@ class Terminal(ShellCase):
         self.wait_for("(CONNECTED) 0]")
         self.press("C-d")
         self.wait_for("ended 0")
+
+
+class Locales(ShellCase):
+    """A bare terminal, so that the test sees every byte."""
+
+    LOCALES = ({}, {"LC_ALL": "C"}, {"LANG": "POSIX"}, {"LANG": "xx_XX.UTF-8"}, {"LC_ALL": "en_US.ISO-8859-1"}, {"LANG": "C.UTF-8"})
+
+    def start(self, locale):
+        self.terminal, inside = pty.openpty()
+        self.addCleanup(os.close, self.terminal)
+        environment = {name: value for name, value in self.environment.items() if name != "LANG"} | {"TERM": "xterm"} | locale
+        process = subprocess.Popen([cases.options.shell], stdin=inside, stdout=inside, stderr=inside, env=environment)
+        os.close(inside)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        self.commands = 0
+        self.type(b"", b"(CONNECTED) 0] ")
+
+    def type(self, keys, expected):
+        """Returns what the shell has printed, once that includes `expected`."""
+        os.write(self.terminal, keys)
+        shown = b""
+        while expected not in shown:
+            self.assertTrue(select.select([self.terminal], [], [], PATIENCE_S)[0], f"no {expected} in {shown}")
+            shown += os.read(self.terminal, 4096)
+        return shown
+
+    def enter(self, keys):
+        self.commands += 1
+        return self.type(keys + b"\r", b"(CONNECTED) %d" % self.commands)
+
+    def stored(self, path):
+        return base64.b64decode(self.out("get", "-b", path))
+
+    def test_typed_bytes_are_stored_echoed_and_recalled_in_any_locale(self):
+        texts = ("Zürich-東京-🐎".encode(), "Zürich-café".encode("latin-1"), b"\x80a\xe6\x9d\\b\xed\xa0\x80\xc3", "\U000ffefc".encode())
+        self.out("create", "/a")
+        for locale in self.LOCALES:
+            for text in texts:
+                with self.subTest(locale=locale, text=text):
+                    self.start(locale)
+                    self.assertIn(text, self.enter(b"set /a " + text))
+                    self.assertEqual(self.stored("/a"), text)
+                    self.assertIn(text.replace(b"\\", b"\\134"), (self.directory / ".paddock_history").read_bytes())
+                    self.out("set", "/a", "other")
+                    self.start(locale)
+                    self.assertIn(text, self.enter(b"\x10"))  # Ctrl-P
+                    self.assertEqual(self.stored("/a"), text)
+
+    def test_names_are_completed_and_shown_in_the_prompt_in_any_locale(self):
+        self.out(text="create /städte\ncreate /städte/Zürich\ncreate /städte/Zöblitz\n")
+        for locale in self.LOCALES:
+            with self.subTest(locale=locale):
+                self.start(locale)
+                self.enter(b"cd /st\t")
+                self.assertIn("Zöblitz".encode(), self.type(b"set Z\t\t", "Zürich".encode()))
+                self.enter(f"ü\t {len(str(locale))}".encode())
+                self.assertEqual(self.stored("/städte/Zürich"), b"%d" % len(str(locale)))
+                self.type(b"\r", " /städte] ".encode())
+
+    def test_a_history_file_of_an_earlier_release_is_read(self):
+        (self.directory / ".paddock_history").write_bytes(b"_HiStOrY_V2_\ncreate\\040/old\\040\\M-C\\M-<\xc3\xb6\npwd\n")
+        self.start({})
+        self.enter(b"\x10\x10")
+        self.assertEqual(self.stored("/old"), "üö".encode())
+
+    def test_an_editor_gets_the_locale_of_the_user(self):
+        self.out("create", "/a")
+        script = self.directory / "editor"
+        script.write_text("#!/bin/sh\nenv | grep -E '^(LANG|LC_)' > \"$1\"\n")
+        script.chmod(0o755)
+        self.start({"LANG": "xx_XX.UTF-8"})
+        self.enter(f"edit --editor {script} /a".encode())
+        self.assertEqual(self.stored("/a"), b"LANG=xx_XX.UTF-8")
 
 
 if __name__ == "__main__":

@@ -2,11 +2,11 @@
 
 #include <unistd.h>
 
-#include <clocale>
 #include <sstream>
 
 #include "client/shell/input/interrupt.h"
 #include "client/shell/input/line_editor.h"
+#include "client/shell/input/prompt_history.h"
 #include "client/shell/input/script_reader.h"
 
 namespace paddock::client::shell {
@@ -27,9 +27,8 @@ ExitCode run_lines(Shell& shell, const LineSource& next, const ScriptOptions& op
   return interrupt::requested() ? ExitCode::interrupted : last_failure;
 }
 
-// readline's marks stand around what has no width.
 std::string coloured_prompt(const std::string& prompt) {
-  return wants_colours(STDOUT_FILENO) ? "\1\033[1m\2" + prompt + "\1\033[0m\2" : prompt;
+  return wants_colours(STDOUT_FILENO) ? "\1\033[1m\1" + prompt + "\1\033[0m\1" : prompt;
 }
 
 }  // namespace
@@ -61,7 +60,6 @@ ExitCode run_command(Shell& shell, const std::vector<std::string>& words) {
 }
 
 ExitCode run_prompt(Shell& shell, Notices& notices) {
-  std::setlocale(LC_CTYPE, "");
   LineEditor editor(
       default_history_file(), notices,
       {[&](const std::string& path) { return shell.children_of(path); }, [&] { return shell.here(); }});

@@ -1,8 +1,14 @@
-// LineEditor: one line from a person at a terminal, with history, completion, and whatever comes meanwhile.
+// LineEditor: reads lines from a terminal, with editing, history and completion. Notices appear above the
+// prompt.
 //
-// Owner: one per process, because libedit's state is global; one thread.
+// Invariant: a line consists of the bytes that were typed, in any locale (typed_text.h). They are also echoed
+// unchanged, unless the system has no UTF-8 locale: libedit then displays "ü" as \U+00FC.
+//
+// Owner: one per process and one thread. Construct it before other threads start, because it sets LC_CTYPE of
+// the process to UTF-8. It does not change the environment.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -15,21 +21,18 @@ class LineEditor {
  public:
   enum class Read { line, interrupted, end };
 
-  // History is kept in `history_file`, if it can be. Notices are shown above the prompt while it is up.
+  // `history_file`: as for PromptHistory. `notices` must outlive the editor.
   LineEditor(std::string history_file, Notices& notices, CompletionSource source);
   ~LineEditor();
   LineEditor(const LineEditor&) = delete;
   LineEditor& operator=(const LineEditor&) = delete;
 
+  // In `prompt`, a pair of \1 encloses a sequence that has no width.
   Read read(std::string_view prompt, std::string& line);
 
  private:
-  void remember(const std::string& line);
-
-  std::string history_file_;
+  class Impl;
+  std::unique_ptr<Impl> impl_;
 };
-
-// ~/.paddock_history; empty without a home.
-std::string default_history_file();
 
 }  // namespace paddock::client::shell
