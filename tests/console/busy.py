@@ -60,8 +60,11 @@ class Busy:
         now = int(time.time() * 1000)
         if name == "top":
             total = row("", 1000, 200)
-            return {"window": "minute", "by": "requests", "seconds": 60, "total": total, "paths": [row("/app/flood/n", 900, 100)],
-                    "subtrees": [row("/app/flood", 950, 190)], "clients": [row("10.0.0.7", 980, 190)], "users": [row(f"digest:{self.hostile}", 3, 1)]}
+            return {"window": "minute", "by": "requests", "seconds": 60, "total": total,
+                    "paths": [*(row(f"/zookeeper/quota/{i}", 901, 100) for i in range(8)), row("/app/flood/n", 900, 100),
+                              row("/paddock-etcd/registry/a", 5, 1), row("/zookeeper-ui", 1, 1)],
+                    "subtrees": [row("/app/flood", 950, 190), row("/zookeeper", 9, 0), row("/paddock-etcd/registry", 5, 1)],
+                    "clients": [row("10.0.0.7", 980, 190)], "users": [row(f"digest:{self.hostile}", 3, 1)]}
         if name == "slow_requests":
             return {"threshold_ms": 100, "requests": [
                 {"time_ms": now, "took_ms": 412.5, "part": "disk", "parts_ms": {"queue": 1, "disk": 405, "quorum": 6, "apply": 0, "socket": 0},

@@ -552,6 +552,21 @@ class Page(AdminCase):
         self.wait_text("Load of all servers")
         self.wait("the ranking without brakes", lambda: "/flood" in self.text(".pairs") and "Limit" not in self.text(".pairs"))
 
+    def test_the_load_view_hides_internal_paths(self):
+        self.start()
+        busy = Busy(self.port)
+        self.addCleanup(busy.close)
+        self.open("#/load", port=busy.server.server_port)
+        self.wait_text("/app/flood/n", ".pairs")
+        self.assertEqual(re.findall(r"\S*(?:zookeeper|paddock-etcd)\S*", self.text(".pairs")), ["/zookeeper-ui"])
+        self.assertIn("etcd /registry/a", self.text(".pairs"))
+        self.browser.find_element(By.CSS_SELECTOR, "button[aria-label='Limit … etcd /registry']").click()
+        self.click("Set the limit")
+        self.wait_text("subtree etcd /registry")
+        self.assertEqual(busy.limits[0]["name"], "/paddock-etcd/registry")
+        self.click("show")
+        self.wait_text("/zookeeper/quota/0", ".pairs")
+
     def test_load_and_events_are_shown_where_a_server_tells_them(self):
         self.start()
         ignorant, busy = Busy(self.port, knows=False), Busy(self.port)

@@ -3,6 +3,7 @@
 import {authorization} from './api.js';
 import {openForm} from './dialog.js';
 import {age, bytes, complaint, count, decimal, h, moment, refresh, shown, table} from './dom.js';
+import {isEtcdPath} from './history.js';
 import {link} from './route.js';
 
 let commands = '';
@@ -29,41 +30,54 @@ export async function known(url) {
 const isHidden = (name) => name.endsWith('(hidden)');
 const pathLink = (path) => (isHidden(path) ? h('span', {class: 'mono soft'}, shown(path)) : h('a', {href: link('tree', path), class: 'mono'}, shown(path)));
 
+// The server keeps its quotas and its configuration below /zookeeper, and the console itself reads them there.
+const isInternal = (path) => `${path}/`.startsWith('/zookeeper/');
+// etcd's keys are the load of applications, so they stay, without the path that the server files them under.
+const etcdKey = (path) => path.slice('/paddock-etcd'.length);
+const pathText = (path) => (!isEtcdPath(path) ? path : etcdKey(path) ? `etcd ${etcdKey(path)}` : 'etcd (all keys)');
+const pathCell = (path) => (isEtcdPath(path) ? h('span', {class: 'mono'}, shown(pathText(path))) : pathLink(path));
+const targetText = (kind, name) => (kind === 'subtree' ? pathText(name) : name);
+
+const ROWS = 8;
+// Internal paths may take the first places of a ranking.
+const ROWS_TO_FETCH = 64;
+
 const KINDS = {subtrees: ['Subtrees', 'subtree'], paths: ['Nodes', null], clients: ['Clients', 'client'], users: ['Users', 'user']};
 const ORDERS = {requests: 'requests', reads: 'reads', writes: 'writes', bytes: 'bytes', time: 'time', events: 'events'};
 const value = (row, by) => (by === 'requests' ? row.reads + row.writes : by === 'time' ? row.time_ms : row[by]);
 
-function top(answer, limitRate) {
+function top(answer, limitRate, isShown) {
   const total = value(answer.total, answer.by), seconds = Math.max(1, answer.seconds);
   return Object.entries(KINDS).map(([key, [title, kind]]) => {
     const canLimit = kind && limitRate;
-    const rows = answer[key].map((row) => [
-      key === 'subtrees' || key === 'paths' ? pathLink(row.name) : shown(row.name),
+    const hasPaths = key === 'subtrees' || key === 'paths';
+    const rows = answer[key].filter((row) => !hasPaths || isShown(row.name)).slice(0, ROWS).map((row) => [
+      hasPaths ? pathCell(row.name) : shown(row.name),
       total > 0 ? `${Math.round(100 * value(row, answer.by) / total)}\u202f%` : '–', decimal(row.reads / seconds), decimal(row.writes / seconds),
       bytes(row.bytes / seconds), decimal(row.time_ms / Math.max(1, row.reads + row.writes), 'ms'),
-      ...(canLimit ? [!isHidden(row.name) && h('button', {type: 'button', class: 'quiet', onclick: () => limitRate(kind, row, seconds), 'aria-label': `Limit … ${row.name}`}, 'Limit …')] : [])]);
+      ...(canLimit ? [!isHidden(row.name) && h('button', {type: 'button', class: 'quiet', onclick: () => limitRate(kind, row, seconds), 'aria-label': `Limit … ${targetText(kind, row.name)}`}, 'Limit …')] : [])]);
     return h('section', null, rows.length ? table(title, [{name: title.slice(0, -1)}, {name: 'Share', number: true}, {name: 'Reads/s', number: true},
       {name: 'Writes/s', number: true}, {name: 'Bytes/s', number: true}, {name: 'Latency', number: true}, ...(canLimit ? [{name: 'Action'}] : [])], rows, {class: 'list'})
       : [h('h2', null, title), h('p', {class: 'soft'}, 'none')]);
   });
 }
 
-const slow = ({threshold_ms: threshold, requests}) => (requests.length === 0 ? h('p', {class: 'soft'}, `No request took ${threshold} ms or longer.`)
+const slow = ({threshold_ms: threshold, requests}, isShown) => (requests.length === 0 ? h('p', {class: 'soft'}, `No request took ${threshold} ms or longer.`)
   : table(`Requests that took ${threshold} ms or longer`, [{name: 'Time'}, {name: 'Latency', number: true}, {name: 'Slowest stage'}, {name: 'Operation'}, {name: 'Node'}, {name: 'Client'}],
     requests.map((one) => [moment(one.time_ms), decimal(one.took_ms, 'ms'), `${one.part} ${decimal(one.parts_ms[one.part], 'ms')}`, shown(one.operation),
-      one.path ? pathLink(one.path) : '–', shown(one.user ? `${one.client} (${one.user})` : one.client)]), {class: 'list'}));
+      !one.path ? '–' : isShown(one.path) ? pathCell(one.path) : '(internal)', shown(one.user ? `${one.client} (${one.user})` : one.client)]), {class: 'list'}));
 
 const rateLimits = ({limits}, remove) => (limits.length === 0 ? null : table('Rate limits on this server', [{name: 'Target'}, {name: 'Limit'}, {name: 'Delayed', number: true},
   {name: 'Waiting', number: true}, {name: 'Longest wait', number: true}, {name: 'Expires in'}, {name: 'Action'}], limits.map((one) => [
-    [`${one.kind} `, shown(one.name)], [one.requests_per_s && `${count(one.requests_per_s)} requests/s`, one.bytes_per_s && `${bytes(one.bytes_per_s)}/s`].filter(Boolean).join(', '),
+    [`${one.kind} `, shown(targetText(one.kind, one.name))], [one.requests_per_s && `${count(one.requests_per_s)} requests/s`, one.bytes_per_s && `${bytes(one.bytes_per_s)}/s`].filter(Boolean).join(', '),
     count(one.delayed), count(one.waiting), decimal(one.longest_wait_ms, 'ms'), one.seconds_left === null ? 'never' : age(one.seconds_left * 1000),
-    h('button', {type: 'button', class: 'quiet', onclick: () => remove(one), 'aria-label': `Remove the rate limit of ${one.name}`}, 'Remove')]), {class: 'list'}));
+    h('button', {type: 'button', class: 'quiet', onclick: () => remove(one), 'aria-label': `Remove the rate limit of ${targetText(one.kind, one.name)}`}, 'Remove')]), {class: 'list'}));
 
 function askForLimit(kind, row, seconds, act) {
   const usual = Math.max(1, Math.round((row.reads + row.writes) / seconds / 10));
   const rate = h('input', {type: 'number', min: 1, value: usual, required: true});
   const minutes = h('input', {type: 'number', min: 1, value: 10, required: true});
-  openForm([`Limit the rate of the ${kind} `, shown(row.name)], [
+  openForm([`Limit the rate of the ${kind} `, shown(targetText(kind, row.name))], [
     h('p', null, `It sends ${decimal((row.reads + row.writes) / seconds)} requests per second. Requests above the limit are delayed, not rejected. The limit applies to this server only; “paddock limit add” sets one on all servers.`),
     h('p', {class: 'fields'}, h('label', null, 'Requests per second ', rate), h('label', null, 'Duration in minutes ', minutes))],
     () => act({[kind]: row.name, requests_per_s: Number(rate.value), seconds: 60 * Number(minutes.value)}), 'Set the limit');
@@ -76,12 +90,14 @@ export const reporters = ({servers = [], missing = []}) => servers.length + miss
 export const load = (has) => (view, route) => {
   const query = Object.fromEntries(route.query);
   const window = query.window === 'day' ? 'day' : 'minute', by = query.by in ORDERS ? query.by : 'requests', servers = query.servers === 'all' ? 'all' : 'this';
+  const internal = query.internal === 'show' ? 'show' : 'hide', isShown = (path) => internal === 'show' || !isInternal(path);
   const choice = (key, chosen, all) => Object.entries(all).map(([name, title]) =>
     (name === chosen ? h('b', null, title) : h('a', {href: link('load', '', {...query, [key]: name})}, title)));
   const body = h('div', null, h('p', {class: 'soft'}, '…'));
   view.replaceChildren(h('h1', null, servers === 'all' ? 'Load of all servers' : 'Load of this server'),
     h('p', {class: 'forms'}, choice('servers', servers, {this: 'This server', all: 'All servers'})),
-    h('p', {class: 'forms'}, choice('window', window, {minute: 'The last minute', day: 'The last day'})), h('p', {class: 'forms'}, 'Sort by ', choice('by', by, ORDERS)), body);
+    h('p', {class: 'forms'}, choice('window', window, {minute: 'The last minute', day: 'The last day'})), h('p', {class: 'forms'}, 'Sort by ', choice('by', by, ORDERS)),
+    h('p', {class: 'forms'}, 'Internal paths ', choice('internal', internal, {hide: 'hide', show: 'show'})), body);
   const act = async (name, given) => {
     await post(name, given);
     await look();
@@ -89,12 +105,12 @@ export const load = (has) => (view, route) => {
   const limitRate = has.limits && servers === 'this' && ((kind, row, seconds) => askForLimit(kind, row, seconds, (limit) => act('add_limit', limit)));
   const fail = (error) => body.prepend(complaint(error));
   async function look() {
-    const [busy, long, limits] = await Promise.all([get('top', {window, by, count: 8, servers}), has.slow && get('slow_requests', {count: 20}), has.limits && get('limits')]);
+    const [busy, long, limits] = await Promise.all([get('top', {window, by, count: ROWS_TO_FETCH, servers}), has.slow && get('slow_requests', {count: 20}), has.limits && get('limits')]);
     if (busy.error) throw new Error(busy.error);
     // A button that is about to be pressed stays.
     if (body.contains(document.activeElement)) return;
     body.replaceChildren(...[limits && rateLimits(limits, ({kind, name}) => act('remove_limit', {[kind]: name}).catch(fail)), reporters(busy),
-      [...busy.paths, ...busy.users].some(({name}) => isHidden(name)) && h('p', {class: 'soft'}, 'Protected paths and user names are hidden. Log in as an administrator to see them.'), h('div', {class: 'pairs'}, top(busy, limitRate)), long && slow(long)].filter(Boolean));
+      [...busy.paths, ...busy.users].some(({name}) => isHidden(name)) && h('p', {class: 'soft'}, 'Protected paths and user names are hidden. Log in as an administrator to see them.'), h('div', {class: 'pairs'}, top(busy, limitRate, isShown)), long && slow(long, isShown)].filter(Boolean));
   }
   refresh(body, look, fail);
 };
