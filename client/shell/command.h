@@ -33,6 +33,7 @@ struct Command {
   std::string_view also = {};  // its name in zk-shell
   bool verbatim = false;       // its words are not searched for flags: they belong to its parts
   bool only_reads = false;     // it changes nothing, so an empty path may mean the working node
+  std::vector<std::string_view> name_directories = {};  // instead of a path, it takes a name in one of these
 };
 
 inline constexpr size_t kAnyNumber = SIZE_MAX;

@@ -148,6 +148,12 @@ Outcome<Stat> Connection::exists(const std::string& path, bool watch) {
       [=](Client& client, Callback<Stat> done) { client.exists(path, watch, std::move(done)); });
 }
 
+std::vector<Outcome<Stat>> Connection::exists_each(const std::vector<std::string>& paths) {
+  return call_each<Stat>(paths.size(), [paths](Client& client, size_t i, Callback<Stat> done) {
+    client.exists(paths[i], false, std::move(done));
+  });
+}
+
 SessionState Connection::state() const {
   const std::scoped_lock guard(lock_);
   return state_;

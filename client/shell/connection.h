@@ -57,6 +57,7 @@ class Connection {
 
   Outcome<NodeData> get(const std::string& path, bool watch = false);
   Outcome<Stat> exists(const std::string& path, bool watch = false);
+  std::vector<Outcome<Stat>> exists_each(const std::vector<std::string>& paths);
 
   // The accepted schemes and credentials are kept, for connections to other servers.
   using Login = std::pair<std::string, std::string>;

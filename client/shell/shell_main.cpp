@@ -179,7 +179,7 @@ int run_invocation(const Invocation& invocation) {
   const std::string name = invocation.command.empty() ? "" : invocation.command.front();
   if (name == "bench") return run_bench(invocation, *options, *format);
   if (is_guarded_command(name))
-    return guarded_main(options->servers, options->connection, invocation.command, *format);
+    return guarded_main(options->servers, options->connection, invocation.command);
   if (name == "service") return service_main(options->servers, options->connection, invocation.command, *format);
   // Apache's zkCli has no option -s, so `create /a -s host:80` is unambiguous there.
   const Status placed =

@@ -10,7 +10,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 from shell_case import PATIENCE_S, Server, ShellCase, cases, free_port, main  # noqa: E402
 
-PROGRAMS = ("lock", "elect", "semaphore", "holders", "service", "bench")  # they have more to say
+PROGRAMS = ("lock", "elect", "semaphore", "service", "bench")  # they have more to say
 BINARY = bytes(range(256))
 
 
@@ -173,6 +173,25 @@ class Scripts(ShellCase):
 
 
 class Trees(ShellCase):
+    def test_ls_l_shows_the_stat_of_each_child(self):
+        self.out(text="create /l\ncreate /l/b four\nset /l/b three\ncreate /l/b/c\ncreate /l/z x digest:bob:fyVmFCwVbTJYrznoSu1koqYEYF0=:cdrwa\n")
+        *_, titles, ephemeral, parent, _ = [line.split() for line in self.out(text="create -e /l/a x\nls -l /l\n").splitlines()]
+        self.assertEqual(titles, ["BYTES", "CHILDREN", "VERSION", "MODIFIED", "OWNER", "NAME"])
+        self.assertRegex(" ".join(ephemeral), r"^1 0 0 \d{4}-\d\d-\d\d \d\d:\d\d:\d\d 0x[0-9a-f]+ a$")
+        self.assertEqual(parent[:3] + parent[5:], ["5", "1", "1", "-", "b"])
+        self.assertEqual(self.documents("ls", "-l", "/l")[0], {"name": "b", "path": "/l/b", "stat": self.documents("stat", "/l/b")[0]})
+        self.assertEqual([line.split()[-1] for line in self.out("ls", "-lR", "/l/b").splitlines()], ["PATH", "/l/b", "/l/b/c"])
+        self.assertEqual(self.out("ls", "-l", "/l/b/c"), "")
+        self.assertEqual(self.run_shell("ls", "-l", "/none")[0], 1)
+
+    def test_holders_uses_the_logins_and_the_working_node_of_the_session(self):
+        script = ("addauth digest bob:secret\ncreate -p -e -s /app/job/x__lock__ first auth::cdrwa\n"
+                  "create -e -s /app/job/a__lock__ second\ncreate -p -e -s /elections/job/a__lock__ third\ncd /app\nholders job\n")
+        rows = [json.loads(line) for line in self.out("-o", "json", text=script).splitlines()[-3:]]
+        self.assertEqual([(row["role"], row["id"]) for row in rows], [("leader", "third"), ("holder", "first"), ("waiting", "second")])
+        self.assertEqual(self.run_shell("holders", "job")[::2], (1, "no holder: /locks/job, /elections/job, /semaphores/job\n"))
+        self.assertEqual(self.run_shell("holders", "")[0], 2)
+
     def setUp(self):
         super().setUp()
         self.out(text="create /app root\ncreate /app/a \"error: x\"\ncreate /app/a/b ok\ncreate /app/c 0123456789\n")

@@ -2,6 +2,7 @@
 """A mistake in a script changes nothing, and the error names its cause: mistakes.py SERVER --shell build/bin/paddock."""
 import json
 import os
+import re
 import resource
 import shlex
 import subprocess
@@ -72,6 +73,16 @@ class Paths(TreeCase):
             self.assertEqual(self.tree(), before)
         self.assertEqual(self.run_shell("deleteall", "/app"), (0, "", ""))
 
+    def test_rm_r_has_the_safeguards_of_deleteall(self):
+        for words, cause in ((("/",), "whole tree"), (("",), "empty"), (("/app//a",), "//"), (("-v", "0", "/app"), "exclude each other")):
+            self.assert_rejected(("rm", "-r", *words), 2, cause)
+        self.assertEqual(self.run_shell("rm", "/app")[0], 1)
+        self.assertEqual(self.tree(), self.before)
+        err = self.run_shell("rm", "-r", "/app/")[2]
+        self.assertEqual(self.out("ls", "/"), "[zookeeper]\n")
+        self.out(*shlex.split(err.partition("To restore them: paddock ")[2]))
+        self.assertEqual(self.tree(), self.before)
+
     def test_deleteall_offers_no_restore_without_a_change_history(self):
         self.use_server(**{"paddock.history.hours": 0})
         self.out("create", "/app")
@@ -92,6 +103,44 @@ class Options(TreeCase):
             self.assert_rejected(words, 2, cause)
         self.assertEqual(self.run_shell("set", "/app", "-h")[0], 2)
         self.assertEqual(self.tree(), self.before)
+
+    def test_every_duration_option_names_itself_when_its_value_is_invalid(self):
+        service = ("service", "register", "web", "--address", "127.0.0.1", "--port", "80")
+        # The words before the option, the option, and the words after its value.
+        options = [((), "-t", ("ls",)), ((), "--timeout", ("ls",)), (("create", "/new"), "-t", ()), (("multi", "create", "/new"), "-t", ()),
+                   (("limit", "add", "/app", "--requests", "1"), "--for", ()), (("drain", self.address), "--patience", ()),
+                   (("backup", "backups"), "--keep", ()), (("restore", "--from", "backups", "--data-dir", "new"), "--lock-delay", ()),
+                   *((("bench",), option, ()) for option in ("--duration", "--warmup")),
+                   *((("lock", "job"), option, ("--", "true")) for option in ("--wait", "--kill-after")),
+                   *((service, option, ()) for option in ("--check-interval", "--check-timeout", "--drain", "--kill-after"))]
+        for before, option, after in options:
+            for value, cause in (("5x", "is not a duration"), ("-5s", "is not a duration"), ("9" * 20 + "d", "is too long")):
+                with self.subTest(before=before, option=option, value=value):
+                    code, _, err = self.run_shell(*before, option, value, *after)
+                    self.assertIn(code, (2, 125))
+                    self.assertRegex(err, f"{option}[a-z-]*: '{value}' {cause}")
+        self.assert_rejected(("backup", "--keep", "6m", "backups"), 2, "the minimum is 1h")
+        self.assert_rejected(("--timeout", "30d", "ls"), 2, "the maximum is 2147483647ms")
+        self.assertEqual(self.tree(), self.before)
+
+    def test_a_duration_has_its_unit_or_that_of_its_option(self):
+        for value in ("20s", "20000"):
+            self.assertIn("timeout 20000 ms", self.out("--timeout", value, "session"))
+        for value, seconds in (("10m", 600), ("600", 600), ("1500ms", 2)):
+            self.assertIn(f"for {seconds} s", self.out("limit", "add", "/other", "--requests", "9", "--for", value))
+        inner = (str(cases.options.shell), "lock", "job", "--wait")
+        for value in ("300ms", "0.3", "0s"):
+            self.assertEqual(self.run_shell("lock", "job", "--wait", "-1", "--", *inner, value, "--", "true")[0], 124)
+        self.assert_rejected(("drain", "--patience", "500ms", self.address), 1, "the only voter")
+        self.server.kill()
+        for value in ("200ms", "0.2"):
+            self.assertIn("within 0.2 s", self.run_shell("-t", value, "ls")[2])
+
+    def test_a_ttl_may_have_a_unit(self):
+        self.use_server(extendedTypesEnabled="true")
+        self.out("create", "-t", "90m", "/a")
+        self.out("multi", "create -t 1500 /b")
+        self.assertEqual(re.findall(r"ttl (\d+)", self.out("log", "dump", str(self.directory / "other" / "data"))), ["5400000", "1500"])
 
     def test_a_mistyped_command_gets_a_suggestion(self):
         self.assert_rejected(("delteall", "/app"), 127, "did you mean 'deleteall'?")

@@ -7,6 +7,7 @@
 namespace paddock::client::shell {
 
 inline constexpr FlagSpec kDataBase64Flag{"-b", "", "decode the data from base64"};
+inline constexpr FlagSpec kVersionFlag{"-v", "VERSION", "fail unless the node has this data version"};
 inline constexpr FlagSpec kDataFileFlag{"-f", "FILE", "read the data from a file; - is standard input"};
 
 // The data of create and set: the second word or the file of -f, decoded with -b. Requires: one is given.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "client/shell/commands/create_arguments.h"
 #include "client/shell/output/progress.h"
 #include "client/shell/shell.h"
 #include "client/shell/trees/subtree.h"
@@ -47,8 +48,9 @@ ExitCode delete_nodes(Shell& shell, const std::vector<std::string>& paths, size_
   return ExitCode::ok;
 }
 
-void report_deletion(Shell& shell, const std::string& path, size_t deleted, std::optional<int64_t> point) {
-  shell.complain(fmt::format("deleteall: deleted {} {}; a path that ends with a slash means {} itself",
+void report_deletion(Shell& shell, std::string_view command, const std::string& path, size_t deleted,
+                     std::optional<int64_t> point) {
+  shell.complain(fmt::format("{}: deleted {} {}; a path that ends with a slash means {} itself", command,
                              deleted, deleted == 1 ? "node" : "nodes", path));
   if (!point)
     return shell.complain("This server keeps no change history, so only a backup can restore them.");
@@ -57,13 +59,12 @@ void report_deletion(Shell& shell, const std::string& path, size_t deleted, std:
                  shell.command_text({"restore", "--at", zxid, "--missing", "--yes", path}));
 }
 
-ExitCode run_deleteall(Shell& shell, const Arguments& arguments) {
-  const std::string& typed = arguments.at(0);
-  if (const ExitCode code = shell.check_path(typed, PathUse::change); code != ExitCode::ok) return code;
-  // The value is unused, but "-backup" must not pass as "-b ackup".
-  if (const auto batch = arguments.number("-b"); !batch) return shell.wrong_usage(batch.fault().message);
+// Requires: `typed` has passed Shell::check_path().
+ExitCode delete_subtree(Shell& shell, std::string_view command, const std::string& typed) {
   const std::string path = shell.resolve(typed);
-  if (path == "/") return shell.wrong_usage("deleteall: will not delete the whole tree; name a node below /");
+  if (path == "/") {
+    return shell.wrong_usage(fmt::format("{}: will not delete the whole tree; name a node below /", command));
+  }
   auto found = list_subtree(shell.zk(), path);
   if (!found) return shell.refuse(found.err, failed_path(found, path));
   std::reverse(found.value.begin(), found.value.end());
@@ -72,11 +73,52 @@ ExitCode run_deleteall(Shell& shell, const Arguments& arguments) {
   const auto point = may_be_accident ? current_restore_point(shell, path) : std::nullopt;
   size_t deleted = 0;
   const ExitCode code = delete_nodes(shell, found.value, deleted);
-  if (may_be_accident && deleted > 0) report_deletion(shell, path, deleted, point);
+  if (may_be_accident && deleted > 0) report_deletion(shell, command, path, deleted, point);
   return code;
 }
 
+ExitCode run_deleteall(Shell& shell, const Arguments& arguments) {
+  const std::string& typed = arguments.at(0);
+  if (const ExitCode code = shell.check_path(typed, PathUse::change); code != ExitCode::ok) return code;
+  // The value is unused, but "-backup" must not pass as "-b ackup".
+  if (const auto batch = arguments.number("-b"); !batch) return shell.wrong_usage(batch.fault().message);
+  return delete_subtree(shell, "deleteall", typed);
+}
+
+ExitCode run_delete(Shell& shell, const Arguments& arguments) {
+  const std::string& typed = arguments.at(0);
+  if (const ExitCode code = shell.check_path(typed, PathUse::change); code != ExitCode::ok) return code;
+  if (arguments.has("-r")) {
+    // The children would be gone by the time that the server rejects the version.
+    if (arguments.has("-v")) return shell.wrong_usage("delete: -r and -v exclude each other");
+    return delete_subtree(shell, "delete", typed);
+  }
+  const auto version = version_of(arguments);
+  if (!version) return shell.wrong_usage(version.fault().message);
+  const std::string path = shell.resolve(typed);
+  const auto removed =
+      shell.zk().call<Nothing>([path, expected = *version](Client& client, Callback<Nothing> done) {
+        client.remove(path, expected, std::move(done));
+      });
+  return removed ? ExitCode::ok : shell.refuse(removed.err, path);
+}
+
 }  // namespace
+
+Command delete_command() {
+  return {
+      .name = "delete",
+      .parameters = "PATH",
+      .summary = "delete a node that has no children, or with -r a subtree",
+      .flags = {{"-r", "", "also delete all descendants, as deleteall does"}, kVersionFlag},
+      .examples = {"delete -v 3 /app", "rm -r /app"},
+      .least = 1,
+      .most = 1,
+      .run = run_delete,
+      .places = true,
+      .also = "rm",
+  };
+}
 
 Command deleteall_command() {
   return {

@@ -1,4 +1,5 @@
 // session and owner: whose a session or an ephemeral node is.
+#include "client/shell/commands/holders.h"
 #include "client/shell/ensemble/ensemble.h"
 #include "client/shell/ensemble/four_letter.h"
 #include "client/shell/ensemble/server_connections.h"
@@ -108,7 +109,8 @@ Family lookup_commands() {
                .most = 1,
                .run = owner,
                .only_reads = true,
-           }}};
+           },
+           holders_command()}};
 }
 
 }  // namespace paddock::client::shell

@@ -1,4 +1,4 @@
-// The entries of lock, elect, semaphore, holders, service and bench for help and completion. shell_main.cpp
+// The entries of lock, elect, semaphore, service and bench for help and completion. shell_main.cpp
 // starts them: they have connections of their own, and a command line of the system to run.
 #include "client/shell/shell.h"
 
@@ -37,8 +37,6 @@ Family program_commands() {
                {"paddock elect scheduler --id \"$HOSTNAME\" -- ./scheduler"}),
        program("semaphore", "-n LEASES NAME -- COMMAND", "run a program while holding a lease of a semaphore",
                {"paddock semaphore -n 3 uploads -- ./upload"}),
-       program("holders", "NAME", "show who holds a lock or leads an election, and who is waiting",
-               {"paddock holders backup"}),
        program("service", "register|list|show|watch", "register a service with health checks, or look services up",
                {"paddock service register web --address 10.0.0.7 --port 8080 --check-tcp 127.0.0.1:8080",
                 "paddock service show web"}),

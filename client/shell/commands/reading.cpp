@@ -1,6 +1,7 @@
 // ls, get, stat and the counts: what looks at the tree.
 #include <algorithm>
 
+#include "client/shell/commands/long_listing.h"
 #include "client/shell/output/hexdump.h"
 #include "client/shell/output/json_forms.h"
 #include "client/shell/output/text_forms.h"
@@ -51,6 +52,7 @@ ExitCode list_past(Shell& shell, const Arguments& arguments, const std::string& 
 
 ExitCode ls(Shell& shell, const Arguments& arguments) {
   const std::string path = arguments.count() ? arguments.at(0) : shell.here();
+  if (arguments.has("-l")) return list_long(shell, arguments, path);
   if (arguments.has(kAtFlag.name)) return list_past(shell, arguments, path);
   if (arguments.has("-R")) return list_recursively(shell, path);
   const bool watch = arguments.has("-w");
@@ -135,12 +137,13 @@ Family reading_commands() {
                .name = "ls",
                .parameters = "[PATH]",
                .summary = "list the children of a node",
-               .flags = {kStatFlag,
+               .flags = {{"-l", "", "one row per node: size, children, version, last change and owner"},
+                         kStatFlag,
                          kWatchFlag,
                          {"-R", "", "list the whole subtree, one full path per line"},
                          kAtFlag,
                          kFreshFlag},
-               .examples = {"ls /", "ls -s /app", "ls -R /app", "ls --at \"10 min ago\" /app"},
+               .examples = {"ls /", "ls -l /app", "ls -s /app", "ls -R /app", "ls --at \"10 min ago\" /app"},
                .most = 1,
                .run = ls,
                .only_reads = true,

@@ -1,4 +1,4 @@
-// set and delete, and the table of the commands that change the tree.
+// set, and the table of the commands that change the tree.
 #include "client/shell/commands/backing_up.h"
 #include "client/shell/commands/create_arguments.h"
 #include "client/shell/commands/creating.h"
@@ -29,19 +29,6 @@ ExitCode set(Shell& shell, const Arguments& arguments) {
   return ExitCode::ok;
 }
 
-ExitCode remove(Shell& shell, const Arguments& arguments) {
-  const auto version = version_of(arguments);
-  if (!version) return shell.wrong_usage(version.fault().message);
-  const std::string& path = arguments.at(0);
-  const auto removed =
-      shell.zk().call<Nothing>([=, expected = version.value()](Client& client, Callback<Nothing> done) {
-        client.remove(path, expected, std::move(done));
-      });
-  return removed ? ExitCode::ok : shell.refuse(removed.err, path);
-}
-
-constexpr FlagSpec kVersionFlag{"-v", "VERSION", "fail unless the node has this data version"};
-
 }  // namespace
 
 Family writing_commands() {
@@ -57,17 +44,7 @@ Family writing_commands() {
                .most = 2,
                .run = set,
            },
-           {
-               .name = "delete",
-               .parameters = "PATH",
-               .summary = "delete a node that has no children",
-               .flags = {kVersionFlag},
-               .examples = {"delete -v 3 /app"},
-               .least = 1,
-               .most = 1,
-               .run = remove,
-               .also = "rm",
-           },
+           delete_command(),
            deleteall_command(),
            restore_command(),
            backup_command()}};

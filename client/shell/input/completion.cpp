@@ -42,6 +42,16 @@ std::vector<std::string> paths_with(std::string_view prefix, const CompletionSou
   return paths;
 }
 
+void add_names_with(const Command& command, std::string_view prefix, const CompletionSource& source,
+                    std::vector<std::string>& words) {
+  if (prefix.find('/') != prefix.npos) return;
+  for (const std::string_view directory : command.name_directories) {
+    for (std::string& name : source.children_of(std::string(directory))) {
+      if (name.starts_with(prefix)) words.push_back(std::move(name));
+    }
+  }
+}
+
 // Whether the next word of the command is one of its paths.
 bool path_comes_next(const Command& command, const std::vector<Word>& before) {
   const auto arguments = Arguments::parse(command.flags, {before.begin() + 1, before.end()});
@@ -62,11 +72,15 @@ Completion complete(const std::vector<Word>& before, std::string_view word, cons
   } else if (const Command* command = find_command(before.front().text)) {
     if (word.starts_with('-')) found.words = flags_with(*command, word);
     if (found.words.empty() && path_comes_next(*command, before)) {
-      found.words = paths_with(word, source);
+      const bool is_name =
+          !command->name_directories.empty() && !word.starts_with('/') && source.here() == "/";
+      if (!is_name) found.words = paths_with(word, source);
+      add_names_with(*command, word, source, found.words);
       found.paths = true;
     }
   }
   std::sort(found.words.begin(), found.words.end());
+  found.words.erase(std::unique(found.words.begin(), found.words.end()), found.words.end());
   return found;
 }
 

@@ -8,9 +8,7 @@
 #include <cstdlib>
 
 #include "client/shell/output/errors.h"
-#include "client/shell/output/standard_output.h"
 #include "client/shell/programs/guard.h"
-#include "client/shell/programs/holders.h"
 #include "client/shell/programs/program_options.h"
 #include "protocol/base/paths.h"
 #include "protocol/base/text.h"
@@ -31,12 +29,6 @@ before the session can expire, even if paddock itself is killed or stopped. The 
 Exit codes: the command's own; 123 the lock was lost and the command was stopped; 124 the lock was not acquired
 within --wait; 125 invalid arguments, no server, or a request was rejected; 127 the command could not be run.)";
 
-constexpr const char* kHoldersFooter = R"(
-Each row shows a role (holder, leader or waiting), the identifier from --id, the fencing token, the session,
-the time of joining the queue and the znode. 'paddock -o json holders NAME' prints one object for each row.
-
-Exit codes: 0 there is a contender; 1 there is none; 2 invalid arguments; 3 no server; 4 permission denied.)";
-
 // The parsed arguments of `paddock`.
 struct GuardedLine {
   std::string kind;
@@ -44,8 +36,6 @@ struct GuardedLine {
   GuardOptions guard;
   ClientOptions client;
 
-  bool runs_command() const { return kind != "holders"; }
-  int usage_code() const { return runs_command() ? kGuardFailed : static_cast<int>(ExitCode::usage); }
   bool has_full_path() const { return name.starts_with('/'); }
   // The parent of locks that are given by name.
   std::string directory() const {
@@ -132,28 +122,21 @@ void declare_guard_options(CLI::App& app, GuardedLine& line) {
 std::string summary_of(const std::string& kind) {
   if (kind == "lock") return "Run a command while holding a distributed lock.";
   if (kind == "elect") return "Wait to be elected leader, then run a command.";
-  if (kind == "semaphore") return "Run a command while holding one of a limited number of leases.";
-  return "Show who holds a lock or a semaphore or leads an election, and who is waiting.";
+  return "Run a command while holding one of a limited number of leases.";
 }
 
 // Returns the exit code if the program ends here.
 std::optional<int> parse_guarded_line(std::vector<std::string> words, GuardedLine& line) {
   line.kind = words.front();
-  const int invalid = line.usage_code();
-  const auto dashes = line.runs_command() ? std::find(words.begin(), words.end(), "--") : words.end();
+  const auto dashes = std::find(words.begin(), words.end(), "--");
   if (dashes != words.end()) line.guard.command.assign(dashes + 1, words.end());
   std::vector<std::string> arguments(words.begin() + 1, dashes);
 
   CLI::App app(summary_of(line.kind), "paddock " + line.kind);
-  const std::string below = line.runs_command() ? line.directory() : "/locks, /elections or /semaphores";
-  app.add_option("NAME", line.name, "a name below " + below + ", or a znode path")
+  app.add_option("NAME", line.name, "a name below " + line.directory() + ", or a znode path")
       ->required()
       ->type_name(" ");
-  if (line.runs_command()) {
-    declare_guard_options(app, line);
-  } else {
-    app.footer(kHoldersFooter);
-  }
+  declare_guard_options(app, line);
   add_digest_option(app, line.client);
   std::reverse(arguments.begin(), arguments.end());
   try {
@@ -161,15 +144,14 @@ std::optional<int> parse_guarded_line(std::vector<std::string> words, GuardedLin
     line.guard.path = line.has_full_path() ? line.name : line.directory() + "/" + line.name;
     if (!is_valid_path(line.guard.path))
       throw CLI::ValidationError("NAME", "'" + line.name + "' is not a valid name or znode path");
-    if (line.runs_command() && line.guard.command.empty()) throw CLI::RequiredError("-- COMMAND");
+    if (line.guard.command.empty()) throw CLI::RequiredError("-- COMMAND");
   } catch (const CLI::ExtrasError& error) {
-    print_error(invalid,
-                fmt::format("{}{}", error.what(), line.runs_command() ? "; put the command after --" : ""));
-    return invalid;
+    print_error(kGuardFailed, fmt::format("{}; put the command after --", error.what()));
+    return kGuardFailed;
   } catch (const CLI::ParseError& error) {
     if (error.get_exit_code() == 0) return app.exit(error);  // --help
-    print_error(invalid, fmt::format("{}; see 'paddock {} --help'", error.what(), line.kind));
-    return invalid;
+    print_error(kGuardFailed, fmt::format("{}; see 'paddock {} --help'", error.what(), line.kind));
+    return kGuardFailed;
   }
   return std::nullopt;
 }
@@ -186,40 +168,20 @@ void choose_acls(GuardedLine& line) {
   };
 }
 
-ExitCode run_holders(const ConnectString& servers, const GuardedLine& line, Format format) {
-  BlockingClient zk(servers, line.client);
-  const int64_t timeout_ms = line.guard.connect_timeout_ms;
-  const Outcome<Nothing> connected = zk.wait_connected(Deadline::in_ms(timeout_ms));
-  if (connected.timed_out()) {
-    print_error(static_cast<int>(ExitCode::unreachable),
-                fmt::format("cannot connect to {} within {} s; last: {}", line.guard.servers,
-                            static_cast<double>(timeout_ms) / 1000, zk.last_error()));
-    return ExitCode::unreachable;
-  }
-  std::vector<HolderQuery> queries = {{line.guard.path, is_at_or_below(line.guard.path, "/elections")}};
-  if (!line.has_full_path()) {
-    queries.push_back({"/elections/" + line.name, true});
-    queries.push_back({"/semaphores/" + line.name, false});
-  }
-  Output out(format == Format::json ? Format::json : Format::table, false, write_output);
-  const ExitCode code = show_holders(zk, queries, zk.session_timeout(), out);
-  return flush_output() == Written::in_part ? ExitCode::refused : code;
-}
-
 }  // namespace
 
 bool is_guarded_command(const std::string& word) {
-  return word == "lock" || word == "elect" || word == "semaphore" || word == "holders";
+  return word == "lock" || word == "elect" || word == "semaphore";
 }
 
 int guarded_main(const std::string& servers, const ConnectionOptions& connection,
-                 std::vector<std::string> words, Format format) {
+                 std::vector<std::string> words) {
   GuardedLine line;
   if (const auto code = parse_guarded_line(std::move(words), line)) return *code;
   const auto hosts = parse_connect_string(servers);
   if (!hosts) {
-    print_error(line.usage_code(), hosts.fault().message);
-    return line.usage_code();
+    print_error(kGuardFailed, hosts.fault().message);
+    return kGuardFailed;
   }
   line.guard.servers = servers;
   line.guard.connect_timeout_ms = connection.connect_timeout_ms;
@@ -229,7 +191,6 @@ int guarded_main(const std::string& servers, const ConnectionOptions& connection
   line.client.session.timeout_ms = connection.session_timeout_ms;
   line.client.session.login = connection.login;
   line.client.transport = connection.transport;
-  if (!line.runs_command()) return static_cast<int>(run_holders(hosts.value(), line, format));
   choose_acls(line);
   return run_guarded(hosts.value(), line.client, line.guard);
 }

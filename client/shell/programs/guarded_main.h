@@ -1,11 +1,10 @@
-// The command lines of `paddock lock`, `elect`, `semaphore` (guard.h) and `holders` (holders.h).
+// The command lines of `paddock lock`, `elect` and `semaphore` (guard.h).
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "client/shell/connection.h"
-#include "client/shell/output/output.h"
 
 namespace paddock::client::shell {
 
@@ -13,8 +12,8 @@ namespace paddock::client::shell {
 bool is_guarded_command(const std::string& word);
 
 // `servers`: a connect string. `connection`: all of it counts but read_only. `words`: from the command's name
-// on. `format` applies to `holders`. Returns the exit code.
+// on. Returns the exit code.
 int guarded_main(const std::string& servers, const ConnectionOptions& connection,
-                 std::vector<std::string> words, Format format = Format::plain);
+                 std::vector<std::string> words);
 
 }  // namespace paddock::client::shell

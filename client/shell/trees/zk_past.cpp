@@ -260,6 +260,12 @@ ExitCode children_at(Shell& shell, const PastPoint& point, const std::string& pa
   return interrupt::requested() ? shell.interrupted() : ExitCode::ok;
 }
 
+ExitCode nodes_at(Shell& shell, const PastPoint& point, const std::vector<std::string>& paths,
+                  std::vector<PastFound>& found) {
+  Progress progress("read", paths.size());
+  return read_level(shell, point, paths, found, progress);
+}
+
 ExitCode tree_at(Shell& shell, const PastPoint& point, const std::string& root, PastTree& tree) {
   if (const ExitCode code = check_history_covers(shell, root); code != ExitCode::ok) return code;
   PastView view;

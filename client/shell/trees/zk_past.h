@@ -48,6 +48,9 @@ struct PastTree {
   int64_t zxid = 0;              // the point, which stays the same while the tree is read
   std::vector<PastFound> nodes;  // in tree order; what is below an unreadable node is not known
 };
+// Appends those of `paths` that existed to `found`, in their order.
+ExitCode nodes_at(Shell& shell, const PastPoint& point, const std::vector<std::string>& paths,
+                  std::vector<PastFound>& found);
 // The node and everything below it, as it was.
 ExitCode tree_at(Shell& shell, const PastPoint& point, const std::string& root, PastTree& tree);
 

@@ -84,7 +84,7 @@ TEST_CASE("every command is found by its name, has a summary and can be run") {
 }
 
 TEST_CASE("usage and help come from the table") {
-  CHECK(usage_text(*find_command("ls")) == "ls [-s] [-w] [-R] [--at WHEN] [--fresh] [PATH]");
+  CHECK(usage_text(*find_command("ls")) == "ls [-l] [-s] [-w] [-R] [--at WHEN] [--fresh] [PATH]");
   CHECK(usage_text(*find_command("set")) == "set [-s] [-v VERSION] [-f FILE] [-b] PATH DATA");
   CHECK(help_text(*find_command("edit")).find("--editor COMMAND  instead of") != std::string::npos);
   CHECK(help_text(*find_command("set")).find("e.g. set -v 3 /app hello") != std::string::npos);
@@ -102,6 +102,13 @@ TEST_CASE("completion offers commands, then the command's flags and the tree's p
   CHECK(completed("create -t 5 ", "/a") == Texts{"/app"});
   CHECK(completed("create /app ", "/a").empty());  // the data
   CHECK(completed("nonsense ", "/").empty());
+}
+
+TEST_CASE("holders completes the names of locks, and paths") {
+  CHECK(completed("holders ", "") == Texts{"underelections", "underlocks", "undersemaphores"});
+  CHECK(completed("holders ", "/a") == Texts{"/app"});
+  CHECK(completed("holders ", "underl", "/locks") == Texts{"underlocks"});
+  CHECK(completed("rm ", "-") == Texts{"-r", "-v"});
 }
 
 TEST_CASE("relative paths are completed from the working node, as they were begun") {
