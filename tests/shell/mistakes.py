@@ -135,6 +135,7 @@ class Options(TreeCase):
         self.server.kill()
         for value in ("200ms", "0.2"):
             self.assertIn("within 0.2 s", self.run_shell("-t", value, "ls")[2])
+        self.out("-t5s", "version")
 
     def test_a_ttl_may_have_a_unit(self):
         self.use_server(extendedTypesEnabled="true")

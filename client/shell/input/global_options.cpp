@@ -102,8 +102,10 @@ class InvocationParser {
       return equals == std::string::npos ? take_value(*option, name)
                                          : add_assigned(*option, word.substr(equals + 1));
     }
-    // Without this check, -sasl would be read as "-s asl" and -ca as "-c a".
-    if (word.starts_with("--") || !options_close_to(name).empty()) return unknown_option(name);
+    // Without this check, -sasl would be read as "-s asl" and -ca as "-c a". But -t5s is not --tls.
+    const bool has_number = word.size() > 2 && std::isdigit(static_cast<unsigned char>(word[2])) != 0;
+    if (word.starts_with("--") || (!has_number && !options_close_to(name).empty()))
+      return unknown_option(name);
     for (size_t i = 1; i < word.size(); ++i) {
       const GlobalOption* option = find_global_option(std::string{'-', word[i]});
       if (option == nullptr) return unknown_option(name);
