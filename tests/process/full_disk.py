@@ -105,7 +105,7 @@ class FullDisk(EtcdCase):
             other.write(bytes((size_mib << 20) // 32))
         self.wait_for("the measurement", lambda: f"Disk free: {self.metric('paddock_disk_free_bytes'):.0f}\n"
                       in self.cluster[1].words("srvr more"))
-        self.assertIn("of its disk free", self.paddock("health", code=1))
+        self.assertIn("of the disk free", self.paddock("health", code=1))
         self.paddock("create", "/accepted", "value")
 
     def test_health_warns_well_before_the_default_reserve(self):
