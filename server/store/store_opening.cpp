@@ -114,12 +114,12 @@ class Opening {
   // what is wrong with the files that are read here.
   Status make_room() {
     if (Status done = SpareSegment::discard(env_, store_.directories.log); !done.ok()) return done;
-    if (!is_short_of_space()) return ok_status();
     const auto is_used = has_format(env_, store_.directories.data);
     const auto base = read_base(env_, store_.directories);
     if (!is_used.ok() || !*is_used || !base.ok()) return ok_status();
     store_.base = *base;
-    return log_has_segments().ok() ? remove_temporary_files(env_, store_.directories, *base) : ok_status();
+    if (!log_has_segments().ok() || !is_short_of_space()) return ok_status();
+    return remove_temporary_files(env_, store_.directories, *base);
   }
 
   // An earlier version that repeated a restore removed the data before FORMAT.

@@ -82,7 +82,8 @@ class SegmentSurvey {
   // A segment ends with the hash that the next header repeats. A copy from before it was full lacks that.
   Result<bool> reaches(const Candidate& before, const SegmentHeader& next) {
     if (!before.is_valid || before.index + 1 != next.index) return false;
-    if (next.previous_end <= kBlockBytes) return before.segment.header.chain == next.chain;
+    if (next.previous_end <= kBlockBytes)
+      return before.segment.header.chain == next.chain && before.segment.header.base == next.base;
     const auto hash = read(before, next.previous_end - sizeof(uint64_t), sizeof(uint64_t));
     if (!hash.ok()) return hash.fault();
     return hash->size() == sizeof(uint64_t) && load<uint64_t>(hash->data()) == next.chain;
@@ -107,7 +108,7 @@ class SegmentSurvey {
   Result<bool> ends_elsewhere(const Candidate& before, const SegmentHeader& next) {
     return at_end_of<bool>(before.segment, [&](SegmentCursor& cursor) -> Result<bool> {
       const LogPosition end = cursor.position();
-      if (end.offset >= next.previous_end) return end.chain != next.chain;
+      if (end.offset >= next.previous_end) return end.chain != next.chain || end.zxid != next.base;
       const auto used = cursor.end_of_bytes();
       if (!used.ok()) return used.fault();
       return *used == end.offset;

@@ -139,8 +139,9 @@ ReceivedBase::Refusal ReceivedBase::measure_refusal(uint64_t more_bytes) const {
                        static_cast<double>(std::max<uint64_t>(1, received_bytes_ + more_bytes));
   const Plan next{as_file < as_tables ? Form::file : Form::tables, ratio, patch_->present_bytes()};
   if (staged_) return {excess_over(needed, free_bytes()), next};
+  const uint64_t log_bytes = options_.wal.segment_bytes + margin_bytes();
   if (options_.directories.log == options_.directories.data)
-    return {excess_over(needed + options_.wal.segment_bytes, free_bytes()), next};
+    return {excess_over(needed + log_bytes, free_bytes()), next};
   return {excess_over(needed, free_bytes()) + missing_log_bytes(), next};
 }
 

@@ -87,7 +87,7 @@ TEST_CASE("a snapshot is installed or refused without filling the disk, and the 
     expect_open(again);
     CHECK(again.state->checksum() == history.after(zxid + 10));
   }
-  CHECK(refusals > 0);
+  CHECK((refusals > 0) == (zxid > own));  // the space of the old log suffices for a smaller tree
 }
 
 TEST_CASE("a snapshot needs room only for what differs from the present checkpoint") {

@@ -138,7 +138,8 @@ TEST_CASE("the files of any older copy are no damage, and are reported only once
           for (const char* kind : {".log", ".ignored", "/wal", "/checkpoint", "/snapshot.", "DAMAGE"}) {
             if (path.find(kind, path.rfind('/')) != std::string::npos) kinds.insert(kind);
           }
-          CHECK((last == life.last || path.ends_with(".ldb")));  // a merge may end just before the stop
+          // A stop can interrupt a merge or the filling of a checkpoint.
+          if (last != life.last) CHECK_THAT(path, Catch::Contains("/checkpoint"));
         }
         REQUIRE(driver.run_to(last + 30, kLeftoverDataBytes));
       }
