@@ -139,7 +139,7 @@ void LookUps::tell(const std::string& host, const NameAnswer& answer) {
 void look_up(const std::string& host, Hear hear) {
   static LookUps* all = new LookUps;  // threads that nobody waits for use it
   // A forked child would wait for lookups whose threads it does not have.
-  [[maybe_unused]] static const int kRegistered =
+  [[maybe_unused]] static const int registered =
       ::pthread_atfork(nullptr, nullptr, [] { all = new LookUps; });
   all->ask(host, std::move(hear));
 }
