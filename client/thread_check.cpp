@@ -56,7 +56,7 @@ std::atomic<uint64_t> fork_depth = 0;
 }  // namespace
 
 ProcessCheck::ProcessCheck() : forks_(fork_depth.load(std::memory_order_relaxed)) {
-  [[maybe_unused]] static const int kRegistered = ::pthread_atfork(nullptr, nullptr, [] { ++fork_depth; });
+  [[maybe_unused]] static const int registered = ::pthread_atfork(nullptr, nullptr, [] { ++fork_depth; });
 }
 
 bool ProcessCheck::is_inherited() const {

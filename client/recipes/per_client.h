@@ -23,7 +23,7 @@ std::shared_ptr<T> per_client(const client::ClientPtr& zk, const Args&... args) 
   };
   static auto* table = new Table;  // never destroyed: client threads may still run during exit()
   // Another thread may hold the mutex during fork(), and the child has no use for its parent's entries.
-  [[maybe_unused]] static const int kRegistered =
+  [[maybe_unused]] static const int registered =
       ::pthread_atfork(nullptr, nullptr, [] { table = new Table; });
   const std::scoped_lock guard(table->lock);
   if (auto instance = table->instances[zk.get()].lock()) return instance;

@@ -1,6 +1,12 @@
 // The compiler must warn about each line that ends in "warns", and about no other.
 #include "client/recipes/blocking.h"
 
+// clang-tidy treats the compiler's warnings as errors.
+#ifdef __clang_analyzer__
+#pragma clang diagnostic ignored "-Wdeprecated-declarations"
+#pragma clang diagnostic ignored "-Wunused-result"
+#endif
+
 using namespace paddock;
 
 void work();
