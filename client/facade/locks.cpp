@@ -21,6 +21,7 @@ struct LockKind {
   recipes::Claim claim = recipes::Claim::lock;
   int permits = 1;
   bool waits = true;
+  bool is_campaign = false;
 };
 
 // A recipe object for each attempt, because an object releases the lost handles of its earlier callers.
@@ -128,12 +129,19 @@ Expected<> run_term(const Call& call, const LockKind& kind, const std::stop_toke
   for (const HeldLock* lock : call.held_locks()) {
     if (lock->path() == call.path()) return call.error(Errc::already_held);
   }
+  bool has_warned = false;
   for (;;) {
     if (call.has_lost_a_lock()) return call.error(Errc::lost);
     if (const ErrorCode err = call.await_connection(); err != ErrorCode::ok) return call.error(err);
     Outcome<Hold> hold = call.zk().run([&] { return take_lock(call, kind); });
     if (hold.busy()) return call.error(Errc::timeout, "the lock is taken");
     if (!hold && call.may_retry(hold.err)) continue;
+    // A server with a nearly full disk answers so, and a campaign must outlast that.
+    if (hold.err == ErrorCode::system_error && kind.is_campaign) {
+      if (!std::exchange(has_warned, true)) call.core().log(LogLevel::warning, call.error(hold.err).what());
+      call.zk().run([&] { return client::is_for_later(call.zk().client(), hold.err); });
+      continue;
+    }
     if (hold.err == ErrorCode::bad_version)
       return call.error(hold.err, "the semaphore has another number of permits");
     if (!hold) return call.error(hold.err);
@@ -211,7 +219,7 @@ Expected<> Connection::lead(std::string_view path, const std::stop_token& shutdo
   if (const auto error = facade::admit(core.get(), request)) return facade::logged(core, *error);
   const auto call = facade::make_process_local<facade::Call>(core, request);
   for (;;) {
-    Expected<> result = facade::logged(core, facade::run_term(*call, {}, shutdown, work));
+    Expected<> result = facade::logged(core, facade::run_term(*call, {.is_campaign = true}, shutdown, work));
     if (result.code() == Errc::cancelled) return {};
     if (result.code() != Errc::lost || call->has_lost_a_lock()) return result;
   }

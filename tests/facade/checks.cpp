@@ -466,6 +466,21 @@ void sasl_logins(Server&) {
   FAILS(auth_failed, wrong.get("/"));
 }
 
+void lead_outlasts_a_full_disk(Server&) {
+  const Server server({.settings = {"paddock.diskReserveMiB=2000000000"}});
+  const std::string large(5000, 'x');  // too much for the allowance of locks
+  const std::stop_source shutdown;
+  const auto stop_at_warning = [source = shutdown](LogLevel level, std::string_view) mutable {
+    if (level == LogLevel::warning) source.request_stop();
+  };
+  const auto deadline = std::chrono::steady_clock::now() + kPatience;
+  const auto zk = connect(server.address(), {.id = large, .log = stop_at_warning});
+  for (int i = 0; zk.set("/data", large + std::to_string(i)); ++i) {
+    EXPECT(std::chrono::steady_clock::now() < deadline);
+  }
+  OK(zk.lead("/election", shutdown, never_runs));
+}
+
 void forked_child(Server& server) {
   auto zk = std::make_unique<Connection>(connect(server.address()));
   Registration watch = zk->watch("/setting", [](const Expected<Node>&) {});
@@ -505,6 +520,7 @@ int main(int argc, char** argv) {
       {"no blocking callback delays lost", nothing_delays_lost},
       {"a lock survives a restart but not its session", restart_keeps_and_expiry_loses},
       {"lead campaigns again after a loss, until shutdown", lead_campaigns_again},
+      {"lead continues its campaign while the disks are full", lead_outlasts_a_full_disk},
       {"destruction stops the work before the lock passes on", close_waits_for_work},
       {"a callback may destroy its watch and its connection", callbacks_destroy_their_owners},
       {"writes respect versions, and a multi is atomic", reads_and_writes},
