@@ -82,7 +82,7 @@ Status read_duration(const Invocation& invocation, std::string_view option, cons
   if (!invocation.has(option)) return ok_status();
   const auto ms = config::parse_duration(option, invocation.text(option), rule);
   if (!ms) return ms.fault();
-  target_ms = static_cast<T>(*ms);
+  target_ms = static_cast<T>(std::min<int64_t>(*ms, INT32_MAX));
   return ok_status();
 }
 
@@ -115,7 +115,7 @@ Result<ShellOptions> shell_options_of(const Invocation& invocation) {
   }
   for (const Status& status :
        {read_duration(invocation, "--connect-timeout", {.min_ms = 1}, options.connection.connect_timeout_ms),
-        read_duration(invocation, "--timeout", {.bare_unit_ms = 1, .min_ms = 1, .max_ms = INT32_MAX},
+        read_duration(invocation, "--timeout", {.bare_unit_ms = 1, .min_ms = 1},
                       options.connection.session_timeout_ms),
         read_size(invocation, "--max-data", options.max_data),
         apply_security(Security::of(invocation), options)}) {

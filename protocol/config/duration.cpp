@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 #include <cmath>
+#include <cstdlib>
 #include <optional>
 #include <string>
 
@@ -46,14 +47,24 @@ std::optional<double> take_amount(std::string_view& text) {
   return amount;
 }
 
+// Nothing unless all of `text` is one number that is not negative.
+std::optional<double> bare_amount_of(const std::string& text) {
+  char* end = nullptr;
+  const double amount = std::strtod(text.c_str(), &end);
+  if (text.empty() || end != text.c_str() + text.size() || !(amount >= 0)) return std::nullopt;
+  return amount;
+}
+
 std::optional<double> total_ms_of(std::string_view text, int64_t bare_unit_ms) {
+  if (const auto bare = bare_amount_of(std::string(text)); bare && bare_unit_ms != 0)
+    return *bare * static_cast<double>(bare_unit_ms);
   if (text.starts_with('+')) text.remove_prefix(1);
   double total_ms = 0;
   for (bool is_first = true; is_first || !text.empty(); is_first = false) {
     const auto amount = take_amount(text);
     if (!amount) return std::nullopt;
     const std::string_view word = text.substr(0, text.find_first_of("0123456789. "));
-    const int64_t unit_ms = is_first && text.empty() ? bare_unit_ms : unit_ms_of(word);
+    const int64_t unit_ms = unit_ms_of(word);
     if (unit_ms == 0) return std::nullopt;
     total_ms += *amount * static_cast<double>(unit_ms);
     text = trim(text.substr(word.size()));
@@ -90,11 +101,11 @@ Result<int64_t> parse_duration(std::string_view option, std::string_view text, c
     return make_fault("{}: '{}' is too short; the minimum is {}", option, text,
                       duration_limit_text(rule.min_ms));
   }
-  if (ms > static_cast<double>(rule.max_ms)) {
+  if (rule.max_ms && ms > static_cast<double>(*rule.max_ms)) {
     return make_fault("{}: '{}' is too long; the maximum is {}", option, text,
-                      duration_limit_text(rule.max_ms));
+                      duration_limit_text(*rule.max_ms));
   }
-  return std::min(static_cast<int64_t>(ms), kCenturyMs);
+  return static_cast<int64_t>(std::min(ms, static_cast<double>(kCenturyMs)));
 }
 
 }  // namespace paddock::config

@@ -1,12 +1,13 @@
-// Parses the durations that the options of `paddock` take. Pure, and independent of the locale.
+// Parses the durations that the options of `paddock` take. Pure.
 //
-//   5, 0.3             a bare number, in the unit of the option
+//   5, 0.3, inf        a bare number as strtod() reads it, in the unit of the option
 //   500ms, 5s, 1.5h    ms, s, m, h, d or w
 //   1h30m              the sum of the parts
 //   10 min, 2 days     the name of a unit, its plural, or at least its first three letters
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 #include "protocol/base/result.h"
@@ -21,7 +22,7 @@ inline constexpr int64_t kMsPerDay = 24 * kMsPerHour;
 struct DurationRule {
   int64_t bare_unit_ms = kMsPerSecond;  // of a number without a unit; 0: a unit is required
   int64_t min_ms = 0;
-  int64_t max_ms = 365'000 * kMsPerDay;
+  std::optional<int64_t> max_ms = std::nullopt;
 };
 
 // Returns milliseconds, rounded up. The result is capped at a century, so that it can be added to any clock.

@@ -114,14 +114,20 @@ class Options(TreeCase):
                    *((("lock", "job"), option, ("--", "true")) for option in ("--wait", "--kill-after")),
                    *((service, option, ()) for option in ("--check-interval", "--check-timeout", "--drain", "--kill-after"))]
         for before, option, after in options:
-            for value, cause in (("5x", "is not a duration"), ("-5s", "is not a duration"), ("9" * 20 + "d", "is too long")):
+            for value in ("5x", "-5s"):
                 with self.subTest(before=before, option=option, value=value):
                     code, _, err = self.run_shell(*before, option, value, *after)
                     self.assertIn(code, (2, 125))
-                    self.assertRegex(err, f"{option}[a-z-]*: '{value}' {cause}")
+                    self.assertRegex(err, f"{option}[a-z-]*: '{value}' is not a duration")
         self.assert_rejected(("backup", "--keep", "6m", "backups"), 2, "the minimum is 1h")
-        self.assert_rejected(("--timeout", "30d", "ls"), 2, "the maximum is 2147483647ms")
+        self.assert_rejected(("create", "-t", "9" * 20 + "d", "/new"), 2, "is too long")
         self.assertEqual(self.tree(), self.before)
+
+    def test_an_extreme_wait_is_replaced_with_the_nearest_valid_one(self):
+        for value in ("30d", "9" * 20, "inf"):
+            self.out("--timeout", value, "-t", value, "ls")
+        for wait, kill_after in (("1e999", "-1"), ("inf", "inf")):
+            self.assertEqual(self.run_shell("lock", "job", "--wait", wait, "--kill-after", kill_after, "--", "true")[0], 0)
 
     def test_a_duration_has_its_unit_or_that_of_its_option(self):
         for value in ("20s", "20000"):

@@ -22,7 +22,8 @@ constexpr int64_t kDayS = 24 * 60 * 60;
 // "10 min ago", "10min ago"
 std::optional<int64_t> parse_age(std::string_view text) {
   if (!text.ends_with("ago")) return std::nullopt;
-  const auto age_ms = config::parse_duration("", text.substr(0, text.size() - 3), {.bare_unit_ms = 0});
+  const config::DurationRule rule{.bare_unit_ms = 0, .max_ms = 365'000 * config::kMsPerDay};
+  const auto age_ms = config::parse_duration("", text.substr(0, text.size() - 3), rule);
   return age_ms ? std::optional(*age_ms) : std::nullopt;
 }
 

@@ -11,7 +11,6 @@
 #include "client/shell/programs/guard.h"
 #include "client/shell/programs/program_options.h"
 #include "protocol/base/paths.h"
-#include "protocol/base/text.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -66,11 +65,9 @@ std::string host_and_pid() {
   return fmt::format("{}:{}", boost::asio::ip::host_name(ignored), ::getpid());
 }
 
-// A negative number without a unit, or "inf".
-bool means_no_limit(const std::string& wait) {
+bool is_negative_number(const std::string& text) {
   char* end = nullptr;
-  const double seconds = std::strtod(wait.c_str(), &end);
-  return *end == '\0' && (seconds < 0 || to_lower(wait) == "inf" || to_lower(wait) == "infinity");
+  return std::strtod(text.c_str(), &end) < 0 && *end == '\0';
 }
 
 void declare_guard_options(CLI::App& app, GuardedLine& line) {
@@ -88,12 +85,13 @@ void declare_guard_options(CLI::App& app, GuardedLine& line) {
   app.add_option("--id", guard.identifier, "identifier shown to other contenders (default: HOST:PID)");
   add_text_option(app, "--wait", "SECONDS", "maximum time to wait; 0 tries once (default: no limit)",
                   [&](const std::string& text) {
-                    if (!means_no_limit(text)) guard.wait_ms = duration_option("--wait", text);
+                    if (!is_negative_number(text)) guard.wait_ms = duration_option("--wait", text);
                   });
   add_text_option(app, "--kill-after", "SECONDS",
                   "time between SIGTERM and SIGKILL (default: 5, less if the session timeout requires it)",
                   [&](const std::string& text) {
-                    guard.kill_after_ms = duration_option("--kill-after", text);
+                    guard.kill_after_ms =
+                        is_negative_number(text) ? 0 : duration_option("--kill-after", text);
                   });
   add_text_option(app, "--style", "STYLE",
                   line.kind == "semaphore"

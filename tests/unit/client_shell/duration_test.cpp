@@ -30,7 +30,7 @@ TEST_CASE("a bare number has the unit of its option") {
 
 TEST_CASE("text that is not a duration is rejected") {
   const char* text = GENERATE("", " ", "s", ".", "-1", "-5s", "5x", "6M", "6 months", "1h30", "1 2", "1,5s",
-                              "5ss", "nan", "inf");
+                              "5ss", "nan", "-inf");
   CHECK(parse_duration("--wait", text).fault().message ==
         fmt::format("--wait: '{}' is not a duration; write 500ms, 5s, 10m, 2h or 7d, or a number of seconds",
                     text));
@@ -41,9 +41,11 @@ TEST_CASE("a duration outside its range is rejected, and none overflows a clock"
   CHECK(parse_duration("-x", "1h", rule).ok());
   CHECK(parse_duration("-x", "1h1ms", rule).fault().message == "-x: '1h1ms' is too long; the maximum is 1h");
   CHECK(parse_duration("-x", "9ms", rule).fault().message == "-x: '9ms' is too short; the minimum is 10ms");
-  CHECK_FALSE(parse_duration("-x", "9223372036854775808").ok());
-  CHECK_FALSE(parse_duration("-x", "1e308w").ok());
-  CHECK(parse_duration("-x", "9999999999").value() == 36'500 * kMsPerDay);
+  for (const char* huge : {"9999999999", "9223372036854775808", "1e308w", "1e999", "inf"}) {
+    INFO(huge);
+    CHECK_FALSE(parse_duration("-x", huge, rule).ok());
+    CHECK(parse_duration("-x", huge).value() == 36'500 * kMsPerDay);
+  }
 }
 
 }  // namespace paddock::config
