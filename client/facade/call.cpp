@@ -155,6 +155,8 @@ Error Call::error(ErrorCode err, const std::string& detail) const {
     case ErrorCode::throttled_op:
     case ErrorCode::not_read_only:
       return error(Errc::unavailable, std::string(name_of(err)));
+    case ErrorCode::system_error:
+      return error(Errc::rejected, "SystemError; the servers' disks may be nearly full");
     case ErrorCode::operation_timeout:
     case ErrorCode::session_expired:
     case ErrorCode::connection_loss: {
