@@ -174,7 +174,8 @@ void Link::login_stepped(const std::string& place, uint64_t number, const Result
 
 void Link::received(std::string_view bytes) {
   const bool sound = session_.received(bytes, clock_now());
-  if (!sound && session_.login_fault().empty()) return lost("violated the protocol");
+  if (!sound && session_.login_fault().empty())
+    return lost("violated the protocol, or sent a response above max_frame");
   settle();
   pump();
 }

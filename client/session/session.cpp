@@ -15,6 +15,7 @@
 #include "client/session/watch_registry.h"
 #include "protocol/base/check.h"
 #include "protocol/jute/codec.h"
+#include "protocol/jute/endian.h"
 #include "protocol/jute/frame_splitter.h"
 
 namespace paddock::client {
@@ -112,6 +113,16 @@ ErrorCode refusal_in(SessionState state) {
   return state == SessionState::auth_failed ? ErrorCode::auth_failed : ErrorCode::session_expired;
 }
 
+// A write is excluded, because marshalling_error would deny that it was applied. So is a multiRead, whose
+// caller may repeat its parts.
+bool has_oversized_response(const Request& request, const jute::FrameSplitter& in) {
+  const bool is_read = request.type == OpCode::get_data || request.type == OpCode::get_children ||
+                       request.type == OpCode::get_children2 || request.type == OpCode::get_ephemerals;
+  const std::string_view length_and_xid = in.pending();
+  return is_read && in.broken() && in.bad_length() > 0 && length_and_xid.size() >= 8 &&
+         jute::load_int(length_and_xid.data() + 4) == request.xid;
+}
+
 }  // namespace
 
 void Session::Impl::fail_late() {
@@ -129,7 +140,7 @@ void Session::Impl::fail_sent() {
   const bool blamed = too_large.blamed_for_end(largest);
   for (const Request& request : lost) {
     if (request.part == Request::Part::proof) continue;
-    const bool guilty = blamed && too_large.suspects(request.size);
+    const bool guilty = (blamed && too_large.suspects(request.size)) || has_oversized_response(request, in);
     reply(request.tag, request.type, guilty ? ErrorCode::marshalling_error : ErrorCode::connection_loss);
   }
 }

@@ -8,7 +8,7 @@
 // Invariants
 // 1. Replies match requests in order; anything else is a broken connection.
 // 2. A request that was sent and not answered when the connection broke fails with connection_loss, in order;
-//    with marshalling_error if it is large and five connections in a row have ended over such a one.
+//    with marshalling_error if it is large and ends a fifth connection in a row, or reads above max_frame.
 // 3. An event is reported before any later reply of the same connection.
 // 4. After `expired`, `auth_failed` or `closed` no input but renew() changes anything and the socket is to be
 //    closed. What is submitted later is answered at once: auth_failed after a failed authentication, else

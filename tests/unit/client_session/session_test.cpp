@@ -209,6 +209,21 @@ TEST_CASE("a server silent for two thirds of the timeout is given up") {
   CHECK(mute.session.wants_disconnect());
 }
 
+TEST_CASE("a read whose response exceeds max_frame fails for good, and a write has an unknown outcome") {
+  const OpCode type = GENERATE(OpCode::get_children, OpCode::multi);
+  SessionOptions options;
+  options.max_frame = 100;
+  FakePeer peer(options);
+  peer.accept();
+  peer.session.submit(1, type, "request", WatchIntent::none, {});
+  peer.get(2, "/small");
+  peer.told();
+  CHECK_FALSE(peer.reply(peer.sent().at(0).xid, 5, ErrorCode::ok, std::string(100, 'x')));
+  peer.lose_connection();
+  const std::string first = type == OpCode::multi ? "1:ConnectionLoss" : "1:MarshallingError";
+  CHECK(peer.told() == Words{"disconnected", first, "2:ConnectionLoss"});
+}
+
 TEST_CASE("who asks for more than the servers take is told so in the end") {
   FakePeer peer;
   const std::string large(70000, 'a');

@@ -48,10 +48,10 @@ void narrow(const Arguments& arguments) {
   ClientOptions options = options_of(kPatient_ms);
   options.session.max_frame = 0xfffff;
   Session session(arguments.servers, options);
-  step("an answer that the client was told not to take costs a connection each time");
+  step("an answer that the client was told not to take is an error, and costs a connection each time");
   const int64_t id = session.id();
   for (int connections = 2; connections <= 4; ++connections) {
-    expect_error(ErrorCode::connection_loss, session.zk.children(kRoot));
+    expect_error(ErrorCode::marshalling_error, session.zk.children(kRoot));
     session.wait_connections(connections);
   }
   step("the session goes on");
