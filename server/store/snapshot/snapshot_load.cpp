@@ -134,6 +134,8 @@ Result<std::unique_ptr<Checkpoint>> open_patched_checkpoint(Env& env, const std:
     if (abandoned()) return std::unique_ptr<Checkpoint>();
   }
   if (!entries.status().ok()) return entries.status().fault();
+  // A scrub compares the manifest with the one that this object has written.
+  if (Status done = (*checkpoint)->tables().take_over(); !done.ok()) return done.fault();
   return checkpoint;
 }
 

@@ -7,6 +7,8 @@
 #include <string>
 
 #include "crash_points.h"
+#include "server/store/checkpoint/table_set.h"
+#include "server/store/snapshot/snapshot_load.h"
 #include "store_driver.h"
 #include "tests/disks/faulty_env.h"
 
@@ -98,6 +100,13 @@ TEST_CASE("a snapshot needs room only for what differs from the present checkpoi
   volume.size = env->used_bytes() + tree_snapshot(kOwnEnd, kLargeDataBytes).size() / 2;
   CHECK_FALSE(receive(driver, kOwnEnd + 20));
   CHECK_FALSE(volume.has_overflowed);
+}
+
+TEST_CASE("a scrub finds the manifest of a directly written checkpoint intact before the first delta") {
+  const auto env = disk_with(kOwnEnd);
+  const auto checkpoint = open_patched_checkpoint(*env, "/data/paddock/checkpoint", {}, [] { return false; });
+  REQUIRE(checkpoint.ok());
+  CHECK((*checkpoint)->tables().verify_manifest().ok());
 }
 
 TEST_CASE("a power cut at any operation leaves the old base or the one that shares its tables") {
