@@ -69,8 +69,14 @@ std::vector<std::string> logs_for(const ServerPlace& place, const std::string& n
   const std::string moved = fmt::format("{}/paddock-{}", place.log_dir, name);
   if (!entries_of(moved).empty()) return {moved};
   logs.push_back(fmt::format("{}/paddock/{}", place.log_dir, name));
-  for (const std::string& other : damaged_in(place.log_dir)) {
-    if (other != name) logs.push_back(fmt::format("{}/paddock/{}", place.log_dir, other));
+  const std::vector<std::string> others = damaged_in(place.log_dir);
+  const std::vector<std::string> with_data = names_damaged(place);
+  const bool has_namesake = std::ranges::count(others, name) > 0;
+  for (const std::string& other : others) {
+    // The log of another quarantine can fit the checkpoint too, and would hide the real log's lost end.
+    const bool is_later = other.size() != name.size() ? other.size() > name.size() : other > name;
+    if (has_namesake && (!is_later || std::ranges::count(with_data, other) > 0)) continue;
+    logs.push_back(fmt::format("{}/paddock/{}", place.log_dir, other));
   }
   return logs;
 }

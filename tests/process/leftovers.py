@@ -109,6 +109,17 @@ class Quarantined(LeftoverCase):
     def test_the_log_is_put_back_from_its_own_directory(self):
         self.check(has_log_dir=True)
 
+    def test_the_log_of_an_earlier_quarantine_does_not_replace_a_lost_one(self):
+        ensemble = self.start(1, has_log_dir=True)
+        ensemble.stop()
+        log, data = (directory / "paddock" for directory in self.directories_of(ensemble[1]))
+        for own in (log, data):
+            for name in ("damaged-1", "damaged-2"):
+                shutil.copytree(own, own / name, ignore=shutil.ignore_patterns("damaged-*"))
+        max(log.glob("damaged-2/wal*/*.log")).unlink()
+        self.histories(ensemble[1], "back", "damaged-2", "--yes", code=1)
+        self.histories(ensemble[1], "back", "damaged-1", "--yes")
+
 
 if __name__ == "__main__":
     cases.main()
