@@ -213,12 +213,14 @@ Status JavaImport::settle_leftovers(std::vector<std::string>& leftovers) {
   const auto read = read_import_record(env_, to_.data);
   if (!read.ok()) return read.fault();
   const std::optional<ImportRecord>& record = *read;
-  const auto is_earlier = record ? precedes_manifest(env_, from_, record->manifest) : Result<bool>(false);
+  if (!record) return ok_status();
+  const auto is_earlier = precedes_manifest(env_, from_, record->manifest);
   if (!is_earlier.ok() || !*is_earlier) return is_earlier.ok() ? ok_status() : is_earlier.fault();
   leftovers.push_back(from_.data);
   // The directory with the guard goes last, so that a start after a crash comes to the same result.
-  const Status done = from_.log != from_.data ? put_aside(from_.log) : ok_status();
-  return done.ok() ? put_aside(from_.data) : done;
+  // Under the recorded names, which the operator may have freed, these files would pass for late writes.
+  const Status done = from_.log != from_.data ? put_aside(from_.log, record->log_suffix) : ok_status();
+  return done.ok() ? put_aside(from_.data, record->data_suffix) : done;
 }
 
 Status JavaImport::retire() {
@@ -228,21 +230,21 @@ Status JavaImport::retire() {
   return finish();
 }
 
-Result<std::string> JavaImport::free_suffix(const std::string& directory) const {
+Result<std::string> JavaImport::free_suffix(const std::string& directory, std::string_view reserved) const {
   std::string suffix = ".imported";
   for (int number = 2;; ++number) {
     const auto taken = env_.exists(directory + suffix);
     if (!taken.ok()) return taken.fault();
-    if (!*taken) return suffix;
+    if (!*taken && suffix != reserved) return suffix;
     suffix = fmt::format(".imported.{}", number);
   }
 }
 
-Status JavaImport::put_aside(const std::string& directory) {
+Status JavaImport::put_aside(const std::string& directory, std::string_view reserved_suffix) {
   const auto exists = env_.exists(directory);
   if (!exists.ok()) return exists.fault();
   if (!*exists) return ok_status();
-  const auto suffix = free_suffix(directory);
+  const auto suffix = free_suffix(directory, reserved_suffix);
   if (!suffix.ok()) return suffix.fault();
   if (Status done = env_.rename(directory, directory + *suffix); !done.ok()) return done;
   return env_.sync_directory(directory.substr(0, directory.find_last_of('/')));

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "protocol/base/result.h"
@@ -55,11 +56,11 @@ class JavaImport {
   Status copy();
   Status expect_unchanged() const;
   Status record();
-  Result<std::string> free_suffix(const std::string& directory) const;
+  Result<std::string> free_suffix(const std::string& directory, std::string_view reserved = {}) const;
   Status remove_earlier_attempt();
   Status begin_with_log();
   Status write_base(JavaSnapshot snapshot, Zxid zxid, uint64_t number, const Epochs& promised);
-  Status put_aside(const std::string& directory);
+  Status put_aside(const std::string& directory, std::string_view reserved_suffix = {});
 
   Env& env_;
   const JavaDirectories from_;

@@ -7,6 +7,7 @@
 
 #include "java_data.h"
 #include "protocol/base/random.h"
+#include "server/store/directory/base.h"
 #include "server/store/directory/seeding.h"
 #include "store_driver.h"
 #include "tests/disks/faulty_env.h"
@@ -252,13 +253,15 @@ TEST_CASE(
     driver.submit_snapshot(100, 100);
     REQUIRE(driver.install_snapshot());
   }
+  const bool keeps_imported = GENERATE(true, false);
+  if (!keeps_imported) REQUIRE(remove_directory(env, log + "/version-2.imported").ok());
   const auto both = laid_over(env, *older);
   const Start start(*both, takeover_options(log));
   REQUIRE(start.fault == "");
   CHECK(start.recovered.last_logged == Zxid{100});
   CHECK_FALSE(start.recovered.from_zookeeper);
   CHECK(is_guarded(*both, "/data/version-2"));
-  CHECK(*both->exists(log + "/version-2.imported/log.1"));
+  CHECK(*both->exists(log + "/version-2.imported/log.1") == keeps_imported);
   CHECK(*both->exists(log + "/version-2.imported.2/log.1"));
 }
 
