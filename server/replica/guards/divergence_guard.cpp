@@ -139,7 +139,8 @@ void DivergenceGuard::state_replaced() {
   if (!doubt || doubt->saved_file.empty()) return;
   ++counts_.repairs;
   counts_.saved_file = doubt->saved_file;
-  events_.push_back({IntegrityEvent::Kind::repaired, "copied from the leader, with which a quorum agrees"});
+  events_.push_back({IntegrityEvent::Kind::repaired,
+                     fmt::format("copied from the leader; the previous tree is in {}", doubt->saved_file)});
 }
 
 void DivergenceGuard::describe(IntegrityStatus& status) const {

@@ -57,8 +57,8 @@ void StateGuard::state_replaced(bool is_reload, Instant now) {
   if (!has_finding_) return;
   if (!is_tolerated_) {
     ++counts_.repairs;
-    events_.push_back({IntegrityEvent::Kind::repaired,
-                       is_reload ? "reloaded from this server's files" : "copied from the leader"});
+    const std::string how = is_reload ? "reloaded from this server's files" : "copied from the leader";
+    events_.push_back({IntegrityEvent::Kind::repaired, how});
   }
   has_finding_ = is_tolerated_ = false;
   step_ = Step::none;
