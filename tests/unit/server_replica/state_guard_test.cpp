@@ -127,6 +127,27 @@ TEST_CASE("state guard: a leader proposes nothing once it knows of corruption, a
   CHECK(Zxid{client.replies().back().header.zxid}.epoch() > before.epoch());
 }
 
+TEST_CASE(
+    "state guard: a corrupt server that wins an election sends no snapshot and transfers the leadership") {
+  Guarded ensemble(3, 1);
+  Member& leader = ensemble.leader();
+  Member& right = ensemble.follower();
+  Member& corrupt = ensemble.other_follower();  // it has the higher id
+  Member& empty = ensemble.server(4);
+  ensemble.stop(empty);
+  ensemble.wipe(empty);
+  for (int reloads = 0; reloads < 3; ++reloads) {  // after these it needs a peer
+    ensemble.corrupt(corrupt);
+    ensemble.pass(1000);
+  }
+  ensemble.corrupt(corrupt);
+  ensemble.stop(leader);
+  ensemble.start(empty);
+  ensemble.pass(10'000);
+  CHECK(ensemble.status(corrupt).stats.snap_syncs > 0);  // it has led, and was asked for one
+  for (Member* member : {&right, &corrupt, &empty}) ensemble.require_serves(*member, "right");
+}
+
 TEST_CASE("state guard: the wait for an absent voter expires no session") {
   Guarded ensemble;
   const std::vector<Member*> running{&ensemble.leader(), &ensemble.follower()};

@@ -11,7 +11,9 @@ namespace {
 
 uint64_t log_file_bytes(FaultyEnv& env) {
   uint64_t bytes = 0;
-  for (const std::string& name : *env.list("/log/paddock/wal")) {
+  const auto names = env.list("/log/paddock/wal");
+  if (!names.ok()) return 0;  // startup asks for the free space before it creates the log
+  for (const std::string& name : *names) {
     if (const auto file = env.open("/log/paddock/wal/" + name, Env::Open::existing); file.ok()) {
       bytes += *(*file)->size();
     }
