@@ -95,6 +95,7 @@ struct Knobs {
   uint64_t fresh_reads = 0;
   bool linearizable_reads = false;  // of all clients: the servers see to it
   bool transparent_failover = true;
+  bool follower_commit = true;
   bool has_etcd_clients = false;  // beside ZooKeeper's (etcd/clients.h)
   bool has_keeper_client = false;  // the last ZooKeeper client (keeper_user.h)
   // Reconfigurations: one in so many of a client's requests; 0: none, and the configuration is fixed.

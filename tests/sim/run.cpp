@@ -51,6 +51,7 @@ Knobs knobs_of(const RunOptions& options, Random random) {
   int voters = options.voters;
   if (is_about_outage && voters == 0) voters = random.one_in(6) ? 7 : 5;
   Knobs knobs = with_congestion(draw_knobs(random, voters), Random(~options.seed));
+  knobs.follower_commit = options.seed % 3 != 0;  // off is the default, but on has more that can go wrong
   if (options.memory_faults) knobs.memory_fault = 6;
   if (is_about_outage) {
     knobs.safety_ms = int64_t{5} * knobs.tick_ms;

@@ -107,7 +107,7 @@ replica::TestOptions Server::options() const {
   options.engine.stall_ms = 3 * knobs.silence_ms;
   options.engine.priority = priority_;
   options.engine.cumulative_packets = !knobs.java_peers.contains(id_);
-  options.engine.follower_commit = !knobs.java_peers.contains(id_);
+  options.engine.follower_commit = knobs.follower_commit && !knobs.java_peers.contains(id_);
   options.engine.history_count = knobs.history_count;
   options.engine.snapshot_syncs = options.engine.diff_syncs = knobs.most_syncs;
   options.engine.last_counter = knobs.last_counter;
