@@ -51,7 +51,7 @@ Result<std::vector<std::string>> unlisted_tables(Env& env, const std::string& di
   std::vector<std::string> paths;
   for (const std::string& name : *names) {
     const auto number = file_number(name, ".ldb");
-    if (number && !listed.contains(*number)) paths.push_back(directory + "/" + name);
+    if (number && !listed.contains(*number)) paths.push_back(fmt::format("{}/{}", directory, name));
   }
   return paths;
 }
