@@ -1,5 +1,6 @@
 #include "client/shell/input/typed_text.h"
 
+#include <bit>
 #include <catch2/catch.hpp>
 #include <random>
 
@@ -26,7 +27,8 @@ TEST_CASE("any bytes pass through the line editor and its output unchanged") {
     for (size_t left = random() % 8; left > 0; --left) bytes += kBytes[random() % kBytes.size()];
     const std::wstring characters = to_characters(bytes);
     std::string output;
-    for (const wint_t character : characters) config::append_utf8(output, character);
+    for (const wchar_t character : characters)
+      config::append_utf8(output, std::bit_cast<uint32_t>(character));
     REQUIRE(to_bytes(characters) == bytes);
     REQUIRE(config::first_legacy_line(output) == 0);
     REQUIRE(restore_bytes(output) == bytes);
