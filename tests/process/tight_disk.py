@@ -44,8 +44,9 @@ class TightDisk(EtcdCase):
         self.cluster.wait_equal()
         self.cluster[3].terminate()
         self.cluster.wait_leader(among=(1, 2))
-        segments = [path for number in (1, 2) for path in Path(self.cluster[number].settings["dataDir"]).glob("paddock/wal*/*.log")]
         self.create(2 * own_mib, 2 * leaders_mib)
+        # These include the first transaction that server 3 lacks, even if that began a new segment.
+        segments = [path for number in (1, 2) for path in Path(self.cluster[number].settings["dataDir"]).glob("paddock/wal*/*.log")]
         with contextlib.closing(Session(self.cluster[1].address, 40_000)) as session:
             def are_purged():
                 session.call("create", create_body("/churn", VALUE))

@@ -36,7 +36,7 @@ constexpr uint64_t kPlannedStopsEvery = 32;
 constexpr uint64_t kPromotionsEvery = 32;
 constexpr uint64_t kMigrationEvery = 16;
 constexpr uint64_t kPrioritiesEvery = 32;
-constexpr uint64_t kDivergenceEvery = 64;
+constexpr uint64_t kDivergenceEvery = 80;
 
 // Separate streams of random numbers, so that etcd clients change nothing in the seeds without them.
 constexpr uint64_t kEtcdKnobStream = 0x6574'6364'0000'0001;
@@ -276,12 +276,12 @@ RunResult run(const RunOptions& options) {
   if (options.sessions) return run_sessions(options);
   if (options.slow || (is_slow && !options.operators)) return run_slowly(options);
   if (is_of_sessions && !options.operators) return run_sessions(options);
+  if (operators && !options.operators && options.seed % kDivergenceEvery == 40) return run_divergence(options);
   if (options.operators || operators) return run_operators(options);
   if (is_free && options.seed % kPlannedStopsEvery == 19) return run_planned_stop(options);
   if (is_free && options.seed % kMigrationEvery == 7) return run_migration(options);
   if (is_free && options.seed % kPrioritiesEvery == 3) return run_priorities(options);
   if (is_free && options.seed % kPromotionsEvery == 27) return run_promotion(options);
-  if (is_free && options.seed % kDivergenceEvery == 43) return run_divergence(options);
   Run run(options, Random(options.seed));
   const StandingRun standing(options.seed, run.trace());
   RunResult result;
