@@ -1,4 +1,4 @@
-// What the recipes that set watches have in common. Applications do not need this header.
+// Shared code of the recipes that set watches. Applications do not need this header.
 //
 // Thread rule: the client's executor.
 #pragma once

@@ -88,7 +88,7 @@ Status move_durably(const std::string& from, const std::string& to) {
   return done.ok() ? env.sync_directory(std::filesystem::path(from).parent_path()) : done;
 }
 
-// What cannot be moved stays with the replaced data.
+// An entry that cannot be moved stays with the replaced data.
 void carry_over_quarantine(const std::string& directory, const std::string& replaced) {
   const std::string from = fmt::format("{}/paddock-{}", directory, replaced);
   for (const std::string& name : entries_of(from)) {

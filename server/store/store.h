@@ -111,7 +111,7 @@ class Store {
   // submitted. Nothing: it fits. Otherwise it must be abandoned, and the result is the missing space; 0 means
   // that the next attempt will fit. Waits for the submitted work if space is short.
   std::optional<uint64_t> admit_snapshot(uint64_t submitted_bytes, uint64_t more_bytes);
-  // Of the volume of dataDir; 0 if it is not known.
+  // The free space on the volume of dataDir; 0 if it is not known.
   uint64_t free_bytes() const;
   uint64_t segment_bytes() const;
   // The files and directories that open() has found obsolete, and has removed or renamed.

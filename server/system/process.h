@@ -25,7 +25,7 @@ int64_t resident_bytes();
 // libraries, which the kernel can drop.
 int64_t anonymous_bytes();
 int64_t virtual_bytes();
-// Of the file system that a directory is on. Both are -1 if unknown, otherwise free_bytes <= bytes <= 2^60.
+// The space of a directory's file system. Both are -1 if unknown, otherwise free_bytes <= bytes <= 2^60.
 struct DiskSpace {
   int64_t free_bytes = -1;  // that this process may use
   int64_t bytes = -1;

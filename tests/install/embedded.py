@@ -86,10 +86,13 @@ class Embedded(cases.ServerCase):
             return self.run_one(cases.options.cmake, "-G", "Ninja", "-S", source, "-B", build, f"-DCMAKE_CXX_COMPILER={cases.options.compiler}",
                                 f"-DCMAKE_CXX_COMPILER_LAUNCHER={shutil.which('ccache') or ''}", *options, status=status)
 
+        def compiles_gssapi():  # the build names the module's headers in any case, because it copies them
+            return bool(re.search(r"gssapi\S*\.o\b", (build / "build.ninja").read_text()))
+
         configure()
-        self.assertIn("gssapi", (build / "build.ninja").read_text())
+        self.assertTrue(compiles_gssapi())
         configure("-DPADDOCK_KERBEROS=OFF")
-        self.assertNotIn("gssapi", (build / "build.ninja").read_text())
+        self.assertFalse(compiles_gssapi())
         self.assertIn("libkrb5-dev", configure("-DPADDOCK_KERBEROS=ON", f"-DCMAKE_CXX_FLAGS=-I{missing}", status=1))
         self.assertIn("built without Kerberos", configure("-UPADDOCK_KERBEROS"))
         self.run_one(cases.options.cmake, "--build", build, "--parallel", 2)

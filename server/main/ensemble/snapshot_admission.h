@@ -29,7 +29,7 @@ class SnapshotAdmission {
   // Call it before the engine gets the last piece, and after the store has got all others. It logs a refusal.
   // When space is short, it waits for the disk.
   bool admit(uint64_t last_piece_bytes, Instant now);
-  // Of the last refusal, for the operator.
+  // Describes the last refusal to the operator.
   const std::string& reason() const { return reason_; }
 
  private:

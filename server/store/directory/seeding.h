@@ -30,7 +30,7 @@ Status seed_directories(Env& env, const std::string& data_dir, const std::string
 Status expect_no_seeding(Env& env, const std::string& directory);
 
 inline constexpr char kSeedingMark[] = "RESTORING";
-// What expect_no_seeding() reports.
+// The fault that expect_no_seeding() returns.
 Fault interrupted_seeding(const std::string& directory);
 
 }  // namespace paddock::store

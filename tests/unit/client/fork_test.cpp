@@ -1,4 +1,4 @@
-// What a forked child may do with the asynchronous client of its parent.
+// A forked child uses the asynchronous client of its parent.
 #include <sys/wait.h>
 #include <unistd.h>
 
