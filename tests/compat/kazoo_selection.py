@@ -1,19 +1,19 @@
 """pytest plugin: leaves out the tests of kazoo_excluded.txt; what only needs a second server runs where there is one. The
 tests of kazoo_races.txt may lose twice. A line of either that names no test is an error.
 
-Many tests write through one client and read through another without a sync. In an ensemble such a read may be stale, so a few
-tests of a run may be repeated. A defect fails the repetition too, or fails more tests than that."""
+Many tests write through one client and read through another without a sync, which is safe only on one server. The clients of
+a test therefore try the servers in the same order, and that order differs between tests."""
 import functools
 import itertools
 import os
+import random
 from pathlib import Path
 
 import pytest
 from _pytest.runner import runtestprotocol
+from kazoo.protocol.connection import ConnectionHandler
 
 TRIES = 3
-STALE_READS = 3  # tests of one run that may be repeated
-repeated = []
 
 
 @functools.cache
@@ -46,18 +46,20 @@ def pytest_collection_modifyitems(config, items):
     items[:] = kept
 
 
+@pytest.fixture(autouse=True)
+def one_order_of_servers(request, monkeypatch):
+    shuffled = ConnectionHandler._expand_client_hosts
+
+    def ordered(connection):
+        hosts = shuffled(connection)
+        if connection.client.randomize_hosts:
+            hosts.sort(key=lambda host: random.Random(f"{request.node.name} {host}").random())
+        return hosts
+    monkeypatch.setattr(ConnectionHandler, "_expand_client_hosts", ordered)
+
+
 def may_repeat(item, tries):
-    if name_of(item) in listed("kazoo_races.txt"):
-        return tries < TRIES
-    if tries > 1 or os.environ["ZOOKEEPER_CLUSTER_SIZE"] == "1" or len(repeated) == STALE_READS:
-        return False
-    repeated.append(name_of(item))
-    return True
-
-
-def pytest_terminal_summary(terminalreporter):
-    for name in repeated:
-        terminalreporter.write_line(f"repeated after a failure: {name}")
+    return name_of(item) in listed("kazoo_races.txt") and tries < TRIES
 
 
 def pytest_runtest_protocol(item, nextitem):

@@ -114,7 +114,7 @@ def conclude(code, report, output, selected):
             report_skip(f"{case.get('classname')}.{case.get('name')}", problem.get("message", ""))
         others.append(f"{problem.tag}: {case.get('classname')}.{case.get('name')}\n" +
                       ("" if problem.tag == "skipped" else "    " + (problem.text or "")[-1500:].replace("\n", "\n    ")))
-    print("\n".join(others + [line for line in end_of(output, 10).splitlines() if line.startswith("repeated after")]))
+    print("\n".join(others))
     print(f"{passed} passed, {len(others)} not; output in {output}")
     if code == 0 and passed < PASSED_AT_LEAST and not selected:
         return f"only {passed} tests passed, {PASSED_AT_LEAST} are expected"
