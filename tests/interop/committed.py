@@ -6,9 +6,10 @@
 import mixed
 from harness.ensemble import write
 from harness.tree import read_tree
-from mixed import MixedCase
+from harness.wire import Session, set_body
+from mixed import REFUSAL, MixedCase
+from process.history import Load
 
-REASON = "lacks the committed transaction"
 WRITES = {f"/order-{number}" for number in range(10)}
 
 
@@ -20,6 +21,18 @@ class Committed(MixedCase):
         ensemble[2].wait_logged("event=leader_refused")
         ensemble.start()
         self.assertLessEqual(WRITES, set(ensemble.wait_equal()))
+
+    def test_a_run_is_not_repeated_if_a_paddock_server_lacks_a_write_that_it_acknowledged(self):
+        ensemble = self.make_mixed("ppp")
+        self.load = Load(ensemble, workers=3)
+        with self.load:
+            ensemble.wait_for("writes through server 1", lambda: self.load.created_through(ensemble[1]))
+        ensemble.wait_equal()
+        self.check_committed_writes_kept()
+        session = Session(ensemble[1].address)
+        self.addCleanup(session.close)
+        self.assertEqual(session.call("setData", set_body(next(iter(self.load.created_through(ensemble[1]))), b"other"))[1], 0)
+        self.assertRaisesRegex(AssertionError, "discarded committed writes", self.check_committed_writes_kept)
 
     def test_a_voter_and_an_observer_keep_what_an_apache_majority_has_lost(self):
         ensemble = self.stop_with_misleading_epoch("paap", observers=(4,))
@@ -64,7 +77,7 @@ class Committed(MixedCase):
 
     def wait_refusal(self, number):
         member = self.ensemble[number]
-        self.ensemble.wait_for("a refusal", lambda: member.mode() or REASON in member.words("hist"))
+        self.ensemble.wait_for("a refusal", lambda: member.mode() or REFUSAL in member.words("hist"))
         self.assertFalse(member.mode(), f"{member} serves")
 
 

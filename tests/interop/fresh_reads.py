@@ -11,6 +11,8 @@ import mixed
 from harness.fresh_clients import LINEARIZABLE, FreshClients
 from mixed import MixedCase, again_if_apache_lost_history
 
+from process.history import Load
+
 ROUNDS = 2
 
 
@@ -21,13 +23,15 @@ class FreshReads(MixedCase):
         plain = [member for member in ensemble if settings and not member.is_apache]
         clients = FreshClients(PROGRAM, ensemble, plain)
         self.addCleanup(clients.kill)
-        clients.wait_progress()
-        for _ in range(ROUNDS):
-            leader = ensemble.wait_leader()
-            ensemble.kill(leader)
-            clients.wait_progress(seconds=120)
-            ensemble.start(leader)
-            clients.wait_progress(seconds=120)
+        self.load = Load(ensemble, workers=3, window=1)  # for check_committed_writes_kept()
+        with self.load:
+            clients.wait_progress()
+            for _ in range(ROUNDS):
+                leader = ensemble.wait_leader()
+                ensemble.kill(leader)
+                clients.wait_progress(seconds=120)
+                ensemble.start(leader)
+                clients.wait_progress(seconds=120)
         verdict, text = clients.judge()
         self.assertEqual(verdict, LINEARIZABLE, text)
         self.check_agreement(ensemble)

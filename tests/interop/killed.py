@@ -15,7 +15,8 @@ class Killed(MixedCase):
         """With equal kinds at the lower numbers and the other kind at the highest, leadership passes from kind to kind."""
         ensemble = self.make_mixed(layout)
         led = {kind: 0 for kind in "ap"}
-        with Load(ensemble, workers=3, window=3) as load:
+        self.load = Load(ensemble, workers=3, window=3)
+        with self.load as load:
             for _ in range(cases.options.rounds):
                 load.wait_progress()
                 leader = ensemble.wait_leader()

@@ -12,7 +12,7 @@ from harness import cases
 from harness.cases import ServerCase
 from harness.ensemble import Ensemble
 from harness.servers import APACHE, apache_classpath
-from harness.tree import digests
+from harness.tree import digests, read_tree
 
 import java_log
 
@@ -21,10 +21,11 @@ PORTS = (26000, 26299)
 PATIENCE = {"syncLimit": 30}
 SKIPPED = 77  # ctest's SKIP_RETURN_CODE
 ATTEMPTS = 3
+REFUSAL = "lacks the committed transaction"
 
 
 def again_if_apache_lost_history(test):
-    """Such a run, of leaders that end under load, says nothing of Paddock (java_log.has_misled)."""
+    """Repeats a run that a defect of Apache's leader has spoiled (java_log.has_misled), if Paddock's servers kept their promise."""
     @functools.wraps(test)
     def run(self):
         for attempts_left in reversed(range(ATTEMPTS)):
@@ -34,6 +35,7 @@ def again_if_apache_lost_history(test):
                 misled = [member for member in self.ensemble if member.is_apache and java_log.has_misled(member)]
                 if not misled or not attempts_left:
                     raise
+                self.check_committed_writes_kept()
                 self.remark(f"again: {misled} led without the end of its own history")
                 self.doCleanups()
                 shutil.rmtree(self.directory)
@@ -44,6 +46,7 @@ class MixedCase(ServerCase):
     def setUp(self):
         super().setUp()
         self.ensemble = None
+        self.load = None
 
     def remark(self, text):
         print(text, flush=True)
@@ -55,6 +58,17 @@ class MixedCase(ServerCase):
         self.ensemble = Ensemble(self.directory, self.programs(layout), {**PATIENCE, **(settings or {})}, ports=PORTS, **more)
         self.addCleanup(self.ensemble.kill)
         return self.ensemble.start()
+
+    def check_committed_writes_kept(self):
+        """Each Paddock server still has every write that it has acknowledged, or refuses the leader that lacks one."""
+        for member in self.ensemble:
+            if member.is_apache or not member.is_running:
+                continue
+            self.ensemble.wait_for(f"{member} serves or refuses its leader", lambda m=member: m.mode() or REFUSAL in m.words("hist"))
+            if member.mode():
+                tree = read_tree(member.address, ())
+                lost = [path for path, data in self.load.created_through(member).items() if tree.get(path, [None])[0] != data]
+                self.assertEqual(lost, [], f"{member} has discarded committed writes")
 
     def check_agreement(self, ensemble, tree=None):
         """Equal trees (`tree`, if that was seen already) and digests; and no server has ever seen a digest that differs from its

@@ -68,7 +68,8 @@ class Replaced(MixedCase):
         ensemble = self.make_mixed("aaa")
         holder = Holder(ensemble)
         self.addCleanup(holder.close)
-        with Load(ensemble, workers=3, window=3) as load:
+        self.load = Load(ensemble, workers=3, window=3)
+        with self.load as load:
             holder.start()
             for replace in replacements:
                 for number in (1, 2, 3):

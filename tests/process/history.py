@@ -7,7 +7,7 @@ import random
 import struct
 import threading
 import time
-from collections import deque
+from collections import defaultdict, deque
 
 from harness.jute import Writer
 from harness.wire import Closed, Session, create_body, path_body, set_body
@@ -21,6 +21,9 @@ SEQUENTIAL, EPHEMERAL = 2, 1
 class Worker(threading.Thread):
     def __init__(self, number, addresses, seed, window, timeout_ms):
         super().__init__(daemon=True)
+        self.server_at = lambda address: address  # names the server of a connection, for created_through
+        self.server = None
+        self.created_through = defaultdict(dict)  # server -> its part of `created`
         self.number = number
         self.root = f"{ROOT}/w{number}"
         self.random = random.Random(f"{seed}/{number}")
@@ -52,6 +55,7 @@ class Worker(threading.Thread):
             self.expired += 1
             self.identity = (0, b"\0" * 16)
             return None
+        self.server = self.server_at(self.addresses[0])
         self.xid += 1 << 16
         session.xid = self.xid
         is_new = session.id != session_id
@@ -119,7 +123,7 @@ class Worker(threading.Thread):
         path = reader.text()
         if path in self.created:
             raise AssertionError(f"{path} was given to {self.created[path]} and to {data}")
-        self.created[path] = data
+        self.created[path] = self.created_through[self.server][path] = data
 
     def end_session(self):
         deadline = time.monotonic() + 20
@@ -163,6 +167,7 @@ class Load:
             addresses = ensemble.addresses[number % len(ensemble.members):] + \
                 ensemble.addresses[:number % len(ensemble.members)]
             worker = Worker(number, addresses, seed, window, timeout_ms)
+            worker.server_at = self.member_at
             session.call("create", create_body(worker.root))
             session.call("create", create_body(f"{worker.root}/key", b"0"))
             self.workers.append(worker)
@@ -182,6 +187,13 @@ class Load:
             worker.stopping.set()
         for worker in self.workers:
             worker.join(60)
+
+    def member_at(self, address):
+        return next((member for member in list(self.ensemble) if member.address == address), None)
+
+    def created_through(self, member):
+        """Returns {path: data} of the nodes whose creation that server has acknowledged."""
+        return {path: data for worker in self.workers for path, data in worker.created_through[member].copy().items()}
 
     @property
     def acknowledged(self):
