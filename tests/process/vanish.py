@@ -19,7 +19,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.cases import ServerCase
-from harness.ensemble import STALL_KEY, Ensemble
+from harness.ensemble import STALL_KEY, Ensemble, Member
 from harness.wire import Closed, Session, create_body, path_body
 from history import Load
 from partition import Network, enter_namespaces, host, sh
@@ -67,7 +67,7 @@ def write_somewhere(members, path, seconds=60):
         except (Closed, OSError):
             pass
         time.sleep(0.002)
-    raise TimeoutError(f"no write within {seconds} s")
+    raise AssertionError(f"no write within {seconds} s")
 
 
 class Vanished(ServerCase):
@@ -208,6 +208,35 @@ class Vanished(ServerCase):
         began = time.monotonic()
         write_somewhere(others, "/after").close()
         self.assertGreater(time.monotonic() - began, SYNC_LIMIT_S / 2)
+
+
+class Defaults(ServerCase):
+    """Failover as the README describes it: no `paddock.*` setting, and clients that write throughout."""
+
+    def check_failover(self, break_leader, repair_leader, reason):
+        defaults = dict.fromkeys((STALL_KEY, "paddock.ioThreads", "paddock.ioThreadsMinConnections"))
+        ensemble = Ensemble(self.directory, [cases.options.server] * COUNT, SETTINGS | defaults, hosts=machines().places(COUNT))
+        self.addCleanup(machines().heal)
+        self.addCleanup(ensemble.kill)
+        with Load(ensemble.start(), timeout_ms=40000) as load:
+            load.wait_progress()
+            leader = ensemble[ensemble.wait_leader()]
+            others = [member for member in ensemble if member is not leader]
+            break_leader(leader)
+            write_somewhere(others, "/after").close()
+            ensemble.wait_for(f"the reason '{reason}'", lambda: any(reason in member.log_path.read_text() for member in others), 20)
+            repair_leader(leader)
+            ensemble.wait_for("the old leader follows", lambda: leader.mode() == "follower")
+            load.wait_progress()
+        load.check()
+        self.assertEqual(load.expired, 0)
+
+    def test_a_frozen_leader_is_replaced_by_the_stall_detector(self):
+        self.check_failover(Member.pause, Member.resume, f"a quorum agrees ({STALL_KEY})")
+
+    def test_a_leader_whose_host_vanishes_is_replaced_as_unreachable(self):
+        self.check_failover(lambda leader: machines().vanish(leader.number), lambda leader: machines().come_back(leader.number),
+                            "its host is unreachable for a quorum")
 
 
 class Client(ServerCase):
