@@ -34,7 +34,7 @@ def wait_for(what, happened):
     deadline = time.monotonic() + PATIENCE_S
     while not happened():
         if time.monotonic() > deadline:
-            raise TimeoutError(f"{what}: not within {PATIENCE_S} s")
+            raise AssertionError(f"{what}: not within {PATIENCE_S} s")
         time.sleep(0.02)
 
 

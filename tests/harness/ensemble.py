@@ -25,7 +25,7 @@ class Member(Server):
         self.number = number
 
     def command(self):
-        # On a busy machine a leader may stall at any time. A test of the stall detector names the limit itself.
+        # On a busy machine a leader may stall at any time. A test of the stall detector names the limit itself, or None.
         command = super().command()
         if not self.is_apache and STALL_KEY not in self.settings and STALL_KEY not in self.defines:
             command.insert(-1, f"-D{STALL_KEY}=0")
@@ -83,11 +83,16 @@ class Ensemble:
     def start(self, *numbers, wait=True):
         """All, or those."""
         chosen = [self[n] for n in numbers] or list(self)
-        for member in chosen:
-            if not member.is_running:
-                member.start()
+        started = [member for member in chosen if not member.is_running]
+        for member in started:
+            member.start()
         if wait:
-            self.wait_serving(*[member.number for member in chosen])
+            try:
+                self.wait_serving(*[member.number for member in chosen])
+            except AssertionError:
+                for member in started:
+                    member.raise_if_still_starting()
+                raise
         return self
 
     def kill(self, *numbers):
@@ -138,7 +143,7 @@ class Ensemble:
                 return result
             self.complain_of_the_dead()
             time.sleep(pause_s)
-        raise TimeoutError(f"{what}: not within {seconds} s\n{self.describe()}")
+        raise AssertionError(f"{what}: not within {seconds} s\n{self.describe()}")
 
     def wait_serving(self, *numbers, seconds=120):
         chosen = [self[n] for n in numbers] or list(self)
@@ -183,7 +188,7 @@ class Ensemble:
             return first if all(tree == first for tree in seen.values()) else None
         try:
             tree = self.wait_for("equal trees", equal, seconds)
-        except TimeoutError as error:
+        except AssertionError as error:
             raise AssertionError(f"{error}\n{_differences(seen)}") from error
         self.wait_for("equal digests", lambda: _last_common_digest([digests(m.address) for m in chosen]), seconds)
         return tree

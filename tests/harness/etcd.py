@@ -115,7 +115,7 @@ class _EtcdPorts:
         while not (result := happened()):
             self.complain_of_the_dead()
             if time.monotonic() > deadline:
-                raise TimeoutError(f"{what}: not within {seconds} s\n{self.describe()}")
+                raise AssertionError(f"{what}: not within {seconds} s\n{self.describe()}")
             time.sleep(pause_s)
         return result
 

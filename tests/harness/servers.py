@@ -49,6 +49,11 @@ def preload_environment(library):
     return {"LD_PRELOAD": library.name, "LD_LIBRARY_PATH": search_path}
 
 
+class SlowStart(RuntimeError):
+    """A process did not come up at its first start. CI retries only this failure (tests/runner/ctest.py). A restart is
+    different: that a server recovers is a promise."""
+
+
 class Server:
     """One standalone server: 'apache', 'apache-VERSION' or the path of a paddockd. Owns its process, not its directory."""
 
@@ -70,6 +75,7 @@ class Server:
         self.wrapper = list(wrapper)
         self.log_path = self.directory / "server.log"
         self.process = None
+        self.is_first_start = False
 
     @property
     def is_apache(self):
@@ -102,6 +108,7 @@ class Server:
         data = Path(self.settings["dataDir"])
         data.mkdir(parents=True, exist_ok=True)
         self.write_config(self.directory / "zoo.cfg")
+        self.is_first_start = not self.log_path.exists()
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(self.command(), cwd=self.directory, stdin=subprocess.DEVNULL,
                                             stdout=log, stderr=log if stderr is None else stderr,
@@ -111,7 +118,8 @@ class Server:
         return self
 
     def write_config(self, path):
-        path.write_text("".join(f"{key}={value}\n" for key, value in self.settings.items()))
+        """A setting of None leaves the server's default."""
+        path.write_text("".join(f"{key}={value}\n" for key, value in self.settings.items() if value is not None))
 
     def wait_ready(self, seconds=60):
         deadline = time.monotonic() + seconds
@@ -124,7 +132,13 @@ class Server:
             except OSError:
                 pass
             time.sleep(0.005 if not self.is_apache else 0.05)
+        self.raise_if_still_starting()
         raise RuntimeError(f"{self.program} does not serve after {seconds} s:\n{self.log_tail()}")
+
+    def raise_if_still_starting(self):
+        """For a wait that has failed. A server that responds, even without a leader, has started."""
+        if self.is_first_start and self.is_running and not self.words("srvr"):
+            raise SlowStart(f"{self.program} has not opened its port:\n{self.log_tail()}") from None
 
     def wait_listening(self, address, seconds=30):
         """On another port than the one that wait_ready() asks: they are not opened at once."""
@@ -164,7 +178,7 @@ class Server:
         deadline = time.monotonic() + 10
         while not self.is_paused():
             if time.monotonic() > deadline:
-                raise TimeoutError(f"{self.program} does not stop")
+                raise AssertionError(f"{self.program} does not stop")
             time.sleep(0.001)
 
     def resume(self):

@@ -148,7 +148,7 @@ class Cluster:
         deadline = time.monotonic() + PATIENCE_S * 2
         while not self.step(stateful):
             if time.monotonic() > deadline:
-                raise TimeoutError("\n".join(f"{pod.name}: {pod.told}\n{pod.log.read_text()[-2000:]}" for pod in self.pods.values()))
+                raise AssertionError("\n".join(f"{pod.name}: {pod.told}\n{pod.log.read_text()[-2000:]}" for pod in self.pods.values()))
             time.sleep(0.1)
 
     def step(self, stateful):
@@ -193,7 +193,7 @@ class Cluster:
         wanted = ["follower"] * (len(self.pods) - 1) + ["leader"]
         while (modes := sorted(pod.mode() for pod in self.pods.values())) != wanted:
             if time.monotonic() > deadline:
-                raise TimeoutError(f"roles: {modes}")
+                raise AssertionError(f"roles: {modes}")
             time.sleep(0.1)
 
     def wait(self, probe, numbers):
@@ -201,7 +201,7 @@ class Cluster:
         for number in numbers:
             while not self.pods[number].passes(probe):
                 if time.monotonic() > deadline:
-                    raise TimeoutError(f"{probe} of {number}: {self.pods[number].told}\n{self.pods[number].log.read_text()[-3000:]}")
+                    raise AssertionError(f"{probe} of {number}: {self.pods[number].told}\n{self.pods[number].log.read_text()[-3000:]}")
                 time.sleep(0.1)
 
     def end(self):

@@ -1,7 +1,7 @@
 """Runs ctest, shows its progress and the output of failed tests, and records each result as it arrives.
 
-With CI=true, a test that only timed out runs once more, alone, because a shared machine may stall. A failed assertion is
-never retried.
+With CI=true, a test runs once more, alone, if its only failure is that a process did not come up at its first start, because a
+shared machine may stall. Nothing else is retried: a wait that ends without its event, or a test that hangs, is a broken promise.
 """
 import collections
 import json
@@ -23,20 +23,13 @@ NOISE = re.compile(r"$|test \d+$|UpdateCTestConfiguration|(Done c|C)onstructing 
 CTEST_SUMMARY = re.compile(r"The following tests passed:|\d+% tests passed")  # it counts skipped tests as passed
 
 # The name of the exception begins the line after the indented ones.
-EXCEPTION = re.compile(r"^Traceback \(most recent call last\):\n(?:[ \t].*\n|\n)*([\w.]+)(?::? *(.*))?", re.MULTILINE)
-TIMEOUT = re.compile(r"TimeoutError|socket\.timeout|TimeoutExpired")
-DEFECT = re.compile(r"Sanitizer|runtime error:|CHECK failed|LOST:")
-HUNG = re.compile(r"^TimeoutError: no end after", re.MULTILINE)  # tests/harness/in_directory and kazoo_suite.py
-NOT_STARTED = re.compile(r"does not serve after \d+ s")
+EXCEPTION = re.compile(r"^Traceback \(most recent call last\):\n(?:[ \t].*\n|\n)*([\w.]+)", re.MULTILINE)
+SLOW_START = "harness.servers.SlowStart"
+DEFECT = re.compile(r"Sanitizer|runtime error:|CHECK failed|LOST:|^TimeoutError: no end after", re.MULTILINE)
 
 
-def only_timed_out(status, output):
-    if DEFECT.search(output) or status not in ("Timeout", "Failed"):  # otherwise a signal ended it
-        return False
-    exceptions = EXCEPTION.findall(output)
-    if not exceptions:
-        return status == "Timeout" or bool(HUNG.search(output))
-    return all(TIMEOUT.search(name) or NOT_STARTED.search(message) for name, message in exceptions)
+def only_started_slowly(status, output):
+    return status == "Failed" and set(EXCEPTION.findall(output)) == {SLOW_START} and not DEFECT.search(output)
 
 
 def named(names):
@@ -62,8 +55,8 @@ class Ctest:
     def run(self, choice):
         """`choice`: arguments of ctest."""
         for name, output in self._run_once(choice).items():
-            if is_ci() and only_timed_out(self.results.by_test[name].status, output):
-                print(f"{name} timed out; running it once more, alone", flush=True)
+            if is_ci() and only_started_slowly(self.results.by_test[name].status, output):
+                print(f"a process of {name} did not start in time; running the test once more, alone", flush=True)
                 self._run_once(named([name]))
 
     def run_named(self, names):

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Tests the runner with small suites under the real ctest: verdicts, skips, retries, resuming, the gate and selection."""
 import contextlib
+import functools
 import io
 import os
 import select
@@ -9,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 import textwrap
+import traceback
 import unittest
 from pathlib import Path
 from unittest import mock
@@ -17,15 +19,22 @@ import gate
 import promises
 import run
 import selection
-from ctest import TOP, Ctest, only_timed_out
+from ctest import TOP, Ctest, only_started_slowly
 from results import Results
 from skips import AllowedSkips, skipped_cases
 
+sys.path.append(str(TOP / "tests"))
+from harness.ensemble import Ensemble
+
 TOO_LATE = """Traceback (most recent call last):
   File "tests/process/ensemble.py", line 70, in test_all
-    ensemble.wait_leader()
-TimeoutError: a leader: not within 60 s
-server 1 (paddock) runs
+    session.call("create", body)
+TimeoutError: no answer to request 7
+"""
+SLOW_START = """Traceback (most recent call last):
+  File "tests/process/ensemble.py", line 60, in setUp
+    ensemble.start()
+harness.servers.SlowStart: paddockd has not opened its port:
 """
 UNEQUAL = """Traceback (most recent call last):
   File "tests/process/ensemble.py", line 80, in test_all
@@ -110,8 +119,8 @@ class Verdicts(SuiteCase):
         self.write("CTestTestfile.cmake")
         self.assert_counts(self.run_suite(), "0 passed, 1 failed")
 
-    def test_a_timeout_is_retried_once_and_reported(self):
-        self.write("late", TOO_LATE)
+    def test_a_slow_start_is_retried_once_and_reported(self):
+        self.write("late", SLOW_START)
         self.add("once", "test -e tried || { touch tried; cat late; false; }")
         self.add("always", "cat late; false")
         results = self.run_suite()
@@ -119,19 +128,35 @@ class Verdicts(SuiteCase):
         self.assertEqual(list(results.failures()), ["always"])
         self.assertIn("once (Failed)", results.summary())
 
-    def test_only_a_test_that_found_nothing_but_slowness_is_tried_again(self):
-        self.assertTrue(only_timed_out("Timeout", "ensemble_killed: round 3"))
-        self.assertTrue(only_timed_out("Failed", TOO_LATE))
-        self.assertTrue(only_timed_out("Failed", TOO_LATE.replace("TimeoutError: a leader:",
-                                                                       "RuntimeError: paddockd does not serve after 60 s:")))
-        self.assertTrue(only_timed_out("Failed", "Fatal Python error: Aborted\nTimeoutError: no end after 840 s\n"))
-        self.assertFalse(only_timed_out("Failed", UNEQUAL))
-        self.assertFalse(only_timed_out("Timeout", UNEQUAL))
-        self.assertFalse(only_timed_out("Failed", TOO_LATE + UNEQUAL))
-        self.assertFalse(only_timed_out("Failed", "3 assertions failed"))
-        self.assertFalse(only_timed_out("Exception: SegFault", TOO_LATE))
-        self.assertFalse(only_timed_out("Timeout", "log.cpp:7: CHECK failed: zxid > last"))
-        self.assertFalse(only_timed_out("Timeout", "ERROR: AddressSanitizer: heap-use-after-free"))
+    def test_no_other_failure_is_retried(self):
+        self.assertTrue(only_started_slowly("Failed", SLOW_START + SLOW_START))
+        for status in ("Timeout", "Exception: SegFault"):
+            self.assertFalse(only_started_slowly(status, SLOW_START), status)
+        for other in (TOO_LATE, UNEQUAL, "TimeoutError: no end after 840 s\n", "log.cpp:7: CHECK failed: zxid > last",
+                      "ERROR: AddressSanitizer: heap-use-after-free"):
+            self.assertFalse(only_started_slowly("Failed", other), other)
+            self.assertFalse(only_started_slowly("Failed", SLOW_START + other), other)
+        self.assertFalse(only_started_slowly("Failed", "3 assertions failed"))
+
+    def test_the_harness_reports_a_slow_start_only_for_a_silent_process_that_never_ran_before(self):
+        silent = self.write("silent", "#!/bin/sh\nexec sleep 600\n")
+        silent.chmod(0o755)
+        ensemble = Ensemble(self.build, [silent])
+        self.addCleanup(ensemble.kill)
+        self.enterContext(mock.patch.object(ensemble, "wait_serving", functools.partial(ensemble.wait_serving, seconds=0)))
+
+        def is_retried(action):
+            try:
+                action()
+            except (AssertionError, RuntimeError):
+                return only_started_slowly("Failed", traceback.format_exc())
+            self.fail("nothing was raised")
+        self.assertTrue(is_retried(ensemble.start))
+        self.assertTrue(is_retried(lambda: ensemble[1].wait_ready(0)))
+        self.assertFalse(is_retried(lambda: ensemble.wait_for("a promise", lambda: False, 0)))
+        ensemble.kill()
+        self.assertFalse(is_retried(ensemble.start))
+        self.assertFalse(is_retried(lambda: ensemble[1].wait_ready(0)))
 
 
 class Skips(SuiteCase):
