@@ -3,6 +3,7 @@
 #include "client/agent/definition_reader.h"
 #include "client/agent/responses.h"
 #include "protocol/base/text.h"
+#include "server/discovery/consul/documents.h"
 
 namespace paddock::agent {
 namespace {
@@ -80,6 +81,23 @@ Json instance_paths(const LocalServices& local) {
   return paths;
 }
 
+// What `consul info` prints. It expects every value as a string.
+Json agent_stats(const LocalServices& local) {
+  size_t checks = 0;
+  std::map<CheckDefinition::Kind, size_t> kinds;
+  for (const auto& [id, service] : local.services()) {
+    checks += service.checks.size() + (service.maintenance ? 1 : 0);
+    for (const CheckDefinition& check : service.definition.checks) ++kinds[check.kind];
+  }
+  const Json counts = {{"check_monitors", std::to_string(kinds[CheckDefinition::Kind::script])},
+                       {"check_ttls", std::to_string(kinds[CheckDefinition::Kind::ttl])},
+                       {"checks", std::to_string(checks)},
+                       {"services", std::to_string(local.services().size() - 1)}};  // without the node
+  return {{"agent", counts},
+          {"build", catalog::build_stats(local.node().version)},
+          {"consul", {{"acl", "disabled"}, {"server", "false"}}}};
+}
+
 }  // namespace
 
 recipes::ServiceInstance published_instance(const LocalServices& local, const std::string& id,
@@ -120,11 +138,32 @@ std::string published_node_state(const LocalServices& local) {
 
 http::Response describe_agent(const LocalServices& local) {
   const NodeInfo& node = local.node();
-  const Json config = {{"Datacenter", node.datacenter}, {"NodeName", node.name}, {"NodeID", node.id},
-                       {"Version", node.version},       {"Revision", "paddock"}, {"Server", false}};
-  const Json member = {{"Name", node.name}, {"Addr", node.address}, {"Status", 1}};
-  return json_response(
-      dump({{"Config", config}, {"Member", member}, {"Meta", local.find(kNodeId)->definition.meta}}));
+  Json config = {{"Datacenter", node.datacenter},
+                 {"NodeName", node.name},
+                 {"NodeID", node.id},
+                 {"Version", catalog::kConsulVersion},
+                 {"Revision", catalog::kConsulRevision}};
+  // Nomad reads here that there is no service mesh and no DNS. The port -1 is closed.
+  Json debug_config = {{"AdvertiseAddrLAN", node.address},
+                       {"ConnectEnabled", false},
+                       {"DNSAddrs", Json::array()},
+                       {"DNSPort", -1},
+                       {"GRPCPort", -1},
+                       {"GRPCTLSPort", -1},
+                       {"ServerMode", false}};
+  debug_config.update(config);
+  config.update({{"PaddockVersion", node.version}, {"Server", false}});
+  const Json member = {
+      {"Name", node.name},
+      {"Addr", node.address},
+      {"Port", 0},
+      {"Status", 1},
+      {"Tags", catalog::member_tags({node.datacenter, node.name, node.version}, node.id, false)}};
+  return json_response(dump({{"Config", config},
+                             {"DebugConfig", debug_config},
+                             {"Member", member},
+                             {"Meta", local.find(kNodeId)->definition.meta},
+                             {"Stats", agent_stats(local)}}));
 }
 
 http::Response describe_service(const ServiceDefinition& service) {

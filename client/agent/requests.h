@@ -20,7 +20,7 @@ struct NodeInfo {
   std::string id;  // a UUID
   std::string address;
   std::string datacenter;  // in lower case
-  std::string version;
+  std::string version;     // of Paddock
 };
 
 struct Blocking {

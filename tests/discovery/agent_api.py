@@ -10,7 +10,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from agent_case import PATIENCE_S, AgentCase
+from agent_case import PATIENCE_S, AgentCase, Api
 from discovery_case import cases, parse
 from harness.discovery import PendingQuery, resolve
 from harness.proxy import Proxy
@@ -37,6 +37,18 @@ class Basics(AgentCase):
         self.assertEqual(waiting.result()[0], 404)
         self.assertTrue(second.put("app/leader", "b", f"acquire={theirs}"))
         self.assertEqual(second.instances("web"), {"b/web": "critical"})
+
+    def test_agents_and_servers_report_the_version_of_consul_beside_their_own(self):
+        port, agent = Api(self.start().http_port), self.agent()
+        release = re.search(r"\d+\.\d+\.\d+", subprocess.check_output([cases.options.shell, "--version"], text=True))[0]
+        self.wait_equal(lambda: len(port.ok("GET", "agent/members")), 1)
+        for api in agent, port:
+            own = api.ok("GET", "agent/self")
+            self.assertEqual((own["Config"]["Version"], own["Config"]["PaddockVersion"]), ("1.14.0", release))
+            self.assertEqual((own["Stats"]["build"]["version"], own["Stats"]["build"]["paddock_version"]), ("1.14.0", release))
+            for member in own["Member"], *api.ok("GET", "agent/members"):
+                self.assertEqual((member["Tags"]["build"], member["Tags"]["paddock_version"]), ("1.14.0:paddock", release))
+        self.assertLessEqual({"ConnectEnabled": False, "GRPCPort": -1}.items(), agent.ok("GET", "agent/self")["DebugConfig"].items())
 
     def test_web_pages_and_other_hosts_are_kept_out(self):
         self.start()

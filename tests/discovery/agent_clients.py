@@ -56,6 +56,11 @@ class ConsulCommands(ClientCase):
         self.consul(self.first, "maint", "-disable")
         self.eventually(lambda: self.second.instances("web"), {"a/web": "passing"})
 
+    def test_info(self):
+        self.first.register("web", Check={"TTL": "1h"})
+        self.assertIn("agent:\n\tcheck_monitors = 0\n\tcheck_ttls = 1\n\tchecks = 1\n\tservices = 1\nbuild:\n", self.consul(self.first, "info"))
+        self.assertIn("\tserver = true\n", self.consul(Api(self.ensemble[1].http_port), "info"))
+
     def test_kv_and_services(self):
         keys = [{"key": key, "flags": 3, "value": "eA=="} for key in ("app/", "app/a", "app/a/b", "app/ü 100%")]
         self.consul(self.first, "kv import", "-", stdin=json.dumps(keys))

@@ -106,6 +106,10 @@ std::string node_id(std::string_view name) {
   return id;
 }
 
+std::string leader_address(const EnsembleInfo& ensemble) {
+  return ensemble.leader ? join_host_port(ensemble.leader->host, ensemble.leader->port) : "";
+}
+
 class DocumentWriter {
  public:
   DocumentWriter(const Selection& selection, const Catalog& catalog, const AgentInfo& agent)
@@ -114,13 +118,13 @@ class DocumentWriter {
   std::string write(const EnsembleInfo& ensemble) {
     switch (selection_.endpoint) {
       case Endpoint::leader:
-        json_.string(ensemble.leader ? join_host_port(ensemble.leader->host, ensemble.leader->port) : "");
+        json_.string(leader_address(ensemble));
         break;
       case Endpoint::peers:
         peers(ensemble);
         break;
       case Endpoint::agent_self:
-        agent_self();
+        agent_self(ensemble);
         break;
       case Endpoint::agent_registrations:
         json_.raw("{}");  // no instance is registered with a particular server
@@ -165,14 +169,27 @@ class DocumentWriter {
     json_.close(']');
   }
 
-  void agent_self() {
+  void agent_self(const EnsembleInfo& ensemble) {
+    const std::string id = node_id(agent_.node_name);
     json_.open('{');
     json_.key("Config").open('{');
     json_.key("Datacenter").string(agent_.datacenter);
     json_.key("NodeName").string(agent_.node_name);
-    json_.key("NodeID").string(node_id(agent_.node_name));
-    json_.key("Version").string(agent_.version);
-    json_.raw(R"("Revision":"paddock","Server":true)");
+    json_.key("NodeID").string(id);
+    json_.key("Version").string(kConsulVersion);
+    json_.key("Revision").string(kConsulRevision);
+    json_.key("PaddockVersion").string(agent_.version);
+    json_.raw(R"("Server":true)");
+    json_.close('}');
+    json_.key("Member").open('{');
+    json_.key("Name").string(agent_.node_name);
+    json_.key("Tags").object(member_tags(agent_, id, true));
+    json_.raw(R"("Status":1)");
+    json_.close('}');
+    json_.key("Stats").open('{');
+    json_.key("build").object(build_stats(agent_.version));
+    json_.key("consul").object(
+        {{"acl", "disabled"}, {"leader_addr", leader_address(ensemble)}, {"server", "true"}});
     json_.close('}');
     json_.raw(R"("Meta":{})");
     json_.close('}');
@@ -236,12 +253,8 @@ class DocumentWriter {
       json_.open('{');
       json_.key("Name").string(node->node_name());
       json_.key("Addr").string(node->record.address);
-      json_.key("Tags").object({{"build", details.version + ":paddock"},
-                                {"dc", agent_.datacenter},
-                                {"id", details.node_id},
-                                {"role", "node"},
-                                {"segment", ""},
-                                {"vsn", "2"}});
+      json_.key("Tags").object(
+          member_tags({agent_.datacenter, details.node, details.version}, details.node_id, false));
       json_.raw(R"("Port":0,"Status":1)");
       json_.close('}');
     }
@@ -448,6 +461,24 @@ class DocumentWriter {
 };
 
 }  // namespace
+
+std::map<std::string, std::string> member_tags(const AgentInfo& member, const std::string& id,
+                                               bool is_server) {
+  return {{"build", fmt::format("{}:{}", kConsulVersion, kConsulRevision)},
+          {"dc", member.datacenter},
+          {"id", id},
+          {"paddock_version", member.version},
+          {"role", is_server ? "consul" : "node"},
+          {"segment", ""},
+          {"vsn", "2"}};
+}
+
+std::map<std::string, std::string> build_stats(const std::string& paddock_version) {
+  return {{"paddock_version", paddock_version},
+          {"prerelease", ""},
+          {"revision", kConsulRevision},
+          {"version", kConsulVersion}};
+}
 
 std::string render(const Selection& selection, const Catalog& catalog, const AgentInfo& agent,
                    const EnsembleInfo& ensemble) {
