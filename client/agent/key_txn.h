@@ -10,8 +10,8 @@
 
 namespace paddock::agent {
 
-// The limits of Consul 1.7.
-inline constexpr size_t kMaxTxnOperations = 64;
+// Consul's limits.
+inline constexpr size_t kMaxTxnOperations = 128;
 inline constexpr size_t kMaxTxnBodyBytes = 512 << 10;
 
 struct KeyOperation {

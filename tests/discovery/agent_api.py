@@ -10,7 +10,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from agent_case import PATIENCE_S, AgentCase, Api
+from agent_case import PATIENCE_S, AgentCase, Api, operation
 from discovery_case import cases, parse
 from harness.discovery import PendingQuery, resolve
 from harness.proxy import Proxy
@@ -82,6 +82,17 @@ class Keys(AgentCase):
         waiting = [PendingQuery(agent.port, path) for _ in range(150)]
         agent.put("large", "x" * (512 << 10))
         self.assertEqual({query.result()[0] for query in waiting}, {200})
+
+    def test_a_transaction_has_up_to_128_operations_of_any_kind(self):
+        self.start({"paddock.maxMultiOperations": 10000})
+        agent = self.agent()
+        session = agent.session()
+        keys = [f"{number}/{'a/' * 10}{'b' * 200}" for number in range(128)]
+        for verb, count in ("lock", 128), ("get", 128), ("get-tree", 128), ("unlock", 128), ("set", 128), ("delete-tree", 0):
+            results = agent.ok("PUT", "txn", [operation(verb, key, "x" * 2500, Session=session) for key in keys])["Results"]
+            self.assertEqual(len(results), count, verb)
+        self.assertEqual(agent.call("PUT", "txn", [operation("set", "a")] * 129).status, 413)
+        self.assertEqual(agent.ok("GET", "kv/?keys"), [])
 
     def test_indexes_rise_with_every_change_and_agree_between_agents(self):
         self.start()

@@ -158,7 +158,7 @@ class Differential(AgentCase):
         for steps in ([], [operation("other", "a")], [operation("set", "")], [operation("lock", "a")], [operation("lock", "a", Session=UNKNOWN)],
                       [operation("set", f"many/{number}/key") for number in range(64)], [operation("delete-tree", "")]):
             self.same("PUT", "txn", steps, outcome)
-        for body in ("", "{}", "[1]", [operation("set", "a")] * 65, [operation("set", "a", "x" * (600 << 10))],
+        for body in ("", "{}", "[1]", [operation("set", "a")] * 129, [operation("set", "a", "x" * (600 << 10))],
                      [operation("set", "a", Value="?")], [operation("cas", "a", Index=-1)]):
             self.same_status("PUT", "txn", body)
         self.same_status("GET", "txn")

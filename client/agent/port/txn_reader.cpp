@@ -3,8 +3,11 @@
 #include <utility>
 
 #include "client/agent/responses.h"
+#include "protocol/client/subtree_read.h"
 
 namespace paddock::agent {
+
+static_assert(kMaxTxnOperations <= client::kMaxSubtreeQueries, "each operation needs one query");
 
 void TxnReader::submit(KeyTxn txn, Respond respond) {
   const uint64_t id = ++last_id_;
