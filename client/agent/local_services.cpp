@@ -40,7 +40,10 @@ const CheckDefinition* find_check(const ServiceDefinition& service, const std::s
 CheckStatus registered_state(const CheckDefinition& check, const LocalService* old, Instant now) {
   CheckStatus state{.since = now};
   if (!check.initial_status.empty()) state.status = check.initial_status;
-  if (old != nullptr && old->checks.contains(check.id)) state = old->checks.at(check.id);
+  if (old != nullptr && old->checks.contains(check.id)) {
+    state = old->checks.at(check.id);
+    if (*find_check(old->definition, check.id) != check) state.successes = state.failures = 0;
+  }
   state.is_from_file = false;
   state.expires.reset();
   if (check.kind == CheckDefinition::Kind::ttl) state.expires = now.plus_ms(check.period_ms);
@@ -278,15 +281,19 @@ bool LocalServices::record(const std::string& service_id, const std::string& che
   const CheckDefinition& check = *find_check(service.definition, check_id);
   CheckStatus& state = service.checks.at(check_id);
   const bool has_failed = status == kCritical;
-  state.successes = has_failed ? 0 : state.successes + 1;
-  state.failures = has_failed ? state.failures + 1 : 0;
-  if (has_failed && state.failures < check.failures_before_critical) {
-    const bool warns = check.failures_before_warning > 0 && state.failures >= check.failures_before_warning;
-    if (!warns || state.status == kCritical) return !std::exchange(state.has_result, true);
+  const int64_t threshold =
+      std::max<int64_t>(has_failed ? check.failures_before_critical : check.successes_before_passing, 1);
+  // As in Consul, the first result reaches the threshold at once.
+  const bool is_first = state.successes == 0 && state.failures == 0;
+  int64_t& count = has_failed ? state.failures : state.successes;
+  count = is_first || count >= threshold ? threshold : count + 1;
+  (has_failed ? state.successes : state.failures) = 0;
+  if (count < threshold) {
+    const bool warns =
+        has_failed && check.failures_before_warning > 0 && count >= check.failures_before_warning;
+    if (!warns || state.status == kCritical) return false;
     status = kWarning;
   }
-  if (!has_failed && state.successes < check.successes_before_passing)
-    return !std::exchange(state.has_result, true);
   return set_status(state, status, std::move(output), now);
 }
 

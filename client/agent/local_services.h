@@ -33,7 +33,8 @@ struct CheckStatus {
   std::string published_output = {};  // as of the last change of the status
   Instant since = {};                 // of the status
   std::optional<Instant> expires = {};
-  int64_t successes = 0;  // consecutive
+  // Consecutive, up to the threshold. Both are 0 until the current definition has had a result.
+  int64_t successes = 0;
   int64_t failures = 0;
   bool has_result = false;
   bool is_from_file = false;

@@ -48,11 +48,29 @@ TEST_CASE("a probe changes the status only after enough consecutive results") {
                       R"({"Name":"web","Check":{"TCP":"localhost:80","Interval":"1s","SuccessBeforePassing":2,
                           "FailuresBeforeWarning":2,"FailuresBeforeCritical":3}})") == 200);
   std::string statuses;
-  for (const char result : std::string("ppcpccc")) {
+  for (const char result : std::string("cppcpccc")) {
     services.record("web", "service:web", result == 'p' ? kPassing : kCritical, "", {});
     statuses += published(services, "web").checks.at(0).status.front();
   }
-  CHECK(statuses == "cppppwc");
+  CHECK(statuses == "ccppppwc");
+}
+
+TEST_CASE("the first result of a new or changed probe counts at once") {
+  LocalServices services(kNode);
+  const auto status_after = [&](const std::string& port, std::string_view result) {
+    REQUIRE(put_request(services, "agent/service/register",
+                        R"({"Name":"web","Check":{"Interval":"1s","SuccessBeforePassing":3,
+                            "FailuresBeforeCritical":3,"TCP":"localhost:)" +
+                            port + R"("}})") == 200);
+    services.record("web", "service:web", result, "", {});
+    return published(services, "web").checks.at(0).status;
+  };
+  CHECK(status_after("80", kPassing) == kPassing);
+  CHECK(status_after("80", kWarning) == kWarning);
+  CHECK(status_after("80", kCritical) == kWarning);
+  CHECK(status_after("81", kCritical) == kCritical);
+  CHECK(status_after("81", kPassing) == kCritical);
+  CHECK(status_after("82", kPassing) == kPassing);
 }
 
 TEST_CASE("a heartbeat survives a restart only for the rest of its TTL") {
