@@ -38,6 +38,14 @@ void refuse_misspelled_block(const std::string& name, const Json& value) {
   }
 }
 
+bool is_named_as_hcl(std::string_view path) {
+  return to_lower(path).ends_with(".hcl");
+}
+
+std::string lower_stem(std::string_view path) {
+  return to_lower(path.substr(0, path.rfind('.')));
+}
+
 // Converts the files to the JSON of requests, and remembers where each value is from. Throws Refusal.
 class DirectoryReader {
  public:
@@ -66,12 +74,10 @@ class DirectoryReader {
       warn(&document.at(rest.front()), fmt::format("ignored settings: {}", fmt::join(rest, ", ")));
   }
 
-  // As in Consul, neither of these is an error.
+  // As in Consul, an empty file is not an error.
   bool skips(const FileText& file) {
-    const bool is_misnamed = !has_service_file_extension(file.path);
-    if (!is_misnamed && !trim(file.text).empty()) return false;
-    result_.warnings.push_back(file.path + (is_misnamed ? ":1: skipped: the extension must be in lower case"
-                                                        : ":1: the file is empty"));
+    if (!trim(file.text).empty()) return false;
+    result_.warnings.push_back(file.path + ":1: the file is empty");
     return true;
   }
 
@@ -157,7 +163,8 @@ class DirectoryReader {
       convert(values, is_map ? "" : name, target[values.back()->name]);
   }
 
-  // Agents that read no HCL needed a converted web.json, which may still lie beside web.hcl.
+  // Earlier releases skipped web.hcl or web.JSON, so a converted or renamed copy may still lie beside it. The
+  // copy sorts later.
   template <class Definition>
   void keep(ById<Definition>& all, Definition definition, const Json* object) {
     auto& [kept, origin] = all[definition.id];
@@ -165,7 +172,7 @@ class DirectoryReader {
       const std::string message =
           fmt::format("the ID \"{}\" occurs twice, also at {}", definition.id, place_of(origin));
       const std::string& other = places_.at(origin).file->path;
-      if (!other.ends_with(".hcl") || other.substr(0, other.rfind('.')) + ".json" != file_->path)
+      if (other == file_->path || lower_stem(other) != lower_stem(file_->path))
         throw Refusal{400, message, object};
       warn(object, message + ", which is ignored");
     }
@@ -194,7 +201,7 @@ class DirectoryReader {
 }  // namespace
 
 bool has_service_file_extension(std::string_view path) {
-  return path.ends_with(".hcl") || path.ends_with(".json");
+  return is_named_as_hcl(path) || to_lower(path).ends_with(".json");
 }
 
 Result<ServiceFiles> parse_service_files(const std::vector<FileText>& files) {
@@ -204,7 +211,7 @@ Result<ServiceFiles> parse_service_files(const std::vector<FileText>& files) {
       if (reader.skips(file)) continue;
       // Consul also reads JSON from a file that is named as HCL.
       const Syntax syntax =
-          file.path.ends_with(".hcl") && !trim(file.text).starts_with('{') ? Syntax::hcl : Syntax::json;
+          is_named_as_hcl(file.path) && !trim(file.text).starts_with('{') ? Syntax::hcl : Syntax::json;
       const Result<HclValue> root = parse_hcl(file.text, syntax);
       if (!root) return make_fault("{}:{}", file.path, root.fault().message);
       reader.add(file, *root, syntax);

@@ -12,7 +12,7 @@
 namespace paddock::agent {
 
 struct FileText {
-  std::string path;  // with the extension .hcl or .json
+  std::string path;  // with the extension .hcl or .json, in any letter case
   std::string text;
 };
 

@@ -102,6 +102,11 @@ class Nodes(AgentCase):
         second = self.agent("host")
         self.wait_for("the warning", lambda: "also has the node name Host" in second.process.log.read_text(), PATIENCE_S)
 
+    def test_files_from_windows_are_read(self):
+        (self.files / "DB.HCL").write_text('service {\n  name = "db"\n}\n', encoding="utf-16", newline="\r\n")
+        (self.files / "Cache.Json").write_text('{"service": {"name": "cache"}}', encoding="utf-8-sig")
+        self.assertEqual(sorted(self.host().ok("GET", "agent/services")), ["cache", "db", "web"])
+
     def test_a_failed_reload_names_the_line_and_keeps_everything(self):
         agent = self.host()
         (self.files / "host.hcl").write_text(HOST.replace("r1", "r2"), encoding="utf-16", newline="\r\n")

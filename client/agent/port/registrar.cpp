@@ -6,7 +6,6 @@
 #include "client/agent/local_documents.h"
 #include "client/agent/responses.h"
 #include "client/shell/output/errors.h"
-#include "protocol/base/text.h"
 #include "protocol/config/text_file.h"
 
 namespace paddock::agent {
@@ -47,7 +46,7 @@ Result<ServiceFiles> Registrar::read_files() const {
   if (!paths) return paths.fault();
   for (const std::string& path : *paths) {
     std::error_code ignored;
-    if (!has_service_file_extension(to_lower(path)) || std::filesystem::is_directory(path, ignored)) continue;
+    if (!has_service_file_extension(path) || std::filesystem::is_directory(path, ignored)) continue;
     auto text = config::read_text(path);
     if (!text) return text.fault();
     files.push_back({path, std::move(*text)});

@@ -91,16 +91,25 @@ TEST_CASE("a field without effect causes a warning with its line") {
   }
 }
 
-TEST_CASE("a file that is empty, or has its extension in capitals, causes a warning") {
+TEST_CASE("an empty file causes a warning") {
   CHECK(one_file("\n").warnings == std::vector<std::string>{"a.hcl:1: the file is empty"});
-  const ServiceFiles files = one_file(R"(service { name = "web" })", "a.HCL");
-  CHECK((files.warnings.size() == 1 && !files.services.contains("web")));
 }
 
-TEST_CASE("only the JSON conversion of an HCL file may repeat its IDs") {
+TEST_CASE("an extension may have capitals") {
+  for (const FileText& file : {FileText{"a.HCL", R"(service { name = "web" })"},
+                               FileText{"a.Json", R"({"service": {"name": "web"}})"}}) {
+    CHECK(has_service_file_extension(file.path));
+    const ServiceFiles files = one_file(file.text, file.path);
+    CHECK((files.warnings.empty() && files.services.contains("web")));
+  }
+}
+
+TEST_CASE("only a converted or renamed copy of a file may repeat its IDs") {
   const FileText hcl{"a.hcl", R"(service { name = "web" })"};
   const std::string json = R"({"service": {"name": "web", "port": 2}})";
   CHECK(parse_service_files({hcl, {"a.json", json}})->services.at("web").port == 2);
+  CHECK(parse_service_files({{"A.HCL", hcl.text}, {"a.hcl", json}})->services.at("web").port == 2);
+  CHECK_THAT(error_of({{"a.hcl", hcl.text + hcl.text}}), Catch::Contains("occurs twice"));
   CHECK(error_of({hcl, {"b.json", json}}) == R"(b.json:1: the ID "web" occurs twice, also at a.hcl:1)");
 }
 
