@@ -120,9 +120,10 @@ class RequestParser {
     return ReadCatalog{};
   }
 
-  // The parameters of blocking and consistency are those of the catalog, and so is their parser.
+  // The parameters of blocking and consistency are those of the catalog, and so is their parser. As for the
+  // nodes, `cached` has no effect.
   std::optional<http::Response> read_common_parameters() {
-    const http::Target target{"/v1/catalog/services", request_.target.parameters};
+    const http::Target target{"/v1/catalog/nodes", request_.target.parameters};
     auto parsed = catalog::parse_query("GET", target, node_.datacenter);
     const auto* query = std::get_if<catalog::Query>(&parsed);
     if (query == nullptr) return std::get<http::Response>(std::move(parsed));

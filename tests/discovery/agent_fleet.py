@@ -216,6 +216,29 @@ class Outages(FleetCase):
         self.wait_for("a write", lambda: agent.call("PUT", "kv/app/mode", "off").status == 200, PATIENCE_S)
         self.assertEqual(base64.b64decode(waiting.result()[2][0]["Value"]), b"off")
 
+    def test_cached_lookups_follow_changes_and_outlast_all_servers(self):
+        ensemble = self.start_ensemble()
+        agent, other = self.agent("a"), self.agent("b")
+        paths = "health/service/web?cached", "catalog/service/web?cached", "catalog/services?cached"
+        self.assertEqual([agent.call("GET", path).headers["X-Cache"] for path in paths], ["MISS", "HIT", "MISS"])
+        agent.put("key")
+        other.register("web")
+
+        def find_web():
+            return all("web" in agent.call("GET", path).text for path in paths)
+        self.wait_for("the change", find_web, PATIENCE_S)
+        ensemble.wait_equal()
+        for numbers in (2, 3), (1,):
+            ensemble.kill(*numbers)
+            self.assertEqual(agent.call("GET", "kv/key?cached").status, 500)  # after the agent has waited for a server
+            self.assertTrue(find_web())
+            response = agent.call("GET", paths[0], headers={"Cache-Control": "max-age=1"})
+            self.assertEqual((response.status, response.headers["X-Cache"]), (200, "HIT"))
+            self.assertGreater(int(response.headers["Age"]), 1)
+        ensemble.start()
+        other.register("web", Port=81)
+        self.wait_equal(lambda: [one["ServicePort"] for one in agent.ok("GET", paths[1])], [81], PATIENCE_S)
+
 
 class PreviousRelease(FleetCase):
     def test_its_servers_are_read_without_the_subtree_read(self):

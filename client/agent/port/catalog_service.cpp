@@ -40,7 +40,21 @@ std::function<void()> CatalogService::query(const http::Target& target, Respond 
     view = std::make_shared<CatalogView>(connection_, subject.allows_stale ? stale_names_ : names_, subject,
                                          agent_, static_cast<uint32_t>(random_()));
   }
+  if (query->is_cached && !view->cached_until()) make_room_in_cache();
   return view->query(std::move(*query), std::move(respond));
+}
+
+// Each cached view holds a watch on the server, and a client can ask for any number of names.
+void CatalogService::make_room_in_cache() {
+  constexpr size_t kMaxCachedViews = 4096;
+  size_t count = 0;
+  CatalogView* oldest = nullptr;
+  for (const auto& [subject, view] : views_) {
+    if (!view->cached_until()) continue;
+    ++count;
+    if (oldest == nullptr || view->cached_until() < oldest->cached_until()) oldest = view.get();
+  }
+  if (oldest != nullptr && count >= kMaxCachedViews) oldest->stop_caching();
 }
 
 void CatalogService::on_names_changed(bool allows_stale) {

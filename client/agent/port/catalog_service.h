@@ -1,5 +1,6 @@
 // CatalogService: answers the catalog and health endpoints. It keeps a CatalogView for each subject that
-// clients are asking about, and drops the view when they stop.
+// clients are asking about, and drops the view when they stop. Up to 4,096 views stay for queries with
+// `cached`.
 //
 // Owner: the agent. Thread: the client's executor, which must have stopped before it is destroyed.
 #pragma once
@@ -26,6 +27,7 @@ class CatalogService {
   void tick();
 
  private:
+  void make_room_in_cache();
   void on_names_changed(bool allows_stale);
 
   Connection& connection_;

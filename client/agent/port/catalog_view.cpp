@@ -12,7 +12,8 @@ namespace {
 
 using SubjectKind = CatalogSubject::Kind;
 
-constexpr int64_t kViewLingerMs = 2000;  // a client repeats a blocking query at once
+constexpr int64_t kViewLingerMs = 2000;                           // a client repeats a blocking query at once
+constexpr int64_t kViewCachedMs = int64_t{3} * 24 * 3600 * 1000;  // Consul's, to outlast a weekend
 constexpr int64_t kViewIdleTickMs = 1000;
 // Several busy mirrors may never be settled together. After this time, one read replaces them.
 constexpr int64_t kViewUnsettledMs = 500;
@@ -108,8 +109,9 @@ void CatalogView::follow() {
 std::function<void()> CatalogView::query(catalog::Query query, Respond respond) {
   const Instant now = monotonic_now();
   // During an outage, a copy that was being followed is as good as that of a server.
-  const bool is_copy_usable = !mirrors_.empty() && connection_.outage_ms() > 0;
-  const bool follows = query.index > 0 || is_read_declined_;
+  const bool is_copy_usable = !mirrors_.empty() && (query.is_cached || connection_.outage_ms() > 0);
+  const bool follows = query.index > 0 || query.is_cached || is_read_declined_;
+  if (query.is_cached) cached_until_ = now.plus_ms(kViewCachedMs);
   apply({});
   const auto id = api_.handle(std::move(query), std::move(respond), now, is_copy_usable);
   take_request();  // first, so that the first read of a new mirror confirms it
@@ -222,7 +224,8 @@ bool CatalogView::tick(Instant now, bool has_connection_changed) {
   // A long walk may outlast its query. The client's next attempt should not start it again.
   if (is_read_declined_ && !catalog_.is_loaded() && !api_.is_idle())
     follow_until_ = now.plus_ms(kViewLingerMs);
-  if (follow_until_ <= now && (!is_read_declined_ || api_.is_idle())) {
+  if (cached_until_ && *cached_until_ <= now) stop_caching();
+  if (!cached_until_ && follow_until_ <= now && (!is_read_declined_ || api_.is_idle())) {
     mirrors_.clear();
     changed_at_.reset();
     if (api_.is_idle()) return false;

@@ -2,7 +2,8 @@
 // and ConsulApi.
 //
 // Without a blocking query it sets no watch, and queries that arrive together share one subtree read. While a
-// client waits, or if the server declines that read, it follows each of its scopes with a Mirror.
+// client waits, or if the server declines that read, it follows each of its scopes with a Mirror. It also
+// follows them for three days after a query with `cached`, and answers such queries without a server.
 //
 // Owner: the catalog service. Thread: the client's executor.
 //
@@ -47,6 +48,9 @@ class CatalogView : public std::enable_shared_from_this<CatalogView> {
   // Returns a function that withdraws the query; null if it is answered.
   std::function<void()> query(catalog::Query query, Respond respond);
   void on_names_changed();
+  // Set while it follows its scopes for queries with `cached`.
+  std::optional<Instant> cached_until() const { return cached_until_; }
+  void stop_caching() { cached_until_.reset(); }
   // Returns false if the view is no longer needed.
   bool tick(Instant now, bool has_connection_changed);
 
@@ -91,6 +95,7 @@ class CatalogView : public std::enable_shared_from_this<CatalogView> {
   uint64_t confirmed_ = 0;
   std::optional<Instant> changed_at_;  // the mirrors have news that the catalog lacks
   Instant follow_until_;
+  std::optional<Instant> cached_until_;
   Instant next_tick_;
 };
 

@@ -173,6 +173,7 @@ void ConsulApi::proceed(QueryId id, Instant now) {
 void ConsulApi::set_deadline(QueryId id, Pending& pending, Instant deadline) {
   deadlines_.erase({pending.deadline, id});
   pending.deadline = deadline;
+  pending.has_waited = true;
   deadlines_.emplace(deadline, id);
 }
 
@@ -188,7 +189,12 @@ void ConsulApi::wake(const std::string& topic, bool is_forced, Instant now) {
 void ConsulApi::answer(QueryId id, Instant now) {
   const Pending& pending = queries_.at(id);
   const bool is_linearizable = !pending.query.allows_stale && !pending.is_waiting;
-  finish(id, response_to(pending.query.selection, is_linearizable ? 0 : age_ms(now)));
+  http::Response response = response_to(pending.query.selection, is_linearizable ? 0 : age_ms(now));
+  if (pending.query.is_cached) {
+    response.headers.emplace_back("X-Cache", pending.has_waited ? "MISS" : "HIT");
+    if (!pending.has_waited) response.headers.emplace_back("Age", std::to_string(age_ms(now) / 1000));
+  }
+  finish(id, std::move(response));
 }
 
 void ConsulApi::finish(QueryId id, http::Response response) {

@@ -1,8 +1,8 @@
 // ConsulApi: answers Consul's read endpoints from a Catalog, and holds blocking queries until their result
 // changes.
 //
-// A query with `stale` reads the local catalog. Any other query first waits for a linearizable read, which
-// all queries that arrive together share.
+// A query with `stale` or `cached` reads the local catalog. Any other query first waits for a linearizable
+// read, which all queries that arrive together share.
 //
 // Owner: the discovery service. One thread. Pure: the owner starts reads and timers, as take_read_request()
 // and next_deadline() say after each call.
@@ -77,6 +77,7 @@ class ConsulApi {
     Instant wait_until;
     Instant deadline = {};
     bool is_waiting = false;  // for a change; otherwise for a read
+    bool has_waited = false;  // for either
   };
   using Queries = std::map<QueryId, Pending>;
   struct Body {

@@ -93,6 +93,14 @@ Status read_blocking(const http::Target& target, Query& query) {
   query.allows_stale = target.parameter("stale").has_value();
   if (query.allows_stale && target.parameter("consistent"))
     return make_fault("Cannot specify ?stale with ?consistent");
+  if (target.parameter("cached")) {
+    if (target.parameter("consistent")) return make_fault("Cannot specify ?cached with ?consistent");
+    // Consul caches only these. It refreshes them in the background, and therefore ignores Cache-Control.
+    const Endpoint endpoint = query.selection.endpoint;
+    query.is_cached = endpoint == Endpoint::services || endpoint == Endpoint::catalog_service ||
+                      endpoint == Endpoint::health_service;
+    query.allows_stale |= query.is_cached;
+  }
   if (const std::string index = target.parameter("index").value_or(""); !index.empty()) {
     const auto [end, error] = std::from_chars(index.data(), index.data() + index.size(), query.index);
     if (error != std::errc() || end != index.data() + index.size())

@@ -59,6 +59,7 @@ struct Query {
   uint64_t index = 0;  // 0: do not block
   int64_t wait_ms = kDefaultWaitMs;
   bool allows_stale = false;
+  bool is_cached = false;  // implies allows_stale
 };
 
 // Returns the query, or the response that refuses it. `datacenter`: in lower case.

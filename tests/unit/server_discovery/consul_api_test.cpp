@@ -67,6 +67,7 @@ TEST_CASE("parameters that cannot be honoured are refused") {
   ApiScene scene;
   for (const Parameters& parameters : std::vector<Parameters>{{{"passing", "maybe"}},
                                                               {{"stale", ""}, {"consistent", ""}},
+                                                              {{"cached", ""}, {"consistent", ""}},
                                                               {{"index", "-1"}},
                                                               {{"index", "18446744073709551616"}},
                                                               {{"ns", "a"}},
@@ -99,6 +100,20 @@ TEST_CASE("an index from the future waits for the whole time, which is at most t
   CHECK(scene.responses.empty());
   scene.advance(1 + kMaxWaitMs / 16);
   CHECK(scene.responses.at(0).status == 200);
+}
+
+TEST_CASE("a cached query needs no leader, and is a hit unless it has waited") {
+  ApiScene scene;
+  scene.set_leader(false);
+  scene.advance(12'500);
+  for (const char* path : {kWeb, "/v1/catalog/service/web", "/v1/catalog/services"}) {
+    REQUIRE_FALSE(scene.get(path, {{"cached", ""}}));
+    CHECK((scene.header("X-Cache") == "HIT" && scene.header("Age") == "12"));
+  }
+  CHECK(scene.get("/v1/health/state/any", {{"cached", ""}}));
+  REQUIRE(scene.get(kWeb, {{"cached", ""}, {"index", "1"}}));
+  scene.publish(scene.put("web", "1"));
+  CHECK((scene.header("X-Cache") == "MISS" && scene.header("Age").empty()));
 }
 
 TEST_CASE("a query without stale waits for a read that starts after it") {
