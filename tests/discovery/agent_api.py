@@ -44,10 +44,11 @@ class Basics(AgentCase):
         self.wait_equal(lambda: len(port.ok("GET", "agent/members")), 1)
         for api in agent, port:
             own = api.ok("GET", "agent/self")
-            self.assertEqual((own["Config"]["Version"], own["Config"]["PaddockVersion"]), ("1.14.0", release))
-            self.assertEqual((own["Stats"]["build"]["version"], own["Stats"]["build"]["paddock_version"]), ("1.14.0", release))
-            for member in own["Member"], *api.ok("GET", "agent/members"):
-                self.assertEqual((member["Tags"]["build"], member["Tags"]["paddock_version"]), ("1.14.0:paddock", release))
+            config, build = own["Config"], own["Stats"]["build"]
+            tags = [member["Tags"] for member in (own["Member"], *api.ok("GET", "agent/members"))]
+            self.assertEqual([config["Version"], build["version"], *(one["build"] for one in tags)], ["1.14.0"] * 2 + ["1.14.0:paddock"] * 2)
+            for version in config["PaddockVersion"], build["paddock_version"], *(one["paddock_version"] for one in tags):
+                self.assertEqual(version.split("-")[0], release)  # a server adds the name of its build
         self.assertLessEqual({"ConnectEnabled": False, "GRPCPort": -1}.items(), agent.ok("GET", "agent/self")["DebugConfig"].items())
 
     def test_web_pages_and_other_hosts_are_kept_out(self):
