@@ -49,7 +49,7 @@ bool joins_existing(const Flags& flags) {
 }
 
 Result<PeerUrls> peer_urls_of(const Flags& flags, const std::string& name) {
-  const auto own = config::parse_urls(flags.text(kAdvertisePeerUrls, "http://localhost:2380"));
+  const auto own = config::parse_urls(flags.text(kAdvertisePeerUrls, kDefaultPeerUrl));
   if (!own) return flags.fault(kAdvertisePeerUrls, own.fault().message);
   if (own->empty()) return flags.fault(kAdvertisePeerUrls, "it lists no URL");
   const std::string listed = listed_members(flags);
@@ -175,7 +175,8 @@ Result<Cluster> cluster_of_flags(const Flags& flags, const Environment& environm
       return flags.fault(kInitialCluster, "the peer URLs must all use http or all use https");
   }
   if (cluster.is_alone()) {
-    cluster.lone_peer_url = own.text();
+    // The member list takes several URLs from the membership.
+    if (members->at(name).size() == 1) cluster.lone_peer_url = own.text();
   } else if (auto distinct = check_distinct_ports(flags, cluster.membership); !distinct) {
     return distinct.fault();
   }
@@ -202,12 +203,18 @@ Cluster lone_cluster(const Cluster& source, int64_t id, int64_t version) {
   return cluster;
 }
 
-// The member keeps its id. Its data may have been copied to another machine, so the flags decide its address.
+// False for etcd's default URL and for the port 0, at which no other host can have reached the member.
+bool has_chosen_address(const Cluster& stored) {
+  const std::vector<zab::Address> own = stored.own_server().value_or(zab::Member{}).quorum;
+  return !own.empty() && own.front().port != 0 && own != std::vector<zab::Address>{{"localhost", 2380}};
+}
+
 Result<Cluster> forced_cluster(const Flags& flags, const Result<Cluster>& wanted,
                                const DataDirectory& directory) {
   const std::optional<Cluster>& stored = directory.cluster;
   const bool has_address = !listed_members(flags).empty() || !flags.text(kAdvertisePeerUrls).empty();
-  if (stored && stored->own_server() && !has_address) return lone_cluster(*stored, stored->self, 0);
+  if (stored && stored->own_server() && (!has_address || !wanted || has_chosen_address(*stored)))
+    return lone_cluster(*stored, stored->self, 0);
   if (!wanted) return wanted;
   return lone_cluster(*wanted, stored ? stored->self : directory.server_id.value_or(wanted->self), 0);
 }
@@ -223,8 +230,8 @@ Result<Cluster> local_cluster(const Flags& flags, const Result<Cluster>& wanted,
   // Until a member has data, corrected flags replace those of a start that failed. After a member change they
   // are out of date: the first member's flags would start a second cluster.
   if (stored && (directory.has_data || !is_listed || has_changed(*stored))) {
-    // The address of a lone member matters to nobody else, so it may change.
     if (stored->is_alone() && wanted && wanted->is_alone()) {
+      if (directory.has_data && has_chosen_address(*stored)) return *stored;
       const int64_t version = directory.has_data ? stored->membership.version : 0;
       return lone_cluster(*wanted, version == 0 ? wanted->self : stored->self, version);
     }
@@ -306,14 +313,41 @@ std::optional<zab::Member> Cluster::own_server() const {
 Result<Cluster> choose_cluster(const Flags& flags, const Environment& environment,
                                const DataDirectory& directory, std::vector<std::string>& notices) {
   const auto wanted = cluster_of_flags(flags, environment);
-  if (directory.is_forced) return forced_cluster(flags, wanted, directory);
-  auto cluster = local_cluster(flags, wanted, directory, notices);
+  auto cluster = directory.is_forced ? forced_cluster(flags, wanted, directory)
+                                     : local_cluster(flags, wanted, directory, notices);
+  if (const auto advertised = advertised_addresses(flags);
+      cluster && cluster->is_alone() && directory.has_data && !advertised.empty() &&
+      !zab::have_common_address(advertised, cluster->own_server().value_or(zab::Member{}).quorum)) {
+    notices.push_back(
+        fmt::format("{} differs from the peer URL in the data directory, which applies; `etcdctl member "
+                    "update` changes it",
+                    flags.source(kAdvertisePeerUrls)));
+  }
   if (!cluster || directory.has_data || !cluster->own_server()) return cluster;
   cluster->is_established = has_changed(*cluster) || !cluster->is_listed();
   cluster->lookup =
       lookup_for(flags, *cluster, wanted && !listed_members(flags).empty() ? *wanted : *cluster);
   if (!directory.reported) return cluster;
   return reported_cluster(flags, environment, std::move(*cluster), *directory.reported);
+}
+
+std::string name_notice(const Flags& flags, const std::string& name) {
+  return fmt::format("{} is ignored, because the data belongs to the member '{}'", flags.source("name"),
+                     name);
+}
+
+std::string obstacle_to_forcing(const std::vector<zab::Membership>& memberships, ServerId self) {
+  std::set<ServerId> others;
+  for (const zab::Membership& membership : memberships) {
+    for (const auto& entry : membership.members) {
+      if (entry.first != self && membership.is_voter(entry.first)) others.insert(entry.first);
+    }
+  }
+  if (others.empty()) return "this member is the only voter";
+  if (std::ranges::any_of(memberships, [&](const zab::Membership& each) { return each.is_quorum(others); }))
+    return "the other voters could form a quorum";
+  // Both of two voters may have the flag. The one that it has recovered has the lower id.
+  return *others.begin() < self ? "the other voter, which is older, may have it as well" : "";
 }
 
 }  // namespace paddock::etcd_entry

@@ -4,10 +4,10 @@
 // Invariants:
 // 1. All members derive the same ids and ports, in whatever order their --initial-cluster lists the names.
 // 2. As in etcd, the --initial-* flags apply only until the member has data. A restart without them must not
-//    turn one member's data into a cluster of its own.
+//    turn one member's data into a cluster of its own. Only etcd's default name and URL give way to the
+//    flags.
 // 3. Ids follow from the names only in a cluster that has never changed. Otherwise an empty member takes the
-// id
-//    that its peers have for its peer URL.
+//    id that its peers have for its peer URL.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +22,8 @@
 
 namespace paddock::etcd_entry {
 
+inline constexpr const char* kDefaultPeerUrl = "http://localhost:2380";
+
 // The question that an empty member puts to its peers before it starts.
 struct MemberLookup {
   std::vector<zab::Member> peers;       // empty: there is no question
@@ -32,6 +34,7 @@ struct MemberLookup {
 struct Cluster {
   zab::Membership membership;
   int64_t self = 1;
+  std::string name;          // of this member; only for a stored cluster
   std::string member_names;  // the value of paddock.etcd.memberNames
   bool has_peer_tls = false;
   std::string lone_peer_url;                 // only for a lone member
@@ -59,5 +62,12 @@ struct DataDirectory {
 
 Result<Cluster> choose_cluster(const Flags& flags, const Environment& environment,
                                const DataDirectory& directory, std::vector<std::string>& notices);
+
+// Reports that the name in the data replaces that of --name.
+std::string name_notice(const Flags& flags, const std::string& name);
+
+// Why a --force-new-cluster that may have been forgotten must not act. Empty: it cannot split the cluster.
+// `memberships`: all that may be in effect.
+std::string obstacle_to_forcing(const std::vector<zab::Membership>& memberships, ServerId self);
 
 }  // namespace paddock::etcd_entry

@@ -36,6 +36,11 @@ bool is_loopback(const std::string& host) {
   return host == "localhost" || host == "::1" || host.starts_with("127.");
 }
 
+bool has_host_name(const zab::Address& address) {
+  return address.host.find(':') == std::string::npos &&
+         address.host.find_first_not_of("0123456789.") != std::string::npos;
+}
+
 std::string listen_text(const Urls& urls) {
   std::string text;
   for (config::Url url : urls) {
@@ -67,6 +72,11 @@ class Translator {
   // PADDOCK_SETTINGS is added first, and so takes precedence.
   void set(const std::string& key, const auto& value) {
     result_.settings.try_emplace(key, fmt::format("{}", value));
+  }
+
+  bool is_on(const std::string& key) const {
+    const auto found = result_.settings.find(key);
+    return found != result_.settings.end() && to_lower(found->second) == "true";
   }
 
   void set_within(const char* key, const char* flag, int64_t value, int64_t least, int64_t most) {
@@ -125,6 +135,13 @@ class Translator {
     return added;
   }
 
+  std::string own_name() {
+    std::string stored = directory_.has_data && directory_.cluster ? directory_.cluster->name : "";
+    if (stored.empty() || stored == "default") return flags_.text("name", "default");
+    if (flags_.text("name", stored) != stored) result_.notices.push_back(name_notice(flags_, stored));
+    return stored;
+  }
+
   Status add_members() {
     constexpr const char* kState = "initial-cluster-state";
     const std::string state = flags_.text(kState, "new");
@@ -139,12 +156,13 @@ class Translator {
       // A member that has never voted has nothing to forget.
       if (cluster.is_listed()) set("db.autocreate", false);
     }
+    result_.is_forced = directory_.is_forced;
     result_.may_bootstrap =
         !directory_.has_data && state == "new" && !cluster.is_alone() && !cluster.is_established;
 
     set("dataDir", data_dir_of(flags_));
     if (const std::string wal = flags_.text("wal-dir"); !wal.empty()) set("dataLogDir", wal);
-    set("paddock.etcd.name", flags_.text("name", "default"));
+    set("paddock.etcd.name", own_name());
     if (!cluster.member_names.empty()) set("paddock.etcd.memberNames", cluster.member_names);
     if (!cluster.dynamic_file.empty()) set("dynamicConfigFile", cluster.dynamic_file);
     // A lone member is an ensemble of one, so that it can grow.
@@ -230,22 +248,24 @@ class Translator {
     return add_key_files("", "paddock.etcd.ssl.");
   }
 
+  // The advertised addresses may belong to a NAT or a proxy, so the listen URLs decide what is opened.
   Status add_peer_address(const zab::Member& self, const Urls& listen) {
     constexpr const char* kListen = "listen-peer-urls";
     const config::Url* chosen = nullptr;
     const auto rank = [&](const config::Url& url) {
       if (is_wildcard_host(url.host)) return 3;
-      return url.host == self.quorum.front().host ? 2 : is_loopback(url.host) ? 0 : 1;
+      if (std::ranges::count(self.quorum, url.host, &zab::Address::host) > 0) return 2;
+      return is_loopback(url.host) ? 0 : 1;
     };
     for (const config::Url& url : listen) {
-      if (url.port == self.quorum.front().port && (chosen == nullptr || rank(url) > rank(*chosen)))
-        chosen = &url;
+      if (std::ranges::count(self.quorum, url.port, &zab::Address::port) == 0) continue;
+      if (chosen == nullptr || rank(url) > rank(*chosen)) chosen = &url;
     }
     // As with `docker run -p 12380:2380`.
-    if (chosen == nullptr && flags_.has(kListen) && listen.size() == 1 && listen.front().port != 0 &&
-        self.quorum.size() == 1) {
+    const bool is_forwarded =
+        chosen == nullptr && flags_.has(kListen) && listen.size() == 1 && listen.front().port != 0;
+    if (is_forwarded) {
       chosen = &listen.front();
-      set("paddock.peerListenPort", chosen->port);
       notice(kListen, fmt::format("peers connect to port {}, which must be forwarded to port {}",
                                   self.quorum.front().port, chosen->port));
     }
@@ -253,15 +273,19 @@ class Translator {
       return flags_.fault(
           kListen, fmt::format("it has no URL with this member's peer port {}", self.quorum.front().port));
     }
-    if (self.quorum.size() > 1) {
-      notice(kListen, "a member with several peer URLs listens on the addresses that it advertises");
-    } else if (is_wildcard_host(chosen->host)) {
-      set("quorumListenOnAllIPs", true);
-    } else {
-      if (chosen->host != self.quorum.front().host)
-        set("paddock.peerListenAddress", chosen->host == "localhost" ? "127.0.0.1" : chosen->host);
-      if (listen.size() > 1) notice(kListen, "only " + chosen->text() + " is opened");
+    const bool is_wildcard = is_wildcard_host(chosen->host);
+    if (is_wildcard) set("quorumListenOnAllIPs", true);
+    if (listen.size() > 1 && self.quorum.size() > 1 &&
+        (rank(*chosen) >= 2 || std::ranges::any_of(self.quorum, has_host_name))) {
+      set("electionPortBindRetry", 0);
+      if (!is_wildcard) notice(kListen, "only the advertised addresses that this machine has are opened");
+      return ok_status();
     }
+    // Both are set even if they are the advertised ones, which `member update` can change at any time.
+    if (is_forwarded || is_on("paddock.sharedPeerPort")) set("paddock.peerListenPort", chosen->port);
+    if (is_on("quorumListenOnAllIPs")) return ok_status();
+    set("paddock.peerListenAddress", chosen->host == "localhost" ? "127.0.0.1" : chosen->host);
+    if (listen.size() > 1) notice(kListen, "only " + chosen->text() + " is opened");
     return ok_status();
   }
 
@@ -299,6 +323,10 @@ class Translator {
                              : cluster.has_peer_tls;
     if (std::ranges::any_of(*listen, [&](const config::Url& url) { return url.has_tls != has_tls; }))
       return flags_.fault(kListen, "the listen and peer URLs must all use http or all use https");
+    if (auto url = config::parse_url(cluster.lone_peer_url); url && url->has_tls != has_tls) {
+      url->has_tls = has_tls;
+      result_.settings["paddock.etcd.advertisePeerUrl"] = url->text();
+    }
     if (!has_tls) return check_plaintext("peer-", kListen);
 
     set("sslQuorum", true);
@@ -515,6 +543,7 @@ class Translator {
 std::string Translation::config_text() const {
   std::string text =
       "# Written at each start from etcd's flags. Only the members are kept from the last start.\n";
+  text += kMemberRuleLine;
   for (const auto& [key, value] : settings) {
     text += key + "=";
     for (const char byte : value) text.append(byte == '\\' ? 2 : 1, byte);
@@ -544,6 +573,7 @@ Result<Cluster> cluster_in(std::string_view config_text) {
   Cluster cluster;
   zab::MembershipLines members;
   for (const config::PropertyLine& line : *lines) {
+    if (line.key == "paddock.etcd.name") cluster.name = line.value;
     if (line.key == "paddock.etcd.memberNames") cluster.member_names = line.value;
     if (line.key == "paddock.etcd.advertisePeerUrl") cluster.lone_peer_url = line.value;
     if (line.key == "sslQuorum") cluster.has_peer_tls = line.value == "true";

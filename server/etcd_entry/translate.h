@@ -25,10 +25,14 @@ struct AutoCertificate {
   std::string key_file() const { return directory + "/key.pem"; }
 };
 
+// A comment in every translation. A release that ignores DATA_DIR/member drops it when it starts.
+inline constexpr std::string_view kMemberRuleLine = "# The removal of ../member empties this member.\n";
+
 struct Translation {
   std::map<std::string, std::string> settings;  // without the members
   Cluster cluster;
   bool may_bootstrap = false;  // a majority of new members may form the cluster without the others
+  bool is_forced = false;      // the store must be changed for --force-new-cluster
   bool logs_to_stdout = false;
   std::vector<AutoCertificate> auto_certificates;
   std::vector<std::string> ignored_flags;

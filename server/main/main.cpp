@@ -201,6 +201,7 @@ struct Origin {
   config::CommandLine command_line;
   config::Config config;
   bool is_new_etcd_member = false;
+  std::optional<EtcdMemberDir> etcd_member{};
 };
 
 // Exits if the start is bound to fail. Nothing on disk has changed at that point.
@@ -278,6 +279,9 @@ int serve(const Settings& configured, AuditLog* audit, const Origin& origin) {
     const Status recorded = record_server_id(settings.store.data_dir, settings.server_id);
     if (!recorded) refuse(kBadDataDirectory, recorded.fault(), audit);
   }
+  std::optional<EtcdMemberDir> etcd_member = origin.etcd_member;
+  if (const Status stamped = etcd_member ? etcd_member->stamp() : ok_status(); !stamped)
+    refuse(kBadDataDirectory, stamped.fault(), audit);
   log_leftovers((*store)->leftovers());
   if (!recovered.damage.empty()) {
     logging::error("damaged",
@@ -350,6 +354,8 @@ int serve(const Settings& configured, AuditLog* audit, const Origin& origin) {
   net::run_polling(io, std::chrono::microseconds(settings.idle_poll_us));
 
   loop.finish();
+  if (const Status stamped = etcd_member ? etcd_member->stamp_at_stop() : ok_status(); !stamped)
+    logging::error("configuration_not_written", {{"reason", stamped.fault().message}});
   if (history) history->stop();  // before the checkpoint, which waits for it
   store->reset();                // finishes and flushes what was handed in
   audit_own(audit, "serverStop", AuditResult::invoked);
@@ -423,7 +429,7 @@ int start(const config::CommandLine& command_line, const EtcdStart& etcd = {}) {
   AuditLog* const audit = open_audit_log(*config);
   const auto settings = settings_of(*config);
   if (!settings) refuse(kBadInvocation, settings.fault(), audit);
-  return serve(*settings, audit, {command_line, *config, etcd.is_new_member});
+  return serve(*settings, audit, {command_line, *config, etcd.is_new_member, etcd.member});
 }
 
 int run_as_etcd(const std::vector<std::string>& arguments) {

@@ -14,6 +14,8 @@ from harness import cases
 from harness.etcd import fetch
 from harness.etcd_entry import ELECTION_PORT_OFFSET, EntryCluster, entry_program
 from harness.etcd_gateway import EtcdError
+from harness.keys import Keys
+from harness.proxy import Proxy
 
 NOT_IN_SYNC = "in sync with leader"
 REMOVED = "permanently removed"
@@ -160,13 +162,84 @@ class Faults(MemberCase):
         self.assertEqual(cluster.start(2).gateway(2).get("meanwhile"), "value")
         self.assertEqual([member["ID"] for member in cluster.member_list(2).values()], ["2", "4", "5"])
 
-        marker = cluster[2].flags["data-dir"] / "etcd-entry/forced"
-        cluster.kill(2)
-        marker.unlink()
-        self.assertEqual(list(cluster.wait_etcd(4, 5).start(2).member_list(2)), ["b", "d", "e"])
         cluster.kill()
-        marker.unlink()
+        cluster.start(2, wait=False).wait_for("the reason", lambda: cluster[2].log().count("could form a quorum") == 2)
+        cluster.kill()
+        (cluster[2].flags["data-dir"] / "etcd-entry/forced").unlink()
         self.assertEqual(list(cluster.start(2).member_list(2)), ["b"])
+
+    def test_a_flag_that_stays_recovers_one_of_two_voters_again_unless_the_other_runs(self):
+        cluster = self.start("ab")
+        cluster.kill()
+        cluster[2].flags["force-new-cluster"] = "true"
+        cluster.start(2)
+        self.grow("c", through=2)
+        cluster.kill(2)
+        self.assertEqual(list(cluster.start(2).member_list(2)), ["b", "c"])
+        self.assertIn("the other voter is running", cluster[2].log())
+        cluster.kill()
+        self.assertEqual(list(cluster.start(2).member_list(2)), ["b"])
+        self.assert_serves(2)
+
+    def test_members_also_advertise_a_url_that_is_forwarded_to_them(self):
+        self.cluster = cluster = EntryCluster(cases.options.server, self.directory, "ab")
+        self.addCleanup(cluster.kill)
+        urls = {}
+        for name, url in cluster.peer_urls.items():
+            proxy = Proxy(("127.0.0.1", int(url.rpartition(":")[2])))
+            self.addCleanup(proxy.close)
+            urls[name] = [url, f"http://{proxy.address}"]
+        for member, host in zip(cluster, ("0.0.0.0", "127.0.0.1"), strict=True):
+            own = urls[member.flags["name"]]
+            member.flags |= {"listen-peer-urls": own[0].replace("127.0.0.1", host), "initial-advertise-peer-urls": ",".join(own),
+                             "initial-cluster": ",".join(f"{name}={url}" for name in urls for url in urls[name])}
+        listed = cluster.start().member_list(1)
+        self.assertEqual({name: set(listed[name]["peerURLs"]) for name in urls}, {name: set(urls[name]) for name in urls})
+
+    def test_a_member_with_two_interfaces_also_advertises_an_address_that_it_does_not_have(self):
+        self.cluster = cluster = EntryCluster(cases.options.server, self.directory, "a")
+        self.addCleanup(cluster.kill)
+        # The last address is reserved for documentation. A lone member only tries to bind it.
+        urls = [cluster.peer_urls["a"].replace("127.0.0.1", host) for host in ("127.0.0.1", "127.0.0.2", "192.0.2.13")]
+        cluster[1].flags |= {"listen-peer-urls": ",".join(urls[:2]), "initial-advertise-peer-urls": ",".join(urls), "initial-cluster": ""}
+        self.assertEqual(cluster.start().member_list(1)["a"]["peerURLs"], urls)
+        socket.create_connection(("127.0.0.2", int(urls[1].rpartition(":")[2])), 60).close()
+
+    def check_rejoins_after_the_others_moved(self, scheme, absent):
+        self.cluster = cluster = EntryCluster(cases.options.server, self.directory, "abcde", scheme)
+        self.addCleanup(cluster.kill)
+        keys = Keys(self.directory / "keys") if scheme == "https" else None
+
+        def certify(member, host):
+            if not keys:
+                return
+            keys.issue(host, f"/CN={host}", hosts=f"IP:{host}")
+            cluster.tls_context = keys.context()
+            for group in ("peer-",) if "cert-file" in member.flags else ("", "peer-"):
+                for flag, kind in (("cert-file", "signed"), ("key-file", "key")):
+                    member.flags[group + flag] = shutil.copy(keys.store(host, kind), member.directory / (group + flag))
+            member.flags["peer-trusted-ca-file"] = keys.ca
+        for member in cluster:
+            certify(member, "127.0.0.1")
+        cluster.start().wait_members()
+        cluster.kill(absent)
+        moving = cluster.others(absent)
+        for number in moving:
+            url = cluster[number].flags["listen-peer-urls"].replace("127.0.0.1", "127.0.0.2")
+            cluster.wait_etcd(*moving).change_members("update", number, ID=number, peerURLs=[url])
+            cluster.kill(number)
+            cluster[number].flags["listen-peer-urls"] = url
+            certify(cluster[number], "127.0.0.2")
+            cluster.start(number)
+        cluster.gateway(moving[0]).put("precious", "value")
+        cluster.start(absent)
+        self.assert_serves(absent)
+
+    def test_a_member_that_was_down_while_the_others_moved_rejoins(self):
+        self.check_rejoins_after_the_others_moved("http", 5)
+
+    def test_a_member_rejoins_although_the_others_have_certificates_for_their_new_addresses(self):
+        self.check_rejoins_after_the_others_moved("https", 1)
 
     def test_with_a_zoo_cfg_a_server_joins_only_if_the_operator_allows_it(self):
         self.cluster = cluster = EntryCluster(cases.options.server, self.directory, "ab")
@@ -264,6 +337,8 @@ class Upgrade(MemberCase):
             self.restart(number)
             self.assert_refused("not every member supports", "add", peerURLs=[cluster.new_peer_url()])
         self.restart(3)
+        cluster.kill(3)
+        shutil.rmtree(cluster[3].flags["data-dir"] / "member")  # which release 0.1.0 takes for etcd's data
         self.restart(3, self.earlier)
         self.assert_refused("not every member supports", "remove", ID=2)
         self.restart(3)

@@ -15,10 +15,6 @@ from harness.etcd_cases import EtcdCase, main
 from harness.etcd_entry import EntryCluster, entry_program
 
 
-def files_below(directory):
-    return {path: (path.stat().st_mtime_ns, path.stat().st_size) for path in directory.rglob("*")}
-
-
 class SnapshotCase(EtcdCase):
     def members(self, names, is_etcd=False):
         cluster = EntryCluster(cases.options.server, self.directory, names)
@@ -71,7 +67,7 @@ class Directories(SnapshotCase):
         for member in cluster:
             self.restore(member, path)
             del member.flags["initial-cluster"], member.flags["initial-advertise-peer-urls"]
-        before = files_below(cluster[1].flags["data-dir"] / "member")
+        before = (cluster[1].flags["data-dir"] / "member/snap/db").read_bytes()
         root = cluster.start(1, 2).gateway().login("root", "secret")
         self.assertEqual((self.everything(root)["kvs"], root.get("key", revision=first)), (expected, "old"))
         self.assertEqual(root.call("lease/timetolive", {"ID": 7})["grantedTTL"], "3600")
@@ -79,7 +75,7 @@ class Directories(SnapshotCase):
         self.assertEqual(cluster.start().gateway(3, token=root.token).get("later"), "value")
         cluster.kill()
         self.assertEqual(cluster.start().gateway(2).login("root", "secret").get("later"), "value")
-        self.assertEqual(files_below(cluster[1].flags["data-dir"] / "member"), before)
+        self.assertEqual((cluster[1].flags["data-dir"] / "member/snap/db.restored").read_bytes(), before)
 
     def test_a_member_with_another_snapshot_stays_out_until_it_has_the_same(self):
         right, wrong = self.snapshot_with("right"), self.snapshot_with("wrong")

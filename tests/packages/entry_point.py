@@ -83,7 +83,8 @@ class EntryPoint(cases.ServerCase):
         self.assertIn("ETCD_ON_K8S has no effect", self.run_one("etcd", "--version", ETCD_ON_K8S="yes", **bitnami))
         (data / "etcd.yml").write_text("name: a\n")
         for words, name in ((["--name=a"], "data"), (["--config-file", data / "etcd.yml"], "data"), (["-data-dir", data / "own"], "own")):
-            (data / name / "member/snap").mkdir(parents=True, exist_ok=True)  # which stops the start
+            (data / name / "member/snap").mkdir(parents=True, exist_ok=True)
+            (data / name / "member/snap/db").touch()  # which stops the start
             self.assertIn(f"{data / name} holds etcd's own data", self.run_one("etcd", *words, code=1, **bitnami))
 
     def start(self, **variables):

@@ -52,16 +52,13 @@ Result<std::optional<net::PeerSecurityOptions>> security_of(const config::Config
   return Found(std::move(options));
 }
 
-Result<std::string> peer_listen_host(const config::Config& config, const zab::Member& self) {
+Result<std::string> peer_listen_host(const config::Config& config) {
   const std::string host(trim(config.property("paddock.peerListenAddress").value_or("")));
   if (host.empty()) return host;
   if (!config::is_host(host))
     return make_fault("paddock.peerListenAddress: '{}' is not one host name or IP address", host);
-  if (self.quorum.size() > 1 || config.flag("quorumListenOnAllIPs", false)) {
-    return make_fault(
-        "paddock.peerListenAddress cannot be combined with quorumListenOnAllIPs, or with several addresses "
-        "in this server's line");
-  }
+  if (config.flag("quorumListenOnAllIPs", false))
+    return make_fault("paddock.peerListenAddress cannot be combined with quorumListenOnAllIPs");
   return host;
 }
 
@@ -98,7 +95,7 @@ Result<PeerSettings> peer_settings_of(const config::Config& config, std::vector<
   if (!security) return security.fault();
   auto logins = peer_logins_of(config, ignored);
   if (!logins) return logins.fault();
-  const auto listen_host = peer_listen_host(config, self);
+  const auto listen_host = peer_listen_host(config);
   if (!listen_host) return listen_host.fault();
   const auto listen_port = config.number_in("paddock.peerListenPort", 0, 0, 65535);
   if (!listen_port) return listen_port.fault();

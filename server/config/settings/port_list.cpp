@@ -57,6 +57,10 @@ void declare_peer_ports(const Settings& settings, const PortFacts& facts, std::v
   const auto declare = [&](Port port) {
     if (!learners.listen_host.empty()) port.host = learners.listen_host;
     if (learners.listen_on_all) port.host.clear();
+    const auto is_same = [&](const Port& other) {
+      return other.name == port.name && other.host == port.host && other.number == port.number;
+    };
+    if (std::ranges::any_of(ports, is_same)) return;
     if (peers.security) {
       port.tls = peers.security->tls;
       port.accepts_plaintext = peers.security->accepts_plain;

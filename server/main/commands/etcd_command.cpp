@@ -87,13 +87,19 @@ Result<etcd_entry::Cluster> stored_cluster(const std::string& data_dir, const st
   return cluster;
 }
 
-Result<etcd_entry::DataDirectory> inspect_data_dir(const std::string& data_dir,
+// The directory as it will be once the restore, or the removal of `member`, has been applied.
+Result<etcd_entry::DataDirectory> inspect_data_dir(const EtcdMemberDir& member,
+                                                   const RestoredDirectory& restored,
                                                    const std::string& config_file) {
+  const std::string& data_dir = member.place().data_dir;
   etcd_entry::DataDirectory directory;
+  directory.has_data = restored.is_pending();
+  if (restored.is_pending() || member.action() == etcd_entry::MemberAction::empty) return directory;
   const auto epoch = store::noted_epoch(store::posix_env(), data_dir + "/paddock");
   directory.has_data = !epoch || *epoch != 0;
   if (directory.has_data) directory.server_id = recorded_server_id(data_dir);
-  if (!std::filesystem::exists(config_file)) return directory;
+  if (!std::filesystem::exists(config_file) || member.action() == etcd_entry::MemberAction::forget_cluster)
+    return directory;
   auto cluster = stored_cluster(data_dir, config_file);
   if (!cluster) return cluster.fault();
   directory.cluster = std::move(*cluster);
@@ -102,8 +108,7 @@ Result<etcd_entry::DataDirectory> inspect_data_dir(const std::string& data_dir,
 
 Status write_start_files(const std::string& data_dir, const std::string& config_file,
                          const etcd_entry::Translation& translation) {
-  Status done = translation.may_bootstrap ? expect_no_etcd_peer(data_dir) : ok_status();
-  if (done) done = make_private_directory(data_dir);
+  Status done = make_private_directory(data_dir);
   for (const etcd_entry::AutoCertificate& certificate : translation.auto_certificates) {
     if (done) done = provide_certificate(certificate);
   }
@@ -120,42 +125,70 @@ Status write_start_files(const std::string& data_dir, const std::string& config_
   return ok_status();
 }
 
-Result<EtcdStart> prepare_data_dir(const etcd_entry::Flags& given) {
+// Fixes the choice in the flags, because the default depends on the name, which a restore may change.
+Status choose_data_dir(etcd_entry::Flags& flags, const etcd_entry::Environment& environment) {
+  constexpr const char* kVariable = "PADDOCK_DEFAULT_DATA_DIR";
+  if (!flags.text("data-dir").empty()) return ok_status();
+  const std::string fallback = etcd_entry::variable_of(environment, kVariable);
+  return flags.set(*etcd_entry::find_flag("data-dir"),
+                   fallback.empty() ? etcd_entry::data_dir_of(flags) : fallback,
+                   fallback.empty() ? "--data-dir" : kVariable);
+}
+
+// A `member` stands for data. If that is gone, the member may copy it from a leader, but must not start
+// empty.
+Status note_lost_store(const EtcdMemberDir& member, etcd_entry::Flags& flags,
+                       std::vector<std::string>& notices) {
+  const std::string& data_dir = member.place().data_dir;
+  if (!member.has_stamp() || std::filesystem::exists(data_dir + "/paddock")) return ok_status();
+  const std::string source = fmt::format(
+      "{0}/member has already been used, and {0}/paddock is missing (delete `member` to start empty)",
+      data_dir);
+  notices.push_back(source + "; this member waits for a leader's data");
+  return flags.set(*etcd_entry::find_flag("initial-cluster-state"), "existing", source);
+}
+
+// `moves` receives the notices of data that has been moved, also if the start then fails.
+Result<EtcdStart> prepare_data_dir(const etcd_entry::Flags& given, std::vector<std::string>& moves) {
   EtcdStart start;
   const etcd_entry::Environment environment = process_environment();
   auto flags = effective_flags(given, environment, start.notices);
   if (!flags) return flags.fault();
-  if (const std::string fallback = etcd_entry::variable_of(environment, "PADDOCK_DEFAULT_DATA_DIR");
-      !fallback.empty() && flags->text("data-dir").empty()) {
-    if (auto set = flags->set(*etcd_entry::find_flag("data-dir"), fallback, "PADDOCK_DEFAULT_DATA_DIR"); !set)
-      return set.fault();
-  }
+  if (auto chosen = choose_data_dir(*flags, environment); !chosen) return chosen.fault();
   store::StoreOptions store;
   store.data_dir = etcd_entry::data_dir_of(*flags);
-  store.data_log_dir = flags->text("wal-dir");
+  store.data_log_dir = flags->text("wal-dir", store.data_dir);
   store.lock_patience = {kStartPatience, [](std::string_view) {}};
-  const auto restored = RestoredDirectory::inspect({store.data_dir, store.data_log_dir});
-  if (!restored) return restored.fault();
-  if (auto adjusted = restored->adjust(*flags, start.notices); !adjusted) return adjusted.fault();
-  if (store.data_log_dir.empty()) store.data_log_dir = store.data_dir;
   if (auto unused = expect_unused_directories(store); !unused) return unused.fault();
+  const auto member = EtcdMemberDir::open({store.data_dir, store.data_log_dir}, moves);
+  if (!member) return member.fault();
+  const auto restored = RestoredDirectory::inspect(*member);
+  if (!restored) return restored.fault();
+  Status done = restored->adjust(*flags, start.notices);
+  if (done) done = note_lost_store(*member, *flags, start.notices);
+  if (!done) return done.fault();
 
   start.config_file = store.data_dir + "/etcd-entry/zoo.cfg";
-  const auto directory = restored->is_pending() ? etcd_entry::DataDirectory{true, {}, {}}
-                                                : inspect_data_dir(store.data_dir, start.config_file);
+  const auto directory = inspect_data_dir(*member, *restored, start.config_file);
   if (!directory) return directory.fault();
-  const auto translation = resolve_membership(*flags, environment, *directory, restored->is_pending());
+  auto translation =
+      resolve_membership(*flags, environment, *directory, member->keeps_store() && !restored->is_pending());
   if (!translation) return translation.fault();
-  Status written = restored->convert(translation->cluster.membership, start.notices);
-  if (written) written = write_start_files(store.data_dir, start.config_file, *translation);
-  if (written) written = record_membership(*flags);
-  if (written) written = restored->record();
-  if (!written) return written.fault();
+  if (translation->may_bootstrap) done = expect_no_etcd_peer(store.data_dir);
+  if (done) done = member->apply_removal(moves);
+  if (done) done = restored->convert(*member, translation->cluster.membership, moves);
+  if (done && translation->is_forced) done = force_new_cluster(*flags, *translation);
+  if (done) done = write_start_files(store.data_dir, start.config_file, *translation);
+  if (done) done = record_membership(*flags);
+  if (done) done = restored->record();
+  if (!done) return done.fault();
   if (translation->logs_to_stdout) dup2(STDOUT_FILENO, STDERR_FILENO);
   // A relative path that begins with "-" must not look like an option.
   start.config_file = std::filesystem::absolute(start.config_file);
   start.is_new_member = !directory->has_data || restored->awaits_first_leader();
+  start.member = *member;
   start.ignored_flags = translation->ignored_flags;
+  start.notices.insert(start.notices.end(), moves.begin(), moves.end());
   start.notices.insert(start.notices.end(), translation->notices.begin(), translation->notices.end());
   return start;
 }
@@ -182,9 +215,11 @@ EtcdStart prepare_etcd_start(const std::vector<std::string>& arguments) {
     return exit_with(
         0, fmt::format("etcd Version: {}\nPaddock Version: {}\n", etcd::kServerVersion, paddock_version()));
   }
-  auto start = prepare_data_dir(parsed->flags);
-  return start ? std::move(*start)
-               : exit_with(kEtcdFailure, fmt::format("etcd: {}\n", start.fault().message));
+  std::vector<std::string> lines;
+  auto start = prepare_data_dir(parsed->flags, lines);
+  if (start) return std::move(*start);
+  lines.push_back(start.fault().message);
+  return exit_with(kEtcdFailure, fmt::format("etcd: {}\n", fmt::join(lines, "\netcd: ")));
 }
 
 void log_etcd_notices(const EtcdStart& start) {

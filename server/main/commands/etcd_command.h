@@ -6,6 +6,7 @@
 //   DATA_DIR/initialize           for a new member of a new cluster
 //   DATA_DIR/etcd-entry/forced    while every start has --force-new-cluster
 //   DATA_DIR/etcd-entry/removed   written by the server when the cluster has removed this member
+//   DATA_DIR/member               for scripts that know etcd's layout (etcd_member_dir.h)
 //
 // It writes nothing if a flag is wrong, if etcd has run in the directory, or if a server is using it.
 // Threads: the main thread, before the log is opened. Blocks.
@@ -16,6 +17,8 @@
 #include <string_view>
 #include <vector>
 
+#include "server/main/commands/etcd_member_dir.h"
+
 namespace paddock {
 
 struct EtcdStart {
@@ -25,7 +28,8 @@ struct EtcdStart {
   std::string config_file{};
   std::vector<std::string> ignored_flags{};
   std::vector<std::string> notices{};
-  bool is_new_member = false;  // it has never served, and must stop if a peer is a real etcd
+  bool is_new_member = false;             // it has never served, and must stop if a peer is a real etcd
+  std::optional<EtcdMemberDir> member{};  // the server stamps it
 };
 
 // `program` is argv[0]. Names such as etcd-3.7 count too.

@@ -6,6 +6,7 @@
 #include <boost/asio/io_context.hpp>
 #include <filesystem>
 #include <utility>
+#include <vector>
 
 #include "protocol/membership/membership_lines.h"
 #include "server/config/atomic_file.h"
@@ -18,6 +19,8 @@
 #include "server/net/tls/tls_context.h"
 #include "server/recovery/forced_recovery.h"
 #include "server/store/directory/epoch_file.h"
+#include "server/store/directory/server_id_file.h"
+#include "server/store/store_opening.h"
 #include "server/zab/membership/reconfig.h"
 
 namespace paddock {
@@ -60,27 +63,70 @@ Status try_peer_ports(const Settings& settings) {
             ? Result<Endpoint>(Endpoint(boost::asio::ip::tcp::v4(), static_cast<uint16_t>(port.number)))
             : net::resolve_local(port.host, port.number, net::kOwnNamePatience);
     if (!endpoint) continue;  // the listener waits for its name
-    if (auto bound = reservation.reserve(*endpoint); !bound) return bound;
+    Status bound = reservation.reserve(*endpoint);
+    if (!bound && (settings.peers->bind_retries != 0 || !net::is_foreign_address(bound.fault())))
+      return bound;
   }
   return ok_status();
 }
 
-// Whether the stored cluster has a leader, and still expects this member at its address.
-bool is_cluster_running(const etcd_entry::Flags& flags, const etcd_entry::Environment& environment,
-                        const etcd_entry::DataDirectory& directory) {
-  const auto forced = etcd_entry::translate(flags, environment, directory);
-  if (!forced || !directory.cluster) return false;
-  const auto settings = provisional_settings(*forced);
+// The configurations in the checkpoint and the log that are newer than `version`, the oldest first.
+std::vector<zab::Membership> later_memberships(int64_t version, const znode::State& state,
+                                               const store::Recovered& recovered) {
+  std::vector<zab::Membership> found;
+  const auto add = [&](const auto& membership) {
+    if (membership && membership->version > version) found.push_back(*membership);
+  };
+  add(zab::parse_membership(state.config_text()));
+  for (const store::Append& record : recovered.tail) add(zab::membership_in(record.txn.view()));
+  return found;
+}
+
+bool does_peer_respond(const etcd_entry::Flags& flags, const etcd_entry::Environment& environment,
+                       const etcd_entry::DataDirectory& directory, const zab::Membership& members) {
+  const auto translation = etcd_entry::translate(flags, environment, directory);
+  if (!translation) return false;
+  const auto settings = provisional_settings(*translation);
   if (!settings) return false;
-  etcd_entry::MemberLookup lookup{{}, forced->cluster.own_server().value_or(zab::Member{}).quorum};
-  for (const auto& [id, member] : directory.cluster->membership.members) {
-    if (id.value != directory.cluster->self) lookup.peers.push_back(member);
+  etcd_entry::MemberLookup lookup;
+  for (const auto& [id, member] : members.members) {
+    if (id.value != translation->cluster.self) lookup.peers.push_back(member);
   }
   const auto answer = look_up_members(settings->peers.value_or(PeerSettings{}), lookup);
-  if (!answer) return false;
-  const zab::MemberDirectory reported = answer->value_or(zab::MemberDirectory{});
-  return reported.has_leader && reported.find(lookup.addresses) != nullptr;
+  return answer && answer->has_value();
 }
+
+// Why a flag that the last start had too must not act again. Empty: it acts.
+std::string obstacle_to_forcing_again(const etcd_entry::Flags& flags,
+                                      const etcd_entry::Environment& environment,
+                                      const etcd_entry::DataDirectory& directory) {
+  if (!directory.cluster) return "the other members are unknown";
+  // The files can lag behind the log.
+  store::StoreOptions options;
+  options.data_dir = etcd_entry::data_dir_of(flags);
+  std::error_code unknown;
+  if (!std::filesystem::equivalent(flags.text("wal-dir"), options.data_dir, unknown))
+    options.data_log_dir = flags.text("wal-dir");
+  znode::State state(recovery::options_for_any_tree());
+  const auto opened = store::open_store(store::posix_env(), options, state, store::OpenFor::exporting);
+  if (!opened) return "the data cannot be read: " + opened.fault().message;
+  auto memberships = later_memberships(directory.cluster->membership.version, state, opened->recovered);
+  memberships.insert(memberships.begin(), directory.cluster->membership);
+
+  std::string obstacle = etcd_entry::obstacle_to_forcing(memberships, ServerId{directory.cluster->self});
+  if (obstacle.empty() && does_peer_respond(flags, environment, directory, memberships.back()))
+    return "the other voter is running";
+  return obstacle;
+}
+
+// Stamps reveal a store that `paddock restore` has written since the last start, but only in a directory that
+// has them. A member of an ensemble has always recorded its id.
+bool has_run_with_store(const std::string& data_dir, const etcd_entry::DataDirectory& directory) {
+  return !directory.cluster || directory.cluster->is_alone() ||
+         store::read_server_id(store::posix_env(), data_dir + "/paddock").has_value();
+}
+
+}  // namespace
 
 // The version of the new configuration outranks those that the log and the lost members hold.
 Status force_new_cluster(const etcd_entry::Flags& flags, etcd_entry::Translation& translation) {
@@ -98,18 +144,25 @@ Status force_new_cluster(const etcd_entry::Flags& flags, etcd_entry::Translation
   return ok_status();
 }
 
-}  // namespace
-
 Result<etcd_entry::Translation> resolve_membership(const etcd_entry::Flags& flags,
                                                    const etcd_entry::Environment& environment,
-                                                   etcd_entry::DataDirectory directory,
-                                                   bool is_being_restored) {
+                                                   etcd_entry::DataDirectory directory, bool keeps_store) {
   const std::string data_dir = etcd_entry::data_dir_of(flags);
-  const bool keeps_data = directory.has_data && !is_being_restored;
-  const bool wants_force = keeps_data && flags.is_on(kForceNewCluster);
-  const bool is_repeated = std::filesystem::exists(force_marker(data_dir));
-  directory.is_forced = wants_force && !is_repeated;
-  if (directory.is_forced) directory.is_forced = !is_cluster_running(flags, environment, directory);
+  const bool keeps_data = directory.has_data && keeps_store && has_run_with_store(data_dir, directory);
+  std::string not_forced;
+  if (flags.is_on(kForceNewCluster)) {
+    if (!directory.has_data) {
+      not_forced = "this member has no data";
+    } else if (keeps_data && std::filesystem::exists(force_marker(data_dir))) {
+      if (const std::string obstacle = obstacle_to_forcing_again(flags, environment, directory);
+          !obstacle.empty()) {
+        not_forced = fmt::format(
+            "the last start had it too and {}; to force a recovery, stop all members and delete {}", obstacle,
+            force_marker(data_dir));
+      }
+    }
+    directory.is_forced = not_forced.empty();
+  }
   if (keeps_data && !directory.is_forced && std::filesystem::exists(removal_marker(data_dir))) {
     return make_fault(
         "the member has been permanently removed from the cluster; to use this machine again, delete {} and "
@@ -135,12 +188,9 @@ Result<etcd_entry::Translation> resolve_membership(const etcd_entry::Flags& flag
   }
   if (directory.is_forced) {
     if (const auto settings = provisional_settings(*translation); !settings) return settings.fault();
-    if (auto forced = force_new_cluster(flags, *translation); !forced) return forced.fault();
-  } else if (wants_force) {
-    translation->notices.push_back(fmt::format(
-        "{} is ignored, because {}; to force a recovery, stop all members and delete {}",
-        flags.source(kForceNewCluster),
-        is_repeated ? "the last start had it too" : "the cluster has a leader", force_marker(data_dir)));
+  } else if (!not_forced.empty()) {
+    translation->notices.push_back(
+        fmt::format("{} is ignored, because {}", flags.source(kForceNewCluster), not_forced));
   }
   return translation;
 }
@@ -157,14 +207,8 @@ Status record_membership(const etcd_entry::Flags& flags) {
 Status expect_no_later_members(const Settings& settings, const znode::State& state,
                                const store::Recovered& recovered) {
   if (settings.quorum) return ok_status();
-  const auto is_later = [&](const auto& membership) {
-    return membership && membership->version > settings.membership.version && membership->members.size() > 1;
-  };
-  const auto is_logged = [&](const store::Append& record) {
-    return is_later(zab::membership_in(record.txn.view()));
-  };
-  if (!is_later(zab::parse_membership(state.config_text())) &&
-      std::ranges::none_of(recovered.tail, is_logged))
+  const auto has_others = [](const zab::Membership& each) { return each.members.size() > 1; };
+  if (std::ranges::none_of(later_memberships(settings.membership.version, state, recovered), has_others))
     return ok_status();
   return make_fault("the cluster in {} has other members, so this member cannot run without its peer port",
                     settings.store.data_dir);

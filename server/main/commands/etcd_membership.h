@@ -15,12 +15,14 @@
 namespace paddock {
 
 // Like etcd_entry::translate(), but with these steps. An empty member in the state `existing` waits here
-// until a peer responds. A forced recovery changes the data only after the flags have been accepted.
-// `is_being_restored`: a snapshot is about to replace the data, so nothing is forced.
+// until a peer responds. It changes no data.
+// `keeps_store`: the last start had the same data, so its notes of a removal and of the flag apply.
 Result<etcd_entry::Translation> resolve_membership(const etcd_entry::Flags& flags,
                                                    const etcd_entry::Environment& environment,
-                                                   etcd_entry::DataDirectory directory,
-                                                   bool is_being_restored);
+                                                   etcd_entry::DataDirectory directory, bool keeps_store);
+
+// Changes the store so that this member continues alone. Requires: translation.is_forced.
+Status force_new_cluster(const etcd_entry::Flags& flags, etcd_entry::Translation& translation);
 
 // Records whether this start had --force-new-cluster. Requires: the translation has been written, so that a
 // start which is interrupted before that repeats the recovery.

@@ -4,11 +4,9 @@
 #include <fmt/ranges.h>
 #include <openssl/evp.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
+#include <algorithm>
 #include <array>
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <map>
 #include <sstream>
@@ -19,6 +17,7 @@
 #include "protocol/jute/endian.h"
 #include "server/config/atomic_file.h"
 #include "server/etcd/transfer/imported_nodes.h"
+#include "server/etcd_entry/cluster.h"
 #include "server/main/commands/etcd_files.h"
 #include "server/store/directory/epoch_file.h"
 #include "server/store/directory/lineage_file.h"
@@ -50,16 +49,22 @@ class RestoreHash {
   std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context_{EVP_MD_CTX_new(), EVP_MD_CTX_free};
 };
 
-// A directory that cannot be listed counts as holding something.
-bool has_entry(const std::string& directory, std::string_view extension = "") {
+std::string modification_time(const std::string& path) {
+  std::error_code unknown;
+  return std::to_string(std::filesystem::last_write_time(path, unknown).time_since_epoch().count());
+}
+
+}  // namespace
+
+bool has_wal_file(const std::string& directory) {
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(directory, error)) {
-    if (extension.empty() || entry.path().extension() == extension) return true;
+    if (entry.path().extension() == ".wal") return true;
   }
   return error && error != std::errc::no_such_file_or_directory && error != std::errc::not_a_directory;
 }
 
-// It survives a rename, chown and touch, but no copy. Inode numbers alone are reused.
+// Inode numbers alone are reused.
 std::string file_identity(const std::string& path) {
   struct statx status {};
   if (statx(AT_FDCWD, path.c_str(), 0, STATX_INO | STATX_BTIME, &status) != 0) return "none";
@@ -67,36 +72,29 @@ std::string file_identity(const std::string& path) {
   return fmt::format("{}@{}.{}", status.stx_ino, status.stx_btime.tv_sec, status.stx_btime.tv_nsec);
 }
 
-Status rename_if_there(const std::string& from, const std::string& to) {
-  store::Env& env = store::posix_env();
-  const auto exists = env.exists(from);
-  if (!exists || !*exists) return exists ? ok_status() : exists.fault();
-  const Status renamed = env.rename(from, to);
-  return renamed ? env.sync_directory(std::filesystem::path(from).parent_path()) : renamed;
+Status record_as_converted(const std::string& data_dir, const std::string& content) {
+  return config::write_atomically(data_dir + "/etcd-entry/restored",
+                                  fmt::format("{}\n{}\n{}\n{}\n", file_identity(data_dir + "/member/snap"),
+                                              modification_time(data_dir + "/member/snap/db"),
+                                              file_identity(data_dir + "/etcd-entry"), content));
 }
 
-}  // namespace
-
-Result<RestoredDirectory> RestoredDirectory::inspect(const recovery::ServerPlace& place) {
-  RestoredDirectory directory(place);
-  Status done = directory.read_wal();
+Result<RestoredDirectory> RestoredDirectory::inspect(const EtcdMemberDir& member) {
+  RestoredDirectory directory(member.place());
+  if (member.has_stamp()) return directory;
+  Status done = directory.read_wal(member.action() == etcd_entry::MemberAction::read_etcd_files);
   if (done && directory.wal_) done = directory.read_database();
   if (done) return directory;
   std::error_code unknown;
   if (!std::filesystem::exists(directory.entry_directory() + "/restored", unknown)) return done.fault();
   return make_fault(
-      "etcd's files in {0} have changed since Paddock started from them. To continue with Paddock's data, "
-      "move {0}/member and any .wal files away. To discard it instead: {1}",
-      place.data_dir, done.fault().message);
+      "etcd's files in {} have changed since Paddock last started. {}; move any .wal files away too. To "
+      "discard that data instead: {}",
+      member.place().data_dir, member.how_to_continue(), done.fault().message);
 }
 
-Status RestoredDirectory::read_wal() {
-  for (const std::string& directory : {place_.data_dir, place_.log_dir}) {
-    if (access(directory.c_str(), R_OK | X_OK) == 0 || errno == ENOENT) continue;
-    return make_fault("{} cannot be opened: {}", directory, std::strerror(errno));
-  }
-  const bool has_member = has_entry(place_.data_dir + "/member");
-  const bool has_wal_dir = !place_.log_dir.empty() && has_entry(place_.log_dir, ".wal");
+Status RestoredDirectory::read_wal(bool has_member) {
+  const bool has_wal_dir = place_.log_dir != place_.data_dir && has_wal_file(place_.log_dir);
   if (!has_member && !has_wal_dir) return ok_status();
   auto wal = etcd_snapshot::summarize_wal(has_wal_dir ? place_.log_dir : place_.data_dir + "/member/wal");
   if (wal && wal->is_fresh_restore()) {
@@ -118,10 +116,8 @@ Status RestoredDirectory::read_database() {
     std::istringstream(*text) >> recorded_.database >> recorded_.modified >> recorded_.directory >>
         recorded_.content;
   }
-  std::error_code unknown;
-  const auto modified = std::filesystem::last_write_time(path, unknown).time_since_epoch().count();
   // Tools such as rsync replace a file in place, but only a restore replaces its directory.
-  found_ = {file_identity(place_.data_dir + "/member/snap"), std::to_string(modified),
+  found_ = {file_identity(place_.data_dir + "/member/snap"), modification_time(path),
             file_identity(entry_directory()), recorded_.content};
   const bool is_recorded = !recorded_.content.empty();
   if (is_recorded && found_ == recorded_) return ok_status();
@@ -169,7 +165,9 @@ bool RestoredDirectory::store_has_token() const {
 }
 
 bool RestoredDirectory::awaits_first_leader() const {
-  if (!wal_) return false;
+  std::error_code unknown;
+  if (!wal_ && !std::filesystem::exists(place_.data_dir + "/member/snap/" + kRestoredDatabase, unknown))
+    return false;
   const auto epoch = store::noted_epoch(store::posix_env(), place_.data_dir + "/paddock");
   return epoch && *epoch <= kRestoredEpoch;
 }
@@ -189,15 +187,22 @@ Status RestoredDirectory::adjust(etcd_entry::Flags& flags, std::vector<std::stri
       for (const std::string& url : member.peer_urls)
         members.push_back(fmt::format("{}={}", member.name, url));
     }
-    // A lone member keeps the name and URL of its flags, because etcdutl is often run without them.
     const bool is_alone = wal_->members.size() == 1;
     values["initial-cluster"] = is_alone ? "" : fmt::format("{}", fmt::join(members, ","));
     notices.push_back("the members are those that `etcdutl snapshot restore` was given: " +
                       (is_alone ? "only this one" : values["initial-cluster"]));
     const etcd_snapshot::WalMember& self = wal_->members.at(wal_->member_id);
-    if (!is_alone && flags.text("name", "default") != self.name)
+    const std::string name = flags.text("name", self.name);
+    const auto has_name = [&](const auto& entry) { return entry.second.name == name; };
+    if (name != self.name && std::ranges::any_of(wal_->members, has_name))
       return flags.fault("name", fmt::format("the data directory was restored for '{}'", self.name));
-    if (!is_alone || flags.text("initial-advertise-peer-urls").empty()) {
+    // etcdutl is often run without a name and a URL. Its defaults do not replace the flags of a lone member.
+    if (!is_alone || self.name != "default") {
+      values["name"] = self.name;
+      if (name != self.name) notices.push_back(etcd_entry::name_notice(flags, self.name));
+    }
+    if (!is_alone || self.peer_urls != std::vector<std::string>{etcd_entry::kDefaultPeerUrl} ||
+        flags.text("initial-advertise-peer-urls").empty()) {
       values["initial-advertise-peer-urls"] = fmt::format("{}", fmt::join(self.peer_urls, ","));
     }
   }
@@ -207,37 +212,14 @@ Status RestoredDirectory::adjust(etcd_entry::Flags& flags, std::vector<std::stri
   return ok_status();
 }
 
-// Returns the new path of the data, or "" if there was none. `paddock histories` lists such directories.
-Result<std::string> RestoredDirectory::quarantine() const {
-  namespace fs = std::filesystem;
-  const std::string log_dir = place_.log_dir.empty() ? place_.data_dir : place_.log_dir;
-  std::error_code unknown;
-  // Seeding reuses the directories of an interrupted attempt, so that a restart loop does not fill the disk.
-  if (!store::expect_no_seeding(store::posix_env(), place_.data_dir + "/paddock")) return std::string();
-  const bool has_data = fs::exists(place_.data_dir + "/paddock", unknown);
-  const bool has_log = fs::exists(log_dir + "/paddock", unknown);
-  std::string name;
-  for (int number = 1; name.empty(); ++number) {
-    name = fmt::format("/paddock-{}", number);
-    if (fs::exists(place_.data_dir + name, unknown) || (has_log && fs::exists(log_dir + name, unknown)))
-      name.clear();
-  }
-  Status done = rename_if_there(log_dir + "/paddock", log_dir + name);
-  if (done) done = rename_if_there(place_.data_dir + "/paddock", place_.data_dir + name);
-  if (done && has_data) done = rename_if_there(entry_directory(), place_.data_dir + name + "/etcd-entry");
-  if (!done) return done.fault();
-  fs::remove_all(entry_directory(), unknown);
-  fs::remove(place_.data_dir + "/initialize", unknown);
-  return has_data ? place_.data_dir + name : std::string();
-}
-
-Status RestoredDirectory::convert(const zab::Membership& members, std::vector<std::string>& notices) const {
+Status RestoredDirectory::convert(const EtcdMemberDir& member, const zab::Membership& members,
+                                  std::vector<std::string>& notices) const {
   if (!is_pending()) return ok_status();
+  const bool is_interrupted = !store::expect_no_seeding(store::posix_env(), place_.data_dir + "/paddock");
   // An earlier start has failed between the conversion and its record.
-  if (recorded_.content.empty() && store_has_token() &&
-      store::expect_no_seeding(store::posix_env(), place_.data_dir + "/paddock"))
-    return ok_status();
-  const auto kept = quarantine();
+  if (recorded_.content.empty() && store_has_token() && !is_interrupted) return ok_status();
+  // Seeding reuses the directories of an interrupted attempt, so that a restart loop does not fill the disk.
+  const auto kept = is_interrupted ? std::string() : member.set_aside();
   if (!kept) return kept.fault();
   notices.push_back(fmt::format("this member starts from the snapshot in {}/member, at revision {}{}",
                                 place_.data_dir, etcd::current_revision(*state_),
@@ -253,9 +235,7 @@ Status RestoredDirectory::convert(const zab::Membership& members, std::vector<st
 
 Status RestoredDirectory::record() const {
   if (!wal_ || found_ == recorded_) return ok_status();
-  return config::write_atomically(entry_directory() + "/restored",
-                                  fmt::format("{}\n{}\n{}\n{}\n", found_.database, found_.modified,
-                                              file_identity(entry_directory()), found_.content));
+  return record_as_converted(place_.data_dir, found_.content);
 }
 
 }  // namespace paddock

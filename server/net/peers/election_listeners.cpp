@@ -1,5 +1,6 @@
 #include "server/net/peers/election_listeners.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -17,14 +18,21 @@ ElectionListeners::ElectionListeners(boost::asio::io_context& io, OnSocket on_so
       resolver_(io.get_executor()) {}
 
 Status ElectionListeners::open(const ElectionMeshOptions& options) {
+  // Several own addresses can lead to one listener.
+  const auto add = [this](const PeerAddress& address, Use use) {
+    const auto is_same = [&](const Entry& entry) {
+      return entry.address.host == address.host && entry.address.port == address.port;
+    };
+    if (std::ranges::none_of(entries_, is_same)) entries_.emplace_back(io_, address, use);
+  };
   for (PeerAddress own : options.own) {
     if (!options.listen_host.empty()) own.host = options.listen_host;
     if (options.listen_on_all) own.host = "0.0.0.0";
     if (own.shared_port != 0) {
       const int32_t port = options.listen_port != 0 ? options.listen_port : own.shared_port;
-      entries_.emplace_back(io_, PeerAddress{own.host, port}, Use::shared);
+      add({own.host, port}, Use::shared);
     }
-    entries_.emplace_back(io_, own, own.shared_port != 0 ? Use::fallback : Use::election);
+    add(own, own.shared_port != 0 ? Use::fallback : Use::election);
   }
   for (Entry& entry : entries_) {
     if (auto opened = open_entry(entry); !opened) return opened;

@@ -67,6 +67,13 @@ std::optional<PeerAddress> usable(std::string_view text) {
   return address;
 }
 
+// Replaces the id with one that no configuration has. That id is negative, so the address must
+// go unless the caller waits to be called back.
+quorum::ElectionHello as_stranger(const quorum::ElectionHello& hello, ServerId self) {
+  const ServerId id{INT32_MIN - (hello.server.value & INT32_MAX)};
+  return {id, hello.server < self ? hello.address : ""};
+}
+
 }  // namespace
 
 struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl> {
@@ -89,6 +96,8 @@ struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl
   void greet(const std::string& remote, Stream stream, bool is_shared);
   void greeted(const std::string& remote, Result<quorum::ElectionHello> hello, Stream stream,
                std::string_view behind);
+  bool has_later_config(const quorum::ElectionHello& hello) const;
+  bool awaits_call_elsewhere(const quorum::ElectionHello& hello) const;
   void log_in(const std::string& remote, const quorum::ElectionHello& hello, Stream stream,
               std::string_view behind);
   void verify(const std::string& remote, const quorum::ElectionHello& hello, Stream stream,
@@ -188,15 +197,33 @@ void ElectionMesh::Impl::greet(const std::string& remote, Stream stream, bool is
 void ElectionMesh::Impl::greeted(const std::string& remote, Result<quorum::ElectionHello> hello,
                                  Stream stream, std::string_view behind) {
   if (!hello) return dropped(remote, hello.fault());
+  bool has_other_certificate = false;
   if (stream.tls() != nullptr) {
     const auto verified = options_.security->verify_caller(hello->server, PeerProof::of(stream));
-    if (!verified) {
+    has_other_certificate = !verified;
+    if (!verified && !has_later_config(*hello)) {
       stream.end_gently();  // what it reads is that we have hung up, not that the network broke
       return dropped(remote, verified.fault());
     }
   }
+  if (has_other_certificate || awaits_call_elsewhere(*hello)) *hello = as_stranger(*hello, options_.self);
   if (options_.logins) return log_in(remote, *hello, std::move(stream), behind);
   verify(remote, *hello, std::move(stream), behind);
+}
+
+bool ElectionMesh::Impl::has_later_config(const quorum::ElectionHello& hello) const {
+  const auto claim = quorum::claim_in(hello.address);
+  return options_.verifies_addresses && claim && claim->config_version > claim_.config_version;
+}
+
+bool ElectionMesh::Impl::awaits_call_elsewhere(const quorum::ElectionHello& hello) const {
+  const auto known = configured_.find(hello.server);
+  const auto address = usable(hello.address);
+  if (known == configured_.end() || !address || options_.self < hello.server || !has_later_config(hello))
+    return false;
+  return std::ranges::none_of(known->second, [&](const PeerAddress& each) {
+    return each.host == address->host && each.port == address->port;
+  });
 }
 
 void ElectionMesh::Impl::log_in(const std::string& remote, const quorum::ElectionHello& hello, Stream stream,

@@ -16,6 +16,9 @@
 //    queued.
 // 4. With `verifies_addresses`, a caller that fails the check (address_verifier.h) is not heard, and does not
 //    displace the member's connection.
+// 5. With `verifies_addresses`, a caller with a later configuration may have moved. If its certificate, or
+//    the address at which it awaits the call, is not the configured one, it is heard as a stranger. It then
+//    has no vote, but can report that configuration.
 #pragma once
 
 #include <cstdint>

@@ -138,8 +138,11 @@ struct LearnerLinks::Impl : LearnerLinkOwner, std::enable_shared_from_this<Impl>
 
 Status LearnerLinks::Impl::listen() {
   if (!listeners_.empty()) return ok_status();
+  std::set<int32_t> ports;
   for (PeerAddress address : options_.own) {
     if (!options_.listen_host.empty()) address.host = options_.listen_host;
+    const bool has_one_host = options_.listen_on_all || !options_.listen_host.empty();
+    if (has_one_host && !ports.insert(address.port).second) continue;
     if (auto opened = open(address); !opened) {
       listeners_.clear();
       return make_fault("quorum port: {}", opened.fault().message);

@@ -140,6 +140,53 @@ TEST_CASE("a member with data keeps its cluster, whatever the initial flags say"
   CHECK_THAT(refusal("--name=a", {}, after_running(kThreeWithTls)), Catch::Contains("all use https"));
 }
 
+TEST_CASE("a member with data keeps its name and peer URL, unless they are etcd's defaults") {
+  const std::string listen = " --listen-peer-urls=http://0.0.0.0:2380";
+  const std::string other = "--name=other --initial-advertise-peer-urls=http://other:2380";
+  const bool is_alone = GENERATE(true, false);
+  DataDirectory directory = after_running(is_alone ? "--name=a --initial-advertise-peer-urls=http://h1:2380"
+                                                   : std::string("--name=a") + kThree);
+  directory.is_forced = GENERATE(true, false);
+  for (const std::string& line : {listen, other + listen}) {
+    const config::Config config = config_of(line, {}, directory);
+    CHECK(config.property("paddock.etcd.name") == "a");
+    CHECK_THAT(config.property("paddock.ownServer").value_or(""), Catch::StartsWith("h1:2380:"));
+  }
+  const config::Config corrected = config_of(other + listen, {}, after_running(""));
+  CHECK(corrected.property("paddock.etcd.name") == "other");
+  CHECK(corrected.property("paddock.etcd.advertisePeerUrl") == "http://other:2380");
+}
+
+TEST_CASE("a repeated --force-new-cluster may act only on the older of two voters") {
+  const auto obstacle = [](int64_t self, const std::vector<std::vector<int64_t>>& configurations) {
+    std::vector<zab::Membership> memberships;
+    for (const auto& ids : configurations) {
+      zab::Membership& membership = memberships.emplace_back();
+      for (const int64_t id : ids) membership.members[ServerId{id}].id = ServerId{id};
+    }
+    return obstacle_to_forcing(memberships, ServerId{self});
+  };
+  CHECK(obstacle(2, {{2, 4}}).empty());
+  CHECK(obstacle(2, {{2}, {2, 4}}).empty());
+  CHECK_THAT(obstacle(4, {{2, 4}}), Catch::Contains("older"));
+  CHECK_THAT(obstacle(2, {{2}}), Catch::Contains("only voter"));
+  CHECK_THAT(obstacle(2, {{2, 4}, {2, 4, 5}}), Catch::Contains("quorum"));
+  CHECK_THAT(obstacle(2, {{2, 4}, {4}}), Catch::Contains("quorum"));
+}
+
+TEST_CASE("the listen URLs decide what a member with several peer URLs opens") {
+  const std::string line =
+      "--initial-advertise-peer-urls=http://10.0.0.1:2380,http://192.0.2.1:12380 --listen-peer-urls=";
+  const config::Config all = config_of(line + "http://0.0.0.0:2380");
+  CHECK(all.flag("quorumListenOnAllIPs", false));
+  CHECK(all.property("paddock.peerListenPort") == "2380");
+  const config::Config one = config_of(line + "http://172.17.0.2:2390");
+  CHECK(one.property("paddock.peerListenAddress") == "172.17.0.2");
+  CHECK(one.property("paddock.peerListenPort") == "2390");
+  CHECK(config_of(line + "http://10.0.0.1:2380,http://127.0.0.1:2380").property("electionPortBindRetry") ==
+        "0");
+}
+
 TEST_CASE("an empty member takes the id that its peers have for its URL, and never bootstraps beside them") {
   const std::string line = std::string("--name=a") + kThree;
   CHECK(translated(line)->cluster.lookup.peers.size() == 2);

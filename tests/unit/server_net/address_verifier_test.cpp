@@ -71,6 +71,22 @@ TEST_CASE("A caller with a later configuration is heard from an address that is 
   CHECK(servers.other.refusals.empty());
 }
 
+TEST_CASE("A smaller id with a later configuration is called back at its new address, but has no vote") {
+  TwoClaimants servers(1);
+  servers.other.settle_port();
+  servers.member.stop();
+  TwoClaimants::set_peer(servers.other, 2, servers.verifier, 7);
+  servers.call(servers.other, 1);
+  servers.until([&] { return !servers.verifier.heard.empty(); });
+  CHECK(servers.verifier.heard.front().from < 0);
+  TwoClaimants::set_peer(servers.verifier, 1, servers.other, 7);
+  servers.verifier.mesh->send(ServerId{1}, vote(2));
+  servers.until([&] {
+    servers.call(servers.other, 2);
+    return servers.was_heard(2);
+  });
+}
+
 TEST_CASE("A malformed claim is none, and a refusal is safe to print") {
   CHECK(quorum::claim_in("a:1|paddock/5/6/later") == quorum::MemberClaim{5, 6});
   for (const char* address : {"a:1", "a:1|b:2", "a:1|paddock/", "a:1|paddock/5", "a:1|paddock/x/6"})
