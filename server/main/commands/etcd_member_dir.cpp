@@ -283,7 +283,7 @@ Status EtcdMemberDir::stamp() {
   if (!has_stamp()) stamp.id = fmt::format("{:016x}", recovery::system_context().token);
   // At each step the store has the id of `member`, and no higher serial number.
   Status done = ok_status();
-  for (const std::string& file : {path(kStoreStamp), place_.log_dir + "/" + kStoreStamp}) {
+  for (const std::string& file : {path(kStoreStamp), fmt::format("{}/{}", place_.log_dir, kStoreStamp)}) {
     if (done && stamp_in(file).id != stamp.id) done = write_stamp(file, stamp);
   }
   for (const char* directory : {"member", "member/snap", "member/wal"}) {

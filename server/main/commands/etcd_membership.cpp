@@ -101,7 +101,11 @@ std::string obstacle_to_forcing_again(const etcd_entry::Flags& flags,
                                       const etcd_entry::Environment& environment,
                                       const etcd_entry::DataDirectory& directory) {
   if (!directory.cluster) return "the other members are unknown";
-  // The files can lag behind the log.
+  const ServerId self{directory.cluster->self};
+  std::vector<zab::Membership> memberships = {directory.cluster->membership};
+  std::string obstacle = etcd_entry::obstacle_to_forcing(memberships, self);
+  // The files can lag behind the log. Reading that takes long, and removes no obstacle but a lone member's.
+  if (!obstacle.empty() && memberships.front().voter_count() > 1) return obstacle;
   store::StoreOptions options;
   options.data_dir = etcd_entry::data_dir_of(flags);
   std::error_code unknown;
@@ -110,10 +114,9 @@ std::string obstacle_to_forcing_again(const etcd_entry::Flags& flags,
   znode::State state(recovery::options_for_any_tree());
   const auto opened = store::open_store(store::posix_env(), options, state, store::OpenFor::exporting);
   if (!opened) return "the data cannot be read: " + opened.fault().message;
-  auto memberships = later_memberships(directory.cluster->membership.version, state, opened->recovered);
-  memberships.insert(memberships.begin(), directory.cluster->membership);
-
-  std::string obstacle = etcd_entry::obstacle_to_forcing(memberships, ServerId{directory.cluster->self});
+  for (zab::Membership& later : later_memberships(memberships.front().version, state, opened->recovered))
+    memberships.push_back(std::move(later));
+  obstacle = etcd_entry::obstacle_to_forcing(memberships, self);
   if (obstacle.empty() && does_peer_respond(flags, environment, directory, memberships.back()))
     return "the other voter is running";
   return obstacle;
