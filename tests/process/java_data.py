@@ -4,8 +4,10 @@
   java_data.py SERVER [--directory DIR] [--apache apache-3.9.5] [test names]         SERVER: a paddockd
 """
 import shutil
+import struct
 import subprocess
 import sys
+import zlib
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -88,6 +90,34 @@ def fill(session, root):
 def digest_mismatches(address):
     line = [line for line in four_letter(address, "mntr").splitlines() if "digest_mismatches_count" in line]
     return int(line[0].split("\t")[1]) if line else 0
+
+
+def write_damaged_data(data):
+    """Files as defects of ZooKeeper have left them: ephemeral nodes without a session, and a wrong quota usage."""
+    live, missing, closed = (0x100_00aa_0000_0000 + number for number in range(3))
+    anyone = [(31, "world", "anyone")]
+    quota = "/zookeeper/quota/app"
+    nodes = [("", b"", 0), ("/app", b"", 0), ("/app/live", b"a", live), ("/app/missing", b"bb", missing), ("/missing", b"", missing),
+             ("/zookeeper", b"", 0), (LOCAL, b"", 0), ("/zookeeper/quota", b"", 0), (quota, b"", 0),
+             (f"{quota}/zookeeper_limits", b"count=9,bytes=-1", 0), (f"{quota}/zookeeper_stats", b"count=77,bytes=77", 0)]
+    snapshot = Writer().raw(b"ZKSN").int(2).long(-1).int(2).long(live).int(TIMEOUT_MS).long(closed).int(TIMEOUT_MS)
+    snapshot.int(1).long(1).acl(anyone)
+    for path, content, owner in nodes:
+        snapshot.text(path).buffer(content).long(1).raw(struct.pack(">qqqqiiiqq", 1, 1, 0, 0, 0, 0, 0, owner, 1))
+    body = snapshot.text("/").bytes()
+    (data / "version-2").mkdir(parents=True)
+    (data / "version-2/snapshot.100000001").write_bytes(body + Writer().long(zlib.adler32(body)).text("/").bytes())
+    late_create = Writer().text("/app/late").buffer(b"ccc").acl(anyone).raw(b"\1").int(1).bytes()
+    log = Writer().raw(b"ZKLG").int(2).long(0)
+    for zxid, (op, record) in enumerate([(-11, b""), (1, late_create)], 0x100000002):
+        txn = Writer().long(closed).int(1).long(zxid).long(0).int(op).raw(record).bytes()
+        log.long(zlib.adler32(txn)).buffer(txn).raw(b"B")
+    (data / "version-2/log.100000002").write_bytes(log.bytes())
+
+
+def without_pzxid(tree):
+    """ZooKeeper cleans up at the last zxid, and Paddock at new ones."""
+    return {path: (data, acl, [field for field in stat if field[0] != "pzxid"]) for path, (data, acl, stat) in tree.items()}
 
 
 class OnOneDisk(ServerCase):
@@ -198,6 +228,16 @@ class JavaData(OnOneDisk):
         self.assertGreater(len(list(Path(java.settings["dataDir"]).glob("version-2/snapshot.*"))), 5)
         paddock = self.paddock(java).start()
         self.assert_same_tree(paddock.address, expected)
+
+    def test_damaged_data_is_cleaned_up_as_apache_does_it(self):
+        trees = []
+        for name, program in (("apache", cases.options.apache), ("paddock", cases.options.server)):
+            server = self.server(program, name)
+            write_damaged_data(Path(server.settings["dataDir"]))
+            trees.append(without_pzxid(Administrator(server.start().address).tree()))
+        self.assertEqual([path for path in sorted(trees[0]) if path.startswith("/app/")], ["/app/live"])
+        self.assertEqual(trees[1], trees[0])
+        self.assertEqual(digest_mismatches(server.address), 0)
 
     def test_a_paddock_server_that_was_killed_is_exported_whole(self):
         paddock = self.server(cases.options.server).start()

@@ -1,5 +1,6 @@
 #include "server/replica/leader/leader_role.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "protocol/client/records.h"
@@ -9,6 +10,17 @@
 namespace paddock::replica {
 
 using client::OpCode;
+
+namespace {
+
+// Without extendedTypesEnabled, or emulate353TTLNodes for 3.5.3's mark, a TTL node looks like an ephemeral
+// one. A session id has its server's clock in the bits between the mark and the TTL.
+bool may_be_ttl_mark(int64_t owner) {
+  const uint64_t mark = static_cast<uint64_t>(owner) & ~client::kTtlMask;
+  return mark == client::kTtlMark || mark == static_cast<uint64_t>(client::kContainerOwner);
+}
+
+}  // namespace
 
 LeaderRole::LeaderRole(const LeaderOptions& options, zab::Engine& engine, const znode::State& state,
                        Planner& planner)
@@ -29,6 +41,22 @@ void LeaderRole::start(Now now) {
   });
   expiry_.start(now.monotonic);
   reaper_.start(now.monotonic);
+  close_missing_sessions(now);
+}
+
+// Imported data can hold such nodes. An Apache leader deletes them only from its own tree, without a
+// transaction. A forgotten setting must not delete TTL nodes, and no transaction deletes a node with
+// children.
+void LeaderRole::close_missing_sessions(Now now) {
+  const znode::Tree& tree = state_.tree();
+  const auto has_children = [&](znode::NodeIndex node) { return tree.child_count(node) > 0; };
+  std::vector<int64_t> owners = tree.ephemeral_owners();
+  std::erase_if(owners, [&](int64_t owner) {
+    return state_.has_session(SessionId{owner}) || may_be_ttl_mark(owner) ||
+           std::ranges::any_of(tree.ephemerals_of(owner), has_children);
+  });
+  std::ranges::sort(owners);
+  for (const int64_t owner : owners) writes_.submit({{SessionId{owner}, Xid{}, OpCode::close_session}}, now);
 }
 
 void LeaderRole::stop() {

@@ -24,7 +24,8 @@ class LeaderRole final : public Route {
   // All references must outlive the role.
   LeaderRole(const LeaderOptions& options, zab::Engine& engine, const znode::State& state, Planner& planner);
 
-  // Restarts the timers of all sessions. No session has an owner yet.
+  // Restarts the timers of all sessions. No session has an owner yet. Proposes the deletion of ephemeral
+  // nodes whose session does not exist.
   void start(Now now);
   void stop();
   void tick(Now now);
@@ -44,6 +45,7 @@ class LeaderRole final : public Route {
   LearnerRequests& learners() { return learners_; }
 
  private:
+  void close_missing_sessions(Now now);
   void reap(Now now);
 
   const znode::State& state_;
