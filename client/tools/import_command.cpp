@@ -87,19 +87,20 @@ class TreeImport {
   }
 
   Status add(const SourceNode& node, znode::SnapshotLoader& loader) {
-    const auto& [data, is_null, stat] = node.content;
+    const std::string_view path = node.path.view();
+    const Stat& stat = node.stat;
     const int64_t counter = shell::sequence_counter(stat, source_.rule);
     if (counter > INT32_MAX) {
       const std::string problem =
-          fmt::format("The sequence counter of {} may exceed 2^31, where Paddock's end", node.path);
+          fmt::format("The sequence counter of {} may exceed 2^31, where Paddock's end", path);
       if (!arguments_.has(kAllowExhaustedFlag.name))
         return make_fault("{}. If it gets no sequential children, add {}", problem, kAllowExhaustedFlag.name);
       shell_.complain(problem);
     }
     ++nodes_;
-    largest_bytes_ = std::max(largest_bytes_, node.path.size() + data.size());
-    return loader.node(node.path == "/" ? std::string_view() : node.path,
-                       is_null ? jute::Buffer() : jute::Buffer(data), node.acl,
+    largest_bytes_ = std::max(largest_bytes_, path.size() + node.data.size());
+    return loader.node(path == "/" ? std::string_view() : path,
+                       node.is_null ? jute::Buffer() : jute::Buffer(node.data.view()), node.acl,
                        {.czxid = stat.czxid,
                         .mzxid = stat.mzxid,
                         .ctime = stat.ctime,

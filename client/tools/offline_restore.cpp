@@ -33,6 +33,11 @@ int64_t estimated_age_ms(const znode::State& state) {
   return changed_ms > 0 ? std::max<int64_t>(0, shell::clock_ms() - changed_ms) : 0;
 }
 
+// An index that grows with the tree costs a cache miss for each node, and more as it outgrows the caches.
+store::JavaSnapshotIntake offline_intake() {
+  return {options_for_any_tree(), INT32_MAX, znode::SnapshotLoader::Index::at_last};
+}
+
 class OfflineRestore {
  public:
   OfflineRestore(shell::Shell& shell, const shell::Arguments& arguments)
@@ -73,7 +78,7 @@ class OfflineRestore {
     shell::BackupChoice choice(shell_, folder);
     if (const ExitCode code = choice.choose(arguments_); code != ExitCode::ok) return code;
     note_later_backups(folder, choice.name());
-    store::JavaSnapshotIntake intake(options_for_any_tree(), INT32_MAX);
+    store::JavaSnapshotIntake intake = offline_intake();
     const ExitCode code = choice.read([&](std::string_view block) { return intake.feed(block, false); });
     if (code != ExitCode::ok) return code;
     if (const Status whole = intake.feed({}, true); !whole) return choice.refuse_damaged(whole.fault());
@@ -104,7 +109,7 @@ class OfflineRestore {
   Status note_revision(const shell::BackupFolder& folder, const std::string& name) {
     const auto backup = folder.read(name);
     if (!backup) return backup.fault();
-    store::JavaSnapshotIntake intake(options_for_any_tree(), INT32_MAX);
+    store::JavaSnapshotIntake intake = offline_intake();
     for (const shell::BackupBlock& block : backup->blocks) {
       const auto bytes = folder.read(block);
       if (!bytes) return bytes.fault();
@@ -124,7 +129,7 @@ class OfflineRestore {
       return shell_.wrong_usage("--at selects one of a directory's backups, but --from names a file");
     if (is_etcd_snapshot(from_)) return load_etcd_file();
     std::ifstream file(from_, std::ios::binary);
-    store::JavaSnapshotIntake intake(options_for_any_tree(), INT32_MAX);
+    store::JavaSnapshotIntake intake = offline_intake();
     for (std::string piece(size_t{1} << 20, '\0'); !file.eof();) {
       if (shell::interrupt::requested()) return shell_.interrupted();
       file.read(piece.data(), static_cast<std::streamsize>(piece.size()));

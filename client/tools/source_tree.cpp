@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "client/shell/input/interrupt.h"
 #include "client/shell/output/progress.h"
@@ -25,7 +26,7 @@ class SourceReader {
     if (!traits) return refuse(traits.err, "/");
     tree_.rule = traits.value.rule;
     has_keeper_nodes_ = traits.value.has_keeper_nodes;
-    tree_.nodes.push_back({"/"});
+    tree_.nodes.push_back({paths_.copy("/")});
     if (const ExitCode code = each_batch("nodes read", 0, &SourceReader::read); code != ExitCode::ok)
       return code;
     shell_.complain(fmt::format("Read {} nodes; checking that none has changed", tree_.nodes.size()));
@@ -93,25 +94,31 @@ class SourceReader {
   // they may outlive an interrupted command.
   template <class T, class Send>
   ExitCode request(const Batch& batch, Send send, ExitCode (SourceReader::*take)(SourceNode&, T&)) {
-    std::vector<std::string> paths;
+    std::vector<Bytes> paths;
     paths.reserve(batch.size());
     for (const SourceNode* node : batch) paths.push_back(node->path);
     auto responses = shell_.zk().call_each<T>(
         batch.size(), [paths = std::move(paths), send](Client& client, size_t i, Callback<T> done) {
-          send(client, paths[i], std::move(done));
+          send(client, std::string(paths[i].view()), std::move(done));
         });
     for (size_t i = 0; i < batch.size(); ++i) {
       const ExitCode code = responses[i] ? (this->*take)(*batch[i], responses[i].value)
-                                         : refuse(responses[i].err, batch[i]->path);
+                                         : refuse(responses[i].err, batch[i]->path.view());
       if (code != ExitCode::ok) return code;
     }
     return ExitCode::ok;
   }
 
   ExitCode read(const Batch& batch) {
-    const auto get = [](Client& zk, auto& path, auto done) { zk.get(path, false, std::move(done)); };
-    const auto get_acl = [](Client& zk, auto& path, auto done) { zk.get_acl(path, std::move(done)); };
-    const auto list = [](Client& zk, auto& path, auto done) { zk.children(path, false, std::move(done)); };
+    const auto get = [](Client& zk, auto path, auto done) {
+      zk.get(std::move(path), false, std::move(done));
+    };
+    const auto get_acl = [](Client& zk, auto path, auto done) {
+      zk.get_acl(std::move(path), std::move(done));
+    };
+    const auto list = [](Client& zk, auto path, auto done) {
+      zk.children(std::move(path), false, std::move(done));
+    };
     if (const ExitCode code = request(batch, get, &SourceReader::take_data); code != ExitCode::ok)
       return code;
     Batch rest = batch;
@@ -119,7 +126,7 @@ class SourceReader {
     if (const ExitCode code = request(rest, get_acl, &SourceReader::take_acl); code != ExitCode::ok)
       return code;
     std::erase_if(rest, [](const SourceNode* node) {
-      return node->content.stat.num_children == 0 && node->path != "/";
+      return node->stat.num_children == 0 && node->path.view() != "/";
     });
     return request(rest, list, &SourceReader::take_children);
   }
@@ -128,9 +135,11 @@ class SourceReader {
     const Stat& stat = content.stat;
     tree_.last_zxid = Zxid{std::max({tree_.last_zxid.value, stat.czxid, stat.mzxid, stat.pzxid})};
     // ZooKeeper's rule cannot produce an odd sum.
-    if (!is_special_path(node.path) && ((stat.cversion ^ stat.num_children) & 1) != 0)
+    if (!is_special_path(node.path.view()) && ((stat.cversion ^ stat.num_children) & 1) != 0)
       tree_.rule = shell::CounterRule::upper_bound;
-    node.content = std::move(content);
+    node.data = data_.copy(content.data);
+    node.is_null = content.null;
+    node.stat = stat;
     return ExitCode::ok;
   }
 
@@ -140,7 +149,8 @@ class SourceReader {
     jute::Vector<Acl> list = {};
     for (const OwnedAcl& entry : acl) {
       // Without ADMIN, ZooKeeper masks the hash. Nobody could authenticate to such a copy.
-      if (entry.scheme == "digest" && entry.id.ends_with(":x")) return refuse(ErrorCode::no_auth, node.path);
+      if (entry.scheme == "digest" && entry.id.ends_with(":x"))
+        return refuse(ErrorCode::no_auth, node.path.view());
       list.items.push_back({entry.perms, {entry.scheme, entry.id}});
     }
     node.acl = tree_.acls.try_emplace(jute::encoded(list), std::ssize(tree_.acls) + 1).first->second;
@@ -148,37 +158,53 @@ class SourceReader {
   }
 
   ExitCode take_children(SourceNode& parent, Children& children) {
+    const std::string parent_path(parent.path.view());
     for (const std::string& name : children.names) {
-      std::string path = shell::join_path(parent.path, name);
+      const std::string path = shell::join_path(parent_path, name);
       if (path == "/zookeeper/config" || (has_keeper_nodes_ && path == "/keeper")) continue;
       if (name.empty() || name.find('/') != std::string::npos || !is_valid_path(path)) {
         return shell_.fail(
             ExitCode::refused,
             fmt::format("The path {:?} is not valid in ZooKeeper. Rename or delete that node", path));
       }
-      tree_.nodes.push_back({std::move(path)});
+      tree_.nodes.push_back({paths_.copy(path)});
     }
     return ExitCode::ok;
   }
 
   ExitCode check(const Batch& batch) {
-    const auto exists = [](Client& zk, auto& path, auto done) { zk.exists(path, false, std::move(done)); };
+    const auto exists = [](Client& zk, auto path, auto done) {
+      zk.exists(std::move(path), false, std::move(done));
+    };
     return request(batch, exists, &SourceReader::compare);
   }
 
   ExitCode compare(SourceNode& node, Stat& stat) {
-    return stat == node.content.stat ? ExitCode::ok : changed(node.path);
+    return stat == node.stat ? ExitCode::ok : changed(node.path.view());
   }
 
   shell::Shell& shell_;
   SourceTree& tree_;
+  BytePacker paths_;
+  BytePacker data_;
   bool has_keeper_nodes_ = false;
 };
 
 }  // namespace
 
+Bytes BytePacker::copy(std::string_view bytes) {
+  if (bytes.empty()) return {};
+  if (bytes.size() > kBlockBytes / 16) return Bytes(std::string(bytes));
+  if (!block_ || block_->size() + bytes.size() > kBlockBytes) {
+    block_ = std::make_shared<std::string>();
+    block_->reserve(kBlockBytes);
+  }
+  const size_t offset = block_->size();
+  block_->append(bytes);
+  return {std::shared_ptr<const char>(block_, block_->data() + offset), bytes.size()};
+}
+
 bool SourceNode::is_ephemeral() const {
-  const Stat& stat = content.stat;
   return stat.ephemeral_owner != 0 && stat.ephemeral_owner != kContainerOwner && stat.num_children == 0;
 }
 

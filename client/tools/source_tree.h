@@ -10,17 +10,34 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <string>
-#include <vector>
+#include <string_view>
 
 #include "client/shell/shell.h"
 #include "client/shell/trees/sequence_counter.h"
+#include "protocol/base/bytes.h"
 
 namespace paddock::client::tools {
 
+// Copies bytes into large blocks, each of which lives as long as one of its copies. Strings that outlive
+// their responses would leave a hole in the heap for each node, and every later allocation would miss the
+// CPU's caches: ten times the nodes took 18 to 34 times as long.
+class BytePacker {
+ public:
+  static constexpr size_t kBlockBytes = 1 << 20;
+
+  Bytes copy(std::string_view bytes);
+
+ private:
+  std::shared_ptr<std::string> block_;  // never grows beyond its capacity
+};
+
 struct SourceNode {
-  std::string path;
-  NodeData content{};
+  Bytes path;
+  Bytes data = {};
+  bool is_null = false;
+  Stat stat = {};
   int64_t acl = kOpenAclId;
 
   // Keeper shows the mark of a container as its owner.

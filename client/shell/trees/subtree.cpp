@@ -1,6 +1,8 @@
 #include "client/shell/trees/subtree.h"
 
 #include <algorithm>
+#include <deque>
+#include <utility>
 
 #include "protocol/base/paths.h"
 #include "protocol/client/owner.h"
@@ -40,6 +42,39 @@ size_t piece_size(const std::vector<Found>& nodes, size_t first) {
   return size;
 }
 
+// A node of a walk by levels, in which the children of a node are neighbours.
+struct Visited {
+  Found found;
+  size_t depth = 0;
+  size_t first_child = 0;
+  size_t children = 0;
+  bool exists = false;
+};
+
+std::vector<Found> in_tree_order(std::deque<Visited>& nodes) {
+  std::vector<Found> ordered;
+  ordered.reserve(nodes.size());
+  std::vector<std::pair<size_t, size_t>> unvisited = {{0, 1}};  // ranges of siblings
+  while (!unvisited.empty()) {
+    Visited& node = nodes[unvisited.back().first++];
+    if (unvisited.back().first == unvisited.back().second) unvisited.pop_back();
+    if (node.exists) ordered.push_back(std::move(node.found));
+    if (node.children > 0) unvisited.emplace_back(node.first_child, node.first_child + node.children);
+  }
+  return ordered;
+}
+
+// The first `count` of the names, in order.
+std::vector<std::string_view> first_by_name(const std::vector<std::string>& names, size_t count) {
+  std::vector<std::string_view> first(names.begin(), names.end());
+  if (count < first.size()) {
+    std::nth_element(first.begin(), first.begin() + static_cast<ptrdiff_t>(count), first.end());
+    first.resize(count);
+  }
+  if (!std::is_sorted(first.begin(), first.end())) std::sort(first.begin(), first.end());
+  return first;
+}
+
 }  // namespace
 
 std::string join_path(const std::string& parent, const std::string& name) {
@@ -71,24 +106,29 @@ bool is_part_of_tree(std::string_view root, std::string_view path, const Stat& s
 }
 
 Outcome<std::vector<Found>> walk(Connection& zk, const std::string& root, const WalkLimits& limits) {
-  std::vector<Found> all;
-  std::vector<std::string> level = {root};
-  for (size_t depth = 0; !level.empty(); ++depth) {
-    Answers answers = depth < limits.depth ? children_of_each(zk, level) : stats_of_each(zk, level);
-    std::vector<std::string> next;
-    for (size_t i = 0; i < level.size(); ++i) {
-      if (answers[i].err == ErrorCode::no_node && level[i] != root) continue;
-      if (!answers[i]) return {answers[i].err, {{level[i], {}, 0}}};
-      auto& [names, stat] = answers[i].value;
-      const size_t kept = std::min(names.size(), limits.children);
-      std::partial_sort(names.begin(), names.begin() + static_cast<ptrdiff_t>(kept), names.end());
-      for (size_t k = 0; k < kept; ++k) next.push_back(join_path(level[i], names[k]));
-      all.push_back({std::move(level[i]), stat, names.size() - kept});
+  std::deque<Visited> nodes;
+  nodes.push_back({{root, {}, 0}});
+  for (size_t next = 0; next < nodes.size();) {
+    const size_t depth = nodes[next].depth;
+    std::vector<std::string> paths;
+    for (size_t i = next; i < nodes.size() && nodes[i].depth == depth && paths.size() < kNodesAtOnce; ++i)
+      paths.push_back(nodes[i].found.path);
+    const Answers answers = depth < limits.depth ? children_of_each(zk, paths) : stats_of_each(zk, paths);
+    for (const Outcome<Children>& answer : answers) {
+      Visited& node = nodes[next++];
+      if (answer.err == ErrorCode::no_node && depth > 0) continue;
+      if (!answer) return {answer.err, {node.found}};
+      const std::vector<std::string_view> names = first_by_name(answer.value.names, limits.children);
+      node.exists = true;
+      node.found.stat = answer.value.stat;
+      node.found.left_out = answer.value.names.size() - names.size();
+      node.first_child = nodes.size();
+      node.children = names.size();
+      for (const std::string_view name : names)
+        nodes.push_back({{join_path(node.found.path, std::string(name)), {}, 0}, depth + 1});
     }
-    level = std::move(next);
   }
-  std::sort(all.begin(), all.end(), [](const Found& a, const Found& b) { return tree_less(a.path, b.path); });
-  return {ErrorCode::ok, std::move(all)};
+  return {ErrorCode::ok, in_tree_order(nodes)};
 }
 
 Outcome<std::vector<std::string>> list_subtree(Connection& zk, const std::string& root) {

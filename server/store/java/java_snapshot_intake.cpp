@@ -20,9 +20,10 @@ constexpr size_t kInflatedBytes = 1 << 18;
 
 }  // namespace
 
-JavaSnapshotIntake::JavaSnapshotIntake(const znode::Options& options, int32_t max_buffer)
+JavaSnapshotIntake::JavaSnapshotIntake(const znode::Options& options, int32_t max_buffer,
+                                       znode::SnapshotLoader::Index index)
     : state_(std::make_unique<znode::State>(options)),
-      loader_(*state_),
+      loader_(*state_, index),
       parser_(*this, max_buffer, quorum::SnapshotClosing::nothing),
       adler_(adler32(0, nullptr, 0)) {}
 

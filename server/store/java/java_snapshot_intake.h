@@ -24,7 +24,8 @@ namespace paddock::store {
 class JavaSnapshotIntake : private quorum::SnapshotVisitor {
  public:
   // `max_buffer`: what a path, the data of a node, and an ACL list may have at most.
-  JavaSnapshotIntake(const znode::Options& options, int32_t max_buffer);
+  JavaSnapshotIntake(const znode::Options& options, int32_t max_buffer,
+                     znode::SnapshotLoader::Index index = znode::SnapshotLoader::Index::steadily);
   ~JavaSnapshotIntake();
   JavaSnapshotIntake(const JavaSnapshotIntake&) = delete;
   JavaSnapshotIntake& operator=(const JavaSnapshotIntake&) = delete;
