@@ -10,6 +10,7 @@
 #include "protocol/txn/txn.h"
 #include "server/inspect/overlay_env.h"
 #include "server/store/directory/damage.h"
+#include "server/store/directory/directory_move.h"
 #include "server/store/directory/server_id_file.h"
 #include "server/store/store_opening.h"
 
@@ -83,7 +84,7 @@ std::vector<std::string> logs_for(const ServerPlace& place, const std::string& n
 
 Status move_durably(const std::string& from, const std::string& to) {
   store::Env& env = store::posix_env();
-  Status done = env.rename(from, to);
+  Status done = store::move_entry(env, from, to);
   if (done.ok()) done = env.sync_directory(std::filesystem::path(to).parent_path());
   return done.ok() ? env.sync_directory(std::filesystem::path(from).parent_path()) : done;
 }
@@ -140,6 +141,7 @@ Result<std::string> bring_back_damaged(const ServerPlace& place, const DamagedDa
   if (!replaced.ok()) return replaced;
   carry_over_quarantine(place.data_dir, *replaced);
   if (has_separate_log(place)) carry_over_quarantine(place.log_dir, *replaced);
+  give_to_owner(place);
   // The server would quarantine the data again because of those segments.
   if (damaged.has_corrupt_old_log) {
     znode::State state(options_for_any_tree());

@@ -9,6 +9,7 @@
 #include "server/etcd/transfer/restored_header.h"
 #include "server/recovery/forced_recovery.h"
 #include "server/store/directory/base.h"
+#include "server/store/directory/directory_move.h"
 #include "server/store/directory/epoch_file.h"
 #include "server/store/directory/lineage_file.h"
 #include "server/store/env.h"
@@ -104,13 +105,15 @@ Status rename_all(const ServerPlace& place, const std::string& from, const std::
   for (const std::string& directory : directories_of(place)) {
     const auto there = env.exists(directory + from);
     if (there.ok() && !*there) continue;
-    done = there.ok() ? env.rename(directory + from, directory + to) : there.fault();
+    done = there.ok() ? store::move_entry(env, directory + from, directory + to) : there.fault();
     if (done.ok()) renamed.push_back(directory);
     if (done.ok()) done = env.sync_directory(directory);
     if (!done.ok()) break;
   }
-  if (done.ok()) return done;
-  for (const std::string& directory : renamed) (void)env.rename(directory + to, directory + from);
+  if (!done.ok()) {
+    for (const std::string& directory : renamed) (void)env.rename(directory + to, directory + from);
+  }
+  give_to_owner(place, (done.ok() ? to : from).substr(1));
   return done;
 }
 

@@ -1,5 +1,6 @@
 #include "server/store/directory/damage.h"
 
+#include "server/store/directory/directory_move.h"
 #include "server/store/directory/durable_file.h"
 #include "server/store/directory/server_id_file.h"
 
@@ -26,7 +27,8 @@ Status put_aside(Env& env, const std::string& directory, const std::string& asid
   if (Status done = env.make_directories(aside); !done.ok()) return done;
   for (const std::string& name : *names) {
     if (name == kDamageNote || name == kLock || name == kServerIdName || is_quarantined(name)) continue;
-    if (Status done = env.rename(directory + "/" + name, aside + "/" + name); !done.ok()) return done;
+    Status done = move_entry(env, fmt::format("{}/{}", directory, name), fmt::format("{}/{}", aside, name));
+    if (!done.ok()) return done;
   }
   if (Status done = env.sync_directory(aside); !done.ok()) return done;
   return env.sync_directory(directory);
