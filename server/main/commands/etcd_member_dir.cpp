@@ -16,6 +16,7 @@
 #include "server/etcd_entry/translate.h"
 #include "server/main/commands/etcd_files.h"
 #include "server/main/commands/etcd_restored.h"
+#include "server/store/directory/directory_move.h"
 #include "server/store/directory/epoch_file.h"
 
 namespace paddock {
@@ -93,7 +94,7 @@ Status rename_if_there(const std::string& from, const std::string& to) {
   store::Env& env = store::posix_env();
   const auto exists = env.exists(from);
   if (!exists || !*exists) return exists ? ok_status() : exists.fault();
-  Status done = env.rename(from, to);
+  Status done = store::move_entry(env, from, to);
   if (done) done = env.sync_directory(std::filesystem::path(to).parent_path());
   return done ? env.sync_directory(std::filesystem::path(from).parent_path()) : done;
 }
