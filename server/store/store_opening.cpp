@@ -1,6 +1,7 @@
 #include "server/store/store_opening.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "server/store/checkpoint/table_set.h"
@@ -18,6 +19,7 @@
 #include "server/store/java/java_export_note.h"
 #include "server/store/java/java_guard.h"
 #include "server/store/java/java_import.h"
+#include "server/store/java/java_kept_files.h"
 #include "server/store/java/java_late_writes.h"
 #include "server/store/log/spare_segment.h"
 #include "server/store/log/wal_segment.h"
@@ -69,6 +71,25 @@ class Opening {
     if (done.ok() && !keeps_java_data_) done = guard_against_java(env_, java_.data);
     if (!done.ok()) return done.fault();
     return std::move(store_);
+  }
+
+  Result<std::string> foresee_java_data() {
+    const auto unknown = [&](const Fault& fault) {
+      return fmt::format("{}: cannot be compared with this server's data now: {}", java_.data, fault.message);
+    };
+    const auto found = has_java_data(env_, java_);
+    if (!found.ok() || !*found) return found.ok() ? std::string() : unknown(found.fault());
+    JavaImport import(env_, java_, store_.directories, options_.wal);
+    if (Status done = import.observe(); !done.ok()) return unknown(done.fault());
+    const auto is_settled = import.is_settled_by_record();
+    if (!is_settled.ok() || *is_settled) return is_settled.ok() ? std::string() : unknown(is_settled.fault());
+    if (Status done = expect_files_in_place(env_, java_); !done.ok()) return done.fault();
+    if (Status done = recover(); !done.ok()) return unknown(done.fault());
+    const auto java_data = judge_java_data();
+    if (!java_data.ok()) return java_data.fault();
+    if (*java_data == JavaData::older) return unrestored_snapshot();
+    if (*java_data == JavaData::superseded) return std::string();
+    return fmt::format("{}: later data of Apache ZooKeeper, which the next start imports", java_.data);
   }
 
  private:
@@ -268,7 +289,8 @@ class Opening {
       if (Status done = expect_files_in_place(env_, java_); !done.ok()) return done;
     }
     java_data_beside_ = *found && !fresh_;
-    if (!*found || !fresh_) return ok_status();
+    if (!fresh_) return ok_status();
+    if (!*found) return expect_no_import_on_volume();
     const auto epochs = env_.exists(store_.directories.data + "/epochs");
     if (!epochs.ok()) return epochs.fault();
     if (*epochs && !*under_way)
@@ -280,16 +302,59 @@ class Opening {
     return import.finish();
   }
 
-  Status settle_with_java() {
-    JavaImport import(env_, java_, store_.directories, options_.wal);
-    if (Status done = import.observe(); !done.ok()) return done;
+  // If only version-2 is a volume, a new container has lost the data that the last one has imported.
+  Status expect_no_import_on_volume() {
+    const std::string kept = kept_directory(env_, java_.data, kFirstImportSuffix);
+    if (options_.ensemble || !kept.starts_with(java_.data + "/")) return ok_status();
+    return make_fault(
+        "{} was imported, but {} holds no data. Put all of dataDir and dataLogDir on volumes. To import those "
+        "files again, move them back into version-2. To start empty, remove that directory",
+        kept, store_.directories.data);
+  }
+
+  std::string how_to_restore() const {
+    const std::string log = one_directory() ? "" : " --log-dir " + options_.data_log_dir;
+    return fmt::format(
+        "To restore a snapshot, move the files of version-2 out of dataDir, and run `paddock histories aside "
+        "{0}{1}` and `paddock restore --from SNAPSHOT --data-dir {0}{1}`. See docs/backup.md",
+        options_.data_dir, log);
+  }
+
+  Fault unrestored_snapshot() {
+    const auto snapshots = java_snapshots(env_, java_);
+    return make_fault(
+        "{} would be ignored, because this server's data is in {}. To keep that data, remove the files from "
+        "version-2. {}",
+        snapshots.ok() && !snapshots->empty() ? snapshots->back().path : java_.data, store_.directories.data,
+        how_to_restore());
+  }
+
+  // Whether an import has already read the files of version-2. The kept directories may be from before a
+  // reset, so they count only if our history is not known to differ.
+  Result<bool> was_imported(bool is_comparable) {
+    const auto read = read_import_record(env_, store_.directories.data);
+    if (!read.ok()) return read.fault();
+    const std::optional<ImportRecord>& record = *read;
+    auto found = record ? is_recorded_import(env_, java_, *record) : Result<bool>(false);
+    if (!found.ok() || *found || !is_comparable) return found;
+    found = is_kept_import(env_, java_);
+    if (!found.ok() || *found || record || store_.base.number != 1) return found;
+    // All that remains of an import without a record is the zxid of its snapshot.
+    const auto snapshots = java_snapshots(env_, java_);
+    const auto is_lone = is_lone_snapshot(env_, java_);
+    if (!snapshots.ok() || !is_lone.ok()) return snapshots.ok() ? is_lone.fault() : snapshots.fault();
+    return !*is_lone && !snapshots->empty() && snapshots->back().zxid == store_.base.zxid;
+  }
+
+  // Changes nothing. Files that were imported before are superseded.
+  Result<JavaData> judge_java_data() {
     const auto unfinished = is_guarded_against_java(env_, java_.data);
     if (!unfinished.ok()) return unfinished.fault();
     const auto exported = read_export_note();
     if (!exported.ok()) return exported.fault();
     if (*unfinished) {  // an export that was cut short
-      if (Status done = expect_no_log_beside_guard(env_, java_, *exported); !done.ok()) return done;
-      return import.retire();
+      if (Status done = expect_no_log_beside_guard(env_, java_, *exported); !done.ok()) return done.fault();
+      return JavaData::superseded;
     }
     const StoredHistory own{[this](znode::State& state) -> Status {
                               if (!store_.base.has_checkpoint) return load_snapshot_file(state);
@@ -297,15 +362,30 @@ class Opening {
                               return loaded.ok() ? ok_status() : loaded.fault();
                             },
                             store_.recovered.tail, store_.recovered.last_logged, *exported};
-    const auto java_counts = java_continues(env_, java_, own, state_.options());
-    if (!java_counts.ok()) {
-      return make_fault(
-          "{} holds data of an Apache ZooKeeper server and {} holds data of this one, and neither can be "
-          "shown to continue the other: {}. Move away the directory that you do not want to use",
-          java_.data, store_.directories.data, java_counts.fault().message);
+    auto compared = compare_java_data(env_, java_, own, state_.options());
+    if (compared.ok() && *compared != JavaData::older) return compared;
+    const auto imported = was_imported(compared.ok());
+    if (!imported.ok()) return imported.fault();
+    if (*imported) return JavaData::superseded;
+    if (compared.ok()) return compared;
+    return make_fault(
+        "{} holds data of an Apache ZooKeeper server and {} holds data of this one, and neither can be "
+        "shown to continue the other: {}. Move away the directory that you do not want to use. {}",
+        java_.data, store_.directories.data, compared.fault().message, how_to_restore());
+  }
+
+  Status settle_with_java() {
+    JavaImport import(env_, java_, store_.directories, options_.wal);
+    if (Status done = import.observe(); !done.ok()) return done;
+    const auto java_data = judge_java_data();
+    if (!java_data.ok()) return java_data.fault();
+    const auto unfinished = is_guarded_against_java(env_, java_.data);
+    if (!unfinished.ok()) return unfinished.fault();
+    keeps_java_data_ = exporting_ && !*unfinished;
+    if (*java_data != JavaData::ahead) {
+      if (keeps_java_data_) return ok_status();
+      return *java_data == JavaData::older ? unrestored_snapshot() : import.retire();
     }
-    keeps_java_data_ = exporting_;
-    if (!*java_counts) return exporting_ ? ok_status() : import.retire();
     if (exporting_) {
       return make_fault("{} is ahead of {}, so an export would lack ZooKeeper's latest writes", java_.data,
                         store_.directories.data);
@@ -498,6 +578,11 @@ class Opening {
 Result<OpenedStore> open_store(Env& env, const StoreOptions& options, znode::State& state, OpenFor purpose,
                                const std::string& name) {
   return Opening(env, options, state, purpose, name).run();
+}
+
+Result<std::string> foresee_java_data(Env& scratch, const StoreOptions& options, const znode::Options& tree) {
+  znode::State state(tree);
+  return Opening(scratch, options, state, OpenFor::exporting, "paddock").foresee_java_data();
 }
 
 }  // namespace paddock::store

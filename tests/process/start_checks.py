@@ -62,6 +62,24 @@ class Import(StartCase):
         self.run_program("paddockd", "--export", source.settings["dataDir"], data, code=0)
         return data
 
+    def test_a_snapshot_in_version_2_stops_the_check_and_the_start_and_the_named_commands_restore_it(self):
+        backup = next(self.apache_data().glob("version-2/snapshot.*"))
+        server = self.server("server").start()
+        data = Path(server.settings["dataDir"])
+        for guard in list((data / "version-2").iterdir()):
+            guard.unlink()
+        placed = data / "version-2/snapshot.0"
+        placed.write_bytes(backup.read_bytes())
+        command = f"`paddock restore --from SNAPSHOT --data-dir {data}`"
+        self.assertIn(command, self.run_program("paddockd", "--check", server.directory / "zoo.cfg", code=2))
+        server.terminate()
+        server.start(wait=False)
+        self.assert_refused(server, 3, command)
+        placed.unlink()
+        self.run_program("paddock", "histories", "aside", "--yes", data, code=0)
+        self.run_program("paddock", "restore", "--from", backup, "--data-dir", data, code=0)
+        self.assertTrue(exists(server.start(), "/kept"))
+
     def test_a_start_that_lacks_a_port_or_a_key_imports_nothing(self):
         data = self.apache_data()
         (data / "myid").write_text("1\n")

@@ -101,7 +101,7 @@ CheckOutcome check_configuration(const config::CommandLine& command_line) {
   for (const std::string& option : settings->ignored) outcome.text += option + ": without effect\n";
   const auto ports = check_ports(*settings);
   if (!ports) return refused(ports.fault());
-  const auto data = data_to_take_over(settings->store);
+  const auto data = data_to_take_over(settings->store, settings->znode);
   if (!data) return refused(data.fault());
   for (const std::string& advice : config::deployment_advice(*config, this_machine(*config)))
     outcome.text += "advice: " + advice + "\n";

@@ -7,8 +7,10 @@
 #include <iterator>
 #include <vector>
 
+#include "server/inspect/overlay_env.h"
 #include "server/store/env.h"
 #include "server/store/java/java_directory.h"
+#include "server/store/store_opening.h"
 #include "server/system/room_left.h"
 
 namespace paddock {
@@ -44,9 +46,12 @@ uint64_t in_mib(uint64_t bytes) {
 
 }  // namespace
 
-Result<std::string> data_to_take_over(const store::StoreOptions& options) {
+Result<std::string> data_to_take_over(const store::StoreOptions& options, const znode::Options& tree) {
   std::error_code unknown;
-  if (std::filesystem::exists(options.data_dir + "/paddock/FORMAT", unknown)) return std::string();
+  if (std::filesystem::exists(options.data_dir + "/paddock/FORMAT", unknown)) {
+    inspect::OverlayEnv scratch;
+    return store::foresee_java_data(scratch, options, tree);
+  }
   const std::string& log = options.data_log_dir.empty() ? options.data_dir : options.data_log_dir;
   const store::JavaDirectories from{options.data_dir + "/version-2", log + "/version-2"};
   store::Env& env = store::posix_env();

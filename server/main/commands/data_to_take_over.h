@@ -5,12 +5,13 @@
 
 #include "protocol/base/result.h"
 #include "server/store/store.h"
+#include "znode/options.h"
 
 namespace paddock {
 
-// One line, with the space that it takes and the space that there is; empty if there is nothing to take over,
-// or a history of Paddock's already. A fault where a start would refuse the files as they lie. Reads names
-// and sizes only; what this user may not see is told, and is no fault.
-Result<std::string> data_to_take_over(const store::StoreOptions& options);
+// One line, with the space that it takes and the space that there is; empty if there is nothing to take over.
+// A fault where a start would refuse the files as they lie. Changes nothing, and loads data only if both
+// programs have some. What this user may not see is told, and is no fault.
+Result<std::string> data_to_take_over(const store::StoreOptions& options, const znode::Options& tree);
 
 }  // namespace paddock

@@ -42,10 +42,10 @@ bool is_beside_the_data(const std::string& name) {
          name.starts_with("paddock-") || name.starts_with("version-2.imported");
 }
 
-// An interrupted seeding may have created the guard's directory without a file.
-Result<bool> is_own_guard(Env& env, const std::string& version_2, bool is_interrupted) {
+// An operator or an interrupted seeding may have left the directory without the guard files.
+Result<bool> holds_no_java_data(Env& env, const std::string& version_2) {
   const auto names = env.list(version_2);
-  if (is_interrupted && names.ok() && names->empty()) return true;
+  if (names.ok() && std::ranges::all_of(*names, is_beside_the_data)) return true;
   return is_guarded_against_java(env, version_2);
 }
 
@@ -58,7 +58,7 @@ Status expect_vacant(Env& env, const std::string& directory, const std::string& 
     const std::string path = fmt::format("{}/{}", directory, name);
     if (name == "paddock" || is_beside_the_data(name) || other.starts_with(resolved_path(path))) continue;
     if (is_etcds && name != "version-2") continue;
-    const auto is_guard = name == "version-2" ? is_own_guard(env, path, is_interrupted) : Result<bool>(false);
+    const auto is_guard = name == "version-2" ? holds_no_java_data(env, path) : Result<bool>(false);
     if (!is_guard.ok()) return is_guard.fault();
     if (!*is_guard) return make_fault("{} is not empty: it contains {}", directory, name);
   }

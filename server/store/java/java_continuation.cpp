@@ -44,17 +44,28 @@ Status load_java_snapshot(const std::string& path, const std::string& content, Z
   return loader.finish(zxid);
 }
 
+// ZooKeeper writes this tree to snapshot.0 when it starts without data.
+bool is_initial_tree(const std::string& content) {
+  const auto snapshot = read_java_snapshot(content);
+  return snapshot.ok() && std::ranges::all_of(snapshot->nodes, [](const quorum::SnapshotNode& node) {
+           const std::string_view path = node.path.view();
+           if (path == znode::kConfigNode) return true;
+           return node.data.size() == 0 && (path.empty() || path == "/zookeeper" || path == "/zookeeper/quota");
+         });
+}
+
 class Comparison {
  public:
   Comparison(Env& env, const JavaDirectories& from, const StoredHistory& own, const znode::Options& options)
       : env_(env), from_(from), own_(own), options_(options) {}
 
-  Result<bool> run() {
+  Result<JavaData> run() {
     const auto java_last = find_end_of_java();
     if (!java_last.ok()) return java_last.fault();
-    if (*java_last == Zxid{}) return false;  // it has written nothing
+    if (*java_last == Zxid{}) return is_empty_ ? JavaData::superseded : JavaData::older;
     const auto unused = is_unused_export(*java_last);
-    if (!unused.ok() || *unused) return unused.ok() ? Result<bool>(false) : unused;
+    if (!unused.ok()) return unused.fault();
+    if (*unused) return JavaData::superseded;
     const Zxid end = std::min(own_.last, *java_last);
     const auto theirs = java_content_at(end);
     if (!theirs.ok()) return theirs.fault();
@@ -62,7 +73,10 @@ class Comparison {
     if (!ours.ok()) return ours.fault();
     if (!is_same_content(*ours, *theirs))
       return make_fault("at zxid 0x{:x} their content differs", end.value);
-    return *java_last > own_.last;
+    if (*java_last > own_.last) return JavaData::ahead;
+    // A leader may have truncated the uncommitted end of an export.
+    const bool is_known = *java_last == own_.last || is_within_export(own_.exported, *java_last);
+    return is_known ? JavaData::superseded : JavaData::older;
   }
 
  private:
@@ -70,6 +84,7 @@ class Comparison {
     const auto newest = newest_java_snapshot(env_, from_);
     if (!newest.ok()) return newest.fault();
     Zxid last = snapshot_ = newest->file.zxid;
+    is_empty_ = last == Zxid{} && is_initial_tree(newest->content);
     const Status read = read_java_history(env_, from_, last, Zxid{}, [&](const std::vector<Append>& group) {
       last = group.back().zxid;
       return ok_status();
@@ -127,12 +142,13 @@ class Comparison {
   const StoredHistory& own_;
   const znode::Options& options_;
   Zxid snapshot_;  // Java's newest
+  bool is_empty_ = false;  // that snapshot
 };
 
 }  // namespace
 
-Result<bool> java_continues(Env& env, const JavaDirectories& from, const StoredHistory& own,
-                            const znode::Options& options) {
+Result<JavaData> compare_java_data(Env& env, const JavaDirectories& from, const StoredHistory& own,
+                                   const znode::Options& options) {
   return Comparison(env, from, own, options).run();
 }
 

@@ -25,9 +25,14 @@ struct StoredHistory {
   std::string exported;  // the note of the last export (java_export_note.h), empty if there is none
 };
 
-// True: the Java server's history continues ours; false: ours continues that one, or they are the same. A
-// fault if neither can be proven.
-Result<bool> java_continues(Env& env, const JavaDirectories& from, const StoredHistory& own,
-                            const znode::Options& options);
+enum class JavaData {
+  ahead,       // its history continues ours
+  superseded,  // it equals ours, is empty, or is our export
+  older,       // any other earlier state of ours, or a tree in snapshot.0: somebody may want it restored
+};
+
+// A fault if neither history can be shown to continue the other.
+Result<JavaData> compare_java_data(Env& env, const JavaDirectories& from, const StoredHistory& own,
+                                   const znode::Options& options);
 
 }  // namespace paddock::store

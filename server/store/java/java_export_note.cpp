@@ -6,6 +6,17 @@
 #include <string_view>
 
 namespace paddock::store {
+namespace {
+
+Zxid zxid_in_note(const std::string& note, std::string_view label) {
+  const size_t found = note.find(label);
+  Zxid zxid;
+  if (found == std::string::npos) return zxid;
+  std::from_chars(note.data() + found + label.size(), note.data() + note.size(), zxid.value, 16);
+  return zxid;
+}
+
+}  // namespace
 
 // Without what lies below /zookeeper: a Java server writes that anew at its start.
 std::string export_note(Zxid snapshot, Zxid last, const znode::StateChecksum& content) {
@@ -16,12 +27,11 @@ std::string export_note(Zxid snapshot, Zxid last, const znode::StateChecksum& co
 }
 
 Zxid last_exported(const std::string& note) {
-  constexpr std::string_view kLabel = "\nlast ";
-  const size_t label = note.find(kLabel);
-  Zxid last;
-  if (label == std::string::npos) return last;
-  std::from_chars(note.data() + label + kLabel.size(), note.data() + note.size(), last.value, 16);
-  return last;
+  return zxid_in_note(note, "\nlast ");
+}
+
+bool is_within_export(const std::string& note, Zxid zxid) {
+  return !note.empty() && zxid_in_note(note, "\nsnapshot ") <= zxid && zxid <= last_exported(note);
 }
 
 }  // namespace paddock::store

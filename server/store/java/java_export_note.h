@@ -15,5 +15,7 @@ inline constexpr char kExportNoteName[] = "EXPORTED";
 std::string export_note(Zxid snapshot, Zxid last, const znode::StateChecksum& content);
 // The `last` of such a note; 0 for any other text.
 Zxid last_exported(const std::string& note);
+// Whether `zxid` lies between the `snapshot` and the `last` of such a note.
+bool is_within_export(const std::string& note, Zxid zxid);
 
 }  // namespace paddock::store

@@ -8,6 +8,7 @@
 #include "server/store/directory/durable_file.h"
 #include "server/store/directory/epoch_file.h"
 #include "server/store/java/java_guard.h"
+#include "server/store/java/java_kept_files.h"
 #include "server/store/snapshot/staged_base.h"
 
 namespace paddock::store {
@@ -192,11 +193,45 @@ Status JavaImport::finish() {
   const auto under_way = is_under_way();
   if (!under_way.ok()) return under_way.fault();
   if (!*under_way) return ok_status();
-  if (Status done = put_aside(from_.data); !done.ok()) return done;
-  if (from_.log != from_.data) {
-    if (Status done = put_aside(from_.log); !done.ok()) return done;
-  }
+  const auto read = read_import_record(env_, to_.data);
+  if (!read.ok()) return read.fault();
+  // An interrupted attempt may have moved some files to the recorded places.
+  const std::optional<ImportRecord>& record = *read;
+  Status done = record ? keep_java_files(env_, from_.data, record->data_suffix) : put_aside(from_.data);
+  if (done.ok() && from_.log != from_.data)
+    done = record ? keep_java_files(env_, from_.log, record->log_suffix) : put_aside(from_.log);
+  if (!done.ok()) return done;
   return remove_file_if_there(env_, to_.data, to_.data + "/" + kMark);
+}
+
+Result<std::optional<ImportRecord>> JavaImport::find_stale_copy() const {
+  const std::optional<ImportRecord> none;
+  const auto found = has_java_data(env_, from_);
+  if (!found.ok()) return found.fault();
+  if (!*found) return none;
+  auto read = read_import_record(env_, to_.data);
+  if (!read.ok()) return read;
+  const std::optional<ImportRecord>& record = *read;
+  if (!record) return none;
+  // A copy of a server's directory has more than a snapshot, so an operator has put that one here.
+  const auto is_lone = is_lone_snapshot(env_, from_);
+  if (!is_lone.ok()) return is_lone.fault();
+  const auto is_stale =
+      *is_lone ? is_recorded_import(env_, from_, *record) : precedes_manifest(env_, from_, record->manifest);
+  if (!is_stale.ok()) return is_stale.fault();
+  return *is_stale ? record : none;
+}
+
+Result<bool> JavaImport::is_settled_by_record() const {
+  const auto is_over = has_guard(env_, from_.data);
+  if (!is_over.ok()) return is_over.fault();
+  if (*is_over) {
+    const auto stale = find_stale_copy();
+    if (!stale.ok()) return stale.fault();
+    return stale->has_value();
+  }
+  const auto under_way = is_under_way();
+  return under_way.ok() && *under_way ? can_finish() : under_way;
 }
 
 Status JavaImport::settle_leftovers(std::vector<std::string>& leftovers) {
@@ -208,14 +243,10 @@ Status JavaImport::settle_leftovers(std::vector<std::string>& leftovers) {
     leftovers.push_back(to_.data + "/" + kMark);
     if (Status done = remove_file_if_there(env_, to_.data, leftovers.back()); !done.ok()) return done;
   }
-  const auto found = has_java_data(env_, from_);
-  if (!found.ok() || !*found) return found.ok() ? ok_status() : found.fault();
-  const auto read = read_import_record(env_, to_.data);
-  if (!read.ok()) return read.fault();
-  const std::optional<ImportRecord>& record = *read;
+  const auto found = find_stale_copy();
+  if (!found.ok()) return found.fault();
+  const std::optional<ImportRecord>& record = *found;
   if (!record) return ok_status();
-  const auto is_earlier = precedes_manifest(env_, from_, record->manifest);
-  if (!is_earlier.ok() || !*is_earlier) return is_earlier.ok() ? ok_status() : is_earlier.fault();
   leftovers.push_back(from_.data);
   // The directory with the guard goes last, so that a start after a crash comes to the same result.
   // Under the recorded names, which the operator may have freed, these files would pass for late writes.
@@ -231,9 +262,9 @@ Status JavaImport::retire() {
 }
 
 Result<std::string> JavaImport::free_suffix(const std::string& directory, std::string_view reserved) const {
-  std::string suffix = ".imported";
+  std::string suffix = kFirstImportSuffix;
   for (int number = 2;; ++number) {
-    const auto taken = env_.exists(directory + suffix);
+    const auto taken = env_.exists(kept_directory(env_, directory, suffix));
     if (!taken.ok()) return taken.fault();
     if (!*taken && suffix != reserved) return suffix;
     suffix = fmt::format(".imported.{}", number);
@@ -241,13 +272,8 @@ Result<std::string> JavaImport::free_suffix(const std::string& directory, std::s
 }
 
 Status JavaImport::put_aside(const std::string& directory, std::string_view reserved_suffix) {
-  const auto exists = env_.exists(directory);
-  if (!exists.ok()) return exists.fault();
-  if (!*exists) return ok_status();
   const auto suffix = free_suffix(directory, reserved_suffix);
-  if (!suffix.ok()) return suffix.fault();
-  if (Status done = env_.rename(directory, directory + *suffix); !done.ok()) return done;
-  return env_.sync_directory(directory.substr(0, directory.find_last_of('/')));
+  return suffix.ok() ? keep_java_files(env_, directory, *suffix) : suffix.fault();
 }
 
 }  // namespace paddock::store

@@ -9,6 +9,7 @@
 //    IMPORTED records that state before either happens (java_manifest.h).
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -45,6 +46,8 @@ class JavaImport {
   // guard files, which are written after it, give them away. This removes the mark, renames version-2 if
   // IMPORTED covers its files, and appends the paths to `leftovers`. Requires: FORMAT is in dataDir.
   Status settle_leftovers(std::vector<std::string>& leftovers);
+  // Whether settle_leftovers() or finish() would move ZooKeeper's files away. Changes nothing.
+  Result<bool> is_settled_by_record() const;
 
   // Beside data of ours that the Java server's continue: they become the base behind `base`, at once or not
   // at all. `promised`: what this server's epochs must not fall below. Requires: observe().
@@ -56,6 +59,8 @@ class JavaImport {
   Status copy();
   Status expect_unchanged() const;
   Status record();
+  // The import record, if the files in version-2 are from before that import.
+  Result<std::optional<ImportRecord>> find_stale_copy() const;
   Result<std::string> free_suffix(const std::string& directory, std::string_view reserved = {}) const;
   Status remove_earlier_attempt();
   Status begin_with_log();

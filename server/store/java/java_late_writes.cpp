@@ -4,13 +4,12 @@
 
 #include "server/store/directory/durable_file.h"
 #include "server/store/java/java_export_note.h"
+#include "server/store/java/java_kept_files.h"
 #include "server/store/java/java_log.h"
 #include "server/store/java/java_manifest.h"
 
 namespace paddock::store {
 namespace {
-
-constexpr char kFirstImportSuffix[] = ".imported";
 
 Fault late_write_fault(const std::string& path) {
   return make_fault(
@@ -57,8 +56,7 @@ Status expect_import_unchanged(Env& env, const JavaDirectories& java, const std:
   if (!read.ok()) return read.fault();
   const std::optional<ImportRecord>& record = *read;
   if (!record) return ok_status();
-  const auto changed = find_java_change(env, {java.data + record->data_suffix, java.log + record->log_suffix},
-                                        record->manifest);
+  const auto changed = find_java_change(env, kept_directories(env, java, *record), record->manifest);
   return changed.ok() && !changed->empty() ? late_write_fault(*changed) : ok_status();
 }
 

@@ -14,6 +14,8 @@ namespace paddock::store {
 namespace {
 
 constexpr std::string_view kImportRecordHeader = "paddock-imported 1\n";
+// Earlier releases read such a line as a file that does not exist, and ignore it.
+constexpr std::string_view kEndLabel = "end of ";
 
 std::string file_name_of(const std::string& path) {
   return std::filesystem::path(path).filename();
@@ -22,23 +24,6 @@ std::string file_name_of(const std::string& path) {
 // "log.1f" for both "log.1f" and "log.1f.gz".
 std::string name_without_extension(const std::string& name) {
   return name.substr(0, name.find('.', name.find('.') + 1));
-}
-
-// Snapshots, epoch files, and then the logs from oldest to newest.
-Result<std::vector<std::string>> java_file_paths(Env& env, const JavaDirectories& directories) {
-  const auto snapshots = java_snapshots(env, directories);
-  if (!snapshots.ok()) return snapshots.fault();
-  const auto logs = java_logs(env, directories);
-  if (!logs.ok()) return logs.fault();
-  std::vector<std::string> paths;
-  for (const JavaFile& file : *snapshots) paths.push_back(file.path);
-  for (const char* name : {"/acceptedEpoch", "/currentEpoch"}) {
-    const auto exists = env.exists(directories.data + name);
-    if (!exists.ok()) return exists.fault();
-    if (*exists) paths.push_back(directories.data + name);
-  }
-  for (const JavaFile& file : *logs) paths.push_back(file.path);
-  return paths;
 }
 
 Result<uint64_t> length_without_padding(File& file, uint64_t size) {
@@ -70,7 +55,34 @@ std::string checksum_line(std::string_view text) {
   return fmt::format("xxh3 {:016x}\n", checksum_of(text));
 }
 
+Result<uint64_t> checksum_of_end(Env& env, const std::string& path) {
+  constexpr uint64_t kEndBytes = 128;
+  const auto file = env.open(path, Env::Open::existing);
+  if (!file.ok()) return file.fault();
+  const auto size = (*file)->size();
+  if (!size.ok()) return size.fault();
+  const auto end = (*file)->read_at(*size - std::min(*size, kEndBytes), kEndBytes);
+  if (!end.ok()) return end.fault();
+  return checksum_of(*end);
+}
+
 }  // namespace
+
+Result<std::vector<std::string>> java_file_paths(Env& env, const JavaDirectories& directories) {
+  const auto snapshots = java_snapshots(env, directories);
+  if (!snapshots.ok()) return snapshots.fault();
+  const auto logs = java_logs(env, directories);
+  if (!logs.ok()) return logs.fault();
+  std::vector<std::string> paths;
+  for (const JavaFile& file : *snapshots) paths.push_back(file.path);
+  for (const char* name : {"/acceptedEpoch", "/currentEpoch"}) {
+    const auto exists = env.exists(directories.data + name);
+    if (!exists.ok()) return exists.fault();
+    if (*exists) paths.push_back(directories.data + name);
+  }
+  for (const JavaFile& file : *logs) paths.push_back(file.path);
+  return paths;
+}
 
 Result<JavaManifest> read_java_manifest(Env& env, const JavaDirectories& directories) {
   const auto paths = java_file_paths(env, directories);
@@ -82,7 +94,12 @@ Result<JavaManifest> read_java_manifest(Env& env, const JavaDirectories& directo
   for (const std::string& path : *paths) {
     const auto value = measure_java_file(env, path, manifest.newest_log);
     if (!value.ok()) return value.fault();
-    manifest.files[file_name_of(path)] = *value;
+    const std::string name = file_name_of(path);
+    manifest.files[name] = *value;
+    if (!name.starts_with("snapshot.")) continue;
+    const auto end = checksum_of_end(env, path);
+    if (!end.ok()) return end.fault();
+    manifest.snapshot_ends[name] = *end;
   }
   return manifest;
 }
@@ -130,11 +147,29 @@ Result<bool> precedes_manifest(Env& env, const JavaDirectories& directories, con
   return true;
 }
 
+Result<bool> lists_newest_snapshot(Env& env, const JavaDirectories& directories,
+                                   const JavaManifest& manifest) {
+  const auto snapshots = java_snapshots(env, directories);
+  if (!snapshots.ok()) return snapshots.fault();
+  if (snapshots->empty()) return false;
+  const std::string& path = snapshots->back().path;
+  const auto listed_size = manifest.files.find(file_name_of(path));
+  if (listed_size == manifest.files.end()) return false;
+  const auto size = measure_java_file(env, path, {});
+  const auto end = checksum_of_end(env, path);
+  if (!size.ok() || !end.ok()) return size.ok() ? end.fault() : size.fault();
+  const auto listed_end = manifest.snapshot_ends.find(listed_size->first);
+  return *size == listed_size->second &&
+         (listed_end == manifest.snapshot_ends.end() || *end == listed_end->second);
+}
+
 Status write_import_record(Env& env, const std::string& directory, const ImportRecord& record) {
   std::ostringstream text;
   text << kImportRecordHeader << std::quoted(record.data_suffix) << ' ' << std::quoted(record.log_suffix)
        << ' ' << std::quoted(record.manifest.newest_log) << '\n';
   for (const auto& [name, value] : record.manifest.files) text << std::quoted(name) << ' ' << value << '\n';
+  for (const auto& [name, value] : record.manifest.snapshot_ends)
+    text << std::quoted(fmt::format("{}{}", kEndLabel, name)) << ' ' << value << '\n';
   return write_whole_file(env, directory, kImportRecordName, text.str() + checksum_line(text.str()));
 }
 
@@ -153,7 +188,13 @@ Result<std::optional<ImportRecord>> read_import_record(Env& env, const std::stri
   text >> std::quoted(record.data_suffix) >> std::quoted(record.log_suffix) >>
       std::quoted(record.manifest.newest_log);
   std::string name;
-  for (uint64_t value = 0; text >> std::quoted(name) >> value;) record.manifest.files[name] = value;
+  for (uint64_t value = 0; text >> std::quoted(name) >> value;) {
+    if (name.starts_with(kEndLabel)) {
+      record.manifest.snapshot_ends[name.substr(kEndLabel.size())] = value;
+    } else {
+      record.manifest.files[name] = value;
+    }
+  }
   return std::optional(std::move(record));
 }
 

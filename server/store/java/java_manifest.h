@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "protocol/base/result.h"
 #include "server/store/env.h"
@@ -22,7 +23,12 @@ struct JavaManifest {
   // By file name: the length without padding for newest_log, a checksum for an epoch file, otherwise the
   // size.
   std::map<std::string, uint64_t> files;
+  // By file name: a checksum of a snapshot's last bytes, which hold ZooKeeper's checksum of all others.
+  std::map<std::string, uint64_t> snapshot_ends;
 };
+
+// Snapshots, epoch files, and then the logs from oldest to newest.
+Result<std::vector<std::string>> java_file_paths(Env& env, const JavaDirectories& directories);
 
 Result<JavaManifest> read_java_manifest(Env& env, const JavaDirectories& directories);
 // The path of a file that is new or differs from `manifest`. Empty if there is none.
@@ -32,6 +38,9 @@ Result<std::string> find_java_change(Env& env, const JavaDirectories& directorie
 // Whether the files are an earlier state of those in `manifest`, and so hold no other transaction: each is
 // listed and has not grown, or is older than all listed files of its kind, which ZooKeeper had purged.
 Result<bool> precedes_manifest(Env& env, const JavaDirectories& directories, const JavaManifest& manifest);
+// Whether `manifest` lists the newest snapshot with its size, and with its end if it has that.
+Result<bool> lists_newest_snapshot(Env& env, const JavaDirectories& directories,
+                                   const JavaManifest& manifest);
 
 // The file IMPORTED in Paddock's data directory: what the last import read, and where those files are now.
 struct ImportRecord {

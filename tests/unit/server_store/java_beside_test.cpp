@@ -4,9 +4,11 @@
 #include "crash_points.h"
 #include "java_data.h"
 #include "server/store/directory/epoch_file.h"
+#include "server/store/directory/seeding.h"
 #include "server/store/java/java_directory.h"
 #include "server/store/java/java_export.h"
 #include "server/store/java/java_guard.h"
+#include "server/store/java/java_manifest.h"
 #include "tree_history.h"
 
 namespace paddock::store {
@@ -106,6 +108,108 @@ TEST_CASE("an older copy of our own history is put aside") {
   CHECK(start.recovered.last_logged == Zxid{16});
   CHECK(start.state.checksum() == checksum_after_whole_log());
   CHECK(is_guarded(env, "/data/version-2"));
+}
+
+void empty_version_2(FaultyEnv& env) {
+  REQUIRE(remove_directory(env, "/data/version-2").ok());
+  REQUIRE(env.make_directories("/data/version-2").ok());
+}
+
+// Turns the import record into that of release 0.2.0.
+void forget_snapshot_ends(FaultyEnv& env) {
+  ImportRecord record = read_import_record(env, "/data/paddock")->value_or(ImportRecord{});
+  REQUIRE_FALSE(record.manifest.snapshot_ends.empty());
+  record.manifest.snapshot_ends.clear();
+  REQUIRE(write_import_record(env, "/data/paddock", record).ok());
+}
+
+std::string foreseen_fault(const FaultyEnv& env) {
+  const auto foreseen = foresee_java_data(*env.after_crash(Fate::keep_all()), takeover_options(), java_options());
+  return foreseen.ok() ? "" : foreseen.fault().message;
+}
+
+// The snapshot of a server with one node.
+std::string snapshot_with_node(char name) {
+  FaultyEnv env;
+  znode::State state(java_options());
+  txn::CreateTxn create;
+  const std::string path = {'/', name};
+  create.path = path;
+  create.acl = {client::Acl{client::kPermAll, {"world", "anyone"}}};
+  state.apply({{1, 1, 1, 0, static_cast<int32_t>(client::OpCode::create)}, create, std::nullopt});
+  REQUIRE(seed_directories(env, "/data", "/log", state, "", takeover_options().wal).ok());
+  REQUIRE(export_to_java(env, takeover_options(), java_options(), "/target").ok());
+  return env.content("/target/version-2/snapshot.1");
+}
+
+TEST_CASE("a snapshot that an operator puts into version-2 stops the start, which names the restore command") {
+  FaultyEnv env;
+  put_java_data(env);
+  const bool has_later_snapshots = GENERATE(false, true);
+  if (has_later_snapshots) REQUIRE(env.remove("/data/version-2/snapshot.0").ok());
+  if (has_later_snapshots) env.overwrite("/data/version-2/snapshot.10", recorded("snapshot file snapshot.10,"));
+  REQUIRE(Start(env).fault.empty());
+  write_own(env, 17);
+  if (GENERATE(false, true)) empty_version_2(env);
+  const std::string path = fmt::format("/data/version-2/snapshot.{}", GENERATE("0", "1", "10", "ff"));
+  const bool is_imported = has_later_snapshots && path.ends_with(".10");
+  env.overwrite(path, is_imported ? snapshot_with_node('a') : recorded("snapshot file snapshot.10,"));
+  StoreOptions options = takeover_options();
+  options.ensemble = GENERATE(false, true);
+  const std::string foreseen = foreseen_fault(env);
+  const Start start(env, options);
+  CHECK(has(start.fault, "`paddock restore --from SNAPSHOT --data-dir /data --log-dir /log`"));
+  CHECK(foreseen == start.fault);
+  REQUIRE(env.remove(path).ok());
+  CHECK(Start(env, options).recovered.last_logged == Zxid{17});
+}
+
+TEST_CASE("a snapshot with the name and size of the imported one counts as imported only with its content") {
+  FaultyEnv env;
+  REQUIRE(env.make_directories("/data/version-2").ok());
+  env.overwrite("/data/version-2/snapshot.0", snapshot_with_node('a'));
+  REQUIRE(Start(env).fault.empty());
+  SECTION("by the record") {
+    REQUIRE(remove_directory(env, "/data/version-2.imported").ok());
+  }
+  SECTION("by the kept file") {
+    forget_snapshot_ends(env);
+  }
+  if (GENERATE(false, true)) empty_version_2(env);
+  REQUIRE(snapshot_with_node('b').size() == snapshot_with_node('a').size());
+  env.overwrite("/data/version-2/snapshot.0", snapshot_with_node('b'));
+  CHECK(has(Start(env).fault, "/data/version-2/snapshot.0 would be ignored"));
+  env.overwrite("/data/version-2/snapshot.0", snapshot_with_node('a'));
+  CHECK(Start(env).fault == "");
+}
+
+TEST_CASE("imported files that return to version-2 stop no start, whichever release has imported them") {
+  FaultyEnv env;
+  take_over_ten(env);
+  write_own(env, 12);
+  const bool has_record = GENERATE(false, true);
+  if (has_record) forget_snapshot_ends(env);
+  if (!has_record) REQUIRE(env.remove("/data/paddock/IMPORTED").ok());
+  if (GENERATE(false, true)) {
+    REQUIRE(remove_directory(env, "/data/version-2.imported").ok());
+    REQUIRE(remove_directory(env, "/log/version-2.imported").ok());
+  }
+  if (GENERATE(false, true)) empty_version_2(env);
+  put_java_data(env);
+  env.overwrite("/log/version-2/log.1", recorded_log_up_to(10));
+  CHECK(foreseen_fault(env) == "");
+  const Start start(env);
+  CHECK(start.fault == "");
+  CHECK(start.recovered.last_logged == Zxid{12});
+}
+
+TEST_CASE("an export whose uncommitted end was truncated is no snapshot to restore") {
+  FaultyEnv env;
+  REQUIRE(Start(env).fault.empty());
+  for (int64_t zxid = 1; zxid <= 8; ++zxid) write_own(env, zxid);
+  REQUIRE(export_to_java(env, takeover_options(), java_options(), "/data").ok());
+  env.overwrite("/log/version-2/log.1", log_up_to(env.content("/log/version-2/log.1"), 6));
+  CHECK(Start(env).fault == "");
 }
 
 TEST_CASE("histories of which none continues the other are both left as they are, whatever the numbers say") {
