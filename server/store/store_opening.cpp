@@ -307,8 +307,8 @@ class Opening {
     const std::string kept = kept_directory(env_, java_.data, kFirstImportSuffix);
     if (options_.ensemble || !kept.starts_with(java_.data + "/")) return ok_status();
     return make_fault(
-        "{} was imported, but {} holds no data. Put all of dataDir and dataLogDir on volumes. To import those "
-        "files again, move them back into version-2. To start empty, remove that directory",
+        "{} was imported, but {} holds no data. Put all of dataDir and dataLogDir on volumes. To import "
+        "those files again, move them back into version-2. To start empty, remove that directory",
         kept, store_.directories.data);
   }
 

@@ -50,7 +50,8 @@ bool is_initial_tree(const std::string& content) {
   return snapshot.ok() && std::ranges::all_of(snapshot->nodes, [](const quorum::SnapshotNode& node) {
            const std::string_view path = node.path.view();
            if (path == znode::kConfigNode) return true;
-           return node.data.size() == 0 && (path.empty() || path == "/zookeeper" || path == "/zookeeper/quota");
+           return node.data.size() == 0 &&
+                  (path.empty() || path == "/zookeeper" || path == "/zookeeper/quota");
          });
 }
 
@@ -141,7 +142,7 @@ class Comparison {
   const JavaDirectories& from_;
   const StoredHistory& own_;
   const znode::Options& options_;
-  Zxid snapshot_;  // Java's newest
+  Zxid snapshot_;          // Java's newest
   bool is_empty_ = false;  // that snapshot
 };
 

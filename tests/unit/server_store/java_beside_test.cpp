@@ -124,7 +124,8 @@ void forget_snapshot_ends(FaultyEnv& env) {
 }
 
 std::string foreseen_fault(const FaultyEnv& env) {
-  const auto foreseen = foresee_java_data(*env.after_crash(Fate::keep_all()), takeover_options(), java_options());
+  const auto foreseen =
+      foresee_java_data(*env.after_crash(Fate::keep_all()), takeover_options(), java_options());
   return foreseen.ok() ? "" : foreseen.fault().message;
 }
 
@@ -142,12 +143,14 @@ std::string snapshot_with_node(char name) {
   return env.content("/target/version-2/snapshot.1");
 }
 
-TEST_CASE("a snapshot that an operator puts into version-2 stops the start, which names the restore command") {
+TEST_CASE(
+    "a snapshot that an operator puts into version-2 stops the start, which names the restore command") {
   FaultyEnv env;
   put_java_data(env);
   const bool has_later_snapshots = GENERATE(false, true);
   if (has_later_snapshots) REQUIRE(env.remove("/data/version-2/snapshot.0").ok());
-  if (has_later_snapshots) env.overwrite("/data/version-2/snapshot.10", recorded("snapshot file snapshot.10,"));
+  if (has_later_snapshots)
+    env.overwrite("/data/version-2/snapshot.10", recorded("snapshot file snapshot.10,"));
   REQUIRE(Start(env).fault.empty());
   write_own(env, 17);
   if (GENERATE(false, true)) empty_version_2(env);
