@@ -186,7 +186,9 @@ void Cluster::command(Machine& machine, const zab::ListenForLearners& command) {
 std::set<ServerId> Cluster::holders(const Record& record) const {
   std::set<ServerId> servers;
   for (const auto& [id, machine] : machines_) {
-    if (machine.puppet || machine.disk.holds(record.zxid)) servers.insert(ServerId{id});
+    // A leader may still count what the original of a copy has acknowledged.
+    const bool held = machine.spare_disk && machine.spare_disk->holds(record.zxid);
+    if (machine.puppet || machine.disk.holds(record.zxid) || held) servers.insert(ServerId{id});
   }
   return servers;
 }

@@ -223,6 +223,22 @@ Status rot(Stage& stage, Words& words) {
   return replace_disk(stage, words, "the log is damaged");
 }
 
+Status copy(Stage& stage, Words& words) {
+  return for_each_server(stage, words, [&](int64_t id) {
+    Machine& machine = stage.cluster.machine(id);
+    machine.spare_disk = machine.disk;
+  });
+}
+Status restore(Stage& stage, Words& words) {
+  const int64_t id = words.number();
+  if (!words.ok() || !stage.cluster.has(id)) return words.fault("a server");
+  Machine& machine = stage.cluster.machine(id);
+  if (machine.engine || !machine.spare_disk) return make_fault("it runs, or its disk was not copied");
+  std::swap(machine.disk, *machine.spare_disk);
+  machine.disk.copied = true;
+  return ok_status();
+}
+
 Status pause(Stage& stage, Words& words) {
   return for_each_running(stage, words, [](Machine& machine) { machine.paused = true; });
 }
@@ -269,6 +285,16 @@ Status hold(Stage& stage, Words& words) {
 Status release(Stage& stage, Words& words) {
   stage.cluster.network().release(words.route());
   return words.status("a way like 3>1");
+}
+
+Status linger(Stage& stage, Words& words) {
+  stage.cluster.network().linger(words.route());
+  return words.status("a way like 3>1");
+}
+Status repeat(Stage& stage, Words& words) {
+  const Route route = words.route();
+  if (!words.ok()) return words.fault("a way like 3>1");
+  return stage.cluster.network().repeat_vote(route) ? ok_status() : make_fault("no vote went this way");
 }
 
 Status checkpoint(Stage& stage, Words& words) {
@@ -382,7 +408,8 @@ const std::map<std::string, Handler>& handlers() {
       {"vote", vote},       {"dial", dial},         {"say", say},
       {"image", image},     {"hang", hang},         {"wipe", wipe},
       {"rot", rot},         {"distrust", distrust}, {"reconfigure", reconfigure},
-      {"oracle", oracle}};
+      {"oracle", oracle},   {"copy", copy},         {"restore", restore},
+      {"linger", linger},   {"repeat", repeat}};
   return kHandlers;
 }
 

@@ -15,6 +15,9 @@
 //   boot 1 2 3, crash 1 [keeping 2], pause 1, resume 1, slow 1, fast 1
 //   oracle 1 grants, oracle 1 denies      what it says from now on, every 100 ms
 //   cut 1 from 2 3, mute 3>1, heal, hold 3>1, release 3>1
+//   wipe 1, rot 1, copy 1, restore 1      another disk for a server that is down; `restore` takes the copy
+//   repeat 3>1                  the last notification comes again, as on a new connection
+//   linger 3>1                  notifications on this way survive a crash of their sender
 //   checkpoint 1, purge 1 1:1
 // Use
 //   propose 3 a b, sync 3 7, ask 1 word, resign 3, show 1 2 3

@@ -96,7 +96,10 @@ void FakeDisk::carry_out(const store::WriteEpochs& work) {
                 "epochs {}/{} written over {}/{}", work.epochs.accepted, work.epochs.current, epochs.accepted,
                 epochs.current);
   epochs = work.epochs;
-  if (!work.lineage.empty()) lineage = work.lineage;
+  if (!work.lineage.empty()) {
+    lineage = work.lineage;
+    copied = false;
+  }
   if (epochs.current > 0) damage.clear();
 }
 
@@ -135,6 +138,7 @@ store::Recovered FakeDisk::recover() const {
   recovered.damage = damage;
   recovered.lineage = lineage;
   recovered.initialized = initialized;
+  recovered.copied = copied;
   return recovered;
 }
 

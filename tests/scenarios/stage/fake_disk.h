@@ -30,6 +30,7 @@ class FakeDisk {
   bool used = false;  // anything was ever stored
   std::string damage;  // as store::Recovered tells it, until an epoch is current again
   std::string lineage;
+  bool copied = false;      // until an epoch is entered again
   bool initialized = true;  // the operator has said that the server is new
 
   // --- Work

@@ -68,6 +68,18 @@ Link* FakeNetwork::next_traffic(Route route) {
   return nullptr;
 }
 
+void FakeNetwork::notify(Route route, quorum::Notification message) {
+  last_votes_[route] = message;
+  votes_[route].push_back(std::move(message));
+}
+
+bool FakeNetwork::repeat_vote(Route route) {
+  const auto last = last_votes_.find(route);
+  if (last == last_votes_.end()) return false;
+  votes_[route].push_back(last->second);
+  return true;
+}
+
 bool FakeNetwork::has_vote(Route route) const {
   const auto votes = votes_.find(route);
   return votes != votes_.end() && !votes->second.empty() && !is_cut(route);
@@ -83,8 +95,9 @@ quorum::Notification FakeNetwork::take_vote(Route route) {
 void FakeNetwork::reset(int64_t server) {
   std::erase_if(attempts_, [&](const Attempt& each) { return each.learner == server; });
   for (auto& [route, votes] : votes_) {
-    if (route.from == server || route.to == server) votes.clear();
+    if ((route.from == server && !lingering_.contains(route)) || route.to == server) votes.clear();
   }
+  std::erase_if(last_votes_, [&](const auto& last) { return last.first.from == server; });
   for (Link& link : links_) {
     if (link.learner != server && link.leader != server) continue;
     const int64_t other = server == link.leader ? link.learner : link.leader;

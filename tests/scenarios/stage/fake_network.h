@@ -78,7 +78,9 @@ class FakeNetwork {
   Link* next_traffic(Route route);
 
   // --- Election mesh
-  void notify(Route route, quorum::Notification message) { votes_[route].push_back(std::move(message)); }
+  void notify(Route route, quorum::Notification message);
+  // Sends the last notification again, as the transport does on a new connection. False: there was none.
+  bool repeat_vote(Route route);
   bool has_vote(Route route) const;
   quorum::Notification take_vote(Route route);
 
@@ -90,6 +92,8 @@ class FakeNetwork {
   void hold(Route route) { held_.insert(route); }
   void release(Route route) { held_.erase(route); }
   bool is_held(Route route) const { return held_.count(route) > 0; }
+  // Notifications on this way survive a crash of their sender, as they do in the buffers of a socket.
+  void linger(Route route) { lingering_.insert(route); }
   // All that `server` sent and did not arrive is lost, and all that is on the way to it; its links are reset.
   void reset(int64_t server);
 
@@ -97,6 +101,8 @@ class FakeNetwork {
   std::vector<Attempt> attempts_;
   std::deque<Link> links_;  // never erased: a LinkId is not used twice
   std::map<Route, std::deque<quorum::Notification>> votes_;
+  std::map<Route, quorum::Notification> last_votes_;
+  std::set<Route> lingering_;
   std::set<Route> cut_;
   std::set<Route> held_;
   uint64_t last_leader_end_ = uint64_t{1} << 63;

@@ -23,6 +23,7 @@ struct Machine {
   int64_t id = 0;
   zab::EngineOptions options;
   FakeDisk disk;
+  std::optional<FakeDisk> spare_disk;  // a copy of `disk`; after `restore`, the original that it has replaced
 
   std::unique_ptr<zab::Engine> engine;  // null: not running, or a puppet
   bool puppet = false;
