@@ -115,7 +115,8 @@ void RoleCycle::look() {
   }
   const std::optional<ServerId> leader = election_.decided();
   if (!leader) return;
-  state_.own_history.judge_promises(election_.is_onlooker());
+  state_.histories.hold(state_.own_history.summary());  // a named successor has skipped the election
+  state_.own_history.judge_promises(must_recover_from(*leader));
   // A server that holds remains may vote, because nothing that it promised counts in this history. But they
   // are no base for a sync.
   const bool remains = state_.own_history.summary().account.holds == Account::Holds::remains;
@@ -129,6 +130,16 @@ void RoleCycle::look() {
     connects_from_ = state_.now.plus_ms(state_.link_failures.delay_ms(*leader));
     learning_.emplace(state_, *leader);
   }
+}
+
+// Rule "forgotten promises". A server without a vote may have had one in a configuration that it has lost,
+// and that repeated notifications do not show. An Apache leader's proof would delay every new member by
+// syncLimit.
+bool RoleCycle::must_recover_from(ServerId leader) const {
+  if (election_.is_onlooker() || election_.has_shorter_leader()) return true;
+  const Histories& histories = state_.histories;
+  return state_.options.reconfig_enabled && !state_.is_voter() && !histories.has_all_promises() &&
+         histories.is_ours(leader);
 }
 
 void RoleCycle::start_election() {

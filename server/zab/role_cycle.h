@@ -81,6 +81,7 @@ class RoleCycle {
   void note_lost_leader();
   // From one role to the next
   void look();
+  bool must_recover_from(ServerId leader) const;
   void start_election();
   void consider_lone_start();
   Position own_position() const;

@@ -523,6 +523,9 @@ void Election::appoint(ServerId leader, const Position& own, Now now) {
 bool Election::is_onlooker() const {
   return impl_->own.zxid == kNoVote;
 }
+bool Election::has_shorter_leader() const {
+  return !impl_->is_self(impl_->vote.leader) && !impl_->reaches_enough(impl_->vote);
+}
 void Election::withdraw() {
   impl_->withdraw();
 }

@@ -61,6 +61,8 @@ class Election {
   void appoint(ServerId leader, const Position& own, Now now);
   // In this round its votes say that they must not be counted (ElectionRole::onlooker).
   bool is_onlooker() const;
+  // The others have chosen a leader for which this server must not vote (rule "copied directories").
+  bool has_shorter_leader() const;
   // The role that followed has ended, and the next round waits for something. Until then this server answers
   // nobody: others would count on a role that is no more. Who looks meanwhile is heard at the start.
   void withdraw();

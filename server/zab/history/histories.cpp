@@ -61,8 +61,13 @@ void Histories::hear(ServerId from, const quorum::Notification& message) {
   // A voter that still follows this server's previous process can commit more than it reports (rule "follower
   // commit").
   const bool is_following = message.state == quorum::PeerState::following && message.leader == self_;
-  const bool may_be_old = (may_repeat_.erase(from) > 0 || is_following) && !has_recent_report(from);
+  const int64_t version = configs_->committed().version;
+  if (std::exchange(reported_under_, version) != version) maybe_old_.insert(ours_.begin(), ours_.end());
+  const bool may_grow = is_following || message.state == quorum::PeerState::leading;
+  const bool may_be_old = (may_repeat_.erase(from) > 0 || may_grow) && !has_recent_report(from);
   auto account = decode_account(message.extension);
+  if (account) ours_.insert(from);
+  if (!may_be_old) note_recent_report(from);
   if (!account) account = account_behind(from, message);
   if (account) hear(from, *account);
   if (may_be_old) maybe_old_.insert(from);
@@ -76,6 +81,12 @@ void Histories::hear(ServerId from, const Account& account) {
   judge(from, account);
   // An empty leader has only proposed these epochs, so they must not count against later commits.
   if (account.holds == Holds::nothing && !is_other(from)) heard_[from].lineage.marks.clear();
+}
+
+// Until now `from` may have led, and committed a write that only its followers have. Apache ZooKeeper does
+// not repeat its vote while it receives others, so a copy could wait for that forever.
+void Histories::note_recent_report(ServerId from) {
+  if (once_recent_.insert(from).second) maybe_old_.insert(ours_.begin(), ours_.end());
 }
 
 void Histories::hear_refusal(ServerId from, std::string expected_address) {
@@ -106,6 +117,13 @@ bool Histories::served_by(const Account& account, ServerId holder, ServerId serv
   const auto& voters = account.lineage.voters;
   if (!voters) return true;
   return voters->members.empty() ? holder == server : voters->is_voter(server);
+}
+
+// The account does not list the voters that the last reconfiguration has added.
+bool Histories::predates_config(const Account& account) const {
+  const Zxid version{configs_->committed().version};
+  const auto& voters = account.lineage.voters;
+  return version.counter() != 0 && voters && !voters->members.empty() && voters->version < version.value;
 }
 
 std::set<ServerId> Histories::other_voters() const {
@@ -244,7 +262,8 @@ ElectionRole Histories::part() const {
 ElectionRole Histories::part_beside(const std::set<ServerId>& holding) const {
   if (contradict_each_other(holding)) return ElectionRole::onlooker;
   const bool is_free = own_.remembers || std::ranges::none_of(holding, [&](ServerId holder) {
-                         return served_by(heard_.at(holder), holder, self_);
+                         const Account& account = heard_.at(holder);
+                         return served_by(account, holder, self_) || predates_config(account);
                        });
   return is_free ? ElectionRole::supporter : ElectionRole::onlooker;
 }

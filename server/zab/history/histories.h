@@ -22,6 +22,9 @@
 //    justify advice that discards data.
 // 5. The first notification on a connection may be an old one that the transport repeats. A copy waits for
 //    the next one, because the sender's log may have grown since.
+// 6. A leader may still count what the original of a copy has promised. The copy therefore waits until every
+//    voter has reported in another role, and then until the others have reported again. They also report
+//    again after a reconfiguration, whose leader may be no voter any more.
 #pragma once
 
 #include <map>
@@ -105,6 +108,8 @@ class Histories {
   Position least_to_vote_for() const;
   bool is_other(ServerId server) const { return others_.contains(server); }
   bool has_heard(ServerId server) const { return heard_.contains(server); }
+  // Its notifications are those of a Paddock server.
+  bool is_ours(ServerId server) const { return ours_.contains(server); }
   // It has said that it holds a history.
   bool is_holder(ServerId server) const;
   // Under which id the directory was used that this server has; nothing: not known.
@@ -119,6 +124,8 @@ class Histories {
   using Accounts = std::map<ServerId, Account>;
 
   void judge(ServerId server, const Account& account);
+  void note_recent_report(ServerId from);
+  bool predates_config(const Account& account) const;
   bool served_by(const Account& account, ServerId holder, ServerId server) const;
   std::set<ServerId> other_voters() const;
   std::set<ServerId> holders() const;
@@ -140,6 +147,9 @@ class Histories {
   std::set<ServerId> current_;  // whose entry in heard_ is current
   std::set<ServerId> may_repeat_;  // whose next notification is the first of a connection
   std::set<ServerId> maybe_old_;   // whose entry in heard_ may be older than this process
+  std::set<ServerId> once_recent_;  // that have ever had a recent report
+  std::set<ServerId> ours_;
+  int64_t reported_under_ = 0;  // the version of the committed configuration at the last notification
   std::map<ServerId, std::string> refusals_;
   bool has_tried_voters_ = false;
   std::set<ServerId> others_;  // that hold another history

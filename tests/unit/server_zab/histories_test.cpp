@@ -251,6 +251,69 @@ TEST_CASE("a copy does not rely on the report of a voter that still follows its 
   CHECK(voter.histories.part() == ElectionRole::candidate);
 }
 
+TEST_CASE("a copy hears a Paddock voter again after the last voter has stopped leading") {
+  Voter voter({.account = served_by({1, 2, 3}), .copied = true});
+  const bool is_ours = GENERATE(false, true);
+  const auto report = [&](int64_t from, quorum::PeerState state) {
+    quorum::Notification message{state, ServerId{2}, Zxid::of(1, 1), 1, 1, 2, {}};
+    if (is_ours) message.extension = encode_account(served_by({1, 2, 3}));
+    voter.histories.hear(ServerId{from}, message);
+    return voter.histories.part();
+  };
+  CHECK(report(1, quorum::PeerState::following) == ElectionRole::onlooker);
+  CHECK(report(2, quorum::PeerState::leading) == ElectionRole::onlooker);
+  CHECK(report(2, quorum::PeerState::looking) == (is_ours ? ElectionRole::onlooker : ElectionRole::candidate));
+  CHECK(report(1, quorum::PeerState::looking) == ElectionRole::candidate);
+  CHECK(report(2, quorum::PeerState::leading) == ElectionRole::candidate);
+}
+
+TEST_CASE("a copy hears the voters again after a reconfiguration has removed one that it has not heard") {
+  Voter voter({.account = served_by({1, 2, 3}), .copied = true});
+  quorum::Notification message{};
+  message.extension = encode_account(served_by({1, 2, 3}));
+  Membership next = voters({1, 2, 3, 4});
+  next.version = Zxid::of(1, 2).value;
+  voter.configs.adopt(next);
+  for (const int64_t from : {1, 2, 1}) voter.histories.hear(ServerId{from}, message);
+  CHECK(voter.histories.outlook() == Outlook{Kind::copied, servers({4})});
+  next = voters({1, 2, 3});
+  next.version = Zxid::of(1, 3).value;
+  voter.configs.adopt(next);
+  voter.histories.hear(ServerId{1}, message);
+  CHECK(voter.histories.outlook() == Outlook{Kind::copied, servers({2})});
+  voter.histories.hear(ServerId{2}, message);
+  CHECK(voter.histories.part() == ElectionRole::candidate);
+}
+
+TEST_CASE("a copy has a shorter leader if the others follow one that lacks a reported transaction") {
+  Voter voter({.account = served_by({1, 2, 3}), .copied = true});
+  Account longest = served_by({1, 2, 3});
+  longest.reached.zxid = Zxid::of(1, 5);
+  voter.hear(1, served_by({1, 2, 3}));
+  voter.hear(2, longest);
+  Election election(voter.configs, voter.histories, ElectionOptions{ServerId{3}, 20, 200, 1600});
+  election.start({1, Zxid::of(1, 1)}, at_ms(0));
+  const Zxid elected_with = Zxid::of(1, GENERATE(4, 5));
+  quorum::Notification message{quorum::PeerState::following, ServerId{1}, elected_with, 7, 1, 2, {}};
+  message.extension = encode_account(longest);
+  election.receive(ServerId{2}, message, at_ms(0));
+  message.state = quorum::PeerState::leading;
+  message.extension = encode_account(served_by({1, 2, 3}));
+  election.receive(ServerId{1}, message, at_ms(0));
+  REQUIRE(election.decided() == ServerId{1});
+  CHECK(election.has_shorter_leader() == (elected_with < longest.reached.zxid));
+}
+
+TEST_CASE("an empty voter does not vote on an account from before the reconfiguration that added it") {
+  Voter voter;
+  voter.hear(1, served_by({1, 2, 4}));
+  CHECK(voter.histories.part() == ElectionRole::supporter);
+  Membership reconfigured = voters({1, 2, 3});
+  reconfigured.version = Zxid::of(1, 2).value;
+  voter.configs.adopt(reconfigured);
+  CHECK(voter.histories.part() == ElectionRole::onlooker);
+}
+
 TEST_CASE("what a vote says of a server that tells nothing else") {
   Voter voter;
   quorum::Notification vote;
