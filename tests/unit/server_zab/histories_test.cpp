@@ -289,8 +289,11 @@ TEST_CASE("a copy has a shorter leader if the others follow one that lacks a rep
   Voter voter({.account = served_by({1, 2, 3}), .copied = true});
   Account longest = served_by({1, 2, 3});
   longest.reached.zxid = Zxid::of(1, 5);
-  voter.hear(1, served_by({1, 2, 3}));
-  voter.hear(2, longest);
+  for (const int64_t from : {1, 2, 1}) {
+    quorum::Notification looking{};
+    looking.extension = encode_account(from == 2 ? longest : served_by({1, 2, 3}));
+    voter.histories.hear(ServerId{from}, looking);
+  }
   Election election(voter.configs, voter.histories, ElectionOptions{ServerId{3}, 20, 200, 1600});
   election.start({1, Zxid::of(1, 1)}, at_ms(0));
   const Zxid elected_with = Zxid::of(1, GENERATE(4, 5));
