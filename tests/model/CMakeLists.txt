@@ -1,0 +1,17 @@
+# SPIN searches the model of the engine's safety core (docs/internals/model.md). No test here needs a build.
+if(NOT PADDOCK_PYTHON OR PADDOCK_SANITIZE)
+  return()
+endif()
+
+function(paddock_model_test name)
+  add_test(NAME ${name} COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/check.py" ${ARGN})
+  # The larger searches take several GiB, so only one runs at a time.
+  set_tests_properties(${name} PROPERTIES LABELS model SKIP_RETURN_CODE 77 TIMEOUT 7200 RESOURCE_LOCK model)
+endfunction()
+
+paddock_model_test(model three_voters three_voters_and_a_copy joining_voter)
+paddock_model_test(model_switches "without_*" five_voters_lose_a_write)
+paddock_model_test(model_long "long_*")
+
+add_test(NAME model_runner COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/test_check.py")
+set_tests_properties(model_runner PROPERTIES LABELS model SKIP_RETURN_CODE 77 TIMEOUT 900)

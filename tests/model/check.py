@@ -1,0 +1,222 @@
+#!/usr/bin/python3
+"""Runs SPIN on zab.pml, the model of the engine's safety core (docs/internals/model.md).
+
+  check.py --list
+  check.py three_voters 'without_*'         runs the searches with these names
+  check.py three_voters --set epochs=4      changes a bound
+  check.py five_voters_lose_a_write --rewrite     stores the trace that a search finds
+"""
+import argparse
+import dataclasses
+import fnmatch
+import re
+import resource
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parent))
+from harness import missing  # noqa: E402
+
+MODEL = HERE / "zab.pml"
+LOSS = "no_acknowledged_write_is_lost"
+ANY = "any property"
+
+
+@dataclasses.dataclass(frozen=True)
+class Search:
+    """The bounds of one search. zab.pml explains them."""
+    old: str = "123"  # the voters
+    new: str = ""  # the voters after the reconfiguration; empty: there is none
+    epochs: int = 2
+    writes: int = 1
+    wipes: int = 0
+    copies: int = 0
+    without: str = ""
+    confirm_promises: int = 0
+    report_promises: int = 0
+    finds: str = ""  # the violation that the search must find; empty: it must be exhaustive and find none
+    stores_trace: bool = False
+    depth: int = 100_000
+    memory_mib: int = 6000
+
+    def definitions(self):
+        def bits(voters):
+            return sum(1 << (int(voter) - 1) for voter in voters)
+
+        values = {"SERVERS": max(self.old + self.new), "OLD": bits(self.old), "NEW": bits(self.new or self.old),
+                  "EPOCHS": self.epochs, "WRITES": self.writes, "WIPES": self.wipes, "COPIES": self.copies,
+                  "WITHOUT": self.without or 0, "CONFIRM_PROMISES": self.confirm_promises,
+                  "REPORT_PROMISES": self.report_promises, "LOSSES_ONLY": int(self.finds == LOSS)}
+        return [f"-D{name}={value}" for name, value in values.items()]
+
+    def check_bounds(self):
+        """The model's bit fields would silently wrap beyond these."""
+        if not (2 <= self.epochs <= 4 and 1 <= self.writes <= 3 and max(self.old + self.new) <= "5"):
+            raise ValueError("the model has room for 2 to 4 epochs, 1 to 3 writes and 5 servers")
+        if self.copies > 1 or (self.copies and self.wipes):
+            raise ValueError("a copy must be the only disk fault, or every disk that holds a write could be lost")
+
+
+REPLACE = {"new": "124", "confirm_promises": 1}
+
+# The smallest bounds within which each rule is needed. Every violation must disappear with the rule.
+RULES = {
+    "DURABILITY_ORDER_IS_DATA": Search(),
+    "FIFO_IS_EXPLICIT": Search(),
+    "HISTORY_BEFORE_EPOCH": Search(epochs=3),
+    "ONE_EPOCH_RECORD": Search(),
+    "DURABLE_POSITIONS": Search(epochs=4, writes=2),
+    "NO_VOTER_IS_AHEAD": Search(),
+    "NO_HOLES": Search(writes=2),
+    "NOTHING_UNCOMMITTED": Search(epochs=3),
+    "FOLLOWER_COMMIT": Search(),
+    "TWO_ARE_A_QUORUM": Search(old="12345", confirm_promises=1),
+    "SYNC_COVERS_ANNOUNCED": Search(),
+    "RECOVERY_COVERS_ANNOUNCED": Search(wipes=1),
+    "FORGOTTEN_PROMISES": Search(wipes=1),
+    "RECOVERY_NEEDS_PROOF": Search(wipes=1),
+    "UNLISTED_SERVERS_RECOVER": Search(wipes=1, finds=LOSS, **REPLACE),
+    "COPIED_DIRECTORIES": Search(copies=1, finds=LOSS),
+    "COPY_JOINS_NO_SHORTER_LOG": Search(copies=1, finds=LOSS),
+    "LEADERS_DO_NOT_REPORT": Search(copies=1, finds=LOSS),
+    "REPORTS_ARE_REPEATED": Search(copies=1, finds=LOSS),
+    "RECONFIG_OUTDATES_REPORTS": Search(copies=1, report_promises=1, finds=LOSS, **REPLACE),
+    "BOTH_QUORUMS": Search(writes=2, **REPLACE),
+    "COMMIT_NEEDS_BOTH": Search(**REPLACE),
+    "PENDING_VOTERS_TAKE_PART": Search(writes=2, wipes=1, finds=LOSS, stores_trace=True, **REPLACE),
+    "AHEAD_ONLY_IF_UNCOMMITTED": Search(writes=2, **REPLACE),
+}
+
+SEARCHES = {
+    "three_voters": Search(epochs=4, writes=3, wipes=1),
+    "three_voters_and_a_copy": Search(epochs=3, writes=2, copies=1),
+    "joining_voter": Search(new="1234", epochs=3, writes=2, wipes=1),
+    "long_replaced_voter": Search(new="124", epochs=3, writes=2),
+    "long_replaced_voter_and_a_wipe": Search(writes=2, wipes=1, **REPLACE),
+    "long_replaced_voter_and_a_copy": Search(copies=1, report_promises=1, **REPLACE),
+    # confirm_promises changes nothing before a disk is lost, so this includes the engine's rules without disk faults.
+    "long_five_voters": Search(old="12345", epochs=3, writes=2, wipes=1, confirm_promises=1),
+    # The exceptions that docs/guarantees.md admits.
+    "long_replaced_voter_loses_a_write": Search(new="124", writes=2, wipes=1, finds=LOSS, stores_trace=True),
+    "long_copy_repeats_an_epoch": Search(copies=1, finds="one_leader_per_epoch", stores_trace=True, **REPLACE),
+    "five_voters_lose_a_write": Search(old="12345", wipes=1, finds=LOSS, stores_trace=True),
+    **{f"without_{rule.lower()}": dataclasses.replace(search, without=rule, finds=search.finds or ANY)
+       for rule, search in RULES.items()},
+}
+
+
+@dataclasses.dataclass
+class Result:
+    states: int
+    violated: str  # empty: none
+    limit: str  # why the search is incomplete; empty: it is not
+    trace: str = ""
+
+
+def read_result(output, status):
+    """SPIN exits with 0 and reports "errors: 0" even after it has hit a limit."""
+    states = re.search(r"^ *([\d.e+]+) states, stored", output, re.MULTILINE)
+    violated = re.search(r"^pan:1: assertion violated \(?(\w+)", output, re.MULTILINE)
+    limit = re.search(r"max search depth too small|reached -DMEMLIM bound|out of memory|Search not completed|^pan:1:.*",
+                      output, re.MULTILINE)
+    result = Result(int(float(states[1])) if states else 0, violated[1] if violated else "", limit[0] if limit else "")
+    if not result.limit and (status != 0 or not states or "errors: 0\n" not in output):
+        result.limit = f"the verifier exited with {status} and no result"
+    return result
+
+
+def run(search):
+    search.check_bounds()
+    with tempfile.TemporaryDirectory(prefix="paddock-model-") as directory:
+        def call(*command, check=True):
+            done = subprocess.run(command, cwd=directory, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                  check=False)
+            if check and done.returncode != 0:
+                raise RuntimeError(f"{command[0]} failed:\n{done.stdout}")
+            return done
+
+        Path(directory, MODEL.name).write_text(MODEL.read_text())
+        # -o2: SPIN must not remove `name`, which only traces read, from the state.
+        call("spin", *search.definitions(), "-o2", "-a", MODEL.name)
+        # Breadth first finds the shortest trace, and ends before an optimizer would.
+        mode = ["-O0", "-DBFS"] if search.finds else ["-O1"]
+        call("gcc", *mode, "-w", "-DSAFETY", "-DNOREDUCE", "-DNOFAIR", f"-DMEMLIM={search.memory_mib}", "-o", "pan", "pan.c")
+        done = call("./pan", "-n", f"-m{search.depth}", "-w22" if search.finds else "-w24", check=False)
+        result = read_result(done.stdout, done.returncode)
+        if result.violated:
+            result.trace = call("./pan", "-r", "-S", check=False).stdout.split("pan:1:")[0] + f"violated: {result.violated}\n"
+        return result
+
+
+def failure_of(name, search, result):
+    """Returns None if the search has shown what it should."""
+    if result.violated and search.finds not in (ANY, result.violated):
+        return f"unexpected violation:\n{result.trace}"
+    if not result.violated and result.limit:
+        return f"incomplete: {result.limit}"
+    if not result.violated and search.finds:
+        return "found no violation"
+    if search.stores_trace and result.trace != trace_file(name).read_text():
+        return f"the trace differs from {trace_file(name)}; review it and use --rewrite:\n{result.trace}"
+    return None
+
+
+def trace_file(name):
+    return HERE / "traces" / f"{name}.txt"
+
+
+def changed(search, settings):
+    for setting in settings:
+        key, _, value = setting.partition("=")
+        if not hasattr(search, key):
+            raise ValueError(f"there is no bound {key!r}")
+        search = dataclasses.replace(search, stores_trace=False, **{key: type(getattr(search, key))(value)})
+    return search
+
+
+def cpu_seconds():
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("patterns", nargs="*", metavar="NAME")
+    parser.add_argument("--list", action="store_true", help="print the searches and their bounds")
+    parser.add_argument("--set", action="append", default=[], metavar="BOUND=VALUE")
+    parser.add_argument("--trace", action="store_true", help="also print the traces of expected violations")
+    parser.add_argument("--rewrite", action="store_true", help="replace the stored traces")
+    arguments = parser.parse_args()
+    if arguments.list:
+        for name, search in SEARCHES.items():
+            print(name, *(definition[2:] for definition in search.definitions()))
+        return 0
+    names = []
+    for pattern in arguments.patterns or parser.error("name a search, or use --list"):
+        names += fnmatch.filter(SEARCHES, pattern) or parser.error(f"no search matches {pattern!r}")
+    missing.require("spin", "gcc")
+
+    failures = 0
+    for name in names:
+        started = cpu_seconds()
+        try:
+            search = changed(SEARCHES[name], arguments.set)
+            result = run(search)
+        except ValueError as error:
+            parser.error(str(error))
+        if arguments.rewrite and search.stores_trace and result.violated:
+            trace_file(name).write_text(result.trace)
+        failure = failure_of(name, search, result)
+        failures += failure is not None
+        verdict = f"FAILED, {failure}" if failure else f"violates {result.violated}" if search.finds else "exhaustive, no violation"
+        print(f"{name}: {result.states:,} states, {cpu_seconds() - started:.0f} CPU s: {verdict}", flush=True)
+        if arguments.trace and not failure:
+            print(result.trace, end="")
+    return 1 if failures else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
