@@ -76,7 +76,7 @@ endfunction()
 set(PADDOCK_PREVIOUS_RELEASE 3cc99378)
 
 add_subdirectory(unit)
-foreach(part scenarios sim recipe_sim compat admin console discovery interop process formats etcd recipes facade shell install manual packages fuzz)
+foreach(part scenarios model sim recipe_sim compat admin console discovery interop process formats etcd recipes facade shell install manual packages fuzz)
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt")
     add_subdirectory(${part})
   endif()
