@@ -18,7 +18,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
-from harness import missing  # noqa: E402
+from harness import missing
 
 MODEL = HERE / "zab.pml"
 LOSS = "no_acknowledged_write_is_lost"
