@@ -95,7 +95,7 @@ SEARCHES = {
     "three_voters_and_a_copy": Search(epochs=3, writes=2, copies=1),
     "joining_voter": Search(new="1234", epochs=3, writes=2, wipes=1),
     "long_replaced_voter": Search(new="124", epochs=3, writes=2),
-    "long_replaced_voter_and_a_wipe": Search(writes=2, wipes=1, **REPLACE),
+    "long_replaced_voter_and_a_wipe": Search(epochs=3, writes=2, wipes=1, **REPLACE),
     "long_replaced_voter_and_a_copy": Search(copies=1, report_promises=1, **REPLACE),
     # confirm_promises changes nothing before a disk is lost, so this includes the engine's rules without disk faults.
     "long_five_voters": Search(old="12345", epochs=3, writes=2, wipes=1, confirm_promises=1),
