@@ -63,6 +63,7 @@ bool ClientPort::take_frames(ConnectionId id, Client& client, replica::TestRepli
     const auto size = static_cast<size_t>(jute::load_int(client.inbox.data()));
     if (client.inbox.size() < 4 + size) break;
     const std::string frame = client.inbox.substr(4, size);
+    client.pings.server_reads(std::string_view(client.inbox).substr(0, 4 + size), now.monotonic);
     client.inbox.erase(0, 4 + size);
     world_.observer->client_frame(self_, id, frame);
     client.dropped = !replica.client_frame(id, frame, now);
@@ -75,6 +76,7 @@ bool ClientPort::take_frames(ConnectionId id, Client& client, replica::TestRepli
   if (!has_backlog) client.has_news = false;
   if (client.has_news && replica.is_rate_limited(id)) {
     client.has_news = false;
+    client.pings.server_reads_ahead(now.monotonic);
     replica.client_backlog(id, true, false, now);
     std::string_view input = client.inbox;
     input.remove_prefix(input.size() - std::min(input.size(), std::exchange(client.unscanned_bytes, 0)));

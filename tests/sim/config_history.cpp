@@ -50,6 +50,21 @@ ConfigHistory::Configs ConfigHistory::behind_last(const DiskImage& log) const {
   return behind(Zxid{last().version}, log, Zxid{INT64_MAX});
 }
 
+ConfigHistory::Configs ConfigHistory::committed_since(Zxid zxid) const {
+  Configs configs{&at(zxid)};
+  for (auto next = committed_.upper_bound(zxid); next != committed_.end(); ++next)
+    configs.push_back(&logged_.at(*next));
+  return configs;
+}
+
+std::set<Zxid> ConfigHistory::held_by(const DiskImage& log) const {
+  std::set<Zxid> held;
+  for (const auto& [zxid, membership] : logged_) {
+    if (log.find(zxid) != nullptr || (committed_.contains(zxid) && log.holds(zxid))) held.insert(zxid);
+  }
+  return held;
+}
+
 ConfigHistory::Configs ConfigHistory::behind(Zxid known, const DiskImage& log, Zxid end) const {
   Configs configs{&at(known)};
   for (auto next = logged_.upper_bound(known); next != logged_.end() && next->first < end; ++next) {

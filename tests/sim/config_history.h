@@ -42,6 +42,10 @@ class ConfigHistory {
   Configs in(const DiskImage& log, Zxid end) const;
   // The last committed one of all, and those in `log` behind it.
   Configs behind_last(const DiskImage& log) const;
+  // The one in force behind `zxid`, and all that were committed later.
+  Configs committed_since(Zxid zxid) const;
+  // The reconfigurations in `log`, whether they are committed or not.
+  std::set<Zxid> held_by(const DiskImage& log) const;
   // Whether `servers` commit the entry: they are a quorum of what was in force before it and, if it is a
   // reconfiguration, of what it makes.
   bool commit(Zxid entry, const Servers& servers) const;

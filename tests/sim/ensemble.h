@@ -7,6 +7,8 @@
 
 namespace paddock::sim {
 
+inline constexpr int32_t kObserverMasterPort = 2191;
+
 // Empty for a single server that stays alone. Voters come first, then observers; ids from 1. Spares are no
 // members.
 zab::Membership membership_of(const Knobs& knobs);

@@ -8,6 +8,13 @@ void EpochChecker::leads(ServerId server, uint32_t epoch) {
   const auto [found, fresh] = leaders_.try_emplace(epoch, server);
   require(fresh || found->second == server, "Z7", "s{} leads epoch {}, which s{} has led", server.value,
           epoch, found->second.value);
+  follows(server, server, epoch);
+}
+
+void EpochChecker::follows(ServerId server, ServerId leader, uint32_t epoch) {
+  const ServerId known = followed_.try_emplace(epoch, leader).first->second;
+  require(known == leader, "Z7", "s{} serves epoch {} under s{}, and another server under s{}", server.value,
+          epoch, leader.value, known.value);
 }
 
 void EpochChecker::starts(ServerId server, store::Epochs epochs) {

@@ -14,15 +14,19 @@ class EpochChecker {
  public:
   // `server` is the established leader of `epoch`.
   void leads(ServerId server, uint32_t epoch);
+  // `server` serves in `epoch` as a learner that is connected to `leader`.
+  void follows(ServerId server, ServerId leader, uint32_t epoch);
   // A process begins with what its disk holds. (That nothing promised was lost is Z10.)
   void starts(ServerId server, store::Epochs epochs);
   // `server` asks its disk to hold these.
   void writes(ServerId server, store::Epochs epochs);
 
+  bool has_leader(uint32_t epoch) const { return followed_.contains(epoch); }
   size_t epochs_led() const { return leaders_.size(); }
 
  private:
   std::map<uint32_t, ServerId> leaders_;
+  std::map<uint32_t, ServerId> followed_;
   std::map<ServerId, store::Epochs> written_;
 };
 

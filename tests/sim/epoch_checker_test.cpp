@@ -37,4 +37,13 @@ TEST_CASE("an epoch has one leader, and epochs on a disk never go back") {
   }
 }
 
+TEST_CASE("all learners of an epoch follow its one leader") {
+  EpochChecker checker;
+  checker.leads(ServerId{1}, 5);
+  CHECK_NOTHROW(checker.follows(ServerId{2}, ServerId{1}, 5));
+  CHECK_NOTHROW(checker.follows(ServerId{2}, ServerId{3}, 6));
+  CHECK_THROWS_AS(checker.follows(ServerId{2}, ServerId{3}, 5), Violation);
+  CHECK_THROWS_AS(checker.leads(ServerId{1}, 6), Violation);
+}
+
 }  // namespace paddock::sim

@@ -24,7 +24,7 @@ struct Told {
   const Committed& commit(int64_t session, txn::OpCode type, txn::TxnBody body, int32_t with_cxid = -1) {
     txn::Txn txn;
     txn.header.session_id = session;
-    txn.header.cxid = with_cxid >= 0 ? with_cxid : ++cxid;
+    txn.header.cxid = with_cxid != -1 ? with_cxid : ++cxid;
     txn.header.zxid = next.value;
     txn.header.type = static_cast<int32_t>(type);
     txn.body = std::move(body);

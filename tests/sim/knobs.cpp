@@ -137,10 +137,8 @@ void draw_faults(Random& random, Knobs& knobs) {
   if (knobs.wipe + knobs.rot > 0) knobs.forget = one_of(random, {0, 1, 2});
 }
 
-// How a Java server takes a reconfiguration up is for `ctest -L interop`. A disk may be lost when the other
-// voters can do without it, and a reconfiguration on its way can change who they are: so none is.
+// How a Java server takes a reconfiguration up is for `ctest -L interop`. with_disk_faults() adds lost disks.
 void draw_reconfigurations(Random& random, Knobs& knobs) {
-  if (!random.one_in(4)) return;
   knobs.java_peers.clear();
   knobs.reconfig_every = one_of<uint64_t>(random, {2, 4, 10});
   knobs.spares = static_cast<int>(between(random, knobs.voters == 1 ? 1 : 0, 2));
@@ -163,7 +161,7 @@ void keep_epochs_useful(Knobs& knobs) {
   const auto in_flight = static_cast<uint32_t>(knobs.in_flight);
   knobs.last_counter = std::max(knobs.last_counter, 2 * clients + 2);
   const bool may_be_alone = knobs.voters == 1 || !knobs.weights.empty() || knobs.reconfigures();
-  if (knobs.wipe + knobs.rot > 0 || may_be_alone)
+  if (knobs.wipe + knobs.rot + knobs.copy > 0 || knobs.has_oracle || knobs.has_observer_masters || may_be_alone)
     knobs.last_counter = std::max(knobs.last_counter, 8 * clients * in_flight);
 }
 
@@ -216,7 +214,7 @@ Knobs draw_knobs(Random random, int forced_voters) {
   keep_in_time(knobs);
   draw_clients(random, knobs);
   draw_faults(random, knobs);
-  draw_reconfigurations(random, knobs);
+  if (random.one_in(4)) draw_reconfigurations(random, knobs);
   keep_epochs_useful(knobs);
   draw_local_sessions(random, knobs);
   if (random.one_in(8)) knobs.max_requests = between(random, 1, 5);
@@ -232,6 +230,47 @@ Knobs with_congestion(Knobs knobs, Random random) {
   if (random.one_in(5)) knobs.write_window_bytes = one_of<size_t>(random, {1, 100, 2000});
   if (random.one_in(8)) knobs.link_bytes_per_s = between(random, 2000, 20'000) * 1000 / knobs.tick_ms;
   if (!random.one_in(3)) knobs.sync_queue_bytes = one_of<size_t>(random, {0, 100, 1000});
+  if (random.one_in(8)) knobs.learner_queue_bytes = one_of<size_t>(random, {300, 3000});
+  return knobs;
+}
+
+// Only the disk model can be copied, and a Java server does not notice a copy.
+Knobs with_disk_faults(Knobs knobs, Random random) {
+  knobs.hang = one_of(random, {0, 0, 1, 2});
+  if (!knobs.real_log && knobs.java_peers.empty()) knobs.copy = one_of(random, {0, 1, 3});
+  if (knobs.reconfigures()) {
+    knobs.wipe = one_of(random, {0, 1, 3});
+    knobs.rot = knobs.disk_error + knobs.disk_full > 0 ? 0 : one_of(random, {0, 1, 2});
+    if (knobs.wipe + knobs.rot > 0) knobs.forget = one_of(random, {0, 1, 2});
+    knobs.reconfig_fault = one_of<uint64_t>(random, {0, 1, 3});
+  }
+  keep_epochs_useful(knobs);
+  return knobs;
+}
+
+Knobs with_reconfigurations(Knobs knobs, Random random) {
+  if (!knobs.reconfigures()) draw_reconfigurations(random, knobs);
+  keep_epochs_useful(knobs);
+  return knobs;
+}
+
+// The model of a Java server is no observer master.
+Knobs with_observer_masters(Knobs knobs, Random random) {
+  knobs.java_peers.clear();
+  knobs.has_observer_masters = true;
+  knobs.observers = static_cast<int>(between(random, 1, 2));
+  knobs.observer_delay_ms = one_of<int32_t>(random, {0, 30, 200});
+  keep_epochs_useful(knobs);
+  return knobs;
+}
+
+Knobs with_oracle(Knobs knobs, Random random) {
+  knobs.java_peers.clear();
+  knobs.reconfig_every = knobs.config_loss = 0;
+  knobs.spares = 0;
+  knobs.has_oracle = true;
+  knobs.turn_oracle = one_of(random, {0, 2, 6, 12});
+  keep_epochs_useful(knobs);
   return knobs;
 }
 
@@ -256,6 +295,8 @@ Knobs with_keeper(Knobs knobs, Random random) {
 Coverage Knobs::coverage() const {
   Coverage kinds{fmt::format("{} voters", voters)};
   if (observers > 0) kinds.insert("observers");
+  if (has_observer_masters) kinds.insert("observer masters");
+  if (has_oracle) kinds.insert("an oracle");
   if (!weights.empty()) kinds.insert("a hierarchical quorum");
   if (first_zxid != Zxid{}) kinds.insert("counters near 2^32");
   if (drift_permille > 0) kinds.insert("clocks drift");
@@ -277,6 +318,12 @@ Coverage Knobs::coverage() const {
 
 std::string Knobs::describe() const {
   static constexpr const char* kShapes[] = {"dense", "mixed", "wide"};
+  std::string more;
+  if (copy + hang > 0) more += fmt::format(", copy {} hang {}", copy, hang);
+  if (has_observer_masters) more += ", observer masters";
+  if (has_oracle) more += ", an oracle";
+  if (learner_queue_bytes < Knobs().learner_queue_bytes)
+    more += fmt::format(", learner queues of {} bytes", learner_queue_bytes);
   return fmt::format(
       "{}, {}+{} servers{}, {} as Java, tick {} ms, init {} sync {}, history {}, first {:#x}, last counter "
       "{}, wire "
@@ -287,7 +334,7 @@ std::string Knobs::describe() const {
       "ms: "
       "crash {} power {} terminate {} blackout {} pause {} reset {} isolate {} cut {} stall {} disk {} "
       "client {} {} depose {} hurry {} interrupt {} forget {} disk error {} full {} wipe {} rot "
-      "{}{}{}{}{}{}{}{}{}, a write window of {} bytes{}{}{}",
+      "{}{}{}{}{}{}{}{}{}, a write window of {} bytes{}{}{}{}",
       kShapes[static_cast<int>(shape)], voters, observers, weights.empty() ? "" : " with weights",
       java_peers.size(), tick_ms, init_limit_ticks, sync_limit_ticks, history_count, first_zxid.value,
       last_counter, wire.typical_us, wire.worst_us, sync.typical_us, sync.worst_us, checkpoint_ms, kept_log,
@@ -303,7 +350,7 @@ std::string Knobs::describe() const {
       most_syncs == 1 ? ", one sync at a time" : "", transparent_failover ? "" : ", failover as in ZooKeeper",
       max_packet_bytes > 0 ? fmt::format(", packets of at most {} bytes", max_packet_bytes) : "",
       write_window_bytes, link_bytes_per_s > 0 ? fmt::format(", links of {} B/s", link_bytes_per_s) : "",
-      has_etcd_clients ? ", etcd clients" : "", has_keeper_client ? ", a Keeper client" : "");
+      has_etcd_clients ? ", etcd clients" : "", has_keeper_client ? ", a Keeper client" : "", more);
 }
 
 }  // namespace paddock::sim

@@ -43,6 +43,10 @@ struct Knobs {
   uint32_t last_counter = 0xfffffffe;
   size_t sync_buffer_bytes = 1 << 20;
   size_t sync_queue_bytes = 16 << 20;
+  size_t learner_queue_bytes = 64 << 20;
+  bool has_observer_masters = false;  // observers learn from followers
+  int32_t observer_delay_ms = 0;      // the longest wait of such an observer before it looks for a leader
+  bool has_oracle = false;            // of two voters (quorum_oracle.h)
   bool close_session_lists_paths = true;
   Zxid first_zxid;  // where everything begins: all servers have a checkpoint there, and no log above
   // A hierarchical quorum: each voter's group and weight; none: a majority.
@@ -119,6 +123,10 @@ struct Knobs {
   int memory_fault = 0;
   int wipe = 0;  // of one server's disk; at most so many at once as the others can do without
   int rot = 0;
+  int copy = 0;         // a directory is replaced by an older copy of itself or of another one
+  int hang = 0;         // a disk stalls for longer than syncLimit
+  int turn_oracle = 0;  // it allows the other voter, or none
+  uint64_t reconfig_fault = 0;  // one in so many proposed reconfigurations meets a disk fault; 0: none
   int client_reset = 1;
   int client_death = 1;
   int vanish = 1;                // a machine is gone without a word, the leader's above all
@@ -141,6 +149,12 @@ struct Knobs {
 Knobs draw_knobs(Random random, int forced_voters);
 // Gives some seeds slow links, and write windows that are small enough to fill.
 Knobs with_congestion(Knobs knobs, Random random);
+// Gives some seeds copied and hung disks, and most seeds with reconfigurations lost disks too.
+Knobs with_disk_faults(Knobs knobs, Random random);
+Knobs with_reconfigurations(Knobs knobs, Random random);
+Knobs with_observer_masters(Knobs knobs, Random random);
+// Requires: two voters.
+Knobs with_oracle(Knobs knobs, Random random);
 // Gives some seeds etcd clients, or every seed if `is_forced`.
 Knobs with_etcd(Knobs knobs, Random random, bool is_forced);
 // In some runs, one client uses ClickHouse Keeper's extensions.

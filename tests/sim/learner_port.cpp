@@ -8,6 +8,7 @@
 #include "protocol/jute/endian.h"
 #include "protocol/quorum/fragments.h"
 #include "tests/sim/election_mesh.h"
+#include "tests/sim/ensemble.h"
 #include "tests/sim/observer.h"
 #include "tests/sim/server.h"
 #include "tests/sim/world.h"
@@ -38,6 +39,15 @@ SlowLink::Order order_of(const Bytes& packet, bool is_urgent) {
 
 }  // namespace
 
+bool LearnerPort::is_accepted(LinkId link) {
+  return (link.value & kAccepted) != 0;
+}
+
+bool LearnerPort::is_of_observer_master(LinkId link) const {
+  const auto found = links_.find(link);
+  return found != links_.end() && found->second.is_of_observer_master;
+}
+
 size_t LearnerPort::queued_for_leader() const {
   size_t bytes = 0;
   for (const auto& [id, link] : links_) {
@@ -55,7 +65,7 @@ void LearnerPort::carry_out(const zab::LinkCommand& command) {
   if (const auto* connecting = std::get_if<zab::ConnectToLeader>(&command)) return connect(*connecting);
   if (const auto* closing = std::get_if<zab::CloseLink>(&command)) return close(closing->link);
   if (const auto* listening = std::get_if<zab::ListenForLearners>(&command)) {
-    listening_ = listening->on;
+    listening_ = listening->on ? std::optional(listening->port) : std::nullopt;
     return;
   }
   std::set<ServerId> peers;
@@ -70,17 +80,19 @@ void LearnerPort::connect(const zab::ConnectToLeader& command) {
                 command.link.value);
   PADDOCK_CHECK(!links_.contains(command.link), "link {} is opened twice", command.link.value);
   links_[command.link].peer = command.leader;
-  world_.scheduler.after_ns(world_.net.delay_ns(), [this, link = command.link, life = self_.life()] {
-    if (self_.life() == life && links_.contains(link)) reach(link);
+  const bool is_master = !command.addresses.empty() && command.addresses.front().port == kObserverMasterPort;
+  const int32_t port = is_master ? kObserverMasterPort : 0;
+  world_.scheduler.after_ns(world_.net.delay_ns(), [this, link = command.link, port, life = self_.life()] {
+    if (self_.life() == life && links_.contains(link)) reach(link, port);
   });
 }
 
-void LearnerPort::reach(LinkId link) {
+void LearnerPort::reach(LinkId link, int32_t port) {
   Server& leader = world_.server(links_.at(link).peer);
   const bool cut = world_.net.blocked(self_.machine(), leader.machine()) ||
                    world_.net.blocked(leader.machine(), self_.machine()) ||
                    world_.net.is_quorum_port_blocked(leader.machine());
-  if (cut || !leader.up() || !leader.learners().listening()) {
+  if (cut || !leader.up() || leader.learners().listening_ != port) {
     const int64_t wait_ns = cut ? int64_t{world_.knobs.tick_ms} * 2'000'000 : world_.net.delay_ns();
     world_.scheduler.after_ns(wait_ns, [this, link, life = self_.life()] {
       if (self_.life() == life && links_.contains(link)) refused(link);
@@ -107,7 +119,7 @@ void LearnerPort::refused(LinkId link) {
 
 LinkId LearnerPort::accept(ServerId learner, std::shared_ptr<Connection> connection) {
   const LinkId link{kAccepted | ++accepted_};
-  links_[link] = {learner, Side::second, std::move(connection), {}, {}};
+  links_[link] = {learner, Side::second, std::move(connection), {}, {}, listening_ == kObserverMasterPort};
   attach(link);
   self_.input([link](replica::TestReplica& replica, Now now) { replica.engine().link_up(link, now); });
   return link;
@@ -253,7 +265,7 @@ void LearnerPort::process_ended(bool lossy) {
     if (link.connection) link.connection->abandon(link.side, lossy);
   }
   links_.clear();
-  listening_ = false;
+  listening_.reset();
 }
 
 }  // namespace paddock::sim

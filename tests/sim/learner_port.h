@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "protocol/base/ids.h"
@@ -35,7 +36,10 @@ class LearnerPort {
   // As the host's tick does: whose machine gives no sign.
   void look_for_silence(replica::TestReplica& replica, Now now) const;
 
-  bool listening() const { return listening_; }
+  // Another server has opened the link, so this one is its leader or observer master.
+  static bool is_accepted(LinkId link);
+  // An observer has opened the link to this server's observerMasterPort.
+  bool is_of_observer_master(LinkId link) const;
   // The bytes that wait for the bandwidth of the link to this server's leader.
   size_t queued_for_leader() const;
   // The other server of a link; -1 if it is not there any more.
@@ -48,10 +52,11 @@ class LearnerPort {
     std::shared_ptr<Connection> connection;  // null while it is being opened
     std::string stream_end;                  // the last bytes of a snapshot that is being sent
     std::shared_ptr<SlowLink> output;        // null while it is being opened
+    bool is_of_observer_master = false;
   };
 
   void connect(const zab::ConnectToLeader& command);
-  void reach(LinkId link);
+  void reach(LinkId link, int32_t port);
   void refused(LinkId link);
   LinkId accept(ServerId learner, std::shared_ptr<Connection> connection);
   void attach(LinkId link);
@@ -62,7 +67,7 @@ class LearnerPort {
 
   World& world_;
   Server& self_;
-  bool listening_ = false;
+  std::optional<int32_t> listening_;  // ListenForLearners::port
   uint64_t accepted_ = 0;
   std::map<LinkId, Link> links_;
 };

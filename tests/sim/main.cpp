@@ -7,6 +7,7 @@
 #include <ctime>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "tests/sim/run.h"
 #include "tests/sim/seed_arguments.h"
@@ -109,6 +110,29 @@ int simulate(const SeedArguments& arguments, RunOptions options) {
   return totals.broken > 0 ? 1 : 0;
 }
 
+// The output contains no timing, so that `diff` can compare two builds.
+int print_hashes(const SeedArguments& arguments, const RunOptions& selected, bool has_all_modes) {
+  std::vector<RunOptions> modes{selected};
+  if (has_all_modes) {
+    for (const Mode& mode : all_modes()) modes.emplace_back(selected).*mode.is_selected = true;
+  }
+  int status = 0;
+  for (RunOptions& options : modes) {
+    std::string name;
+    for (const Mode& mode : all_modes()) {
+      if (options.*mode.is_selected) name += fmt::format("--{} ", mode.name);
+    }
+    for (options.seed = arguments.first; options.seed <= arguments.last; ++options.seed) {
+      const RunResult result = run(options);
+      fmt::print("{}--seed {} {:016x}\n", name, options.seed, result.hash);
+      if (!result.violation) continue;
+      print_broken(options.seed, result);
+      status = 1;
+    }
+  }
+  return status;
+}
+
 }  // namespace
 }  // namespace paddock::sim
 
@@ -119,18 +143,12 @@ int main(int argc, char** argv) {
   RunOptions options;
   arguments.add_to(app);
   app.add_option("--servers", options.voters, "voters; 0: as each seed says");
-  app.add_flag("--operators", options.operators, "every seed has an operator who changes and restores servers");
-  app.add_flag("--members", options.members, "every seed changes members through etcd's API");
-  app.add_flag("--slow", options.slow, "every seed has slow links or disks, and no faults");
-  app.add_flag("--etcd", options.etcd, "every seed has etcd clients");
-  app.add_flag("--sessions", options.sessions, "every seed has sessions that move, fall silent or wait");
-  app.add_flag("--outages", options.outages, "every seed has a short safety phase before its outage");
-  app.add_flag("--memory-faults", options.memory_faults, "bits change in the trees of the servers");
-  app.add_flag("--divergence", options.divergence, "every seed has replicas that differ with valid checksums");
-  app.add_flag("--promotions", options.promotions, "in every seed, the leader fails while it adds a voter");
-  app.add_flag("--planned-stops", options.planned_stops, "every seed compares a planned stop with a crash");
-  app.add_flag("--priorities", options.priorities, "every seed has a preferred leader with a lasting fault");
-  app.add_flag("--migration", options.migration, "every seed has Java peers that lose a DIFF in a crash");
+  for (const Mode& mode : all_modes())
+    app.add_flag(fmt::format("--{}", mode.name), options.*mode.is_selected, mode.help);
+  bool prints_hashes = false;
+  bool has_all_modes = false;
+  auto* hashes = app.add_flag("--hashes", prints_hashes, "print only the mode, seed and hash of each run");
+  app.add_flag("--all-modes", has_all_modes, "run the seeds once more in each mode")->needs(hashes);
   CLI11_PARSE(app, argc, argv);
-  return simulate(arguments, options);
+  return prints_hashes ? print_hashes(arguments, options, has_all_modes) : simulate(arguments, options);
 }

@@ -13,6 +13,13 @@ void MandateChecker::promises(ServerId server, ServerId leader, uint32_t epoch, 
   candidacies_[{leader, epoch}].promises[server] = standing;
 }
 
+// Only the first promise counts, because an interrupted synchronization changes the log but not its epoch.
+void MandateChecker::leaves_epoch(ServerId server, uint32_t current, uint32_t next, std::set<Zxid> reconfigs) {
+  if (next <= current) return;
+  promised_[server] = std::max(promised_[server], next);
+  left_with_.try_emplace({server, current}, std::move(reconfigs));
+}
+
 MandateChecker::Servers MandateChecker::electors_of(ServerId leader, uint32_t epoch,
                                                     const Candidacy& candidacy) const {
   Servers electors{leader}, ahead;
@@ -21,20 +28,28 @@ MandateChecker::Servers MandateChecker::electors_of(ServerId leader, uint32_t ep
   }
   const auto pending = find_pending_(leader, epoch);
   if (!pending) return electors;
-  Servers holders;
-  for (const auto& [server, member] : pending->before.members) {
-    const auto promise = candidacy.promises.find(server);
-    const bool promised = electors.contains(server) && promise != candidacy.promises.end();
-    if (!promised || promise->second.may_hold(pending->reconfig)) holders.insert(server);
-    if (!member.observer) ahead.erase(server);
+  for (uint32_t earlier = pending->reconfig.epoch(); earlier < epoch; ++earlier) {
+    if (can_commit_in(earlier, *pending)) return electors;
   }
-  if (!is_quorum(pending->before, holders)) electors.merge(ahead);
   for (const ServerId server : ahead) {
-    const Standing& standing = candidacy.promises.at(server);
-    const bool is_later = standing.epoch > std::max(candidacy.own.epoch, pending->reconfig.epoch());
-    if (is_later && standing.last > Zxid{} && standing.last < pending->reconfig) electors.insert(server);
+    if (!pending->before.is_voter(server)) electors.insert(server);
   }
   return electors;
+}
+
+// A server can acknowledge a proposal of an epoch until it promises a later one.
+bool MandateChecker::can_commit_in(uint32_t epoch, const Pending& pending) const {
+  Servers supporters;
+  for (const zab::Membership* config : {&pending.before, &pending.after}) {
+    for (const auto& [server, member] : config->members) {
+      const auto promised = promised_.find(server);
+      const auto left = left_with_.find({server, epoch});
+      const bool has_left = promised != promised_.end() && promised->second > epoch;
+      if (!has_left || (left != left_with_.end() && left->second.contains(pending.reconfig)))
+        supporters.insert(server);
+    }
+  }
+  return is_quorum(pending.before, supporters) && is_quorum(pending.after, supporters);
 }
 
 void MandateChecker::synchronizes(ServerId leader, uint32_t epoch) {

@@ -1,9 +1,9 @@
 // MandateChecker: what a server must have before it does a leader's work in an epoch (Z7).
 //   It gives learners a history once a quorum of voters has promised it to follow nobody below the epoch, of
-//   which none was ahead of it: what such a one holds may be committed, and would be cut. One that has no
-//   vote yet, because the reconfiguration that gives it one is pending, may be ahead of it, if that is held
-//   by so few that it cannot be committed: then nothing that came behind it is. It may also be ahead by an
-//   epoch that began without the reconfiguration, if its log ends before that.
+//   which none was ahead of it: what such a one holds may be committed, and would be cut. A server that only
+//   a pending reconfiguration makes a voter may be ahead, if no earlier epoch can have committed that
+//   reconfiguration or can still do so. The leader must prove this from the positions that it is told. The
+//   checker uses none of them: it knows what each disk held when its server left an epoch.
 //   The leader tells learners to serve (UPTODATE) once a quorum of voters holds the epoch's initial history.
 // Promises last: a server that promises, and loses its disk or goes on to a later epoch, has promised all the
 // same. (That what is promised is durable is Z10.)
@@ -32,10 +32,6 @@ struct Standing {
     if (epoch != other.epoch) return epoch > other.epoch;
     return std::max(last, Zxid::of(epoch, 0)) > std::max(other.last, Zxid::of(epoch, 0));
   }
-  // One that wants a snapshot says 0, whatever it has logged of its epoch.
-  bool may_hold(Zxid entry) const {
-    return last == Zxid{} ? epoch >= entry.epoch() : std::max(last, Zxid::of(epoch, 0)) >= entry;
-  }
 };
 
 class MandateChecker {
@@ -50,6 +46,7 @@ class MandateChecker {
   struct Pending {
     Zxid reconfig;
     zab::Membership before;
+    zab::Membership after;
   };
   using FindPending = std::function<std::optional<Pending>(ServerId leader, uint32_t epoch)>;
 
@@ -60,6 +57,9 @@ class MandateChecker {
   void offers(ServerId leader, uint32_t epoch, Standing standing);
   // ACKEPOCH leaves `server`. One that says nothing of its epoch, having promised this one before, is none.
   void promises(ServerId server, ServerId leader, uint32_t epoch, Standing standing);
+  // LEADERINFO or ACKEPOCH of epoch `next` leaves `server`. Its disk is in epoch `current`, and holds these
+  // reconfigurations.
+  void leaves_epoch(ServerId server, uint32_t current, uint32_t next, std::set<Zxid> reconfigs);
   // The ACK of NEWLEADER.
   void holds_history(ServerId server, uint32_t epoch) { holding_[epoch].insert(server); }
 
@@ -75,11 +75,14 @@ class MandateChecker {
     bool has_mandate = false;  // once and for all: then what was pending may be committed
   };
   Servers electors_of(ServerId leader, uint32_t epoch, const Candidacy& candidacy) const;
+  bool can_commit_in(uint32_t epoch, const Pending& pending) const;
 
   IsQuorum is_quorum_;
   FindPending find_pending_;
   std::map<std::pair<ServerId, uint32_t>, Candidacy> candidacies_;
   std::map<uint32_t, Servers> holding_;
+  std::map<ServerId, uint32_t> promised_;                           // the highest epoch
+  std::map<std::pair<ServerId, uint32_t>, std::set<Zxid>> left_with_;  // by server and epoch
 };
 
 }  // namespace paddock::sim

@@ -72,47 +72,62 @@ TEST_CASE("a server that is ahead of its leader does not count for it") {
   }
 }
 
-TEST_CASE("who is to become a voter counts though it is ahead, if its reconfiguration cannot be committed") {
-  // `a` and `b` vote; it takes both of them to commit that `c` does, and `c`, too.
+TEST_CASE("a new voter may be ahead of its leader only if no earlier epoch can commit its reconfiguration") {
+  // The reconfiguration needs all three servers, and gives `c` its vote. `a` wants to lead epoch 6.
   const Zxid reconfig = Zxid::of(4, 5);
   zab::Membership before;
   for (const ServerId id : {a, b}) before.members[id].id = id;
+  zab::Membership after = before;
+  after.members[c].id = c;
   MandateChecker checker(
       [](ServerId, uint32_t, const MandateChecker::Servers& servers) { return servers.size() == 3; },
       [&](ServerId, uint32_t) {
-        return std::optional(MandateChecker::Pending{reconfig, before});
+        return std::optional(MandateChecker::Pending{reconfig, before, after});
       });
-  checker.offers(a, 6, {4, reconfig});
-  const Standing beyond{4, Zxid::of(4, 9)};
+  const Standing same{4, reconfig}, shorter{4, Zxid::of(4, 4)}, beyond{4, Zxid::of(4, 9)};
+  const auto promise = [&](ServerId server, Standing reported, bool holds_reconfig) {
+    checker.leaves_epoch(server, reported.epoch, 6, holds_reconfig ? std::set{reconfig} : std::set<Zxid>{});
+    checker.promises(server, a, 6, reported);
+  };
+  checker.offers(a, 6, same);
+  checker.leaves_epoch(a, 4, 6, {reconfig});
 
-  SECTION("for one without whom it could not has lost it") {
-    checker.promises(b, a, 6, {4, Zxid::of(4, 4)});
-    checker.promises(c, a, 6, beyond);
+  SECTION("a necessary voter has left the epoch without it") {
+    promise(b, shorter, false);
+    promise(c, beyond, true);
     CHECK_NOTHROW(checker.synchronizes(a, 6));
   }
-  SECTION("it has entered a later epoch, but only with a log that ends before the reconfiguration") {
-    checker.promises(b, a, 6, {4, reconfig});
-    for (const Zxid last : {reconfig, Zxid{}}) {
-      checker.promises(c, a, 6, {5, last});
-      CHECK_THROWS_AS(checker.synchronizes(a, 6), Violation);
-    }
-    checker.promises(c, a, 6, {5, Zxid::of(4, 4)});
+  SECTION("all hold it") {
+    promise(b, same, true);
+    promise(c, beyond, true);
+    CHECK_THROWS_AS(checker.synchronizes(a, 6), Violation);
+  }
+  SECTION("a voter holds it, although it reports a shorter log") {
+    promise(b, shorter, true);
+    promise(c, beyond, true);
+    CHECK_THROWS_AS(checker.synchronizes(a, 6), Violation);
+  }
+  SECTION("a later epoch has begun without it") {
+    checker.leaves_epoch(c, 4, 5, {});
+    promise(b, same, true);
+    promise(c, {5, Zxid::of(4, 4)}, false);
     CHECK_NOTHROW(checker.synchronizes(a, 6));
   }
-  SECTION("not if all hold it") {
-    checker.promises(b, a, 6, {4, reconfig});
-    checker.promises(c, a, 6, beyond);
+  SECTION("a Java server reports a later epoch without the log that it has acknowledged") {
+    checker.leaves_epoch(c, 4, 5, {reconfig});
+    promise(b, same, true);
+    promise(c, {5, Zxid::of(4, 4)}, false);
     CHECK_THROWS_AS(checker.synchronizes(a, 6), Violation);
   }
-  SECTION("nor as long as they may") {
-    checker.promises(c, a, 6, beyond);
-    CHECK_THROWS_AS(checker.synchronizes(a, 6), Violation);
-    checker.promises(b, a, 6, {4, Zxid{}});  // it wants a snapshot
-    CHECK_THROWS_AS(checker.synchronizes(a, 6), Violation);
+  SECTION("a voter has received it only after it had left the epoch") {
+    checker.leaves_epoch(b, 4, 5, {});
+    promise(b, same, true);
+    promise(c, beyond, true);
+    CHECK_NOTHROW(checker.synchronizes(a, 6));
   }
-  SECTION("who votes already never does") {
-    checker.promises(b, a, 6, beyond);
-    checker.promises(c, a, 6, {4, Zxid::of(4, 4)});
+  SECTION("a current voter must never be ahead") {
+    promise(b, beyond, true);
+    promise(c, shorter, false);
     CHECK_THROWS_AS(checker.synchronizes(a, 6), Violation);
   }
 }

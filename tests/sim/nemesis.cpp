@@ -1,5 +1,6 @@
 #include "tests/sim/nemesis.h"
 
+#include <algorithm>
 #include <numeric>
 
 namespace paddock::sim {
@@ -34,14 +35,19 @@ Nemesis::Nemesis(World& world, std::vector<std::unique_ptr<Client>>& clients, Ra
       {"migrate session", several && !clients.empty() ? knobs.migrate : 0, &Nemesis::migrate_session},
       {"strand client", several && !clients.empty() ? knobs.strand : 0, &Nemesis::strand_client},
       {"flip a bit in memory", knobs.memory_fault, &Nemesis::flip_memory_bit},
+      {"copy disk", several ? knobs.copy : 0, &Nemesis::copy_disk},
+      {"hang disk", knobs.hang, &Nemesis::hang_disk},
+      {"turn oracle", knobs.turn_oracle, &Nemesis::turn_oracle},
   };
 }
 
 void Nemesis::start() {
-  if (world_.knobs.interrupt > 0) {
-    world_.on_step = [this](Server& server) { lie_in_wait(server); };
-    waiting_ = random_.one_in(2);
-  }
+  world_.on_step = [this](Server& server) {
+    lie_in_wait(server);
+    disturb_reconfiguration(server);
+  };
+  if (world_.knobs.interrupt > 0) waiting_ = random_.one_in(2);
+  if (world_.knobs.has_oracle) world_.oracle.allow(ServerId{random_.one_in(2) ? 1 : 2});
   arm();
 }
 
@@ -121,6 +127,16 @@ void Nemesis::slow_disk() {
   Server& server = any_server();
   world_.tell("the disk of s{} stalls", server.id().value);
   server.disk().stall(Instant{world_.scheduler.now().ns + lasting_ns()});
+}
+void Nemesis::hang(Server& server) {
+  const Knobs& knobs = world_.knobs;
+  world_.tell("the disk of s{} hangs", server.id().value);
+  if (knobs.reconfigures()) world_.coverage.insert("reconfig: a hung disk");
+  const Instant noticed = world_.scheduler.now().plus_ms(int64_t{knobs.tick_ms} * (knobs.sync_limit_ticks + 1));
+  server.disk().stall(std::min(Instant{noticed.ns + lasting_ns()}, calm_at()));
+}
+void Nemesis::hang_disk() {
+  hang(any_server());
 }
 void Nemesis::fail_disk() {
   Server& server = any_server();

@@ -32,6 +32,8 @@ class Nemesis {
   bool is_sound(const Server& server) const;
   bool may_damage(const Server& server, bool knows_its_loss) const;
   void wipe(Server& server);
+  // A reconfiguration has made a lost disk necessary for a quorum, so the ensemble needs an operator.
+  bool has_lost_quorum() const;
 
  private:
   struct Kind {
@@ -61,11 +63,17 @@ class Nemesis {
   void cut_one_way();
   void stall();
   void slow_disk();
+  void hang(Server& server);
+  void hang_disk();
   void fail_disk();
   void fill_disk();
   // In nemesis_damage.cpp
   bool can_do_without(const Server& server, bool knows_its_loss) const;
+  bool is_quorum_after_restart(const std::set<ServerId>& servers) const;
+  void note_loss(Server& server, const char* kind);
   void rot(Server& server);
+  void mount_copy(Server& server);
+  void copy_disk();
   void wipe_disk();
   void rot_disk();
   void flip_memory_bit();
@@ -84,6 +92,9 @@ class Nemesis {
   void migrate_session();
   void restart_leader();
   void strand_client();
+  void disturb_reconfiguration(Server& server);
+  void turn_oracle();
+  bool may_be_allowed(const Server& server) const;
 
   World& world_;
   std::vector<std::unique_ptr<Client>>& clients_;
@@ -92,6 +103,8 @@ class Nemesis {
   bool stopped_ = false;
   bool waiting_ = false;  // for a server to interrupt
   size_t faults_ = 0;
+  std::vector<DiskImage> copies_;  // of any servers' directories, oldest first
+  int64_t seen_proposal_ = 0;      // the version of the newest configuration that was proposed
 };
 
 }  // namespace paddock::sim

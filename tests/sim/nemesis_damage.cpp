@@ -1,6 +1,7 @@
 // Disks that lose what they held. What an ensemble must survive is the loss of some voters' disks as long as
 // the others are a quorum, and the next one only when the last one has its history again (rule
 // "forgotten promises").
+#include <algorithm>
 #include <set>
 
 #include "tests/sim/nemesis.h"
@@ -22,7 +23,35 @@ bool Nemesis::can_do_without(const Server& server, bool knows_its_loss) const {
     const store::Epochs& epochs = other->disk().durable().epochs;
     if (epochs.current > 0 || (knows_its_loss && epochs.accepted > 0)) sound.insert(other->id());
   }
-  return world_.is_quorum(sound);
+  if (!world_.is_quorum(sound)) return false;
+  // Without its data, the server knows only the configuration in its file.
+  return !world_.knobs.reconfigures() ||
+         (is_quorum_after_restart(sound) && sim::is_quorum(server.files().membership(), sound));
+}
+
+// A reconfiguration is pending for them until one of them has stored that it is committed.
+bool Nemesis::is_quorum_after_restart(const std::set<ServerId>& servers) const {
+  const ConfigHistory& configs = world_.rules->configs();
+  Zxid known;
+  for (const ServerId id : servers) {
+    if (world_.is_voter(id)) known = std::max(known, world_.server(id).disk().durable().commit_point);
+  }
+  return world_.is_quorum(servers) && sim::is_quorum(configs.committed_since(known), servers);
+}
+
+bool Nemesis::has_lost_quorum() const {
+  if (!world_.knobs.reconfigures() || world_.damaged.empty()) return false;
+  std::set<ServerId> intact;
+  for (const auto& server : world_.servers) {
+    if (!world_.damaged.contains(server->id())) intact.insert(server->id());
+  }
+  return !is_quorum_after_restart(intact);
+}
+
+void Nemesis::note_loss(Server& server, const char* kind) {
+  Zxid& held = world_.damaged[server.id()];
+  held = std::max(held, server.disk().durable().last());
+  if (world_.rules->configs().changes() > 0) world_.coverage.insert(fmt::format("reconfig: a {} disk", kind));
 }
 
 // Before anything was committed nobody could tell a wiped server from a new one.
@@ -34,13 +63,13 @@ bool Nemesis::may_damage(const Server& server, bool knows_its_loss) const {
 void Nemesis::wipe(Server& server) {
   server.crash(true);
   world_.tell("the disk of s{} is wiped", server.id().value);
-  world_.damaged[server.id()] = server.disk().durable().last();
+  note_loss(server, "wiped");
   server.disk().wipe();
 }
 
 void Nemesis::rot(Server& server) {
   server.crash(random_.one_in(2));
-  world_.damaged[server.id()] = server.disk().durable().last();
+  note_loss(server, "corrupt");
   if (random_.one_in(2) && server.disk().shorten_log()) {
     world_.tell("the log of s{} loses its end", server.id().value);
     world_.coverage.insert("a shortened log");
@@ -61,6 +90,26 @@ void Nemesis::rot_disk() {
   Server& server = any_server();
   if (!may_damage(server, true)) return;
   rot(server);
+  bring_back(server, lasting_ns());
+}
+
+// Rule "copied directories". Requires: there is a copy.
+void Nemesis::mount_copy(Server& server) {
+  server.crash(true);
+  DiskImage copy = copies_[random_.below(copies_.size())];
+  copy.is_copy = true;
+  world_.tell("s{} gets a copied directory that ends at {}", server.id().value, text(copy.last()));
+  world_.coverage.insert("a copied directory");
+  note_loss(server, "copied");
+  server.mount(std::move(copy));
+}
+
+void Nemesis::copy_disk() {
+  const Server& original = any_server();
+  if (is_sound(original)) copies_.push_back(original.disk().durable());
+  Server& server = any_server();
+  if (copies_.empty() || !may_damage(server, false)) return;
+  mount_copy(server);
   bring_back(server, lasting_ns());
 }
 

@@ -2,6 +2,7 @@
 // mixtures, too, but once in thousands of seeds.
 #include "tests/sim/learner_port.h"
 #include "tests/sim/nemesis.h"
+#include "tests/sim/rules.h"
 
 namespace paddock::sim {
 
@@ -219,6 +220,55 @@ void Nemesis::strand_client() {
   const int64_t silence_ns = cut_ns + (random_.one_in(2) ? 0 : up_to(timeout_ns / 3));
   world_.scheduler.after_ns(silence_ns, [this, &client] {
     if (!stopped_) client.die(world_.knobs.session_timeout_ms);
+  });
+}
+
+// A disk is lost or hangs within a few round trips of the proposal of a reconfiguration, and the leader often
+// fails too. (Rules "both quorums", "pending voters take part" and "forgotten promises".)
+void Nemesis::disturb_reconfiguration(Server& server) {
+  const Knobs& knobs = world_.knobs;
+  if (knobs.reconfig_fault == 0 || stopped_) return;
+  const zab::Configs& configs = server.replica()->engine().configs();
+  if (!configs.is_pending() || configs.proposed().version <= seen_proposal_) return;
+  seen_proposal_ = configs.proposed().version;
+  if (!random_.one_in(knobs.reconfig_fault)) return;
+  const auto soon = static_cast<uint64_t>(4 * world_.net.delay_ns()) + 1;
+  world_.scheduler.after_ns(static_cast<int64_t>(random_.below(soon)), [this, &knobs] {
+    if (stopped_) return;
+    world_.coverage.insert("reconfig: a disk fault follows the proposal");
+    const uint64_t kind = random_.below(3);
+    if (kind == 0 && knobs.copy > 0) {
+      copy_disk();
+    } else if (kind < 2) {
+      wipe_disk();
+    } else {
+      hang_disk();
+    }
+    if (random_.one_in(2)) restart_leader();
+  });
+}
+
+// The oracle must not allow a voter that has missed a write or an epoch of the other one.
+bool Nemesis::may_be_allowed(const Server& server) const {
+  const DiskImage& own = server.disk().durable();
+  const DiskImage& other = world_.server(ServerId{3 - server.id().value}).disk().asked();
+  return own.holds(world_.rules->chronicle().last()) && own.epochs.current >= other.epochs.accepted;
+}
+
+// The permission is revoked, and given again when the last answer has run out. A lost disk could not recover
+// without it. (Z7, Z8, Z11.)
+void Nemesis::turn_oracle() {
+  if (!world_.damaged.empty()) return;
+  world_.tell("the oracle allows no voter");
+  world_.oracle.revoke(world_.scheduler.now());
+  world_.scheduler.after_ns((QuorumOracle::kAnswerLastsMs + 1) * 1'000'000, [this] {
+    if (stopped_ || world_.oracle.acting_alone(world_.scheduler.now())) return;
+    ServerId next{random_.one_in(2) ? 1 : 2};
+    if (!may_be_allowed(world_.server(next))) next = ServerId{3 - next.value};
+    if (!may_be_allowed(world_.server(next))) return;
+    world_.tell("the oracle allows s{}", next.value);
+    world_.coverage.insert("oracle: the permission is given again");
+    world_.oracle.allow(next);
   });
 }
 

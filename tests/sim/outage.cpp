@@ -91,6 +91,14 @@ void Outage::run() {
     break_server(*server);
   }
   pass_ms(static_cast<int64_t>(random_.below(tick_ms)));
+  // The oracle's permission applies only while the other voter is silent.
+  if (world_.knobs.has_oracle && quorum_.size() == 1) {
+    Server& other = world_.server(ServerId{3 - quorum_.begin()->value});
+    world_.tell("outage: s{} falls silent", other.id().value);
+    world_.coverage.insert("oracle: an outage of the other voter");
+    if (random_.one_in(2)) other.crash(random_.one_in(2));
+    world_.net.sever(other.machine(), world_.server(*quorum_.begin()).machine());
+  }
   if (!absent.up()) absent.start();
   require_commit();
   // The first commit may have come before any timeout noticed the faults.
@@ -173,7 +181,12 @@ void Outage::require_commit() {
   const Instant repaired = std::max(world_.scheduler.now(), nemesis_.calm_at());
   const bool has_committed = await_commit(world_, writer_, quorum_, repaired.plus_ms(bound_ms()));
   // A reconfiguration that was still in flight may have made the broken servers necessary.
-  if (!is_quorum() || has_missed_reconfiguration()) return;
+  if (!is_quorum() || has_missed_reconfiguration()) {
+    world_.tell("outage: the repaired servers are no quorum any more");
+    world_.coverage.insert("outage: not judged");
+    return;
+  }
+  world_.coverage.insert("outage: judged");
   require(has_committed, "P1", "a healthy quorum has committed nothing for {} ms", bound_ms());
   world_.tell("outage: the quorum has committed");
   const int64_t quarters = 4 * (world_.scheduler.now().ms() - repaired.ms()) / bound_ms();

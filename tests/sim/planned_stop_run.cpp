@@ -52,7 +52,7 @@ class PlannedStopRun {
 
   void report(RunResult& result) const {
     result.knobs = fmt::format("planned stop, {}", world_.knobs.describe());
-    result.hash = trace_.hash();
+    result.hash = result.hash * 31 + trace_.hash();  // of both runs
     result.virtual_ms += world_.scheduler.now().ms();
     result.events += world_.scheduler.events();
     result.servers = world_.servers.size();

@@ -69,7 +69,12 @@ Rules::Rules(World& world)
             }
             return disks;
           },
-          [this](Zxid zxid, const std::set<ServerId>& servers) { return configs_.commit(zxid, servers); },
+          [this](Zxid zxid, const std::set<ServerId>& servers) {
+            if (configs_.commit(zxid, servers)) return true;
+            if (!has_oracles_choice(servers)) return false;
+            world_.coverage.insert("oracle: a voter commits alone");
+            return true;
+          },
           [&world] { return world.damaged; }, [this](const Committed& entry) { note_committed(entry); }),
       holders_(belief_ms(world.knobs)),
       observed_syncs_(world.coverage),
@@ -105,13 +110,27 @@ void Rules::note_committed(const Committed& entry) {
 }
 
 bool Rules::is_quorum_for(ServerId leader, Zxid end, const std::set<ServerId>& servers) const {
-  return is_quorum(configs_.in(world_.server(leader).disk().asked(), end), servers);
+  return has_oracles_choice(servers) ||
+         is_quorum(configs_.in(world_.server(leader).disk().asked(), end), servers);
+}
+
+bool Rules::has_oracles_choice(const std::set<ServerId>& servers) const {
+  const auto alone = world_.oracle.acting_alone(world_.scheduler.now());
+  return alone && servers.contains(*alone);
+}
+
+// A lost or copied disk does not show what its server has acknowledged.
+void Rules::note_promise(const Server& server, uint32_t epoch) {
+  const DiskImage& disk = server.disk().durable();
+  const bool is_intact = !world_.damaged.contains(server.id());
+  mandates_.leaves_epoch(server.id(), disk.epochs.current, epoch,
+                         is_intact ? configs_.held_by(disk) : std::set<Zxid>{});
 }
 
 std::optional<MandateChecker::Pending> Rules::pending_for(ServerId leader, Zxid end) const {
   const ConfigHistory::Configs configs = configs_.in(world_.server(leader).disk().asked(), end);
   if (configs.size() < 2) return std::nullopt;
-  return MandateChecker::Pending{Zxid{configs[1]->version}, *configs[0]};
+  return MandateChecker::Pending{Zxid{configs[1]->version}, *configs[0], *configs[1]};
 }
 
 PromiseChecker Rules::promises(const Server& server) const {
@@ -236,13 +255,28 @@ void Rules::stepped(Server& server) {
   if (replica.serving()) seat.served_epoch = engine.epochs().current;
   if (world_.knobs.reconfigures()) look_at_config(server, seat);
   check_staleness(server);
+  look_at_learner(server);
   if (!leading || engine.phase() != zab::Phase::broadcast) return;
   const uint32_t epoch = engine.epochs().current;
   if (seat.led_epoch == epoch) return;
   seat.led_epoch = epoch;
   epochs_.leads(server.id(), epoch);
+  // A leader that is a quorum by itself may have sent no packet.
+  mandates_.synchronizes(server.id(), epoch);
+  mandates_.activates(server.id(), epoch);
   agreement_.leads(server.id(), epoch, server.disk().asked());
   config_uses_.leads(server.id(), epoch, server.disk().asked());
+}
+
+// The observer of a follower knows the leader only from the election, which may be out of date.
+void Rules::look_at_learner(Server& server) {
+  const zab::Engine& engine = server.replica()->engine();
+  if (!server.replica()->serving() || engine.role() == zab::Role::leading) return;
+  if (engine.observer_master().value_or(engine.leader()) != engine.leader()) {
+    world_.coverage.insert("observer masters: an observer serves");
+  } else if (engine.phase() == zab::Phase::broadcast) {
+    epochs_.follows(server.id(), engine.leader(), engine.epochs().current);
+  }
 }
 
 void Rules::note_failover(Server& server) {
@@ -291,8 +325,12 @@ void Rules::packet_sent(Server& server, LinkId link, ServerId peer, const quorum
   const auto type = static_cast<PacketType>(packet.type);
   const Zxid zxid{packet.zxid};
   Observer::packet_sent(server, link, peer, packet);
-  if (type == PacketType::ping && server.replica()->engine().role() != zab::Role::leading) {
+  if (type == PacketType::ping && !LearnerPort::is_accepted(link))
     expiry_.passes_on(server.id(), touches_of(packet));
+  if (type == PacketType::follower_info || type == PacketType::observer_info) {
+    const uint32_t accepted = server.disk().durable().epochs.accepted;
+    require(zxid.epoch() == accepted, "Z10", "s{} reports that it has accepted epoch {}, and its disk has {}",
+            server.id().value, zxid.epoch(), accepted);
   }
   if (type == PacketType::observer_info) {
     const auto info = jute::decoded<quorum::LearnerInfo>(packet.data.view());
@@ -303,8 +341,15 @@ void Rules::packet_sent(Server& server, LinkId link, ServerId peer, const quorum
     if (!sync.nameless) check_promise(server, sync, peer, packet);
   } else {
     observed_syncs_.sent(server.id(), link, type, zxid, server.replica()->engine().last_logged());
-    check_leader(server, type, zxid);
+    if (LearnerPort::is_accepted(link) && !server.learners().is_of_observer_master(link)) {
+      check_leader(server, type, zxid);
+    } else if (LearnerPort::is_accepted(link)) {
+      check_master(server, type, zxid);
+    }
   }
+  if (type == PacketType::request && server.replica()->engine().role() == zab::Role::observing &&
+      peer != server.replica()->engine().leader())
+    world_.coverage.insert("observer masters: a request is passed on");
   if (type == PacketType::request && world_.knobs.java_peers.contains(peer)) {
     const auto head = jute::decoded<quorum::ForwardedHead>(packet.data.view());
     require(head && head->type != static_cast<int32_t>(client::keeper::kExtendedMulti), "C21",
@@ -317,6 +362,7 @@ void Rules::check_promise(Server& server, Sync& sync, ServerId peer, const quoru
   const Zxid zxid{packet.zxid};
   if (static_cast<PacketType>(packet.type) == PacketType::ack) return check_ack(server, sync, zxid);
   promises(server).accepts_epoch(sync.epoch, zxid);
+  note_promise(server, sync.epoch);
   const auto current = jute::decoded<int32_t>(packet.data.view());
   if (!current || *current < 0) return;
   mandates_.promises(server.id(), peer, sync.epoch, {static_cast<uint32_t>(*current), zxid});
@@ -330,6 +376,7 @@ void Rules::check_leader(Server& server, PacketType type, Zxid zxid) {
     const Zxid pending{configs.proposed().version};
     if (configs.is_pending() && pending.counter() > 0) observed_configs_.inherited();
     promises(server).offers_epoch(seat.offered_epoch);
+    note_promise(server, seat.offered_epoch);
     const DiskImage& durable = server.disk().durable();
     mandates_.offers(server.id(), seat.offered_epoch, {durable.epochs.current, durable.last()});
   } else if (type == PacketType::diff || type == PacketType::trunc || type == PacketType::snap) {
@@ -346,8 +393,26 @@ void Rules::check_leader(Server& server, PacketType type, Zxid zxid) {
   }
 }
 
+// An observer master offers only an established epoch, and passes on only committed transactions.
+void Rules::check_master(Server& server, PacketType type, Zxid zxid) {
+  if (type == PacketType::leader_info) {
+    promises(server).holds_history(zxid.epoch(), Zxid{});
+    require(epochs_.has_leader(zxid.epoch()), "Z7", "s{} offers an observer epoch {}, which has no leader",
+            server.id().value, zxid.epoch());
+  } else if (type == PacketType::inform || type == PacketType::inform_and_activate ||
+             type == PacketType::proposal) {
+    require(chronicle_.find(zxid) != nullptr, "Z11", "s{} sends an observer {}, which is not committed",
+            server.id().value, text(zxid));
+  } else if (type == PacketType::snap) {
+    world_.coverage.insert("observer masters: a snapshot");
+  }
+}
+
 void Rules::check_ack(Server& server, Sync& sync, Zxid zxid) {
   if (zxid.counter() > 0) return promises(server).holds_entry(zxid);
+  const uint32_t current = server.disk().durable().epochs.current;
+  require(zxid.epoch() <= current, "Z10", "s{} acknowledges epoch {}, and its disk is in epoch {}",
+          server.id().value, zxid.epoch(), current);
   // The second of an epoch that has come to its end since.
   if (zxid.epoch() < sync.epoch) return;
   if (std::exchange(sync.acknowledged, true)) return;
@@ -481,7 +546,8 @@ void Rules::check_staleness(Server& server) {
   if (leads(server)) {
     staleness_.leader_serves(server.id(), now);
   } else {
-    staleness_.learner_serves(server.id(), server.replica()->engine().leader(), now);
+    const zab::Engine& engine = server.replica()->engine();
+    staleness_.learner_serves(server.id(), engine.observer_master().value_or(engine.leader()), now);
   }
 }
 

@@ -94,6 +94,10 @@ class Rules final : public Observer {
   };
   void note_committed(const Committed& entry);
   bool is_quorum_for(ServerId leader, Zxid end, const std::set<ServerId>& servers) const;
+  bool has_oracles_choice(const std::set<ServerId>& servers) const;
+  void note_promise(const Server& server, uint32_t epoch);
+  void check_master(Server& server, quorum::PacketType type, Zxid zxid);
+  void look_at_learner(Server& server);
   std::optional<MandateChecker::Pending> pending_for(ServerId leader, Zxid end) const;
   void look_at_config(Server& server, Seat& seat);
   void look_at_session(Server& server, const store::Append& append);

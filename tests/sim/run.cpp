@@ -44,13 +44,38 @@ constexpr uint64_t kEtcdClientStream = 0x6574'6364'8000'0002;
 constexpr uint64_t kKeeperKnobStream = 0x6b65'6570'0000'0003;
 constexpr uint64_t kOutageStream = 0x6f75'7461'0000'0004;
 constexpr uint64_t kPriorityStream = 0x7072'696f'0000'0005;
+constexpr uint64_t kEngineModeStream = 0x6d6f'6465'0000'0006;
+
+constexpr Mode kModes[] = {
+    {"operators", &RunOptions::operators, "every seed has an operator who changes and restores servers"},
+    {"members", &RunOptions::members, "every seed changes members through etcd's API"},
+    {"slow", &RunOptions::slow, "every seed has slow links or disks, and no faults"},
+    {"etcd", &RunOptions::etcd, "every seed has etcd clients"},
+    {"sessions", &RunOptions::sessions, "every seed has sessions that move, fall silent or wait"},
+    {"outages", &RunOptions::outages, "every seed has a short safety phase before its outage"},
+    {"memory-faults", &RunOptions::memory_faults, "bits change in the trees of the servers"},
+    {"divergence", &RunOptions::divergence, "every seed has replicas that differ with valid checksums"},
+    {"promotions", &RunOptions::promotions, "in every seed, the leader fails while it adds a voter"},
+    {"planned-stops", &RunOptions::planned_stops, "every seed compares a planned stop with a crash"},
+    {"priorities", &RunOptions::priorities, "every seed has a preferred leader with a lasting fault"},
+    {"migration", &RunOptions::migration, "every seed has Java peers that lose a DIFF in a crash"},
+    {"observer-masters", &RunOptions::observer_masters, "every seed has observers that learn from followers"},
+    {"oracle", &RunOptions::oracle, "every seed has two voters and an oracle"},
+    {"reconfigurations", &RunOptions::reconfigurations, "every seed has clients that request reconfigurations"},
+};
 
 Knobs knobs_of(const RunOptions& options, Random random) {
   // Most partial partitions need five voters, which few other seeds have.
   const bool is_about_outage = options.outages || (!options.etcd && options.seed % kOutagesEvery == 2);
   int voters = options.voters;
   if (is_about_outage && voters == 0) voters = random.one_in(6) ? 7 : 5;
-  Knobs knobs = with_congestion(draw_knobs(random, voters), Random(~options.seed));
+  Random mode(options.seed ^ kEngineModeStream);
+  const bool has_oracle = options.oracle || (voters == 0 && !options.reconfigurations && mode.one_in(12));
+  Knobs knobs = with_congestion(draw_knobs(random, has_oracle ? 2 : voters), Random(~options.seed));
+  if (options.reconfigurations) knobs = with_reconfigurations(knobs, Random(mode.next()));
+  if (has_oracle) knobs = with_oracle(knobs, Random(mode.next()));
+  if (options.observer_masters || mode.one_in(10)) knobs = with_observer_masters(knobs, Random(mode.next()));
+  knobs = with_disk_faults(knobs, Random(mode.next()));
   knobs.follower_commit = options.seed % 3 != 0;  // off is the default, but on has more that can go wrong
   if (options.memory_faults) knobs.memory_fault = 6;
   if (is_about_outage) {
@@ -60,6 +85,9 @@ Knobs knobs_of(const RunOptions& options, Random random) {
   knobs = with_keeper(knobs, Random(options.seed ^ kKeeperKnobStream));
   return with_etcd(knobs, Random(options.seed ^ kEtcdKnobStream), options.etcd);
 }
+
+// Ends a run whose ensemble needs disaster recovery, and therefore owes no progress.
+struct QuorumLost {};
 
 class Run {
  public:
@@ -111,7 +139,10 @@ class Run {
     // Epochs of a few dozen transactions can end faster than a server with a slow disk synchronizes. Such a
     // server must join when the clients stop writing. A real epoch has 2^32 transactions.
     const bool are_epochs_short = world_.knobs.last_counter < Knobs{}.last_counter;
-    world_.quiet = are_epochs_short && writes() > before + world_.knobs.last_counter;
+    // The same holds if a few transactions fill a learner's queue. A real one holds 64 MiB.
+    const bool is_queue_short = world_.knobs.learner_queue_bytes < Knobs{}.learner_queue_bytes;
+    world_.quiet = (are_epochs_short && writes() > before + world_.knobs.last_counter) ||
+                   (is_queue_short && writes() > before);
     until(bound(world_.quiet ? world_.scheduler.now() : healed),
           "no write was answered or a server does not serve", has_recovered);
     world_.tell("all serve again");
@@ -203,8 +234,14 @@ class Run {
 
   template <class Done>
   void until(Instant end, const char* what, Done&& done) {
-    while (!done())
-      require(step(end), "Z13", "{} ms after the last fault: {}", end.ms() - world_.knobs.safety_ms, what);
+    while (!done()) {
+      const bool is_in_time = step(end);
+      if (!is_in_time && nemesis_->has_lost_quorum()) {
+        world_.coverage.insert("reconfig: a quorum needs a lost disk");
+        throw QuorumLost{};
+      }
+      require(is_in_time, "Z13", "{} ms after the last fault: {}", end.ms() - world_.knobs.safety_ms, what);
+    }
   }
 
   size_t writes() const {
@@ -262,8 +299,13 @@ class Run {
 
 }  // namespace
 
+std::span<const Mode> all_modes() {
+  return kModes;
+}
+
 RunResult run(const RunOptions& options) {
-  const bool is_free = options.voters == 0 && !options.etcd && !options.outages && !options.memory_faults;
+  const bool is_free = options.voters == 0 && !options.etcd && !options.outages && !options.memory_faults &&
+                       !options.observer_masters && !options.oracle && !options.reconfigurations;
   if (options.planned_stops) return run_planned_stop(options);
   if (options.divergence) return run_divergence(options);
   if (options.priorities) return run_priorities(options);
@@ -287,8 +329,12 @@ RunResult run(const RunOptions& options) {
   RunResult result;
   result.violation = violation_by([&] {
     run.safety();
-    run.outage(Random(options.seed ^ kOutageStream));
-    run.liveness();
+    try {
+      run.outage(Random(options.seed ^ kOutageStream));
+      run.liveness();
+    } catch (const QuorumLost&) {
+      return run.judge();
+    }
     run.judge();
     run.compare();
   });

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "tests/sim/coverage.h"
@@ -31,7 +32,19 @@ struct RunOptions {
   bool priorities = false;     // a run of priority_run.h, whatever the seed
   bool promotions = false;     // a run of promotion_run.h, whatever the seed
   bool divergence = false;     // a run of divergence_run.h, whatever the seed
+  // An ordinary run with these, whatever the seed
+  bool observer_masters = false;
+  bool oracle = false;
+  bool reconfigurations = false;
 };
+
+// A kind of run that the command line can select for all seeds.
+struct Mode {
+  const char* name;  // of its flag
+  bool RunOptions::*is_selected;
+  const char* help;
+};
+std::span<const Mode> all_modes();
 
 struct RunResult {
   std::optional<Violation> violation;

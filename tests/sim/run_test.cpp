@@ -1,8 +1,25 @@
 #include "tests/sim/run.h"
 
 #include <catch2/catch.hpp>
+#include <map>
+#include <string>
 
 namespace paddock::sim {
+namespace {
+
+// In how many of the seeds from 1 to `last` each kind of event occurs.
+std::map<std::string, int> count_coverage(RunOptions options, uint64_t last) {
+  std::map<std::string, int> runs;
+  for (options.seed = 1; options.seed <= last; ++options.seed) {
+    const RunResult result = run(options);
+    INFO("seed " << options.seed << ": " << (result.violation ? result.violation->what : ""));
+    CHECK_FALSE(result.violation);
+    for (const std::string& kind : result.coverage) ++runs[kind];
+  }
+  return runs;
+}
+
+}  // namespace
 
 TEST_CASE("one seed is one run: the same trace, twice") {
   for (const uint64_t seed : {11, 12, 13, 14, 15, 16}) {
@@ -68,16 +85,53 @@ TEST_CASE("divergence runs repair a minority, and keep all trees if no quorum ag
   CHECK(reached.contains("divergence: no quorum agrees"));
 }
 
+TEST_CASE("each mode gives the same hash twice") {
+  for (const Mode& mode : all_modes()) {
+    RunOptions options{.seed = 4};
+    options.*mode.is_selected = true;
+    INFO(mode.name);
+    CHECK(run(options).hash == run(options).hash);
+  }
+}
+
+TEST_CASE("observers synchronize with followers and write through them") {
+  auto runs = count_coverage({.observer_masters = true}, 60);
+  CHECK(runs["observer masters: an observer serves"] >= 45);
+  CHECK(runs["observer masters: a snapshot"] >= 30);
+  CHECK(runs["observer masters: a request is passed on"] >= 30);
+}
+
+TEST_CASE("the voter that the oracle allows commits alone") {
+  auto runs = count_coverage({.oracle = true}, 60);
+  CHECK(runs["oracle: a voter commits alone"] >= 40);
+  CHECK(runs["oracle: the permission is given again"] >= 20);
+  CHECK(runs["oracle: an outage of the other voter"] >= 35);
+}
+
+TEST_CASE("reconfigurations meet wiped, copied and hung disks, and nearly all of their outages are judged") {
+  auto runs = count_coverage({.reconfigurations = true}, 100);
+  CHECK(runs["reconfig: a wiped disk"] >= 15);
+  CHECK(runs["reconfig: a copied disk"] >= 3);
+  CHECK(runs["reconfig: a corrupt disk"] >= 3);
+  CHECK(runs["reconfig: a hung disk"] >= 30);
+  CHECK(runs["reconfig: a disk fault follows the proposal"] >= 20);
+  CHECK(runs["reconfig: a quorum needs a lost disk"] <= 3);
+  CHECK(runs["outage: judged"] >= 90);
+  CHECK(runs["outage: not judged"] <= 5);
+}
+
 TEST_CASE("two seeds are two runs") {
   CHECK(run({.seed = 11}).hash != run({.seed = 12}).hash);
 }
 
 TEST_CASE("among two hundred seeds everything that matters comes about") {
   RunResult sum;
+  int judged_outages = 0;
   for (uint64_t seed = 100; seed < 300; ++seed) {
     const RunResult result = run({.seed = seed});
     INFO("seed " << seed << ": " << (result.violation ? result.violation->what : ""));
     CHECK_FALSE(result.violation);
+    judged_outages += result.coverage.contains("outage: judged") ? 1 : 0;
     sum.elections += result.elections;
     sum.snapshots += result.snapshots;
     sum.truncations += result.truncations;
@@ -86,6 +140,7 @@ TEST_CASE("among two hundred seeds everything that matters comes about") {
     sum.reconfigurations += result.reconfigurations;
     sum.coverage.insert(result.coverage.begin(), result.coverage.end());
   }
+  CHECK(judged_outages >= 100);
   CHECK(sum.elections > 800);
   CHECK(sum.snapshots > 50);
   CHECK(sum.truncations > 5);
@@ -95,6 +150,11 @@ TEST_CASE("among two hundred seeds everything that matters comes about") {
   for (const char* kind : {"1 voters",
                            "5 voters",
                            "observers",
+                           "observer masters: a request is passed on",
+                           "oracle: a voter commits alone",
+                           "a copied directory",
+                           "reconfig: a wiped disk",
+                           "reconfig: a hung disk",
                            "a hierarchical quorum",
                            "leader priorities",
                            "counters near 2^32",
@@ -165,7 +225,8 @@ TEST_CASE("among two hundred seeds everything that matters comes about") {
   }
   // About one seed in a hundred has each of these, so they can take further seeds.
   uint64_t next_seed = 300;
-  for (const char* kind : {"a shortened log", "a sync catches up with later writes", "Java: a fuzzy SNAP",
+  for (const char* kind : {"a learner's queue overflows", "reconfig: a copied disk",
+                           "a shortened log", "a sync catches up with later writes", "Java: a fuzzy SNAP",
                            "Java: what a SNAP names comes again"}) {
     while (!sum.coverage.contains(kind) && next_seed < 1500)
       sum.coverage.merge(run({.seed = next_seed++}).coverage);

@@ -8,6 +8,7 @@
 #include "server/zab/packets.h"
 #include "tests/sim/election_mesh.h"
 #include "tests/sim/ensemble.h"
+#include "tests/sim/output_hash.h"
 #include "tests/sim/reconfigurations.h"
 #include "tests/sim/rules.h"
 #include "znode/writes/txn_size.h"
@@ -114,6 +115,13 @@ replica::TestOptions Server::options() const {
   options.engine.max_txn_bytes = max_txn_bytes(knobs);
   options.engine.sync_buffer_bytes = knobs.sync_buffer_bytes;
   options.engine.sync_queue_bytes = knobs.sync_queue_bytes;
+  options.engine.learner_queue_bytes = knobs.learner_queue_bytes;
+  options.engine.has_oracle = knobs.has_oracle;
+  if (knobs.has_observer_masters) {
+    options.engine.observer_master_port = kObserverMasterPort;
+    options.engine.observer_election_delay_ms = knobs.observer_delay_ms;
+    options.engine.observer_reconnect_delay_ms = knobs.observer_delay_ms / 3;
+  }
   // The replica inside a Java peer keeps a lineage, which a real one does not have.
   options.engine.lone_start_ms = knobs.java_peers.empty() ? knobs.tick_ms / 10 : INT32_MAX;
   options.tick_ms = knobs.tick_ms;
@@ -189,7 +197,27 @@ void Server::start() {
       std::make_unique<replica::TestReplica>(given, std::move(state), recovered, Random(random_.next()), now());
   if (front_end_ != nullptr) front_end_->process_started();
   next_tick_ = now().monotonic;
+  if (world_.knobs.has_oracle) ask_oracle();
   step();
+}
+
+// As server/main/ensemble/oracle_file.cpp does. The read of the file takes as long as a sync of the log.
+void Server::ask_oracle() {
+  const bool grants = world_.oracle.allowed() == id_;
+  const Input hear = [this, grants, asked_at = now().monotonic](replica::TestReplica& replica, Now now) {
+    replica.engine().oracle_says(grants, asked_at, now);
+    world_.scheduler.after_ns(zab::Oracle::kWordMs / 5 * 1'000'000, [this, life = life_] {
+      if (life == life_) ask_oracle();
+    });
+  };
+  world_.scheduler.after_ns(world_.knobs.sync.draw_ns(random_) / 4, [this, hear, life = life_] {
+    if (life == life_) input(hear);
+  });
+}
+
+void Server::mount(DiskImage image) {
+  disk_.replace(std::move(image));
+  history_ = {};
 }
 
 void Server::crash(bool lossy) {
@@ -338,6 +366,7 @@ void Server::end_soon() {
 }
 
 void Server::carry_out(replica::TestWork& ready) {
+  hash_output(world_.trace, id_, world_.scheduler.now(), ready);
   committed_ = std::max(committed_, ready.peers.committed);
   const bool before_checkpoint = !ready.deltas.empty();
   const uint64_t base = base_.in_use();  // of the state that was noted
@@ -377,6 +406,10 @@ void Server::carry_out(replica::TestWork& ready) {
   for (const zab::LinkCommand& command : ready.peers.links) {
     if (std::holds_alternative<zab::CloseLink>(command)) learners_.carry_out(command);
   }
+  for (const zab::PeerLost& lost : ready.peers.lost_peers) {
+    if (lost.reason.find("too far behind") != std::string::npos)
+      world_.coverage.insert("a learner's queue overflows");
+  }
   if (!ready.peers.history_reads.empty()) world_.coverage.insert("history read from the log");
   if (!ready.peers.snapshot_reads.empty() && replica_->engine().role() == zab::Role::looking &&
       !ready.peers.snapshot_reads.front().close)
@@ -392,6 +425,7 @@ void Server::carry_out(replica::TestWork& ready) {
 void Server::note_commit_point() {
   if (!std::exchange(log_used_, false) && noted_ < committed_) {
     noted_ = committed_;
+    world_.trace.absorb(static_cast<uint64_t>(committed_.value));
     disk_.note(committed_);
   }
 }

@@ -75,6 +75,9 @@ class Server {
   // The outcome of Replica::restore() in this process, once.
   std::optional<replica::Restored> take_restored() { return std::exchange(restored_, std::nullopt); }
 
+  // Replaces the data directory. Requires: !up(), and the disk has no real files.
+  void mount(DiskImage image);
+
   // The process
   void start();
   void crash(bool lossy);
@@ -117,6 +120,7 @@ class Server {
   void end_soon();
   void disk_failed(const Fault& fault);
   void start_later();
+  void ask_oracle();
 
   World& world_;
   const ServerId id_;

@@ -3,6 +3,7 @@
 #include <catch2/catch.hpp>
 #include <string>
 
+#include "server/replica/api/session_ids.h"
 #include "tests/sim/history_fixture.h"
 #include "tests/sim/violation.h"
 
@@ -38,6 +39,26 @@ TEST_CASE("a session lives once") {
   }
   SECTION("closed by its client as it expires") {
     CHECK(scene.broken(scene.close(7)).empty());
+  }
+}
+
+TEST_CASE("a change of the timeout neither creates nor revives a session") {
+  Scene scene;
+  const auto change_timeout = [&](int64_t session) {
+    return scene.broken(scene.commit(session, txn::OpCode::create_session, txn::CreateSessionTxn{2000},
+                                     replica::kTimeoutChangeXid.value));
+  };
+  CHECK(change_timeout(7).empty());
+  CHECK(scene.broken(scene.create(7, "/a")).empty());
+  SECTION("an ordinary second creation is rejected") {
+    CHECK(scene.broken(scene.session(7)) == "C9");
+  }
+  SECTION("a change for an unknown session is rejected") {
+    CHECK(change_timeout(9) == "C9");
+  }
+  SECTION("a change after the end is rejected") {
+    CHECK(scene.broken(scene.close(7)).empty());
+    CHECK(change_timeout(7) == "C9");
   }
 }
 

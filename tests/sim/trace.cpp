@@ -5,17 +5,20 @@
 
 namespace paddock::sim {
 
-// FNV over words of eight bytes: no secret, only quick and the same everywhere.
-void Trace::keep() {
-  for (size_t at = 0; at < line_.size(); at += 8) {
+void Trace::absorb(std::string_view bytes) {
+  absorb(uint64_t{bytes.size()});
+  for (size_t at = 0; at < bytes.size(); at += 8) {
     uint64_t word = 0;
-    std::memcpy(&word, line_.data() + at, std::min<size_t>(8, line_.size() - at));
-    hash_ = (hash_ ^ word) * 0x100000001b3ULL;
-    hash_ ^= hash_ >> 29;
+    std::memcpy(&word, bytes.data() + at, std::min<size_t>(8, bytes.size() - at));
+    absorb(word);
   }
+}
+
+void Trace::keep() {
+  absorb(line_);
   tail_[lines_ % kTail].assign(line_);
   ++lines_;
-  if (out_ != nullptr) std::fprintf(out_, "%s\n", line_.c_str());
+  if (out_ != nullptr) fmt::print(out_, "{:04x} {}\n", hash_ & 0xffff, line_);
 }
 
 void Trace::print_tail(std::FILE* to) const {

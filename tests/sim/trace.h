@@ -1,5 +1,6 @@
 // Trace: what happened, told line by line. Its hash is the run's fingerprint: the same seed gives the same
-// hash. The last lines are kept for whoever has to explain a failure.
+// hash. It covers the lines and all output of the servers (output_hash.h). The last lines are kept for whoever
+// has to explain a failure.
 #pragma once
 
 #include <fmt/format.h>  // clang 14 and libfmt.so name the parts of its core differently
@@ -23,7 +24,7 @@ inline std::string text(Zxid zxid) {
 
 class Trace {
  public:
-  // `out`: where each line goes as it is told; null: nowhere.
+  // `out`: receives each line, after the low bits of the hash so far; null: none.
   explicit Trace(std::FILE* out) : out_(out), tail_(kTail) {}
 
   template <class... Args>
@@ -32,6 +33,15 @@ class Trace {
     fmt::format_to(std::back_inserter(line_), "{:>10}.{:03} ", now.ns / 1'000'000, now.ns / 1'000 % 1'000);
     fmt::format_to(std::back_inserter(line_), format, std::forward<Args>(args)...);
     keep();
+  }
+
+  // These change the hash, and add no line.
+  void absorb(std::string_view bytes);
+  // FNV over words: fast, and the same on every machine. Each step is a bijection, so one changed word always
+  // changes the result.
+  void absorb(uint64_t word) {
+    hash_ = (hash_ ^ word) * 0x100000001b3ULL;
+    hash_ ^= hash_ >> 29;
   }
 
   uint64_t hash() const { return hash_; }

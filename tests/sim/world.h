@@ -11,6 +11,7 @@
 #include "tests/sim/coverage.h"
 #include "tests/sim/knobs.h"
 #include "tests/sim/net.h"
+#include "tests/sim/quorum_oracle.h"
 #include "tests/sim/registers.h"
 #include "tests/sim/scheduler.h"
 #include "tests/sim/trace.h"
@@ -39,6 +40,7 @@ struct World {
   std::unique_ptr<Rules> rules;  // null in an operator run
   Observer* observer = nullptr;
   Registers registers;
+  QuorumOracle oracle;  // allows nobody without Knobs::has_oracle
   bool quiet = false;    // clients ask for nothing more
   bool settled = false;  // nor for another configuration
   // Java peers or an operator discard committed transactions, so the chronicle does not apply.
@@ -55,7 +57,7 @@ struct World {
   void run_until(Instant end);
   Server& server(ServerId id);
   // Whether they are one of every configuration that may count for somebody: the last one committed, and
-  // those that are logged behind it.
+  // those that are logged behind it. The voter that the oracle allows is one by itself.
   bool is_quorum(const std::set<ServerId>& servers) const;
   // By the last configuration committed.
   bool is_voter(ServerId id) const;

@@ -282,8 +282,11 @@ const char* EtcdClients::pending_servers() {
 
 // A compaction at a put leaves one znode for each key. A call may time out, so each step can be repeated.
 const char* EtcdClients::pending_cleanup() {
-  const auto running =
-      std::ranges::find_if(endpoints_, [](const Endpoint& each) { return each.port->is_up(); });
+  // The observer of a follower accepts no etcd write.
+  const auto running = std::ranges::find_if(endpoints_, [this](const Endpoint& each) {
+    return each.port->is_up() &&
+           (!world_.knobs.has_observer_masters || each.port->host().server().can_submit);
+  });
   if (running == endpoints_.end()) return "no server leads";
   const etcd::Store& store = running->port->store();
   if (!store.leases().all().empty()) return "a lease does not expire";

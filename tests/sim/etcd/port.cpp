@@ -4,6 +4,8 @@
 #include <span>
 #include <utility>
 
+#include "tests/sim/output_hash.h"
+
 namespace paddock::sim {
 namespace {
 
@@ -54,6 +56,8 @@ void EtcdPort::process_started() {
 }
 
 void EtcdPort::batch_ended() {
+  for (const auto& output : service().outbox().outputs())
+    hash_output(world_.trace, server_.id(), world_.scheduler.now(), output);
   deliver();
   on_batch_();
   if (std::exchange(is_check_due_, false)) check_rebuild(*this);
