@@ -233,7 +233,7 @@ struct Service::Impl final : replica::SessionFrontEnd {
   RequestThrottle throttle{options.request_throttle, requests, clients, large_requests, counters};
   Admission admission{host, requests, counters};
   BrakeQueue brakes{{options, sessions, clients, large_requests, admission, requests, throttle}};
-  KeepAlive keep_alive{{host, sessions, clients, replies, requests}};
+  KeepAlive keep_alive{{host, sessions, clients, replies, requests, throttle}};
   CommitPath commits{{server, state, sessions, clients, replies, reads, handshake, observation, audit.get()}};
   Failover failover{{host, sessions, clients, handshake, counters.failover, remarks, audit.get()}};
 };

@@ -112,6 +112,7 @@ bool KeepAlive::is_about_to_disconnect(const ClientConnection& connection, Insta
 void KeepAlive::answer_pings(ClientConnection& connection, Instant now) {
   if (!may_answer(connection, now)) return;
   connection.pings_owed += parts_.clients.remove_pings(connection);
+  if (is_busy(connection)) connection.pings_owed += parts_.throttle.remove_pings(connection);
   for (; connection.pings_owed > 0; --connection.pings_owed) respond(connection, now);
 }
 

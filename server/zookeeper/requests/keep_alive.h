@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "server/zookeeper/requests/request_path.h"
+#include "server/zookeeper/requests/request_throttle.h"
 
 namespace paddock::zookeeper {
 
@@ -30,6 +31,7 @@ class KeepAlive {
     ClientTable& clients;
     ReplyWriter& replies;
     RequestPath& requests;
+    RequestThrottle& throttle;
   };
   explicit KeepAlive(const Parts& parts) : parts_(parts) {}
 

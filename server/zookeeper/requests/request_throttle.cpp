@@ -27,6 +27,7 @@ void RequestThrottle::hold(ClientConnection& connection, const RequestHead& head
                            Now now) {
   requests_.heard(connection, now);
   if (head.xid.value > 0) ++connection.counted;
+  if (head.type == OpCode::ping) pings_.insert(connection.id);
   ++counters_.throttle_waits;
   large_requests_.begin(static_cast<int64_t>(frame.size()));
   held_.push_back({connection.id, head, std::string(frame), now.monotonic});
@@ -46,6 +47,7 @@ bool RequestThrottle::let_go(Now now) {
     }
     const Held held = std::move(*next);
     next = held_.erase(next);
+    if (held.head.type == OpCode::ping) pings_.erase(pings_.find(held.connection));
     any = true;
     large_requests_.end(static_cast<int64_t>(held.frame.size()));
     if (alive) {
@@ -55,6 +57,15 @@ bool RequestThrottle::let_go(Now now) {
     }
   }
   return any;
+}
+
+int32_t RequestThrottle::remove_pings(const ClientConnection& connection) {
+  if (pings_.erase(connection.id) == 0) return 0;
+  return static_cast<int32_t>(std::erase_if(held_, [&](const Held& held) {
+    if (held.connection != connection.id || held.head.type != OpCode::ping) return false;
+    large_requests_.end(static_cast<int64_t>(held.frame.size()));
+    return true;
+  }));
 }
 
 // As in ZooKeeper, closeSession and ping are never refused.

@@ -8,7 +8,7 @@
 // Owner: Service. Threads: the loop thread.
 //
 // Invariants
-// 1. The requests of a connection proceed in their order.
+// 1. The requests of a connection proceed in their order. KeepAlive may answer a ping earlier.
 // 2. A request renews its session when it arrives.
 // 3. A closeSession is submitted even if its connection has gone.
 #pragma once
@@ -17,6 +17,7 @@
 #include <list>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 
 #include "protocol/base/ids.h"
 #include "protocol/base/time.h"
@@ -40,6 +41,8 @@ class RequestThrottle {
   // Starts the requests that may proceed. False: there were none.
   bool let_go(Now now);
   void disconnected(ClientConnection& connection, Now now);
+  // Removes the connection's waiting pings, and returns how many the caller must now answer.
+  int32_t remove_pings(const ClientConnection& connection);
   size_t held() const { return held_.size(); }
 
  private:
@@ -59,6 +62,7 @@ class RequestThrottle {
   LargeRequests& large_requests_;
   ServerCounters& counters_;
   std::list<Held> held_;
+  std::unordered_multiset<ConnectionId> pings_;  // the connection of each ping in `held_`
 };
 
 }  // namespace paddock::zookeeper

@@ -181,6 +181,22 @@ TEST_CASE("a client whose write waits for the quorum gets the response to its pi
   CHECK(client.heard() == Heard{"-2 ok"});
 }
 
+TEST_CASE("a ping that the request throttle holds is answered while a write waits for the quorum") {
+  TestOptions options;
+  options.request_throttle.max_requests = 1;
+  Ensemble ensemble(options, 3, 1);
+  Client client = ensemble.leader().client(4000);
+  ensemble.pass(1000);
+  Member& one = ensemble.follower();
+  Member& other = ensemble.other_follower();
+  ensemble.pause(one);
+  ensemble.pause(other);
+  client.set("/", "value");
+  client.ping();
+  ensemble.pass(400);
+  CHECK(client.heard() == Heard{"-2 ok"});
+}
+
 TEST_CASE("a write that waits for the window does not gain later identities") {
   WindowedEnsemble ensemble;
   Client client = ensemble.leader().client();
