@@ -124,10 +124,10 @@ TEST_CASE("two seeds are two runs") {
   CHECK(run({.seed = 11}).hash != run({.seed = 12}).hash);
 }
 
-TEST_CASE("among two hundred seeds everything that matters comes about") {
+TEST_CASE("among 250 seeds everything that matters comes about") {
   RunResult sum;
   int judged_outages = 0;
-  for (uint64_t seed = 100; seed < 300; ++seed) {
+  for (uint64_t seed = 100; seed < 350; ++seed) {
     const RunResult result = run({.seed = seed});
     INFO("seed " << seed << ": " << (result.violation ? result.violation->what : ""));
     CHECK_FALSE(result.violation);
@@ -140,13 +140,13 @@ TEST_CASE("among two hundred seeds everything that matters comes about") {
     sum.reconfigurations += result.reconfigurations;
     sum.coverage.insert(result.coverage.begin(), result.coverage.end());
   }
-  CHECK(judged_outages >= 100);
-  CHECK(sum.elections > 800);
-  CHECK(sum.snapshots > 50);
-  CHECK(sum.truncations > 5);
-  CHECK(sum.writes > 8'000);
-  CHECK(sum.faults > 6'000);
-  CHECK(sum.reconfigurations > 50);
+  CHECK(judged_outages >= 125);
+  CHECK(sum.elections > 1'000);
+  CHECK(sum.snapshots > 62);
+  CHECK(sum.truncations > 6);
+  CHECK(sum.writes > 10'000);
+  CHECK(sum.faults > 7'500);
+  CHECK(sum.reconfigurations > 62);
   for (const char* kind : {"1 voters",
                            "5 voters",
                            "observers",
@@ -188,7 +188,6 @@ TEST_CASE("among two hundred seeds everything that matters comes about") {
                            "reconfig: a server leaves",
                            "reconfig: a voter observes",
                            "reconfig: an observer votes",
-                           "reconfig: all voters change",
                            "reconfig: the leader leaves",
                            "a client waits for an election",
                            "migrate session",
@@ -211,7 +210,6 @@ TEST_CASE("among two hundred seeds everything that matters comes about") {
                            "reconfig: no quorum",
                            "reconfig: another one in progress",
                            "etcd clients",
-                           "etcd: a committed write is reported as lost",
                            "etcd: a snapshot replaces the keyspace",
                            "migration: a Java minority lacks writes",
                            "migration: a Java majority loses writes",
@@ -224,8 +222,9 @@ TEST_CASE("among two hundred seeds everything that matters comes about") {
     CHECK(sum.coverage.contains(kind));
   }
   // About one seed in a hundred has each of these, so they can take further seeds.
-  uint64_t next_seed = 300;
+  uint64_t next_seed = 350;
   for (const char* kind : {"a learner's queue overflows", "reconfig: a copied disk",
+                           "reconfig: all voters change", "etcd: a committed write is reported as lost",
                            "a shortened log", "a sync catches up with later writes", "Java: a fuzzy SNAP",
                            "Java: what a SNAP names comes again"}) {
     while (!sum.coverage.contains(kind) && next_seed < 1500)
