@@ -73,12 +73,13 @@ TEST_CASE("a server that is ahead of its leader does not count for it") {
 }
 
 TEST_CASE("a new voter may be ahead of its leader only if no earlier epoch can commit its reconfiguration") {
-  // The reconfiguration needs all three servers, and gives `c` its vote. `a` wants to lead epoch 6.
+  // The reconfiguration adds `c` and a server that has missed it, so it needs `a`, `b` and `c`.
+  // `a` wants to lead epoch 6.
   const Zxid reconfig = Zxid::of(4, 5);
   zab::Membership before;
   for (const ServerId id : {a, b}) before.members[id].id = id;
   zab::Membership after = before;
-  after.members[c].id = c;
+  for (const ServerId id : {c, observer}) after.members[id].id = id;
   MandateChecker checker(
       [](ServerId, uint32_t, const MandateChecker::Servers& servers) { return servers.size() == 3; },
       [&](ServerId, uint32_t) {
@@ -91,6 +92,7 @@ TEST_CASE("a new voter may be ahead of its leader only if no earlier epoch can c
   };
   checker.offers(a, 6, same);
   checker.leaves_epoch(a, 4, 6, {reconfig});
+  checker.leaves_epoch(observer, 4, 6, {});
 
   SECTION("a necessary voter has left the epoch without it") {
     promise(b, shorter, false);
