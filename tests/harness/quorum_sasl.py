@@ -1,5 +1,6 @@
 """What the servers of an ensemble are told to log in to each other with SASL."""
 from .kerberos import REALM
+from .servers import APACHE
 
 DIGEST = "org.apache.zookeeper.server.auth.DigestLoginModule"
 ENABLED = {"quorum.auth.enableSasl": "true"}
@@ -14,8 +15,8 @@ def digest_login(member, password="secret"):
     path.write_text(f'QuorumServer {{\n  {DIGEST} required user_us="secret";\n}};\n'
                     f'QuorumLearner {{\n  {DIGEST} required username="us" password="{password}";\n}};\n')
     member.defines["java.security.auth.login.config"] = path
-    if member.program.endswith("3.9.5"):
-        member.defines["zookeeper.fips-mode"] = "false"  # which refuses DIGEST-MD5
+    if member.is_apache and member.program != APACHE:
+        member.defines["zookeeper.fips-mode"] = "false"  # the default from 3.9 on refuses DIGEST-MD5
 
 
 def ticket_login(member, kdc, learner, keytab):

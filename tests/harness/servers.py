@@ -34,8 +34,9 @@ def apache_classpath(program=APACHE):
         fetched = cache / program.replace(APACHE, "zookeeper")
         if not fetched.is_dir():
             raise SystemExit(f"{fetched} is missing: scripts/fetch-peer zookeeper {program.removeprefix(APACHE)[1:]}")
-        # A release comes without what its AdminServer runs on.
-        return ":".join([f"{fetched}/*", *(f"/usr/share/java/{name}.jar" for name in _ADMIN_JARS)])
+        # Up to 3.9, the AdminServer runs on Debian's Jetty. Later releases are fetched with their own.
+        admin_jars = () if any(fetched.glob("jetty-server-*.jar")) else _ADMIN_JARS
+        return ":".join([f"{fetched}/*", *(f"/usr/share/java/{name}.jar" for name in admin_jars)])
     jars = [Path("/usr/share/java") / f"{name}.jar" for name in _JARS]
     if not jars[0].exists():
         missing.skip_for("Apache ZooKeeper", "libzookeeper-java")

@@ -1,15 +1,9 @@
 # Paddock and Apache ZooKeeper in one ensemble (docs/internals/testing.md). By hand, and for longer:
-# tests/interop/killed.py SERVER --rounds 20 [--apache apache-3.9.5]. Servers wait for each other much of the time, so ctest may
-# run as many at once as it has processors.
+# tests/interop/killed.py SERVER --rounds 20 [--apache apache-3.10.0]. Servers wait for each other much of the time, so ctest
+# may run as many at once as it has processors.
 if(NOT PADDOCK_PYTHON OR NOT TARGET paddockd OR PADDOCK_SANITIZE)
   return()
 endif()
-
-# Debian's release is always there. The newer one is fetched; where it cannot be, its tests are skipped and say so.
-set(newer 3.9.5)
-add_test(NAME interop_fetch COMMAND "${CMAKE_SOURCE_DIR}/scripts/fetch-peer" zookeeper ${newer})
-set_tests_properties(interop_fetch PROPERTIES LABELS "interop;setup" TIMEOUT 600 SKIP_RETURN_CODE 77
-  FIXTURES_SETUP zookeeper_${newer})
 
 function(paddock_interop_test name program)
   paddock_directory_test(interop_${name} "${CMAKE_CURRENT_SOURCE_DIR}/${program}.py" $<TARGET_FILE:paddockd> ${ARGN})
@@ -44,17 +38,28 @@ function(paddock_oracle_test name first second)
   set_tests_properties(interop_${name} PROPERTIES LABELS interop SKIP_RETURN_CODE 77)
 endfunction()
 paddock_oracle_test(oracle apache $<TARGET_FILE:paddockd>)
-paddock_oracle_test(oracle_${newer} $<TARGET_FILE:paddockd> apache-${newer})
-# What may differ from release to release: the roles, and the ways in.
-paddock_interop_test(together_${newer} together --apache apache-${newer} Together)
-paddock_interop_test(rejoined_${newer} rejoined --apache apache-${newer})
-paddock_interop_test(migrating_${newer} migrating --apache apache-${newer} InPlace OneServer)
-paddock_interop_test(migrating_to_new_machines_${newer} migrating --apache apache-${newer} OnNewMachines)
-paddock_interop_test(killed_${newer} killed --apache apache-${newer} --rounds 4)
-paddock_interop_test(reconfig_${newer} reconfig --apache apache-${newer})
-paddock_interop_test(quorum_tls_${newer} quorum_tls --apache apache-${newer})
-paddock_interop_test(observer_master_${newer} observer_master --apache apache-${newer}
-  ObserverMaster.test_observers_of_both_kinds_follow_followers_of_both_kinds)
-set_tests_properties(interop_together_${newer} interop_rejoined_${newer} interop_migrating_${newer}
-  interop_migrating_to_new_machines_${newer} interop_killed_${newer} interop_reconfig_${newer} interop_quorum_tls_${newer}
-  interop_oracle_${newer} interop_observer_master_${newer} PROPERTIES FIXTURES_REQUIRED zookeeper_${newer})
+
+# Debian's release is always there. Newer ones are fetched; where they cannot be, their tests are skipped and say so.
+function(paddock_release_test release name program)
+  paddock_interop_test(${name}_${release} ${program} --apache apache-${release} ${ARGN})
+  set_tests_properties(interop_${name}_${release} PROPERTIES FIXTURES_REQUIRED zookeeper_${release})
+endfunction()
+
+foreach(release 3.9.5 3.10.0)
+  add_test(NAME interop_fetch_${release} COMMAND "${CMAKE_SOURCE_DIR}/scripts/fetch-peer" zookeeper ${release})
+  set_tests_properties(interop_fetch_${release} PROPERTIES LABELS "interop;setup" TIMEOUT 600 SKIP_RETURN_CODE 77
+    FIXTURES_SETUP zookeeper_${release})
+  paddock_oracle_test(oracle_${release} $<TARGET_FILE:paddockd> apache-${release})
+  set_tests_properties(interop_oracle_${release} PROPERTIES FIXTURES_REQUIRED zookeeper_${release})
+  # What may differ from release to release: the roles, and the ways in. CI runs the first entry, so it has one case.
+  paddock_release_test(${release} together together Together.test_two_paddocks_with_one_of_apache)
+  paddock_release_test(${release} together_apache_majority together Together.test_one_paddock_with_two_of_apache)
+  paddock_release_test(${release} rejoined rejoined)
+  paddock_release_test(${release} migrating migrating InPlace OneServer)
+  paddock_release_test(${release} migrating_to_new_machines migrating OnNewMachines)
+  paddock_release_test(${release} killed killed --rounds 4)
+  paddock_release_test(${release} reconfig reconfig)
+  paddock_release_test(${release} quorum_tls quorum_tls)
+  paddock_release_test(${release} observer_master observer_master
+    ObserverMaster.test_observers_of_both_kinds_follow_followers_of_both_kinds)
+endforeach()
