@@ -4,7 +4,10 @@
 
 #include <cstddef>
 #include <limits>
+#include <set>
+#include <string>
 #include <string_view>
+#include <utility>
 
 #include "protocol/base/error_code.h"
 #include "protocol/base/ids.h"
@@ -16,6 +19,9 @@
 
 namespace paddock::znode {
 
+// The events that setWatches has found for nodes that its connection may not read, with their paths.
+using WithheldEvents = std::set<std::pair<client::EventType, std::string>>;
+
 struct ReadRequest {
   ConnectionId connection;
   SessionId session;
@@ -24,6 +30,7 @@ struct ReadRequest {
   const Identities* identities = nullptr;
   ChildLists* lists = nullptr;                            // null: each is encoded anew
   size_t max_bytes = std::numeric_limits<size_t>::max();  // a multiRead ends when it has appended more
+  WithheldEvents* withheld = nullptr;                     // null: such events are dropped
 };
 
 // Appends the reply's body (nothing where it is a header only) and returns the header's err. On an error the
@@ -32,5 +39,9 @@ struct ReadRequest {
 // Requires: kind_of(type) == OpKind::read, type != ping.
 ErrorCode read(const State& state, Watches& watches, const ReadRequest& request, jute::Writer& body,
                WatchSink& sink);
+
+// For a connection that has gained identities: hands `sink` the withheld events that it may now receive.
+// Ignores the request's type and body. Requires: request.identities and request.withheld are set.
+void release_withheld(const State& state, Watches& watches, const ReadRequest& request, WatchSink& sink);
 
 }  // namespace paddock::znode

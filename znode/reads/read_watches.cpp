@@ -38,17 +38,19 @@ class CatchUp {
   void data(std::string_view path) {
     const NodeIndex node = tree().find(path);
     if (node == kNoNode) return tell(EventType::deleted, path);
-    if (tree().persisted(node).mzxid > seen_) return tell(EventType::data_changed, path);
+    if (tree().persisted(node).mzxid > seen_) return tell_if_readable(EventType::data_changed, path, node);
     add(WatchTable::data, WatchMode::standard, path);
   }
   void exist(std::string_view path) {
-    if (tree().find(path) != kNoNode) return tell(EventType::created, path);
+    const NodeIndex node = tree().find(path);
+    if (node != kNoNode) return tell_if_readable(EventType::created, path, node);
     add(WatchTable::data, WatchMode::standard, path);
   }
   void child(std::string_view path) {
     const NodeIndex node = tree().find(path);
     if (node == kNoNode) return tell(EventType::deleted, path);
-    if (tree().persisted(node).pzxid > seen_) return tell(EventType::children_changed, path);
+    if (tree().persisted(node).pzxid > seen_)
+      return tell_if_readable(EventType::children_changed, path, node);
     add(WatchTable::child, WatchMode::standard, path);
   }
   void persistent(std::string_view path) {
@@ -59,8 +61,15 @@ class CatchUp {
 
  private:
   const Tree& tree() const { return reading_.state.tree(); }
+  // A missing node has no ACL, and exists reports its absence to every client.
   void tell(EventType event, std::string_view path) {
     sink_.deliver(reading_.request.connection, event, path, kNoZxid, nullptr);
+  }
+  void tell_if_readable(EventType event, std::string_view path, NodeIndex node) {
+    const State& state = reading_.state;
+    if (allows(state.acls().list(tree().acl(node)), client::kPermRead, reading_.who, state.options()))
+      return tell(event, path);
+    if (reading_.request.withheld != nullptr) reading_.request.withheld->emplace(event, path);
   }
   void add(WatchTable table, WatchMode mode, std::string_view path) {
     reading_.watches.add(table, mode, path, reading_.request.connection);
@@ -142,6 +151,19 @@ ErrorCode set_watches(Reading& reading, WatchSink& sink) {
       each_path(lists.persistent, [&](std::string_view path) { catch_up.persistent(path); }) &&
       each_path(lists.recursive, [&](std::string_view path) { catch_up.recursive(path); });
   return complete ? ErrorCode::ok : ErrorCode::marshalling_error;
+}
+
+void release_withheld(const State& state, Watches& watches, const ReadRequest& request, WatchSink& sink) {
+  std::string no_body;
+  jute::Writer writer(no_body);
+  Reading reading{state, watches, request, *request.identities, writer};
+  // These nodes are known to have changed, but they may have been deleted since.
+  CatchUp catch_up(reading, sink, kNoZxid);
+  for (const auto& [event, path] : std::exchange(*request.withheld, {})) {
+    if (event == EventType::data_changed) catch_up.data(path);
+    if (event == EventType::created) catch_up.exist(path);
+    if (event == EventType::children_changed) catch_up.child(path);
+  }
 }
 
 }  // namespace paddock::znode

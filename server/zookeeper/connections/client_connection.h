@@ -26,6 +26,7 @@
 #include "server/zookeeper/api/options.h"
 #include "server/zookeeper/connections/counters.h"
 #include "server/zookeeper/connections/response_stream.h"
+#include "znode/read.h"
 
 namespace paddock::zookeeper {
 
@@ -97,6 +98,7 @@ struct ClientConnection {
   bool closes_session = false;  // the client has sent closeSession
   SharedIdentities identities;
   std::unique_ptr<sasl::Exchange> login;  // once it has begun
+  znode::WithheldEvents withheld;         // until it has authenticated (read_path.h)
   // Requests
   std::deque<WaitingRequest> waiting;
   int64_t counted = 0;     // those with xid > 0, of `waiting` and of what the throttle holds

@@ -52,6 +52,10 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
     return parts_.operator_questions.ask(connection, asked, body, identities, now);
   znode::ReadRequest request{connection.id, connection.session, asked.type, body, &identities};
   request.lists = &child_lists_;
+  if (may_raise_events(asked.type)) {
+    request.identities = connection.identities.get();  // an event follows the latest, even after a wait
+    request.withheld = &connection.withheld;
+  }
   request.max_bytes = max_response_bytes(parts_.options.answers, asked.type);
   if (const ErrorCode refusal = watch_refusal(connection, request); refusal != ErrorCode::ok) {
     parts_.replies.header(connection, asked, now, refusal);
@@ -87,6 +91,17 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
   note_answer(connection, asked, body, now);
 }
 
+void ReadPath::release_withheld(ClientConnection& connection) {
+  // Each new identity costs a pass over the events, so a client must not be able to go on forever.
+  constexpr size_t kMaxIdentities = 32;
+  if (connection.withheld.empty()) return;
+  znode::ReadRequest request{connection.id, connection.session, OpCode::set_watches, {}};
+  request.identities = connection.identities.get();
+  request.withheld = &connection.withheld;
+  znode::release_withheld(parts_.state, parts_.watches, request, parts_.notifier);
+  if (connection.identities->size() >= kMaxIdentities) connection.withheld.clear();
+}
+
 void ReadPath::note_answer(ClientConnection& connection, const Asked& asked, std::string_view body,
                            Instant now) {
   parts_.observation.read(connection, asked, body, parts_.counters.response_size.last(), now);
@@ -102,7 +117,7 @@ ErrorCode ReadPath::watch_refusal(const ClientConnection& connection, const znod
   const auto is_over = [more](int64_t limit, size_t count) {
     return limit > 0 && count + more > static_cast<size_t>(limit);
   };
-  if (is_over(limits.watches, parts_.watches.count_of(connection.id))) {
+  if (is_over(limits.watches, parts_.watches.count_of(connection.id) + connection.withheld.size())) {
     parts_.remarks.limit_reached("paddock.maxWatchesPerConnection", limits.watches, connection);
   } else if (is_over(limits.all_watches, parts_.watches.count())) {
     parts_.remarks.limit_reached("paddock.maxWatches", limits.all_watches, connection);

@@ -44,6 +44,9 @@ class ReadPath {
   void enqueue(ClientConnection& connection, const Asked& asked, std::string_view body, uint64_t round = 0);
   // Answers the connection's queue up to the first request that waits for something else.
   void serve_waiting(ClientConnection& connection, Instant now);
+  // The connection has gained identities. A client that authenticates only after its setWatches now gets the
+  // events that it was not allowed to see, because it would otherwise wait for them forever.
+  void release_withheld(ClientConnection& connection);
   // The tree is about to be replaced.
   void clear_cache() { child_lists_.clear(); }
 

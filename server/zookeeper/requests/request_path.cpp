@@ -39,8 +39,12 @@ bool RequestPath::request(ClientConnection& connection, std::string_view frame, 
   if (kind != OpKind::connection && !parts_.authentication.admits(connection, xid)) return true;
   if (client::keeper::is_extension(type) && connection.dialect != Dialect::keeper) kind = OpKind::refused;
   switch (kind) {
-    case OpKind::connection:
-      return parts_.authentication.request(connection, xid, type, body, now.monotonic);
+    case OpKind::connection: {
+      const size_t identities = connection.identities->size();
+      if (!parts_.authentication.request(connection, xid, type, body, now.monotonic)) return false;
+      if (connection.identities->size() > identities) parts_.reads.release_withheld(connection);
+      return true;
+    }
     case OpKind::refused:
       parts_.replies.refuse(connection, xid, ErrorCode::unimplemented, Zxid{-1});
       return true;

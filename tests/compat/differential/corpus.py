@@ -3,7 +3,7 @@ nodes exist, which versions they have), never on those of the server under test.
 
 Paths live in zones, so that known differences between 3.8.0 and 3.9.5 do not meet (kept_differences.NOT_SENT):
   /o  nodes anyone may read; standard watches
-  /s  nodes with all kinds of ACLs; standard watches except by exists
+  /s  nodes with all kinds of ACLs; standard watches except by exists and setWatches
   /p  nodes anyone may read; persistent watches only, one mode a path
   /q  nodes below quotas; one request at a time
 """
@@ -261,6 +261,7 @@ class Corpus:
     def set_watches(self):
         op = self.random.choice(("setWatches", "setWatches2"))
         lists = [[self.path(self.zone("os")) for _ in range(self.random.choice((0, 0, 1, 2, 5)))] for _ in range(3)]
+        lists = [[path for path in paths if not path.startswith("/s")] for paths in lists]
         lists[1] = [path for path in lists[1] if path.startswith("/o")]
         if op == "setWatches2":
             lists += [[self.persistent_path(self.connection, mode) for _ in range(self.random.choice((0, 1, 3)))]

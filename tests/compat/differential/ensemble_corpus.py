@@ -74,7 +74,8 @@ class EnsembleCorpus(Corpus):
         """What a client library sends on a new connection."""
         self.connection = connection
         armed = self.armed[connection]
-        lists = [armed[kind][-8:] for kind in ("getData", "exists", "getChildren", 0, 1)]
+        lists = [[path for path in armed[kind][-8:] if not (path or "").startswith("/s")]
+                 for kind in ("getData", "exists", "getChildren", 0, 1)]
         since = ZxidAt(-1) if self.random.random() < 0.7 else self.place()
         if self.random.random() < 0.6:
             return Request("setWatches2", {"since": since, "lists": lists})

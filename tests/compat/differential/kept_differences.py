@@ -118,6 +118,7 @@ NOT_SENT = [
     ("a standard and a persistent watch, or both persistent modes, of one connection on one path",
      "3.8 keeps one mode a path, 3.9 all of them (docs/protocol/client.md 11.1)"),
     ("exists with a watch on a node that may deny READ", "3.8 registers the watch, 3.9.2 refuses"),
+    ("setWatches with a node that may deny READ", "up to 3.9.5 it is reported; 3.9.7 and Paddock withhold the event"),
     ("setWatches with a null list behind the first", "Java serves the lists before it, then answers -5; Paddock "
      "answers -5 and does nothing (docs/protocol/client.md 11.4)"),
     ("malformed UTF-8 in sync, watches and auth", "Java replaces it by U+FFFD, the number of which is not "

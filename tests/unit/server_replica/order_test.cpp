@@ -197,6 +197,38 @@ TEST_CASE("the events of setWatches precede its reply and carry no zxid") {
   CHECK(client.replies()[1].header.zxid == -1);
 }
 
+TEST_CASE("setWatches reports a node only once the connection may read it") {
+  const OpCode type = GENERATE(OpCode::set_watches, OpCode::set_watches2);
+  Server server;
+  Client writer = server.client();
+  writer.auth("digest", "u:p");
+  for (const char* path : {"/data", "/exist", "/child", "/removed", "/flicker"})
+    writer.create_with_acl(path, {client::Acl{client::kPermAll, {"auth", ""}}});
+  writer.create("/open");
+  server.persist();
+
+  Client watcher = server.client();
+  const client::SetWatches2Request lists{
+      0, {"/data", "/removed", "/gone"}, {"/exist", "/flicker", "/open"}, {"/child"}, {}, {}};
+  const client::SetWatchesRequest first_form{0, lists.data, lists.exist, lists.child};
+  watcher.send(type, type == OpCode::set_watches ? jute::encoded(first_form) : jute::encoded(lists),
+               client::kXidSetWatches);
+  CHECK(watcher.heard() == Heard{"deleted /gone", "created /open", "-8 ok"});
+  watcher.auth("digest", "u:wrong");
+  CHECK(watcher.heard() == Heard{"-4 ok"});
+
+  writer.remove("/removed");
+  writer.remove("/flicker");
+  server.persist();
+  watcher.auth("digest", "u:p");
+  CHECK(watcher.heard() ==
+        Heard{"-4 ok", "created /exist", "changed /data", "deleted /removed", "children /child"});
+  watcher.auth("digest", "another:p");
+  writer.create("/flicker");
+  server.persist();
+  CHECK(watcher.heard() == Heard{"-4 ok", "created /flicker"});
+}
+
 TEST_CASE("an event is kept from a connection that may not read the node") {
   Server server;
   Client writer = server.client();
