@@ -168,7 +168,7 @@ class Exercise:
                 owner.call("closeSession")
 
     def leader_first(self):
-        """A leader of Apache ZooKeeper checks writes against the old list until it has applied the new one itself, which may be
+        """An Apache leader before 3.9.7 checks writes against the old list until it has applied the new one itself, which may be
         later than others have: its outstanding change keeps the old one (PrepRequestProcessor, 3.8.0:577, 3.9.5:564)."""
         return sorted(self.sessions, key=lambda number: number != self.leader)
 

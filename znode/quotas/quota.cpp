@@ -2,7 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
+
+#include "protocol/base/paths.h"
+#include "protocol/base/text.h"
 
 namespace paddock::znode {
 namespace {
@@ -30,7 +34,32 @@ void assign(QuotaText& quota, std::string_view key, int64_t number) {
   }
 }
 
+// "key=number". Whatever follows a second '=' is ignored, and before such text the number may be missing.
+bool is_valid_pair(std::string_view pair) {
+  pair = pair.substr(0, pair.find_last_not_of('=') + 1);
+  const size_t equals = pair.find('=');
+  if (equals == 0 || equals == std::string_view::npos) return false;
+  pair.remove_prefix(equals + 1);
+  const std::string_view value = pair.substr(0, pair.find('='));
+  return value.empty() || paddock::parse_number(value).has_value();
+}
+
 }  // namespace
+
+bool is_valid_quota_write(std::string_view path, const jute::Buffer& data) {
+  if (!path.starts_with(kQuotaRoot) || !path.substr(kQuotaRoot.size()).starts_with('/')) return true;
+  if (const std::string_view name = last_component(path); name != kLimitsNode && name != kStatsNode)
+    return true;
+  if (parent_path(path) == kQuotaRoot || data.is_null()) return false;
+  std::string_view text = data.view();
+  while (!text.empty()) {
+    const std::string_view pair = text.substr(0, text.find_first_of(",;"));
+    text.remove_prefix(std::min(text.find_first_not_of(",;", pair.size()), text.size()));
+    // Java's split() yields an empty first pair, unless the text has only separators.
+    if (pair.empty() ? !text.empty() : !is_valid_pair(pair)) return false;
+  }
+  return true;
+}
 
 QuotaText QuotaText::parse(std::string_view text) {
   QuotaText quota;

@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "protocol/jute/types.h"
+
 namespace paddock::znode {
 
 // A parsed zookeeper_limits or zookeeper_stats text; -1: no limit.
@@ -24,5 +26,9 @@ struct QuotaText {
 inline constexpr std::string_view kQuotaRoot = "/zookeeper/quota";
 inline constexpr std::string_view kLimitsNode = "zookeeper_limits";
 inline constexpr std::string_view kStatsNode = "zookeeper_stats";
+
+// Whether a client may write `data` to `path`. A limits or stats node needs a well-formed text, and cannot be
+// for the root. ZooKeeper before 3.9.7 throws an exception when it uses another one.
+bool is_valid_quota_write(std::string_view path, const jute::Buffer& data);
 
 }  // namespace paddock::znode

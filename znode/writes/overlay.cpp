@@ -173,12 +173,8 @@ void Overlay::create(Place& place, const client::StatPersisted& stat, const jute
   record.child_count = 0;
   record.data_length = static_cast<int32_t>(data.size());
   record.prefix = digest_prefix(record.path, data);
-  record.acl = is_open(acl) ? AclSource::open : AclSource::own;
-  record.own_acl.clear();
-  if (record.acl == AclSource::own) {
-    jute::Writer writer(record.own_acl);
-    jute::encode(writer, acl);
-  }
+  record.is_new = true;
+  assign_acl(record, acl);
   set_new_ephemeral(place.record_, kind(place) == NodeKind::ephemeral);
   index_child(place.record_, true);
   update_digest(record);
@@ -228,6 +224,20 @@ void Overlay::set_stat(Place& place, const client::StatPersisted& stat) {
   update_digest(record);
 }
 
+void Overlay::assign_acl(Record& record, const AclView& acl) {
+  record.acl = is_open(acl) ? AclSource::open : AclSource::own;
+  record.own_acl.clear();
+  if (record.acl == AclSource::own) {
+    jute::Writer writer(record.own_acl);
+    jute::encode(writer, acl);
+  }
+}
+
+void Overlay::set_acl(Place& place, const client::StatPersisted& stat, const AclView& acl) {
+  set_stat(place, stat);
+  assign_acl(change(place), acl);
+}
+
 void Overlay::set_data(Place& place, const client::StatPersisted& stat, const jute::Buffer& data) {
   Record& record = change(place);
   record.stat = stat;
@@ -257,6 +267,7 @@ Overlay::Record& Overlay::change(Place& place) {
 
 void Overlay::load(const Place& place, Record& record) const {
   record.exists = place.exists_;
+  record.is_new = false;
   record.acl = AclSource::tree;
   record.digest = 0;
   if (!place.exists_) return;

@@ -59,8 +59,6 @@ class Overlay {
   NodeKind kind(const Place& place) const;
   int32_t child_count(const Place& place) const;
   int64_t data_length(const Place& place) const;
-  // By the list that the node was created with or that the tree has: a setACL counts when it is applied, as
-  // with ZooKeeper.
   bool allows(const Place& place, int32_t perms, const Identities& who) const;
   bool is_reserved(const Place& place) const;
   // Appends the paths of its children. `place` must not view one of `paths`.
@@ -81,6 +79,7 @@ class Overlay {
   // still remove. Cannot be revoked.
   std::vector<std::string> remove_unchanged_ephemerals(int64_t session);
   void set_stat(Place& place, const client::StatPersisted& stat);
+  void set_acl(Place& place, const client::StatPersisted& stat, const AclView& acl);
   void set_data(Place& place, const client::StatPersisted& stat, const jute::Buffer& data);
   void add_child_count(Place& place, int32_t difference);
 
@@ -103,6 +102,7 @@ class Overlay {
     uint32_t prefix = 0;  // digest_prefix of path and data
     uint32_t digest = 0;  // what the node adds to the tree's digest
     bool exists = false;
+    bool is_new = false;            // created here
     bool is_new_ephemeral = false;  // created here, by a session
     AclSource acl = AclSource::tree;
     std::string own_acl;  // encoded
@@ -126,7 +126,8 @@ class Overlay {
   void load(const Place& place, Record& record) const;
   void update_digest(Record& record);
   void set_new_ephemeral(uint32_t index, bool is_new);
-  static bool is_created(const Record& record) { return record.exists && record.acl != AclSource::tree; }
+  static bool is_created(const Record& record) { return record.exists && record.is_new; }
+  static void assign_acl(Record& record, const AclView& acl);
   void index_child(uint32_t index, bool is_present);
   uint32_t add_record(const Place& place);
   void drop_record(uint32_t index);

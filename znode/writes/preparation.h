@@ -95,6 +95,10 @@ ErrorCode quota_error(Preparation& preparation, std::string_view path, int64_t b
 constexpr int32_t next_version(int32_t version) {
   return static_cast<int32_t>(static_cast<uint32_t>(version) + 1);
 }
+// For a version that requests can expect. It skips -1, which means any version.
+constexpr int32_t next_expectable_version(int32_t version) {
+  return version == -2 ? 0 : next_version(version);
+}
 constexpr bool is_expected(int32_t version, int32_t expected) {
   return expected == -1 || version == expected;
 }

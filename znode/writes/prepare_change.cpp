@@ -4,6 +4,7 @@
 #include "protocol/base/paths.h"
 #include "protocol/jute/codec.h"
 #include "protocol/txn/txn.h"
+#include "znode/quotas/quota.h"
 #include "znode/writes/preparation.h"
 #include "znode/writes/txn_size.h"
 
@@ -38,7 +39,7 @@ void note_delete(Preparation& preparation, Overlay::Place& parent, Overlay::Plac
 
 int32_t note_set_data(Preparation& preparation, Overlay::Place& node, const jute::Buffer& data) {
   client::StatPersisted stat = preparation.overlay.stat(node);
-  stat.version = next_version(stat.version);
+  stat.version = next_expectable_version(stat.version);
   stat.mtime = preparation.now.ms;
   stat.mzxid = preparation.zxid.value;
   preparation.overlay.set_data(node, stat, data);
@@ -86,6 +87,7 @@ ErrorCode prepare_set_data(Preparation& preparation, const client::SetDataReques
   Overlay::Place node = overlay.find(request.path.view());
   if (!node.exists()) return ErrorCode::no_node;
   if (!overlay.allows(node, client::kPermWrite, preparation.who)) return ErrorCode::no_auth;
+  if (!is_valid_quota_write(request.path.view(), request.data)) return ErrorCode::bad_arguments;
   const int64_t growth = static_cast<int64_t>(request.data.size()) - overlay.data_length(node);
   const ErrorCode quota = quota_error(preparation, request.path.view(), growth, 0);
   if (quota != ErrorCode::ok) return quota;
@@ -124,8 +126,8 @@ ErrorCode prepare_set_acl(Preparation& preparation, const client::SetAclRequest&
   if (!overlay.allows(node, client::kPermAdmin, preparation.who)) return ErrorCode::no_auth;
   client::StatPersisted stat = overlay.stat(node);
   if (!is_expected(stat.aversion, request.version)) return ErrorCode::bad_version;
-  stat.aversion = next_version(stat.aversion);
-  overlay.set_stat(node, stat);
+  stat.aversion = next_expectable_version(stat.aversion);
+  overlay.set_acl(node, stat, acl);
   jute::encode(txn, txn::SetAclTxn{request.path, acl, stat.aversion});
   return ErrorCode::ok;
 }
@@ -139,7 +141,7 @@ ErrorCode prepare_check(Preparation& preparation, const client::CheckVersionRequ
   if (!overlay.allows(node, client::kPermRead, preparation.who)) return ErrorCode::no_auth;
   const int32_t version = overlay.stat(node).version;
   if (!is_expected(version, request.version)) return ErrorCode::bad_version;
-  jute::encode(txn, txn::CheckVersionTxn{request.path, next_version(version)});
+  jute::encode(txn, txn::CheckVersionTxn{request.path, next_expectable_version(version)});
   return ErrorCode::ok;
 }
 

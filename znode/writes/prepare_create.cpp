@@ -7,6 +7,7 @@
 #include "protocol/client/create_mode.h"
 #include "protocol/jute/codec.h"
 #include "protocol/txn/txn.h"
+#include "znode/quotas/quota.h"
 #include "znode/writes/preparation.h"
 
 namespace paddock::znode {
@@ -124,6 +125,7 @@ ErrorCode prepare_create(Preparation& preparation, const CreateOrder& order, jut
   Overlay::Place node = overlay.find(path);
   if (node.exists()) return ErrorCode::node_exists;
   if (overlay.kind(parent) == NodeKind::ephemeral) return ErrorCode::no_children_for_ephemerals;
+  if (!is_valid_quota_write(path, order.data)) return ErrorCode::bad_arguments;
   const ErrorCode quota = quota_error(preparation, path, static_cast<int64_t>(order.data.size()), 1);
   if (quota != ErrorCode::ok) return quota;
   if (is_ephemeral(static_cast<CreateMode>(order.flags)) && has_too_many_ephemerals(preparation, path)) {

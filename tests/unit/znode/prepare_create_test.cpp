@@ -140,7 +140,7 @@ TEST_CASE("null and empty data are kept apart") {
   CHECK(data("/empty"));
 }
 
-TEST_CASE("versions rise from -2 to -1, and wrap") {
+TEST_CASE("versions wrap, and skip -1, which would match any version") {
   Service service;
   const Caller caller = service.connect();
   service.write(caller, create("/a"));
@@ -151,7 +151,7 @@ TEST_CASE("versions rise from -2 to -1, and wrap") {
     return service.write(caller, set_data("/a", "x")).as<client::StatResponse>().stat.version;
   };
   CHECK(next_after(0) == 1);
-  CHECK(next_after(-2) == -1);
+  CHECK(next_after(-2) == 0);
   CHECK(next_after(INT32_MAX) == INT32_MIN);
   CHECK(service.write(caller, set_data("/a", "x", INT32_MIN)).err == ErrorCode::ok);
 }

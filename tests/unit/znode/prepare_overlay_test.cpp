@@ -52,7 +52,7 @@ TEST_CASE("a node's own list counts from its creation on") {
         std::vector<ErrorCode>{ErrorCode::ok, ErrorCode::no_auth, ErrorCode::no_auth, ErrorCode::ok});
 }
 
-TEST_CASE("as with ZooKeeper, a setACL counts when it is applied") {
+TEST_CASE("a setACL applies to the requests after it, even while it is outstanding") {
   Service service;
   const Caller owner = service.connect("o:p");
   const Caller stranger = service.connect();
@@ -63,7 +63,11 @@ TEST_CASE("as with ZooKeeper, a setACL counts when it is applied") {
   service.apply_next();
   service.submit(stranger, set_data("/a", "y"));
   CHECK(errors(service.settle()) ==
-        std::vector<ErrorCode>{ErrorCode::ok, ErrorCode::bad_version, ErrorCode::no_auth});
+        std::vector<ErrorCode>{ErrorCode::no_auth, ErrorCode::no_auth, ErrorCode::no_auth});
+
+  service.submit(owner, set_acl("/a", open_list()));
+  service.submit(stranger, create("/a/b"));
+  CHECK(errors(service.settle()) == std::vector<ErrorCode>{ErrorCode::ok, ErrorCode::ok});
 }
 
 TEST_CASE("closeSession deletes what the session will own, outstanding changes included") {
@@ -191,6 +195,31 @@ using What = QuotaExcess::What;
 using Excesses = std::vector<QuotaExcess>;
 
 }  // namespace
+
+TEST_CASE("malformed quota data is rejected, as by ZooKeeper 3.9.7") {
+  Limited service("count=1,bytes=0");
+  const auto write = [&](const Request& asked) { return service.write(service.caller, asked).err; };
+  const std::string name = GENERATE("zookeeper_limits", "zookeeper_stats");
+  const std::string present = "/zookeeper/quota/q/" + name;
+  const std::string missing = "/zookeeper/quota/r/" + name;
+  write(create("/zookeeper/quota/r"));
+  for (const char* text : {"junk", "count=", "=1", "count=x", "count=1 ", ",count=1", "count=1,bytes",
+                           "count=+", "count=+-1", "count=9223372036854775808"}) {
+    CAPTURE(text);
+    CHECK(write(set_data(present, text)) == ErrorCode::bad_arguments);
+    CHECK(write(create(missing, text)) == ErrorCode::bad_arguments);
+  }
+  CHECK(write(create(missing, jute::Buffer())) == ErrorCode::bad_arguments);
+  CHECK(write(create("/zookeeper/quota/" + name, "count=1")) == ErrorCode::bad_arguments);
+  write(multi({op_set(present, "junk", -1)}));
+  CHECK(service.stat(present).version == 0);
+  for (const char* text : {"", ";", "count=+1,,bytes=-1;", "count=-1,bytes=-1=;other=5", "count==x"}) {
+    CAPTURE(text);
+    CHECK(write(set_data(present, text)) == ErrorCode::ok);
+  }
+  CHECK(write(create("/q/" + name, "junk")) == ErrorCode::ok);
+  CHECK(write(set_data("/zookeeper/quota/q", "junk")) == ErrorCode::ok);
+}
 
 TEST_CASE("a soft quota never refuses, and what goes over it is noted") {
   Limited service("count=1,bytes=0");
