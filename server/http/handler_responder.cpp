@@ -299,8 +299,10 @@ std::unique_ptr<Exchange> HandlerResponder::start(uint32_t stream, Version versi
 Request HandlerResponder::make_request() const {
   const HttpPort& options = port.options;
   Request request{field(":method"), {}, field("authorization"), address_, {}};
+  // A proxy appends its caller's address to the header, or adds a line. The caller can forge what precedes
+  // it.
   if (options.is_behind_proxy && fields_.contains("x-forwarded-for"))
-    request.address = trim(split(field("x-forwarded-for"), ',').front());
+    request.address = trim(split(std::prev(fields_.upper_bound("x-forwarded-for"))->second, ',').back());
   request.accept = field("accept");
   request.host = field("host");
   request.origin = field("origin");

@@ -46,13 +46,13 @@ class Logins(AdminCase):
     def test_a_proxy_speaks_for_others_only_where_it_is_trusted(self):
         server = self.start()
         self.client(server).set_acls("/", [make_acl("ip", "192.0.2.7", all=True)])
-        forwarded = {"Authorization": "ip", "X-Forwarded-For": "192.0.2.7, 192.0.2.1"}
+        forwarded = {"Authorization": "ip", "X-Forwarded-For": "192.0.2.1, 192.0.2.7"}
         self.assertEqual(self.told(SNAPSHOT, headers=forwarded), (403, "Not authorized"))
         server.kill()
         server.settings["IPAuthenticationProvider.usexforwardedfor"] = "true"
         server.start()
         self.assertEqual(ask(self.port, f"{SNAPSHOT}?streaming=false", headers=forwarded).status, 200)
-        for other in ("192.0.2.1, 192.0.2.7", "192.0.2.70", "unknown", ""):
+        for other in ("192.0.2.7, 192.0.2.1", "192.0.2.7,", "192.0.2.70", "unknown", ""):
             with self.subTest(other):
                 self.assertEqual(self.told(SNAPSHOT, headers=forwarded | {"X-Forwarded-For": other}), (403, "Not authorized"))
 
