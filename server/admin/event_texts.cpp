@@ -36,6 +36,7 @@ constexpr auto kPhrases = std::to_array<Phrase>({
     {"limit_reached", "limit", "{address} has reached the limit {key}={limit}"},
     {"link_lost", "link", "A connection to another server has failed: {reason}"},
     {"looking", "election", "An election has begun: {reason}"},
+    {"lossy_digest", "client", "The login of {user} at {address} needs attention: {advice}"},
     {"maintenance", "server", "{asked_by} requested maintenance: {stage}, with {clients} clients connected"},
     {"not_serving", "election", "This server has stopped serving clients"},
     {"observing", "election", "This server observes the leader, server {leader}: {phase}"},

@@ -77,6 +77,8 @@ class AclTable {
   // False: memory corruption has changed the list, or `id` names none.
   bool is_intact(AclId id) const;
   size_t size() const { return by_bytes_.size(); }
+  // Whether any list has an entry for the identity. It reads all lists.
+  bool names(const Identity& identity) const;
 
  private:
   struct Entry;

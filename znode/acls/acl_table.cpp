@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <memory>
 
 #include "protocol/base/check.h"
@@ -89,6 +90,15 @@ void AclTable::release(AclId id) {
 bool AclTable::is_intact(AclId id) const {
   const List* const list = id < entries_.size() ? entries_[id].list.get() : nullptr;
   return list != nullptr && list->checksum == list_checksum(*list);
+}
+
+bool AclTable::names(const Identity& identity) const {
+  const auto is_for_it = [&identity](const client::Acl& entry) {
+    return entry.id.id.view() == identity.id && entry.id.scheme.view() == identity.scheme;
+  };
+  return std::ranges::any_of(entries_, [&is_for_it](const Entry& entry) {
+    return entry.list && std::ranges::any_of(entry.list->view.items, is_for_it);
+  });
 }
 
 size_t AclTable::references(AclId id) const {

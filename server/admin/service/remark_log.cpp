@@ -116,6 +116,19 @@ void RemarkLog::take(const zookeeper::SaslFailure& failure, Instant now) {
                                 {"times", times}});
 }
 
+void RemarkLog::take(const zookeeper::LossyDigest& digest, Instant now) {
+  const int64_t times = lossy_digests_.happened(now, kSaslFailuresIntervalMs);
+  if (times == 0) return;
+  logging::warn(
+      "lossy_digest",
+      {{"user", std::string_view(digest.user).substr(0, kMaxNameBytes)},
+       {"advice",
+        "ZooKeeper in the C locale hashed this non-ASCII password differently, so the login gets NoAuth; "
+        "replace the hash in the ACLs or in superDigest, as docs/migrating.md describes"},
+       {"address", logging::word(digest.address)},
+       {"times", times}});
+}
+
 void RemarkLog::take(const zookeeper::LimitReached& reached, Instant now) {
   const int64_t times = limits_[reached.key].happened(now, kLimitsIntervalMs);
   if (times == 0) return;

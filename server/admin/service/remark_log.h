@@ -38,6 +38,7 @@ class RemarkLog {
   void take(const znode::QuotaExcess& excess, Instant now);
   void take(const zookeeper::LargeAnswer& answer, Instant now);
   void take(const zookeeper::SaslFailure& failure, Instant now);
+  void take(const zookeeper::LossyDigest& digest, Instant now);
   void take(const zookeeper::LimitReached& reached, Instant now);
   void take(const zookeeper::ClientRefused& refused, Instant now);
   void take(const zookeeper::SessionExpired& expired, Instant now);
@@ -53,6 +54,7 @@ class RemarkLog {
   Repeated strangers_;
   Repeated large_answers_;
   Repeated sasl_failures_;
+  Repeated lossy_digests_;
   Repeated expired_;
   Repeated unreadable_members_;
   std::array<Repeated, zookeeper::ClientRefused::kWays> refusals_;

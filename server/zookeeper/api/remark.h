@@ -33,6 +33,12 @@ struct LargeAnswer {
   std::string address;
 };
 
+// An ACL or the super digest has the hash that ZooKeeper computes for a client's password in the C locale.
+struct LossyDigest {
+  std::string user;
+  std::string address;
+};
+
 struct SaslFailure {
   std::string reason;
   std::string address;
@@ -100,8 +106,8 @@ struct KeeperWritesUnavailable {
   int64_t closed_connections = 0;  // which had seen all flags
 };
 
-using Remark =
-    std::variant<UnknownEnsemble, LargeAnswer, SaslFailure, LimitReached, ClientRefused, SessionExpired,
-                 MaintenanceStep, ReadsByTransactions, FailoverClosed, CutOffClosed, KeeperWritesUnavailable>;
+using Remark = std::variant<UnknownEnsemble, LargeAnswer, SaslFailure, LimitReached, ClientRefused,
+                            SessionExpired, MaintenanceStep, ReadsByTransactions, FailoverClosed,
+                            CutOffClosed, KeeperWritesUnavailable, LossyDigest>;
 
 }  // namespace paddock::zookeeper

@@ -66,9 +66,34 @@ bool Authentication::add_auth(ClientConnection& connection, Xid xid, std::string
   if (znode::is_wrong_super_user(*proved, parts_.state.options())) {
     failures_.failed(connection.address(), now);
   }
+  if (packet->scheme == "digest") check_lossy_digest(connection, *packet, now);
   add_identities(connection, *proved);
   parts_.replies.header_at_once(connection, xid, ErrorCode::ok);
   return true;
+}
+
+// In the C locale, Java 17 and older replace each non-ASCII byte of a login with U+FFFD before ZooKeeper
+// hashes it. The client does not get that identity: all passwords that differ only in such bytes share it,
+// and `auth` entries would copy it into new ACLs.
+void Authentication::check_lossy_digest(const ClientConnection& connection, const client::AuthPacket& packet,
+                                        Instant now) {
+  constexpr size_t kListsPerMs = 100;  // keeps the searches at a small share of the loop's time
+  const auto is_ascii = [](char byte) { return static_cast<unsigned char>(byte) < 0x80; };
+  const std::string_view login = packet.auth.view();
+  if (now < next_digest_search_ || std::ranges::all_of(login, is_ascii)) return;
+  const znode::AclTable& acls = parts_.state.acls();
+  next_digest_search_ = now.plus_ms(static_cast<int64_t>(acls.size() / kListsPerMs));
+
+  std::string lossy;
+  for (const char& byte : login) lossy += is_ascii(byte) ? std::string_view(&byte, 1) : "\xef\xbf\xbd";
+  client::AuthPacket as_in_java = packet;
+  as_in_java.auth = lossy;
+  const auto identities = znode::authenticate(as_in_java, {}, parts_.state.options());
+  const auto is_in_use = [&acls](const znode::Identity& identity) {
+    return identity.scheme == "super" || acls.names(identity);
+  };
+  if (identities && std::ranges::any_of(*identities, is_in_use))
+    parts_.remarks.add(LossyDigest{std::string(login.substr(0, login.find(':'))), connection.address()});
 }
 
 // A client of another ensemble gets no response. It must try its next server, and AUTHFAILED would stop it.

@@ -42,6 +42,7 @@ class Authentication {
  private:
   bool has_required_scheme(ClientConnection& connection, Xid xid);
   bool add_auth(ClientConnection& connection, Xid xid, std::string_view body, Instant now);
+  void check_lossy_digest(const ClientConnection& connection, const client::AuthPacket& packet, Instant now);
   void check_ensemble(ClientConnection& connection, Xid xid, std::string_view name);
   bool sasl_step(ClientConnection& connection, Xid xid, std::string_view body, Instant now);
   std::unique_ptr<sasl::Exchange> begin_sasl(const SaslOptions& options);
@@ -54,6 +55,7 @@ class Authentication {
   const Parts parts_;
   insight::AuthFailures failures_;
   uint64_t exchanges_ = 0;
+  Instant next_digest_search_;
 };
 
 }  // namespace paddock::zookeeper

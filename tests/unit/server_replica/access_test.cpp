@@ -195,6 +195,26 @@ TEST_CASE(
   CHECK(std::get<UnknownEnsemble>(server.remarks()[0]).name == "nort");
 }
 
+TEST_CASE("a password that ZooKeeper hashed in the C locale is reported, and grants nothing") {
+  Server server;
+  Client owner = server.client();
+  owner.auth("digest", "u:p\uFFFD\uFFFDss");
+  Client early = server.client();
+  early.auth("digest", "u:p\u00E4ss");
+  owner.create_with_acl("/a", {client::Acl{client::kPermAll, {"auth", ""}}});
+  server.persist();
+  Client other = server.client();
+  other.auth("digest", "u:w\u00F6rd");
+  CHECK(server.remarks().empty());
+
+  Client client = server.client();
+  client.auth("digest", "u:p\u00E4ss");
+  client.get("/a");
+  CHECK(client.heard() == Heard{"-4 ok", "1 -102"});
+  REQUIRE(server.remarks().size() == 1);
+  CHECK(std::get<zookeeper::LossyDigest>(server.remarks()[0]).user == "u");
+}
+
 TEST_CASE("ensemble names: without a list any is right, and without the provider the scheme is unknown") {
   Server server;
   const bool provider = GENERATE(true, false);
