@@ -2,6 +2,7 @@
 #include "protocol/reports/server_report.h"
 
 #include "protocol/reports/health.h"
+#include "protocol/reports/replica_comparison.h"
 #include "protocol/reports/voters.h"
 #include "tests/fuzz/fuzz_target.h"
 
@@ -18,5 +19,12 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   reports::complete_from_leader(reports);
   reports::summary_of(reports, reports::check_ensemble(reports, reports.front().membership));
   reports::fault_tolerance(reports, reports.front().membership);
+  std::vector<reports::Replica> replicas(reports.size());
+  for (size_t i = 0; i < replicas.size(); ++i) {
+    replicas[i].index = i;
+    replicas[i].digests = reports::parse_digests(text.substr(i * half));
+  }
+  reports::parse_mismatch_count(text);
+  reports::compare_replicas(reports, replicas);
   return 0;
 }

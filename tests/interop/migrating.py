@@ -56,8 +56,9 @@ class Guide(cases.ServerCase):
         return machines
 
     def prepare(self, *machines):
-        """The chapter that comes first."""
-        on_each, for_all = blocks(PAGE, "Before you begin")
+        """The chapters that come first."""
+        [for_all] = blocks(PAGE, "Compare the replicas")
+        [on_each] = blocks(PAGE, "Before you begin")
         for machine in machines:
             told = machine.run(on_each)
             self.assertNotIn("no server would start", told)

@@ -3,10 +3,12 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cmath>
 
 #include "client/shell/commands/pattern.h"
 #include "client/shell/commands/scrubbing.h"
+#include "client/shell/ensemble/replica_inspection.h"
 #include "client/shell/ensemble/survey.h"
 #include "client/shell/output/json_forms.h"
 #include "client/shell/shell.h"
@@ -115,8 +117,19 @@ void explain(Shell& shell, const std::vector<ServerReport>& all, const std::vect
 ExitCode health(Shell& shell, const Arguments& arguments) {
   const auto given = parse_connect_string(shell.options().servers);
   if (!given) return shell.wrong_usage(given.fault().message);
-  const Survey survey = survey_ensemble(given->hosts, shell.options().connection);
-  const std::vector<Finding> findings = reports::check_ensemble(survey.reports, survey.membership);
+  const auto admin_port = arguments.number("--admin-port");
+  if (!admin_port) return shell.wrong_usage(admin_port.fault().message);
+  if (*admin_port && (**admin_port < 1 || **admin_port > UINT16_MAX))
+    return shell.wrong_usage("--admin-port needs a port from 1 to 65535");
+
+  const ConnectionOptions& options = shell.options().connection;
+  const Survey survey = survey_ensemble(given->hosts, options);
+  std::vector<Finding> findings = reports::check_ensemble(survey.reports, survey.membership);
+  const auto replicas =
+      inspect_replicas(survey.reports, given->hosts, options, static_cast<uint16_t>(admin_port->value_or(0)));
+  for (Finding& finding : reports::compare_replicas(survey.reports, replicas))
+    findings.push_back(std::move(finding));
+  std::ranges::stable_sort(findings, std::ranges::greater(), &Finding::severity);
   const auto tolerance = reports::fault_tolerance(survey.reports, survey.membership);
   if (shell.out().format() == Format::json) {
     for (size_t i = 0; i < survey.reports.size(); ++i)
@@ -139,7 +152,9 @@ Family health_commands() {
            .name = "health",
            .summary = "check every server of the ensemble, and exit with 1 if there is a warning or worse",
            .flags = {{"--verbose", "",
-                      "print the remedies even without a terminal, and the reach of the change history"}},
+                      "print the remedies even without a terminal, and the reach of the change history"},
+                     {"--admin-port", "PORT",
+                      "compare the data of Apache ZooKeeper servers through their AdminServer on this port"}},
            .examples = {"health", "health --verbose"},
            .paths = 0,
            .needs_session = false,

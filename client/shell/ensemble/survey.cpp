@@ -12,6 +12,7 @@
 #include "protocol/jute/codec.h"
 #include "protocol/membership/membership_lines.h"
 #include "protocol/reports/health.h"
+#include "protocol/reports/replica_comparison.h"
 #include "protocol/reports/voters.h"
 
 namespace paddock::client::shell {
@@ -273,7 +274,7 @@ Survey survey_ensemble(const std::vector<HostPort>& given, const ConnectionOptio
     const bool has_leader = report.is_serving() && report.mode != "read-only" &&
                             report.quorum_silent_ms.value_or(0) < kSurveySessionMs;
     // Apache ZooKeeper has an id by now too, and would log the request as an invalid one.
-    const bool can_relay = report.version.find("-paddock-") != std::string::npos;
+    const bool can_relay = reports::runs_paddock(report);
     if (relay == nullptr && can_relay && report.membership && has_leader) relay = &given[i];
   }
   if (survey.membership) {
