@@ -7,6 +7,7 @@ import json
 import subprocess
 import threading
 from contextlib import closing
+from http.client import HTTPConnection
 from pathlib import Path
 
 import mixed
@@ -31,6 +32,9 @@ class ComparedReplicas(MixedCase):
                                  hosts=HOSTS)
         self.addCleanup(self.ensemble.kill)
         for member in self.ensemble:
+            # The leader's /zookeeper/config stays as empty as in these snapshots, so only its address identifies it.
+            member.port = member.settings["clientPort"] = self.ensemble[1].port
+            member.address = (member.address[0], member.port)
             data = Path(member.settings["dataDir"])
             is_first = member.number == 1
             write_snapshot(data, first_nodes if is_first else NODES, data=first_data if is_first else b"right")
@@ -48,7 +52,7 @@ class ComparedReplicas(MixedCase):
         command = [Path(cases.options.server).with_name("paddock"), "-s", servers, "-o", "json", "health", *options]
         done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
         rows = [json.loads(line) for line in done.stdout.splitlines()]
-        self.assertEqual(len(rows), 3, done.stderr)
+        self.assertEqual(len(rows), 3, done.stdout + done.stderr)
         self.notes = [note for row in rows for note in row["notes"]]
         found = {number: [finding["what"] for finding in row["findings"]
                           if finding["what"] in ("replicas_differ", "unexamined") and finding["where"] == "server"]
@@ -85,8 +89,13 @@ class ComparedReplicas(MixedCase):
         port = free_port(*mixed.PORTS)
         self.start_from_snapshots("aaa", "srvr", first_data=b"wrong", admin_port=port)
         for member in self.ensemble:
-            member.wait_listening((member.address[0], port))
-        self.assertEqual(self.health(), dict.fromkeys((1, 2, 3), ["unexamined"]))
+            host = member.address[0]
+            member.wait_listening((host, port))
+            # A JVM that has just started takes seconds for its first response.
+            with closing(HTTPConnection(host, port, timeout=60)) as admin:
+                admin.request("GET", "/commands/configuration")
+                self.assertEqual(json.load(admin.getresponse())["server_id"], member.number)
+        self.assertEqual(self.health(), {number: ["unexamined"] for number in (1, 2, 3)})
         self.assertIn("data not compared: whitelist hash and mntr, or use --admin-port", self.notes)
         self.assertEqual(self.health("--admin-port", str(port)), FIRST_DIFFERS)
 
