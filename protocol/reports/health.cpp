@@ -155,6 +155,11 @@ void check_limits(const ServerReport& report, const ServerFindings& out) {
             "has reached its memory limit, and refuses writes that add data",
             "Delete nodes, delete and compact etcd keys, or raise paddock.maxMemoryMiB.");
   }
+  if (const std::string& keys = report.unsupported_restrictions; !keys.empty()) {
+    out.add(Condition::unsupported_restriction, Severity::critical, "ignores " + keys,
+            fmt::format("ignores {}, and so admits callers that Apache ZooKeeper rejects", keys),
+            "Run `paddockd --check` there, and change the configuration as it says.");
+  }
   if (report.max_sessions && report.sessions.value_or(0) >= *report.max_sessions) {
     out.add(Condition::session_limit, Severity::warning, "session limit reached",
             fmt::format("refuses new sessions, because the limit of {} is reached", *report.max_sessions),
@@ -456,6 +461,24 @@ void compare(const ServerReport& report, const Baseline& baseline, size_t server
   }
 }
 
+// A server that does not serve reports no version. Paddock's response then has the lines of `srvr more`.
+bool runs_apache(const ServerReport& report) {
+  if (!report.version.empty()) return report.version.find("-paddock-") == std::string::npos;
+  return report.instance.empty() && report.error.find("not currently serving") != std::string::npos;
+}
+
+// Apache ZooKeeper does not report its own limit, so only the form of the setting tells.
+void check_max_buffer(const ServerReport& report, const Reports& reports, const ServerFindings& out) {
+  if (!report.raised_max_buffer || std::ranges::none_of(reports, runs_apache)) return;
+  const int64_t bytes = *report.raised_max_buffer;
+  out.add(
+      Condition::max_buffer_differs, Severity::warning, "jute.maxbuffer above Apache's",
+      fmt::format("has jute.maxbuffer={} from a setting that Apache ZooKeeper ignores, so one large write "
+                  "can stop the Apache members",
+                  bytes),
+      fmt::format("Start all servers of both kinds with -Djute.maxbuffer={}, or remove the setting.", bytes));
+}
+
 // --- Quorums
 
 struct VoterStates {
@@ -623,6 +646,7 @@ std::string_view name_of(Condition condition) {
                                                                   "read_only",
                                                                   "memory_limit",
                                                                   "disk_full",
+                                                                  "unsupported_restriction",
                                                                   "session_limit",
                                                                   "drained",
                                                                   "two_leaders",
@@ -641,6 +665,7 @@ std::string_view name_of(Condition condition) {
                                                                   "older_epoch",
                                                                   "lagging",
                                                                   "node_count_differs",
+                                                                  "max_buffer_differs",
                                                                   "version_differs",
                                                                   "request_backlog",
                                                                   "high_latency",
@@ -711,6 +736,7 @@ std::vector<Finding> check_ensemble(const Reports& reports, const std::optional<
   for (size_t i = 0; i < reports.size(); ++i) {
     const ServerFindings out(reports[i], i, findings);
     check_one(reports[i], out);
+    check_max_buffer(reports[i], reports, out);
     if (membership) check_votes(reports[i], *membership, out);
     if (is_comparable(reports[i])) compare(reports[i], baseline, reports.size(), out);
   }

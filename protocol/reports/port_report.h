@@ -31,7 +31,8 @@ struct CertificateReport {
   int64_t seconds_left = 0;  // negative: it has expired
 
   bool belongs_to(const PortReport& port) const {
-    return store == port.stores + "keyStore" || store == port.stores + "trustStore";
+    return store == port.stores + "keyStore" || store == port.stores + "trustStore" ||
+           store == port.stores + "client.keyStore" || store == port.stores + "server.trustStore";
   }
 };
 

@@ -104,6 +104,8 @@ void parse_more(std::string_view text, ServerReport& report) {
   report.saved_tree = text_of(text, "State saved as: ");
   if (const auto writes = value_of(text, "Keeper writes: ")) report.has_keeper_writes = *writes == "true";
   report.max_sessions = count_of(text, "Max sessions: ");
+  report.raised_max_buffer = count_of(text, "Raised max buffer: ");
+  report.unsupported_restrictions = text_of(text, "Unsupported restrictions: ");
   for (const std::string_view id : parts_of(value_of(text, "Observers: ").value_or(""), ','))
     report.observers.push_back(parse_number(id).value_or(-1));
   report.quorum_silent_ms = count_of(text, "Quorum silent ms: ");
@@ -207,6 +209,9 @@ std::string more_of_srvr_text(const ServerReport& report) {
   if (report.cannot_save_tree) line("State cannot be saved", true);
   if (!report.saved_tree.empty()) line("State saved as", report.saved_tree);
   number("Max sessions", report.max_sessions);
+  number("Raised max buffer", report.raised_max_buffer);
+  if (!report.unsupported_restrictions.empty())
+    line("Unsupported restrictions", report.unsupported_restrictions);
   if (!report.observers.empty()) line("Observers", fmt::format("{}", fmt::join(report.observers, ",")));
   number("Quorum silent ms", report.quorum_silent_ms);
   if (report.learners) line("Learners", fmt::format("{}", fmt::join(*report.learners, ",")));

@@ -118,6 +118,9 @@ struct ServerReport {
   // With paddock.keeperExtensions: whether its leader supports ClickHouse Keeper's writes.
   std::optional<bool> has_keeper_writes;
   std::optional<int64_t> max_sessions;  // paddock.maxSessions
+  // jute.maxbuffer, if a setting that Apache ZooKeeper ignores has raised it.
+  std::optional<int64_t> raised_max_buffer;
+  std::string unsupported_restrictions;  // the keys that should restrict access, and do not
   // The time since a quorum last confirmed the leader of this server.
   std::optional<int64_t> quorum_silent_ms;
   std::optional<std::vector<int64_t>> learners;  // of a leader: the servers that are synchronized with it

@@ -52,6 +52,21 @@ struct Ensemble {
 
 }  // namespace
 
+TEST_CASE("a jute.maxbuffer that Apache ZooKeeper ignores is a finding only beside an Apache member") {
+  Ensemble ensemble(3);
+  for (ServerReport& report : ensemble.servers) report.version = "3.9.5-paddock-0.2.0";
+  ensemble[1].raised_max_buffer = 10 << 20;
+  CHECK(ensemble.findings().empty());
+  SECTION("that serves") {
+    ensemble[3].version = "3.10.0";
+  }
+  SECTION("that a large write has stopped") {
+    ensemble[3] = parse_srvr("zk3", "This ZooKeeper instance is not currently serving requests\n");
+  }
+  CHECK(ensemble.notes(1) == Notes{"jute.maxbuffer above Apache's"});
+  CHECK(ensemble.notes(2).empty());
+}
+
 TEST_CASE("a healthy ensemble has no findings") {
   CHECK(Ensemble(3).findings().empty());
   CHECK(Ensemble(3).summary() == "All 3 servers are healthy.");
