@@ -35,6 +35,7 @@ ExitCode run_export(Shell& shell, const Arguments& arguments) {
                     {"snapshot", shell::hex_text(made->snapshot.value)},
                     {"last", shell::hex_text(made->last.value)}});
   shell.complain("Do not start this server on its data again while a server uses the copy");
+  if (const std::string advice = made->advice(); !advice.empty()) shell.complain(advice);
   return ExitCode::ok;
 }
 

@@ -16,6 +16,7 @@ namespace {
 struct Source {
   store::StoreOptions store;
   znode::Options znode;
+  size_t max_buffer = 0;  // 0: unknown
 };
 
 Result<Source> source_of(const std::string& argument) {
@@ -29,7 +30,7 @@ Result<Source> source_of(const std::string& argument) {
   if (!config) return config.fault();
   const auto settings = settings_of(*config);
   if (!settings) return settings.fault();
-  return Source{settings->store, settings->znode};
+  return Source{settings->store, settings->znode, static_cast<size_t>(settings->clients.max_frame)};
 }
 
 }  // namespace
@@ -44,11 +45,13 @@ Result<std::string> run_export(const std::vector<std::string>& arguments) {
   if (auto unused = expect_unused_directories(source->store); !unused) return unused.fault();
   const auto exported = store::export_to_java(store::posix_env(), source->store, source->znode, arguments[1]);
   if (!exported) return exported.fault();
+  const std::string advice = exported->advice(source->max_buffer);
   return fmt::format(
       "{}/version-2: a snapshot of {} nodes at zxid 0x{:x}, log up to 0x{:x}. Do not start this server on "
       "its data "
-      "again while a server uses the copy.\n",
-      arguments[1], exported->nodes, exported->snapshot.value, exported->last.value);
+      "again while a server uses the copy.\n{}",
+      arguments[1], exported->nodes, exported->snapshot.value, exported->last.value,
+      advice.empty() ? "" : advice + ".\n");
 }
 
 }  // namespace paddock

@@ -3,9 +3,11 @@
 
 #include <zlib.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <span>
 #include <utility>
+#include <vector>
 
 #include "protocol/jute/writer.h"
 #include "protocol/txn/txn.h"
@@ -147,7 +149,34 @@ Status expect_used(Env& env, const std::string& data_dir) {
   return make_fault("{} holds no data of this server", data_dir);
 }
 
+// By default, ZooKeeper accepts requests up to its limit, and transactions up to twice that.
+size_t oversized_record_bytes(const znode::Tree& tree, std::span<const Append> log) {
+  constexpr size_t kDefaultMaxBuffer = 0xfffff;
+  size_t largest = 0;
+  for (const Append& record : log) {
+    if (record.txn.view().size() > 2 * kDefaultMaxBuffer) largest = std::max(largest, record.txn.view().size());
+  }
+  std::vector<std::pair<znode::NodeIndex, size_t>> pending{{znode::kRoot, 0}};  // with the path's length
+  while (!pending.empty()) {
+    const auto [node, path_bytes] = pending.back();
+    pending.pop_back();
+    largest = std::max(largest, path_bytes + tree.data(node).view().size());
+    for (auto child = tree.first_child(node); child != znode::kNoNode; child = tree.next_sibling(child))
+      pending.emplace_back(child, path_bytes + 1 + tree.name(child).size());
+  }
+  return largest > kDefaultMaxBuffer ? largest : 0;
+}
+
 }  // namespace
+
+std::string JavaExport::advice(size_t max_buffer) const {
+  constexpr size_t kRequestHeaderBytes = 1024;
+  if (oversized_bytes == 0) return {};
+  return fmt::format(
+      "Start Apache ZooKeeper with -Djute.maxbuffer={} in SERVER_JVMFLAGS, because the data has a record of {} "
+      "bytes. It ignores that key in zoo.cfg",
+      std::max(max_buffer, oversized_bytes + kRequestHeaderBytes), oversized_bytes);
+}
 
 Result<JavaExport> export_to_java(Env& env, const StoreOptions& source, const znode::Options& options,
                                   const std::string& target) {
@@ -196,7 +225,8 @@ Result<JavaExport> export_to_java(Env& source_env, const StoreOptions& source, c
   Status done = in_place ? remove_guard(env, directory) : env.rename(directory, final_directory);
   if (done.ok()) done = env.sync_directory(target);
   if (!done.ok()) return done.fault();
-  return JavaExport{state.last_applied(), last, state.tree().node_count()};
+  return JavaExport{state.last_applied(), last, state.tree().node_count(),
+                    oversized_record_bytes(state.tree(), rest)};
 }
 
 }  // namespace paddock::store

@@ -16,6 +16,11 @@ struct JavaExport {
   Zxid snapshot;  // of the snapshot
   Zxid last;      // of the last transaction in the log behind it
   size_t nodes = 0;
+  size_t oversized_bytes = 0;  // of the largest record that needs a higher jute.maxbuffer; 0: none does
+
+  // Names the option that Apache ZooKeeper needs for this data; empty if it needs none. `max_buffer`: the
+  // limit of this server, if it is known.
+  std::string advice(size_t max_buffer = 0) const;
 };
 
 // Writes `target`/version-2, which must not exist but for a guard (java_guard.h); durable, and whole if a
