@@ -31,6 +31,10 @@ struct ReadRequest {
   ChildLists* lists = nullptr;                            // null: each is encoded anew
   size_t max_bytes = std::numeric_limits<size_t>::max();  // a multiRead ends when it has appended more
   WithheldEvents* withheld = nullptr;                     // null: such events are dropped
+  // A multiRead with more operations, or more bytes of values and child names, gets BADARGUMENTS. 0 or less:
+  // no limit.
+  int64_t max_operations = 0;
+  int64_t max_payload = 0;
 };
 
 // Appends the reply's body (nothing where it is a header only) and returns the header's err. On an error the

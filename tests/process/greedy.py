@@ -42,8 +42,10 @@ class Greedy(ServerCase):
             self.assertEqual(session.call("multiRead", multi("getData", [path_body("/value")] * 4))[1], 0)
             session.close()
             session = session.move(server.address)
+        # ZooKeeper 3.10 serves 64 MiB of values.
+        self.assertEqual(session.call("multiRead", multi("getData", [path_body("/value")] * 134))[1], 0)
         with self.assertRaises(Closed):
-            session.call("multiRead", multi("getData", [path_body("/value")] * 40))
+            session.call("multiRead", multi("getData", [path_body("/value")] * 140))
         self.assertEqual(session.move(server.address).call("getData", path_body("/value"))[1], 0)
 
     def tell(self, kind, others):

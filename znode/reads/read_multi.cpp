@@ -16,7 +16,10 @@ void write_failure(ErrorCode err, jute::Writer& body) {
 }
 
 // Answers one operation, or appends nothing and returns marshalling_error: a write, or a null path.
-ErrorCode answer_part(Reading& reading, const client::MultiOp& op) {
+// `payload` grows as ZooKeeper counts: by the value, or by the children's names with their lengths.
+ErrorCode answer_part(Reading& reading, const client::MultiOp& op, int64_t& payload) {
+  constexpr size_t kPartHeaderBytes = 9 + 4;  // MultiHeader, and the length of the value or the list
+  constexpr size_t kPartStatBytes = 68;
   const auto* request = std::get_if<client::PathWatchRequest>(&op.body);
   if (request == nullptr) return ErrorCode::marshalling_error;
   const size_t before = reading.body.out().size();
@@ -24,7 +27,11 @@ ErrorCode answer_part(Reading& reading, const client::MultiOp& op) {
   const client::PathWatchRequest unwatched{request->path, false};
   const ErrorCode err =
       op.type == OpCode::get_data ? read_data(reading, unwatched) : read_children(reading, unwatched);
-  if (err == ErrorCode::ok) return err;
+  if (err == ErrorCode::ok) {
+    const size_t overhead = kPartHeaderBytes + (op.type == OpCode::get_data ? kPartStatBytes : 0);
+    payload += static_cast<int64_t>(reading.body.out().size() - before - overhead);
+    return err;
+  }
   reading.body.out().resize(before);
   if (err == ErrorCode::marshalling_error) return err;
   write_failure(err, reading.body);
@@ -40,11 +47,18 @@ ErrorCode read_multi(Reading& reading) {
   if (!client::decode_multi(reader, ops)) return ErrorCode::marshalling_error;
   if (ops.empty() && read_subtrees(reading)) return ErrorCode::ok;
   const NodeLimits& limits = reading.state.options().limits;
-  if (is_over(limits.multi_operations, static_cast<int64_t>(ops.size()))) return ErrorCode::bad_arguments;
+  const auto count = static_cast<int64_t>(ops.size());
+  if (is_over(limits.multi_operations, count) || is_over(reading.request.max_operations, count))
+    return ErrorCode::bad_arguments;
+  int64_t payload = 0;
   const size_t begin = reading.body.out().size();
   ErrorCode err = ErrorCode::ok;
   for (const client::MultiOp& op : ops) {
-    err = answer_part(reading, op);
+    err = answer_part(reading, op, payload);
+    if (is_over(reading.request.max_payload, payload)) {
+      reading.body.out().resize(begin);
+      return ErrorCode::bad_arguments;
+    }
     if (err != ErrorCode::ok || reading.body.out().size() - begin > reading.request.max_bytes) break;
   }
   client::encode_multi_end(reading.body);

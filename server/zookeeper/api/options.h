@@ -90,6 +90,10 @@ struct AnswerLimits {
   size_t usual_bytes = 0xfffff;    // jute.maxbuffer: the default limit of a client
   size_t max_bytes = 64u << 20;    // no response is larger, apart from the values that are streamed
   size_t piece_bytes = 512 << 10;  // of a stream (connections/response_stream.h)
+  // A multiRead may be this large, whatever usual_bytes is. ZooKeeper 3.10 allows 64 MiB without headers.
+  size_t multi_read_bytes = 65u << 20;
+  int64_t multi_read_operations = 0;  // multiRead.maxOps; 0 or less: no limit
+  int64_t multi_read_payload = 0;     // multiRead.maxResponseBytes; likewise
 };
 
 struct Options {

@@ -5,6 +5,7 @@
 
 #include "protocol/client/records.h"
 #include "protocol/client/server_question.h"
+#include "protocol/client/subtree_read.h"
 #include "protocol/jute/codec.h"
 #include "server/zookeeper/connections/request_summary.h"
 
@@ -16,11 +17,13 @@ using Kind = WaitingRequest::Kind;
 
 constexpr size_t kReplyHeader = 4 + 8 + 4;  // xid, zxid, err
 
-// A multiRead can be of any size and blocks the loop, so its limit is lower.
-size_t max_response_bytes(const AnswerLimits& limits, OpCode type) {
+// A multiRead can be of any size and blocks the loop, so its limit is lower. That of a subtree read is the
+// lowest, because its client can fall back to single reads.
+size_t max_response_bytes(const AnswerLimits& limits, OpCode type, std::string_view body) {
   constexpr size_t kMultiReadFactor = 16;
   if (type != OpCode::multi_read) return limits.max_bytes;
-  return std::min(limits.max_bytes, kMultiReadFactor * limits.usual_bytes);
+  const size_t least = client::first_subtree_path(body).empty() ? limits.multi_read_bytes : 0;
+  return std::min(limits.max_bytes, std::max(least, kMultiReadFactor * limits.usual_bytes));
 }
 
 // Of the requests with large responses, only multiRead does not begin with a path.
@@ -56,7 +59,9 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
     request.identities = connection.identities.get();  // an event follows the latest, even after a wait
     request.withheld = &connection.withheld;
   }
-  request.max_bytes = max_response_bytes(parts_.options.answers, asked.type);
+  request.max_bytes = max_response_bytes(parts_.options.answers, asked.type, body);
+  request.max_operations = parts_.options.answers.multi_read_operations;
+  request.max_payload = parts_.options.answers.multi_read_payload;
   if (const ErrorCode refusal = watch_refusal(connection, request); refusal != ErrorCode::ok) {
     parts_.replies.header(connection, asked, now, refusal);
     return note_answer(connection, asked, body, now);

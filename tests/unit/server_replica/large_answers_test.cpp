@@ -81,9 +81,10 @@ TEST_CASE("a session gets a large answer however often it has lost its connectio
   }
 }
 
-TEST_CASE("a multiRead is held to sixteen times of what a client usually takes") {
+TEST_CASE("a multiRead may always be sixteen times of what a client usually takes") {
   Crowded crowded;
   crowded.server.options.answers.max_bytes = 5000;
+  crowded.server.options.answers.multi_read_bytes = 0;
   crowded.make_children(0);
   Client client = crowded.server.client();
   Crowded::read_many(client, 30);
