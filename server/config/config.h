@@ -48,6 +48,10 @@ struct Config {
   std::map<std::string, Property> properties;
   // Every line of zoo.cfg that counts, whether it has a field above or not.
   std::map<std::string, Property> written;
+  // Every -D option that counts, under its name as given, with or without the prefix.
+  std::map<std::string, Property> defines;
+  // Keys of `written` whose lines have UTF-8 outside of ASCII.
+  std::vector<std::string> utf8_keys;
   // Keys that neither ZooKeeper nor Paddock knows, in the order of the file, for the one log line.
   std::vector<std::string> unknown_keys;
   // Those that tune what Paddock does not have, likewise.

@@ -46,6 +46,7 @@ void apply_defines(Config& config, const std::vector<Define>& defines) {
     const auto before = config.properties.find(name);
     if (before != config.properties.end() && before->second.value != value)
       remark(fmt::format("overrides the value in {}", before->second.source));
+    config.defines[define.option.substr(0, equals)] = {value, define.source};
     config.properties[name] = {std::move(value), define.source};
   }
 }

@@ -179,6 +179,17 @@ void remark_on_legacy_text(Config& config, std::string_view text, const std::str
         fmt::format("{}:{}: the line is not UTF-8, and is read byte by byte", file, line));
 }
 
+// The parsed value does not tell: it has the same bytes for an escape such as \u00e9.
+bool has_utf8(const std::vector<std::string_view>& text, const PropertyLine& line) {
+  for (int number = line.line; number <= std::max(line.line, line.last_line); ++number) {
+    if (static_cast<size_t>(number) > text.size()) break;
+    const std::string_view bytes = text[static_cast<size_t>(number) - 1];
+    const auto is_ascii = [](unsigned char byte) { return byte < 0x80; };
+    if (!std::ranges::all_of(bytes, is_ascii) && first_legacy_line(bytes) == 0) return true;
+  }
+  return false;
+}
+
 // Of several server lines that have one number only one counts.
 void remark_on_lone_server(Config& config, const std::vector<PropertyLine>& lines, const std::string& file) {
   const auto members = std::count_if(lines.begin(), lines.end(), [](const PropertyLine& line) {
@@ -211,6 +222,7 @@ Result<Config> parse_config_with(std::string_view text, const std::string& file,
   if (!lines) return make_fault("{}, {}", file, lines.fault().message);
   Config config;
   remark_on_legacy_text(config, text, file);
+  const std::vector<std::string_view> text_lines = natural_lines(text);
   zab::MembershipLines ensemble;
   const bool dynamic = std::any_of(lines->begin(), lines->end(),
                                    [](const auto& line) { return trim(line.key) == "dynamicConfigFile"; });
@@ -223,6 +235,7 @@ Result<Config> parse_config_with(std::string_view text, const std::string& file,
       return make_fault("{}: {}: {}", source, trim(line.key), applied.fault().message);
     }
     config.written[std::string(trim(line.key))] = {std::string(trim(line.value)), source};
+    if (has_utf8(text_lines, line)) config.utf8_keys.emplace_back(trim(line.key));
   }
   apply_defines(config, defines);
   set_whitelist(config);

@@ -209,6 +209,7 @@ void check_before_start(const Settings& settings, net::PortReservation& ports, A
   if (auto unused = expect_unused_directories(settings.store); !unused) {
     refuse(kBadDataDirectory, unused.fault(), audit);
   }
+  if (auto able = check_restrictions(settings); !able) refuse(kBadInvocation, able.fault(), audit);
   if (auto loaded = check_tls_keys(settings); !loaded) refuse(kUnexpected, loaded.fault(), audit);
   if (auto reserved = reserve_ports(settings, ports); !reserved) refuse(kUnexpected, reserved.fault(), audit);
 }
@@ -291,6 +292,7 @@ int serve(const Settings& configured, AuditLog* audit, const Origin& origin) {
                      "until it has synchronized with a leader. If no server has the data, `paddock "
                      "histories show DATADIR` tells whether the quarantined files can be put back"}});
   }
+  if (auto able = check_restrictions(settings, recovered); !able) refuse(kBadInvocation, able.fault(), audit);
   if (recovered.from_zookeeper) {
     logging::info("data_taken_over", {{"from", "Apache ZooKeeper"},
                                       {"kept_as", settings.store.data_dir + "/version-2.imported"}});

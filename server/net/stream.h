@@ -35,7 +35,7 @@ class Stream {
   auto get_executor() { return socket_.get_executor(); }
   // TLS from here on. Requires: it is plain.
   void secure(const TlsContext& context, TlsSession::Side side) {
-    tls_ = std::make_unique<TlsSession>(context.get(), socket_.native_handle(), side);
+    tls_ = std::make_unique<TlsSession>(context.get(side), socket_.native_handle(), side);
   }
   // Undoes secure(). Requires: the handshake has not begun.
   void stay_plain() { tls_.reset(); }

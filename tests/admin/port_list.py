@@ -300,6 +300,9 @@ class SecuritySettings(AdminCase):
             (secure | {"client.portUnification": "true"}, "ssl.clientAuth", "need", "plaintext connections to 0.0.0.0:2181"),
             (secure | {"ssl.enabledProtocols": "TLSv1.3"}, "ssl.protocol", "TLSv1.2", "takes precedence"),
             (secure | {"clientPort": None}, "client.portUnification", "true", "clientPort is not set"),
+            (secure | {"ssl.clientAuth": "none"}, "ssl.server.trustStore.location", secure["ssl.trustStore.location"], "no client is asked"),
+            (secure, "ssl.server.trustStore.password", "hidden", "location is not set"),
+            (self.stores("ssl.quorum.") | {"admin.forceHttps": "true"}, "ssl.quorum.client.keyStore.location", "other.pem", "between servers"),
             ({}, "sslQuorum", "true", "standalone"),
             ({}, "quorum.auth.enableSasl", "true", "standalone"),
             (peers, "ssl.quorum.clientAuth", "need", "neither sslQuorum"),
@@ -333,7 +336,7 @@ class SecuritySettings(AdminCase):
                 said = self.ignored(context | {key: value})
                 self.assertRegex(said, f"{re.escape(key)}.*{re.escape(reason)}")
                 self.assertNotIn("hidden", said)
-        self.assertIn("com.sun.net.ssl.checkRevocation", self.ignored(secure, "-Dcom.sun.net.ssl.checkRevocation=true"))
+        self.assertIn("jdk.tls.server.protocols", self.ignored(secure, "-Djdk.tls.server.protocols=TLSv1.3"))
         for settings in {}, secure, https, peers | self.stores("ssl.quorum.") | {"sslQuorum": "true"}, etcd | self.stores("paddock.etcd.ssl."):
             self.assertEqual(self.ignored(settings), "")
 

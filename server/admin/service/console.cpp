@@ -242,8 +242,9 @@ bool Console::expects_relay_within(std::chrono::milliseconds time) const {
 Result<client::MakeTransport> Console::tls_transport() {
   if (!tls_) return make_fault("it requires TLS, which this server has no keys for");
   if (!tls_transport_ || Clock::now() - tls_loaded_ > kTlsFilesAreFresh) {
-    const certs::KeyFile& trusted = tls_->trusted.location.empty() ? tls_->keys : tls_->trusted;
-    auto made = client::make_tls_transport({trusted, tls_->keys, false});
+    const net::TlsOptions outgoing = tls_->for_outgoing();
+    const certs::KeyFile& trusted = outgoing.trusted.location.empty() ? tls_->keys : outgoing.trusted;
+    auto made = client::make_tls_transport({trusted, outgoing.keys, false});
     if (!made) return made.fault();
     tls_transport_ = std::move(*made);
     tls_loaded_ = Clock::now();

@@ -14,10 +14,15 @@ bool is_super_user(const admin::Caller& caller) {
   return std::ranges::any_of(caller.identities, [](const auto& one) { return one.first == "super"; });
 }
 
-// Such a certificate also admits its holder to the peer ports, and so to all data.
+// Such a certificate also admits its holder to the peer ports, and so to all data, unless
+// ssl.quorum.server.trustStore gives those ports other CAs.
 bool admin_port_requires_quorum_certificate(const Settings& settings) {
-  return std::ranges::any_of(ports_of(settings), [](const Port& port) {
-    return port.name == "admin" && port.requires_certificate() && !port.tls->trusted.location.empty();
+  const std::vector<Port> ports = ports_of(settings);
+  const auto admin = std::ranges::find(ports, std::string_view("admin"), &Port::name);
+  if (admin == ports.end() || !admin->requires_certificate() || admin->tls->trusted.location.empty())
+    return false;
+  return std::ranges::none_of(ports, [&admin](const Port& port) {
+    return port.name == "quorum" && port.tls && port.tls->trusted.location != admin->tls->trusted.location;
   });
 }
 

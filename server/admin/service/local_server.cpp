@@ -101,6 +101,11 @@ reports::ServerReport LocalServer::report() const {
   report.cannot_save_tree = status.integrity.cannot_save;
   report.saved_tree = status.integrity.saved_file;
   if (const int64_t limit = parts_.settings.zookeeper.limits.sessions; limit > 0) report.max_sessions = limit;
+  if (parts_.settings.exceeds_apache_buffer) report.raised_max_buffer = parts_.settings.clients.max_frame;
+  for (const std::string& restriction : parts_.settings.unsupported_restrictions) {
+    if (!report.unsupported_restrictions.empty()) report.unsupported_restrictions += ", ";
+    report.unsupported_restrictions += restriction.substr(0, restriction.find(' '));
+  }
   if (const DiskMonitor::Volume disk = parts_.disks.fullest(); disk.bytes > 0) {
     report.disk_free = disk.free_bytes;
     report.disk_size = disk.bytes;

@@ -50,12 +50,18 @@ http::HttpPort port_of(const config::Config& config, const std::string& address,
   return settings;
 }
 
-// The keys are those between servers, as in ZooKeeper.
+// As in ZooKeeper, the stores are ssl.quorum.keyStore and ssl.quorum.trustStore. Without the latter,
+// ssl.quorum.server.trustStore is safer than the system's CAs.
 Status set_tls(const config::Config& config, http::HttpPort& port) {
   const bool is_forced = config.flag("admin.forceHttps", false);
   if (!is_forced && !config.flag("admin.portUnification", false)) return ok_status();
   auto tls = tls_options(config, kQuorumTls);
   if (!tls) return tls.fault();
+  if (tls->outgoing && !tls->outgoing->trusted.location.empty()) {
+    tls->trusted = tls->outgoing->trusted;
+    tls->trust_store = "trustStore";
+  }
+  tls->outgoing.reset();
   using PeerCertificate = net::TlsOptions::PeerCertificate;
   const bool asks_back = config.flag("admin.needClientAuth", false);
   tls->peer_certificate = asks_back ? PeerCertificate::demanded : PeerCertificate::ignored;

@@ -70,7 +70,11 @@ Result<net::TlsOptions> etcd_tls_options(const config::Config& config) {
   tls->ignores_key_usage = config.flag("paddock.etcd.ignoreKeyUsage", false);
   if (!own->keys.location.empty()) tls->keys = own->keys;
   if (!own->trusted.location.empty()) tls->trusted = own->trusted;
-  if (!own->keys.location.empty() || !own->trusted.location.empty()) tls->prefix = kEtcdStores;
+  if (!own->keys.location.empty() || !own->trusted.location.empty()) {
+    tls->prefix = kEtcdStores;
+    tls->trust_store = own->trust_store;
+  }
+  tls->outgoing.reset();
   if (config.property(kEtcdClientAuth)) tls->peer_certificate = own->peer_certificate;
   if (tls->keys.location.empty()) {
     return etcd_fault(

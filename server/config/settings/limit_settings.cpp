@@ -70,6 +70,7 @@ void harden(const config::Config& config, Settings& settings) {
   if (is_open("netty.server.outstandingHandshake.limit")) clients.max_handshakes = 64;
   if (is_open("leader.maxConcurrentSnapSyncs")) settings.replica.engine.snapshot_syncs = 2;
   if (is_open("largeRequestThreshold")) settings.zookeeper.large_requests.threshold = 64 << 10;
+  if (is_open("multiRead.maxResponseBytes")) settings.zookeeper.answers.multi_read_bytes = 0;
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "protocol/base/text.h"
+#include "server/config/apache_reading.h"
 #include "server/config/known_keys.h"
 #include "server/config/nearest_key.h"
 #include "server/config/settings/port_list.h"
@@ -25,6 +26,12 @@ bool is_digest_of(const std::string& algorithm, std::string_view digest) {
   EVP_MD_free(hash);
   const size_t colon = digest.find(':');
   return colon != std::string_view::npos && digest.size() - colon - 1 == (bytes + 2) / 3 * 4;
+}
+
+std::string_view reason_for_unused_store(std::string_view prefix, std::string_view store) {
+  if (prefix == kQuorumTls) return "because it applies only between servers";
+  if (store == "client.keyStore") return "because only the etcd port uses TLS";
+  return "because the etcd port has a store of its own, and no other port uses TLS";
 }
 
 class SecurityChecks {
@@ -101,14 +108,18 @@ class SecurityChecks {
 
   // `users`: the ports that speak TLS with keys of this group.
   void check_stores(const std::string& prefix, const std::vector<const Port*>& users) {
-    for (const auto store : {&net::TlsOptions::keys, &net::TlsOptions::trusted}) {
-      const std::string group = prefix + (store == &net::TlsOptions::keys ? "keyStore." : "trustStore.");
+    for (const std::string_view store : {"keyStore", "trustStore", "client.keyStore", "server.trustStore"}) {
+      const std::string group = fmt::format("{}{}.", prefix, store);
       const std::string location = config_.property(group + "location").value_or("");
-      const auto uses = [&](const Port* port) { return ((*port->tls).*store).location == location; };
+      const auto uses = [&](const Port* port) {
+        const auto file = store.ends_with("keyStore") ? &net::TlsOptions::keys : &net::TlsOptions::trusted;
+        return ((*port->tls).*file).location == location ||
+               (port->tls->for_outgoing().*file).location == location;
+      };
       if (location.empty()) {
         report(tls_keys(group), fmt::format("because {}location is not set", group));
       } else if (std::ranges::none_of(users, uses)) {
-        report(tls_keys(group), "because the etcd port has a store of its own, and no other port uses TLS");
+        report(tls_keys(group), reason_for_unused_store(prefix, store));
       } else if (asks(group + "passwordPath")) {
         report({group + "password"}, fmt::format("because {}passwordPath takes precedence", group));
       }
@@ -128,8 +139,8 @@ class SecurityChecks {
       return port->tls->peer_certificate != net::TlsOptions::PeerCertificate::ignored;
     };
     if (std::ranges::any_of(users, verifies)) return;
-    report({prefix + "trustStore.location", prefix + "crl", prefix + "ocsp", prefix + "clientAuth",
-            prefix + "clientHostnameVerification"},
+    report({prefix + "trustStore.location", prefix + "server.trustStore.location", prefix + "crl",
+            prefix + "ocsp", prefix + "clientAuth", prefix + "clientHostnameVerification"},
            "because no client is asked for a certificate");
   }
 
@@ -179,8 +190,11 @@ class SecurityChecks {
       return check_certificate_use(kQuorumTls, users);
     }
     if (has_value("ssl.quorum.clientAuth", "need")) report_plaintext("ssl.quorum.clientAuth", *peers.front());
-    if (has_value("ssl.quorum.clientAuth", "none"))
-      report({"ssl.quorum.clientHostnameVerification"}, "because ssl.quorum.clientAuth is none");
+    if (has_value("ssl.quorum.clientAuth", "none")) {
+      report({"ssl.quorum.clientHostnameVerification", "ssl.quorum.client.keyStore.location",
+              "ssl.quorum.server.trustStore.location"},
+             "because ssl.quorum.clientAuth is none");
+    }
   }
 
   void check_metrics_tls() {
@@ -293,7 +307,8 @@ class SecurityChecks {
     for (const char* prefix : {"javax.net.ssl.", "jdk.tls.", "jdk.certpath.", "com.sun.net.ssl.",
                                "com.sun.security.", "java.security.properties", "ocsp."}) {
       for (std::string& key : keys_with(prefix)) {
-        if (!config_.written.contains(key)) keys.push_back(std::move(key));
+        const bool is_obeyed = key == config::kJvmRevocation && config::asks_jvm_for_revocation(config_);
+        if (!config_.written.contains(key) && !is_obeyed) keys.push_back(std::move(key));
       }
     }
     report(keys, "because only a JVM reads it (use the ssl.* keys)");
@@ -311,6 +326,33 @@ class SecurityChecks {
 void check_security_settings(const config::Config& config, const Settings& settings,
                              std::vector<std::string>& ignored) {
   SecurityChecks(config, settings, ignored).run();
+}
+
+std::vector<std::string> unsupported_restrictions(const config::Config& config, const Settings& settings) {
+  bool trusts_system = false;
+  bool verifies_clients = false;
+  for (const Port& port : ports_of(settings)) {
+    if (!port.tls || port.tls->trusts_anyone) continue;
+    const bool verifies = port.tls->peer_certificate != net::TlsOptions::PeerCertificate::ignored;
+    const bool is_client_port = port.name == "client" || port.name == "secure_client";
+    verifies_clients = verifies_clients || (is_client_port && verifies);
+    if (port.name == "quorum" && port.tls->for_outgoing().trusted.location.empty()) trusts_system = true;
+    if (is_client_port && verifies && port.tls->trusted.location.empty()) trusts_system = true;
+  }
+  std::vector<std::string> found;
+  if (trusts_system && config.defines.contains("javax.net.ssl.trustStore")) {
+    found.emplace_back(
+        "javax.net.ssl.trustStore is not supported, so certificates of the system's CAs are accepted; set "
+        "ssl.trustStore.location and ssl.quorum.trustStore.location instead");
+  }
+  const std::string provider = config.property("authProvider.x509").value_or("");
+  if (verifies_clients && !provider.empty() &&
+      provider != "org.apache.zookeeper.server.auth.X509AuthenticationProvider") {
+    found.emplace_back(
+        "authProvider.x509 names a Java class that Paddock cannot run, so every trusted certificate is "
+        "accepted; narrow the trust store, and remove this key");
+  }
+  return found;
 }
 
 }  // namespace paddock

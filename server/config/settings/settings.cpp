@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <thread>
 
+#include "server/config/apache_reading.h"
 #include "server/config/processor_quota.h"
 #include "server/config/settings/access_settings.h"
 #include "server/config/settings/discovery_settings.h"
@@ -115,6 +116,12 @@ zookeeper::AnswerLimits answer_limits(const config::Config& config, Numbers& num
   const int64_t usual_max = is_bounded ? static_cast<int64_t>(limits.max_bytes) : kLargestResponse;
   limits.max_bytes =
       static_cast<size_t>(numbers.get("paddock.maxAnswerBytes", usual_max, 1 << 16, kLargestResponse));
+  limits.multi_read_operations = numbers.get("multiRead.maxOps", 0, -kIntMax, kIntMax);
+  if (config.property("multiRead.maxResponseBytes")) {
+    constexpr int64_t kLongMax = std::numeric_limits<int64_t>::max();
+    limits.multi_read_payload = numbers.get("multiRead.maxResponseBytes", 0, -kLongMax, kLongMax);
+    limits.multi_read_bytes = limits.max_bytes;
+  }
   return limits;
 }
 
@@ -370,6 +377,8 @@ Result<Settings> settings_of(const config::Config& config) {
   if (auto distinct = check_port_conflicts(config, settings, settings.ignored); !distinct)
     return distinct.fault();
   check_security_settings(config, settings, settings.ignored);
+  settings.unsupported_restrictions = unsupported_restrictions(config, settings);
+  settings.exceeds_apache_buffer = config::exceeds_apache_buffer(config);
   if (auto able = zab::can_run(settings.replica.engine); !able) return able.fault();
   return settings;
 }

@@ -70,8 +70,11 @@ struct Settings {
   std::string initial_config;                                   // what zoo.cfg says; nothing secret
   zab::Membership membership;                                   // at the start
   std::string config_file;                                      // zoo.cfg; empty: there is none
-  bool dynamic_file_in_use = false;  // zoo.cfg names the file that holds the members
-  std::vector<std::string> ignored;  // what logins say that means nothing here
+  bool dynamic_file_in_use = false;                   // zoo.cfg names the file that holds the members
+  std::vector<std::string> ignored;                   // what logins say that means nothing here
+  std::vector<std::string> unsupported_restrictions;  // see security_checks.h
+  // jute.maxbuffer is higher than an Apache ZooKeeper server with the same configuration would have it.
+  bool exceeds_apache_buffer = false;
 };
 
 std::vector<net::PeerAddress> peer_addresses(const std::vector<zab::Address>& addresses);

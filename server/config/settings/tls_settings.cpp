@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "protocol/base/text.h"
+#include "server/config/apache_reading.h"
 
 namespace paddock {
 namespace {
@@ -54,10 +55,28 @@ class Reader {
   // the same trust store rejects as revoked.
   bool checks_revocation(const std::string& name) const {
     const std::string trusted = text("trustStore.location");
+    const bool by_default = name == "crl" && config::asks_jvm_for_revocation(config_);
     const auto is_set_for = [&](const std::string& other) {
-      return config_.flag(other + name, false) && config_.property(other + "trustStore.location") == trusted;
+      return config_.flag(other + name, by_default) &&
+             (config_.property(other + "trustStore.location") == trusted ||
+              config_.property(other + "server.trustStore.location") == trusted);
     };
-    return flag(name, prefix_ == kMetricsTls && (is_set_for(kClientTls) || is_set_for(kQuorumTls)));
+    if (prefix_ != kMetricsTls) return flag(name, by_default);
+    return flag(name, is_set_for(kClientTls) || is_set_for(kQuorumTls));
+  }
+
+  // As in ZooKeeper 3.10, server.trustStore replaces trustStore for incoming connections, and
+  // client.keyStore replaces keyStore for outgoing ones.
+  void separate_directions(net::TlsOptions& options) {
+    const bool has_keys = !text("client.keyStore.location").empty();
+    const bool has_trust = !text("server.trustStore.location").empty();
+    if (!has_keys && !has_trust) return;
+    const std::string key_store = has_keys ? "client.keyStore" : "keyStore";
+    options.outgoing = net::TlsOptions::Outgoing{has_keys ? file(key_store) : options.keys, options.trusted,
+                                                 key_store, prefix_ == kQuorumTls};
+    if (!has_trust) return;
+    options.trust_store = "server.trustStore";
+    options.trusted = file(options.trust_store);
   }
 
   // ssl.protocol names the newest version, ssl.enabledProtocols the very ones.
@@ -89,6 +108,7 @@ Result<net::TlsOptions> tls_options(const config::Config& config, const std::str
     reader.refuse("keyStore.keyLocation", "set " + prefix + "keyStore.location to the key's certificate");
   }
   options.trusted = reader.file("trustStore");
+  if (clients || quorum) reader.separate_directions(options);
   options.peer_certificate = reader.peer_certificate();
   options.check_client_address = clients && reader.flag("hostnameVerification", true) &&
                                  reader.flag("clientHostnameVerification", false);

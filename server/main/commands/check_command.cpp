@@ -6,11 +6,13 @@
 #include <filesystem>
 
 #include "server/admin/service/audit_log.h"
+#include "server/config/apache_reading.h"
 #include "server/config/deployment_advice.h"
 #include "server/config/settings/settings.h"
 #include "server/main/commands/data_to_take_over.h"
 #include "server/main/commands/front_end_check.h"
 #include "server/main/commands/port_check.h"
+#include "server/main/startup/start_checks.h"
 #include "server/system/build_features.h"
 #include "server/system/process.h"
 
@@ -94,11 +96,16 @@ CheckOutcome check_configuration(const config::CommandLine& command_line) {
   if (!config) return refused(config.fault());
   for (const std::string& remark : config->remarks) outcome.text += remark + "\n";
   for (const std::string& key : config->unknown_keys) outcome.text += key + ": unknown, and without effect\n";
+  for (const std::string& difference : config::differences_from_apache(*config))
+    outcome.text += difference + "\n";
   if (const auto log = log_options(*config); !log) return refused(log.fault());
   if (const auto audit = audit_options(*config); !audit) return refused(audit.fault());
   const auto settings = settings_of(*config);
   if (!settings) return refused(settings.fault());
   for (const std::string& option : settings->ignored) outcome.text += option + ": without effect\n";
+  if (const auto able = check_restrictions(*settings); !able) return refused(able.fault());
+  for (const std::string& restriction : settings->unsupported_restrictions)
+    outcome.text += "critical: " + restriction + "\n";
   const auto ports = check_ports(*settings);
   if (!ports) return refused(ports.fault());
   const auto data = data_to_take_over(settings->store, settings->znode);

@@ -63,7 +63,9 @@ Result<std::string> check_ports(const Settings& settings) {
     if (!port.tls || !loaded_groups.insert(port.tls->prefix).second) continue;
     const auto context = net::TlsContext::load(*port.tls);
     if (!context) return context.fault();
-    for (const net::CertificateEnd& end : net::certificate_ends((*context)->get(), *port.tls))
+    if (const std::string& failure = (*context)->outgoing_failure(); !failure.empty())
+      advice += fmt::format("advice: {}\n", failure);
+    for (const net::CertificateEnd& end : (*context)->ends(*port.tls))
       certificates.push_back({end.setting, end.subject, end.seconds});
   }
   for (const auto& certificate : reports::most_urgent_certificates(std::move(certificates))) {

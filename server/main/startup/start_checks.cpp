@@ -1,5 +1,7 @@
 #include "server/main/startup/start_checks.h"
 
+#include <fmt/ranges.h>
+
 #include <filesystem>
 #include <string>
 #include <thread>
@@ -69,6 +71,10 @@ Status reserve_peer_port(net::PortReservation& ports, const Port& port, int64_t 
   }
 }
 
+Fault restriction_fault(const Settings& settings) {
+  return make_fault("{}", fmt::join(settings.unsupported_restrictions, ". "));
+}
+
 }  // namespace
 
 Status expect_unused_directories(const store::StoreOptions& options) {
@@ -86,6 +92,33 @@ Status check_tls_keys(const Settings& settings) {
   for (const Port& port : ports_of(settings)) {
     if (!port.tls || port.audience == Port::Audience::optional) continue;
     if (auto loaded = net::TlsContext::load(*port.tls); !loaded) return loaded.fault();
+  }
+  return ok_status();
+}
+
+Status check_restrictions(const Settings& settings) {
+  if (settings.unsupported_restrictions.empty()) return ok_status();
+  const store::StoreOptions& options = settings.store;
+  // A directory that this user may not read, as in --check, is not taken for a new one.
+  std::error_code unknown;
+  const bool is_unused = !std::filesystem::exists(options.data_dir + "/paddock/FORMAT", unknown) && !unknown;
+  const bool starts_ensemble = !options.ensemble ||
+                               std::filesystem::exists(options.data_dir + "/initialize", unknown) ||
+                               std::filesystem::exists(options.data_log_dir + "/initialize", unknown);
+  if (is_import_pending(options) || (is_unused && starts_ensemble)) return restriction_fault(settings);
+  return ok_status();
+}
+
+Status check_restrictions(const Settings& settings, store::Recovered& recovered) {
+  if (settings.unsupported_restrictions.empty()) return ok_status();
+  const bool is_new = recovered.empty && recovered.damage.empty();
+  if (is_new && (!settings.store.ensemble || recovered.initialized)) return restriction_fault(settings);
+  if (is_new) recovered.damage = restriction_fault(settings).message;
+  for (const std::string& restriction : settings.unsupported_restrictions) {
+    logging::error("unsupported_restriction",
+                   {{"reason", restriction},
+                    {"consequence", is_new ? "this server joins a running ensemble, but starts no new one"
+                                           : "this server admits callers that ZooKeeper rejects"}});
   }
   return ok_status();
 }

@@ -19,6 +19,13 @@ Status expect_unused_directories(const store::StoreOptions& options);
 // Loads the key and trust stores of the client and peer ports.
 Status check_tls_keys(const Settings& settings);
 
+// Settings::unsupported_restrictions stop an import and a new ensemble. A server with data of its own, and a
+// member that joins, start with a critical finding instead, so that no upgrade or repair fails over them.
+Status check_restrictions(const Settings& settings);
+// The rest of that rule, once the store is open. An empty member cannot know whether its ensemble exists, so
+// this marks it as one that does not vote until a leader has synchronized it.
+Status check_restrictions(const Settings& settings, store::Recovered& recovered);
+
 // Reserves every port without which the server does not start. The admin and metrics ports are optional.
 Status reserve_ports(const Settings& settings, net::PortReservation& ports);
 

@@ -11,18 +11,18 @@
 namespace paddock::net {
 namespace {
 
-// visit(certificate, "keyStore" or "trustStore")
+// visit(certificate, options.key_store or options.trust_store)
 template <class Visit>
 void for_each_certificate(SSL_CTX* context, const TlsOptions& options, Visit&& visit) {
-  if (X509* const certificate = SSL_CTX_get0_certificate(context)) visit(certificate, "keyStore");
+  if (X509* const certificate = SSL_CTX_get0_certificate(context)) visit(certificate, options.key_store);
   STACK_OF(X509)* issuers = nullptr;
   SSL_CTX_get0_chain_certs(context, &issuers);
-  for (int i = 0; i < sk_X509_num(issuers); ++i) visit(sk_X509_value(issuers, i), "keyStore");
+  for (int i = 0; i < sk_X509_num(issuers); ++i) visit(sk_X509_value(issuers, i), options.key_store);
   if (options.trusted.location.empty()) return;
   STACK_OF(X509_OBJECT)* const objects = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
   for (int i = 0; i < sk_X509_OBJECT_num(objects); ++i) {
     X509* const each = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(objects, i));
-    if (each != nullptr) visit(each, "trustStore");
+    if (each != nullptr) visit(each, options.trust_store);
   }
 }
 
@@ -44,7 +44,7 @@ void remark_on(X509* certificate, const std::string& place, std::vector<std::str
 
 std::vector<CertificateEnd> certificate_ends(SSL_CTX* context, const TlsOptions& options) {
   std::vector<CertificateEnd> ends;
-  for_each_certificate(context, options, [&](X509* certificate, const char* store) {
+  for_each_certificate(context, options, [&](X509* certificate, const std::string& store) {
     int days = 0;
     int seconds = 0;
     if (ASN1_TIME_diff(&days, &seconds, nullptr, X509_get0_notAfter(certificate)) != 1) return;
@@ -61,7 +61,7 @@ std::vector<CertificateEnd> certificate_ends(SSL_CTX* context, const TlsOptions&
 std::vector<std::string> remarks_on_ends(SSL_CTX* context, const TlsOptions& options) {
   std::vector<std::string> remarks;
   for_each_certificate(context, options, [&](X509* certificate, const std::string& store) {
-    const std::string& file = store == "keyStore" ? options.keys.location : options.trusted.location;
+    const std::string& file = store == options.key_store ? options.keys.location : options.trusted.location;
     remark_on(certificate, fmt::format("{}{}.location: {}", options.prefix, store, file), remarks);
   });
   return remarks;

@@ -12,7 +12,7 @@ namespace paddock::net {
 constexpr int kWarnedDays = 30;
 
 struct CertificateEnd {
-  std::string setting;  // "ssl.keyStore" or "ssl.trustStore"
+  std::string setting;  // such as "ssl.keyStore"
   std::string subject;
   int64_t seconds = 0;  // from now on; below 0: it has ended
 };

@@ -29,7 +29,7 @@ Status set_key(SSL_CTX* context, const TlsOptions& options) {
   if (options.keys.location.empty()) {
     return refused(options, "keyStore.location", "it is not set, and TLS needs a key and a certificate");
   }
-  return certs::use_key(context, options.keys, options.prefix + "keyStore.location");
+  return certs::use_key(context, options.keys, options.prefix + options.key_store + ".location");
 }
 
 Status set_trust(SSL_CTX* context, const TlsOptions& options) {
@@ -40,7 +40,7 @@ Status set_trust(SSL_CTX* context, const TlsOptions& options) {
   }
   if (!options.strict && options.ignores_key_usage) check_purposes_as_go(context);
   if (!options.strict && !options.trusted.location.empty()) certs::trust_as_java(context);
-  return certs::use_trusted(context, options.trusted, options.prefix + "trustStore.location");
+  return certs::use_trusted(context, options.trusted, options.prefix + options.trust_store + ".location");
 }
 
 void set_peer_certificate(SSL_CTX* context, TlsOptions::PeerCertificate wanted) {
@@ -98,9 +98,7 @@ void set_habits(SSL_CTX* context) {
   SSL_CTX_set_read_ahead(context, 1);
 }
 
-}  // namespace
-
-Result<std::shared_ptr<const TlsContext>> TlsContext::load(const TlsOptions& options) {
+Result<certs::SslContextPtr> make_ssl_context(const TlsOptions& options) {
   certs::SslContextPtr context(SSL_CTX_new(TLS_method()));
   PADDOCK_CHECK(context, "OpenSSL gave no context: {}", certs::take_openssl_reason());
   set_habits(context.get());
@@ -113,10 +111,8 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::load(const TlsOptions& opt
     if (auto done = step(context.get(), options); !done) return done.fault();
   }
   ERR_clear_error();
-  return std::shared_ptr<const TlsContext>(std::make_shared<TlsContext>(std::move(context)));
+  return context;
 }
-
-namespace {
 
 std::shared_ptr<Revocations> make_revocations(boost::asio::io_context& io, TlsOptions::Revocation asked) {
   if (asked == TlsOptions::Revocation::ignored) return nullptr;
@@ -124,6 +120,47 @@ std::shared_ptr<Revocations> make_revocations(boost::asio::io_context& io, TlsOp
 }
 
 }  // namespace
+
+Result<std::shared_ptr<const TlsContext>> TlsContext::load(const TlsOptions& options) {
+  auto incoming = make_ssl_context(options);
+  if (!incoming) return incoming.fault();
+  auto context = std::make_shared<TlsContext>();
+  context->incoming_ = std::move(*incoming);
+  if (options.outgoing) {
+    auto outgoing = make_ssl_context(options.for_outgoing());
+    if (outgoing) {
+      context->outgoing_ = std::move(*outgoing);
+    } else if (options.outgoing->is_required) {
+      return outgoing.fault();
+    } else {
+      context->outgoing_failure_ =
+          outgoing.fault().message + "; the console cannot query other servers over TLS";
+      ERR_clear_error();
+    }
+  }
+  return std::shared_ptr<const TlsContext>(std::move(context));
+}
+
+std::vector<CertificateEnd> TlsContext::ends(const TlsOptions& options) const {
+  std::vector<CertificateEnd> all = certificate_ends(incoming_.get(), options);
+  if (!outgoing_) return all;
+  for (CertificateEnd& end : certificate_ends(outgoing_.get(), options.for_outgoing())) {
+    const bool is_shared = end.setting == options.prefix + options.key_store ||
+                           end.setting == options.prefix + options.trust_store;
+    if (!is_shared) all.push_back(std::move(end));
+  }
+  return all;
+}
+
+std::vector<std::string> TlsContext::remarks(const TlsOptions& options) const {
+  std::vector<std::string> all = remarks_on_ends(incoming_.get(), options);
+  if (!outgoing_failure_.empty()) all.push_back(outgoing_failure_);
+  if (!outgoing_) return all;
+  for (std::string& remark : remarks_on_ends(outgoing_.get(), options.for_outgoing())) {
+    if (std::ranges::count(all, remark) == 0) all.push_back(std::move(remark));
+  }
+  return all;
+}
 
 TlsContexts::TlsContexts(boost::asio::io_context& io, TlsOptions options,
                          std::function<void(std::string_view)> remark)
@@ -176,7 +213,7 @@ void TlsContexts::look() {
 
 void TlsContexts::tell_ends() {
   ends_due_ = std::chrono::steady_clock::now() + kBetweenWarnings;
-  for (const std::string& remark : remarks_on_ends(current_->get(), options_)) remark_(remark);
+  for (const std::string& remark : current_->remarks(options_)) remark_(remark);
 }
 
 void TlsContexts::note_indulgence(const TlsSession& session, const std::string& address) {
@@ -193,11 +230,14 @@ void TlsContexts::note_indulgence(const TlsSession& session, const std::string& 
 // A half-written pair is tried again, because the file that completes it changes this too.
 std::string TlsContexts::fingerprint() const {
   std::string text;
-  const certs::KeyFile& keys = options_.keys;
-  const certs::KeyFile& trusted = options_.trusted;
-  for (const std::string& path :
-       {keys.location, certs::separate_key_location(keys), keys.password_file, trusted.location,
-        trusted.password_file}) {
+  std::vector<std::string> paths;
+  const auto add = [&paths](const certs::KeyFile& keys, const certs::KeyFile& trusted) {
+    paths.insert(paths.end(), {keys.location, certs::separate_key_location(keys), keys.password_file,
+                               trusted.location, trusted.password_file});
+  };
+  add(options_.keys, options_.trusted);
+  if (options_.outgoing) add(options_.outgoing->keys, options_.outgoing->trusted);
+  for (const std::string& path : paths) {
     struct stat status {};
     if (path.empty() || stat(path.c_str(), &status) != 0) {
       text += "-;";

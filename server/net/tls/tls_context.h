@@ -29,11 +29,19 @@ class TlsContext {
   // A fault names the setting and the file.
   static Result<std::shared_ptr<const TlsContext>> load(const TlsOptions& options);
 
-  explicit TlsContext(certs::SslContextPtr context) : context_(std::move(context)) {}
-  SSL_CTX* get() const { return context_.get(); }
+  SSL_CTX* get(TlsSession::Side side = TlsSession::Side::server) const {
+    return side != TlsSession::Side::server && outgoing_ ? outgoing_.get() : incoming_.get();
+  }
+  // Why outgoing stores that are not required could not be loaded. Empty otherwise.
+  const std::string& outgoing_failure() const { return outgoing_failure_; }
+  // Both cover the stores of both directions. `options`: those of load().
+  std::vector<CertificateEnd> ends(const TlsOptions& options) const;
+  std::vector<std::string> remarks(const TlsOptions& options) const;
 
  private:
-  certs::SslContextPtr context_;
+  certs::SslContextPtr incoming_;
+  certs::SslContextPtr outgoing_;  // null: incoming_ serves both directions
+  std::string outgoing_failure_;
 };
 
 class TlsContexts : public std::enable_shared_from_this<TlsContexts> {
@@ -46,7 +54,7 @@ class TlsContexts : public std::enable_shared_from_this<TlsContexts> {
   // Requires: open().
   const TlsContext& current() const { return *current_; }
   const TlsOptions& options() const { return options_; }
-  std::vector<CertificateEnd> ends() const { return certificate_ends(current_->get(), options_); }
+  std::vector<CertificateEnd> ends() const { return current_->ends(options_); }
   // Of who has shown certificates that `current()` verified. Null: nobody is asked.
   Revocations* revocations() const { return revocations_.get(); }
   // Looks at the files now, as the timer does.

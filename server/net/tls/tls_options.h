@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,10 +12,21 @@ namespace paddock::net {
 
 struct TlsOptions {
   enum class PeerCertificate { ignored, taken, demanded };  // ssl.clientAuth none, want, need
+  // The stores of the connections that this server opens.
+  struct Outgoing {
+    certs::KeyFile keys;
+    certs::KeyFile trusted;
+    std::string key_store;    // the name of its setting
+    bool is_required = true;  // false: the port works without them
+  };
 
   std::string prefix = "ssl.";  // of the settings, for faults
   certs::KeyFile keys;
   certs::KeyFile trusted;  // without a location: what the system trusts
+  // The names of their settings, after the prefix.
+  std::string key_store = "keyStore";
+  std::string trust_store = "trustStore";
+  std::optional<Outgoing> outgoing;  // nothing: both directions use `keys` and `trusted`
   PeerCertificate peer_certificate = PeerCertificate::demanded;
   // A client's certificate must name the address that it comes from. No name is ever looked up for an
   // address.
@@ -32,6 +44,18 @@ struct TlsOptions {
   // What revokes certificates is asked for, and what cannot be told is refused. OCSP falls back to lists.
   enum class Revocation { ignored, by_crl, by_ocsp };  // neither ssl.crl nor ssl.ocsp; the first; the second
   Revocation revocation = Revocation::ignored;
+
+  // The same options, with the stores of outgoing connections in `keys` and `trusted`.
+  TlsOptions for_outgoing() const {
+    TlsOptions options = *this;
+    if (!outgoing) return options;
+    options.keys = outgoing->keys;
+    options.trusted = outgoing->trusted;
+    options.key_store = outgoing->key_store;
+    options.trust_store = "trustStore";
+    options.outgoing.reset();
+    return options;
+  }
 };
 
 }  // namespace paddock::net
