@@ -20,7 +20,7 @@ from harness.java import SHORT_RUN
 from harness.jute import Writer
 from harness.keys import PASSWORD, Keys, run
 from harness.servers import APACHE, apache_classpath, free_port
-from harness.tls import TlsWire
+from harness.tls import TlsSession
 from harness.wire import OPS, Closed, Session, create_body, four_letter, path_body
 
 TOP = Path(__file__).resolve().parents[2]
@@ -29,15 +29,6 @@ SUBJECT = "/C=DE/O=Clients/OU=a, b/CN=bob"
 DN = "CN=bob,OU=a\\, b,O=Clients,C=DE"  # as Java writes it
 SASL_PROVIDER = {"authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider"}
 NOAUTH, AUTHFAILED, REQUIRES_AUTH = -102, -115, -124
-
-
-class TlsSession(Session):
-    def __init__(self, address, context):
-        self.context = context
-        super().__init__(address, 10000)
-
-    def connect(self, address, timeout):
-        return TlsWire(address, timeout, self.context)
 
 
 def identities(session):

@@ -1,7 +1,7 @@
 """A client connection over TLS."""
 import ssl
 
-from .wire import Closed, Wire
+from .wire import Closed, Session, Wire
 
 
 class TlsWire(Wire):
@@ -28,3 +28,12 @@ class TlsWire(Wire):
 
     def readable(self, seconds=0.0):
         return self.socket.pending() > 0 or super().readable(seconds)
+
+
+class TlsSession(Session):
+    def __init__(self, address, context):
+        self.context = context
+        super().__init__(address, 10000)
+
+    def connect(self, address, timeout):
+        return TlsWire(address, timeout, self.context)
