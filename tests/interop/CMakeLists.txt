@@ -65,3 +65,4 @@ foreach(release 3.9.5 3.10.0)
   paddock_release_test(${release} observer_master observer_master
     ObserverMaster.test_observers_of_both_kinds_follow_followers_of_both_kinds)
 endforeach()
+paddock_release_test(3.10.0 migrating_tls migrating_tls)
