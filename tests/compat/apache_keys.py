@@ -103,9 +103,9 @@ class ApacheKeys(ServerCase):
     def test_check_names_a_key_exactly_where_apache_does_not_look_for_it(self):
         table = (TOP / "server/config/known_keys.cpp").read_text()
         kinds = dict(re.findall(r'(?m)^ *\{"([^"]+)"(?:, (k\w+))?\},$', table))
-        for key in "dataDir", "dynamicConfigFile", "peerType":  # no value suits them in every form
+        for key in "dataDir", "dynamicConfigFile", "peerType":  # 3 is no value for them
             del kinds[key]
-        values = {key: "false" if kind in ("kFlag", "kBoolean") else "3" for key, kind in kinds.items()}
+        values = {key: "true" if kind in ("kFlag", "kBoolean") else "3" for key, kind in kinds.items()}
         for place, said in (("line", self.check(lines=[f"{key}={value}" for key, value in values.items()])),
                             ("prefixed", self.check(options=[f"-Dzookeeper.{key}={value}" for key, value in values.items()])),
                             ("bare", self.check(options=[f"-D{key}={value}" for key, value in values.items()]))):
