@@ -135,7 +135,8 @@ std::vector<std::string> differences_from_apache(const Config& config) {
   for (const auto& [key, ours] : config.properties) {
     const KnownKey* const known = find_known_key(key);
     if (known != nullptr && known->effect != Effect::full) only_apache.push_back(key);
-    if (!is_obeyed(key)) continue;
+    // The name of such a key says that only Paddock reads it.
+    if (!is_obeyed(key) || key.starts_with("paddock.")) continue;
     if (apache_source_of(key) == ApacheSource::nowhere) {
       only_paddock.push_back(key);
     } else if (const std::string text = difference_in_value(config, key, ours); !text.empty()) {

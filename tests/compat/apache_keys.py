@@ -105,7 +105,8 @@ class ApacheKeys(ServerCase):
         kinds = dict(re.findall(r'(?m)^ *\{"([^"]+)"(?:, (k\w+))?\},$', table))
         for key in "dataDir", "dynamicConfigFile", "peerType":  # 3 is no value for them
             del kinds[key]
-        values = {key: "true" if kind in ("kFlag", "kBoolean") else "3" for key, kind in kinds.items()}
+        values = {key: "true" if kind in ("kFlag", "kBoolean") else "3" for key, kind in kinds.items()
+                  if not key.startswith("paddock.")}
         for place, said in (("line", self.check(lines=[f"{key}={value}" for key, value in values.items()])),
                             ("prefixed", self.check(options=[f"-Dzookeeper.{key}={value}" for key, value in values.items()])),
                             ("bare", self.check(options=[f"-D{key}={value}" for key, value in values.items()]))):
