@@ -53,8 +53,10 @@ class SettingsCase(ServerCase):
 
     def health(self, *servers):
         addresses = ",".join(f"127.0.0.1:{server.port}" for server in servers)
-        return subprocess.run([Path(cases.options.server).resolve().with_name("paddock"), "-s", addresses, "--json", "health"],
-                              capture_output=True, text=True, timeout=60, check=False).stdout
+        done = subprocess.run([Path(cases.options.server).resolve().with_name("paddock"), "-s", addresses, "-o", "json", "health"],
+                              capture_output=True, text=True, timeout=60, check=False)
+        self.assertIn('"findings"', done.stdout, done.stderr)
+        return done.stdout
 
 
 class Shared(SettingsCase):
