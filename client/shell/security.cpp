@@ -130,7 +130,9 @@ void read_client_configuration(std::string_view text, Security& security) {
   const Settings settings = settings_of(text);
   security.tls = to_lower(value_of(settings, "zookeeper.client.secure")) == "true";
   security.any_host = to_lower(value_of(settings, "zookeeper.ssl.hostnameVerification")) == "false";
-  security.options.keys = store_of(settings, "zookeeper.ssl.keyStore");
+  security.options.keys = store_of(settings, "zookeeper.ssl.client.keyStore");
+  if (security.options.keys.location.empty())
+    security.options.keys = store_of(settings, "zookeeper.ssl.keyStore");
   security.options.trusted = store_of(settings, "zookeeper.ssl.trustStore");
 }
 

@@ -128,6 +128,16 @@ class SeparateStores(SettingsCase):
         self.assertEqual(code, 2)
         self.assertIn("ssl.quorum.client.keyStore.location: ", said)
 
+    def test_the_shell_prefers_the_client_key_store(self):
+        self.make_server(self.make_keys() | {"ssl.server.trustStore.location": self.clients.ca}).start().wait_listening(self.secure)
+        properties = self.directory / "client.properties"
+        properties.write_text(f"zookeeper.client.secure=true\nzookeeper.ssl.trustStore.location={self.servers.ca}\n"
+                              f"zookeeper.ssl.keyStore.location={self.servers.store('server')}\n"
+                              f"zookeeper.ssl.client.keyStore.location={self.clients.store('client')}\n")
+        said = subprocess.check_output([Path(cases.options.server).resolve().with_name("paddock"), "-s", f"127.0.0.1:{self.secure[1]}",
+                                        "--client-configuration", properties, "whoami"], text=True, timeout=60)
+        self.assertIn("CN=client", said)
+
     def test_check_names_the_store_that_cannot_be_loaded(self):
         settings = self.make_keys()
         for store, expected, start in ("server.trustStore", 2, ""), ("client.keyStore", 0, "advice: "):
