@@ -26,7 +26,8 @@ class PromotionRun {
   explicit PromotionRun(const RunOptions& options)
       : random_(options.seed),
         trace_(options.trace),
-        world_(make_knobs(random_), trace_, Random(~options.seed)) {
+        world_(make_knobs(random_), trace_, Random(~options.seed)),
+        elections_(options.seed % 4 == 0 ? 2 : 0) {
     world_.mesh = std::make_unique<ElectionMesh>(world_);
     world_.rules = std::make_unique<Rules>(world_);
     world_.settled = true;
@@ -41,6 +42,10 @@ class PromotionRun {
     for (const auto& server : world_.servers) server->start();
     writer_->start();
     require_progress();
+    for (; elections_ > 0; --elections_) {
+      for (const auto& server : world_.servers) server->learners().break_links();
+      require_progress();
+    }
     Server& leader = world_.server(new_voter().replica()->engine().leader());
     world_.quiet = true;
     writer_->move_to(leader.id());
@@ -173,6 +178,8 @@ class PromotionRun {
   Random random_;
   Trace trace_;
   World world_;
+  // Before the promotion. In every fourth round of an election, a new voter yields even to a shorter log.
+  int elections_;
   std::set<ServerId> healthy_;
   std::unique_ptr<Client> writer_;
 };
