@@ -342,6 +342,11 @@ void RoleCycle::take_config(ServerId from, const quorum::Notification& message) 
   // A restored cluster starts again at version 0, and members of the earlier one may still call it.
   const auto account = state_.is_later_config(text) ? decode_account(message.extension) : std::nullopt;
   if (account && are_two_histories(state_.own_history.summary().account, *account)) return;
+  // An empty server that is a quorum by itself would bootstrap, although the sender shows that a cluster exists.
+  if (account && state_.own_history.summary().account.holds == Account::Holds::nothing) {
+    const auto later = parse_membership(text);
+    if (later && later->is_voter(state_.options.self) && later->is_quorum({state_.options.self})) return;
+  }
   const bool looks = message.state == quorum::PeerState::looking;
   if (leading_ && looks && state_.configs.is_voter(from) && state_.is_later_config(text)) leading_->give_up();
   if (leading_ || learning_ || !state_.adopt_config(text) || !is_electing_) return;

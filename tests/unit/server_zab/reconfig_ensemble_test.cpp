@@ -37,6 +37,24 @@ Bytes last_txn(Server& server) {
 
 }  // namespace
 
+TEST_CASE("a wiped server does not bootstrap when it hears that it is the only voter") {
+  Ensemble ensemble(3);
+  ensemble.options.reconfig_enabled = true;
+  ensemble.options.standalone_enabled = false;
+  ensemble.start_all();
+  ensemble.run_for(1000);
+  REQUIRE(ensemble.leader() == 3);
+  ensemble.propose(3);
+  REQUIRE(ensemble.reconfigure(3, ensemble_of({3}, {1, 2})) == ErrorCode::ok);
+  ensemble.run_for(1000);
+  ensemble.crash(3, 0);
+  ensemble.server(3).store = {};
+  ensemble.start(3);
+  ensemble.run_for(5000);
+  CHECK(ensemble.leader() == 0);
+  CHECK(ensemble.server(3).store.epochs() == store::Epochs{});
+}
+
 TEST_CASE("the first epoch gives the configured ensemble its version, and all servers use it") {
   Reconfigured ensemble(3);
   ensemble.start_all();
