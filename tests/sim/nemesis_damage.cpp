@@ -95,8 +95,11 @@ void Nemesis::rot_disk() {
 
 // Rule "copied directories". Requires: there is a copy.
 void Nemesis::mount_copy(Server& server) {
-  server.crash(true);
   DiskImage copy = copies_[random_.below(copies_.size())];
+  // A server that is a quorum by the copy's configuration takes the copy for a restored backup.
+  const Zxid committed = std::max(copy.commit_point, copy.checkpoint.applied);
+  if (sim::is_quorum(world_.rules->configs().at(committed), {server.id()})) return;
+  server.crash(true);
   copy.is_copy = true;
   world_.tell("s{} gets a copied directory that ends at {}", server.id().value, text(copy.last()));
   world_.coverage.insert("a copied directory");
