@@ -161,6 +161,16 @@ class Restores(DirectoryCase):
                              {"b": ("2", [cluster.peer_urls["b"]])})
             cluster.kill()
 
+    def test_a_forgotten_force_flag_does_not_split_a_restored_cluster(self):
+        path, cluster = self.snapshot_with("saved"), self.members("abc")
+        cluster[1].flags["force-new-cluster"] = "true"
+        cluster.start().kill()
+        for member in cluster:
+            self.restore(member, path)
+        cluster.start().gateway(1).put("key", "later")
+        self.assertEqual(cluster.gateway(2).get("key"), "later")
+        self.assertIn("the last start had it too", cluster[1].log())
+
 
 class Upgrade(DirectoryCase):
     def test_only_a_removal_after_a_start_of_this_release_empties_the_member(self):

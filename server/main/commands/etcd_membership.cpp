@@ -100,7 +100,7 @@ bool does_peer_respond(const etcd_entry::Flags& flags, const etcd_entry::Environ
 std::string obstacle_to_forcing_again(const etcd_entry::Flags& flags,
                                       const etcd_entry::Environment& environment,
                                       const etcd_entry::DataDirectory& directory) {
-  if (!directory.cluster) return "the other members are unknown";
+  if (!directory.cluster) return "this member has not yet run with this data";
   const ServerId self{directory.cluster->self};
   std::vector<zab::Membership> memberships = {directory.cluster->membership};
   std::string obstacle = etcd_entry::obstacle_to_forcing(memberships, self);
@@ -156,7 +156,7 @@ Result<etcd_entry::Translation> resolve_membership(const etcd_entry::Flags& flag
   if (flags.is_on(kForceNewCluster)) {
     if (!directory.has_data) {
       not_forced = "this member has no data";
-    } else if (keeps_data && std::filesystem::exists(force_marker(data_dir))) {
+    } else if (std::filesystem::exists(force_marker(data_dir))) {
       if (const std::string obstacle = obstacle_to_forcing_again(flags, environment, directory);
           !obstacle.empty()) {
         not_forced = fmt::format(

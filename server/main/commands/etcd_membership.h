@@ -16,7 +16,7 @@ namespace paddock {
 
 // Like etcd_entry::translate(), but with these steps. An empty member in the state `existing` waits here
 // until a peer responds. It changes no data.
-// `keeps_store`: the last start had the same data, so its notes of a removal and of the flag apply.
+// `keeps_store`: the last start had the same data, so its note of a removal applies.
 Result<etcd_entry::Translation> resolve_membership(const etcd_entry::Flags& flags,
                                                    const etcd_entry::Environment& environment,
                                                    etcd_entry::DataDirectory directory, bool keeps_store);
