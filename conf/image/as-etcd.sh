@@ -36,7 +36,9 @@ use_bitnami_defaults() {
   default_etcd_flag advertise-client-urls http://127.0.0.1:2379 "$@"
 
   data=${ETCD_DATA_DIR:-$data}
-  if [[ ${ETCD_START_FROM_SNAPSHOT,,} =~ ^(yes|true|1)$ && ! -d $data/paddock && ! -d $data/member ]]; then
+  # Once member-id exists, the removal of `member` empties the member.
+  if [[ ${ETCD_START_FROM_SNAPSHOT,,} =~ ^(yes|true|1)$ && ! -e $data/member/snap/db ]] &&
+    [[ ! -d $data/paddock || -e $data/etcd-entry/member-id ]]; then
     fail "ETCD_START_FROM_SNAPSHOT has no effect, and the keyspace would be empty; unset it, and run etcdutl snapshot restore into $data"
   fi
   for name in BITNAMI_DEBUG ETCD_CLUSTER_DOMAIN ETCD_CONF_FILE ETCD_DISABLE_PRESTOP ETCD_DISABLE_STORE_MEMBER_ID \
