@@ -213,13 +213,17 @@ Result<std::optional<ImportRecord>> JavaImport::find_stale_copy() const {
   if (!read.ok()) return read;
   const std::optional<ImportRecord>& record = *read;
   if (!record) return none;
-  // A copy of a server's directory has more than a snapshot, so an operator has put that one here.
-  const auto is_lone = is_lone_snapshot(env_, from_);
-  if (!is_lone.ok()) return is_lone.fault();
-  const auto is_stale =
-      *is_lone ? is_recorded_import(env_, from_, *record) : precedes_manifest(env_, from_, record->manifest);
-  if (!is_stale.ok()) return is_stale.fault();
-  return *is_stale ? record : none;
+  const auto is_earlier = precedes_manifest(env_, from_, record->manifest);
+  if (!is_earlier.ok()) return is_earlier.fault();
+  if (!*is_earlier) return none;
+  const auto snapshots = java_snapshots(env_, from_);
+  if (!snapshots.ok()) return snapshots.fault();
+  if (snapshots->empty()) return record;
+  // An operator may want to restore a snapshot that no import has read.
+  auto is_imported = is_recorded_import(env_, from_, *record);
+  if (is_imported.ok() && !*is_imported) is_imported = is_kept_import(env_, from_);
+  if (!is_imported.ok()) return is_imported.fault();
+  return *is_imported ? record : none;
 }
 
 Result<bool> JavaImport::is_settled_by_record() const {

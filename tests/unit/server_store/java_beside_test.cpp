@@ -167,6 +167,40 @@ TEST_CASE(
   CHECK(Start(env, options).recovered.last_logged == Zxid{17});
 }
 
+TEST_CASE("a whole backup of version-2 beside the guard stops the start if its snapshot was never imported") {
+  FaultyEnv env;
+  put_java_data(env);
+  REQUIRE(env.remove("/data/version-2/snapshot.0").ok());
+  env.overwrite("/data/version-2/snapshot.10", recorded("snapshot file snapshot.10,"));
+  REQUIRE(Start(env).fault.empty());
+  write_own(env, 17);
+  put_java_data(env);
+  env.overwrite("/log/version-2/log.1", recorded_log_up_to(10));
+  const std::string foreseen = foreseen_fault(env);
+  const Start start(env);
+  CHECK(has(start.fault, "`paddock restore --from SNAPSHOT --data-dir /data --log-dir /log`"));
+  CHECK(foreseen == start.fault);
+  CHECK(*env.exists("/data/version-2/snapshot.0"));
+}
+
+TEST_CASE("the files of an import before the last one stop no start beside the guard") {
+  FaultyEnv env;
+  take_over_ten(env);
+  put_java_data(env);
+  env.overwrite("/data/version-2/snapshot.10", recorded("snapshot file snapshot.10,"));
+  REQUIRE(Start(env).fault.empty());
+  // As if ZooKeeper had purged the first snapshot before the second import.
+  ImportRecord record = read_import_record(env, "/data/paddock")->value_or(ImportRecord{});
+  REQUIRE(record.manifest.files.erase("snapshot.0") == 1);
+  REQUIRE(write_import_record(env, "/data/paddock", record).ok());
+  REQUIRE(env.remove("/data/version-2.imported.2/snapshot.0").ok());
+  put_java_data(env);
+  env.overwrite("/log/version-2/log.1", recorded_log_up_to(10));
+  const Start start(env);
+  CHECK(start.fault == "");
+  CHECK(start.recovered.last_logged == Zxid{16});
+}
+
 TEST_CASE("a snapshot with the name and size of the imported one counts as imported only with its content") {
   FaultyEnv env;
   REQUIRE(env.make_directories("/data/version-2").ok());
