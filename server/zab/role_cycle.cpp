@@ -10,6 +10,7 @@
 #include "protocol/membership/membership_lines.h"
 #include "server/zab/election/excluded_candidates.h"
 #include "server/zab/election/vote.h"
+#include "server/zab/leader/epoch_quorums.h"
 
 namespace paddock::zab {
 namespace {
@@ -116,6 +117,7 @@ void RoleCycle::look() {
   const std::optional<ServerId> leader = election_.decided();
   if (!leader) return;
   state_.histories.hold(state_.own_history.summary());  // a named successor has skipped the election
+  if (!must_recover_from(*leader) && accept_reported_epoch()) return;
   state_.own_history.judge_promises(must_recover_from(*leader));
   // A server that holds remains may vote, because nothing that it promised counts in this history. But they
   // are no base for a sync.
@@ -139,7 +141,19 @@ bool RoleCycle::must_recover_from(ServerId leader) const {
   if (election_.is_onlooker() || election_.has_shorter_leader()) return true;
   const Histories& histories = state_.histories;
   return state_.options.reconfig_enabled && !state_.is_voter() && !histories.has_all_promises() &&
-         histories.is_ours(leader);
+         histories.is_paddock(leader);
+}
+
+// Rule "copied directories". Returns true if this server has left the election until the epoch is durable. A
+// report gets the same limit as a learner's epoch, so that a wrong one cannot use up all epochs.
+bool RoleCycle::accept_reported_epoch() {
+  const uint32_t reported = state_.histories.possibly_promised_epoch();
+  const uint32_t accepted = state_.disk.epochs().accepted;
+  if (reported <= accepted || is_epoch_out_of_reach(reported, accepted)) return false;
+  fence_ = state_.disk.accept_epoch(reported);
+  election_.withdraw();
+  is_electing_ = false;
+  return true;
 }
 
 void RoleCycle::start_election() {

@@ -82,6 +82,7 @@ class RoleCycle {
   // From one role to the next
   void look();
   bool must_recover_from(ServerId leader) const;
+  bool accept_reported_epoch();
   void start_election();
   void consider_lone_start();
   Position own_position() const;

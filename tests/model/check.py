@@ -36,7 +36,6 @@ class Search:
     copies: int = 0
     without: str = ""
     confirm_promises: int = 0
-    report_promises: int = 0
     finds: str = ""  # the violation that the search must find; empty: it must be exhaustive and find none
     stores_trace: bool = False
     depth: int = 100_000
@@ -49,7 +48,7 @@ class Search:
         values = {"SERVERS": max(self.old + self.new), "OLD": bits(self.old), "NEW": bits(self.new or self.old),
                   "EPOCHS": self.epochs, "WRITES": self.writes, "WIPES": self.wipes, "COPIES": self.copies,
                   "WITHOUT": self.without or 0, "CONFIRM_PROMISES": self.confirm_promises,
-                  "REPORT_PROMISES": self.report_promises, "LOSSES_ONLY": int(self.finds == LOSS)}
+                  "LOSSES_ONLY": int(self.finds == LOSS)}
         return [f"-D{name}={value}" for name, value in values.items()]
 
     def check_bounds(self):
@@ -83,7 +82,8 @@ RULES = {
     "COPY_JOINS_NO_SHORTER_LOG": Search(copies=1, finds=LOSS),
     "LEADERS_DO_NOT_REPORT": Search(copies=1, finds=LOSS),
     "REPORTS_ARE_REPEATED": Search(copies=1, finds=LOSS),
-    "RECONFIG_OUTDATES_REPORTS": Search(copies=1, report_promises=1, finds=LOSS, **REPLACE),
+    "RECONFIG_OUTDATES_REPORTS": Search(copies=1, finds=LOSS, **REPLACE),
+    "REPORT_PROMISES": Search(copies=1, finds="one_leader_per_epoch", **REPLACE),
     "BOTH_QUORUMS": Search(writes=2, **REPLACE),
     "COMMIT_NEEDS_BOTH": Search(**REPLACE),
     "PENDING_VOTERS_TAKE_PART": Search(writes=2, wipes=1, finds=LOSS, stores_trace=True, **REPLACE),
@@ -96,16 +96,17 @@ SEARCHES = {
     "joining_voter": Search(new="1234", epochs=3, writes=2, wipes=1),
     "long_replaced_voter": Search(new="124", epochs=3, writes=2),
     "long_replaced_voter_and_a_wipe": Search(epochs=3, writes=2, wipes=1, **REPLACE),
-    "long_replaced_voter_and_a_copy": Search(copies=1, report_promises=1, **REPLACE),
+    "long_replaced_voter_and_a_copy": Search(copies=1, **REPLACE),
     # confirm_promises changes nothing before a disk is lost, so this includes the engine's rules without disk faults.
     "long_five_voters": Search(old="12345", epochs=3, writes=2, wipes=1, confirm_promises=1),
     # The exceptions that docs/guarantees.md admits.
     "long_replaced_voter_loses_a_write": Search(new="124", writes=2, wipes=1, finds=LOSS, stores_trace=True),
-    "long_copy_repeats_an_epoch": Search(copies=1, finds="one_leader_per_epoch", stores_trace=True, **REPLACE),
     "five_voters_lose_a_write": Search(old="12345", wipes=1, finds=LOSS, stores_trace=True),
     **{f"without_{rule.lower()}": dataclasses.replace(search, without=rule, finds=search.finds or ANY)
        for rule, search in RULES.items()},
 }
+# This violation takes ten million states to find, which is too much for CI.
+SEARCHES["long_without_report_promises"] = SEARCHES.pop("without_report_promises")
 
 
 @dataclasses.dataclass

@@ -48,7 +48,7 @@ class Verdicts(unittest.TestCase):
             with self.subTest(rule):
                 self.assertTrue(any(
                     (large.old, large.new) == (small.old, small.new)
-                    and large.confirm_promises <= small.confirm_promises and large.report_promises <= small.report_promises
+                    and large.confirm_promises <= small.confirm_promises
                     and all(getattr(large, bound) >= getattr(small, bound) for bound in ("epochs", "writes", "wipes", "copies"))
                     for large in exhaustive))
 

@@ -18,7 +18,6 @@
  * WIPES, COPIES    how often a disk is wiped, and whether one is replaced by an older copy of itself
  * WITHOUT          the rule that is switched off, or 0
  * CONFIRM_PROMISES 1 adds a rule that the engine does not have; see lose_disk()
- * REPORT_PROMISES  1 adds another such rule; see report_log()
  * LOSSES_ONLY      1 continues after other violations, to find a trace that loses a write
  */
 
@@ -44,10 +43,11 @@
 #define LEADERS_DO_NOT_REPORT     18  /*   a voter that leads may still count its old ACKs, so it waits */
 #define REPORTS_ARE_REPEATED      19  /*   the first report of a voter outdates those of the others */
 #define RECONFIG_OUTDATES_REPORTS 20  /*   so does the news that a reconfiguration is committed */
-#define BOTH_QUORUMS              21  /* an epoch needs both configurations while one is pending */
-#define COMMIT_NEEDS_BOTH         22  /*   so does the reconfiguration, and every proposal after it */
-#define PENDING_VOTERS_TAKE_PART  23  /* a wiped server that only the new configuration lists does not vote */
-#define AHEAD_ONLY_IF_UNCOMMITTED 24  /*   a new voter may be ahead only of an uncommitted reconfiguration */
+#define REPORT_PROMISES           21  /*   it accepts the highest epoch that a voter reports as accepted */
+#define BOTH_QUORUMS              22  /* an epoch needs both configurations while one is pending */
+#define COMMIT_NEEDS_BOTH         23  /*   so does the reconfiguration, and every proposal after it */
+#define PENDING_VOTERS_TAKE_PART  24  /* a wiped server that only the new configuration lists does not vote */
+#define AHEAD_ONLY_IF_UNCOMMITTED 25  /*   a new voter may be ahead only of an uncommitted reconfiguration */
 
 #define rule(name) (WITHOUT != name)
 
@@ -569,7 +569,7 @@ inline report_log(s, c) {
   server[s].report = RECENT;
   /* A server that the copy does not know as a voter may lead an epoch that the copy has forgotten. */
   if
-  :: REPORT_PROMISES && server[s].accepted > server[c].accepted -> server[c].accepted = server[s].accepted
+  :: rule(REPORT_PROMISES) && server[s].accepted > server[c].accepted -> server[c].accepted = server[s].accepted
   :: else
   fi;
   if :: POSITION(s) > longest_report -> longest_report = POSITION(s) :: else fi;

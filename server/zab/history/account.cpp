@@ -143,8 +143,10 @@ std::string encode_account(const Account& account) {
   writer.write_long(account.reached.zxid.value);
   writer.write_int(static_cast<int32_t>(account.established));
   writer.write_raw(encode_lineage(account.lineage));
-  // Paddock 0.1.0 ignores the bytes after the lineage.
-  if (!account.pending_config.empty()) writer.write_buffer(account.pending_config);
+  // Paddock 0.1.0 ignores the bytes after the lineage, and 0.2.0 those after the configuration.
+  const bool has_epoch = account.accepted_epoch != 0;
+  if (!account.pending_config.empty() || has_epoch) writer.write_buffer(account.pending_config);
+  if (has_epoch) writer.write_int(static_cast<int32_t>(account.accepted_epoch));
   return bytes;
 }
 
@@ -161,6 +163,8 @@ std::optional<Account> decode_account(std::string_view bytes) {
   if (!reader.ok() || holds > static_cast<uint8_t>(Account::Holds::remains)) return std::nullopt;
   account.lineage = read_lineage(reader);
   if (reader.ok() && reader.remaining() > 0) account.pending_config = reader.read_buffer().view();
+  if (reader.ok() && reader.remaining() > 0)
+    account.accepted_epoch = static_cast<uint32_t>(reader.read_int());
   return account;
 }
 

@@ -35,6 +35,7 @@ struct Account {
   uint32_t established = 0;  // the last epoch that it has seen in use since its start; 0: none
   // Only in notifications, until the sender serves: the text of a configuration that is pending in its log.
   std::string pending_config = {};
+  uint32_t accepted_epoch = 0;  // 0: it is the current epoch, or the sender does not report it
   friend bool operator==(const Account&, const Account&) = default;
 };
 

@@ -62,11 +62,14 @@ void Histories::hear(ServerId from, const quorum::Notification& message) {
   // commit").
   const bool is_following = message.state == quorum::PeerState::following && message.leader == self_;
   const int64_t version = configs_->committed().version;
-  if (std::exchange(reported_under_, version) != version) maybe_old_.insert(ours_.begin(), ours_.end());
+  if (std::exchange(last_config_version_, version) != version) outdate_reports();
   const bool may_grow = is_following || message.state == quorum::PeerState::leading;
   const bool may_be_old = (may_repeat_.erase(from) > 0 || may_grow) && !has_recent_report(from);
   auto account = decode_account(message.extension);
-  if (account) ours_.insert(from);
+  if (account) paddock_peers_.insert(from);
+  // Later reports would include the epoch for which the new leader is about to ask this server.
+  if (account && !has_recent_report(from) && !are_two_histories(own_.account, *account))
+    highest_accepted_epoch_ = std::max(highest_accepted_epoch_, account->accepted_epoch);
   if (!may_be_old) note_recent_report(from);
   if (!account) account = account_behind(from, message);
   if (account) hear(from, *account);
@@ -83,10 +86,14 @@ void Histories::hear(ServerId from, const Account& account) {
   if (account.holds == Holds::nothing && !is_other(from)) heard_[from].lineage.marks.clear();
 }
 
-// Until now `from` may have led, and committed a write that only its followers have. Apache ZooKeeper does
-// not repeat its vote while it receives others, so a copy could wait for that forever.
+// Until now `from` may have led, and committed a write that only its followers have.
 void Histories::note_recent_report(ServerId from) {
-  if (once_recent_.insert(from).second) maybe_old_.insert(ours_.begin(), ours_.end());
+  if (ever_recent_.insert(from).second) outdate_reports();
+}
+
+// Apache ZooKeeper does not repeat its vote while it receives others, so a copy could wait for that forever.
+void Histories::outdate_reports() {
+  maybe_old_.insert(paddock_peers_.begin(), paddock_peers_.end());
 }
 
 void Histories::hear_refusal(ServerId from, std::string expected_address) {
@@ -217,8 +224,10 @@ std::set<ServerId> Histories::awaited_because_of_copies() const {
     awaited = not_heard_to_hold(Holds::something);
     awaited.insert(others_.begin(), others_.end());
   }
+  // An election starts with a new configuration before hear() has outdated the reports.
+  const bool is_reconfigured = configs_->committed().version != last_config_version_;
   for (const ServerId id : other_voters()) {
-    if (!has_recent_report(id)) awaited.insert(id);
+    if (!has_recent_report(id) || (is_reconfigured && is_paddock(id))) awaited.insert(id);
   }
   return awaited;
 }
@@ -230,6 +239,10 @@ Position Histories::least_to_vote_for() const {
     if (configs_->is_voter(server) && !is_other(server)) least = std::max(least, account.reached);
   }
   return least;
+}
+
+uint32_t Histories::possibly_promised_epoch() const {
+  return own_.account.holds == Holds::something && !has_all_promises() ? highest_accepted_epoch_ : 0;
 }
 
 bool Histories::contradict_each_other(const std::set<ServerId>& holders) const {

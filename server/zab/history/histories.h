@@ -25,6 +25,8 @@
 // 6. A leader may still count what the original of a copy has promised. The copy therefore waits until every
 //    voter has reported in another role, and then until the others have reported again. They also report
 //    again after a reconfiguration, whose leader may be no voter any more.
+// 7. The original may have promised an epoch to a server that the copy does not know as a voter. The copy
+//    therefore treats the highest accepted epoch in those reports as its own promise.
 #pragma once
 
 #include <map>
@@ -106,10 +108,12 @@ class Histories {
   ElectionRole part() const;
   // A leader that had reached less is none for this server's vote.
   Position least_to_vote_for() const;
+  // Rule 7. Returns 0 unless this directory is a copy.
+  uint32_t possibly_promised_epoch() const;
   bool is_other(ServerId server) const { return others_.contains(server); }
   bool has_heard(ServerId server) const { return heard_.contains(server); }
-  // Its notifications are those of a Paddock server.
-  bool is_ours(ServerId server) const { return ours_.contains(server); }
+  // False for Apache ZooKeeper, and before the server's first notification.
+  bool is_paddock(ServerId server) const { return paddock_peers_.contains(server); }
   // It has said that it holds a history.
   bool is_holder(ServerId server) const;
   // Under which id the directory was used that this server has; nothing: not known.
@@ -125,6 +129,7 @@ class Histories {
 
   void judge(ServerId server, const Account& account);
   void note_recent_report(ServerId from);
+  void outdate_reports();
   bool predates_config(const Account& account) const;
   bool served_by(const Account& account, ServerId holder, ServerId server) const;
   std::set<ServerId> other_voters() const;
@@ -147,9 +152,10 @@ class Histories {
   std::set<ServerId> current_;  // whose entry in heard_ is current
   std::set<ServerId> may_repeat_;  // whose next notification is the first of a connection
   std::set<ServerId> maybe_old_;   // whose entry in heard_ may be older than this process
-  std::set<ServerId> once_recent_;  // that have ever had a recent report
-  std::set<ServerId> ours_;
-  int64_t reported_under_ = 0;  // the version of the committed configuration at the last notification
+  std::set<ServerId> ever_recent_;  // that have ever had a recent report
+  std::set<ServerId> paddock_peers_;
+  int64_t last_config_version_ = 0;  // of the committed configuration at the last notification
+  uint32_t highest_accepted_epoch_ = 0;  // in the reports that a copy waits for
   std::map<ServerId, std::string> refusals_;
   bool has_tried_voters_ = false;
   std::set<ServerId> others_;  // that hold another history

@@ -63,6 +63,7 @@ Histories::Own OwnHistory::summary() const {
   if (own.account.committed.epoch() > disk_.epochs().current && !lineage_.marks.empty())
     own.account.committed = Zxid{};
   if (has_standalone_log()) own.account.committed = std::max(own.account.committed, disk_.log().durable());
+  if (disk_.epochs().accepted > disk_.epochs().current) own.account.accepted_epoch = disk_.epochs().accepted;
   own.may_begin = initialized_;
   own.asks_first = options_.asks_before_bootstrap;
   own.copied = copied_;

@@ -8,12 +8,6 @@
 #include "server/zab/packets.h"
 
 namespace paddock::zab {
-namespace {
-
-// A learner brings the next epoch above the one that it promised, and there are 2^31 of them.
-constexpr uint32_t kLargestLeap = 1 << 20;
-
-}  // namespace
 
 Discovery::Discovery(EngineState& state, Learners& links)
     : state_(state),
@@ -45,7 +39,7 @@ void Discovery::begin() {
 }
 
 bool Discovery::is_out_of_reach(uint32_t accepted) const {
-  return accepted > std::min(state_.disk.epochs().accepted + kLargestLeap, kLastEpoch - 1);
+  return is_epoch_out_of_reach(accepted, state_.disk.epochs().accepted);
 }
 
 void Discovery::join(LearnerHandle& link, uint32_t accepted) {

@@ -18,6 +18,12 @@ namespace paddock::zab {
 // Zxids are compared as signed numbers, so no epoch at or above 2^31 can be led.
 inline constexpr uint32_t kLastEpoch = 0x7ffffffe;
 
+// Another server's epoch raises the next one. This limits the step, because there are only 2^31 epochs.
+inline bool is_epoch_out_of_reach(uint32_t reported, uint32_t own) {
+  constexpr uint32_t kLargestLeap = 1 << 20;
+  return reported > own + kLargestLeap || reported >= kLastEpoch;
+}
+
 class EpochQuorums {
  public:
   // `configs` must outlive it.

@@ -253,16 +253,17 @@ TEST_CASE("a copy does not rely on the report of a voter that still follows its 
 
 TEST_CASE("a copy hears a Paddock voter again after the last voter has stopped leading") {
   Voter voter({.account = served_by({1, 2, 3}), .copied = true});
-  const bool is_ours = GENERATE(false, true);
+  const bool is_paddock = GENERATE(false, true);
   const auto report = [&](int64_t from, quorum::PeerState state) {
     quorum::Notification message{state, ServerId{2}, Zxid::of(1, 1), 1, 1, 2, {}};
-    if (is_ours) message.extension = encode_account(served_by({1, 2, 3}));
+    if (is_paddock) message.extension = encode_account(served_by({1, 2, 3}));
     voter.histories.hear(ServerId{from}, message);
     return voter.histories.part();
   };
   CHECK(report(1, quorum::PeerState::following) == ElectionRole::onlooker);
   CHECK(report(2, quorum::PeerState::leading) == ElectionRole::onlooker);
-  CHECK(report(2, quorum::PeerState::looking) == (is_ours ? ElectionRole::onlooker : ElectionRole::candidate));
+  CHECK(report(2, quorum::PeerState::looking) ==
+        (is_paddock ? ElectionRole::onlooker : ElectionRole::candidate));
   CHECK(report(1, quorum::PeerState::looking) == ElectionRole::candidate);
   CHECK(report(2, quorum::PeerState::leading) == ElectionRole::candidate);
 }
@@ -279,10 +280,29 @@ TEST_CASE("a copy hears the voters again after a reconfiguration has removed one
   next = voters({1, 2, 3});
   next.version = Zxid::of(1, 3).value;
   voter.configs.adopt(next);
+  // The removed server may have brought the news, and its notification is no report.
+  CHECK(voter.histories.outlook() == Outlook{Kind::copied, servers({1, 2})});
   voter.histories.hear(ServerId{1}, message);
   CHECK(voter.histories.outlook() == Outlook{Kind::copied, servers({2})});
   voter.histories.hear(ServerId{2}, message);
   CHECK(voter.histories.part() == ElectionRole::candidate);
+}
+
+TEST_CASE("a copy takes the accepted epoch only from the reports that it waits for") {
+  const bool is_copy = GENERATE(false, true);
+  Voter voter({.account = served_by({1, 2, 3}), .copied = is_copy});
+  const auto report = [&](int64_t from, uint32_t accepted_epoch) {
+    Account account = served_by({1, 2, 3});
+    account.accepted_epoch = accepted_epoch;
+    quorum::Notification message{};
+    message.extension = encode_account(account);
+    voter.histories.hear(ServerId{from}, message);
+  };
+  report(1, 0);
+  report(2, 5);
+  report(1, 4);
+  report(2, 6);
+  CHECK(voter.histories.possibly_promised_epoch() == (is_copy ? 5U : 0U));
 }
 
 TEST_CASE("a copy has a shorter leader if the others follow one that lacks a reported transaction") {

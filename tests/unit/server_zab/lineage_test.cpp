@@ -147,6 +147,19 @@ TEST_CASE("a pending configuration follows the bytes that Paddock 0.1.0 reads of
     CHECK(decode_account(bytes.substr(0, size)) == plain);
 }
 
+TEST_CASE("the accepted epoch follows the bytes that Paddock 0.2.0 reads of an account") {
+  Account earlier = account(Zxid::of(2, 5), {{2, 20, Zxid::of(1, 3)}});
+  const bool has_pending_config = GENERATE(false, true);
+  if (has_pending_config) earlier.pending_config = "server.1=a:1:2:participant\nversion=200000006";
+  Account later = earlier;
+  later.accepted_epoch = 3;
+  const std::string bytes = encode_account(later);
+  CHECK(decode_account(bytes) == later);
+  REQUIRE(bytes.starts_with(encode_account(earlier)));
+  for (size_t size = encode_account(earlier).size(); size < bytes.size(); ++size)
+    CHECK(decode_account(bytes.substr(0, size)) == earlier);
+}
+
 TEST_CASE("an account is read as it was written, and what others say behind a vote is none") {
   Account said = account(Zxid::of(2, 5), {{2, 20, Zxid::of(1, 3)}});
   said.holds = Account::Holds::remains;
