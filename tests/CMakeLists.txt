@@ -105,9 +105,15 @@ if(PADDOCK_PYTHON)
   add_test(NAME changed_files_tidy COMMAND ${tidy} --since ${PADDOCK_PREVIOUS_RELEASE})
   set_tests_properties(new_files_tidy changed_files_tidy PROPERTIES LABELS unit PROCESSORS 2 TIMEOUT 14400 RESOURCE_LOCK tidy)
 
-  add_test(NAME mutants_apply COMMAND ${PADDOCK_PYTHON} "${CMAKE_SOURCE_DIR}/scripts/mutants" --check)
-  add_test(NAME recipe_mutants_apply COMMAND ${PADDOCK_PYTHON} "${CMAKE_SOURCE_DIR}/scripts/mutants" --check --recipes)
-  set_tests_properties(mutants_apply recipe_mutants_apply PROPERTIES LABELS sim TIMEOUT 300)
+  set(mutants ${PADDOCK_PYTHON} "${CMAKE_SOURCE_DIR}/scripts/mutants")
+  add_test(NAME mutants_check COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/test_mutants.py")
+  set_tests_properties(mutants_check PROPERTIES LABELS "unit;quick" TIMEOUT 300)
+  add_test(NAME mutant_records COMMAND ${mutants} --check "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}" --jobs 1)
+  set_tests_properties(mutant_records PROPERTIES LABELS sim TIMEOUT 1800)
+  if(NOT PADDOCK_SANITIZE)
+    add_test(NAME mutants_killed COMMAND ${mutants} --compare "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+    set_tests_properties(mutants_killed PROPERTIES LABELS mutants TIMEOUT 14400 RUN_SERIAL ON)  # it builds on all processors
+  endif()
 
   if(NOT PADDOCK_SANITIZE)  # such a build leaves out most entries
     add_test(NAME case_selection COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/selection.py" "${CMAKE_BINARY_DIR}")

@@ -1,29 +1,30 @@
 """A copy of the repository in which single changes are tried: build/mutants/tree. It is built beside the repository's own build."""
 import shutil
 import subprocess
-from pathlib import Path
 
-TOP = Path(__file__).resolve().parents[2]
+from runner.sources import TOP, project_files
+
 TREE = TOP / "build/mutants/tree"
 
 
-def output(*command):
-    return subprocess.run(command, capture_output=True, text=True, cwd=TOP, check=False).stdout.strip()
+def copy_tree(replaced=None):
+    """Copies the repository, with the texts of `replaced` {path: text} in place of its own.
 
-
-def copy_tree():
-    """The files of the repository as they are here; those that did not change keep their times, so little is built again."""
-    TREE.mkdir(parents=True, exist_ok=True)
-    wanted = set(output("git", "ls-files").splitlines())
+    Unchanged files keep their times, so that little is built again.
+    """
+    replaced = replaced or {}
+    wanted = {*project_files(TOP), *replaced}
     for name in wanted:
-        source, target = TOP / name, TREE / name
-        if not source.is_file() or (target.exists() and target.read_bytes() == source.read_bytes()):
+        target = TREE / name
+        content = replaced[name].encode() if name in replaced else (TOP / name).read_bytes()
+        if target.exists() and target.read_bytes() == content:
             continue
         target.parent.mkdir(parents=True, exist_ok=True)
-        shutil.copyfile(source, target)
-    for file in TREE.rglob("*"):
-        if file.is_file() and "build" not in file.relative_to(TREE).parts and str(file.relative_to(TREE)) not in wanted:
-            file.unlink()
+        target.write_bytes(content)
+        if name not in replaced:
+            shutil.copymode(TOP / name, target)
+    for name in set(project_files(TREE)) - wanted:
+        (TREE / name).unlink()
 
 
 def configure():
