@@ -149,7 +149,7 @@ void Cluster::send(Machine& machine, const zab::PacketOut& out) {
   if (to == link->leader && machine.nameless.count(out.link) == 0) {
     safety_.promised(machine.id, packet, machine.disk, machine.offered_epoch[out.link]);
   }
-  if (link->open_at(to)) link->queue({machine.id, to}).push_back(Packet{out.packet});
+  if (link->open_at(to)) link->queue({machine.id, to}).push_back(Packet{out.packet, out.is_urgent});
 }
 
 void Cluster::send(Machine& machine, const zab::SnapshotOut& out) {

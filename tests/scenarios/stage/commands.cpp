@@ -154,6 +154,8 @@ Status deliver(Stage& stage, Words& words) {
   if (words.take("all")) {
     while (one()) {
     }
+  } else if (!votes && words.take("urgent")) {
+    for (int64_t left = stage.cluster.network().overtake(route); left > 0; --left) one();
   } else if (words.take("through")) {
     const std::string last = words.word();
     for (std::string next = "?"; !next.starts_with(last);) {

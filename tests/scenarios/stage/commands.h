@@ -7,7 +7,7 @@
 //   watch roles sync commits disk packets votes configs    (nothing: from here on, nothing is told)
 // Time and movement
 //   run [100ms]                 all that can happen: at once, or in that time
-//   deliver 3>1 [2|all|through NEWLEADER]     packets; deliver votes 3>1 [2|all]
+//   deliver 3>1 [2|all|urgent|through NEWLEADER]     packets; deliver votes 3>1 [2|all]
 //   connect                     the oldest attempt to reach a leader is answered
 //   persist 1 [2|all]           oldest disk work
 //   read 1                      the oldest read of its disk is answered

@@ -80,6 +80,17 @@ bool FakeNetwork::repeat_vote(Route route) {
   return true;
 }
 
+int64_t FakeNetwork::overtake(Route route) {
+  Link* link = next_traffic(route);
+  if (link == nullptr) return 0;
+  std::deque<Traffic>& queue = link->queue(route);
+  const auto rest = std::stable_partition(queue.begin(), queue.end(), [](const Traffic& traffic) {
+    const auto* packet = std::get_if<Packet>(&traffic);
+    return packet != nullptr && packet->is_urgent;
+  });
+  return rest - queue.begin();
+}
+
 bool FakeNetwork::has_vote(Route route) const {
   const auto votes = votes_.find(route);
   return votes != votes_.end() && !votes->second.empty() && !is_cut(route);

@@ -24,6 +24,7 @@ struct Route {
 
 struct Packet {
   Bytes bytes;
+  bool is_urgent = false;
 };
 // The packet in these bytes, which an engine wrote. It points into them.
 quorum::QuorumPacket decode(const Bytes& bytes);
@@ -76,6 +77,8 @@ class FakeNetwork {
   void close(int64_t server, LinkId end);
   // What waits for a receiver, oldest link first; null: nothing.
   Link* next_traffic(Route route);
+  // Moves the urgent packets of that link to its front, and returns their number.
+  int64_t overtake(Route route);
 
   // --- Election mesh
   void notify(Route route, quorum::Notification message);
