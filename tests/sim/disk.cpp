@@ -111,12 +111,16 @@ void Disk::apply_durably(const std::optional<store::LogWork>& piece, Zxid note) 
 void Disk::group_written() {
   if (files_ && !passed(write_files(notes_[writing_ - 1]))) return;
   DiskSeq last;
+  bool has_truncated = false;
   for (; writing_ > 0; --writing_) {
     if (pending_.front()) last = store::seq_of(*pending_.front());
+    if (pending_.front() && std::holds_alternative<store::Truncate>(*pending_.front())) has_truncated = true;
     apply_durably(pending_.front(), notes_.front());
     pending_.pop_front();
     notes_.pop_front();
   }
+  // Few crashes and samples fall between a truncation and the next write, which can hide its defects.
+  if (has_truncated) check_fork();
   write_group();
   for (const store::HistoryRead& wanted : std::exchange(waiting_reads_, {})) read_when_written(wanted);
   if (last != DiskSeq{}) client_.persisted(last);

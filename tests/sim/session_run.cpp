@@ -91,6 +91,10 @@ class SessionRun {
       (this->*scenario.play)();
       recover();
     }
+    overtake_own_write();
+    recover();
+    read_from_cut_off_learner();
+    recover();
   }
 
   void report(RunResult& result) const {
@@ -368,6 +372,38 @@ class SessionRun {
     pass(4 * kRoundTripsMs);
     require(follower.replica()->engine().status().follower_commits == commits, "C14",
             "s{} commits a write more than a second after it was cut off", follower.id().value);
+  }
+
+  // A write waits on a learner's link while its session writes on another server. It then reaches the same
+  // leader, which must reject it. (Rule "moved sessions"; C18.)
+  void overtake_own_write() {
+    world_.tell("sessions: a client overtakes its own write");
+    Server& first = any_server_but(leader());
+    Client& client = *clients_[0];
+    move(client, first);
+    cut_off(first);
+    ask(client, certain_write());
+    move(client, any_server_but(first));
+    ask(client, certain_write());
+    world_.net.heal_all();
+    pass(timeout_ms(20));
+  }
+
+  // A learner that was just cut off still serves, but cannot know what the others have committed. (Rule "sync
+  // asks a quorum"; C15.)
+  void read_from_cut_off_learner() {
+    world_.tell("sessions: a linearizable read at a learner that is cut off");
+    Server& learner = any_server_but(leader());
+    Client& reader = *clients_[0];
+    move(reader, learner);
+    if (!reader.is_idle() || reader.server() != learner.id()) return;
+    cut_off(learner);
+    const size_t answered = reader.answered();
+    Request read = plain_read();
+    read.fresh = true;
+    ask(reader, std::move(read));
+    require(reader.answered() == answered || reader.server() != learner.id(), "C15",
+            "s{} answers a linearizable read although it is cut off", learner.id().value);
   }
 
   // Ends all faults, and lets the clients run their workload for a moment.
