@@ -45,6 +45,8 @@ struct Arguments {
   sim::SeedArguments seeds;
   int servers = 0;
   std::string recipe;
+  bool vandal = false;
+  bool lost_responses = false;
 };
 
 void print_seed(uint64_t seed, const RunResult& result) {
@@ -73,8 +75,8 @@ int simulate(const Arguments& arguments) {
   const std::clock_t start = std::clock();
   const sim::SeedArguments& seeds = arguments.seeds;
   for (uint64_t seed = seeds.first; seed <= seeds.last; ++seed) {
-    const RunResult result =
-        run({seed, arguments.servers, arguments.recipe, seeds.live(), seeds.on_violation()});
+    const RunResult result = run({seed, arguments.servers, arguments.recipe, seeds.live(),
+                                  seeds.on_violation(), arguments.vandal, arguments.lost_responses});
     totals.add(result);
     if (seeds.reports_each()) print_seed(seed, result);
     if (!result.violation) continue;
@@ -96,6 +98,9 @@ int main(int argc, char** argv) {
   app.add_option("--servers", arguments.servers, "voters; 0: as each seed says");
   app.add_option("--recipe", arguments.recipe, "only this recipe; otherwise as each seed says")
       ->check(CLI::IsMember(all_recipes()));
+  app.add_flag("--vandal", arguments.vandal, "every seed has a client that deletes the nodes of others");
+  app.add_flag("--lost-responses", arguments.lost_responses,
+               "in every seed, connections often break just after a request");
   CLI11_PARSE(app, argc, argv);
   return simulate(arguments);
 }

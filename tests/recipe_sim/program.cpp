@@ -73,6 +73,13 @@ void Program::disconnect() {
   transport_->reset();
 }
 
+void Program::has_sent() {
+  if (!loses_responses_ || !random_.one_in(6)) return;
+  world_.scheduler.after_ns(world_.net.delay_ns() + world_.net.delay_ns(), [this] {
+    if (alive_ && loses_responses_) disconnect();
+  });
+}
+
 void Program::begin(client::Async<void> task) {
   ++tasks_;
   boost::asio::co_spawn(io_, std::move(task), [this](const std::exception_ptr& thrown) {

@@ -34,6 +34,9 @@ class Program {
   void pause(Instant until);
   // The connection breaks.
   void disconnect();
+  // While this is on, the connection breaks shortly after some of its requests.
+  void lose_responses(bool loses) { loses_responses_ = loses; }
+  void has_sent();
   // Goes on with this until it is done.
   void begin(client::Async<void> task);
   // True: something that it has begun is not done.
@@ -65,6 +68,7 @@ class Program {
   sim::Clock clock_;
   bool alive_ = false;
   bool run_wanted_ = false;
+  bool loses_responses_ = false;
   int tasks_ = 0;
   Instant paused_until_;
   std::shared_ptr<ProgramTransport> transport_;

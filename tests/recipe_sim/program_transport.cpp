@@ -56,6 +56,7 @@ void ProgramTransport::send(std::string bytes) {
     port.bytes_arrived(at, bytes);
   });
   later([](const Listener& listener) { listener.sent(); });
+  program_.has_sent();
 }
 
 void ProgramTransport::close() {

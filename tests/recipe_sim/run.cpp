@@ -21,16 +21,23 @@ constexpr int kMostEventsAtOnce = 100'000;  // events
 constexpr int64_t kLongest_ms = 120'000;    // of the faults
 constexpr int64_t kLookEvery_ns = 20'000'000;
 
+Plan plan_of(const RunOptions& options, Random random, const sim::Knobs& servers) {
+  Plan plan = draw_plan(random, servers, options.recipe);
+  plan.vandal = plan.vandal || options.vandal;
+  return plan;
+}
+
 class Run {
  public:
   Run(const RunOptions& options, Random random)
       : machine_(random.next()),
         trace_(options.trace),
         world_(draw_servers(Random(random.next()), options.voters), trace_, Random(random.next())),
-        stage_(world_, draw_plan(Random(random.next()), world_.knobs, options.recipe)),
+        stage_(world_, plan_of(options, Random(random.next()), world_.knobs)),
         vexation_(
             stage_, programs_, [this] { add_program(); }, Random(random.next())),
-        random_(random.next()) {
+        random_(random.next()),
+        loses_responses_(options.lost_responses) {
     world_.mesh = std::make_unique<sim::ElectionMesh>(world_);
     world_.rules = std::make_unique<sim::Rules>(world_);
     for (int server = 1; server <= world_.knobs.servers(); ++server) {
@@ -109,6 +116,7 @@ class Run {
   void add_program() {
     const auto number = static_cast<int>(programs_.size()) + 1;
     programs_.push_back(std::make_unique<Program>(world_, stage_.court, number, Random(random_.next())));
+    programs_.back()->lose_responses(loses_responses_);
     const bool vandal = stage_.plan.vandal && number == 1;
     programs_.back()->start([&](Program& program) {
       for (const std::string& recipe : stage_.plan.recipes) contend(program, stage_, recipe);
@@ -202,6 +210,7 @@ class Run {
   Vexation::Programs programs_;
   Vexation vexation_;
   Random random_;
+  const bool loses_responses_;
   std::unique_ptr<sim::Nemesis> nemesis_;
   int at_once_ = 0;
 };

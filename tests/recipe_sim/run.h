@@ -19,6 +19,8 @@ struct RunOptions {
   std::string recipe;          // only this one; empty: as the seed says
   std::FILE* trace = nullptr;  // where to tell it
   std::FILE* tail = nullptr;   // where to print the last of it when a rule is broken
+  bool vandal = false;         // in every seed
+  bool lost_responses = false;
 };
 
 struct RunResult {
