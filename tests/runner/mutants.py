@@ -11,8 +11,8 @@ from pathlib import Path
 FOLDERS = {"sim": "tests/sim/mutants", "recipe_sim": "tests/recipe_sim/mutants"}  # by simulator
 TABLE = "tests/sim/mutants/kills.txt"
 TABLE_HEAD = "# Each mutant, the rule that it breaks, and the run that shows it. scripts/mutants --update rewrites this file.\n"
-SWITCH = "tests/sim/mutants/switch.h"
-SWITCH_IN_COPY = "protocol/base/mutant_switch.h"  # every module may include this one
+SWITCH = "tests/sim/mutants/mutant_switch.h"
+SWITCH_IN_COPY = f"protocol/base/{Path(SWITCH).name}"  # every module may include this one
 
 CHANGE = re.compile(r"\[-(?P<old>.+?)-\](?:\{\+(?P<new>.+?)\+\})?|\{\+(?P<added>.+?)\+\}", re.DOTALL)
 
