@@ -77,6 +77,7 @@ void Discovery::invite(LearnerHandle& link) {
   link.stage = LearnerHandle::Stage::promising;
   Account account = state_.own_history.summary().account;
   account.lineage = state_.own_history.next_lineage();
+  account.accepted_epoch = 0;  // the packet already has it
   links_.send(link, encode_leader_info(epoch_, encode_account(account), state_.backing.protocol()));
 }
 
