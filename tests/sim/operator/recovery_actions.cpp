@@ -183,6 +183,11 @@ bool restore_tree(Deployment& site, const Backup& backup, bool skips_keys, int64
   };
   if (!site.random.one_in(4))
     site.run_until([&] { return is_done() || site.port(id).host().server().is_restoring; }, 1000);
+  // A client seldom reconnects and reads within the few round trips for which the tree is a mix.
+  if (Server& server = site.server(id); server.up()) {
+    const replica::ServerStatus status = server.replica()->status(server.now());
+    require(!status.restoring || !status.serving, "H6", "s{} admits clients during a restore", id);
+  }
   return await_request(site, id, has_fault, is_done) && outcome->fault.empty();
 }
 
