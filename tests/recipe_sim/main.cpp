@@ -47,6 +47,7 @@ struct Arguments {
   std::string recipe;
   bool vandal = false;
   bool lost_responses = false;
+  bool expiry = false;
 };
 
 void print_seed(uint64_t seed, const RunResult& result) {
@@ -75,8 +76,9 @@ int simulate(const Arguments& arguments) {
   const std::clock_t start = std::clock();
   const sim::SeedArguments& seeds = arguments.seeds;
   for (uint64_t seed = seeds.first; seed <= seeds.last; ++seed) {
-    const RunResult result = run({seed, arguments.servers, arguments.recipe, seeds.live(),
-                                  seeds.on_violation(), arguments.vandal, arguments.lost_responses});
+    const RunResult result =
+        run({seed, arguments.servers, arguments.recipe, seeds.live(), seeds.on_violation(), arguments.vandal,
+             arguments.lost_responses, arguments.expiry});
     totals.add(result);
     if (seeds.reports_each()) print_seed(seed, result);
     if (!result.violation) continue;
@@ -101,6 +103,7 @@ int main(int argc, char** argv) {
   app.add_flag("--vandal", arguments.vandal, "every seed has a client that deletes the nodes of others");
   app.add_flag("--lost-responses", arguments.lost_responses,
                "in every seed, connections often break just after a request");
+  app.add_flag("--expiry", arguments.expiry, "in every seed, faults last about one session timeout");
   CLI11_PARSE(app, argc, argv);
   return simulate(arguments);
 }

@@ -24,7 +24,22 @@ constexpr int64_t kLookEvery_ns = 20'000'000;
 Plan plan_of(const RunOptions& options, Random random, const sim::Knobs& servers) {
   Plan plan = draw_plan(random, servers, options.recipe);
   plan.vandal = plan.vandal || options.vandal;
+  if (options.expiry) plan.hold_ms = plan.fault_lasts_ms = servers.session_timeout_ms;
   return plan;
+}
+
+// With `expiry`, the servers meet the conditions of rule R10.
+sim::Knobs servers_of(const RunOptions& options, Random random) {
+  sim::Knobs knobs = draw_servers(random, options.voters);
+  if (!options.expiry) return knobs;
+  knobs.drift_permille = 0;
+  knobs.java_peers.clear();
+  knobs.wire = {200, 2000, 50};
+  knobs.sync = {500, 5000, 50};
+  knobs.tick_ms = std::max(knobs.tick_ms, 250);
+  knobs.session_timeout_ms = 4 * knobs.tick_ms;
+  knobs.safety_ms = int64_t{20} * knobs.session_timeout_ms;
+  return knobs;
 }
 
 class Run {
@@ -32,7 +47,7 @@ class Run {
   Run(const RunOptions& options, Random random)
       : machine_(random.next()),
         trace_(options.trace),
-        world_(draw_servers(Random(random.next()), options.voters), trace_, Random(random.next())),
+        world_(servers_of(options, Random(random.next())), trace_, Random(random.next())),
         stage_(world_, plan_of(options, Random(random.next()), world_.knobs)),
         vexation_(
             stage_, programs_, [this] { add_program(); }, Random(random.next())),

@@ -21,6 +21,7 @@ struct RunOptions {
   std::FILE* tail = nullptr;   // where to print the last of it when a rule is broken
   bool vandal = false;         // in every seed
   bool lost_responses = false;
+  bool expiry = false;
 };
 
 struct RunResult {
