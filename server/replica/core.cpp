@@ -65,7 +65,7 @@ Core::Core(const ReplicaOptions& given, std::unique_ptr<znode::State> state,
       read_rounds(server, pending, static_cast<uint32_t>(Random(random).next())),
       front_ends({server, machine, engine, pending, read_rounds, activity, given.audit ? &audit : nullptr}),
       leader(leader_options(given), engine, machine.state(), front_ends),
-      learner(engine),
+      learner(engine, options.engine.observer_master_port != 0),
       sessions(options, {server, machine, engine, pending, read_rounds, leader, learner, activity,
                          given.audit ? &audit : nullptr}),
       restore(server, machine.state(), engine, pending, random),
@@ -116,6 +116,7 @@ void Core::take(const zab::Committed& decided, Now now) {
   front_ends.applied(*txn, origin, now);
 
   if (server.is_leader) leader.applied(header);
+  if (type == OpCode::close_session) learner.session_ended(SessionId{header.session_id});
   if (is_restore && (type == OpCode::create_session || type == OpCode::close_session)) {
     server.is_restoring = type == OpCode::create_session;
     front_ends.update(now);

@@ -8,6 +8,7 @@
 #include "protocol/jute/codec.h"
 #include "protocol/quorum/records.h"
 #include "server/replica/api/session_ids.h"
+#include "server/replica/learner/session_sources.h"
 
 namespace paddock::replica {
 namespace {
@@ -79,6 +80,8 @@ void LearnerRequests::submit(const zab::FromLearner& packet, const quorum::Forwa
   // createSession, closeSession and sync ignore the check.
   submission.session_check = check(submission.session, submission.from);
   if (submission.session_check == ErrorCode::ok && moves && *moves != sessions_.moves(submission.session))
+    submission.session_check = ErrorCode::session_moved;
+  if (submission.session_check == ErrorCode::ok && packet.ours && packet.zxid == kMovedSessionZxid)
     submission.session_check = ErrorCode::session_moved;
   if (submission.type == OpCode::create_session) {
     if (const auto created = jute::decoded<client::CreateSessionRequest>(body))

@@ -11,7 +11,7 @@ namespace {
 
 using quorum::PacketType;
 
-constexpr Zxid kNoZxid{-1};  // in REQUEST and REVALIDATE
+constexpr Zxid kNoZxid{-1};  // in REVALIDATE
 
 }  // namespace
 
@@ -39,6 +39,7 @@ const Bytes& RequestEncoder::authinfo_of(const Request& request) {
 void LearnerRole::stop() {
   touches_.reset();
   revalidation_.reset();
+  sources_.reset();
 }
 
 Bytes LearnerRole::send(const Request& request, Now) {
@@ -46,7 +47,8 @@ Bytes LearnerRole::send(const Request& request, Now) {
   if (request.type == client::OpCode::sync) {
     engine_.ask_for_sync({}, data, encoder_.authinfo_of(request));
   } else {
-    engine_.send_to_leader(PacketType::request, kNoZxid, data, encoder_.authinfo_of(request));
+    engine_.send_to_leader(PacketType::request, sources_.request_zxid(request.session, {}), data,
+                           encoder_.authinfo_of(request));
   }
   return data;
 }
@@ -56,6 +58,7 @@ void LearnerRole::answer_ping(Zxid zxid) {
 }
 
 void LearnerRole::revalidate(uint64_t tag, SessionId session, int32_t timeout_ms) {
+  sources_.resumed(session, {});
   engine_.send_to_leader(PacketType::revalidate, kNoZxid, revalidation_.ask(session, {tag, {}}, timeout_ms),
                          Bytes());
 }
@@ -64,6 +67,7 @@ std::optional<LearnerRole::Revalidated> LearnerRole::revalidated(const Bytes& da
   const auto answer = jute::decoded<quorum::SessionValid>(data.view());
   const auto asker = answer ? revalidation_.answered(SessionId{answer->session_id}) : std::nullopt;
   if (!answer || !asker) return std::nullopt;
+  if (!answer->valid) sources_.ended(SessionId{answer->session_id});
   if (asker->observer == LinkId{}) return Revalidated{asker->tag, answer->valid};
   engine_.send_to_learner(asker->observer, PacketType::revalidate, kNoZxid, data);
   return std::nullopt;

@@ -11,6 +11,7 @@
 #include "protocol/base/bytes_pool.h"
 #include "server/replica/learner/observer_requests.h"
 #include "server/replica/learner/revalidation.h"
+#include "server/replica/learner/session_sources.h"
 #include "server/replica/learner/touches.h"
 #include "server/replica/pending/pending_requests.h"
 #include "server/zab/engine.h"
@@ -33,7 +34,7 @@ class RequestEncoder {
 class LearnerRole final : public Route {
  public:
   // `engine` must outlive the role.
-  explicit LearnerRole(zab::Engine& engine) : engine_(engine) {}
+  LearnerRole(zab::Engine& engine, bool is_observer_master) : engine_(engine), sources_(is_observer_master) {}
 
   void stop();
   Bytes send(const Request& request, Now now) override;
@@ -50,6 +51,7 @@ class LearnerRole final : public Route {
   };
   // Takes the leader's answer. Nothing: it is for an observer, or nobody has asked.
   std::optional<Revalidated> revalidated(const Bytes& data);
+  void session_ended(SessionId session) { sources_.ended(session); }
   bool idle() const { return revalidation_.idle(); }
 
  private:
@@ -57,7 +59,8 @@ class LearnerRole final : public Route {
   Touches touches_;
   RequestEncoder encoder_;
   Revalidation revalidation_;
-  ObserverRequests observers_{engine_, touches_, revalidation_};
+  SessionSources sources_;
+  ObserverRequests observers_{engine_, touches_, revalidation_, sources_};
 };
 
 }  // namespace paddock::replica

@@ -10,6 +10,7 @@
 
 #include "protocol/base/time.h"
 #include "server/replica/learner/revalidation.h"
+#include "server/replica/learner/session_sources.h"
 #include "server/replica/learner/touches.h"
 #include "server/zab/engine.h"
 #include "server/zab/ready.h"
@@ -19,8 +20,8 @@ namespace paddock::replica {
 class ObserverRequests {
  public:
   // All must outlive it.
-  ObserverRequests(zab::Engine& engine, Touches& touches, Revalidation& revalidation)
-      : engine_(engine), touches_(touches), revalidation_(revalidation) {}
+  ObserverRequests(zab::Engine& engine, Touches& touches, Revalidation& revalidation, SessionSources& sources)
+      : engine_(engine), touches_(touches), revalidation_(revalidation), sources_(sources) {}
 
   void take(const zab::FromLearner& packet, Now now);
 
@@ -34,6 +35,7 @@ class ObserverRequests {
   zab::Engine& engine_;
   Touches& touches_;
   Revalidation& revalidation_;
+  SessionSources& sources_;
 };
 
 }  // namespace paddock::replica

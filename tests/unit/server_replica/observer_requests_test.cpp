@@ -100,6 +100,21 @@ TEST_CASE("a session moves from one observer to another and to the master, and a
   CHECK(fourth.heard() == Heard{"refused", "closed"});
 }
 
+TEST_CASE("a write from a session's previous server is refused, also among a master and its observer") {
+  Masters ensemble;
+  const bool starts_at_observer = GENERATE(false, true);
+  Member& previous = starts_at_observer ? ensemble.server(4) : ensemble.master_of(4);
+  Member& next = starts_at_observer ? ensemble.master_of(4) : ensemble.server(4);
+  Client left = previous.client();
+  Client moved = next.come(again(left));
+  REQUIRE(moved.heard() == Heard{"session"});
+  left.create("/left-behind");
+  moved.create("/later");
+  ensemble.run();
+  CHECK(moved.heard() == Heard{"1 ok"});
+  CHECK(ensemble.leader().replica().state().tree().find("/left-behind") == znode::kNoNode);
+}
+
 TEST_CASE("an answer to an observer that has gone is nobody's") {
   Masters ensemble;
   Member& master = ensemble.master_of(4);

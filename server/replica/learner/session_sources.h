@@ -1,0 +1,42 @@
+// SessionSources: through which observer, if any, each session was last resumed at an observer master.
+//
+// The leader sees a master and its observers as one learner, so it cannot tell when a session moves among
+// them. A write from the session's previous server could then take effect after later ones. The master marks
+// such a request, and a Paddock leader refuses it with SessionMoved.
+//
+// Owner: LearnerRole. Threads: the loop thread.
+#pragma once
+
+#include <unordered_map>
+
+#include "protocol/base/ids.h"
+
+namespace paddock::replica {
+
+// The mark, in place of -1 as the zxid of a REQUEST. Apache ZooKeeper and Paddock 0.2.0 ignore that field.
+inline constexpr Zxid kMovedSessionZxid{1};
+
+class SessionSources {
+ public:
+  // A learner that is no master records nothing.
+  explicit SessionSources(bool is_master) : is_master_(is_master) {}
+
+  // `source` is the link of an observer, or none for this server's own clients.
+  void resumed(SessionId session, LinkId source) {
+    if (is_master_) sources_[session] = source;
+  }
+  void ended(SessionId session) { sources_.erase(session); }
+  void reset() { sources_.clear(); }
+
+  // Returns the zxid field for a write of `session` that comes from `source`.
+  Zxid request_zxid(SessionId session, LinkId source) const {
+    const auto found = sources_.find(session);
+    return found != sources_.end() && found->second != source ? kMovedSessionZxid : Zxid{-1};
+  }
+
+ private:
+  const bool is_master_;
+  std::unordered_map<SessionId, LinkId> sources_;
+};
+
+}  // namespace paddock::replica
