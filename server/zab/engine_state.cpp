@@ -34,7 +34,7 @@ EngineState::EngineState(const EngineOptions& given, const store::Recovered& rec
 // --- The log
 
 DiskSeq EngineState::enter_epoch(uint32_t epoch) {
-  return disk.enter_epoch(epoch, encode_lineage(own_history.next_lineage()));
+  return disk.enter_epoch(epoch, own_history.encode_for_disk());
 }
 
 void EngineState::look_for_proposals() {

@@ -119,6 +119,7 @@ bool OwnHistory::admit_learner(ServerId learner, bool has_data) {
 // --- The epoch that is being entered
 
 void OwnHistory::begin_epoch(uint32_t epoch, Instant now) {
+  is_next_lineage_written_ = false;
   const Zxid last = disk_.log().appended();
   const uint64_t salt = static_cast<uint64_t>(now.ns) ^ static_cast<uint64_t>(options_.self.value) << 48;
   const uint64_t token = std::max<uint64_t>(1, Random(tokens_.next() ^ salt).next());
@@ -132,6 +133,7 @@ void OwnHistory::begin_epoch(uint32_t epoch, Instant now) {
 }
 
 void OwnHistory::follow_epoch(uint32_t epoch, const std::optional<Account>& leader) {
+  is_next_lineage_written_ = false;
   if (leader && !leader->lineage.marks.empty()) {
     next_lineage_ = leader->lineage;
   } else {
@@ -153,6 +155,11 @@ void OwnHistory::take_voters(const Membership& members) {
   if (next_lineage_.marks.back().token == 0) next_lineage_.voters = without_addresses(members);
 }
 
+std::string OwnHistory::encode_for_disk() {
+  is_next_lineage_written_ = true;
+  return encode_lineage(next_lineage_);
+}
+
 // --- It is current on the disk
 
 void OwnHistory::entered() {
@@ -170,7 +177,7 @@ void OwnHistory::regained_vote() {
 void OwnHistory::catch_up_with_disk() {
   const auto& marks = next_lineage_.marks;
   const bool is_current = !marks.empty() && marks.back().epoch == disk_.epochs().current;
-  if (is_current && !(lineage_ == next_lineage_)) entered();
+  if (is_next_lineage_written_ && is_current && !(lineage_ == next_lineage_)) entered();
 }
 
 void OwnHistory::note_who_served_last() {

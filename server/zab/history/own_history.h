@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <optional>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "protocol/base/ids.h"
@@ -71,6 +72,8 @@ class OwnHistory {
   // The leader's configuration, which names the voters if the leader has said nothing of its history.
   void take_voters(const Membership& members);
   const Lineage& next_lineage() const { return next_lineage_; }
+  // The caller writes the result with the epoch.
+  std::string encode_for_disk();
 
   // --- It is current on the disk.
   void entered();
@@ -96,6 +99,8 @@ class OwnHistory {
   bool copied_;
   Lineage lineage_;
   Lineage next_lineage_;
+  // The disk's epoch does not show this: a copied directory may have had the leader's epoch all along.
+  bool is_next_lineage_written_ = false;
   std::set<ServerId> about_to_skip_;
   std::set<ServerId> began_without_;
   std::set<ServerId> admitted_;  // since then

@@ -55,6 +55,21 @@ TEST_CASE("a server remembers its own promises, and not those of the server whos
   CHECK(copy.history.may_have_lost_promises());
 }
 
+TEST_CASE("a copy of the leader's epoch remains a copy if its recovery ends before it has stored that epoch") {
+  store::Recovered recovered = after_serving(kElsewhere);
+  recovered.copied = true;
+  OwnServer server(recovered);
+  server.history.follow_epoch(3, OwnServer(after_serving(kElsewhere)).history.summary().account);
+  server.history.catch_up_with_disk();
+  CHECK(server.history.summary().copied);
+  CHECK_FALSE(server.history.summary().remembers);
+
+  server.disk.enter_epoch(3, server.history.encode_for_disk());
+  server.history.catch_up_with_disk();
+  CHECK_FALSE(server.history.summary().copied);
+  CHECK(server.history.summary().remembers);
+}
+
 TEST_CASE("a new directory has promised nothing, so it has lost nothing") {
   const OwnServer server(store::Recovered{});
   CHECK(server.history.is_blank());
