@@ -84,6 +84,7 @@ void RoleCycle::note_epoch_in_use() {
   if (epoch && epoch != told_epoch_) {
     state_.own_history.saw_in_use(*epoch);
     state_.commit_guard.clear();
+    failed_joins_.clear();
     election_.epoch_in_use(*epoch);
     tell_observers();
   }
@@ -226,7 +227,11 @@ void RoleCycle::exclude_failed_leader() {
   // The leader's initLimit begins earlier than this server's, and may end the attempt first.
   const int64_t long_ms =
       std::min({ExcludedCandidates::kFirstConnectTimeoutMs, limits.connect_ms, limits.init_ms / 2});
-  if (waited_ms >= long_ms || back_off_ms > 0) election_.exclude_leader(waited_ms + back_off_ms, now_);
+  // A candidate that does not hear its voters keeps starting new rounds, which ends each attempt at once.
+  constexpr int kRepeatedJoins = 5;
+  const bool fails_repeatedly = ++failed_joins_[learning_->leader()] >= kRepeatedJoins;
+  if (waited_ms >= long_ms || back_off_ms > 0 || fails_repeatedly)
+    election_.exclude_leader(waited_ms + back_off_ms, now_);
 }
 
 void RoleCycle::stop() {

@@ -388,6 +388,11 @@ struct Election::Impl {
     if (counts_self && ballot.vote.round == round) {
       ballots.record(from, {ballot.vote, ballot.state, false});
       if (join_if_quorum(ballots, ballot, ballots.agreeing_with(ballot))) return;
+      // Our candidate has counted this server, and may have voters that this server cannot hear.
+      if (from == vote.leader && ballot.state == PeerState::leading && ballot.vote == vote) {
+        was_elector = true;
+        return decide(vote, ballots.agreeing_with(ballot));
+      }
     }
     roles.record(from, ballot);
     // A leader that lacks only this server has its quorum with it. Java waits for a quorum of others, so that
