@@ -62,9 +62,10 @@ class DiskState {
   DiskSeq fence() { return queue_.add(store::Fence{}); }
 
   DiskSeq accept_epoch(uint32_t epoch) { return write_epochs({epoch, asked_.current}); }
-  // `lineage`: encoded, of the history that the epoch goes on with.
+  // `lineage`: encoded, of the history that the epoch goes on with. The epoch may be the current one, as for
+  // a copied directory, which is no copy afterwards.
   DiskSeq enter_epoch(uint32_t epoch, std::string lineage) {
-    return write_epochs({std::max(asked_.accepted, epoch), epoch}, std::move(lineage));
+    return write_epochs({std::max(asked_.accepted, epoch), epoch}, std::move(lineage), true);
   }
   // Of the history that is there already.
   DiskSeq note_lineage(std::string lineage) { return write_epochs(asked_, std::move(lineage)); }
@@ -99,8 +100,7 @@ class DiskState {
   static constexpr size_t kMarkBytes = 1 << 20;
   static constexpr size_t kMaxMarks = 128;
 
-  DiskSeq write_epochs(store::Epochs epochs, std::string lineage = {}) {
-    const bool enters = epochs.current > asked_.current;
+  DiskSeq write_epochs(store::Epochs epochs, std::string lineage = {}, bool enters = false) {
     PADDOCK_CHECK(epochs.accepted >= asked_.accepted && epochs.current >= asked_.current,
                   "epochs {}/{} asked for behind {}/{}", epochs.accepted, epochs.current, asked_.accepted,
                   asked_.current);
