@@ -230,6 +230,7 @@ void RoleCycle::exclude_failed_leader() {
   // A candidate that does not hear its voters keeps starting new rounds, which ends each attempt at once.
   constexpr int kRepeatedJoins = 5;
   const bool fails_repeatedly = ++failed_joins_[learning_->leader()] >= kRepeatedJoins;
+  if (fails_repeatedly) failed_joins_.erase(learning_->leader());
   if (waited_ms >= long_ms || back_off_ms > 0 || fails_repeatedly)
     election_.exclude_leader(waited_ms + back_off_ms, now_);
 }

@@ -120,7 +120,7 @@ class RoleCycle {
   Instant rests_until_;
   Instant connects_from_;        // the learner's first attempt, after its back-off
   bool is_handed_over_ = false;  // the last role has ended with a leadership transfer
-  std::map<ServerId, int> failed_joins_;  // for each leader, since this server last served
+  std::map<ServerId, int> failed_joins_;  // for each leader, until it is excluded or this server serves
   std::optional<uint32_t> told_epoch_;  // to the election
   uint64_t told_revision_ = 0;          // of the configurations
   int64_t peers_version_ = 0;           // of the latest configuration at the last tell_peers()

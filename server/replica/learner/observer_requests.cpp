@@ -42,7 +42,7 @@ bool ObserverRequests::request(const zab::FromLearner& packet) {
   if (type == OpCode::sync) {
     engine_.ask_for_sync(packet.link, packet.data, packet.authinfo);
   } else {
-    const Zxid zxid = sources_.request_zxid(SessionId{head.session_id}, packet.link);
+    const Zxid zxid = sources_.request_zxid(SessionId{head.session_id}, packet.learner);
     engine_.send_to_leader(packet.type, zxid, packet.data, packet.authinfo);
   }
   return true;
@@ -51,7 +51,7 @@ bool ObserverRequests::request(const zab::FromLearner& packet) {
 bool ObserverRequests::revalidate(const zab::FromLearner& packet) {
   const auto asked = jute::decoded<quorum::SessionTimeout>(packet.data.view());
   if (!asked) return false;
-  sources_.resumed(SessionId{asked->session_id}, packet.link);
+  sources_.resumed(SessionId{asked->session_id}, packet.learner);
   const Bytes data = revalidation_.ask(SessionId{asked->session_id}, {{}, packet.link}, asked->timeout_ms);
   engine_.send_to_leader(packet.type, packet.zxid, data, Bytes());
   return true;

@@ -7,6 +7,7 @@
 // Owner: LearnerRole. Threads: the loop thread.
 #pragma once
 
+#include <optional>
 #include <unordered_map>
 
 #include "protocol/base/ids.h"
@@ -18,25 +19,28 @@ inline constexpr Zxid kMovedSessionZxid{1};
 
 class SessionSources {
  public:
+  // An observer, or nothing for this server's own clients. Not a link, because an observer keeps its clients
+  // when it reconnects in a later epoch.
+  using Source = std::optional<ServerId>;
+
   // A learner that is no master records nothing.
   explicit SessionSources(bool is_master) : is_master_(is_master) {}
 
-  // `source` is the link of an observer, or none for this server's own clients.
-  void resumed(SessionId session, LinkId source) {
+  void resumed(SessionId session, Source source) {
     if (is_master_) sources_[session] = source;
   }
   void ended(SessionId session) { sources_.erase(session); }
   void reset() { sources_.clear(); }
 
   // Returns the zxid field for a write of `session` that comes from `source`.
-  Zxid request_zxid(SessionId session, LinkId source) const {
+  Zxid request_zxid(SessionId session, Source source) const {
     const auto found = sources_.find(session);
     return found != sources_.end() && found->second != source ? kMovedSessionZxid : Zxid{-1};
   }
 
  private:
   const bool is_master_;
-  std::unordered_map<SessionId, LinkId> sources_;
+  std::unordered_map<SessionId, Source> sources_;
 };
 
 }  // namespace paddock::replica

@@ -163,6 +163,7 @@ std::string OwnHistory::encode_for_disk() {
 // --- It is current on the disk
 
 void OwnHistory::entered() {
+  is_next_lineage_written_ = false;
   lineage_ = next_lineage_;
   copied_ = false;
   knows_members_ = true;  // a leader's history is refused as long as its configuration cannot be read
@@ -177,7 +178,7 @@ void OwnHistory::regained_vote() {
 void OwnHistory::catch_up_with_disk() {
   const auto& marks = next_lineage_.marks;
   const bool is_current = !marks.empty() && marks.back().epoch == disk_.epochs().current;
-  if (is_next_lineage_written_ && is_current && !(lineage_ == next_lineage_)) entered();
+  if (is_next_lineage_written_ && is_current) entered();
 }
 
 void OwnHistory::note_who_served_last() {
