@@ -93,7 +93,9 @@ class AllClear(AdminCase):
     def test_apache_followers_are_healthy_before_the_first_write_of_an_epoch(self):
         ensemble = self.ensemble(2, {"localSessionsEnabled": "true"}, kinds=["apache"] * 2)
         ports = ",127.0.0.1:".join(str(member.port) for member in ensemble.start())
-        ensemble.wait_for("a healthy ensemble", lambda: not in_shell(ports))
+        # Without a transaction there is no digest to compare, which is only a note.
+        ensemble.wait_for("a healthy ensemble", lambda: in_shell(ports) == {("unexamined", 1), ("unexamined", 2)})
+        self.assertEqual({finding["severity"] for row in rows(ports) for finding in row["findings"]}, {"info"})
 
     def with_tls(self, ensemble, keys):
         """Adds a TLS port to each server, and returns the shell's options."""
