@@ -257,6 +257,7 @@ const char* EtcdClients::pending_calls() {
   note_responses();
   if (!open_calls_.empty()) return "a call does not end";
   if (!std::ranges::all_of(history_.snapshots, &Exchange::is_over)) return "a snapshot does not end";
+  if (!std::ranges::all_of(history_.hashes, &Exchange::is_over)) return "a hash does not end";
   const auto is_answered = [](const etcd::testing::KeepAliveCall& call) {
     return call.exchange->is_over || call.exchange->messages.size() >= call.renewals.size();
   };
