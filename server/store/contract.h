@@ -43,7 +43,7 @@ struct WriteEpochs {
   Epochs epochs;
   std::string lineage =
       {};  // to be known with this current epoch (server/zab/history/lineage.h); empty: no other one
-  bool enters = false;  // the current epoch is a later one, whose initial history is held now
+  bool enters = false;  // the leader's history of the current epoch is now held, even by a copy
 };
 // All earlier work of a role has ended: the fence of the rule "FIFO is explicit".
 struct Fence {
