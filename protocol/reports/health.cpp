@@ -10,6 +10,7 @@
 #include <set>
 #include <utility>
 
+#include "protocol/reports/replica_comparison.h"
 #include "protocol/reports/voters.h"
 
 namespace paddock::reports {
@@ -463,7 +464,7 @@ void compare(const ServerReport& report, const Baseline& baseline, size_t server
 
 // A server that does not serve reports no version. Paddock's response then has the lines of `srvr more`.
 bool runs_apache(const ServerReport& report) {
-  if (!report.version.empty()) return report.version.find("-paddock-") == std::string::npos;
+  if (!report.version.empty()) return !runs_paddock(report);
   return report.instance.empty() && report.error.find("not currently serving") != std::string::npos;
 }
 
