@@ -41,7 +41,7 @@ enum class OpenFor { serving, exporting };
 Result<OpenedStore> open_store(Env& env, const StoreOptions& options, znode::State& state,
                                OpenFor purpose = OpenFor::serving, const std::string& name = "paddock");
 
-// What a start would do with ZooKeeper's files beside the data of a server that has run: its fault, or a line
+// Predicts how a start treats ZooKeeper's files beside this server's data. Returns its fault, or a line
 // for the operator, or nothing. If there are such files, it recovers the data through `scratch`, whose
 // changes must not reach the disk.
 Result<std::string> foresee_java_data(Env& scratch, const StoreOptions& options, const znode::Options& tree);

@@ -149,7 +149,7 @@ std::string EtcdMemberDir::how_to_continue() const {
 }
 
 Status EtcdMemberDir::inspect() {
-  // What cannot be read must not pass for removed.
+  // An unreadable file must not count as removed.
   for (const std::string& name : {place_.data_dir, place_.log_dir, path("member"), path("member/snap"),
                                   path("member/wal"), path(kMemberDatabase)}) {
     std::error_code unknown;
