@@ -25,6 +25,8 @@ class Archive(unittest.TestCase):
     build: Path
 
     def test_it_resolves_all_symbols_without_a_newer_glibc_or_the_machines_libstdcxx(self):
+        (self.build / "packages").mkdir(exist_ok=True)
+        (self.build / "packages/paddock-0.1.0-linux-x86_64.tar.gz").touch()  # the script must replace an earlier release's archive
         output(TOP / "scripts/package", "tar", env=os.environ | {"PADDOCK_BUILD": str(self.build)})
         [archive] = (self.build / "packages").glob("*.tar.gz")
         root = Path(self.enterContext(tempfile.TemporaryDirectory()))
