@@ -72,8 +72,9 @@ void add_repeated_option(CLI::App& app, const char* name, const char* value, con
 }
 
 void declare_check_options(CLI::App& app, ServiceLine& line) {
-  constexpr config::DurationRule kCheckTime{.min_ms = 10};
-  constexpr int32_t kMostAttempts = 1'000'000;
+  // Static, because the callbacks run after this function has returned.
+  static constexpr config::DurationRule kCheckTime{.min_ms = 10};
+  static constexpr int32_t kMostAttempts = 1'000'000;
   recipes::HealthCheck& schedule = line.schedule;
   add_repeated_option(app, "--check-http", "URL", "check that GET returns a status from 200 to 299",
                       line.urls);
