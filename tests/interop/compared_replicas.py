@@ -43,7 +43,8 @@ class ComparedReplicas(MixedCase):
             if admin_port:
                 member.settings |= {"admin.enableServer": "true", "admin.serverAddress": member.address[0],
                                     "admin.serverPort": admin_port}
-        self.ensemble.start()
+        # A server that joins an established quorum gets a snapshot, so server 1 must be part of the first quorum.
+        self.ensemble.start(1, 3).start(2)
         self.assertEqual(self.ensemble[1].mode(), "follower")
 
     def health(self, *options):
