@@ -49,13 +49,13 @@ Async<void> rejected_own_node(ClientPtr zk) {
   co_await have_node(zk, {.path = "/a", .data = "", .may_replace = nullptr});
 }
 Async<void> rejected_line_options(ClientPtr zk) {
-  co_await stand_in_line(zk, {.directory = "/a", .data = "", .on_data = nullptr}, {});
+  const auto held = co_await stand_in_line(zk, {.directory = "/a", .data = "", .on_data = nullptr}, {});
 }
 Async<void> rejected_lock_options(ClientPtr zk) {
-  co_await Lock(zk, "/a", {.identifier = "ann"}).acquire();
+  const auto held = co_await Lock(zk, "/a", {.identifier = "ann"}).acquire();
 }
 Async<void> rejected_semaphore_options(ClientPtr zk) {
-  co_await Semaphore(zk, "/a", 2, {.identifier = "ann"}).acquire();
+  const auto held = co_await Semaphore(zk, "/a", 2, {.identifier = "ann"}).acquire();
 }
 Async<void> rejected_lease_options(ClientPtr zk) {
   co_await Lease(zk, "/a", 1000, {.identifier = "ann"}).obtain();
