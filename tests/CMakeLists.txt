@@ -72,9 +72,9 @@ function(paddock_skipped_test name reason)
   set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 LABELS quick)
 endfunction()
 
-# The commit of the previous release, 0.2.0. The upgrade tests run its programs, and CI runs clang-tidy on the files that differ
+# The commit of the previous release, 0.3.0. The upgrade tests run its programs, and CI runs clang-tidy on the files that differ
 # from it. tests/runner/prepare reads this line too.
-set(PADDOCK_PREVIOUS_RELEASE 47e5ec51)
+set(PADDOCK_PREVIOUS_RELEASE db3e30b7)
 
 add_subdirectory(unit)
 foreach(part scenarios model sim recipe_sim compat admin console discovery interop process formats etcd recipes facade shell install manual packages fuzz)
