@@ -70,6 +70,8 @@ LocalSummary LocalIdentity::summary() const {
     }
   }
   const bool has_own_promises = has_promises(log.state);
+  const bool has_kept = log.state == LogSummary::State::intact && has_own_promises && !is_copy_;
+  log.promises = has_kept ? LogSummary::Promises::kept : LogSummary::Promises::lost;
   return {std::move(log), has_own_promises,
           may_bootstrap_, knows_members_ || context_.is_standalone(),
           is_copy_,       context_.options.asks_before_bootstrap};

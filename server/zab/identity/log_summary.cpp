@@ -144,10 +144,10 @@ std::string encode_log_summary(const LogSummary& log) {
   writer.write_long(log.position.zxid.value);
   writer.write_int(static_cast<int32_t>(log.established_epoch));
   writer.write_raw(encode_lineage(log.lineage));
-  // Paddock 0.1.0 ignores the bytes after the lineage, and 0.2.0 those after the configuration.
-  const bool has_epoch = log.accepted_epoch != 0;
-  if (!log.pending_config.empty() || has_epoch) writer.write_buffer(log.pending_config);
-  if (has_epoch) writer.write_int(static_cast<int32_t>(log.accepted_epoch));
+  // Each release ignores the fields that it does not know.
+  writer.write_buffer(log.pending_config);
+  writer.write_int(static_cast<int32_t>(log.accepted_epoch));
+  writer.write_byte(static_cast<uint8_t>(log.promises));
   return bytes;
 }
 
@@ -165,6 +165,7 @@ std::optional<LogSummary> decode_log_summary(std::string_view bytes) {
   log.lineage = read_lineage(reader);
   if (reader.ok() && reader.remaining() > 0) log.pending_config = reader.read_buffer().view();
   if (reader.ok() && reader.remaining() > 0) log.accepted_epoch = static_cast<uint32_t>(reader.read_int());
+  if (reader.ok() && reader.remaining() > 0) log.promises = LogSummary::Promises{reader.read_byte()};
   return log;
 }
 

@@ -1,5 +1,5 @@
-// LogSummary: what a server reports about its data. It is appended to notifications and to LEADERINFO, where
-// Apache ZooKeeper ignores it (docs/protocol/quorum.md section 18).
+// LogSummary: what a server reports about its data. It is appended to notifications, LEADERINFO and
+// ACKEPOCH, where Apache ZooKeeper ignores it (docs/protocol/quorum.md section 18).
 #pragma once
 
 #include <cstdint>
@@ -24,6 +24,11 @@ struct LogSummary {
     intact,   // the data of a cluster
     damaged,  // an unknown part of the data is lost
   };
+  enum class Promises : uint8_t {
+    unreported,  // by Apache ZooKeeper, and by Paddock up to 0.3.0
+    kept,        // the data is intact and no copy, so it includes all that the server has acknowledged
+    lost,        // the directory is empty, damaged or a copy
+  };
 
   State state = State::intact;
   Zxid committed;  // the last transaction that is known to be committed
@@ -33,6 +38,7 @@ struct LogSummary {
   // Only in notifications, until the sender serves: the text of a configuration that is pending in its log.
   std::string pending_config = {};
   uint32_t accepted_epoch = 0;  // 0: it equals the current epoch, or the sender does not report it
+  Promises promises = Promises::unreported;
   friend bool operator==(const LogSummary&, const LogSummary&) = default;
 };
 

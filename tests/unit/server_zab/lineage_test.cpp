@@ -136,28 +136,24 @@ TEST_CASE("a history that went on without what is committed is another one") {
   }
 }
 
-TEST_CASE("a pending configuration follows the bytes that Paddock 0.1.0 reads of an account") {
-  const LogSummary plain = account(Zxid::of(2, 5), {{2, 20, Zxid::of(1, 3)}});
-  LogSummary pending = plain;
-  pending.pending_config = "server.1=a:1:2:participant\nversion=200000006";
-  const std::string bytes = encode_log_summary(pending);
-  CHECK(decode_log_summary(bytes) == pending);
-  REQUIRE(bytes.starts_with(encode_log_summary(plain)));
-  for (size_t size = encode_log_summary(plain).size(); size < bytes.size(); ++size)
-    CHECK(decode_log_summary(bytes.substr(0, size)) == plain);
-}
-
-TEST_CASE("the accepted epoch follows the bytes that Paddock 0.2.0 reads of an account") {
-  LogSummary earlier = account(Zxid::of(2, 5), {{2, 20, Zxid::of(1, 3)}});
-  const bool has_pending_config = GENERATE(false, true);
-  if (has_pending_config) earlier.pending_config = "server.1=a:1:2:participant\nversion=200000006";
-  LogSummary later = earlier;
-  later.accepted_epoch = 3;
-  const std::string bytes = encode_log_summary(later);
-  CHECK(decode_log_summary(bytes) == later);
-  REQUIRE(bytes.starts_with(encode_log_summary(earlier)));
-  for (size_t size = encode_log_summary(earlier).size(); size < bytes.size(); ++size)
-    CHECK(decode_log_summary(bytes.substr(0, size)) == earlier);
+TEST_CASE("the shorter log summaries of earlier releases are read without the later fields") {
+  LogSummary log = account(Zxid::of(2, 5), {{2, 20, Zxid::of(1, 3)}});
+  log.pending_config = "server.1=a:1:2:participant\nversion=200000006";
+  log.accepted_epoch = 3;
+  log.promises = LogSummary::Promises::kept;
+  std::string bytes = encode_log_summary(log);
+  CHECK(decode_log_summary(bytes) == log);
+  const auto remove_last_field = [&](size_t size) {
+    for (size_t removed = 0; removed < size; ++removed) {
+      bytes.pop_back();
+      CHECK(decode_log_summary(bytes) == log);
+    }
+  };
+  log.promises = LogSummary::Promises::unreported;  // 0.3.0
+  remove_last_field(1);
+  log.accepted_epoch = 0;  // 0.2.0
+  remove_last_field(4);
+  remove_last_field(4 + std::exchange(log.pending_config, {}).size());  // 0.1.0
 }
 
 TEST_CASE("an account is read as it was written, and what others say behind a vote is none") {
