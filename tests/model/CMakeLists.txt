@@ -9,8 +9,8 @@ function(paddock_model_test name)
   set_tests_properties(${name} PROPERTIES LABELS model SKIP_RETURN_CODE 77 TIMEOUT 7200 RESOURCE_LOCK model)
 endfunction()
 
-paddock_model_test(model three_voters three_voters_and_a_copy joining_voter)
-paddock_model_test(model_switches "without_*" five_voters_lose_a_write)
+paddock_model_test(model three_voters three_voters_and_a_copy joining_voter two_voters two_voters_and_a_copy four_voters)
+paddock_model_test(model_switches "without_*")
 paddock_model_test(model_long "long_*")
 
 add_test(NAME model_runner COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/test_check.py")

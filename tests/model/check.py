@@ -4,7 +4,7 @@
   check.py --list
   check.py three_voters 'without_*'         runs the searches with these names
   check.py three_voters --set epochs=4      changes a bound
-  check.py five_voters_lose_a_write --rewrite     stores the trace that a search finds
+  check.py without_joined_first --rewrite   stores the trace that a search finds
 """
 import argparse
 import dataclasses
@@ -30,14 +30,15 @@ class Search:
     """The bounds of one search. zab.pml explains them."""
     old: str = "123"  # the voters
     new: str = ""  # the voters after the reconfiguration; empty: there is none
+    listed: str = ""  # the servers whose files an operator changes instead
     epochs: int = 2
     writes: int = 1
     wipes: int = 0
     copies: int = 0
     without: str = ""
-    confirm_promises: int = 0
     finds: str = ""  # the violation that the search must find; empty: it must be exhaustive and find none
     stores_trace: bool = False
+    is_deep: bool = False  # breadth first would need millions of states to find the violation
     depth: int = 100_000
     memory_mib: int = 6000
 
@@ -47,7 +48,7 @@ class Search:
 
         values = {"SERVERS": max(self.old + self.new), "OLD": bits(self.old), "NEW": bits(self.new or self.old),
                   "EPOCHS": self.epochs, "WRITES": self.writes, "WIPES": self.wipes, "COPIES": self.copies,
-                  "WITHOUT": self.without or 0, "CONFIRM_PROMISES": self.confirm_promises,
+                  "WITHOUT": self.without or 0, "LISTED": bits(self.listed),
                   "LOSSES_ONLY": int(self.finds == LOSS)}
         return [f"-D{name}={value}" for name, value in values.items()]
 
@@ -55,11 +56,13 @@ class Search:
         """The model's bit fields would silently wrap beyond these."""
         if not (2 <= self.epochs <= 4 and 1 <= self.writes <= 3 and max(self.old + self.new) <= "5"):
             raise ValueError("the model has room for 2 to 4 epochs, 1 to 3 writes and 5 servers")
-        if self.copies > 1 or (self.copies and self.wipes):
+        if self.copies > 1 or (self.copies and self.wipes and len(self.old) == 3):
             raise ValueError("a copy must be the only disk fault, or every disk that holds a write could be lost")
+        if self.copies and self.listed:
+            raise ValueError("a copy knows nothing of changed files")
 
 
-REPLACE = {"new": "124", "confirm_promises": 1}
+REPLACE = {"new": "124"}
 
 # The smallest bounds within which each rule is needed. Every violation must disappear with the rule.
 RULES = {
@@ -72,7 +75,7 @@ RULES = {
     "NO_HOLES": Search(writes=2),
     "NOTHING_UNCOMMITTED": Search(epochs=3),
     "FOLLOWER_COMMIT": Search(),
-    "TWO_ARE_A_QUORUM": Search(old="12345", confirm_promises=1),
+    "TWO_ARE_A_QUORUM": Search(old="12345"),
     "SYNC_COVERS_ANNOUNCED": Search(),
     "RECOVERY_COVERS_ANNOUNCED": Search(wipes=1),
     "FORGOTTEN_PROMISES": Search(wipes=1),
@@ -83,11 +86,18 @@ RULES = {
     "LEADERS_DO_NOT_REPORT": Search(copies=1, finds=LOSS),
     "REPORTS_ARE_REPEATED": Search(copies=1, finds=LOSS),
     "RECONFIG_OUTDATES_REPORTS": Search(copies=1, finds=LOSS, **REPLACE),
-    "REPORT_PROMISES": Search(copies=1, finds="one_leader_per_epoch", **REPLACE),
+    "REPORT_PROMISES": Search(copies=1, finds="one_leader_per_epoch", is_deep=True, **REPLACE),
     "BOTH_QUORUMS": Search(writes=2, **REPLACE),
     "COMMIT_NEEDS_BOTH": Search(**REPLACE),
     "PENDING_VOTERS_TAKE_PART": Search(writes=2, wipes=1, finds=LOSS, stores_trace=True, **REPLACE),
     "AHEAD_ONLY_IF_UNCOMMITTED": Search(writes=2, **REPLACE),
+    "TRUE_POSITIONS": Search(finds=LOSS),
+    "JOINED_FIRST": Search(old="12345", wipes=1, finds=LOSS, stores_trace=True),
+    "FOLLOWERS_DO_NOT_REPORT": Search(copies=1, is_deep=True, **REPLACE),
+    "INTACT_VOTERS_DECIDE": Search(wipes=1, finds=LOSS, stores_trace=True),
+    "COPIES_ARE_NOT_INTACT": Search(old="12", wipes=1, copies=1, finds=LOSS, stores_trace=True),
+    "SUPPORTERS_JOIN_FIRST": Search(epochs=4, wipes=1),
+    "PREVIOUS_VOTERS": Search(new="45", listed="12345", finds=LOSS, stores_trace=True),
 }
 
 SEARCHES = {
@@ -97,16 +107,19 @@ SEARCHES = {
     "long_replaced_voter": Search(new="124", epochs=3, writes=2),
     "long_replaced_voter_and_a_wipe": Search(epochs=3, writes=2, wipes=1, **REPLACE),
     "long_replaced_voter_and_a_copy": Search(copies=1, **REPLACE),
-    # confirm_promises changes nothing before a disk is lost, so this includes the engine's rules without disk faults.
-    "long_five_voters": Search(old="12345", epochs=3, writes=3, wipes=1, confirm_promises=1),
-    # The exceptions that docs/failure-model.md admits.
-    "long_replaced_voter_loses_a_write": Search(new="124", writes=2, wipes=1, finds=LOSS, stores_trace=True),
-    "five_voters_lose_a_write": Search(old="12345", wipes=1, finds=LOSS, stores_trace=True),
+    "long_removed_voter": Search(old="1234", new="123", epochs=3, writes=2, wipes=1),
+    "long_five_voters": Search(old="12345", epochs=3, writes=2, wipes=1),
+    # Empty voters support intact ones. No number of wiped disks loses a write then, although it can stop all progress.
+    "two_voters": Search(old="12", epochs=4, writes=3, wipes=3),
+    "two_voters_and_a_copy": Search(old="12", epochs=4, writes=2, wipes=1, copies=1),
+    "four_voters": Search(old="1234", epochs=3, writes=1, wipes=2),
+    "long_four_voters_and_a_copy": Search(old="1234", wipes=1, copies=1),
+    # An operator changes the voters in the files.
+    "long_halved_voters": Search(old="1234", new="12", listed="12", epochs=3, writes=2, wipes=1),
+    "long_exchanged_roles": Search(new="45", listed="12345", epochs=3, wipes=1),
     **{f"without_{rule.lower()}": dataclasses.replace(search, without=rule, finds=search.finds or ANY)
        for rule, search in RULES.items()},
 }
-# This violation takes ten million states to find, which is too much for CI.
-SEARCHES["long_without_report_promises"] = SEARCHES.pop("without_report_promises")
 
 
 @dataclasses.dataclass
@@ -143,7 +156,7 @@ def run(search):
         # -o2: SPIN must not remove `name`, which only traces read, from the state.
         call("spin", *search.definitions(), "-o2", "-a", MODEL.name)
         # Breadth first finds the shortest trace, and ends before an optimizer would.
-        mode = ["-O0", "-DBFS"] if search.finds else ["-O1"]
+        mode = ["-O0", "-DBFS"] if search.finds and not search.is_deep else ["-O1"]
         call("gcc", *mode, "-w", "-DSAFETY", "-DNOREDUCE", "-DNOFAIR", f"-DMEMLIM={search.memory_mib}", "-o", "pan", "pan.c")
         done = call("./pan", "-n", f"-m{search.depth}", "-w22" if search.finds else "-w24", check=False)
         result = read_result(done.stdout, done.returncode)

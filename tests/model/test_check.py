@@ -47,8 +47,7 @@ class Verdicts(unittest.TestCase):
         for rule, small in check.RULES.items():
             with self.subTest(rule):
                 self.assertTrue(any(
-                    (large.old, large.new) == (small.old, small.new)
-                    and large.confirm_promises <= small.confirm_promises
+                    (large.old, large.new, large.listed) == (small.old, small.new, small.listed)
                     and all(getattr(large, bound) >= getattr(small, bound) for bound in ("epochs", "writes", "wipes", "copies"))
                     for large in exhaustive))
 

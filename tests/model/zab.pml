@@ -1,6 +1,6 @@
 /*
  * The safety core of Paddock's ZAB: discovery, synchronization, broadcast and follower commit, with crashes,
- * lost links, wiped and copied directories, and one reconfiguration. check.py runs SPIN on it.
+ * lost links, wiped and copied directories, and one change of the voters. check.py runs SPIN on it.
  * docs/internals/model.md explains the abstractions, and docs/internals/rules.md the rules.
  *
  * A step is one exchange between a server and a leader. There are no timers and no elections: any server may
@@ -11,13 +11,14 @@
 
 /* ---- Bounds: check.py defines these for each configuration.
  *
- * SERVERS          3 to 5
+ * SERVERS          2 to 5
  * OLD, NEW         the voters before and after the reconfiguration, one bit for each server; equal: none
+ * LISTED           0: the change is a reconfiguration. Otherwise an operator edits the files of these servers,
+ *                  which are the new voters and the former ones that observe. The others keep the old files.
  * EPOCHS           the last epoch, up to 4; epoch 1 is established at the start
  * WRITES           the number of proposals, up to 3; the reconfiguration is one of them
  * WIPES, COPIES    how often a disk is wiped, and whether one is replaced by an older copy of itself
  * WITHOUT          the rule that is switched off, or 0
- * CONFIRM_PROMISES 1 adds a rule that the engine does not have; see lose_disk()
  * LOSSES_ONLY      1 continues after other violations, to find a trace that loses a write
  */
 
@@ -48,6 +49,13 @@
 #define COMMIT_NEEDS_BOTH         23  /*   so does the reconfiguration, and every proposal after it */
 #define PENDING_VOTERS_TAKE_PART  24  /* a wiped server that only the new configuration lists does not vote */
 #define AHEAD_ONLY_IF_UNCOMMITTED 25  /*   a new voter may be ahead only of an uncommitted reconfiguration */
+#define TRUE_POSITIONS            26  /* a promise that counts never hides the server's log */
+#define JOINED_FIRST              27  /* promises count together only if all had joined before the first one */
+#define FOLLOWERS_DO_NOT_REPORT   28  /*   a voter that has joined a candidate does not report to a copy */
+#define INTACT_VOTERS_DECIDE      29  /* empty voters count only beside intact ones that intersect every quorum */
+#define COPIES_ARE_NOT_INTACT     30  /*   a copy is not one of those */
+#define SUPPORTERS_JOIN_FIRST     31  /*   an empty voter that has joined later needs the usual proof */
+#define PREVIOUS_VOTERS           32  /*   after a change of the files, they intersect the previous quorums too */
 
 #define rule(name) (WITHOUT != name)
 
@@ -69,6 +77,7 @@
 #define OLD_ONLY 0
 #define BOTH     1
 #define NEW_ONLY 2
+#define CHANGED  3  /* the files list the new voters, and the data is that of the old ones */
 
 /* The report of a voter at the server that has started from a copy. */
 #define UNHEARD  0
@@ -85,9 +94,10 @@ typedef Server {
   unsigned current   : 3;
   unsigned log       : 3;
   unsigned directory : 2;
+  unsigned has_moved : 1;  /* its current epoch was led with the changed files */
   /* In memory */
   unsigned role      : 3;
-  unsigned term      : 3;  /* that it leads or follows */
+  unsigned term      : 3;  /* that it leads or follows; if it is LOOKING, the one that it has joined */
   /* In a leader's memory */
   unsigned configs   : 2;
   unsigned proposed  : 3;  /* its log, including what is not yet durable */
@@ -98,6 +108,7 @@ typedef Server {
   unsigned report    : 2;
   unsigned backed_up : 1;  /* `backup` is a copy of its directory */
   byte counted;            /* terms that count its ACKEPOCH or, after discovery, its ACK of NEWLEADER */
+  byte doubted;            /* terms to which its ACKEPOCH showed that it is empty or a copy */
   byte lacks;              /* terms to which its ACKEPOCH showed that it lacks the reconfiguration */
   byte ahead               /* terms to which it showed, as a new voter, that it is ahead */
 }
@@ -108,6 +119,7 @@ byte zxid[3];        /* of each proposal: 4 * epoch + 1 + its number */
 byte proposals;      /* how many were made */
 byte reconfig;       /* the proposal that is the reconfiguration, as a set */
 byte wipes, copies;  /* how many have happened */
+bool files_changed;
 
 typedef Backup { unsigned accepted : 3; unsigned current : 3; unsigned log : 3 }
 Backup backup;
@@ -123,7 +135,7 @@ byte newest_history;  /* the initial log of the latest of them */
 byte name[SERVERS];
 
 /* Scratch variables, 0 between steps. */
-byte i, peer, set, entry, stream, new_epoch, new_configs;
+byte i, peer, set, entry, stream, new_epoch, new_configs, joiners, intact, wiped;
 
 #define BIT(n)            (1 << (n))
 #define HAS(set, n)       (((set) >> (n)) & 1)
@@ -132,6 +144,7 @@ byte i, peer, set, entry, stream, new_epoch, new_configs;
 #define SIZE(set)         (HAS(set, 0) + HAS(set, 1) + HAS(set, 2) + HAS(set, 3) + HAS(set, 4))
 #define MAJORITY(set, of) (2 * SIZE((set) & (of)) > SIZE(of))
 #define QUORUM(set, c)    ((c == NEW_ONLY || MAJORITY(set, OLD)) && (c == OLD_ONLY || MAJORITY(set, NEW)))
+#define BLOCKS(set, of)   (!MAJORITY(~(set), of))
 #define VOTER(s, c)       ((c != NEW_ONLY && HAS(OLD, s)) || (c != OLD_ONLY && HAS(NEW, s)))
 #define IS_NEW_VOTER(s, c) (c == BOTH && !HAS(OLD, s))
 #define EACH_SERVER       for (i : 0 .. SERVERS - 1)
@@ -140,6 +153,8 @@ byte i, peer, set, entry, stream, new_epoch, new_configs;
 #define EPOCH(l)          (server[l].term / 2 + 1)
 #define TERM(l)           BIT(server[l].term)
 #define FOLLOWS(s, l)     (server[s].role == FOLLOWING && server[s].term == server[l].term)
+#define HAS_JOINED(s, l)  (server[s].role == LOOKING && server[s].term == server[l].term)
+#define HAS_NEW_FILES(s)  (files_changed && HAS(LISTED, s))
 #define OUTSTANDING(l)    (server[l].proposed & ~server[l].committed)
 #define RECONFIGURED      ((acknowledged & reconfig) != 0)
 
@@ -149,8 +164,9 @@ byte i, peer, set, entry, stream, new_epoch, new_configs;
 /* Elections and reports use POSITION. Discovery uses CLAIM: a server holds the start of its current epoch. */
 #define POSITION(s)       (32 * server[s].current + LAST(s))
 #define CLAIM(s)          (LAST(s) > 4 * server[s].current -> LAST(s) : 4 * server[s].current)
+#define TOLD(s)           (rule(TRUE_POSITIONS) -> CLAIM(s) : 4 * server[s].current)
 #define AHEAD(s, l)       (rule(DURABLE_POSITIONS) -> \
-                           32 * server[s].current + CLAIM(s) > 32 * server[l].current + CLAIM(l) : \
+                           32 * server[s].current + TOLD(s) > 32 * server[l].current + CLAIM(l) : \
                            LAST(s) > LAST(l))
 
 /* ---- Properties */
@@ -184,6 +200,7 @@ inline observe_epoch(l) {
 
 inline forget_promise(s, l) {
   server[s].counted = server[s].counted & ~TERM(l);
+  server[s].doubted = server[s].doubted & ~TERM(l);
   server[s].lacks = server[s].lacks & ~TERM(l);
   server[s].ahead = server[s].ahead & ~TERM(l)
 }
@@ -195,7 +212,7 @@ inline end_role(s) {
      EACH_SERVER {
        forget_promise(i, s);
        server[i].acked = server[i].acked & ~OUTSTANDING(s);
-       if :: FOLLOWS(i, s) -> server[i].role = LOOKING; server[i].term = 0 :: else fi
+       if :: FOLLOWS(i, s) || HAS_JOINED(i, s) -> server[i].role = LOOKING; server[i].term = 0 :: else fi
      };
      server[s].configs = 0; server[s].proposed = 0; server[s].committed = 0; server[s].announced = 0
   :: else
@@ -214,6 +231,7 @@ inline connect(s, l) {
 inline enter_epoch(s, l) {
   server[s].accepted = EPOCH(l);
   server[s].current = EPOCH(l);
+  server[s].has_moved = HAS_NEW_FILES(l);
   if
   :: server[s].directory == COPY ->
      EACH_SERVER { server[i].report = UNHEARD };
@@ -237,6 +255,8 @@ inline enter_epoch(s, l) {
                            (HEARD_ALL(s) && (POSITION(l) >= longest_report || !rule(COPY_JOINS_NO_SHORTER_LOG))))
 /* A candidate that knows of the commit tells the new voter, which then knows that it must not vote. */
 #define MAY_PROMISE(s, l, c) (MAY_JOIN(s, l) || (!rule(PENDING_VOTERS_TAKE_PART) && IS_NEW_VOTER(s, c)))
+/* Servers whose files differ in the voters do not connect. */
+#define KNOWS(s, l)       (HAS_NEW_FILES(s) == HAS_NEW_FILES(l))
 /* A repeated notification can make a new voter believe that the old configuration still applies. */
 #define MAY_FOLLOW(s, l)  (MAY_JOIN(s, l) || (!rule(UNLISTED_SERVERS_RECOVER) && !HAS(OLD, s)))
 
@@ -338,7 +358,7 @@ inline establish_if_held(l) {
      printf("  %d establishes epoch %d\n", name[l], EPOCH(l));
      observe_epoch(l);
      observe_commit(server[l].log, EPOCH(l));
-     EACH_SERVER { forget_promise(i, l) };
+     EACH_SERVER { forget_promise(i, l); if :: HAS_JOINED(i, l) -> server[i].term = 0 :: else fi };
      server[l].role = BROADCASTING;
      server[l].proposed = server[l].log;
      server[l].committed = server[l].log;
@@ -360,7 +380,7 @@ inline enter_own_epoch(l) {
 
 /* After discovery, a leader admits any server that has promised no later epoch, even one that is ahead. */
 #define CAN_SYNC(s, l) (s != l && server[l].role >= SYNCHRONIZING && server[s].accepted <= EPOCH(l) && \
-                        MAY_FOLLOW(s, l))
+                        MAY_FOLLOW(s, l) && KNOWS(s, l))
 
 /* The stream ends at the commit point, so it truncates proposals that the server has acknowledged before. */
 inline plan_sync(s, l) {
@@ -410,17 +430,33 @@ inline synchronize_partly(s, l) {
 /* ---- Discovery */
 
 #define IS_FRESH(s, epoch)  (server[s].accepted < epoch || (!rule(ONE_EPOCH_RECORD) && server[s].accepted == epoch))
-#define IS_USEFUL(s, l, c)  (MAY_PROMISE(s, l, c) && VOTER(s, c) && \
-                             (!AHEAD(s, l) || IS_NEW_VOTER(s, c) || !rule(NO_VOTER_IS_AHEAD)))
-#define CAN_PROMISE(s, l)   (s != l && server[l].role == DISCOVERING && IS_FRESH(s, EPOCH(l)) && \
-                             IS_USEFUL(s, l, server[l].configs))
+/* An empty voter supports a candidate under its second id, and stores no promise. */
+#define SUPPORTS(s, l, c)   (server[s].directory == WIPED && !MAY_PROMISE(s, l, c))
+#define IS_USEFUL(s, l, c)  (KNOWS(s, l) && VOTER(s, c) && \
+                             (SUPPORTS(s, l, c) || \
+                              (MAY_PROMISE(s, l, c) && \
+                               (!AHEAD(s, l) || IS_NEW_VOTER(s, c) || !rule(NO_VOTER_IS_AHEAD)))))
+/* A promise that is a quorum with the candidate's own is counted together with no other. */
+#define IS_ENOUGH(s, l, c)  (QUORUM(BIT(s) | BIT(l), c) && !SUPPORTS(s, l, c))
+#define IS_IN_TIME(s, l)    (HAS_JOINED(s, l) || IS_ENOUGH(s, l, server[l].configs) || !rule(JOINED_FIRST))
+#define CAN_PROMISE(s, l)   (s != l && server[l].role == DISCOVERING && IS_FRESH(s, EPOCH(l)) && IS_IN_TIME(s, l) && \
+                             IS_USEFUL(s, l, server[l].configs) && (server[s].doubted & TERM(l)) == 0)
 
 /* The server has entered a later epoch that began without the reconfiguration. */
 #define DISPROVES(s, l)     (server[s].current > server[l].current && server[s].current > ZXID(reconfig) / 4 && \
                              LAST(s) < ZXID(reconfig))
 
-/* LEADERINFO and ACKEPOCH. Discovery ends when a quorum has promised. */
-inline promise(s, l) {
+#define IS_INTACT(s)        (server[s].directory == INTACT || \
+                             (server[s].directory == COPY && !rule(COPIES_ARE_NOT_INTACT)))
+/* `set` has promised, `intact` is the part of it with all its data, and `wiped` supports the candidate. */
+#define COVERS(of)          (MAJORITY(set, of) || \
+                             (MAJORITY(set | wiped, of) && (BLOCKS(intact, of) || !rule(INTACT_VOTERS_DECIDE))))
+#define COVERS_PREVIOUS     (MAJORITY((set & NEW) | intact, OLD) || BLOCKS(intact, OLD) || !rule(PREVIOUS_VOTERS))
+#define MAY_BEGIN(c)        ((c == OLD_ONLY || COVERS(NEW)) && \
+                             (c == NEW_ONLY || (c == CHANGED -> COVERS_PREVIOUS : COVERS(OLD))))
+
+/* LEADERINFO and ACKEPOCH */
+inline take_promise(s, l) {
   printf("%d promises epoch %d to %d\n", name[s], EPOCH(l), name[l]);
   connect(s, l);
   server[s].accepted = EPOCH(l);
@@ -435,7 +471,20 @@ inline promise(s, l) {
      :: else
      fi
   fi;
-  if :: server[s].directory == WIPED -> server[s].directory = INTACT :: else fi;
+  if :: !IS_INTACT(s) -> server[s].doubted = server[s].doubted | TERM(l) :: else fi;
+  if :: server[s].directory == WIPED -> server[s].directory = INTACT :: else fi
+}
+
+/* Discovery ends when enough servers have promised the epoch, or support it. */
+inline promise(s, l) {
+  if
+  :: SUPPORTS(s, l, server[l].configs) ->
+     printf("%d supports %d without a promise\n", name[s], name[l]);
+     connect(s, l);
+     server[s].term = server[l].term;
+     server[s].doubted = server[s].doubted | TERM(l)
+  :: else -> take_promise(s, l)
+  fi;
 
   /* New voters that are ahead count if too few of the old voters can hold the reconfiguration. */
   set = 0;
@@ -443,18 +492,24 @@ inline promise(s, l) {
   entry = (!MAJORITY(set, OLD) || !rule(AHEAD_ONLY_IF_UNCOMMITTED) -> TERM(l) : 0);
   set = BIT(l);
   EACH_SERVER { set = set | (((server[i].counted & TERM(l)) | (server[i].ahead & entry)) != 0 -> BIT(i) : 0) };
+  EACH_SERVER { wiped = wiped | ((server[i].doubted & ~server[i].ahead & TERM(l)) != 0 -> BIT(i) : 0) };
+  intact = set & ~wiped & ~(IS_INTACT(l) -> 0 : BIT(l));
   new_configs = (server[l].configs == BOTH && !rule(BOTH_QUORUMS) -> OLD_ONLY : server[l].configs);
   if
-  :: QUORUM(set, new_configs) ->
+  :: MAY_BEGIN(new_configs) ->
      printf("  %d completes discovery\n", name[l]);
-     EACH_SERVER { forget_promise(i, l) };
+     EACH_SERVER {
+       forget_promise(i, l);
+       if :: HAS_JOINED(i, l) && server[i].directory != WIPED -> server[i].term = 0 :: else fi
+     };
+     if :: server[l].configs == CHANGED -> server[l].configs = NEW_ONLY :: else fi;
      server[l].role = SYNCHRONIZING
   :: else
   fi
 }
 
 #define CAN_STAND(s, l) (s != l && established != 0 && server[l].accepted < EPOCHS && IS_FRESH(s, EPOCHS) && MAY_STAND(l) && \
-                         MAY_PROMISE(s, l, BOTH))
+                         (MAY_PROMISE(s, l, BOTH) || server[s].directory == WIPED))
 
 /* Any later epoch will do. Any server may have heard that the reconfiguration is committed, or not. */
 inline choose_term(s, l) {
@@ -464,10 +519,20 @@ inline choose_term(s, l) {
   :: EPOCHS >= 4 && server[l].accepted < 4 && IS_FRESH(s, 4) -> new_epoch = 4
   fi;
   if
-  :: new_configs = ((server[l].log & reconfig) != 0 -> BOTH : OLD_ONLY)
+  :: HAS_NEW_FILES(l) -> new_configs = (server[l].has_moved -> NEW_ONLY : CHANGED)
+  :: !HAS_NEW_FILES(l) -> new_configs = ((server[l].log & reconfig) != 0 -> BOTH : OLD_ONLY)
   :: RECONFIGURED -> new_configs = NEW_ONLY
   fi
 }
+
+/* Any other voters may have sent FOLLOWERINFO by the first LEADERINFO. */
+#define MAY_WAIT(n, s, l) \
+  if \
+  :: n < SERVERS && n != s && n != l && rule(JOINED_FIRST) && !IS_ENOUGH(s, l, new_configs) && \
+     IS_USEFUL((n % SERVERS), l, new_configs) -> joiners = joiners | BIT(n) \
+  :: true \
+  fi
+#define CHOOSE_JOINERS(s, l) MAY_WAIT(0, s, l); MAY_WAIT(1, s, l); MAY_WAIT(2, s, l); MAY_WAIT(3, s, l); MAY_WAIT(4, s, l)
 
 /* Server l accepts the epoch that it wants to lead, and s is the first to answer. */
 inline stand(s, l) {
@@ -482,6 +547,15 @@ inline stand(s, l) {
      server[l].role = DISCOVERING;
      server[l].term = entry;
      server[l].configs = new_configs;
+     for (stream : 0 .. SERVERS - 1) {
+       if
+       :: HAS(joiners, stream) ->
+          printf("%d joins %d\n", name[stream], name[l]);
+          end_role(stream);
+          server[stream].term = server[l].term
+       :: else
+       fi
+     };
      promise(s, l)
   :: else
   fi
@@ -489,28 +563,20 @@ inline stand(s, l) {
 
 /* ---- Wiped and copied directories */
 
-/*
- * Leaders keep counting what the server has promised. That is the hole that docs/failure-model.md admits.
- * CONFIRM_PROMISES closes it: a candidate that has a quorum of promises sends a PING on each of their links,
- * and completes discovery only if all are answered. A lost promise then cannot complete a quorum.
- */
-inline lose_disk(s) {
-  end_role(s);
-  EACH_SERVER { if :: CONFIRM_PROMISES && server[i].role == DISCOVERING -> forget_promise(s, i) :: else fi }
-}
+/* Leaders keep counting what the server has promised. */
 
 #define CAN_WIPE(s) (wipes < WIPES && server[s].accepted != 0)
 
 inline wipe(s) {
   printf("%d loses its disk\n", name[s]);
   wipes++;
-  lose_disk(s);
-  server[s].accepted = 0; server[s].current = 0; server[s].log = 0;
+  end_role(s);
+  server[s].accepted = 0; server[s].current = 0; server[s].log = 0; server[s].has_moved = 0;
   server[s].directory = (rule(FORGOTTEN_PROMISES) -> WIPED : INTACT)
 }
 
 #define CAN_RECOVER(s, l) (server[s].directory != INTACT && server[l].role == BROADCASTING && \
-                           server[s].accepted <= EPOCH(l))
+                           server[s].accepted <= EPOCH(l) && KNOWS(s, l))
 
 /* The server takes the log without a vote, and enters the epoch once a quorum has answered a round of PINGs. */
 inline recover(s, l) {
@@ -526,6 +592,27 @@ inline recover(s, l) {
   fi
 }
 
+#define CAN_RECOVER_EARLY(s, l) (server[s].directory == WIPED && server[l].role == SYNCHRONIZING && KNOWS(s, l) && \
+                                 (HAS_JOINED(s, l) || !rule(SUPPORTERS_JOIN_FIRST)))
+
+/* The promises of discovery were made after this supporter had joined, so they are its proof. */
+inline recover_early(s, l) {
+  printf("%d recovers from %d before epoch %d is established\n", name[s], name[l], EPOCH(l));
+  connect(s, l);
+  server[s].log = server[l].log;
+  enter_epoch(s, l)
+}
+
+/* Only a copy uses the log that an interrupted recovery leaves: its own, or one that is reported to it. */
+#define CAN_RECOVER_PARTLY(s, l) (COPIES && s != l && server[s].directory != INTACT && \
+                                  server[l].role >= SYNCHRONIZING && server[s].accepted <= EPOCH(l))
+
+inline recover_partly(s, l) {
+  printf("%d takes the log of %d to recover, and is interrupted\n", name[s], name[l]);
+  connect(s, l);
+  server[s].log = (server[l].role == SYNCHRONIZING -> server[l].log : server[l].committed | server[l].announced)
+}
+
 #define CAN_BACK_UP(s) (copies < COPIES && backup.accepted == 0 && server[s].accepted != 0)
 
 inline back_up(s) {
@@ -537,7 +624,7 @@ inline back_up(s) {
 inline restore(s) {
   printf("%d restarts from the copy\n", name[s]);
   copies++;
-  lose_disk(s);
+  end_role(s);
   server[s].accepted = backup.accepted; server[s].current = backup.current; server[s].log = backup.log;
   server[s].backed_up = false; backup.accepted = 0; backup.current = 0; backup.log = 0;
   if
@@ -556,12 +643,14 @@ inline outdate_reports(c) {
 
 #define CAN_REPORT(s, c) (COPIES && server[c].directory == COPY && server[s].report != RECENT)
 
-/* A notification of s reaches the copy c. The first one counts only after s has ended any term of its own. */
+/* A notification of s reaches the copy c. The first one counts only after s has ended any term of its own,
+ * and has left any candidate that it has joined. */
 inline report_log(s, c) {
   if
   :: server[s].report == UNHEARD && LEADS(s) && rule(LEADERS_DO_NOT_REPORT) ->
      printf("%d restarts\n", name[s]);
      end_role(s)
+  :: server[s].report == UNHEARD && server[s].role == LOOKING && rule(FOLLOWERS_DO_NOT_REPORT) -> end_role(s)
   :: else
   fi;
   printf("%d reports its log to %d\n", name[s], name[c]);
@@ -585,6 +674,16 @@ inline adopt_config(c) {
   if :: rule(RECONFIG_OUTDATES_REPORTS) -> outdate_reports(c) :: else fi
 }
 
+/* ---- Changed files */
+
+#define CAN_CHANGE_FILES (LISTED != 0 && !files_changed && established != 0)
+
+inline change_files() {
+  printf("the listed servers restart with the new voters in their files\n");
+  for (stream : 0 .. SERVERS - 1) { if :: HAS(LISTED, stream) -> end_role(stream) :: else fi };
+  files_changed = true
+}
+
 /* ---- All steps */
 
 /*
@@ -593,7 +692,8 @@ inline adopt_config(c) {
  */
 #define SORT_SERVERS c_code { \
   for (int a = 1; a < SERVERS; a++) \
-    for (int b = a; b > 0 && HAS(OLD, b) == HAS(OLD, b - 1) && HAS(NEW, b) == HAS(NEW, b - 1); b--) { \
+    for (int b = a; b > 0 && HAS(OLD, b) == HAS(OLD, b - 1) && HAS(NEW, b) == HAS(NEW, b - 1) && \
+                    HAS(LISTED, b) == HAS(LISTED, b - 1); b--) { \
       struct Server *later = &now.server[b], moved; \
       if (memcmp(later - 1, later, sizeof moved) <= 0) break; \
       memcpy(&moved, later, sizeof moved); \
@@ -605,7 +705,8 @@ inline adopt_config(c) {
 
 #define STEP(guard, action) \
   d_step { guard -> action; \
-           i = 0; peer = 0; set = 0; entry = 0; stream = 0; new_epoch = 0; new_configs = 0; SORT_SERVERS }
+           i = 0; peer = 0; set = 0; entry = 0; stream = 0; new_epoch = 0; new_configs = 0; \
+           joiners = 0; intact = 0; wiped = 0; SORT_SERVERS }
 
 /* The old voters follow one of them in epoch 1. Every other server is empty. */
 inline start(l) {
@@ -630,7 +731,7 @@ active [SERVERS] proctype steps() {
 end:
   do
   :: STEP(established == 0 && HAS(OLD, self), start(self))
-  :: atomic { PICK(CAN_STAND); choose_term(self, peer); STEP(true, stand(self, peer)) }
+  :: atomic { PICK(CAN_STAND); choose_term(self, peer); CHOOSE_JOINERS(self, peer); STEP(true, stand(self, peer)) }
   :: atomic { PICK(CAN_PROMISE); STEP(true, promise(self, peer)) }
   :: STEP(CAN_ENTER(self), enter_own_epoch(self))
   :: atomic {
@@ -643,13 +744,16 @@ end:
        if
        :: MISSING(self, peer) != 0
        :: MISSING(self, peer) == 0 -> propose(peer, false)
-       :: MISSING(self, peer) == 0 && OLD != NEW && reconfig == 0 -> propose(peer, true)
+       :: MISSING(self, peer) == 0 && OLD != NEW && LISTED == 0 && reconfig == 0 -> propose(peer, true)
        fi;
        if :: STEP(true, log_and_acknowledge(self, peer)) :: STEP(self != peer, log_and_lose_link(self, peer)) fi
      }
   :: atomic { PICK(CAN_ANNOUNCE); STEP(true, announce(peer)) }
   :: STEP(CAN_WIPE(self), wipe(self))
   :: atomic { PICK(CAN_RECOVER); STEP(true, recover(self, peer)) }
+  :: atomic { PICK(CAN_RECOVER_EARLY); STEP(true, recover_early(self, peer)) }
+  :: atomic { PICK(CAN_RECOVER_PARTLY); STEP(true, recover_partly(self, peer)) }
+  :: STEP(self == 0 && CAN_CHANGE_FILES, change_files())
   :: STEP(CAN_BACK_UP(self), back_up(self))
   :: STEP(server[self].backed_up, restore(self))
   :: atomic { PICK(CAN_REPORT); STEP(true, report_log(self, peer)) }
