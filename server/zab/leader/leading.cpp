@@ -94,8 +94,9 @@ void Leading::begin_synchronization() {
   number_first_config();
   std::vector<uint32_t> complete_epochs{epoch};
   if (const auto earlier = log_.trust.complete_epoch()) complete_epochs.push_back(*earlier);
-  synchronizer_.emplace(Synchronizer::Parts{context_, log_.memory, parts_.out, parts_.counters, learners_},
-                        epoch, std::move(complete_epochs));
+  synchronizer_.emplace(
+      Synchronizer::Parts{context_, log_.memory, log_.identity, parts_.out, parts_.counters, learners_},
+      epoch, std::move(complete_epochs));
   std::vector<Progress*> waiting;
   learners_.for_each([&](Progress& learner) {
     if (learner.stage() == Progress::Stage::promised) waiting.push_back(&learner);

@@ -9,7 +9,7 @@ ObserverMaster::ObserverMaster(const Parts& parts, uint32_t epoch, const PeerFea
       out_(parts.out),
       epoch_(epoch),
       learners_(context_, out_, parts.confirmation, leader),
-      synchronizer_({context_, parts.memory, out_, parts.counters, learners_}, epoch, {epoch}),
+      synchronizer_({context_, parts.memory, identity_, out_, parts.counters, learners_}, epoch, {epoch}),
       next_heartbeat_(context_.now.plus_ms(context_.limits.heartbeat_ms)) {
   out_.command(ListenForLearners{true, context_.options.observer_master_port});
 }

@@ -26,6 +26,14 @@ SyncPlan plan_from_start(const KnownLog& log, uint32_t epoch) {
   return log.before < first_of_epoch ? diff_after(log, log.before) : kSnapshot;
 }
 
+SyncPlan plan_from_disk(const KnownLog& log, Zxid position) {
+  const auto next = std::ranges::upper_bound(log.marks, position.epoch(), {}, &EpochMark::epoch);
+  const Zxid kept = next == log.marks.end() ? position : next->previous_zxid;
+  if (kept < position && kept != EpochMark::kUnknown && kept.counter() != 0)
+    return {SyncKind::trunc, kept, kept, true};
+  return {SyncKind::diff, log.last(), position, true};
+}
+
 }  // namespace
 
 SyncPlan plan_sync(const KnownLog& log, Zxid position) {
@@ -34,21 +42,21 @@ SyncPlan plan_sync(const KnownLog& log, Zxid position) {
   if (position <= Zxid{}) return kSnapshot;
   if (position == log.before) return diff_after(log, position);
   if (position.counter() == 0) return plan_from_start(log, position.epoch());
-  if (position < log.before) return {SyncKind::diff, last, position, true};
+  if (position < log.before) return plan_from_disk(log, position);
   const auto above = std::ranges::upper_bound(log.entries, position);
   const Zxid kept = above == log.entries.begin() ? log.before : *std::prev(above);
   if (kept == position) return diff_after(log, position);
   // An Apache leader's snapshot can be at (e,0), which is no entry. Apache's FileTxnLog.truncate would keep
   // 2:1 after TRUNC 2:0.
   if (kept.counter() == 0) return kSnapshot;
-  if (kept.epoch() == position.epoch() || position > last) return {SyncKind::trunc, kept, kept, false};
-  return kSnapshot;
+  return {SyncKind::trunc, kept, kept, false};
 }
 
 SyncPlan plan_apache_sync(const KnownLog& log, Zxid position) {
   const SyncPlan plan = plan_sync(log, position);
   const bool cuts_whole_epoch = plan.kind == SyncKind::trunc && plan.after.epoch() != position.epoch();
-  return cuts_whole_epoch && !is_complete(log, position.epoch()) ? kSnapshot : plan;
+  return cuts_whole_epoch && (position < log.last() || !is_complete(log, position.epoch())) ? kSnapshot
+                                                                                            : plan;
 }
 
 }  // namespace paddock::zab

@@ -1,13 +1,14 @@
 // SyncPlan: how a learner's log is brought up to the leader's (docs/protocol/quorum.md 7.1).
 //
 // A zxid is proposed once, so it identifies the same log prefix on every server. If the leader has the
-// learner's last zxid, it sends a DIFF. Otherwise it sends a TRUNC to a known zxid, or a snapshot.
+// learner's last zxid, it sends a DIFF. Otherwise it sends a TRUNC to a known zxid. A snapshot is
+// the last resort, because it replaces the learner's tree without a comparison (rule "equal digests").
 #pragma once
 
 #include <cstdint>
 #include <vector>
 
-#include "protocol/base/ids.h"
+#include "server/zab/identity/lineage.h"
 
 namespace paddock::zab {
 
@@ -17,6 +18,7 @@ struct KnownLog {
   std::vector<Zxid> entries;  // ascending
   // Epochs whose initial history is known to be in the log, in addition to those with a listed entry.
   std::vector<uint32_t> complete_epochs;
+  std::vector<EpochMark> marks = {};  // they show where the epochs before `before` have ended
 
   Zxid last() const { return entries.empty() ? before : entries.back(); }
 };

@@ -143,6 +143,7 @@ SyncSender::Outcome SyncSender::take_log(const store::HistoryFetched& history) {
     release();
     return run();
   }
+  if (plan_.kind == SyncKind::trunc) send_opening(PacketType::trunc, plan_.opening);
   send_opening(PacketType::diff, plan_.opening,
                committed_.empty() ? quorum::Buffer() : quorum::Buffer(committed_));
   for (const store::Append& record : history.records) {

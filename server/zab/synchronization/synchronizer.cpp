@@ -11,7 +11,7 @@ void Synchronizer::begin(Progress& learner, Zxid tail_end) {
   const auto& tail = parts_.memory.tail();
   std::vector<LogEntry> entries(cache.entries().begin(), cache.entries().end());
   entries.insert(entries.end(), tail.begin(), std::ranges::upper_bound(tail, tail_end, {}, &LogEntry::zxid));
-  KnownLog known{cache.before(), {}, complete_epochs_};
+  KnownLog known{cache.before(), {}, complete_epochs_, parts_.identity.next_lineage().marks};
   for (const LogEntry& entry : entries) known.entries.push_back(entry.zxid);
 
   const SyncSender::Receiver receiver{learner.link(), learner.features().is_paddock,

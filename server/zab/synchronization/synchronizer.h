@@ -11,6 +11,7 @@
 
 #include <vector>
 
+#include "server/zab/identity/local_identity.h"
 #include "server/zab/leader/learners.h"
 
 namespace paddock::zab {
@@ -20,6 +21,7 @@ class Synchronizer {
   struct Parts {
     const Context& context;
     MemoryLog& memory;
+    const LocalIdentity& identity;
     Outgoing& out;
     EngineCounters& counters;
     Learners& learners;

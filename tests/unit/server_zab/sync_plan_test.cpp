@@ -73,14 +73,25 @@ TEST_CASE("what the leader does not have is cut back to the last it has of the s
     CHECK(told(KnownLog{e(0), {}, {5}}, e(2)) == "SNAP");
     CHECK(told(KnownLog{e(0), {}, {5}}, Zxid::of(6, 7)) == "SNAP");
   }
-  SECTION("and not from an epoch in between") {
-    CHECK(told(kBoth, Zxid::of(4, 2)) == "SNAP");
+  SECTION("and from an epoch in between, except for an Apache learner") {
+    CHECK(told(kBoth, Zxid::of(4, 2)) == "TRUNC 3.3, after 3.3");
+    CHECK(plan_apache_sync(kBoth, Zxid::of(4, 2)).kind == SyncKind::snap);
   }
 }
 
 TEST_CASE("a learner behind what memory knows is sent history from disk") {
   CHECK(told(kNewOnly, o(2)) == "DIFF 5.3, from disk after 3.2");
   CHECK(told(kNewOnly, Zxid::of(1, 1)) == "DIFF 5.3, from disk after 1.1");
+}
+
+TEST_CASE("the lineage shows where to truncate a log that ends before the leader's memory") {
+  KnownLog log{e(7), {e(8)}, {5}, {{3, 30, Zxid::of(1, 9)}, {5, 50, o(3)}}};
+  CHECK(told(log, o(3)) == "DIFF 5.8, from disk after 3.3");
+  CHECK(told(log, o(4)) == "TRUNC 3.3, from disk after 3.3");
+  CHECK(told(log, Zxid::of(4, 1)) == "TRUNC 3.3, from disk after 3.3");
+  CHECK(told(log, e(2)) == "DIFF 5.8, from disk after 5.2");
+  log.marks.back().previous_zxid = GENERATE(EpochMark::kUnknown, o(0));
+  CHECK(told(log, o(4)) == "DIFF 5.8, from disk after 3.4");
 }
 
 TEST_CASE("position 0 asks for a snapshot, unless there is nothing to send") {
