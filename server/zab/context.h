@@ -43,7 +43,8 @@ struct Context {
       : options(given),
         limits(given),
         features(PeerFeatures::of_this_server(given)),
-        configs(given.membership.members.empty() ? membership_of_one(given.self) : given.membership) {}
+        configs(given.membership.members.empty() ? membership_of_one(given.self) : given.membership,
+                given.has_oracle) {}
 
   const EngineOptions options;
   const TimeLimits limits;

@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include "protocol/client/opcode.h"
+#include "protocol/client/records.h"
 #include "protocol/jute/codec.h"
 
 namespace paddock::zab {
@@ -59,8 +61,14 @@ Bytes encode_leader_info(uint32_t epoch, std::string_view summary, int32_t proto
   return encode_packet(PacketType::leader_info, Zxid::of(epoch, 0), data);
 }
 
-Bytes encode_ack_epoch(Zxid position, int32_t current_epoch) {
-  return encode_packet(PacketType::ack_epoch, position, int_bytes(current_epoch));
+Bytes encode_ack_epoch(Zxid position, int32_t current_epoch, std::string_view summary) {
+  return encode_packet(PacketType::ack_epoch, position, int_bytes(current_epoch).append(summary));
+}
+
+Bytes encode_empty_multi(int64_t session_id, int32_t cxid) {
+  const quorum::ForwardedHead head{session_id, cxid, static_cast<int32_t>(client::OpCode::multi)};
+  return encode_packet(PacketType::request, Zxid{-1},
+                       jute::encoded(head) + jute::encoded(client::MultiHeader{-1, true, -1}));
 }
 
 Bytes encode_commit(Zxid zxid, const Bytes& txn, std::optional<ServerId> leader) {

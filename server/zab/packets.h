@@ -42,8 +42,10 @@ Bytes encode_learner_info(ServerId self, bool votes, uint32_t accepted_epoch, in
 // `summary` is the leader's encoded LogSummary.
 Bytes encode_leader_info(uint32_t epoch, std::string_view summary = {},
                          int32_t protocol = quorum::kProtocolPaddock);
-// `current_epoch` is -1 if the learner had accepted this epoch before.
-Bytes encode_ack_epoch(Zxid position, int32_t current_epoch);
+// `current_epoch` is -1 if the learner had accepted this epoch before. `summary` is its LogSummary.
+Bytes encode_ack_epoch(Zxid position, int32_t current_epoch, std::string_view summary = {});
+// The REQUEST of an empty multi. Its transaction begins with the same session id and cxid.
+Bytes encode_empty_multi(int64_t session_id, int32_t cxid);
 // COMMIT, or INFORM if `txn` is not empty. With a `leader`, their forms that activate a reconfiguration.
 Bytes encode_commit(Zxid zxid, const Bytes& txn, std::optional<ServerId> leader);
 

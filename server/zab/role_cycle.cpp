@@ -111,11 +111,11 @@ void RoleCycle::look(Looking& looking) {
   const std::optional<ServerId> leader = election_.decided();
   if (!leader) return;
   state_.peer_logs.set_own(log_.identity.summary());  // a named successor has skipped the election
-  if (must_recover_from(*leader) || !accept_reported_epoch(looking)) take_role(*leader);
+  if (must_recover() || !accept_reported_epoch(looking)) take_role(*leader);
 }
 
 void RoleCycle::take_role(ServerId leader) {
-  log_.identity.set_may_have_lost_promises(must_recover_from(leader));
+  log_.identity.set_may_have_lost_promises(must_recover());
   // A damaged server may vote if it has promised nothing in this cluster, but its log is no base for a DIFF.
   const bool is_damaged = log_.identity.summary().log.state == LogSummary::State::damaged;
   if (is_damaged && log_.disk.last_appended() > Zxid{}) log_.trust.request_snapshot();
@@ -123,9 +123,10 @@ void RoleCycle::take_role(ServerId leader) {
   if (leader == context_.self()) {
     configs_.forget_report(0);
     log_.identity.lead_without(all.peer_logs.skipped_voters());
-    return become<Leading>(transition_for(Reason::elected),
-                           Leading::Parts{context_, configs_, log_, all.out, all.confirmation,
-                                          all.link_failures, all.priority, all.counters, all.oracle});
+    return become<Leading>(
+        transition_for(Reason::elected),
+        Leading::Parts{context_, configs_, log_, all.out, all.confirmation, all.link_failures, all.priority,
+                       all.counters, all.oracle, all.peers});
   }
   connects_from_ = context_.now.plus_ms(all.link_failures.delay_ms(leader));
   become<Learning>(
@@ -167,11 +168,9 @@ void RoleCycle::consider_lone_start() {
 }
 
 // Rule "forgotten promises". A server without a vote may have had one in a configuration that it has lost.
-// Under an Apache leader, a recovery would delay every new member by syncLimit.
-bool RoleCycle::must_recover_from(ServerId leader) const {
+bool RoleCycle::must_recover() const {
   if (election_.abstains() || election_.has_shorter_leader()) return true;
-  return context_.options.reconfig_enabled && !context_.is_voter() && !state_.peer_logs.has_all_promises() &&
-         state_.peers.of(leader).is_paddock;
+  return context_.options.reconfig_enabled && !context_.is_voter() && !state_.peer_logs.has_all_promises();
 }
 
 // Rule "copied directories". Returns true if this server has left the election until the epoch is durable. A

@@ -90,7 +90,7 @@ class RoleCycle {
   bool is_electing() const { return looking() && looking()->is_electing; }
   void start_election();
   void consider_lone_start();
-  bool must_recover_from(ServerId leader) const;
+  bool must_recover() const;
   bool accept_reported_epoch(Looking& looking);
   // Before an epoch is established
   void check_election_result();

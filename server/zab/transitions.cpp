@@ -23,6 +23,7 @@ constexpr Transition kTransitions[] = {
   {epoch_timeout,        leading,  looking,  "no quorum joined this server within initLimit"},
   {voter_ahead,          leading,  looking,  "this server could not establish a new epoch: server {} is ahead of it"},
   {promise_lost,         leading,  looking,  "this server could not establish a new epoch: server {} disconnected"},
+  {promise_late,         leading,  looking,  "this server could not establish a new epoch: its voters must join again together"},
   {no_epoch_left,        leading,  looking,  "this server could not establish a new epoch: the last one is used"},
   {oracle_withdrawn,     leading,  looking,  "the oracle no longer lets this server lead alone"},
   {quorum_lost,          leading,  looking,  "this server has lost its quorum of followers"},

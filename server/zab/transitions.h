@@ -22,6 +22,7 @@ enum class Reason {
   epoch_timeout,
   voter_ahead,
   promise_lost,
+  promise_late,
   no_epoch_left,
   oracle_withdrawn,
   // --- A leader resigns

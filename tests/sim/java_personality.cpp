@@ -171,8 +171,7 @@ Zxid JavaPersonality::lifted(Zxid position, int64_t epoch) {
 Bytes JavaPersonality::ack_epoch(const QuorumPacket& packet, const Bytes& encoded) {
   const auto current = zab::decode_int(packet.data);
   if (!current) return encoded;
-  const Zxid zxid = lifted(Zxid{packet.zxid}, *current);
-  return zxid == Zxid{packet.zxid} ? encoded : zab::encode_ack_epoch(zxid, *current);
+  return zab::encode_ack_epoch(lifted(Zxid{packet.zxid}, *current), *current);
 }
 
 bool JavaPersonality::incoming(LinkId id, const QuorumPacket& packet) {

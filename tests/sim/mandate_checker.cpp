@@ -13,6 +13,11 @@ void MandateChecker::promises(ServerId server, ServerId leader, uint32_t epoch, 
   candidacies_[{leader, epoch}].promises[server] = standing;
 }
 
+void MandateChecker::supports(ServerId server, ServerId leader, uint32_t epoch, Servers everyone) {
+  candidacies_[{leader, epoch}].supporters.insert(server);
+  everyone_ = std::move(everyone);
+}
+
 // Only the first promise counts, because an interrupted synchronization changes the log but not its epoch.
 void MandateChecker::leaves_epoch(ServerId server, uint32_t current, uint32_t next, std::set<Zxid> reconfigs) {
   if (next <= current) return;
@@ -56,7 +61,11 @@ void MandateChecker::synchronizes(ServerId leader, uint32_t epoch) {
   Candidacy& candidacy = candidacies_[{leader, epoch}];
   if (candidacy.has_mandate) return;
   const Servers electors = electors_of(leader, epoch, candidacy);
-  require(is_quorum_(leader, epoch, electors), "Z7",
+  Servers supported = candidacy.supporters, others = everyone_;
+  supported.insert(electors.begin(), electors.end());
+  std::erase_if(others, [&](ServerId server) { return electors.contains(server); });
+  const bool is_supported = is_quorum_(leader, epoch, supported) && !is_quorum_(leader, epoch, others);
+  require(is_quorum_(leader, epoch, electors) || is_supported, "Z7",
           "s{} synchronises in epoch {}, which {} servers have promised that were not ahead of it",
           leader.value, epoch, electors.size());
   candidacy.has_mandate = true;

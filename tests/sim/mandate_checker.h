@@ -4,6 +4,7 @@
 //   a pending reconfiguration makes a voter may be ahead, if no earlier epoch can have committed that
 //   reconfiguration or can still do so. The leader must prove this from the positions that it is told. The
 //   checker uses none of them: it knows what each disk held when its server left an epoch.
+//   Recovering servers complete that quorum only if the servers that have not promised are no quorum.
 //   The leader tells learners to serve (UPTODATE) once a quorum of voters holds the epoch's initial history.
 // Promises last: a server that promises, and loses its disk or goes on to a later epoch, has promised all the
 // same. (That what is promised is durable is Z10.)
@@ -57,6 +58,8 @@ class MandateChecker {
   void offers(ServerId leader, uint32_t epoch, Standing standing);
   // ACKEPOCH leaves `server`. One that says nothing of its epoch, having promised this one before, is none.
   void promises(ServerId server, ServerId leader, uint32_t epoch, Standing standing);
+  // ACKEPOCH leaves `server` under its recovering id. `everyone`: all servers of the world.
+  void supports(ServerId server, ServerId leader, uint32_t epoch, Servers everyone);
   // LEADERINFO or ACKEPOCH of epoch `next` leaves `server`. Its disk is in epoch `current`, and holds these
   // reconfigurations.
   void leaves_epoch(ServerId server, uint32_t current, uint32_t next, std::set<Zxid> reconfigs);
@@ -72,6 +75,7 @@ class MandateChecker {
   struct Candidacy {
     Standing own;
     std::map<ServerId, Standing> promises;
+    Servers supporters;
     bool has_mandate = false;  // once and for all: then what was pending may be committed
   };
   Servers electors_of(ServerId leader, uint32_t epoch, const Candidacy& candidacy) const;
@@ -80,6 +84,7 @@ class MandateChecker {
   IsQuorum is_quorum_;
   FindPending find_pending_;
   std::map<std::pair<ServerId, uint32_t>, Candidacy> candidacies_;
+  Servers everyone_;
   std::map<uint32_t, Servers> holding_;
   std::map<ServerId, uint32_t> promised_;                           // the highest epoch
   std::map<std::pair<ServerId, uint32_t>, std::set<Zxid>> left_with_;  // by server and epoch

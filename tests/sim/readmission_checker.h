@@ -36,6 +36,21 @@ class ReadmissionChecker {
       request.is_confirmed = request.is_confirmed || is_quorum_(leader, request.followers);
     }
   }
+  // The same for an ACKEPOCH under the server's own id.
+  void hears_promise(ServerId leader, ServerId voter, Instant sent) {
+    for (auto& [key, request] : asked_) {
+      if (key.first == leader && voter != request.learner && sent >= request.at) request.promisers.insert(voter);
+    }
+  }
+  bool has_asked(ServerId leader, LinkId link) const { return asked_.contains({leader, link}); }
+  // UPTODATE leaves `leader` before its epoch is established (rule "intact voters decide").
+  void readmits_early(ServerId leader, LinkId link, std::set<ServerId> everyone) const {
+    const Request& request = asked_.at({leader, link});
+    std::erase_if(everyone, [&](ServerId server) { return server == leader || request.promisers.contains(server); });
+    require(!is_quorum_(leader, everyone), "Z7",
+            "s{} readmits s{} before its epoch is established, and a quorum has made no promise since that asked",
+            leader.value, request.learner.value);
+  }
   // UPTODATE leaves `leader`.
   void readmits(ServerId leader, LinkId link, ServerId learner) const {
     const auto asked = asked_.find({leader, link});
@@ -54,6 +69,7 @@ class ReadmissionChecker {
     std::set<ServerId> followers;
     // It stays confirmed if the leader proposes a reconfiguration before UPTODATE leaves.
     bool is_confirmed = false;
+    std::set<ServerId> promisers = {};
   };
 
   IsQuorum is_quorum_;

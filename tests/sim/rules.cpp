@@ -114,6 +114,12 @@ bool Rules::is_quorum_for(ServerId leader, Zxid end, const std::set<ServerId>& s
          is_quorum(configs_.in(world_.server(leader).disk().asked(), end), servers);
 }
 
+std::set<ServerId> Rules::all_servers() const {
+  std::set<ServerId> ids;
+  for (const auto& server : world_.servers) ids.insert(server->id());
+  return ids;
+}
+
 bool Rules::has_oracles_choice(const std::set<ServerId>& servers) const {
   const auto alone = world_.oracle.acting_alone(world_.scheduler.now());
   return alone && servers.contains(*alone);
@@ -339,6 +345,10 @@ void Rules::packet_sent(Server& server, LinkId link, ServerId peer, const quorum
   if (type == PacketType::ack || type == PacketType::ack_epoch) {
     Sync& sync = syncs_[{server.id(), link}];
     if (!sync.nameless) check_promise(server, sync, peer, packet);
+    if (sync.nameless && type == PacketType::ack_epoch) mandates_.supports(server.id(), peer, sync.epoch, all_servers());
+  } else if (type == PacketType::up_to_date && readmissions_.has_asked(server.id(), link) &&
+             server.replica()->engine().status().phase() == zab::Phase::synchronization) {
+    return readmissions_.readmits_early(server.id(), link, all_servers());
   } else {
     observed_syncs_.sent(server.id(), link, type, zxid, server.replica()->engine().status().last_logged());
     if (LearnerPort::is_accepted(link) && !server.learners().is_of_observer_master(link)) {
@@ -445,9 +455,13 @@ void Rules::packet_received(Server& server, LinkId link, ServerId peer, const qu
     case PacketType::observer_info: {
       const auto info = jute::decoded<quorum::LearnerInfo>(packet.data.view());
       const bool nameless = info && zab::is_recovering(ServerId{info->server_id});
+      sync.nameless = nameless;
       if (nameless) readmissions_.asks(server.id(), link, peer, world_.scheduler.now());
       return;
     }
+    case PacketType::ack_epoch:
+      if (!sync.nameless) readmissions_.hears_promise(server.id(), peer, sent);
+      return;
     case PacketType::ack:
       readmissions_.hears(server.id(), peer, sent);
       return;

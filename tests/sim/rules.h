@@ -94,6 +94,7 @@ class Rules final : public Observer {
   };
   void note_committed(const Committed& entry);
   bool is_quorum_for(ServerId leader, Zxid end, const std::set<ServerId>& servers) const;
+  std::set<ServerId> all_servers() const;
   bool has_oracles_choice(const std::set<ServerId>& servers) const;
   void note_promise(const Server& server, uint32_t epoch);
   void check_master(Server& server, quorum::PacketType type, Zxid zxid);

@@ -4,12 +4,15 @@
 //   promised   have durably promised to follow no leader of an earlier epoch
 //   synced     have the epoch's initial history on disk
 //
+// In the first two, an empty voter can count under its recovering id (rule "intact voters decide").
+//
 // Owner: LeaderDiscovery.
 #pragma once
 
 #include <algorithm>
 
 #include "server/zab/membership/configs.h"
+#include "server/zab/packets.h"
 
 namespace paddock::zab {
 
@@ -30,37 +33,47 @@ class EpochQuorums {
   void join(ServerId server, uint32_t accepted) {
     if (epoch_) return;
     highest_ = std::max(highest_, accepted);
-    joined_.insert(server);
+    add(joined_, server, true);  // only ACKEPOCH shows whether it is intact
     if (is_complete(joined_)) epoch_ = highest_ + 1;
   }
   // Nullopt until a quorum has joined.
   std::optional<uint32_t> epoch() const { return epoch_; }
 
   // ACKEPOCH.
-  void promise(ServerId server) { promised_.insert(server); }
-  bool has_promise(ServerId server) const { return promised_.contains(server); }
+  void promise(ServerId server, bool is_intact = false) { add(promised_, server, is_intact); }
+  bool has_promise(ServerId server) const { return promised_.voters.contains(server); }
+  bool has_support(ServerId recovering) const { return promised_.empty.contains(usual_id(recovering)); }
   bool promised() const { return is_complete(promised_); }
   // The ACK of NEWLEADER.
   void note_synced(ServerId server) { synced_.insert(server); }
-  bool synced() const { return is_complete(synced_); }
+  bool synced() const { return synced_.contains(self_) && configs_->is_quorum(synced_); }
 
   // The server's link has ended. It may return with a wiped disk, and make promises to another leader.
   void forget(ServerId server) {
-    promised_.erase(server);
+    for (Support* const support : {&joined_, &promised_}) {
+      support->voters.erase(server);
+      support->intact.erase(server);
+      if (is_recovering(server)) support->empty.erase(usual_id(server));
+    }
     synced_.erase(server);
   }
 
  private:
-  bool is_complete(const std::set<ServerId>& servers) const {
-    return servers.contains(self_) && configs_->is_quorum_for_epoch(servers);
+  static void add(Support& support, ServerId server, bool is_intact) {
+    if (is_recovering(server)) return void(support.empty.insert(usual_id(server)));
+    support.voters.insert(server);
+    if (is_intact) support.intact.insert(server);
+  }
+  bool is_complete(const Support& support) const {
+    return support.voters.contains(self_) && configs_->may_begin_epoch(support);
   }
 
   const Configs* configs_;
   ServerId self_;
   uint32_t highest_ = 0;
   std::optional<uint32_t> epoch_;
-  std::set<ServerId> joined_;
-  std::set<ServerId> promised_;
+  Support joined_;
+  Support promised_;
   std::set<ServerId> synced_;
 };
 

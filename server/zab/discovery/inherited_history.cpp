@@ -11,12 +11,6 @@ Zxid claimed(const Position& position) {
   return std::max(position.zxid, Zxid::of(position.epoch, 0));
 }
 
-// A server that requests a snapshot reports zxid 0, but has entered the epoch of all that it acknowledged.
-bool may_hold(const Position& position, Zxid zxid) {
-  if (position.zxid == Zxid{}) return position.epoch >= zxid.epoch();
-  return claimed(position) >= zxid;
-}
-
 }  // namespace
 
 bool InheritedHistory::is_ahead(const Position& other) const {
@@ -37,7 +31,7 @@ Fate InheritedHistory::pending() const {
   std::set<ServerId> holders{self_};
   std::set<ServerId> possible = configs_->everyone();
   for (const auto& [voter, position] : positions_) {
-    if (may_hold(position, version)) {
+    if (claimed(position) >= version) {
       holders.insert(voter);
     } else {
       possible.erase(voter);

@@ -6,15 +6,24 @@
 #include "server/zab/election/vote.h"
 
 namespace paddock::zab {
+namespace {
 
-LeaderDiscovery::LeaderDiscovery(const Context& context, Configs& configs, LocalLog& log, Learners& learners,
-                                 RoleEnd& end)
-    : context_(context), configs_(configs), log_(log), learners_(learners), end_(end) {}
+// How long the first LEADERINFO waits for the voters of a failed attempt.
+constexpr int64_t kAwaitedJoinMs = 2000;
+// The first voters get twice as long to promise as the late ones have needed, and at least this much more.
+constexpr int64_t kPromiseGraceMs = 100;
+
+}  // namespace
+
+LeaderDiscovery::LeaderDiscovery(const Context& context, Configs& configs, LocalLog& log, Peers& peers,
+                                 Learners& learners, RoleEnd& end)
+    : context_(context), configs_(configs), log_(log), peers_(peers), learners_(learners), end_(end) {}
 
 // --- Choosing the epoch
 
 void LeaderDiscovery::begin() {
   is_open_ = true;
+  first_.reset();
   last_progress_ = context_.now;
   inherited_ = InheritedHistory(configs_, context_.self(), log_.position(), context_.options.has_oracle);
   quorums_ = EpochQuorums(configs_, context_.self());
@@ -31,9 +40,14 @@ void LeaderDiscovery::begin() {
 // A learner without a vote raises the epoch, but completes no quorum.
 void LeaderDiscovery::join(Progress& learner, uint32_t accepted) {
   const bool was_chosen = quorums_.epoch().has_value();
-  quorums_.join(learner.is_voter() ? learner.server() : context_.self(), accepted);
+  quorums_.join(takes_part(learner) ? learner.server() : context_.self(), accepted);
   if (!was_chosen && quorums_.epoch()) choose_epoch();
-  if (epoch_ != 0 && log_.disk.epochs().accepted == epoch_) invite(learner);
+  first_ ? invite(learner) : invite_joined();
+}
+
+bool LeaderDiscovery::takes_part(const Progress& learner) const {
+  const ServerId server = learner.server();
+  return learner.is_voter() || configs_.is_former_voter(server) || is_recovering(server);
 }
 
 void LeaderDiscovery::choose_epoch() {
@@ -48,11 +62,28 @@ void LeaderDiscovery::choose_epoch() {
 
 void LeaderDiscovery::deliver(const EpochPromise& promise) {
   PADDOCK_CHECK(promise.epoch == epoch_, "epoch {} promised to a leader of {}", promise.epoch, epoch_);
-  quorums_.promise(context_.self());
-  learners_.for_each([this](Progress& learner) {
-    if (learner.stage() == Progress::Stage::joined) invite(learner);
-  });
+  quorums_.promise(context_.self(), log_.identity.summary().log.promises == LogSummary::Promises::kept);
   if (quorums_.promised()) is_open_ = false;
+  deadline_ = context_.now.plus_ms(std::min(kAwaitedJoinMs, context_.limits.init_ms / 2));
+  invite_joined();
+}
+
+void LeaderDiscovery::invite_joined() {
+  if (!quorums_.has_promise(context_.self())) return;
+  const bool awaits_voters = std::ranges::any_of(peers_, [this](const auto& entry) {
+    const auto& [id, peer] = entry;
+    return peer.is_awaited && !peer.is_down && !learners_.of_server(id) &&
+           !learners_.of_server(recovering_id(id));
+  });
+  if (is_open_ && awaits_voters && context_.now < deadline_) return;
+  deadline_.reset();
+  invited_at_ = context_.now;
+  first_.emplace();
+  learners_.for_each([this](Progress& learner) {
+    if (learner.stage() != Progress::Stage::joined) return;
+    first_->insert(learner.link());
+    invite(learner);
+  });
 }
 
 void LeaderDiscovery::invite(Progress& learner) {
@@ -64,32 +95,72 @@ void LeaderDiscovery::invite(Progress& learner) {
       learner, encode_leader_info(epoch_, encode_log_summary(summary), context_.features.protocol_version()));
 }
 
-bool LeaderDiscovery::take_promise(const Progress& learner, int32_t current_epoch) {
+// Paddock 0.3.0 sends zxid 0 when it wants a snapshot. Its notification shows the real end of its log if it
+// had already promised a later epoch, because it then acknowledges nothing more in the current one.
+std::optional<Position> LeaderDiscovery::true_position(const Progress& learner,
+                                                       uint32_t current_epoch) const {
+  if (!learner.features().is_paddock || learner.position() != Zxid{} || current_epoch == 0)
+    return Position{current_epoch, learner.position()};
+  const auto& report = peers_.of(learner.server()).log;
+  const bool is_final =
+      report && report->position.epoch == current_epoch && report->accepted_epoch > current_epoch;
+  return is_final ? std::optional(report->position) : std::nullopt;
+}
+
+bool LeaderDiscovery::take_promise(const Progress& learner, int32_t current_epoch,
+                                   const std::optional<LogSummary>& log) {
   if (current_epoch < 0) return true;
-  const Position position{static_cast<uint32_t>(current_epoch), learner.position()};
-  // Apache ZooKeeper can enter an epoch before it has that epoch's log, so its position disproves nothing.
-  const bool is_excused =
-      learner.features().is_paddock && is_new_voter(learner) && inherited_.disproves_pending(position);
+  const ServerId server = learner.server();
+  const auto position = log ? log->position : true_position(learner, static_cast<uint32_t>(current_epoch));
+  const bool is_in_time =
+      first_->contains(learner.link()) || configs_.may_begin_epoch({{context_.self(), server}});
   ahead_.erase(learner.link());
-  if (inherited_.is_ahead(position) && !is_excused) {
+  if (!position || (!is_in_time && takes_part(learner))) {
+    has_uncounted_ = true;
+  } else if (is_recovering(server)) {
+    if (log && log->state != LogSummary::State::intact) quorums_.promise(server);
+  } else if (inherited_.is_ahead(*position) && !is_excused(learner, *position)) {
     ahead_.insert(learner.link());
     // A new voter waits until the fate of its extra entries is known.
     if (!is_new_voter(learner) || inherited_.pending() == Fate::maybe_committed) {
       reject_ahead(learner);
       return false;
     }
-  } else if (learner.is_voter() && learner.position() != kNoVote) {
-    quorums_.promise(learner.server());
-    inherited_.add(learner.server(), position);
+  } else if (takes_part(learner) && learner.position() != kNoVote) {
+    quorums_.promise(server, log && log->promises == LogSummary::Promises::kept);
+    inherited_.add(server, *position);
   }
   judge_learners_ahead();
-  if (quorums_.promised()) is_open_ = false;
+  if (quorums_.promised()) {
+    is_open_ = false;
+    deadline_.reset();
+  } else if (has_uncounted_ && !deadline_ && configs_.is_quorum_for_epoch(answered())) {
+    deadline_ = context_.now.plus_ms(std::max(context_.now.ms() - invited_at_.ms(), kPromiseGraceMs));
+  }
   return true;
+}
+
+// This server, and those whose ACKEPOCH has arrived, under their usual ids.
+std::set<ServerId> LeaderDiscovery::answered() const {
+  std::set<ServerId> servers{context_.self()};
+  learners_.for_each([&](const Progress& learner) {
+    if (learner.stage() != Progress::Stage::promised || !takes_part(learner)) return;
+    servers.insert(is_recovering(learner.server()) ? usual_id(learner.server()) : learner.server());
+  });
+  return servers;
+}
+
+void LeaderDiscovery::tick() {
+  if (!deadline_ || context_.now < *deadline_) return;
+  if (!first_) return invite_joined();
+  const std::set<ServerId> voters = answered();
+  for (auto& [id, peer] : peers_) peer.is_awaited = id != context_.self() && voters.contains(id);
+  end_.set(Reason::promise_late);
 }
 
 void LeaderDiscovery::forget(const Progress& learner) {
   ahead_.erase(learner.link());
-  if (!learner.is_voter()) return;
+  if (!takes_part(learner)) return;
   const ServerId voter = learner.server();
   if (is_open_ && quorums_.has_promise(voter)) end_.set(Reason::promise_lost, std::to_string(voter.value));
   quorums_.forget(voter);
@@ -99,7 +170,13 @@ void LeaderDiscovery::forget(const Progress& learner) {
 // --- Learners that are ahead
 
 bool LeaderDiscovery::is_new_voter(const Progress& learner) const {
-  return learner.is_voter() && !configs_.committed().is_voter(learner.server());
+  const ServerId server = learner.server();
+  return learner.is_voter() && !configs_.committed().is_voter(server) && !configs_.is_former_voter(server);
+}
+
+// Apache ZooKeeper can enter an epoch before it has that epoch's log, so its position disproves nothing.
+bool LeaderDiscovery::is_excused(const Progress& learner, const Position& position) const {
+  return learner.features().is_paddock && is_new_voter(learner) && inherited_.disproves_pending(position);
 }
 
 void LeaderDiscovery::judge_learners_ahead() {
@@ -114,7 +191,7 @@ void LeaderDiscovery::judge_learners_ahead() {
 
 // If there is no quorum without this voter, the next election should choose it.
 void LeaderDiscovery::reject_ahead(const Progress& learner) {
-  if (!learner.is_voter()) return;
+  if (!takes_part(learner)) return;
   configs_.rely_on(std::nullopt);
   std::set<ServerId> others =
       learners_.servers([this](const Progress& each) { return each.is_voter() && !is_ahead(each); });

@@ -10,12 +10,16 @@
 //    exception is in inherited_history.h.
 // 3. A promise counts only while its link is open. If one is lost before a quorum has promised, the role
 //    ends, because that voter will not promise the same epoch again.
+// 4. Promises count together only if all their links had joined before the first LEADERINFO (rule "joined
+//    first"), and only with a true position. If others would complete the quorum, the role ends, and this
+//    server's next attempt waits for them.
 #pragma once
 
 #include <set>
 
 #include "server/zab/discovery/epoch_quorums.h"
 #include "server/zab/discovery/inherited_history.h"
+#include "server/zab/election/peers.h"
 #include "server/zab/leader/learners.h"
 #include "server/zab/log/local_log.h"
 #include "server/zab/transitions.h"
@@ -24,7 +28,8 @@ namespace paddock::zab {
 
 class LeaderDiscovery {
  public:
-  LeaderDiscovery(const Context& context, Configs& configs, LocalLog& log, Learners& learners, RoleEnd& end);
+  LeaderDiscovery(const Context& context, Configs& configs, LocalLog& log, Peers& peers, Learners& learners,
+                  RoleEnd& end);
 
   // Renewing voters count as joined, because they have accepted the last epoch and no later one.
   void begin();
@@ -34,7 +39,10 @@ class LeaderDiscovery {
   void deliver(const EpochPromise& promise);
   // ACKEPOCH. `current_epoch` is -1 if the learner had accepted this epoch before, maybe from another leader.
   // Returns false if the learner is ahead and must be disconnected. Requires: is_open().
-  [[nodiscard]] bool take_promise(const Progress& learner, int32_t current_epoch);
+  [[nodiscard]] bool take_promise(const Progress& learner, int32_t current_epoch,
+                                  const std::optional<LogSummary>& log);
+  void tick();
+  std::optional<Instant> wake_at() const { return deadline_; }
   // The voter has the epoch's initial history on disk.
   void note_synced(ServerId voter) { quorums_.note_synced(voter); }
   // The learner's link has ended.
@@ -42,6 +50,8 @@ class LeaderDiscovery {
 
   // No quorum has promised yet.
   bool is_open() const { return is_open_; }
+  // Discovery has counted this recovering learner, and the promises prove that this server leads.
+  bool is_supporter(const Progress& learner) const { return quorums_.has_support(learner.server()); }
   bool is_quorum_synced() const { return quorums_.synced(); }
   // 0 until a quorum has joined. After another begin(), the previous epoch until then.
   uint32_t epoch() const { return epoch_; }
@@ -49,8 +59,13 @@ class LeaderDiscovery {
 
  private:
   void choose_epoch();
+  void invite_joined();
   void invite(Progress& learner);
+  bool takes_part(const Progress& learner) const;
+  std::optional<Position> true_position(const Progress& learner, uint32_t current_epoch) const;
+  std::set<ServerId> answered() const;
   bool is_new_voter(const Progress& learner) const;
+  bool is_excused(const Progress& learner, const Position& position) const;
   bool is_ahead(const Progress& learner) const { return ahead_.contains(learner.link()); }
   void judge_learners_ahead();
   void reject_ahead(const Progress& learner);
@@ -58,11 +73,17 @@ class LeaderDiscovery {
   const Context& context_;
   Configs& configs_;
   LocalLog& log_;
+  Peers& peers_;
   Learners& learners_;
   RoleEnd& end_;
   EpochQuorums quorums_{configs_, context_.self()};
   InheritedHistory inherited_{configs_, context_.self(), log_.position(), context_.options.has_oracle};
   std::set<LinkId> ahead_;  // their promises count once their extra entries are known to be uncommitted
+  // Invariant 4. `first_` has the links that had joined at the first LEADERINFO, once that is sent.
+  std::optional<std::set<LinkId>> first_;
+  Instant invited_at_;
+  bool has_uncounted_ = false;
+  std::optional<Instant> deadline_;  // for the awaited voters to join, and then for `first_` to promise
   uint32_t epoch_ = 0;
   Instant last_progress_;
   bool is_open_ = true;

@@ -30,15 +30,17 @@ void LearnerDiscovery::take_leader_info(ServerId leader, const QuorumPacket& pac
   link_.read_features(packet);
   epoch_ = epoch;
   was_accepted_ = epoch == epochs.accepted;
+  may_count_ = !was_accepted_ && !is_recovering_ && !(summary && summary->established_epoch == epoch);
   const DiskSeq after = was_accepted_ || is_recovering_ ? log_.disk.durable() : log_.disk.accept_epoch(epoch);
   log_.outbox.hold(after, EpochPromise{epoch});
 }
 
 void LearnerDiscovery::send_ack_epoch(ServerId leader) {
   log_.trust.sync_begins(leader);
-  const Zxid position = log_.trust.needs_snapshot() ? Zxid{} : log_.disk.last_logged();
-  link_.send(
-      encode_ack_epoch(position, was_accepted_ ? -1 : static_cast<int32_t>(log_.disk.epochs().current)));
+  const Zxid position = log_.trust.needs_snapshot() && !may_count_ ? Zxid{} : log_.disk.last_logged();
+  const int32_t current = was_accepted_ ? -1 : static_cast<int32_t>(log_.disk.epochs().current);
+  link_.send(encode_ack_epoch(
+      position, current, link_.features().is_paddock ? encode_log_summary(log_.identity.summary().log) : ""));
 }
 
 }  // namespace paddock::zab

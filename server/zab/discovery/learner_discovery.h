@@ -7,6 +7,8 @@
 // 1. ACKEPOCH leaves only when the accepted epoch is durable.
 // 2. A recovering server joins as an observer under a second id, and stores no epoch here.
 // 3. A leader of a different cluster gets no promise.
+// 4. A promise that the leader may count has the true position. Zxid 0 requests a snapshot, so a server that
+//    needs one rejects the first stream, and requests it when it connects again (rule "true positions").
 #pragma once
 
 #include "server/zab/election/peer_logs.h"
@@ -44,6 +46,7 @@ class LearnerDiscovery {
   const bool is_recovering_;
   uint32_t epoch_ = 0;
   bool was_accepted_ = false;  // before this LEADERINFO
+  bool may_count_ = false;     // the leader may still need this promise for its quorum
 };
 
 }  // namespace paddock::zab

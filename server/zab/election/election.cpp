@@ -87,8 +87,9 @@ Vote Election::first_vote() const {
 // does not show which case applies, so each gets its rounds.
 Vote Election::counter_vote(const Vote& theirs) const {
   // A reported configuration is not enough: a leader needs the one that gives it a vote in its own log.
-  const bool may_stand = is_new_voter(self_) && configs_.proposed().is_voter(self_) &&
-                         role_ == ElectionRole::candidate && round_ % kStandBackRounds != 0;
+  const bool is_listed = configs_.proposed().is_voter(self_) || configs_.is_former_voter(self_);
+  const bool may_stand =
+      is_new_voter(self_) && is_listed && role_ == ElectionRole::candidate && round_ % kStandBackRounds != 0;
   return may_stand && comparable(own_) > theirs.position() ? candidacy() : first_vote();
 }
 
@@ -180,7 +181,8 @@ void Election::note_established(uint32_t epoch) {
   PADDOCK_CHECK(decided_.has_value(), "epoch {} is established without the result of an election", epoch);
   vote_.peer_epoch = epoch;
   awaits_epoch_ = false;
-  peers_.expire(&Peer::exclusion, &Peer::exclusion_count, &Peer::failed_joins, &Peer::split_votes);
+  peers_.expire(&Peer::exclusion, &Peer::exclusion_count, &Peer::failed_joins, &Peer::split_votes,
+                &Peer::is_awaited);
   exclusions_end_ = {};
 }
 
@@ -331,7 +333,8 @@ bool Election::lacks_reported_quorum(const std::set<ServerId>& electors) const {
 void Election::decide_if_agreed(Instant now) {
   if (decided_ || !votes()) return;
   const std::set<ServerId> electors = agreeing(&Peer::vote, {vote_});
-  if (!configs_.may_lead(vote_.leader) || !configs_.is_quorum_for_epoch(electors) ||
+  const Support support = peer_logs_.support_of(electors);
+  if (!configs_.may_lead(vote_.leader) || !configs_.may_begin_epoch(support) ||
       lacks_reported_quorum(electors))
     return settles_at_.reset();
   if (!settles_at_) settles_at_ = now.plus_ms(kSettleMs);
@@ -342,6 +345,9 @@ void Election::decide_if_agreed(Instant now) {
   if (expects_votes && now < *settles_at_) return;
   was_elector_ = true;
   decide(vote_, electors);
+  // The epoch may need these voters, which would otherwise learn the result only when they ask again.
+  if (!configs_.is_quorum(electors))
+    std::ranges::for_each(support.empty, [this](ServerId id) { notify(id); });
 }
 
 void Election::decide(const Vote& chosen, const std::set<ServerId>& electors) {
@@ -387,7 +393,9 @@ bool Election::join_if_quorum(BallotField field, const Ballot& ballot, const std
   // Only the leader knows by which configuration it leads.
   const bool is_quorum = configs_.committed().is_quorum(followers) ||
                          configs_.proposed().is_quorum(followers) ||
-                         (is_oracle_denied_ && configs_.has_two_voters());
+                         (is_oracle_denied_ && configs_.has_two_voters()) ||
+                         (abstains() && peer_logs_.own().state != LogSummary::State::intact &&
+                          configs_.intersects_every_quorum(configs_.latest(), followers));
   // A leader that does not say itself that it leads may be long gone. Others that name this server may mean
   // its previous process, unless they name its vote of this round.
   const ServerId leader = ballot.vote.leader;
@@ -417,7 +425,7 @@ void Election::track_support(ServerId from, const Ballot& ballot) {
   std::set<ServerId> electors =
       peers_.select([](ServerId, const Peer& peer) { return peer.is_elector && !peer.is_down; });
   electors.insert(self_);
-  is_deserted_ = is_deserted_ || !configs_.is_quorum_for_epoch(electors);
+  is_deserted_ = is_deserted_ || !configs_.may_begin_epoch(peer_logs_.support_of(electors));
 }
 
 bool Election::is_deserted() const {

@@ -58,11 +58,11 @@ void PeerLogs::set_own(LocalSummary own) {
 void PeerLogs::take_vote(ServerId from, const ReceivedVote& vote) {
   const int64_t version = configs_.committed().version;
   if (std::exchange(last_config_version_, version) != version) outdate_reports();
-  // A voter that still follows this server's previous process can commit more than it reports (rule "follower
-  // commit").
+  // A follower can commit more than it reports (rule "follower commit"), or be about to promise an epoch
+  // together with this server's previous process (rule "joined first").
   const Ballot& ballot = vote.ballot;
-  const bool may_grow = ballot.state == quorum::PeerState::leading ||
-                        (ballot.state == quorum::PeerState::following && ballot.vote.leader == self_);
+  const bool may_grow =
+      ballot.state == quorum::PeerState::leading || ballot.state == quorum::PeerState::following;
   Peer& peer = peers_[from];
   const bool had_recent_report = has_recent_report(from);
   const bool may_be_old = (std::exchange(peer.may_repeat, false) || may_grow) && !had_recent_report;
@@ -187,6 +187,11 @@ bool PeerLogs::is_or_has_copy() const {
 std::set<ServerId> PeerLogs::awaited_by_copy() const {
   std::set<ServerId> awaited;
   if (own_.has_promises && !is_or_has_copy()) return awaited;
+  const auto has_continued_alone = [this](ServerId id, const LogSummary& log) {
+    return configs_.is_voter(id) && !is_foreign(id) && was_standalone(log) && !was_standalone(own_.log) &&
+           log.position.epoch > own_.log.position.epoch;
+  };
+  if (!reporters(has_continued_alone).empty()) return awaited;
   if (!own_.has_promises) {
     awaited = voters_not_reporting(State::intact);
     awaited.merge(peers_.select([](ServerId, const Peer& peer) { return peer.is_foreign; }));
@@ -234,6 +239,21 @@ ElectionRole PeerLogs::election_role() const {
     return may_have_served(*peers_.of(id).log, id, self_) || predates_config(*peers_.of(id).log);
   });
   return may_have_forgotten || are_of_different_clusters(holders) ? abstainer : supporter;
+}
+
+Support PeerLogs::support_of(const std::set<ServerId>& electors) const {
+  Support support{electors};
+  support.intact = reporters([&](ServerId id, const LogSummary& log) {
+    return electors.contains(id) && log.promises == LogSummary::Promises::kept;
+  });
+  if (electors.contains(self_) && own_.log.promises == LogSummary::Promises::kept)
+    support.intact.insert(self_);
+  support.empty = reporters([this](ServerId id, const LogSummary& log) {
+    const Peer& peer = peers_.of(id);
+    return log.state != State::intact && log.promises == LogSummary::Promises::lost && peer.abstains &&
+           peer.is_current && !peer.is_foreign;
+  });
+  return support;
 }
 
 WaitReason PeerLogs::wait_reason() const {

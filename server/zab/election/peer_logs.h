@@ -10,9 +10,10 @@
 // 2. If a voter has data, an empty server votes only for such voters. If it may have been one of them, it
 //    abstains (rule "forgotten promises").
 // 3. A server whose directory is a copy, or has one, abstains until all voters have reported. It then votes
-//    for no candidate with less than the longest log (rule "copied directories").
+//    for no candidate with less than the longest log (rule "copied directories"). After a forced recovery, it
+//    waits only for that server.
 // 4. A copy does not count the first notification of a connection, which the transport may repeat, nor one of
-//    a leader or its own follower. After a voter's first report that counts, and after a reconfiguration, the
+//    a leader or a follower. After a voter's first report that counts, and after a reconfiguration, the
 //    others must report again: a leader may still have counted the promises of the copy's original.
 // 5. The original may have promised an epoch to a server that the copy does not know as a voter. The copy
 //    therefore treats the highest accepted epoch in those reports as its own promise.
@@ -58,6 +59,8 @@ class PeerLogs {
 
   // --- Conclusions
   ElectionRole election_role() const;
+  // Adds what the reports say about these electors, and the connected voters that abstain without data.
+  Support support_of(const std::set<ServerId>& electors) const;
   // Rule 3: a candidate with less gets no vote.
   Position least_to_vote_for() const;
   // Rule 5. Returns 0 unless this directory is a copy.

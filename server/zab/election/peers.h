@@ -39,6 +39,9 @@ struct Peer {
   int failed_joins = 0;
   int split_votes = 0;  // that have led to its exclusion
 
+  // --- It has answered a discovery that failed for a late promise (LeaderDiscovery): until this one serves.
+  bool is_awaited = false;
+
   // --- Its data (PeerLogs). A report never expires, because a server that is down keeps its data.
   std::optional<LogSummary> log;
   bool is_paddock = false;

@@ -74,7 +74,8 @@ bool Leading::take_ack_epoch(Progress& learner, const QuorumPacket& packet) {
   } else if (!discovery_.is_open()) {
     synchronize(learner);
   } else {
-    if (!discovery_.take_promise(learner, *current_epoch)) return false;
+    const auto summary = decode_log_summary(packet.data.view().substr(sizeof(int32_t)));
+    if (!discovery_.take_promise(learner, *current_epoch, summary)) return false;
     if (!discovery_.is_open()) begin_synchronization();
   }
   return true;
@@ -134,6 +135,9 @@ void Leading::take_new_leader_ack(Progress& learner) {
     return admit(learner);
   }
   if (learner.is_voter()) discovery_.note_synced(learner.server());
+  // It enters the epoch, and returns under its own id to complete the quorum.
+  if (discovery_.is_supporter(learner))
+    learners_.send(learner, encode_packet(PacketType::up_to_date, Zxid{-1}));
   if (discovery_.is_quorum_synced()) begin_broadcast();
 }
 
@@ -349,6 +353,7 @@ void Leading::reconfigured() {
 
 void Leading::tick() {
   successor_check_.tick();
+  discovery_.tick();
   const Instant next = context_.now.plus_ms(context_.limits.heartbeat_ms);
   if (transfer_.has_named_successor()) {
     next_heartbeat_ = next;
@@ -385,7 +390,8 @@ void Leading::heartbeat() {
 std::optional<Instant> Leading::wake_at() const {
   if (context_.is_standalone()) return std::nullopt;
   return std::min({next_heartbeat_, transfer_.deadline().value_or(next_heartbeat_),
-                   successor_check_.wake_at().value_or(next_heartbeat_)});
+                   successor_check_.wake_at().value_or(next_heartbeat_),
+                   discovery_.wake_at().value_or(next_heartbeat_)});
 }
 
 // Once learners have been told that they may leave early, the confirmation is tracked whoever joins later.

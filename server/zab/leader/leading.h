@@ -8,8 +8,8 @@
 // 2. The epoch is established when a quorum, including this server, has its initial history on disk. Nothing
 //    is proposed or committed before that.
 // 3. A recovering server gets UPTODATE only after a quorum has answered a new PING (rule "forgotten
-//    promises"). So does a server without PeerFeatures::confirmation among others that have it: that PING
-//    tells them that they may no longer leave before syncLimit.
+//    promises"), or if discovery has counted it. A server without PeerFeatures::confirmation among others
+//    that have it waits for that PING too, which tells them that they may no longer leave before syncLimit.
 // 4. While a follower is active, nothing is committed without it, whatever the oracle says. The oracle may
 //    later choose that follower.
 // 5. An invalid packet closes its link (rule "bad input ends a link").
@@ -42,6 +42,7 @@ class Leading {
     PriorityState& priority;
     EngineCounters& counters;
     const Oracle& oracle;
+    Peers& peers;
   };
   // Opens the quorum port, and begins discovery.
   explicit Leading(const Parts& parts);
@@ -136,7 +137,7 @@ class Leading {
   DrainCheck drain_check_{context_, log_.disk, learners_};
   LeaderPlacement placement_{{context_, parts_.priority, parts_.out, learners_, successor_check_, transfer_}};
 
-  LeaderDiscovery discovery_{context_, configs_, log_, learners_, end_};
+  LeaderDiscovery discovery_{context_, configs_, log_, parts_.peers, learners_, end_};
   std::optional<Synchronizer> synchronizer_;  // once a quorum has promised
   std::optional<LeaderBroadcast> broadcast_;  // once the epoch is established
   std::set<LinkId> deferred_;                 // learners that must reconnect once it is

@@ -74,7 +74,7 @@ void Learners::report_loss(const Progress& learner, std::string reason) {
   if (!learner.takes_broadcast()) return;
   // A recovering voter joins as an observer under another id, and disconnects once it has the data.
   const bool recovers = is_recovering(learner.server());
-  if (!learner.is_serving()) {
+  if (!learner.is_serving() && !(recovers && learner.stage() == Progress::Stage::synced)) {
     if (reason.empty()) reason = "it has reconnected or sent an unexpected packet, or the epoch has ended";
     reason = "its synchronization was aborted: " + reason;
   } else if (reason.empty() || recovers) {

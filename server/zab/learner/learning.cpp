@@ -20,7 +20,7 @@ Learning::Learning(const Parts& parts, ServerId leader)
     : parts_(parts),
       leader_(leader),
       link_({context_, parts.out, parts.link_failures, parts.masters, end_}, leader, observes_,
-            needs_leader(log_)) {
+            needs_leader(log_) || is_former_voter_) {
   // The log of a recovering server may have lost its end.
   if (discovery_.is_recovering() && log_.disk.last_appended() > Zxid{}) log_.trust.request_snapshot();
 }
@@ -29,7 +29,7 @@ Succession Learning::leave() {
   detector_.leave();
   stop_mastering();
   // The epoch is on its way to the disk, and the next vote waits for that.
-  if (stage_ == Stage::awaiting_quorum && !enter_at_) log_.identity.recovered();
+  if (stage_ == Stage::awaiting_quorum && !confirming_cxid_) log_.identity.recovered();
   link_.close();
   if (sync_) sync_->abandon();
   return succession_;
@@ -74,7 +74,7 @@ std::optional<Instant> Learning::wake_at() const {
   Instant wake{silence_deadline().ns + 1};
   if (link_.features().confirmation) wake = std::min(wake, next_heartbeat_);
   if (master_) wake = std::min(wake, master_->wake_at());
-  return std::min({wake, detector_.wake_at().value_or(wake), enter_at_.value_or(wake)});
+  return std::min(wake, detector_.wake_at().value_or(wake));
 }
 
 void Learning::link_up(LinkId link) {
@@ -133,10 +133,7 @@ void Learning::receive(LinkId link, const QuorumPacket& packet) {
     case Stage::syncing:
       return take_sync(packet);
     case Stage::awaiting_quorum:
-      // The broadcast is ignored, because the next synchronization repeats it.
-      if (packet.type == static_cast<int32_t>(PacketType::ping))
-        link_.send(encode_packet(PacketType::ping, Zxid{packet.zxid}, quorum::Buffer("")));
-      return;
+      return await_quorum(packet);
     case Stage::serving:
       return take_broadcast(packet);
   }
@@ -147,10 +144,6 @@ void Learning::advance() {
   if (stage_ == Stage::serving)
     parts_.counters.follower_commits += broadcast_.commit_announced(confirmed_at_);
   if (stage_ == Stage::syncing) sync_->advance();
-  if (enter_at_ && context_.now >= *enter_at_) {
-    enter_at_.reset();
-    log_.outbox.hold(log_.enter_epoch(discovery_.epoch()), ServingPromise{discovery_.epoch()});
-  }
 }
 
 // --- Discovery
@@ -187,11 +180,26 @@ void Learning::take_sync(const QuorumPacket& packet) {
   if (!sync_->is_up_to_date()) return;
   link_.read_features(packet);
   if (!discovery_.is_recovering()) return begin_broadcast();
-  // A Paddock leader has asked its quorum before UPTODATE. An Apache leader that still leads after syncLimit
-  // has heard from its quorum meanwhile.
   stage_ = Stage::awaiting_quorum;
-  enter_at_ = context_.now.plus_ms(
-      link_.features().is_paddock ? 0 : context_.limits.sync_ms + context_.options.tick_ms);
+  // A Paddock leader has asked its quorum before UPTODATE. An Apache leader needs it to commit a new request.
+  if (link_.features().is_paddock) return enter_recovered();
+  confirming_cxid_ = static_cast<int32_t>(context_.now.ns / 1000 % INT32_MAX);
+  link_.send(encode_empty_multi(recovering_id(context_.self()).value, *confirming_cxid_));
+}
+
+// The rest of the broadcast is ignored, because the next synchronization repeats it.
+void Learning::await_quorum(const QuorumPacket& packet) {
+  const auto type = static_cast<PacketType>(packet.type);
+  if (type == PacketType::ping) link_.send(encode_packet(type, Zxid{packet.zxid}, quorum::Buffer("")));
+  if (type != PacketType::inform || !confirming_cxid_) return;
+  jute::Reader header(packet.data.view());
+  if (header.read_long() == recovering_id(context_.self()).value && header.read_int() == *confirming_cxid_)
+    enter_recovered();
+}
+
+void Learning::enter_recovered() {
+  confirming_cxid_.reset();
+  log_.outbox.hold(log_.enter_epoch(discovery_.epoch()), ServingPromise{discovery_.epoch()});
 }
 
 void Learning::receive_snapshot(LinkId link, Bytes piece, bool last) {

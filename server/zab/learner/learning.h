@@ -108,6 +108,8 @@ class Learning {
   void check_failure_detector();
   void take_leader_info(const QuorumPacket& packet);
   void take_sync(const QuorumPacket& packet);
+  void await_quorum(const QuorumPacket& packet);
+  void enter_recovered();
   void begin_broadcast();
   void take_broadcast(const QuorumPacket& packet);
   void take_commit(Zxid zxid, std::optional<ServerId> leader = {});
@@ -121,8 +123,9 @@ class Learning {
   const Context& context_ = parts_.context;
   LocalLog& log_ = parts_.log;
   const ServerId leader_;
+  const bool is_former_voter_ = context_.configs.is_former_voter(context_.self());
   // It joins as an observer. A server that no configuration lists joins like a follower.
-  const bool observes_ = context_.is_observer() && !context_.is_voter();
+  const bool observes_ = context_.is_observer() && (!context_.is_voter() || is_former_voter_);
   RoleEnd end_;
   Stage stage_ = Stage::connecting;
   std::optional<uint32_t> established_epoch_;
@@ -139,9 +142,9 @@ class Learning {
 
   SendTimes answers_;                    // the ACK of NEWLEADER, and then the responses to PINGs
   std::optional<Instant> confirmed_at_;  // see quorum_confirmation.h
-  // Timers, in addition to those of link_ and detector_
-  Instant next_heartbeat_;           // from LEADERINFO on, while the leader is silent
-  std::optional<Instant> enter_at_;  // in awaiting_quorum, until the epoch is being stored
+  Instant next_heartbeat_;               // a timer from LEADERINFO on, while the leader is silent
+  // In awaiting_quorum, until an Apache leader commits the empty multi. Each link has another.
+  std::optional<int32_t> confirming_cxid_;
 };
 
 }  // namespace paddock::zab

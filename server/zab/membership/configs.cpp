@@ -26,7 +26,13 @@ const Membership& Configs::latest() const {
 }
 
 bool Configs::is_voter(ServerId id) const {
-  return committed_.is_voter(id) || (proposed_ && proposed_->is_voter(id)) || latest().is_voter(id);
+  return committed_.is_voter(id) || (proposed_ && proposed_->is_voter(id)) || latest().is_voter(id) ||
+         is_former_voter(id);
+}
+
+bool Configs::is_former_voter(ServerId id) const {
+  return previous_ && committed_.is_observer(id) && previous_->is_voter(id) && !latest().is_voter(id) &&
+         !has_oracle_ && previous_voters() != nullptr;
 }
 
 bool Configs::is_quorum(const std::set<ServerId>& acks) const {
@@ -39,17 +45,31 @@ const Membership* Configs::previous_voters() const {
   return applies ? &*previous_ : nullptr;
 }
 
-bool Configs::is_quorum_for_epoch(const std::set<ServerId>& acks) const {
-  if (!is_quorum(acks)) return false;
+bool Configs::may_begin_epoch(const Support& support) const {
+  std::set<ServerId> all = support.voters;
+  all.insert(support.empty.begin(), support.empty.end());
+  const auto is_covered = [&](const Membership& membership) {
+    return is_quorum_of(membership, support.voters) ||
+           (membership.is_quorum(all) && intersects_every_quorum(membership, support.intact));
+  };
+  if (!is_covered(committed_) || !is_covered(proposed())) return false;
   const Membership* const previous = previous_voters();
   if (previous == nullptr) return true;
   std::set<ServerId> present;
-  for (const ServerId id : acks) {
-    present.insert(id);
+  for (const ServerId id : support.voters) {
+    if (!is_former_voter(id) || support.intact.contains(id)) present.insert(id);
     const auto owner = owners_.find(id);
     if (owner != owners_.end() && find(owner->second) == nullptr) present.insert(owner->second);
   }
-  return previous->is_quorum(present);
+  return previous->is_quorum(present) || intersects_every_quorum(*previous, support.intact);
+}
+
+bool Configs::intersects_every_quorum(const Membership& membership, const std::set<ServerId>& servers) const {
+  std::set<ServerId> others;
+  for (const auto& [id, member] : membership.members) {
+    if (!servers.contains(id)) others.insert(id);
+  }
+  return !has_oracle_ && !membership.is_quorum(others);
 }
 
 bool Configs::is_quorum_of(const Membership& membership, const std::set<ServerId>& acks) const {
@@ -62,12 +82,12 @@ bool Configs::is_quorum_for(Zxid proposal, const std::set<ServerId>& acks) const
 }
 
 bool Configs::has_weight(ServerId id) const {
-  if (committed_.members.contains(id)) return gives_weight(committed_, id);
+  if (committed_.members.contains(id)) return gives_weight(committed_, id) && !is_former_voter(id);
   return gives_weight(proposed().members.contains(id) ? proposed() : latest(), id);
 }
 
 bool Configs::may_lead(ServerId id) const {
-  return has_weight(id) || (latest().is_voter(id) && gives_weight(latest(), id));
+  return has_weight(id) || is_former_voter(id) || (latest().is_voter(id) && gives_weight(latest(), id));
 }
 
 const Member* Configs::find(ServerId id) const {

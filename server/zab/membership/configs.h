@@ -7,10 +7,10 @@
 //   previous    the voters of the stored data, if an operator has changed the files since
 //
 // Which one applies (rule "both quorums")
-//   votes, discovery, NEWLEADER                       a quorum of committed, proposed and previous
-//   a leader's quorum, syncs                          a quorum of committed and proposed
+//   votes, discovery                                  committed, proposed and previous: see may_begin_epoch()
+//   NEWLEADER, a leader's quorum, syncs               a quorum of committed and proposed
 //   a proposal                                        the same, from the reconfiguration itself on
-//   the right to vote                                 committed, proposed or reported
+//   the right to vote                                 committed, proposed or reported; see is_former_voter()
 //   the first candidacy of a round                    committed (see Election::counter_vote)
 //   the weight to lead                                see may_lead()
 //   addresses                                         proposed, then committed, then reported
@@ -35,9 +35,17 @@
 
 namespace paddock::zab {
 
+// The servers that support a candidate, in an election or in discovery.
+struct Support {
+  std::set<ServerId> voters;       // that vote for it or have promised its epoch
+  std::set<ServerId> intact = {};  // those of them that report LogSummary::Promises::kept
+  std::set<ServerId> empty = {};   // voters that have lost their data, and therefore promise nothing
+};
+
 class Configs {
  public:
-  explicit Configs(Membership committed) : committed_(std::move(committed)) {}
+  explicit Configs(Membership committed, bool has_oracle = false)
+      : committed_(std::move(committed)), has_oracle_(has_oracle) {}
 
   const Membership& committed() const { return committed_; }
   // The committed configuration unless one is pending.
@@ -56,6 +64,8 @@ class Configs {
   const Member* find(ServerId id) const;
   std::set<ServerId> everyone() const;
   bool is_voter(ServerId id) const;
+  // A previous voter that now observes. It counts as a voter, because it may have the only complete log.
+  bool is_former_voter(ServerId id) const;
   std::set<ServerId> voters_except(ServerId id) const;
   // By the committed configuration if that lists the server, so that all voters agree.
   bool has_weight(ServerId id) const;
@@ -64,7 +74,12 @@ class Configs {
 
   // --- Quorums
   bool is_quorum(const std::set<ServerId>& acks) const;
-  bool is_quorum_for_epoch(const std::set<ServerId>& acks) const;
+  // Rule "intact voters decide": empty voters count only beside intact ones that intersect every quorum.
+  bool may_begin_epoch(const Support& support) const;
+  // The same for voters that are assumed to be intact.
+  bool is_quorum_for_epoch(const std::set<ServerId>& acks) const { return may_begin_epoch({acks, acks}); }
+  // Always false with an oracle, which can make any one voter a quorum.
+  bool intersects_every_quorum(const Membership& membership, const std::set<ServerId>& servers) const;
   bool is_quorum_for(Zxid proposal, const std::set<ServerId>& acks) const;
   bool is_quorum_of(const Membership& membership, const std::set<ServerId>& acks) const;
 
@@ -99,6 +114,7 @@ class Configs {
   void commit();
 
   Membership committed_;
+  bool has_oracle_;
   std::optional<Membership> proposed_;
   std::optional<Membership> reported_;
   uint32_t established_ = 0;  // see forget_report()

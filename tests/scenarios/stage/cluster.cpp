@@ -146,6 +146,7 @@ void Cluster::send(Machine& machine, const zab::PacketOut& out) {
   const int64_t to = link->leader == machine.id ? link->learner : link->leader;
   const quorum::QuorumPacket packet = decode(out.packet);
   if (is_nameless(packet)) machine.nameless.insert(out.link);
+  if (packet.type == static_cast<int32_t>(quorum::PacketType::request)) machine.last_request = packet.data.str();
   if (to == link->leader && machine.nameless.count(out.link) == 0) {
     safety_.promised(machine.id, packet, machine.disk, machine.offered_epoch[out.link]);
   }

@@ -28,6 +28,7 @@ Status for_each_server(Stage& stage, Words& words, Do&& act) {
 // --- Configurations (reconfig_commands.cpp)
 zab::Member member_of(int64_t id, bool observer);
 Status reconfigure(Stage& stage, Words& words);
+Status edit(Stage& stage, Words& words);
 
 // --- Puppets (puppet_commands.cpp)
 Status puppet(Stage& stage, Words& words);
@@ -35,6 +36,7 @@ Status vote(Stage& stage, Words& words);
 Status dial(Stage& stage, Words& words);
 Status say(Stage& stage, Words& words);
 Status image(Stage& stage, Words& words);
+Status confirm(Stage& stage, Words& words);
 Status hang(Stage& stage, Words& words);
 
 }  // namespace paddock::scenarios

@@ -260,6 +260,7 @@ Status oracle(Stage& stage, Words& words) {
   const bool grants = words.take("grants");
   if (!grants && !words.take("denies")) return words.fault("grants or denies");
   stage.cluster.machine(id).oracle = grants;
+  stage.cluster.machine(id).options.has_oracle = true;  // from its next start on
   return ok_status();
 }
 
@@ -411,7 +412,8 @@ const std::map<std::string, Handler>& handlers() {
       {"image", image},     {"hang", hang},         {"wipe", wipe},
       {"rot", rot},         {"distrust", distrust}, {"reconfigure", reconfigure},
       {"oracle", oracle},   {"copy", copy},         {"restore", restore},
-      {"linger", linger},   {"repeat", repeat}};
+      {"linger", linger},   {"repeat", repeat},     {"edit", edit},
+      {"confirm", confirm}};
   return kHandlers;
 }
 

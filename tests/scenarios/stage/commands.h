@@ -19,11 +19,13 @@
 //   repeat 3>1                  the last notification comes again, as on a new connection
 //   linger 3>1                  notifications on this way survive a crash of their sender
 //   checkpoint 1, purge 1 1:1
+//   edit 1 2 3 to 3 4 5 [observers 1 2]   the members in the files of servers that are down
 // Use
 //   propose 3 a b, sync 3 7, ask 1 word, resign 3, show 1 2 3
 // Puppets: servers that say what the scenario says
 //   puppet 2 3, vote 3>1 leads 3 1:5 of 1 round 4, dial 1>3, say 3>1 TRUNC 1:1, image 3>1 1:1=a [broken],
-//   hang up 3>1
+//   hang up 3>1, confirm 3>1 1:4          `confirm` commits the last REQUEST of 1, and sends its INFORM
+//   say 1>3 FOLLOWERINFO 1:0 1 paddock    as Paddock 0.3.0; so is a vote that ends with: log 1:2 of 1 accepted 2
 #pragma once
 
 #include <string>

@@ -39,6 +39,7 @@ struct Machine {
   std::vector<store::SnapshotRead> snapshot_reads;
   std::map<LinkId, uint32_t> offered_epoch;  // by LEADERINFO, on each link to a leader
   std::set<LinkId> nameless;                 // links on which it calls itself what no server is called
+  std::string last_request;                  // the data of the last REQUEST that it has sent
 
   // As last told.
   zab::Role role = zab::Role::looking;

@@ -19,6 +19,13 @@ Status vote(Stage& stage, Words& words) {
   message.peer_epoch = words.number();
   if (!words.take("round")) return words.fault("round");
   message.round = words.number();
+  if (words.take("log")) {
+    zab::LogSummary log;
+    log.position.zxid = words.zxid();
+    if (words.take("of")) log.position.epoch = static_cast<uint32_t>(words.number());
+    if (words.take("accepted")) log.accepted_epoch = static_cast<uint32_t>(words.number());
+    message.extension = zab::encode_log_summary(log);
+  }
   stage.cluster.vote_as_puppet(route, message);
   return words.status("a vote");
 }
@@ -50,6 +57,18 @@ Status image(Stage& stage, Words& words) {
   if (words.take("broken")) text = text.substr(0, text.size() / 2) + "\n!";
   if (!stage.cluster.send_piece_as_puppet(route, text)) return make_fault("there is no link");
   return words.status("an image");
+}
+
+// A transaction begins with the session id and the cxid, as its request does.
+Status confirm(Stage& stage, Words& words) {
+  const Route route = words.route();
+  quorum::QuorumPacket packet;
+  packet.type = static_cast<int32_t>(quorum::PacketType::inform);
+  packet.zxid = words.zxid().value;
+  if (running(stage, route.to) == nullptr) return not_running(route.to);
+  packet.data = jute::Buffer(stage.cluster.machine(route.to).last_request);
+  if (!stage.cluster.send_as_puppet(route, packet)) return make_fault("there is no link");
+  return words.status("a zxid");
 }
 
 Status hang(Stage& stage, Words& words) {

@@ -6,6 +6,7 @@
 namespace paddock::scenarios {
 
 std::string spoken(std::string_view txn) {
+  if (txn.starts_with('\xff')) return "(an empty multi)";  // of a recovering id, which is negative
   const auto config = zab::membership_in(txn);
   return config ? describe(*config) : std::string(txn);
 }
@@ -43,21 +44,39 @@ std::string txn_of(const zab::Membership& membership, Zxid zxid) {
   return txn::encode_txn(txn);
 }
 
+zab::Membership read_members(Words& words) {
+  zab::Membership membership;
+  bool observers = false;
+  while (words.more()) {
+    if (words.take("observers")) observers = true;
+    if (!words.more()) break;
+    const int64_t member = words.number();
+    membership.members[ServerId{member}] = member_of(member, observers);
+  }
+  return membership;
+}
+
 }  // namespace
+
+// edit IDS to IDS [observers IDS]
+Status edit(Stage& stage, Words& words) {
+  std::vector<int64_t> edited;
+  while (words.ok() && words.more() && !words.take("to")) edited.push_back(words.number());
+  const zab::Membership membership = read_members(words);
+  for (const int64_t id : edited) {
+    if (!stage.cluster.has(id) || running(stage, id) != nullptr) return words.fault("a server that is down");
+    stage.cluster.machine(id).options.membership = membership;
+  }
+  stage.cluster.safety().begin(membership);
+  return words.status("servers");
+}
 
 // reconfigure LEADER IDS [observers IDS]
 Status reconfigure(Stage& stage, Words& words) {
   const int64_t id = words.number();
   Machine* machine = running(stage, id);
   if (machine == nullptr) return not_running(id);
-  zab::Membership wanted;
-  bool observers = false;
-  while (words.more()) {
-    if (words.take("observers")) observers = true;
-    if (!words.more()) break;
-    const int64_t member = words.number();
-    wanted.members[ServerId{member}] = member_of(member, observers);
-  }
+  const zab::Membership wanted = read_members(words);
   if (!words.ok()) return words.status("servers");
   if (!machine->engine->status().may_propose()) {
     stage.story.tell(fmt::format("{} may not propose it", id));

@@ -111,7 +111,7 @@ std::string describe(const quorum::QuorumPacket& packet) {
       return text;
     case PacketType::request:
     case PacketType::revalidate:
-      return fmt::format("{} {}", text, packet.data.view());
+      return fmt::format("{} {}", text, spoken(packet.data.view()));
     case PacketType::proposal:
     case PacketType::inform:
       return fmt::format("{} {} {}", text, to_text(zxid), spoken(packet.data.view()));
@@ -155,7 +155,8 @@ Result<quorum::QuorumPacket> parse_packet(const std::vector<std::string>& words,
   switch (static_cast<PacketType>(packet.type)) {
     case PacketType::follower_info:
     case PacketType::observer_info: {
-      const quorum::LearnerInfo info{words.size() > 2 ? std::stoll(words[2]) : 0, quorum::kProtocolJava, 0};
+      const int32_t protocol = words.back() == "paddock" ? quorum::kProtocolPaddock : quorum::kProtocolJava;
+      const quorum::LearnerInfo info{words.size() > 2 ? std::stoll(words[2]) : 0, protocol, 0};
       storage = jute::encoded(info);
       break;
     }

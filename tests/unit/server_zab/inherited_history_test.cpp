@@ -75,16 +75,6 @@ TEST_CASE("a reconfiguration is not committed if too many of those that vote alr
   }
 }
 
-TEST_CASE("who wants a snapshot says 0, and may hold what was logged in its epoch") {
-  Configs configs(voters({1, 4}, 0));
-  configs.propose(voters({2}, at(1).value));
-  InheritedHistory inherited = of_s4(configs);
-  inherited.add(s1, {2, Zxid{}});
-  CHECK(inherited.pending() == Fate::maybe_committed);
-  inherited.add(s1, {1, Zxid{}});
-  CHECK(inherited.pending() == Fate::not_committed);
-}
-
 TEST_CASE("by the word of an oracle one of two may have committed it") {
   Configs configs(voters({1, 4}, 0));
   configs.propose(voters({2}, at(1).value));

@@ -57,6 +57,18 @@ struct Learner : LoneEngine {
     say(PacketType::leader_info, Zxid::of(4, 0), quorum::Buffer(std::string_view("\0\1\0\0", 4)));
     persist();
   }
+  // The promise has the true position, so only the second link requests the snapshot.
+  void rejoin_for_snapshot() {
+    rejoin();
+    const Zxid last = (*this)->status().last_logged();
+    CHECK(sent(link()) == fmt::format(" FOLLOWERINFO3.0 ACKEPOCH{}.{}", last.epoch(), last.counter()));
+    say(PacketType::diff, last);
+    CHECK((*this)->status().role() == Role::looking);
+    elect(3);
+    up(link());
+    say(PacketType::leader_info, Zxid::of(4, 0), quorum::Buffer(std::string_view("\0\1\0\0", 4)));
+    CHECK(sent(link()) == " FOLLOWERINFO4.0 ACKEPOCH0.0");
+  }
 };
 
 }  // namespace
@@ -164,8 +176,7 @@ TEST_CASE("a hole in the stream is refused, and the next sync is to be a snapsho
   learner.say(PacketType::diff, e(2));
   learner.say(PacketType::proposal, e(2), "x");
   CHECK(learner->status().role() == Role::looking);
-  learner.rejoin();
-  CHECK(learner.sent(learner.link()) == " FOLLOWERINFO3.0 ACKEPOCH0.0");
+  learner.rejoin_for_snapshot();
 }
 
 TEST_CASE("a TRUNC cuts the tail before anything is appended") {
@@ -197,8 +208,7 @@ TEST_CASE("a TRUNC to where this log cannot end is refused, and a snapshot asked
   learner.say(PacketType::trunc, cut);
   CHECK(learner.disk().empty());
   CHECK(learner->status().role() == Role::looking);
-  learner.rejoin();
-  CHECK(learner.sent(learner.link()) == " FOLLOWERINFO3.0 ACKEPOCH0.0");
+  learner.rejoin_for_snapshot();
   learner.say(PacketType::diff, o(4));  // and nothing else is taken
   CHECK(learner->status().role() == Role::looking);
 }
@@ -240,8 +250,7 @@ TEST_CASE("a snapshot is staged until NEWLEADER on the disk, and until UPTODATE 
     learner->reject_snapshot(learner.now());
     learner.look();
     CHECK(learner.disk() == " abandon");
-    learner.rejoin();
-    CHECK(learner.sent(learner.link()) == " FOLLOWERINFO3.0 ACKEPOCH0.0");
+    learner.rejoin_for_snapshot();
   }
 }
 

@@ -253,6 +253,17 @@ TEST_CASE("a copy does not rely on the report of a voter that still follows its 
   CHECK(voter.logs.election_role() == ElectionRole::candidate);
 }
 
+TEST_CASE("a copy supports a server that was forced to continue, although a voter is missing") {
+  Voter voter({.log = served_by({1, 2, 3}), .is_copy = true});
+  LogSummary survivor = served_by({1, 2, 3});
+  survivor.position.epoch += 1000;
+  voter.hear(1, survivor);
+  CHECK(voter.logs.election_role() == ElectionRole::abstainer);
+  survivor.lineage.voters = Membership{};
+  voter.hear(1, survivor);
+  CHECK(voter.logs.election_role() == ElectionRole::supporter);
+}
+
 TEST_CASE("a copy hears a Paddock voter again after the last voter has stopped leading") {
   Voter voter({.log = served_by({1, 2, 3}), .is_copy = true});
   const bool is_paddock = GENERATE(false, true);
@@ -262,7 +273,7 @@ TEST_CASE("a copy hears a Paddock voter again after the last voter has stopped l
     voter.logs.take_vote(ServerId{from}, read_vote(message));
     return voter.logs.election_role();
   };
-  CHECK(report(1, quorum::PeerState::following) == ElectionRole::abstainer);
+  CHECK(report(1, quorum::PeerState::looking) == ElectionRole::abstainer);
   CHECK(report(2, quorum::PeerState::leading) == ElectionRole::abstainer);
   CHECK(report(2, quorum::PeerState::looking) ==
         (is_paddock ? ElectionRole::abstainer : ElectionRole::candidate));
