@@ -6,6 +6,7 @@
 
 #include <array>
 
+#include "client/openssl_exit.h"
 #include "protocol/base/check.h"
 
 namespace paddock::client {
@@ -19,6 +20,7 @@ OwnedAcl creator_acl(int32_t perms) {
 }
 
 OwnedAcl digest_acl(std::string_view user, std::string_view password, int32_t perms) {
+  keep_openssl_during_exit();
   const std::string secret = digest_credential(user, password).data;
   std::array<unsigned char, SHA_DIGEST_LENGTH> hash{};
   const int hashed = EVP_Digest(secret.data(), secret.size(), hash.data(), nullptr, EVP_sha1(), nullptr);

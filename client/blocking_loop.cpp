@@ -135,7 +135,7 @@ std::shared_ptr<BlockingLoop> BlockingLoop::start(const ConnectString& servers,
     if (loop->is_inherited()) return;
     // A thread cannot join itself.
     if (loop->on_client_thread() || std::this_thread::get_id() == loop->callbacks_.id) {
-      std::thread([loop] { delete loop; }).detach();
+      errands::start_thread([loop] { delete loop; }).detach();
     } else {
       delete loop;
     }
@@ -146,7 +146,7 @@ std::shared_ptr<BlockingLoop> BlockingLoop::start(const ConnectString& servers,
 BlockingLoop::BlockingLoop(const ConnectString& servers, const ClientOptions& options)
     : zk_(std::make_shared<AsyncClient>(client_.io.get_executor(), servers, options)) {
   for (Worker* worker : {&callbacks_, &client_}) {
-    worker->thread = std::thread([worker] { worker->io.run(); });
+    worker->thread = errands::start_thread([worker] { worker->io.run(); });
     worker->id = worker->thread.get_id();
   }
   zk_->thread_check().dedicate(client_.id);

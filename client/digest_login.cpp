@@ -4,6 +4,7 @@
 
 #include <random>
 
+#include "client/openssl_exit.h"
 #include "protocol/sasl/digest_md5_client.h"
 
 namespace paddock::client {
@@ -19,6 +20,7 @@ std::string unguessable() {
 }  // namespace
 
 MakeInitiator digest_login(std::string user, std::string password) {
+  keep_openssl_during_exit();
   return [user = std::move(user), password = std::move(password)](const std::string&) {
     const sasl::DigestNames names{"zookeeper", "zk-sasl-md5"};
     return std::make_unique<sasl::DigestMd5Client>(names, user, password, unguessable());

@@ -5,7 +5,10 @@
 // Stream: a socket, or a layer above one; next_layer() or lowest_layer() is its socket.
 #pragma once
 
+#include <fcntl.h>
 #include <netinet/tcp.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -13,6 +16,7 @@
 #include <boost/asio/connect.hpp>
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
 #include <chrono>
@@ -31,6 +35,17 @@
 #include "protocol/errands/resolver.h"
 
 namespace paddock::client {
+
+// Opens a socket or an acceptor with close-on-exec, which Asio's open() does not set.
+template <class Socket>
+boost::system::error_code open_socket(Socket& socket, const boost::asio::ip::tcp& protocol) {
+  const int descriptor = ::socket(protocol.family(), protocol.type() | SOCK_CLOEXEC, protocol.protocol());
+  if (descriptor < 0) return {errno, boost::system::system_category()};
+  boost::system::error_code err;
+  socket.assign(protocol, descriptor, err);
+  if (err) ::close(descriptor);
+  return err;
+}
 
 template <class Stream>
 class StreamTransport : public Transport, public std::enable_shared_from_this<StreamTransport<Stream>> {
@@ -75,8 +90,7 @@ class StreamTransport : public Transport, public std::enable_shared_from_this<St
   void close() override {
     ++number_;
     listener_ = nullptr;
-    Error ignored;
-    if (stream_) stream_->lowest_layer().close(ignored);
+    if (stream_) close_socket();
     resolver_.cancel();
     patience_.cancel();
   }
@@ -138,18 +152,41 @@ class StreamTransport : public Transport, public std::enable_shared_from_this<St
 
   void connect(std::vector<Tcp::endpoint> endpoints) {
     order_.arrange(endpoints);
-    const auto note = [this, self = this->shared_from_this()](Error, const Tcp::endpoint& next) {
-      order_.tried(next);
-      return true;
-    };
-    boost::asio::async_connect(stream_->lowest_layer(), endpoints, note,
-                               step([this](Error err, const Tcp::endpoint&) {
-                                 if (err) return fail(err.message());
-                                 Error ignored;
-                                 stream_->lowest_layer().set_option(Tcp::no_delay(true), ignored);
-                                 ask_when_idle();
-                                 prepare(*stream_, step([this](Error refused) { opened(refused); }));
-                               }));
+    connect_to(endpoints, 0);
+  }
+
+  // Not boost::asio::async_connect, which opens a socket without close-on-exec for each address.
+  void connect_to(const std::vector<Tcp::endpoint>& endpoints, size_t index) {
+    const auto done = step([this, endpoints, index](Error err) {
+      if (err && index + 1 < endpoints.size()) return connect_to(endpoints, index + 1);
+      if (err) return fail(err.message());
+      Error ignored;
+      stream_->lowest_layer().set_option(Tcp::no_delay(true), ignored);
+      ask_when_idle();
+      prepare(*stream_, step([this](Error refused) { opened(refused); }));
+    });
+    Error err = boost::asio::error::not_found;
+    if (index < endpoints.size()) {
+      order_.tried(endpoints[index]);
+      close_socket();
+      process_ = ::getpid();
+      err = open_socket(stream_->lowest_layer(), endpoints[index].protocol());
+    }
+    if (err) return boost::asio::post(executor_, [done, err] { done(err); });
+    stream_->lowest_layer().async_connect(endpoints[index], done);
+  }
+
+  void close_socket() {
+    auto& socket = stream_->lowest_layer();
+    // Asio removes an assigned socket from the epoll set, which a forked child shares with its parent. The
+    // child therefore lets it close another file.
+    if (socket.is_open() && process_ != ::getpid()) {
+      const int other = ::open("/", O_PATH | O_CLOEXEC);
+      ::dup3(other, socket.native_handle(), O_CLOEXEC);
+      ::close(other);
+    }
+    Error ignored;
+    socket.close(ignored);
   }
 
   void opened(Error err) {
@@ -182,6 +219,7 @@ class StreamTransport : public Transport, public std::enable_shared_from_this<St
   boost::asio::steady_timer patience_;
   AddressOrder order_;
   std::shared_ptr<Stream> stream_;
+  pid_t process_ = 0;  // that opened the socket
   int64_t unreachable_ms_ = 500;
   std::optional<PeerSilence> silence_;
   std::array<char, 64 << 10> input_;

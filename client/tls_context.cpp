@@ -4,11 +4,13 @@
 
 #include <boost/asio/ip/address.hpp>
 
+#include "client/openssl_exit.h"
 #include "protocol/certs/context_keys.h"
 
 namespace paddock::client {
 
 Result<TlsContext> make_tls_context(const TlsOptions& options) {
+  keep_openssl_during_exit();
   TlsContext context(SSL_CTX_new(TLS_client_method()), &SSL_CTX_free);
   if (!context) return make_fault("OpenSSL cannot create a context");
   SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);

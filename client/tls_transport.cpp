@@ -2,6 +2,8 @@
 
 #include <boost/asio/ssl.hpp>
 
+#include "client/openssl_exit.h"
+#include "client/renewing_tls_context.h"
 #include "client/stream_transport.h"
 #include "client/tls_context.h"
 
@@ -10,11 +12,11 @@ namespace {
 
 namespace ssl = boost::asio::ssl;
 using TlsStream = ssl::stream<boost::asio::ip::tcp::socket>;
-using ContextPtr = std::shared_ptr<ssl::context>;
+using GetContext = std::function<TlsContext()>;
 
 class TlsTransport : public StreamTransport<TlsStream> {
  public:
-  TlsTransport(boost::asio::any_io_executor executor, ContextPtr context, bool verify_host,
+  TlsTransport(boost::asio::any_io_executor executor, GetContext context, bool verify_host,
                std::string server_name = {})
       : StreamTransport(std::move(executor)),
         context_(std::move(context)),
@@ -24,7 +26,10 @@ class TlsTransport : public StreamTransport<TlsStream> {
  private:
   std::shared_ptr<TlsStream> make_stream(const boost::asio::any_io_executor& executor,
                                          const HostPort& server) override {
-    auto stream = std::make_shared<TlsStream>(executor, *context_);
+    const TlsContext current = context_();
+    SSL_CTX_up_ref(current.get());  // Asio's wrapper releases one reference, and the stream takes its own
+    ssl::context wrapper(current.get());
+    auto stream = std::make_shared<TlsStream>(executor, wrapper);
     expect_server(stream->native_handle(), server_name_.empty() ? server.host : server_name_, verify_host_);
     return stream;
   }
@@ -42,7 +47,7 @@ class TlsTransport : public StreamTransport<TlsStream> {
     return closed ? "closed the connection" : err.message();
   }
 
-  const ContextPtr context_;
+  const GetContext context_;
   const bool verify_host_;
   const std::string server_name_;
 };
@@ -63,10 +68,14 @@ TlsTransport::Error TlsTransport::explained(TlsStream& stream, Error err) {
 }  // namespace
 
 Result<MakeTransport> make_tls_transport(const TlsOptions& options) {
-  const auto made = make_tls_context(options);
+  return make_tls_transport(options, nullptr);
+}
+
+Result<MakeTransport> make_tls_transport(const TlsOptions& options,
+                                         std::function<void(const std::string& warning)> warn) {
+  const auto made = RenewingTlsContext::load(options, std::move(warn));
   if (!made) return made.fault();
-  SSL_CTX_up_ref(made->get());  // Asio's wrapper gives one back
-  const auto context = std::make_shared<ssl::context>(made->get());
+  const GetContext context = [files = made.value()] { return files->current(); };
   return MakeTransport(
       [context, verify_host = options.verify_host](const boost::asio::any_io_executor& executor) {
         return std::make_shared<TlsTransport>(executor, context, verify_host);
@@ -79,13 +88,13 @@ Result<MakeTransport> make_unverified_tls_transport() {
 
 Result<MakeTransport> make_check_tls_transport(const CheckTlsOptions& options) {
   static constexpr unsigned char kHttp2[] = {2, 'h', '2'};
+  keep_openssl_during_exit();
   const Result<TlsContext> made =
       options.verifies ? make_tls_context({}) : TlsContext(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
   if (!made) return made.fault();
   if (!*made || (options.offers_http2 && SSL_CTX_set_alpn_protos(made->get(), kHttp2, sizeof kHttp2) != 0))
     return make_fault("OpenSSL cannot create a context");
-  SSL_CTX_up_ref(made->get());  // Asio's wrapper releases one reference
-  const auto context = std::make_shared<ssl::context>(made->get());
+  const GetContext context = [fixed = made.value()] { return fixed; };
   return MakeTransport([context, options](const boost::asio::any_io_executor& executor) {
     return std::make_shared<TlsTransport>(executor, context, options.verifies, options.server_name);
   });

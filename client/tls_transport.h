@@ -7,6 +7,7 @@
 //   options.transport = transport.value();
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "client/tls_options.h"
@@ -15,8 +16,11 @@
 
 namespace paddock::client {
 
-// Reads the files now; every connection of every client that it is given to uses what they held.
+// Reads the files now, and again before a connection if they have changed. If the new files are unusable, the
+// last good ones stay, and `warn` gets the reason once, on the executor of the client that connects.
 Result<MakeTransport> make_tls_transport(const TlsOptions& options);
+Result<MakeTransport> make_tls_transport(const TlsOptions& options,
+                                         std::function<void(const std::string& warning)> warn);
 
 // Accepts any certificate. For health checks of local services, never for connections to servers.
 Result<MakeTransport> make_unverified_tls_transport();

@@ -11,6 +11,7 @@
 #include "client/recipes/guard_owner.h"
 #include "client/recipes/per_client.h"
 #include "client/recipes/session_heartbeat.h"
+#include "protocol/errands/stray_thread.h"
 
 namespace paddock::blocking {
 
@@ -59,7 +60,7 @@ struct LockGuard::State : std::enable_shared_from_this<State> {
   void report_loss() {
     if (!has_token) return static_cast<void>(over.request_stop());
     try {
-      std::thread([source = over]() mutable { source.request_stop(); }).detach();
+      errands::start_thread([source = over]() mutable { source.request_stop(); }).detach();
       is_reporting = true;
     } catch (const std::system_error&) {
       over.request_stop();

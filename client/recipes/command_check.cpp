@@ -8,9 +8,9 @@
 #include <cerrno>
 #include <csignal>
 #include <system_error>
-#include <thread>
 
 #include "client/recipes/health_check.h"
+#include "protocol/errands/stray_thread.h"
 
 namespace paddock::recipes {
 namespace {
@@ -23,13 +23,8 @@ class CheckProcess {
     if (pid_ == 0) return;
     ::kill(-pid_, SIGKILL);
     // A process that waits for a dead file server does not exit, and the executor must not wait for it.
-    try {
-      std::thread([pid = pid_] {
-        while (::waitpid(pid, nullptr, 0) < 0 && errno == EINTR) continue;
-      }).detach();
-    } catch (const std::system_error&) {
+    if (!errands::start_stray_thread([pid = pid_] { ::waitpid(pid, nullptr, 0); }))
       ::waitpid(pid_, nullptr, WNOHANG);
-    }
   }
   CheckProcess(const CheckProcess&) = delete;
   CheckProcess& operator=(const CheckProcess&) = delete;
@@ -44,7 +39,7 @@ class CheckProcess {
     for (const int descriptor : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO})
       posix_spawn_file_actions_addopen(&files, descriptor, "/dev/null", O_RDWR, 0);
 #if defined(__GLIBC__) && (__GLIBC__ > 2 || __GLIBC_MINOR__ >= 34)
-    posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);  // Asio's sockets are inheritable
+    posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);  // the program's may be inheritable
 #endif
     posix_spawnattr_t attributes;
     posix_spawnattr_init(&attributes);

@@ -6,6 +6,8 @@
 #include "client/shell/input/interrupt.h"
 #include "client/shell/output/progress.h"
 
+#include "protocol/errands/stray_thread.h"
+
 namespace paddock::client::shell {
 namespace {
 
@@ -36,7 +38,7 @@ Connection::Connection(const ConnectString& servers, const ConnectionOptions& op
   client_ = std::make_unique<Client>(io_.get_executor(), servers, client_options);
   client_->on_event(std::move(on_event));
   client_->on_state([this](SessionState state) { this->on_state(state); });
-  thread_ = std::thread([this] { io_.run(); });
+  thread_ = errands::start_thread([this] { io_.run(); });
 }
 
 Connection::~Connection() {

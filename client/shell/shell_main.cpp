@@ -89,7 +89,8 @@ Status read_duration(const Invocation& invocation, std::string_view option, cons
 Status apply_security(const Security& security, ShellOptions& options) {
   const auto wanted = security.completed();
   if (!wanted) return wanted.fault();
-  auto transport = wanted->tls ? make_tls_transport(wanted->options) : MakeTransport();
+  const auto warn = [](const std::string& warning) { print_notice("warning: " + warning); };
+  auto transport = wanted->tls ? make_tls_transport(wanted->options, warn) : MakeTransport();
   if (!transport) return transport.fault();
   auto login = wanted->login(print_notice);
   if (!login) return login.fault();

@@ -3,11 +3,11 @@
 #include <openssl/pem.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
-#include <sstream>
 
 #include "protocol/certs/java_key_store.h"
 #include "protocol/certs/pkcs12_store.h"
@@ -168,12 +168,22 @@ Fault unreadable(const char* format) {
       format, format);
 }
 
+// Stops after more than kMaxFileBytes. Not std::ifstream, whose descriptor a child program would inherit.
+Result<std::string> read_secret_file(const std::string& path) {
+  std::FILE* const stream = std::fopen(path.c_str(), "rbe");
+  if (stream == nullptr) return make_fault("cannot be read: {}", std::strerror(errno));
+  std::string bytes;
+  std::array<char, 4096> block{};
+  for (size_t size = 1; size > 0 && bytes.size() <= kMaxFileBytes; bytes.append(block.data(), size))
+    size = std::fread(block.data(), 1, block.size(), stream);
+  std::fclose(stream);
+  return bytes;
+}
+
 Result<std::string> contents(const KeyFile& file) {
-  std::ifstream stream(file.location, std::ios::binary);
-  if (!stream) return make_fault("cannot be read: {}", std::strerror(errno));
-  std::ostringstream text;
-  text << stream.rdbuf();
-  std::string bytes = std::move(text).str();
+  auto read = read_secret_file(file.location);
+  if (!read) return read.fault();
+  std::string bytes = std::move(read).value();
   if (bytes.empty()) return make_fault("it is empty, or not a file");
   if (bytes.size() > kMaxFileBytes) return make_fault("it has more than {} bytes", kMaxFileBytes);
   if (file.type == "BCFKS" || (file.type.empty() && file.location.ends_with(".bcfks")))
@@ -183,11 +193,9 @@ Result<std::string> contents(const KeyFile& file) {
 
 Result<std::string> password_of(const KeyFile& file) {
   if (file.password_file.empty()) return file.password;
-  std::ifstream stream(file.password_file);
-  std::string line;
-  if (!stream || !std::getline(stream, line)) {
-    return make_fault("its password cannot be read from {}", file.password_file);
-  }
+  const auto text = read_secret_file(file.password_file);
+  if (!text || text->empty()) return make_fault("its password cannot be read from {}", file.password_file);
+  std::string line = text->substr(0, text->find('\n'));
   if (line.ends_with('\r')) line.pop_back();
   return line;
 }

@@ -42,4 +42,30 @@ TEST_CASE("a forked child sends nothing on the session of its parent") {
   CHECK(std::ranges::count(server.seen(), OpCode::remove) == 0);
 }
 
+TEST_CASE("a forked child that destroys the client leaves its parent's connection working") {
+  boost::asio::io_context io, server_io;
+  FakeServer server(server_io, [](OpCode, std::string_view) { return Answer{}; });
+  std::optional<Client> zk(std::in_place, io.get_executor(), ConnectString{{server.address()}, ""});
+  const auto sync = [&] {
+    std::optional<ErrorCode> err;
+    zk->sync("/", [&](const Outcome<Nothing>& synced) { err = synced.err; });
+    run_until(io, [&] {
+      server_io.poll();
+      return err.has_value();
+    });
+    return err;
+  };
+  REQUIRE(sync() == ErrorCode::ok);
+  const pid_t child = ::fork();
+  if (child == 0) {
+    zk.reset();
+    std::_Exit(0);
+  }
+  int status = -1;
+  REQUIRE(::waitpid(child, &status, 0) == child);
+  CHECK(status == 0);
+  CHECK(sync() == ErrorCode::ok);
+  CHECK(server.handshakes() == 1);
+}
+
 }  // namespace paddock::client
