@@ -51,7 +51,14 @@ Async<Outcome<Nothing>> ensure_path(ClientPtr zk, std::string path, Limits limit
 }
 
 Async<Outcome<Nothing>> ensure_directory(ClientPtr zk, std::string path, CreateMode mode, Limits limits) {
+  return ensure_levels(std::move(zk), std::move(path), mode, kAllLevels, std::move(limits));
+}
+
+Async<Outcome<Nothing>> ensure_levels(ClientPtr zk, std::string path, CreateMode mode, size_t levels,
+                                      Limits limits) {
   if (path == "/") co_return co_await ensure_root(zk, limits);
+  if (levels == 0) mode = CreateMode::persistent;
+  const size_t levels_above = levels == 0 ? 0 : levels - 1;
   const auto ask = [zk, path, mode, limits] {
     const CreateOptions options(mode);
     return zk->under(limits).async_create(path, "", options, use_awaitable);
@@ -68,7 +75,7 @@ Async<Outcome<Nothing>> ensure_directory(ClientPtr zk, std::string path, CreateM
       co_return Outcome<Nothing>{there ? ErrorCode::ok : created.err, {}, limits.cause()};
     }
     const std::string parent(parent_path(path));
-    const Outcome<Nothing> above = co_await ensure_directory(zk, parent, mode, limits);
+    const Outcome<Nothing> above = co_await ensure_levels(zk, parent, mode, levels_above, limits);
     if (!above) co_return above;
   }
 }
@@ -216,7 +223,8 @@ Async<Outcome<Created>> create_or_find(ClientPtr zk, ProtectedNode node) {
     const SessionId creator = zk->session_id();
     const Outcome<Created> created = co_await zk->async_create(path, node.data, node.options, use_awaitable);
     if (created.err == ErrorCode::no_node) {
-      const Outcome<Nothing> above = co_await ensure_directory(zk, node.directory, node.parent_mode);
+      const Outcome<Nothing> above =
+          co_await ensure_levels(zk, node.directory, node.parent_mode, node.parent_levels);
       if (!above) co_return Outcome<Created>{above.err, {}};
     } else if (created.err == ErrorCode::connection_loss) {
       const auto found = co_await find_again(zk, node, creator);

@@ -21,6 +21,10 @@ Async<Outcome<Nothing>> ensure_path(ClientPtr zk, std::string path, Limits limit
 // The same with `mode`, which is persistent or container. The server deletes a container some time after its
 // last child, so the caller must repeat the call if its next request fails with no_node.
 Async<Outcome<Nothing>> ensure_directory(ClientPtr zk, std::string path, CreateMode mode, Limits limits = {});
+// The same, but only the last `levels` znodes of `path` get `mode`. Those above them are persistent.
+inline constexpr size_t kAllLevels = static_cast<size_t>(-1);
+Async<Outcome<Nothing>> ensure_levels(ClientPtr zk, std::string path, CreateMode mode, size_t levels,
+                                      Limits limits = {});
 
 // The node and all that is below it, parents before their children, siblings by name. It takes many requests:
 // what is deleted meanwhile may be missing, and what is created. no_node: there is no such node.
@@ -65,7 +69,8 @@ struct ProtectedNode {
   std::string rest;
   std::string data;
   CreateOptions options;
-  CreateMode parent_mode = CreateMode::persistent;  // of missing directories; see ensure_directory()
+  CreateMode parent_mode = CreateMode::persistent;  // of missing directories; see ensure_levels()
+  size_t parent_levels = kAllLevels;
   [[no_unique_address]] coro_detail::CoAwaitCheck co_await_check = PADDOCK_CO_AWAIT_CHECK;
 };
 // Creates it, with the directory where that is missing. Its owner is the session of this moment: what an

@@ -93,7 +93,7 @@ Async<ErrorCode> become_member(ClientPtr zk, std::string path, std::string data,
     if (created) co_return ErrorCode::ok;
     if (created.err == ErrorCode::no_node) {
       const Outcome<Nothing> above =
-          co_await client::ensure_directory(zk, directory, parent_mode(parents), limits);
+          co_await client::ensure_levels(zk, directory, parent_mode(parents), parent_levels(parents), limits);
       if (!above) co_return above.err;
       continue;
     }

@@ -29,7 +29,9 @@ Async<Outcome<Leader>> leader_of(ClientPtr zk, std::string path, Limits limits, 
 }  // namespace
 
 Election::Election(ClientPtr zk, std::string path, LockOptions options)
-    : zk_(zk), path_(path), lock_(zk, path, std::move(options)) {}
+    : zk_(zk), path_(path), lock_(zk, path, std::move(options)) {
+  lock_.claim_ = Claim::leader;
+}
 
 Async<Outcome<Hold>> Election::campaign(Limits limits) {
   return campaign_as(0, true, std::move(limits));

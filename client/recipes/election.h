@@ -1,5 +1,5 @@
 // Election: elects one leader among several processes, and lets any client see who leads. It is compatible
-// with kazoo's Election (Naming::kazoo) and Curator's LeaderSelector (Naming::curator).
+// with kazoo's Election (Naming::kazoo), and with Curator's LeaderSelector and LeaderLatch (Naming::curator).
 //
 //   Election election(zk, "/elections/scheduler", {.lost_when = LossPolicy::before_expiry});
 //   Outcome<Hold> leadership = co_await election.campaign();

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "client/recipes/persistent_node.h"
+#include "client/recipes/watch.h"
 
 namespace paddock::recipes {
 
@@ -17,7 +18,8 @@ enum class GroupLayout {
 class Member {
  public:
   Member(ClientPtr zk, const std::string& path, const std::string& identifier,
-         GroupLayout layout = GroupLayout::kazoo, Parents parents = Parents::by_layout);
+         GroupLayout layout = GroupLayout::kazoo, Parents parents = Parents::by_layout,
+         IfTaken if_taken = IfTaken::wait);
 
   bool is_present() const { return node_.is_present(); }
   // As PersistentNode::until_present.
@@ -30,5 +32,18 @@ class Member {
 // The identifiers of all, sorted. A group that nobody has joined yet is empty.
 Async<Outcome<std::vector<std::string>>> members(ClientPtr zk, std::string path, Limits limits = {},
                                                  GroupLayout layout = GroupLayout::kazoo);
+
+// Calls `tell` with the result of members(), now and after each change. It reads each member's node only
+// once, so a change costs the same number of requests in a group of any size. Errors and threads: as for
+// ChildrenWatch.
+class MembersWatch {
+ public:
+  using Tell = std::function<void(const std::vector<std::string>&)>;
+  MembersWatch(ClientPtr zk, std::string path, GroupLayout layout, Tell tell,
+               OnWatchError on_error = nullptr);
+
+ private:
+  Background background_;
+};
 
 }  // namespace paddock::recipes

@@ -3,6 +3,7 @@
 #include <boost/asio/post.hpp>
 
 #include "client/helpers.h"
+#include "client/recipes/cleanup.h"
 #include "client/recipes/naming.h"
 #include "client/recipes/own_node.h"
 #include "client/recipes/session_heartbeat.h"
@@ -137,8 +138,9 @@ Async<ErrorCode> Holding::end() {
   Async<ErrorCode> removal =
       node_.unique ? client::remove_surely(zk_, node_.path) : drop_node(zk_, node_.path, is_ours);
   ErrorCode err = co_await std::move(removal);
+  report_cleanup(zk_, node_.path, err);
   for (const std::string& path : also_) {
-    const ErrorCode further = co_await client::remove_surely(zk_, path);
+    const ErrorCode further = co_await clean_up(zk_, path);
     if (err == ErrorCode::ok) err = further;
   }
   zk_->forget_watches(node_.path);  // it remains if the node is another holder's or could not be deleted

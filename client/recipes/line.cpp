@@ -5,6 +5,7 @@
 
 #include "client/helpers.h"
 #include "client/pipelined_reads.h"
+#include "client/recipes/cleanup.h"
 #include "client/recipes/per_client.h"
 #include "client/recipes/session_heartbeat.h"
 #include "client/recipes/watch_end.h"
@@ -43,8 +44,8 @@ Turn turn_after(const AsyncClient& zk, ErrorCode err) {
   return passed && !zk.ended() ? Turn{Turn::gone} : Turn{Turn::refused, err};
 }
 
-Async<Outcome<Place>> enter_once(ClientPtr zk, LineOptions options) {
-  const NodeName name = make_name(options.naming, options.claim, client::make_guid());
+Async<Outcome<Place>> enter_once(ClientPtr zk, LineOptions options, int32_t rank) {
+  const NodeName name = make_name(options.naming, options.claim, client::make_guid(), rank);
   client::ProtectedNode node;
   node.directory = options.directory;
   node.prefix = name.prefix;
@@ -52,6 +53,7 @@ Async<Outcome<Place>> enter_once(ClientPtr zk, LineOptions options) {
   node.data = options.data;
   node.options.mode = client::CreateMode::ephemeral_sequential;
   node.parent_mode = parent_mode(options.parents, options.naming);
+  node.parent_levels = parent_levels(options.parents, options.own_levels);
   const Outcome<Created> created = co_await client::create_protected(zk, node);
   if (!created) co_return Outcome<Place>{created.err, {}};
   Place place;
@@ -70,15 +72,15 @@ Async<void> sweep(ClientPtr zk, std::string directory, std::vector<std::string> 
   for (const std::string& name : children.value.names) {
     const bool ours = std::any_of(prefixes.begin(), prefixes.end(),
                                   [&](const std::string& prefix) { return name.starts_with(prefix); });
-    if (ours) co_await client::remove_surely(zk, child_path(directory, name));
+    if (ours) co_await clean_up(zk, child_path(directory, name));
   }
 }
 
-Async<Outcome<Place>> enter_bridge(ClientPtr zk, LineOptions options) {
+Async<Outcome<Place>> enter_bridge(ClientPtr zk, LineOptions options, int32_t rank) {
   client::Transaction both;
   std::vector<std::string> prefixes;
   std::vector<client::Step<Created>> steps;
-  for (const NodeName& name : contender_names(Naming::bridge, options.claim, client::make_guid())) {
+  for (const NodeName& name : contender_names(Naming::bridge, options.claim, client::make_guid(), rank)) {
     prefixes.push_back(name.prefix);
     steps.push_back(both.create(child_path(options.directory, name.prefix + name.rest), options.data,
                                 client::CreateMode::ephemeral_sequential));
@@ -106,8 +108,9 @@ Async<Outcome<Place>> enter_bridge(ClientPtr zk, LineOptions options) {
     if (done.err == ErrorCode::connection_loss) {
       co_await sweep(zk, options.directory, prefixes);
     } else if (done.err == ErrorCode::no_node) {
-      const Outcome<Nothing> above = co_await client::ensure_directory(
-          zk, options.directory, parent_mode(options.parents, options.naming));
+      const Outcome<Nothing> above =
+          co_await client::ensure_levels(zk, options.directory, parent_mode(options.parents, options.naming),
+                                         parent_levels(options.parents, options.own_levels));
       if (!above) co_return Outcome<Place>{above.err, {}};
     } else {
       co_return Outcome<Place>{done.err, {}};
@@ -115,17 +118,17 @@ Async<Outcome<Place>> enter_bridge(ClientPtr zk, LineOptions options) {
   }
 }
 
-Async<Outcome<Place>> enter(ClientPtr zk, LineOptions options) {
+Async<Outcome<Place>> enter_with_rank(ClientPtr zk, LineOptions options, int32_t rank) {
   for (;;) {
     Async<Outcome<Place>> entry =
-        options.naming == Naming::bridge ? enter_bridge(zk, options) : enter_once(zk, options);
+        options.naming == Naming::bridge ? enter_bridge(zk, options, rank) : enter_once(zk, options, rank);
     const Outcome<Place> place = co_await std::move(entry);
     if (place.err != ErrorCode::session_expired || zk->ended()) co_return place;
   }
 }
 
 Async<void> leave(ClientPtr zk, std::string directory, Place place) {
-  for (const std::string& name : place.names) co_await client::remove_surely(zk, child_path(directory, name));
+  for (const std::string& name : place.names) co_await clean_up(zk, child_path(directory, name));
 }
 
 Async<Outcome<Children>> list_directory(ClientPtr zk, std::string directory, Limits limits) {
@@ -134,6 +137,63 @@ Async<Outcome<Children>> list_directory(ClientPtr zk, std::string directory, Lim
   };
   co_return co_await client::retried(list);
 }
+
+// A LeaderLatch orders the place by its rank (naming.h), and everybody else by its sequence number. If the
+// two orders differ, a latch could lead beside this candidate, or each could wait for the other.
+Async<Outcome<Place>> enter_beside_latches(ClientPtr zk, LineOptions options) {
+  const auto exists = [zk, path = options.directory] { return zk->async_exists(path, false, use_awaitable); };
+  const Outcome<client::Stat> found = co_await client::retried(exists);
+  // The next sequence number counts the creations. cversion counts the deletions too.
+  auto rank = static_cast<int32_t>(
+      (static_cast<uint32_t>(found.value.cversion) + static_cast<uint32_t>(found.value.num_children)) / 2);
+  const Limits none;
+  for (;;) {
+    const Outcome<Place> place = co_await enter_with_rank(zk, options, rank);
+    if (!place) co_return place;
+    const std::optional<Position> first = parse_position(place.value.names.front());
+    if (!first || first->numbers_ended() || first->sequence == rank) co_return place;
+    if (first->sequence > rank) {
+      // After an error, the listing of the wait fails too, and handles it.
+      const Outcome<Children> children = co_await list_directory(zk, options.directory, none);
+      if (is_in_order_for_latches(children.value.names, place.value.names.back())) co_return place;
+    }
+    co_await leave(zk, options.directory, place.value);
+    rank = first->sequence + 1;
+  }
+}
+
+// The creates that one client has in flight, for invariant 6.
+class PendingCreates {
+ public:
+  // operation_timeout: `stop` was triggered before anything was sent.
+  static Async<Outcome<Place>> enter(ClientPtr zk, LineOptions options, std::stop_token stop) {
+    const auto self = per_client<PendingCreates>(zk);
+    if (self->has_abandoned(options.directory)) {
+      client::Wakeup wake(zk->executor());
+      const auto answers = self->answers_.add([notify = wake.notifier()](const Nothing&) { notify(); });
+      const Limits limits(stop);
+      while (self->has_abandoned(options.directory) && !stop.stop_requested()) co_await wake.wait(limits);
+    }
+    if (stop.stop_requested()) co_return Outcome<Place>{ErrorCode::operation_timeout, {}};
+    const auto pending = self->stops_.emplace(options.directory, stop);
+    const client::Subscription registered([self, pending] { self->stops_.erase(pending); });
+    const bool has_rank = options.claim == Claim::leader && options.naming != Naming::kazoo;
+    Async<Outcome<Place>> entry =
+        has_rank ? enter_beside_latches(zk, options) : enter_with_rank(zk, options, 0);
+    const Outcome<Place> place = co_await std::move(entry);
+    if (stop.stop_requested()) self->answers_.tell(Nothing());
+    co_return place;
+  }
+
+ private:
+  bool has_abandoned(const std::string& directory) const {
+    const auto [begin, end] = stops_.equal_range(directory);
+    return std::any_of(begin, end, [](const auto& pending) { return pending.second.stop_requested(); });
+  }
+
+  std::multimap<std::string, std::stop_token> stops_;  // by directory
+  client::Listeners<Nothing> answers_;
+};
 
 // The places among the children `names`, first come first.
 Async<Outcome<std::vector<Position>>> line_of(ClientPtr zk, std::string directory,
@@ -263,7 +323,8 @@ class PlaceWaiter {
 
   // A writer does not use markers, because downgrade() can leave a reader's node in its place.
   bool uses_markers() const {
-    const bool is_mutex = options_.claim == Claim::lock || options_.claim == Claim::latch;
+    const bool is_mutex = 
+        options_.claim == Claim::lock || options_.claim == Claim::latch || options_.claim == Claim::leader;
     return is_mutex && options_.seats == 1 && children_ > kShortQueue;
   }
 
@@ -275,11 +336,13 @@ class PlaceWaiter {
 
   Async<Turn> advance() {
     for (;;) {
+      if (limits_.reached()) co_return kGivenUp;
       if (must_list_) {
         const std::optional<Turn> turn = co_await list();
         if (turn) co_return *turn;
       }
       if (blockers_.empty()) co_return co_await verified();
+      if (options_.on_blocked) options_.on_blocked();
       if (!options_.patient) co_return kGivenUp;
       const bool continues = co_await wait();
       if (!continues) co_return kGivenUp;
@@ -383,7 +446,7 @@ Async<Outcome<Hold>> stand(ClientPtr zk, LineOptions options, std::stop_token st
   if (options.lost_when == LossPolicy::before_expiry) activity = keep_session_active(zk);
   for (;;) {
     const TimedWrite creation(zk);
-    const Outcome<Place> place = co_await enter(zk, options);
+    const Outcome<Place> place = co_await PendingCreates::enter(zk, options, stop);
     if (!place) co_return Outcome<Hold>{place.err, {}};
     PlaceWaiter waiter(zk, options, place.value, creation, stop);
     const Turn turn = co_await waiter.await_turn();

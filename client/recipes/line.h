@@ -15,6 +15,8 @@
 //    nearest node. The deletion of that node proves nothing: its contender may have given up, or a writer may
 //    have left a reader's node in its place.
 // 5. With LossPolicy::before_expiry, only the first few contenders send heartbeats while they wait.
+// 6. A client sends no create for a directory while one of an abandoned wait is unanswered there. Otherwise
+//    callers that retry after a timeout would fill the queue of a slow server.
 //
 // Cost: a contender lists the directory when it joins. In a long queue of mutex contenders of this library, a
 // handover needs no listing. After any other deletion, the next contender lists the directory again.
@@ -39,6 +41,9 @@ struct LineOptions {
   bool patient = true;      // false: operation_timeout at once where one would have to wait
   size_t seats = 1;         // so many may have their turn at a time; locks have one
   Parents parents = Parents::by_layout;  // whether missing directories are created as containers
+  size_t own_levels = 1;                 // of `directory`; see parent_levels()
+  // Called on the client's executor whenever a request finds another contender in its way.
+  std::function<void()> on_blocked = nullptr;
   [[no_unique_address]] client::coro_detail::CoAwaitCheck co_await_check = PADDOCK_CO_AWAIT_CHECK;
 };
 

@@ -30,7 +30,9 @@ Async<Outcome<Hold>> Lock::acquire_as(uint64_t caller, bool wait, Limits limits)
   line.parents = options_.parents;
   line.data = options_.identifier;
   line.lost_when = options_.lost_when;
+  line.claim = claim_;
   line.patient = wait;
+  line.on_blocked = options_.on_blocked;
   line.on_data = revoke_listener(options_);
   Async<Outcome<Hold>> attempt = issued_.ask(stand_in_line(zk_, line, limits), limits);
   Outcome<Hold> hold = co_await std::move(attempt);

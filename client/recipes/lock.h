@@ -37,6 +37,8 @@ struct LockOptions {
   // Called when another client asks for the lock with revoke(). The holder decides whether to release it.
   std::function<void()> on_revoke = nullptr;
   Parents parents = Parents::by_layout;  // whether missing directories are created as containers
+  // Called on the client's executor whenever a request finds another contender in its way.
+  std::function<void()> on_blocked = nullptr;
   [[no_unique_address]] client::coro_detail::CoAwaitCheck co_await_check = PADDOCK_CO_AWAIT_CHECK;
 };
 
@@ -58,6 +60,9 @@ class Lock {
   Async<Outcome<Hold>> acquire_as(uint64_t caller, bool wait, Limits limits);
 
  private:
+  friend class Election;
+
+  Claim claim_ = Claim::lock;
   const ClientPtr zk_;
   const std::string path_;
   const LockOptions options_;

@@ -1,5 +1,7 @@
 #include "client/recipes/naming.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <charconv>
 #include <functional>
@@ -129,7 +131,7 @@ std::optional<size_t> place_of(const std::vector<Position>& line, std::string_vi
   return std::nullopt;
 }
 
-NodeName make_name(Naming naming, Claim claim, const std::string& guid) {
+NodeName make_name(Naming naming, Claim claim, const std::string& guid, int32_t rank) {
   if (naming == Naming::kazoo) return {guid, claim == Claim::read ? "__rlock__" : "__lock__"};
   const std::string prefix = "_c_" + client::with_dashes(guid) + "-";
   switch (claim) {
@@ -141,18 +143,32 @@ NodeName make_name(Naming naming, Claim claim, const std::string& guid) {
       return {prefix, "latch-"};
     case Claim::lease:
       return {prefix, "lease-"};
+    case Claim::leader:
+      return {prefix, fmt::format("latch-{:010}-lock-", rank)};
     case Claim::lock:
       break;
   }
   return {prefix, "lock-"};
 }
 
-std::vector<NodeName> contender_names(Naming naming, Claim claim, std::string guid) {
-  if (naming != Naming::bridge) return {make_name(naming, claim, guid)};
+bool is_in_order_for_latches(const std::vector<std::string>& children, const std::string& own) {
+  const auto sort_key = [](std::string_view name) {
+    const size_t at = name.rfind("latch-");
+    return at == std::string_view::npos ? std::string_view() : name.substr(at);
+  };
+  const auto mine = parse_name(own);
+  return std::none_of(children.begin(), children.end(), [&](const std::string& name) {
+    const auto other = parse_name(name);
+    return mine && other && other->sequence < mine->sequence && sort_key(name) > sort_key(own);
+  });
+}
+
+std::vector<NodeName> contender_names(Naming naming, Claim claim, std::string guid, int32_t rank) {
+  if (naming != Naming::bridge) return {make_name(naming, claim, guid, rank)};
   // Curator compares a foreign name with the sequence numbers of its own nodes. A name that began with a
   // small digit could sort first, and a Curator contender that is ahead of ours would then wait for it.
   guid.front() = 'f';
-  return {make_name(Naming::kazoo, claim, guid), make_name(Naming::curator, claim, guid)};
+  return {make_name(Naming::kazoo, claim, guid), make_name(Naming::curator, claim, guid, rank)};
 }
 
 std::vector<Position> one_per_contender(std::vector<Position> line) {
@@ -171,8 +187,12 @@ std::vector<Position> one_per_contender(std::vector<Position> line) {
 
 client::CreateMode parent_mode(Parents parents, Naming naming) {
   const bool containers =
-      parents == Parents::containers || (parents == Parents::by_layout && naming == Naming::curator);
+      parents == Parents::by_layout ? naming == Naming::curator : parents != Parents::persistent;
   return containers ? client::CreateMode::container : client::CreateMode::persistent;
+}
+
+size_t parent_levels(Parents parents, size_t own) {
+  return parents == Parents::containers ? client::kAllLevels : own;
 }
 
 std::string release_marker(const std::string& path) {

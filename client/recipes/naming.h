@@ -3,6 +3,7 @@
 //
 //   kazoo    <guid>__lock__0000000007      readers: <guid>__rlock__...
 //   curator  _c_<g-u-i-d>-lock-0000000007  read-write locks: _c_<g-u-i-d>-__READ__..., __WRIT__...
+//            elections: _c_<g-u-i-d>-latch-0000000007-lock-0000000007; see make_name()
 //
 // Invariants
 // 1. Every known spelling is read, whichever one is written: programs of different libraries see each other
@@ -34,14 +35,17 @@ enum class Naming {
 // The server deletes a container some time after its last child. kazoo's recipes create their directory only
 // once and fail if it is deleted, so do not use containers for a path that kazoo uses.
 enum class Parents {
-  by_layout,  // containers in Curator's layout, otherwise persistent
+  by_layout,  // own_container in Curator's layout, otherwise persistent
   persistent,
-  containers,
+  containers,     // the ancestors too, so a value that is stored in one of them vanishes with it
+  own_container,  // the recipe's path is a container, and its ancestors are persistent
 };
+// The arguments of client::ensure_levels(). `own`: how many levels of the directory belong to the recipe.
 client::CreateMode parent_mode(Parents parents, Naming naming = Naming::kazoo);
+size_t parent_levels(Parents parents, size_t own = 1);
 
 // What a place in the line is for.
-enum class Claim { lock, read, write, latch, lease };
+enum class Claim { lock, read, write, latch, lease, leader };
 
 struct Position {
   std::string name;
@@ -78,10 +82,14 @@ struct NodeName {
   std::string prefix;
   std::string rest;
 };
-NodeName make_name(Naming naming, Claim claim, const std::string& guid);
+// Curator's LeaderLatch sorts names by the text after "latch-", and its other recipes by that after "lock-".
+// The name for Claim::leader has both. `rank`, its number for latches, predicts the sequence number.
+NodeName make_name(Naming naming, Claim claim, const std::string& guid, int32_t rank = 0);
+// False if a LeaderLatch would sort `own`, a name for Claim::leader, before an older one of `children`.
+bool is_in_order_for_latches(const std::vector<std::string>& children, const std::string& own);
 
 // The nodes of one contender: two with Naming::bridge, kazoo's first, and otherwise one.
-std::vector<NodeName> contender_names(Naming naming, Claim claim, std::string guid);
+std::vector<NodeName> contender_names(Naming naming, Claim claim, std::string guid, int32_t rank = 0);
 // Removes the second node of each bridge contender.
 std::vector<Position> one_per_contender(std::vector<Position> line);
 

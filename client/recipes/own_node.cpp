@@ -17,7 +17,8 @@ Async<ErrorCode> make(ClientPtr zk, OwnNode wanted) {
   if (created || created.err == ErrorCode::node_exists) co_return ErrorCode::ok;
   if (created.err != ErrorCode::no_node) co_return created.err;
   const std::string directory(parent_path(wanted.path));
-  const Outcome<Nothing> above = co_await client::ensure_directory(zk, directory, wanted.parent_mode);
+  const Outcome<Nothing> above =
+      co_await client::ensure_levels(zk, directory, wanted.parent_mode, wanted.parent_levels);
   co_return above.err;
 }
 
@@ -59,6 +60,7 @@ Async<ErrorCode> have_node(ClientPtr zk, OwnNode wanted) {
   const auto get = [zk, path = wanted.path] { return zk->async_get(path, true, use_awaitable); };
   for (;;) {
     const Outcome<client::NodeData> node = co_await client::retried(get);
+    if (wanted.stop.stop_requested()) co_return ErrorCode::operation_timeout;
     const int64_t owner = node.value.stat.ephemeral_owner;
     ErrorCode err = node.err;
     if (node && owner == (ephemeral ? zk->session_id().value : 0)) {

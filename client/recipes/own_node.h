@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 
+#include "client/helpers.h"
 #include "client/recipes/hold.h"
 
 namespace paddock::recipes {
@@ -24,6 +25,9 @@ struct OwnNode {
   // True: that node is deleted and ours is created in one transaction, so that no reader finds neither.
   bool replaces_atomically = false;
   client::CreateMode parent_mode = client::CreateMode::persistent;  // of missing directories
+  size_t parent_levels = client::kAllLevels;
+  // Once it is triggered, have_node() sends no more writes and returns operation_timeout.
+  std::stop_token stop = {};
   [[no_unique_address]] client::coro_detail::CoAwaitCheck co_await_check = PADDOCK_CO_AWAIT_CHECK;
 };
 

@@ -1,14 +1,16 @@
 #include "client/recipes/persistent_node.h"
 
+#include "client/recipes/cleanup.h"
 #include "client/recipes/own_node.h"
 #include "client/recipes/watch_end.h"
 
 namespace paddock::recipes {
 
-PersistentNode::PersistentNode(ClientPtr zk, std::string path, std::string data, Parents parents)
+PersistentNode::PersistentNode(ClientPtr zk, std::string path, std::string data, Parents parents,
+                               IfTaken if_taken)
     : state_(std::make_shared<State>(zk->executor(), std::move(data))),
-      background_(zk, [zk, path, parents, state = state_](std::stop_token stop) {
-        return keep(zk, path, parents, state, stop);
+      background_(zk, [zk, path, parents, if_taken, state = state_](std::stop_token stop) {
+        return keep(zk, path, parents, if_taken, state, stop);
       }) {}
 
 void PersistentNode::set_data(std::string data) {
@@ -31,7 +33,7 @@ Async<Outcome<Nothing>> PersistentNode::until_present(Limits limits) {
   co_return Outcome<Nothing>{state->over ? ErrorCode::session_expired : state->err, {}, limits.cause()};
 }
 
-Async<void> PersistentNode::keep(ClientPtr zk, std::string path, Parents parents,
+Async<void> PersistentNode::keep(ClientPtr zk, std::string path, Parents parents, IfTaken if_taken,
                                  std::shared_ptr<State> state, std::stop_token stop) {
   const auto events = own_watches(zk, path, state->wake);
   const auto states = zk->listen_state([state](const client::ConnectionState& now) {
@@ -39,14 +41,23 @@ Async<void> PersistentNode::keep(ClientPtr zk, std::string path, Parents parents
     state->wake.notify();
   });
   const OurSessions ours(zk);
+  bool was_present = false;
   while (!stop.stop_requested() && !zk->ended()) {
     OwnNode node;
     node.path = path;
     node.data = state->data;
     node.parent_mode = parent_mode(parents);
-    node.may_replace = [&ours](int64_t owner) { return ours.contains(owner); };
+    node.parent_levels = parent_levels(parents);
+    node.stop = stop;
+    // Only at the start, or two live owners would replace each other for ever.
+    const bool takes_over = if_taken == IfTaken::replace && !was_present;
+    node.replaces_atomically = takes_over;
+    node.may_replace = [&ours, takes_over](int64_t owner) {
+      return ours.contains(owner) || (takes_over && owner != 0);
+    };
     state->err = co_await have_node(zk, node);
     state->present = state->err == ErrorCode::ok;
+    was_present = was_present || state->present;
     state->tried.ring();
     if (state->err == ErrorCode::session_expired || (state->present && node.data != state->data)) continue;
     const Limits limits(next_attempt(state->err), stop);
@@ -56,7 +67,9 @@ Async<void> PersistentNode::keep(ClientPtr zk, std::string path, Parents parents
   state->tried.ring();
   const IsMeant is_ours = [&ours](const client::Stat& node) { return ours.contains(node.ephemeral_owner); };
   // After an error the node may exist, too.
-  if (state->err != ErrorCode::node_exists) co_await drop_node(zk, path, is_ours);
+  if (state->err == ErrorCode::node_exists) co_return;
+  const ErrorCode dropped = co_await drop_node(zk, path, is_ours);
+  if (was_present) report_cleanup(zk, path, dropped);
 }
 
 }  // namespace paddock::recipes

@@ -2,7 +2,7 @@
 // session and after somebody has deleted it, set again when somebody has changed it.
 //
 // Invariant: a node of this path that an earlier session of ours has made is replaced, for it will go with
-// that session; one that is somebody else's is left alone until it goes.
+// that session; one that is somebody else's is left alone until it goes, except with IfTaken::replace.
 //
 // Thread rule: the client's executor.
 #pragma once
@@ -18,9 +18,17 @@
 
 namespace paddock::recipes {
 
+// What to do at the start about another session's ephemeral node of the same path.
+enum class IfTaken {
+  wait,
+  // Replaces it in one transaction, because it may be left from a crash. A live owner then waits.
+  replace,
+};
+
 class PersistentNode {
  public:
-  PersistentNode(ClientPtr zk, std::string path, std::string data, Parents parents = Parents::persistent);
+  PersistentNode(ClientPtr zk, std::string path, std::string data, Parents parents = Parents::persistent,
+                 IfTaken if_taken = IfTaken::wait);
   // Deletes the node, without waiting for that.
   ~PersistentNode() = default;
 
@@ -51,8 +59,8 @@ class PersistentNode {
     bool over = false;
     ErrorCode err = ErrorCode::ok;  // of the latest attempt
   };
-  static Async<void> keep(ClientPtr zk, std::string path, Parents parents, std::shared_ptr<State> state,
-                          std::stop_token stop);
+  static Async<void> keep(ClientPtr zk, std::string path, Parents parents, IfTaken if_taken,
+                          std::shared_ptr<State> state, std::stop_token stop);
 
   const std::shared_ptr<State> state_;
   Background background_;

@@ -31,6 +31,7 @@ Async<Outcome<Hold>> ReadWriteLock::acquire_as(uint64_t caller, Claim claim, boo
   line.parents = options_.parents;
   line.claim = claim;
   line.patient = wait;
+  line.on_blocked = options_.on_blocked;
   line.data = options_.identifier;
   line.lost_when = options_.lost_when;
   line.on_data = revoke_listener(options_);
@@ -74,6 +75,7 @@ Async<Outcome<Hold>> ReadWriteLock::downgrade_as(uint64_t caller, Hold writer) {
   node.data = options_.identifier;
   node.options.mode = client::CreateMode::ephemeral;
   node.parent_mode = parent_mode(options_.parents, options_.naming);
+  node.parent_levels = parent_levels(options_.parents);
   const SessionId owner = writer.holding()->node().owner;
   // The writer excludes all others meanwhile, so the two nodes of a bridge need no transaction.
   const std::vector<NodeName> names = contender_names(options_.naming, Claim::read, client::make_guid());

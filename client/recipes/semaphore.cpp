@@ -23,6 +23,10 @@ struct Request {
   std::string identifier;
   LossPolicy lost_when;
   bool patient;
+  std::function<void()> on_blocked;
+
+  // Curator's two directories are below the semaphore's path.
+  size_t own_levels() const { return naming == Naming::curator ? 2 : 1; }
 };
 
 // kazoo's node holds the number of leases; who comes first writes it.
@@ -34,8 +38,8 @@ Async<ErrorCode> agree(ClientPtr zk, Request request) {
   for (;;) {
     const Outcome<NodeData> node = co_await client::update(zk, request.leases, write);
     if (node.err == ErrorCode::no_node) {
-      const Outcome<Nothing> made =
-          co_await client::ensure_directory(zk, request.leases, parent_mode(request.parents));
+      const Outcome<Nothing> made = co_await client::ensure_levels(
+          zk, request.leases, parent_mode(request.parents), parent_levels(request.parents));
       if (!made) co_return made.err;
       continue;
     }
@@ -58,6 +62,7 @@ Async<Outcome<Created>> make_lease(ClientPtr zk, Request request) {
   node.data = request.identifier;
   node.options.mode = kazoo ? client::CreateMode::ephemeral : client::CreateMode::ephemeral_sequential;
   node.parent_mode = parent_mode(request.parents, request.naming);
+  node.parent_levels = parent_levels(request.parents, request.own_levels());
   return client::create_protected(zk, node);
 }
 
@@ -101,6 +106,7 @@ Async<Outcome<Hold>> lease_under_guard(ClientPtr zk, Request request, Hold guard
       if (node.owner != guard.holding()->node().owner || guard.is_lost()) break;
       co_return Outcome<Hold>{ErrorCode::ok, std::move(hold)};
     }
+    if (request.on_blocked) request.on_blocked();
     if (!request.patient) co_return Outcome<Hold>{ErrorCode::operation_timeout, {}, Cause::busy};
     const bool notified = co_await wake.wait(limits);
     if (!notified) co_return Outcome<Hold>{ErrorCode::operation_timeout, {}};
@@ -131,12 +137,15 @@ Async<Outcome<Hold>> lease(ClientPtr zk, Request request, std::stop_token stop) 
   line.data = request.identifier;
   line.lost_when = LossPolicy::lost;
   line.patient = request.patient;
+  line.own_levels = request.own_levels();
+  line.on_blocked = request.on_blocked;
   const Limits limits(Deadline::never(), stop);
   for (;;) {
     if (request.naming != Naming::curator) {
       const ErrorCode agreed = co_await agree(zk, request);
       if (agreed != ErrorCode::ok) co_return Outcome<Hold>{agreed, {}};
     }
+    if (stop.stop_requested()) co_return Outcome<Hold>{ErrorCode::operation_timeout, {}, Cause::cancelled};
     Outcome<Hold> guard = co_await stand_in_line(zk, line, limits);
     if (guard.busy()) {
       const bool free = co_await has_free_lease(zk, request, limits);
@@ -177,6 +186,7 @@ Async<Outcome<Hold>> Semaphore::take(bool patient, Limits limits) {
   request.identifier = options_.identifier;
   request.lost_when = options_.lost_when;
   request.patient = patient;
+  request.on_blocked = options_.on_blocked;
   const auto work = [zk = zk_, request](std::stop_token stop) { return lease(zk, request, stop); };
   return issued_.ask(client::abandonable<Hold>(zk_, limits, work), limits);
 }

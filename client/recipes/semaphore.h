@@ -14,6 +14,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,8 @@ struct SemaphoreOptions {
   std::string identifier = {};    // told by holders()
   LossPolicy lost_when = LossPolicy::suspended;
   Parents parents = Parents::by_layout;  // whether missing directories are created as containers
+  // Called on the client's executor whenever a request finds another contender in its way.
+  std::function<void()> on_blocked = nullptr;
   [[no_unique_address]] client::coro_detail::CoAwaitCheck co_await_check = PADDOCK_CO_AWAIT_CHECK;
 };
 

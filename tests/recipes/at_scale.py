@@ -76,7 +76,7 @@ class Layouts(Case):
     def await_top_level(self, *names):
         self.wait_for(f"only {names} remain", lambda: set(self.client.get_children("/")) == {"zookeeper", *names}, 60)
 
-    def test_curators_layout_leaves_no_directory_and_those_that_kazoo_uses_remain(self):
+    def test_curators_layout_leaves_only_the_parents_and_the_directories_that_kazoo_uses_remain(self):
         agent = self.agent()
         for style in ("kazoo", "bridge", "curator"):
             for recipe in ("lock", "read", "write"):
@@ -86,7 +86,8 @@ class Layouts(Case):
         agent.ask("member", "/curator/group", "ann", "curator")
         self.wait_for("the member", lambda: self.client.exists("/curator/group/ann"), 60)
         agent.close()
-        self.await_top_level("kazoo", "bridge")
+        self.wait_for("no directory in /curator", lambda: not self.client.get_children("/curator"), 60)
+        self.await_top_level("kazoo", "bridge", "curator")
         for style in ("kazoo", "bridge"):
             self.assertCountEqual(self.client.get_children(f"/{style}"), ["lock", "read", "write"])
 
@@ -103,7 +104,7 @@ class Layouts(Case):
             tag, (fence, _) = agent.ask("semaphore", "/a/b", "curator", "-", 1)
             fences.append(int(fence))
             agent.ask("release", tag)
-            self.await_top_level()
+            self.wait_for("no semaphore", lambda: not self.client.get_children("/a"), 60)
         self.assertEqual(fences, sorted(set(fences)))
 
     def test_a_bridge_semaphore_is_rejected_and_creates_nothing(self):

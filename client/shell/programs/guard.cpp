@@ -5,7 +5,9 @@
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <cstring>
 
+#include "client/recipes/election.h"
 #include "client/recipes/lock.h"
+#include "client/recipes/private_locks.h"
 #include "client/recipes/semaphore.h"
 #include "client/recipes/session_heartbeat.h"
 #include "client/shell/exit_code.h"
@@ -28,12 +30,6 @@ Supervisor::Deadlines deadlines_after(const recipes::SessionConfirmation& confir
     return {confirmed.expiry_ms(), confirmed.expiry_ms() + grace_ms, confirmed.safe_ms()};
   }
   return {confirmed.stop_ms(options.kill_after_ms), confirmed.safe_ms(), confirmed.safe_ms()};
-}
-
-bool lets_anyone_delete(const std::vector<OwnedAcl>& acl) {
-  return std::any_of(acl.begin(), acl.end(), [](const OwnedAcl& entry) {
-    return entry.scheme == "world" && (entry.perms & kPermDelete) != 0;
-  });
 }
 
 std::string remedy_for(ErrorCode err) {
@@ -131,15 +127,19 @@ class Guard {
                                   .identifier = options_.identifier,
                                   .lost_when = policy,
                                   .parents = options_.parents});
-    recipes::Lock lock(zk_, options_.path,
-                       {.naming = options_.naming,
-                        .identifier = options_.identifier,
-                        .lost_when = policy,
-                        .parents = options_.parents});
+    const recipes::LockOptions exclusive{.naming = options_.naming,
+                                         .identifier = options_.identifier,
+                                         .lost_when = policy,
+                                         .parents = options_.parents};
+    recipes::Lock lock(zk_, options_.path, exclusive);
+    recipes::Election election(zk_, options_.path, exclusive);
     const auto attempt = [&](auto& recipe) {
       return once ? recipe.try_acquire(limits) : recipe.acquire(limits);
     };
-    Async<Outcome<Hold>> acquisition = options_.leases ? attempt(semaphore) : attempt(lock);
+    const auto campaign = [&] { return once ? election.try_campaign(limits) : election.campaign(limits); };
+    Async<Outcome<Hold>> acquisition = options_.leases        ? attempt(semaphore)
+                                       : options_.is_election ? campaign()
+                                                              : attempt(lock);
     co_return co_await std::move(acquisition);
   }
 
@@ -189,14 +189,8 @@ class Guard {
                       "the command gets {} ms to exit",
                       timeout_ms, grace_ms));
     }
-    // The permission to delete a node belongs to its parent, which may be older than --acl.
-    const std::string directory = node.substr(0, std::max<size_t>(node.rfind('/'), 1));
-    if (lets_anyone_delete(zk_->acl_for(directory))) co_return;
-    const auto acl = co_await zk_->under(limits).async_get_acl(directory, use_awaitable);
-    if (acl && lets_anyone_delete(acl.value.first)) {
-      warn(fmt::format("the ACL of {} lets any client delete the holder's node; change it with setAcl",
-                       directory));
-    }
+    const auto warning = co_await recipes::open_directory_warning(zk_, node, limits);
+    if (warning) warn(*warning);
   }
 
   void take_reports() {

@@ -30,6 +30,7 @@ struct GuardOptions {
   std::string path;
   std::string identifier;
   std::optional<int32_t> leases;  // of a semaphore
+  bool is_election = false;
   recipes::Naming naming = recipes::Naming::kazoo;
   recipes::Parents parents = recipes::Parents::by_layout;
   std::optional<int64_t> wait_ms;  // none: no limit; 0: one attempt

@@ -7,6 +7,7 @@
 #include <boost/asio/ip/host_name.hpp>
 #include <cstdlib>
 
+#include "client/recipes/private_locks.h"
 #include "client/shell/output/errors.h"
 #include "client/shell/programs/guard.h"
 #include "client/shell/programs/program_options.h"
@@ -100,7 +101,7 @@ void declare_guard_options(CLI::App& app, GuardedLine& line) {
                   [&](const std::string& name) { guard.naming = naming_of(name, line.kind); });
   auto* containers = app.add_flag_callback(
       "--containers", [&] { guard.parents = recipes::Parents::containers; },
-      "let the server delete new directories when they are empty (default with --style curator)");
+      "let the server delete new directories when they are empty (--style curator: only the last one)");
   app.add_flag_callback(
          "--no-containers", [&] { guard.parents = recipes::Parents::persistent; },
          "keep new directories, as kazoo requires (default with the other styles)")
@@ -154,16 +155,10 @@ std::optional<int> parse_guarded_line(std::vector<std::string> words, GuardedLin
   return std::nullopt;
 }
 
-// Every user creates locks in /locks, so the first one must not close it to the others.
 void choose_acls(GuardedLine& line) {
   ClientOptions& client = line.client;
   if (client.default_acl.empty() && !client.credentials.empty()) client.default_acl = {creator_acl()};
-  if (client.default_acl.empty() || line.has_full_path()) return;
-  std::vector<OwnedAcl> shared = client.default_acl;
-  shared.push_back(world_acl(kPermCreate | kPermRead));
-  client.acl_provider = [shared, directory = line.directory()](const std::string& path) {
-    return path == directory ? shared : std::vector<OwnedAcl>();
-  };
+  if (!client.default_acl.empty() && !line.has_full_path()) recipes::share_lock_parents(client);
 }
 
 }  // namespace
@@ -182,6 +177,7 @@ int guarded_main(const std::string& servers, const ConnectionOptions& connection
     return kGuardFailed;
   }
   line.guard.servers = servers;
+  line.guard.is_election = line.kind == "elect";
   line.guard.connect_timeout_ms = connection.connect_timeout_ms;
   const int64_t wait_ms = line.guard.wait_ms.value_or(0);
   if (wait_ms > 0) line.guard.connect_timeout_ms = std::min(connection.connect_timeout_ms, wait_ms);

@@ -103,6 +103,17 @@ TEST_CASE("where the numbers have ended two nodes of one transaction are not in 
   CHECK(in_the_way(line, 2, 1) == line[1].name);
 }
 
+TEST_CASE("a candidate's name is in order for latches unless its rank overtakes an older node") {
+  const NodeName name = make_name(Naming::curator, Claim::leader, std::string(32, 'a'), 3);
+  const std::string own = name.prefix + name.rest + "0000000007";
+  CHECK(own.ends_with("-latch-0000000003-lock-0000000007"));
+  CHECK(parse_position(own)->sequence == 7);
+  CHECK(is_in_order_for_latches({own, "a-latch-0000000003", "b-lock-0000000005", "c-latch-0000000008"}, own));
+  CHECK(is_in_order_for_latches({own, "a-latch-0000000003-lock-0000000006"}, own));
+  CHECK_FALSE(is_in_order_for_latches({own, "a-latch-0000000004"}, own));
+  CHECK_FALSE(is_in_order_for_latches({own, "a-latch-0000000004-lock-0000000006"}, own));
+}
+
 TEST_CASE("one waits for the nearest that is in the way") {
   CHECK(before_last({"a-lock-0000000001"}) == "-");
   CHECK(before_last({"a-lock-0000000001", "b-lock-0000000002", "c-lock-0000000003"}) == "b-lock-0000000002");
