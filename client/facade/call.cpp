@@ -9,7 +9,12 @@
 namespace paddock::facade {
 namespace {
 
-thread_local const HeldLock* innermost_lock = nullptr;
+thread_local const std::stop_token* stop_of_this_thread = nullptr;
+
+bool is_end_of_wait(ErrorCode err) {
+  return err == ErrorCode::operation_timeout || err == ErrorCode::session_expired ||
+         err == ErrorCode::connection_loss;
+}
 
 std::string_view description(Errc code) {
   switch (code) {
@@ -43,6 +48,8 @@ std::string_view description(Errc code) {
       return "the connection is closed";
     case Errc::forked:
       return "the connection belongs to the parent process; call connect() after fork()";
+    case Errc::not_released:
+      return "the work has run, but the server refuses to delete the lock's node";
     case Errc::ok:
     case Errc::rejected:
       break;
@@ -52,54 +59,94 @@ std::string_view description(Errc code) {
 
 }  // namespace
 
-HeldLock::HeldLock(const Core& core, const std::string& path, const recipes::Hold& hold)
-    : core_(core), path_(path), hold_(hold), outer_(std::exchange(innermost_lock, this)) {}
-
-HeldLock::~HeldLock() {
-  innermost_lock = outer_;
-}
-
-std::vector<const HeldLock*> HeldLock::of_this_thread(const Core& core) {
-  std::vector<const HeldLock*> locks;
-  for (const HeldLock* lock = innermost_lock; lock != nullptr; lock = lock->outer_) {
-    if (&lock->core_ == &core) locks.push_back(lock);
-  }
-  return locks;
-}
-
 Error call_error(const CallRequest& request, Errc code, const std::string& detail) {
   return {code, fmt::format("{} {}: {}{}", request.function, request.path, description(code),
                             detail.empty() ? "" : " (" + detail + ")")};
 }
 
-std::optional<Error> admit(Core* core, const CallRequest& request) {
+Error call_error(Backend& backend, const CallRequest& request, ErrorCode err, const std::string& detail) {
+  switch (err) {
+    case ErrorCode::no_node:
+      return call_error(request, Errc::no_node, detail);
+    case ErrorCode::node_exists:
+      return call_error(request, Errc::node_exists, detail);
+    case ErrorCode::bad_version:
+      return call_error(request, Errc::bad_version, detail);
+    case ErrorCode::not_empty:
+      return call_error(request, Errc::not_empty, detail);
+    case ErrorCode::no_auth:
+      return call_error(request, Errc::no_auth, detail);
+    case ErrorCode::bad_arguments:
+      return call_error(request, Errc::bad_arguments, detail);
+    case ErrorCode::marshalling_error:
+      return call_error(request, Errc::bad_arguments, backend.zk().last_error());
+    case ErrorCode::auth_failed:
+    case ErrorCode::session_closed_require_auth:
+      return call_error(request, Errc::auth_failed);
+    case ErrorCode::throttled_op:
+    case ErrorCode::not_read_only:
+      return call_error(request, Errc::unavailable, std::string(name_of(err)));
+    case ErrorCode::system_error:
+      return call_error(request, Errc::rejected, "SystemError; the servers' disks may be nearly full");
+    default:
+      break;
+  }
+  if (!is_end_of_wait(err)) return call_error(request, Errc::rejected, std::string(name_of(err)));
+  if (backend.zk().client()->state() == client::SessionState::auth_failed)
+    return call_error(request, Errc::auth_failed);
+  const bool is_connected = backend.zk().connection_state() == client::ConnectionState::connected;
+  return call_error(request, Errc::unavailable,
+                    is_connected ? "no response arrived in time" : backend.zk().last_error());
+}
+
+CancelCallsBy::CancelCallsBy(const std::stop_token& stop) {
+  stop_of_this_thread = &stop;
+}
+
+CancelCallsBy::~CancelCallsBy() {
+  stop_of_this_thread = nullptr;
+}
+
+std::optional<Error> admit(const Core* core, const CallRequest& request) {
   if (!is_valid_path(request.path))
     return call_error(request, Errc::bad_arguments, "a path has the form /a/b");
-  const Errc entered = core != nullptr ? core->enter() : Errc::closed;
+  const Errc entered = core != nullptr ? core->backend()->enter() : Errc::closed;
   if (entered != Errc::ok) return call_error(request, entered);
   return std::nullopt;
 }
 
-Call::Call(std::shared_ptr<Core> core, CallRequest request)
-    : core_(std::move(core)),
+Call::Call(const Core& core, CallRequest request)
+    : backend_(core.backend()),
       request_(std::move(request)),
       path_(request_.path),
-      held_locks_(request_.fencing == Fencing::none ? std::vector<const HeldLock*>()
-                                                    : HeldLock::of_this_thread(*core_)),
+      held_locks_(HeldLock::around_call(*backend_, core.lock())),
+      thread_stop_(stop_of_this_thread != nullptr ? *stop_of_this_thread : std::stop_token()),
       limits_(request_.timeout.duration, stop_.get_token()) {
   const auto stop = [this] { stop_.request_stop(); };
   hooks_.emplace_back(request_.timeout.stop, stop);
-  hooks_.emplace_back(core_->closing(), stop);
-  for (const HeldLock* lock : held_locks_) hooks_.emplace_back(lock->hold().lost(), stop);
+  hooks_.emplace_back(thread_stop_, stop);
+  hooks_.emplace_back(backend_->closing(), stop);
+  for (const auto& lock : held_locks_) {
+    lock->refresh();
+    hooks_.emplace_back(request_.is_for_a_lock ? lock->stopping() : lock->gone(), stop);
+  }
 }
 
 Call::~Call() {
-  core_->leave();
+  // A work that has only the token must find it set after a call that has failed because of a loss.
+  for (const auto& lock : held_locks_) lock->check();
+  backend_->leave();
 }
 
 bool Call::has_lost_a_lock() const {
   return std::any_of(held_locks_.begin(), held_locks_.end(),
-                     [](const HeldLock* lock) { return lock->hold().is_lost(); });
+                     [](const auto& lock) { return lock->is_gone(); });
+}
+
+bool Call::is_cancelled() const {
+  const auto is_stopping = [](const auto& lock) { return lock->is_stopping(); };
+  return request_.timeout.stop.stop_requested() || thread_stop_.stop_requested() ||
+         (request_.is_for_a_lock && std::any_of(held_locks_.begin(), held_locks_.end(), is_stopping));
 }
 
 ErrorCode Call::await_connection() const {
@@ -108,7 +155,7 @@ ErrorCode Call::await_connection() const {
   const auto soon = std::min(limits_.deadline.at(), client::Deadline::in(std::chrono::seconds(10)).at());
   const ErrorCode err = zk().wait_connected({client::Deadline::until(soon), limits_.stop}).err;
   if (err != ErrorCode::operation_timeout || limits_.reached()) return err;
-  core_->log(LogLevel::warning, error(Errc::unavailable, "still trying; " + zk().last_error()).what());
+  backend_->log(LogLevel::warning, error(Errc::unavailable, "still trying; " + zk().last_error()).what());
   return zk().wait_connected(limits_).err;
 }
 
@@ -122,50 +169,23 @@ bool Call::may_retry(ErrorCode err) const {
   if (zk().client()->ended() || limits_.reached()) return false;
   if (err == ErrorCode::session_expired) return true;
   if (err != ErrorCode::throttled_op && err != ErrorCode::not_read_only) return false;
-  return zk().run([&] { return client::is_for_later(zk().client(), err); });
+  pause();
+  return true;
 }
 
-Errc Call::end_of_wait() const {
-  if (core_->closing().stop_requested()) return Errc::closed;
-  if (zk().client()->state() == client::SessionState::auth_failed) return Errc::auth_failed;
-  if (has_lost_a_lock()) return Errc::lost;
-  if (request_.timeout.stop.stop_requested()) return Errc::cancelled;
-  return zk().connection_state() == client::ConnectionState::connected ? Errc::timeout : Errc::unavailable;
+void Call::pause() const {
+  constexpr int64_t kPauseMs = 200;
+  zk().run([this] { return client::pause_ms(zk().client()->executor(), kPauseMs, limits_.stop); });
 }
 
 Error Call::error(ErrorCode err, const std::string& detail) const {
-  switch (err) {
-    case ErrorCode::no_node:
-      return error(Errc::no_node, detail);
-    case ErrorCode::node_exists:
-      return error(Errc::node_exists, detail);
-    case ErrorCode::bad_version:
-      return error(Errc::bad_version, detail);
-    case ErrorCode::not_empty:
-      return error(Errc::not_empty, detail);
-    case ErrorCode::no_auth:
-      return error(Errc::no_auth, detail);
-    case ErrorCode::bad_arguments:
-      return error(Errc::bad_arguments, detail);
-    case ErrorCode::marshalling_error:
-      return error(Errc::bad_arguments, zk().last_error());
-    case ErrorCode::auth_failed:
-    case ErrorCode::session_closed_require_auth:
-      return error(Errc::auth_failed);
-    case ErrorCode::throttled_op:
-    case ErrorCode::not_read_only:
-      return error(Errc::unavailable, std::string(name_of(err)));
-    case ErrorCode::system_error:
-      return error(Errc::rejected, "SystemError; the servers' disks may be nearly full");
-    case ErrorCode::operation_timeout:
-    case ErrorCode::session_expired:
-    case ErrorCode::connection_loss: {
-      const Errc code = end_of_wait();
-      return error(code, code == Errc::unavailable ? zk().last_error() : std::string());
-    }
-    default:
-      return error(Errc::rejected, std::string(name_of(err)));
+  if (is_end_of_wait(err)) {
+    if (backend_->closing().stop_requested()) return error(Errc::closed);
+    if (zk().client()->state() == client::SessionState::auth_failed) return error(Errc::auth_failed);
+    if (has_lost_a_lock()) return error(Errc::lost);
+    if (is_cancelled()) return error(Errc::cancelled);
   }
+  return call_error(*backend_, request_, err, detail);
 }
 
 }  // namespace paddock::facade

@@ -13,60 +13,47 @@
 #include <vector>
 
 #include "client/facade/core.h"
-#include "client/recipes/hold.h"
 
 namespace paddock::facade {
-
-using StopHook = std::stop_callback<std::function<void()>>;
-
-// A lock whose Work runs on this thread. The locks of one thread form a stack.
-class HeldLock {
- public:
-  // The arguments must outlive the object.
-  HeldLock(const Core& core, const std::string& path, const recipes::Hold& hold);
-  ~HeldLock();
-  HeldLock(const HeldLock&) = delete;
-  HeldLock& operator=(const HeldLock&) = delete;
-
-  static std::vector<const HeldLock*> of_this_thread(const Core& core);
-  const std::string& path() const { return path_; }
-  const recipes::Hold& hold() const { return hold_; }
-
- private:
-  const Core& core_;
-  const std::string& path_;
-  const recipes::Hold& hold_;
-  const HeldLock* const outer_;
-};
-
-// Whether the locks that the calling thread holds apply to a call.
-enum class Fencing { none, by_held_locks };
 
 struct CallRequest {
   std::string_view function;
   std::string_view path;
   Timeout timeout;
-  Fencing fencing = Fencing::none;
+  bool is_for_a_lock = false;
 };
 
 Error call_error(const CallRequest& request, Errc code, const std::string& detail = {});
+// The error for the client's `err`. A wait that has ended, for any reason, is Errc::unavailable.
+Error call_error(Backend& backend, const CallRequest& request, ErrorCode err, const std::string& detail = {});
+
+// While this object exists, `stop` cancels the calls of the current thread.
+class CancelCallsBy {
+ public:
+  explicit CancelCallsBy(const std::stop_token& stop);
+  ~CancelCallsBy();
+  CancelCallsBy(const CancelCallsBy&) = delete;
+  CancelCallsBy& operator=(const CancelCallsBy&) = delete;
+};
 
 class Call {
  public:
-  // Requires: Core::enter() has succeeded. The destructor leaves.
-  Call(std::shared_ptr<Core> core, CallRequest request);
+  // Requires: Backend::enter() has succeeded. The destructor leaves.
+  Call(const Core& core, CallRequest request);
   ~Call();
   Call(const Call&) = delete;
   Call& operator=(const Call&) = delete;
 
-  Core& core() const { return *core_; }
-  client::BlockingClient& zk() const { return core_->zk(); }
+  const std::shared_ptr<Backend>& backend() const { return backend_; }
+  client::BlockingClient& zk() const { return backend_->zk(); }
   const std::string& path() const { return path_; }
-  // Reached by the timeout, by its stop token, by close(), and by the loss of one of held_locks().
+  // Reached by the timeout, by its stop token, by close(), and when one of held_locks() is gone. For a
+  // lock, it is enough that one of them is stopping.
   const client::Limits& limits() const { return limits_; }
-  // Empty with Fencing::none. The result is valid on any thread for as long as the call runs.
-  const std::vector<const HeldLock*>& held_locks() const { return held_locks_; }
+  // The locks that the call belongs to.
+  const HeldLocks& held_locks() const { return held_locks_; }
   bool has_lost_a_lock() const;
+  bool is_cancelled() const;
 
   // Waits for a connection, and logs a warning if that takes long.
   ErrorCode await_connection() const;
@@ -74,6 +61,8 @@ class Call {
   std::optional<Error> catch_up() const;
   // True if a request that failed with `err` was not applied and may succeed now. May pause first.
   bool may_retry(ErrorCode err) const;
+  // Waits briefly before a retry.
+  void pause() const;
   // Repeats `read`, which returns an Outcome, until it has a lasting result.
   template <class Read>
   auto read(const Read& read) const {
@@ -87,27 +76,26 @@ class Call {
   Error error(ErrorCode err, const std::string& detail = {}) const;
 
  private:
-  Errc end_of_wait() const;
-
-  const std::shared_ptr<Core> core_;
+  const std::shared_ptr<Backend> backend_;
   const CallRequest request_;
   const std::string path_;
-  const std::vector<const HeldLock*> held_locks_;
+  const HeldLocks held_locks_;
+  const std::stop_token thread_stop_;
   std::stop_source stop_;
   const client::Limits limits_;
   std::list<StopHook> hooks_;
 };
 
-// Returns an error if the call must not start. Otherwise Core::enter() has succeeded.
-std::optional<Error> admit(Core* core, const CallRequest& request);
+// Returns an error if the call must not start. Otherwise Backend::enter() has succeeded.
+std::optional<Error> admit(const Core* core, const CallRequest& request);
 
 // Runs `body(Call&)`, which returns an Expected<T>.
 template <class T, class Body>
 Expected<T> perform(const std::shared_ptr<Core>& core, const CallRequest& request, const Body& body) {
   if (const auto error = admit(core.get(), request)) return *error;
-  // The program's Work may fork, and the child may return through this frame.
-  const auto call = make_process_local<Call>(core, request);
-  return body(*call);
+  const Call call(*core, request);
+  if (call.has_lost_a_lock()) return call.error(Errc::lost);
+  return body(call);
 }
 
 }  // namespace paddock::facade

@@ -7,47 +7,87 @@
 #include "client/recipes/election.h"
 #include "client/recipes/read_write_lock.h"
 #include "client/recipes/semaphore.h"
+#include "client/recipes/session_heartbeat.h"
 
 namespace paddock::facade {
 namespace {
 
 using client::Async;
 using client::Outcome;
+using recipes::Claim;
 using recipes::Hold;
 
 constexpr std::chrono::seconds kReleaseTimeout(2);
 
 struct LockKind {
-  recipes::Claim claim = recipes::Claim::lock;
+  Claim claim = Claim::lock;
   int permits = 1;
   bool waits = true;
-  bool is_campaign = false;
 };
 
+// What an attempt has found. The recipe may still write it after the caller has given up.
+struct Obstacles {
+  std::atomic<bool> other_holder = false;
+  bool leftover = false;
+};
+
+std::vector<std::string> directories_of(const Call& call, const LockKind& kind) {
+  const std::string& path = call.path();
+  if (kind.claim != Claim::lease) return {path};
+  return {path, path + "-__lock__", recipes::child_path(path, "locks"), recipes::child_path(path, "leases")};
+}
+
 // A recipe object for each attempt, because an object releases the lost handles of its earlier callers.
-Async<Outcome<Hold>> take_lock(const Call& call, const LockKind& kind) {
+Async<Outcome<Hold>> take_lock(const Call& call, const LockKind& kind, std::shared_ptr<Obstacles> found) {
+  Backend& backend = *call.backend();
   const client::ClientPtr zk = call.zk().client();
   const client::Limits& limits = call.limits();
+  if (!backend.leftovers().is_empty()) {
+    // A new node would wait for the old one, and could not be deleted either.
+    const std::vector<std::string> directories = directories_of(call, kind);
+    const Outcome<client::Nothing> cleared = co_await backend.leftovers().clear(directories, limits);
+    found->leftover = !cleared;
+    if (!cleared) co_return Outcome<Hold>{cleared.err, {}, cleared.cause};
+  }
   recipes::LockOptions options;
   recipes::SemaphoreOptions counted;
-  options.naming = counted.naming = call.core().naming();
-  options.identifier = counted.identifier = call.core().id();
+  options.naming = counted.naming = backend.naming();
+  options.identifier = counted.identifier = backend.id();
   options.lost_when = counted.lost_when = recipes::LossPolicy::before_expiry;
+  options.on_blocked = counted.on_blocked = [found] { found->other_holder = true; };
   recipes::Lock exclusive(zk, call.path(), options);
+  recipes::Election election(zk, call.path(), options);
   recipes::ReadWriteLock shared(zk, call.path(), options);
   recipes::Semaphore semaphore(zk, call.path(), kind.permits, counted);
   Async<Outcome<Hold>> attempt;
-  if (kind.claim == recipes::Claim::read) {
+  if (kind.claim == Claim::read) {
     attempt = kind.waits ? shared.read(limits) : shared.try_read(limits);
-  } else if (kind.claim == recipes::Claim::write) {
+  } else if (kind.claim == Claim::write) {
     attempt = kind.waits ? shared.write(limits) : shared.try_write(limits);
-  } else if (kind.claim == recipes::Claim::lease) {
+  } else if (kind.claim == Claim::lease) {
     attempt = kind.waits ? semaphore.acquire(limits) : semaphore.try_acquire(limits);
+  } else if (kind.claim == Claim::leader) {
+    attempt = election.campaign(limits);
   } else {
     attempt = kind.waits ? exclusive.acquire(limits) : exclusive.try_acquire(limits);
   }
   Outcome<Hold> hold = co_await std::move(attempt);
+  if (hold) backend.check_directory_of(hold.value.path());
   co_return hold;
+}
+
+Error acquisition_error(const Call& call, const Outcome<Hold>& hold, const Obstacles& found) {
+  if (hold.busy()) return call.error(Errc::timeout, "the lock is taken");
+  if (hold.err == ErrorCode::bad_version)
+    return call.error(hold.err, "the semaphore has another number of permits");
+  if (found.leftover) {
+    return call.error(hold.err,
+                      "an earlier node of this client cannot be deleted; " + std::string(kLeftoverRemedy));
+  }
+  Error error = call.error(hold.err);
+  const bool is_taken = found.other_holder && hold.timed_out() && error.code() == Errc::unavailable &&
+                        call.zk().connection_state() == client::ConnectionState::connected;
+  return is_taken ? call.error(Errc::timeout) : error;
 }
 
 Async<Outcome<recipes::Leader>> read_leader(const Call& call) {
@@ -56,129 +96,139 @@ Async<Outcome<recipes::Leader>> read_leader(const Call& call) {
   co_return leader;
 }
 
-// The time in which one lock is held. Its thread fires `lost`, and its destructor releases the lock.
+// One run of a work. It owns the lock's node, which the destructor releases if the work throws.
 class Term {
  public:
-  Term(const Call& call, Hold hold) : call_(call), hold_(std::move(hold)) {
-    // Only these hooks run on the threads that report a loss. The program's run on the term's own thread.
-    const auto wake = [this] {
-      const std::scoped_lock guard(lock_);
-      changed_.notify_one();
-    };
-    on_loss_.emplace(hold_.lost(), wake);
-    on_close_.emplace(call.core().closing(), wake);
+  Term(const Call& call, Hold hold, const std::stop_token& shutdown)
+      : call_(call),
+        hold_(std::move(hold)),
+        lock_(
+            make_process_local<HeldLock>(*call.backend(), call.path(), hold_, call.held_locks(), shutdown)) {
+    for (const auto& outer : call.held_locks())
+      hooks_.emplace_back(outer->gone(), [this] { outer_gone_.request_stop(); });
+    if (!shutdown.stop_possible()) return;
+    // The program's own callbacks on `shutdown` can run before ours, and may wait for the work.
+    heartbeats_ = call.zk().loop()->subscribe([this](const client::CallbackScope&) {
+      const auto heartbeat = recipes::SessionHeartbeat::of(call_.zk().client());
+      return std::make_shared<client::Subscription>(
+          heartbeat->listen([this](const recipes::SessionConfirmation&) { lock_->refresh(); }));
+    });
   }
   ~Term() {
-    {
-      const std::scoped_lock guard(lock_);
-      has_ended_ = true;
-      changed_.notify_one();
-    }
-    notifier_.reset();
-    // Otherwise the handle's destructor deletes the node once the client has reconnected.
-    if (call_.zk().connection_state() != client::ConnectionState::connected) return;
-    call_.zk().run([this] { return hold_.release(kReleaseTimeout); });
+    end_scope();
+    release();
   }
   Term(const Term&) = delete;
   Term& operator=(const Term&) = delete;
 
-  bool is_lost() const { return hold_.is_lost() || call_.has_lost_a_lock(); }
+  bool may_start() const { return !lock_->is_stopping(); }
 
-  // Asks the servers too, because the news of a deletion or of an expiry may still be on its way.
-  bool was_lost() const {
-    if (is_lost()) return true;
-    if (call_.zk().connection_state() != client::ConnectionState::connected) return false;
-    const ErrorCode err = call_.zk().fresh().exists(hold_.path(), kReleaseTimeout).err;
-    return err == ErrorCode::no_node || err == ErrorCode::session_expired;
-  }
-
-  void run(const Work& work, const std::stop_token& shutdown) {
-    notifier_.emplace([this, shutdown] { notify_loss(shutdown); });
-    const HeldLock held(call_.core(), call_.path(), hold_);
-    work(lost_.get_token(), Fence(hold_.fence().value));
+  Expected<> run(const ScopedWork& work) {
+    {
+      const HeldLock::OnThisThread current(lock_);
+      work(Core::scope(call_.backend(), lock_));
+    }
+    if (call_.backend()->is_forked()) return call_.error(Errc::forked);
+    const bool is_gone = lock_->is_gone();
+    end_scope();
+    if (is_gone || is_node_missing()) return call_.error(Errc::lost);
+    if (call_.backend()->closing().stop_requested()) return call_.error(Errc::closed);
+    const ErrorCode err = release();
+    if (err == ErrorCode::ok || err == ErrorCode::operation_timeout || call_.zk().client()->ended())
+      return {};
+    return call_.error(Errc::not_released, std::string(name_of(err)) + "; " + std::string(kLeftoverRemedy));
   }
 
  private:
-  void notify_loss(const std::stop_token& shutdown) {
-    // is_lost() reads the clock. Polling it notices a pause of the process without the client's thread, and
-    // notices `shutdown` however long the program's own callbacks on that token take.
-    constexpr std::chrono::milliseconds kPollInterval(50);
-    std::unique_lock guard(lock_);
-    while (!has_ended_ && !is_lost() && !shutdown.stop_requested() &&
-           !call_.core().closing().stop_requested()) {
-      changed_.wait_for(guard, kPollInterval);
-    }
-    guard.unlock();
-    lost_.request_stop();
+  bool is_connected() const { return call_.zk().connection_state() == client::ConnectionState::connected; }
+  // The waits of an inner lock must not use up the time in which an outer work has to stop.
+  client::Limits limits() const { return {kReleaseTimeout, outer_gone_.get_token()}; }
+
+  void end_scope() {
+    heartbeats_.cancel();
+    lock_->end();
+  }
+
+  // The news of a deletion or of an expiry may still be on its way.
+  bool is_node_missing() const {
+    if (!is_connected()) return false;
+    const ErrorCode err = call_.zk().fresh().exists(lock_->node(), limits()).err;
+    return err == ErrorCode::no_node || err == ErrorCode::session_expired;
+  }
+
+  // After operation_timeout, the client deletes the node when it can.
+  ErrorCode release() {
+    if (!hold_ || !is_connected()) return ErrorCode::operation_timeout;
+    return call_.zk().run([this] { return hold_.release(limits()); }).err;
   }
 
   const Call& call_;
   Hold hold_;
-  std::stop_source lost_;
-  std::mutex lock_;  // guards has_ended_
-  std::condition_variable changed_;
-  bool has_ended_ = false;
-  std::optional<StopHook> on_loss_;
-  std::optional<StopHook> on_close_;
-  std::optional<CallbackThread> notifier_;
+  const std::shared_ptr<HeldLock> lock_;
+  std::stop_source outer_gone_;
+  std::list<StopHook> hooks_;
+  client::Subscription heartbeats_;
 };
 
 // Acquires the lock and runs `work` once.
 Expected<> run_term(const Call& call, const LockKind& kind, const std::stop_token& shutdown,
-                    const Work& work) {
-  for (const HeldLock* lock : call.held_locks()) {
+                    const ScopedWork& work) {
+  if (call.has_lost_a_lock()) return call.error(Errc::lost);
+  for (const auto& lock : call.held_locks()) {
     if (lock->path() == call.path()) return call.error(Errc::already_held);
   }
   bool has_warned = false;
   for (;;) {
-    if (call.has_lost_a_lock()) return call.error(Errc::lost);
+    if (call.has_lost_a_lock() || call.is_cancelled()) return call.error(ErrorCode::operation_timeout);
     if (const ErrorCode err = call.await_connection(); err != ErrorCode::ok) return call.error(err);
-    Outcome<Hold> hold = call.zk().run([&] { return take_lock(call, kind); });
-    if (hold.busy()) return call.error(Errc::timeout, "the lock is taken");
+    const auto found = std::make_shared<Obstacles>();
+    Outcome<Hold> hold = call.zk().run([&] { return take_lock(call, kind, found); });
     if (!hold && call.may_retry(hold.err)) continue;
     // A server with a nearly full disk answers so, and a campaign must outlast that.
-    if (hold.err == ErrorCode::system_error && kind.is_campaign) {
-      if (!std::exchange(has_warned, true)) call.core().log(LogLevel::warning, call.error(hold.err).what());
-      call.zk().run([&] { return client::is_for_later(call.zk().client(), hold.err); });
+    if (hold.err == ErrorCode::system_error && kind.claim == Claim::leader) {
+      if (!std::exchange(has_warned, true))
+        call.backend()->log(LogLevel::warning, call.error(hold.err).what());
+      call.pause();
       continue;
     }
-    if (hold.err == ErrorCode::bad_version)
-      return call.error(hold.err, "the semaphore has another number of permits");
-    if (!hold) return call.error(hold.err);
-    const auto term = make_process_local<Term>(call, std::move(hold.value));
-    if (term->is_lost() || call.limits().stop.stop_requested()) continue;
-    term->run(work, shutdown);
-    if (call.core().is_forked()) return call.error(Errc::forked);
-    if (term->was_lost()) return call.error(Errc::lost);
-    if (call.core().closing().stop_requested()) return call.error(Errc::closed);
-    return {};
+    if (!hold) return acquisition_error(call, hold, *found);
+    // The work may fork, and the child may return through this frame.
+    const auto term = make_process_local<Term>(call, std::move(hold.value), shutdown);
+    if (term->may_start() && !call.is_cancelled()) return term->run(work);
   }
 }
 
-// These results may be ignored without a compiler warning, so a failure must leave a trace.
+// These results may be ignored without a compiler warning, so a failure must leave a trace. Leftovers has
+// logged the cause of Errc::not_released.
 Expected<> logged(const std::shared_ptr<Core>& core, Expected<> result) {
   const Errc code = result.code();
-  if (code != Errc::ok && code != Errc::cancelled && code != Errc::closed && core && !core->is_forked()) {
-    core->log(LogLevel::warning, result.message());
-  }
+  const bool is_quiet =
+      code == Errc::ok || code == Errc::cancelled || code == Errc::closed || code == Errc::not_released;
+  if (!is_quiet && core && !core->backend()->is_forked())
+    core->backend()->log(LogLevel::warning, result.message());
   return result;
 }
 
 // `core` is a copy, because `work` may destroy the Connection.
 // NOLINTNEXTLINE(performance-unnecessary-value-param)
-Expected<> run_locked(std::shared_ptr<Core> core, CallRequest request, LockKind kind, const Work& work) {
-  request.fencing = Fencing::by_held_locks;
+Expected<> run_locked(std::shared_ptr<Core> core, CallRequest request, LockKind kind,
+                      const ScopedWork& work) {
+  request.is_for_a_lock = true;
   kind.waits = request.timeout.duration.count() > 0;
   if (!kind.waits) request.timeout.duration = Timeout().duration;  // the server still has to answer
   if (kind.permits < 1)
     return logged(core, call_error(request, Errc::bad_arguments, "permits must be at least 1"));
-  if (kind.claim == recipes::Claim::lease && core && core->naming() == recipes::Naming::bridge) {
+  if (kind.claim == Claim::lease && core && core->backend()->naming() == recipes::Naming::bridge) {
     return logged(core, call_error(request, Errc::bad_arguments, "LockLayout::both has no semaphores"));
   }
   if (const auto error = admit(core.get(), request)) return logged(core, *error);
-  const auto call = make_process_local<Call>(core, request);
+  const auto call = make_process_local<Call>(*core, request);
   Expected<> result = run_term(*call, kind, {}, work);
   return !kind.waits && result.code() == Errc::timeout ? result : logged(core, result);
+}
+
+ScopedWork scoped(const Work& work) {
+  return [&work](const LockScope& lock) { work(lock.lost(), lock.fence()); };
 }
 
 }  // namespace
@@ -195,34 +245,73 @@ std::ostream& operator<<(std::ostream& out, Fence fence) {
   return out << to_string(fence);
 }
 
-Expected<> Connection::with_lock(std::string_view path, const Timeout& timeout, const Work& work) const {
+// A LockScope has no lock after it was moved or assigned to as a Connection.
+bool LockScope::is_lost() const {
+  return !core_ || !core_->lock() || core_->lock()->check();
+}
+
+std::stop_token LockScope::lost() const {
+  return core_ && core_->lock() ? core_->lock()->lost() : std::stop_token();
+}
+
+Fence LockScope::fence() const {
+  return core_ && core_->lock() ? core_->lock()->fence() : Fence();
+}
+
+Expected<> Connection::with_lock(std::string_view path, const Timeout& timeout,
+                                 const ScopedWork& work) const {
   return facade::run_locked(core_, {"with_lock", path, timeout}, {recipes::Claim::lock}, work);
 }
 
-Expected<> Connection::with_read_lock(std::string_view path, const Timeout& timeout, const Work& work) const {
+Expected<> Connection::with_lock(std::string_view path, const Timeout& timeout, const Work& work) const {
+  return with_lock(path, timeout, facade::scoped(work));
+}
+
+Expected<> Connection::with_read_lock(std::string_view path, const Timeout& timeout,
+                                      const ScopedWork& work) const {
   return facade::run_locked(core_, {"with_read_lock", path, timeout}, {recipes::Claim::read}, work);
+}
+
+Expected<> Connection::with_read_lock(std::string_view path, const Timeout& timeout, const Work& work) const {
+  return with_read_lock(path, timeout, facade::scoped(work));
+}
+
+Expected<> Connection::with_write_lock(std::string_view path, const Timeout& timeout,
+                                       const ScopedWork& work) const {
+  return facade::run_locked(core_, {"with_write_lock", path, timeout}, {recipes::Claim::write}, work);
 }
 
 Expected<> Connection::with_write_lock(std::string_view path, const Timeout& timeout,
                                        const Work& work) const {
-  return facade::run_locked(core_, {"with_write_lock", path, timeout}, {recipes::Claim::write}, work);
+  return with_write_lock(path, timeout, facade::scoped(work));
+}
+
+Expected<> Connection::with_semaphore(std::string_view path, int permits, const Timeout& timeout,
+                                      const ScopedWork& work) const {
+  return facade::run_locked(core_, {"with_semaphore", path, timeout}, {recipes::Claim::lease, permits}, work);
 }
 
 Expected<> Connection::with_semaphore(std::string_view path, int permits, const Timeout& timeout,
                                       const Work& work) const {
-  return facade::run_locked(core_, {"with_semaphore", path, timeout}, {recipes::Claim::lease, permits}, work);
+  return with_semaphore(path, permits, timeout, facade::scoped(work));
 }
 
-Expected<> Connection::lead(std::string_view path, const std::stop_token& shutdown, const Work& work) const {
+Expected<> Connection::lead(std::string_view path, const std::stop_token& shutdown,
+                            const ScopedWork& work) const {
   const auto core = core_;  // `work` may destroy the Connection
-  const facade::CallRequest request{"lead", path, shutdown, facade::Fencing::by_held_locks};
+  const facade::CallRequest request{"lead", path, shutdown, true};
   if (const auto error = facade::admit(core.get(), request)) return facade::logged(core, *error);
-  const auto call = facade::make_process_local<facade::Call>(core, request);
+  const auto call = facade::make_process_local<facade::Call>(*core, request);
   for (;;) {
-    Expected<> result = facade::logged(core, facade::run_term(*call, {.is_campaign = true}, shutdown, work));
+    Expected<> result =
+        facade::logged(core, facade::run_term(*call, {recipes::Claim::leader}, shutdown, work));
     if (result.code() == Errc::cancelled) return {};
     if (result.code() != Errc::lost || call->has_lost_a_lock()) return result;
   }
+}
+
+Expected<> Connection::lead(std::string_view path, const std::stop_token& shutdown, const Work& work) const {
+  return lead(path, shutdown, facade::scoped(work));
 }
 
 Expected<std::string> Connection::leader(std::string_view path, const Timeout& timeout) const {

@@ -27,11 +27,11 @@ void add_operation(client::Transaction& transaction, const WriteOp& operation) {
   }
 }
 
-// Every write is a transaction that first checks the nodes of the calling thread's locks. No later holder has
+// Every write is a transaction that first checks the nodes of the call's locks. No later holder has
 // the same node, so a write that was delayed until the lock has passed on is rejected.
 Expected<> commit_fenced(const Call& call, const std::vector<WriteOp>& operations) {
   client::Transaction transaction;
-  for (const HeldLock* lock : call.held_locks()) transaction.check(lock->hold().path());
+  for (const auto& lock : call.held_locks()) transaction.check(lock->node());
   const size_t checks = call.held_locks().size();
   for (const WriteOp& operation : operations) {
     if (!is_valid_path(operation.path))
@@ -49,26 +49,32 @@ Expected<> commit_fenced(const Call& call, const std::vector<WriteOp>& operation
     }
     if (call.may_retry(done.err)) continue;
     const std::optional<size_t> failed = done.value.refused();
-    if (failed && *failed < checks && done.err == ErrorCode::no_node) return call.error(Errc::lost);
+    if (failed && *failed < checks && done.err == ErrorCode::no_node) {
+      call.held_locks()[*failed]->mark_gone();
+      return call.error(Errc::lost);
+    }
     if (!failed || *failed < checks || operations.size() == 1) return call.error(done.err);
     const size_t index = *failed - checks;
     return call.error(done.err, "operation " + std::to_string(index) + ", " + operations.at(index).path);
   }
 }
 
-Expected<> create_with_parents(const Call& call, const std::string& data) {
+// Errc::no_node: the chroot of the connect string is missing.
+Expected<> create_with_parents(const Call& call, const std::string& path, const std::string& data) {
   for (;;) {
-    Expected<> created = commit_fenced(call, {WriteOp::create(call.path(), data)});
-    if (created.code() != Errc::no_node) return created;
-    const auto parents = call.zk().ensure_path(std::string(parent_path(call.path())), call.limits());
-    if (!parents) return call.error(parents.err);
+    Expected<> created = commit_fenced(call, {WriteOp::create(path, data)});
+    const std::string parent(parent_path(path));
+    if (created.code() != Errc::no_node || parent == "/" || path == "/") return created;
+    // If the outcome for a parent is unknown, the next attempt shows it.
+    Expected<> above = create_with_parents(call, parent, {});
+    if (!above && above.code() != Errc::node_exists && above.code() != Errc::unknown_outcome) return above;
   }
 }
 
 template <class Body>
 Expected<> perform_write(const std::shared_ptr<Core>& core, std::string_view function, std::string_view path,
                          const Timeout& timeout, const Body& body) {
-  return perform<void>(core, {function, path, timeout, Fencing::by_held_locks}, body);
+  return perform<void>(core, {function, path, timeout}, body);
 }
 
 Expected<> write_one(const std::shared_ptr<Core>& core, std::string_view function, const WriteOp& operation,
@@ -120,7 +126,7 @@ Expected<std::vector<std::string>> Connection::children(std::string_view path, c
 
 Expected<> Connection::create(std::string_view path, std::string_view data, const Timeout& timeout) const {
   return facade::perform_write(core_, "create", path, timeout, [&](const facade::Call& call) {
-    return facade::create_with_parents(call, std::string(data));
+    return facade::create_with_parents(call, call.path(), std::string(data));
   });
 }
 
@@ -128,7 +134,8 @@ Expected<> Connection::set(std::string_view path, std::string_view data, const T
   return facade::perform_write(core_, "set", path, timeout, [&](const facade::Call& call) {
     for (;;) {
       Expected<> written = facade::commit_fenced(call, {WriteOp::set(call.path(), std::string(data))});
-      if (written.code() == Errc::no_node) written = facade::create_with_parents(call, std::string(data));
+      if (written.code() == Errc::no_node)
+        written = facade::create_with_parents(call, call.path(), std::string(data));
       if (written.code() != Errc::node_exists) return written;
     }
   });

@@ -5,18 +5,32 @@
 #include <boost/asio/write.hpp>
 #include <future>
 
+#include "client/stream_transport.h"
+#include "protocol/errands/stray_thread.h"
+
 namespace paddock::facade {
 
 namespace asio = boost::asio;
 using asio::ip::tcp;
 
+tcp::acceptor bind_loopback_port(asio::io_context& io) {
+  tcp::acceptor acceptor(io);
+  if (const auto err = client::open_socket(acceptor, tcp::v4()))
+    throw boost::system::system_error(err, "socket");
+  acceptor.set_option(asio::socket_base::reuse_address(true));
+  acceptor.bind({asio::ip::address_v4::loopback(), 0});
+  return acceptor;
+}
+
 TestProxy::TestProxy(uint16_t server_port)
     : server_(asio::ip::address_v4::loopback(), server_port),
-      acceptor_(io_, tcp::endpoint(asio::ip::address_v4::loopback(), 0)),
+      acceptor_(bind_loopback_port(io_)),
       port_(acceptor_.local_endpoint().port()),
       reconnected_(io_, asio::steady_timer::time_point::max()) {
+  acceptor_.listen();
+  acceptor_.non_blocking(true);
   asio::co_spawn(io_, accept_all(), asio::detached);
-  thread_ = std::thread([this] { io_.run(); });
+  thread_ = errands::start_thread([this] { io_.run(); });
 }
 
 TestProxy::~TestProxy() {
@@ -42,9 +56,16 @@ client::Async<void> TestProxy::accept_all() {
   for (;;) {
     boost::system::error_code err;
     const auto caller = std::make_shared<tcp::socket>(io_);
-    co_await acceptor_.async_accept(*caller, asio::redirect_error(asio::use_awaitable, err));
-    if (!err) asio::co_spawn(io_, serve(caller), asio::detached);
-    if (err) co_await client::pause_ms(io_.get_executor(), 10, std::stop_token());  // out of descriptors
+    // Asio's accept does not set close-on-exec.
+    const int descriptor = ::accept4(acceptor_.native_handle(), nullptr, nullptr, SOCK_CLOEXEC);
+    if (descriptor >= 0) {
+      caller->assign(tcp::v4(), descriptor, err);
+      asio::co_spawn(io_, serve(caller), asio::detached);
+    } else if (errno == EAGAIN) {
+      co_await acceptor_.async_wait(tcp::acceptor::wait_read, asio::redirect_error(asio::use_awaitable, err));
+    } else {
+      co_await client::pause_ms(io_.get_executor(), 10, std::stop_token());  // out of descriptors
+    }
   }
 }
 
@@ -52,6 +73,7 @@ client::Async<void> TestProxy::serve(Socket caller) {
   co_await until_passable();
   boost::system::error_code err;
   const auto server = std::make_shared<tcp::socket>(io_);
+  if (client::open_socket(*server, tcp::v4())) co_return;
   co_await server->async_connect(server_, asio::redirect_error(asio::use_awaitable, err));
   if (err) co_return;
   for (const Socket& socket : {caller, server}) socket->set_option(tcp::no_delay(true), err);

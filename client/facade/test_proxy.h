@@ -15,6 +15,9 @@
 
 namespace paddock::facade {
 
+// Binds a free port, with close-on-exec, and does not listen yet. Throws boost::system::system_error.
+boost::asio::ip::tcp::acceptor bind_loopback_port(boost::asio::io_context& io);
+
 class TestProxy {
  public:
   // Throws boost::system::system_error if it gets no port.

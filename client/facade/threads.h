@@ -8,6 +8,8 @@
 #include <thread>
 #include <utility>
 
+#include "protocol/errands/stray_thread.h"
+
 namespace paddock::facade {
 
 // Like make_shared, but a forked child never destroys the object. The child has none of its threads, and
@@ -20,27 +22,26 @@ std::shared_ptr<T> make_process_local(Args&&... args) {
   return {new T(std::forward<Args>(args)...), destroy};
 }
 
+// True on a thread that runs the program's callbacks.
+inline bool& runs_callbacks() {
+  thread_local bool value = false;
+  return value;
+}
+
 // The destructor joins the thread. A callback may destroy its own CallbackThread, which then detaches, so a
 // body that allows this must own all that it uses.
 class CallbackThread {
  public:
   explicit CallbackThread(std::function<void()> body)
-      : thread_([body = std::move(body)] {
-          is_here() = true;
+      : thread_(errands::start_thread([body = std::move(body)] {
+          runs_callbacks() = true;
           body();
-        }) {}
+        })) {}
   ~CallbackThread() { thread_.get_id() == std::this_thread::get_id() ? thread_.detach() : thread_.join(); }
   CallbackThread(const CallbackThread&) = delete;
   CallbackThread& operator=(const CallbackThread&) = delete;
 
-  static bool is_current() { return is_here(); }
-
  private:
-  static bool& is_here() {
-    thread_local bool here = false;
-    return here;
-  }
-
   std::thread thread_;
 };
 

@@ -11,120 +11,225 @@ namespace {
 
 using MemberNames = std::vector<std::string>;
 
-// How long a watch may be disconnected before it reports that.
-constexpr std::chrono::seconds kWatchReadTimeout(5);
+// How long a watch may be disconnected, or wait for its first value, before it reports that.
+constexpr std::chrono::seconds kWatchOutage(5);
 
+// Passes the results of one watch from the client's thread to the program, one at a time. A result replaces
+// one that still waits.
 template <class T>
-bool is_same_result(const Expected<T>& a, const Expected<T>& b) {
-  return a.code() == b.code() && (!a || a.value() == b.value());
-}
-
-// Tells the thread of a watch that its value may have changed. The client's thread only sets a flag here.
-class WatchSignal {
+class Delivery : public std::enable_shared_from_this<Delivery<T>> {
  public:
-  void raise() {
-    const std::scoped_lock guard(lock_);
-    is_raised_ = true;
-    changed_.notify_one();
-  }
-  void wait(const client::Limits& limits) {
-    std::unique_lock guard(lock_);
-    changed_.wait_until(guard, limits.stop, limits.deadline.at(), [this] { return is_raised_; });
-    is_raised_ = false;
-  }
-
- private:
-  std::mutex lock_;
-  std::condition_variable_any changed_;
-  bool is_raised_ = false;
-};
-
-// `Recipe` notices changes. The watch's own thread then reads the value and calls the program.
-template <class T, class Recipe>
-class Watcher {
- public:
-  using Read = Expected<T> (*)(const Call&);
   using Callback = std::function<void(const Expected<T>&)>;
 
-  Watcher(const std::shared_ptr<Core>& core, const std::string& path, Read read, const Callback& callback)
-      : changes_(subscribe(*core, path)),
-        thread_([core, path, read, callback, signal = signal_, stop = stop_.get_token()] {
-          deliver(core, {"watch", path, {kWatchReadTimeout, stop}}, read, callback, *signal);
-        }) {}
-  ~Watcher() { stop_.request_stop(); }
-  Watcher(const Watcher&) = delete;
-  Watcher& operator=(const Watcher&) = delete;
+  Delivery(const std::shared_ptr<Backend>& backend, std::string path, Callback callback)
+      : backend_(*backend), owner_(backend), path_(std::move(path)), callback_(std::move(callback)) {}
+
+  // On the client's thread.
+  void offer(Expected<T> result) {
+    const std::scoped_lock guard(lock_);
+    waiting_ = std::move(result);
+    if (std::exchange(is_scheduled_, true)) return;
+    backend_.run_callback([self = this->shared_from_this()] { self->deliver_all(); });
+  }
+
+  // Waits for a running callback, unless that is the caller. Afterwards the callback is not called again.
+  void end() {
+    std::list<StopHook> hooks;
+    for (const auto& held : HeldLock::around_call(backend_, nullptr))
+      hooks.emplace_back(held->gone(), [this] { cancel_.request_stop(); });
+    Callback destroyed_after_unlock;
+    std::unique_lock guard(lock_);
+    has_ended_ = true;
+    if (running_on_ == std::this_thread::get_id()) return;
+    idle_.wait(guard, [this] { return running_on_ == std::thread::id(); });
+    destroyed_after_unlock.swap(callback_);
+  }
 
  private:
-  client::Subscription subscribe(Core& core, const std::string& path) const {
-    using Sources = std::pair<std::unique_ptr<Recipe>, client::Subscription>;
-    const auto raise = [signal = signal_](const auto&) { signal->raise(); };
-    return core.zk().loop()->subscribe([&](const client::CallbackScope&) {
-      const client::ClientPtr& zk = core.zk().client();
-      return std::make_shared<Sources>(std::make_unique<Recipe>(zk, path, raise, raise),
-                                       zk->listen_state(raise));
+  void deliver_all() {
+    std::unique_lock guard(lock_);
+    running_on_ = std::this_thread::get_id();
+    while (waiting_ && !has_ended_) {
+      Expected<T> result = *std::exchange(waiting_, std::nullopt);
+      auto kept = owner_.lock();  // the callback may destroy the watch and the Connection
+      guard.unlock();
+      const bool is_repeated =
+          last_ && last_->code() == result.code() && (!result || last_->value() == result.value());
+      if (!is_repeated && backend_.enter() == Errc::ok) {
+        invoke(last_.emplace(std::move(result)));
+        if (backend_.is_forked()) return;
+        backend_.leave();
+      }
+      kept.reset();
+      guard.lock();
+    }
+    is_scheduled_ = false;
+    running_on_ = {};
+    idle_.notify_all();
+  }
+
+  void invoke(const Expected<T>& result) {
+    const std::stop_token cancel = cancel_.get_token();
+    const CancelCallsBy cancellation(cancel);
+    const auto problem = [this] { return "the callback of the watch on " + path_ + " threw an exception"; };
+    try {
+      callback_(result);
+    } catch (const std::exception& thrown) {
+      backend_.log(LogLevel::warning, problem() + ": " + thrown.what());
+    } catch (...) {
+      backend_.log(LogLevel::warning, problem());
+    }
+  }
+
+  Backend& backend_;  // valid until end()
+  const std::weak_ptr<Backend> owner_;
+  const std::string path_;
+  std::stop_source cancel_;
+  Callback callback_;  // this and `last_` belong to the thread `running_on_`
+  std::optional<Expected<T>> last_;
+  std::mutex lock_;  // guards the fields below
+  std::condition_variable idle_;
+  std::optional<Expected<T>> waiting_;
+  std::thread::id running_on_;
+  bool is_scheduled_ = false;
+  bool has_ended_ = false;
+};
+
+// The part of a watch on the client's thread. It offers what its recipe has read, and reports outages.
+template <class T>
+class WatchSource : public std::enable_shared_from_this<WatchSource<T>> {
+ public:
+  using Tell = std::function<void(Expected<T>)>;
+  using StartRecipe = std::shared_ptr<void> (*)(Backend&, const std::string& path, const Tell&,
+                                                const recipes::OnWatchError&);
+
+  WatchSource(Backend& backend, std::string path, StartRecipe start_recipe, Tell offer)
+      : backend_(backend),
+        path_(std::move(path)),
+        start_recipe_(start_recipe),
+        offer_(std::move(offer)),
+        outage_(backend.zk().client()->executor()) {}
+
+  void start() {
+    states_ = backend_.zk().client()->listen_state([this](const client::ConnectionState& state) {
+      if (state != client::ConnectionState::connected) return expect_result();
+      // A recipe reports only changes, and the program must learn that the outage is over.
+      if (has_reported_outage_) return read_anew();
+      if (has_result_) cancel_outage();
+    });
+    read_anew();
+  }
+
+ private:
+  void read_anew() {
+    has_result_ = has_reported_outage_ = false;
+    expect_result();
+    const auto on_error = [this](ErrorCode err) {
+      if (err != ErrorCode::connection_loss) take(error(err));
+    };
+    recipe_ = start_recipe_(
+        backend_, path_, [this](Expected<T> result) { take(std::move(result)); }, on_error);
+  }
+
+  void take(Expected<T> result) {
+    has_result_ = true;
+    has_reported_outage_ = false;
+    if (backend_.zk().connection_state() == client::ConnectionState::connected) cancel_outage();
+    offer_(std::move(result));
+  }
+
+  void expect_result() {
+    if (std::exchange(is_timing_, true)) return;
+    outage_.expires_after(kWatchOutage);
+    outage_.async_wait([weak = this->weak_from_this()](const boost::system::error_code& cancelled) {
+      const auto self = weak.lock();
+      if (!self || cancelled || !std::exchange(self->is_timing_, false)) return;
+      self->has_reported_outage_ = true;
+      self->offer_(self->error(ErrorCode::connection_loss));
     });
   }
 
-  static void deliver(const std::shared_ptr<Core>& core, const CallRequest& request, Read read,
-                      const Callback& callback, WatchSignal& signal) {
-    const std::stop_token& stop = request.timeout.stop;
-    std::optional<Expected<T>> last;
-    while (!stop.stop_requested() && core->enter() == Errc::ok) {
-      {
-        const auto call = make_process_local<Call>(core, request);
-        Expected<T> now = read(*call);
-        if (call->limits().stop.stop_requested()) return;
-        if (!last || !is_same_result(*last, now)) invoke(*call, callback, last.emplace(std::move(now)));
-      }
-      if (core->is_forked() || last->code() == Errc::auth_failed) return;
-      // No event announces the end of an error, such as a corrected ACL.
-      const bool is_watched = *last || last->code() == Errc::no_node;
-      signal.wait(is_watched ? client::Limits(stop) : client::Limits(std::chrono::seconds(1), stop));
-    }
+  void cancel_outage() {
+    if (std::exchange(is_timing_, false)) outage_.cancel();
   }
 
-  static void invoke(const Call& call, const Callback& callback, const Expected<T>& value) {
-    const std::string problem = "the callback of the watch on " + call.path() + " threw an exception";
-    try {
-      callback(value);
-    } catch (const std::exception& thrown) {
-      call.core().log(LogLevel::warning, problem + ": " + thrown.what());
-    } catch (...) {
-      call.core().log(LogLevel::warning, problem);
-    }
-  }
+  Error error(ErrorCode err) const { return call_error(backend_, {"watch", path_, {}}, err); }
 
-  std::stop_source stop_;
-  const std::shared_ptr<WatchSignal> signal_ = std::make_shared<WatchSignal>();
-  const client::Subscription changes_;
-  const CallbackThread thread_;
+  Backend& backend_;
+  const std::string path_;
+  const StartRecipe start_recipe_;
+  const Tell offer_;
+  boost::asio::steady_timer outage_;
+  bool is_timing_ = false;
+  bool has_result_ = false;
+  bool has_reported_outage_ = false;
+  client::Subscription states_;
+  std::shared_ptr<void> recipe_;
 };
 
-template <class T, class Recipe>
+// The state of a watch's Registration.
+template <class T>
+class Watch {
+ public:
+  Watch(std::shared_ptr<Backend> backend, const std::string& path,
+        typename WatchSource<T>::StartRecipe start_recipe, const typename Delivery<T>::Callback& callback)
+      : backend_(std::move(backend)), delivery_(make_process_local<Delivery<T>>(backend_, path, callback)) {
+    const auto offer = [delivery = delivery_.get()](Expected<T> result) {
+      delivery->offer(std::move(result));
+    };
+    source_ = backend_->zk().loop()->subscribe([&](const client::CallbackScope&) {
+      auto source = std::make_shared<WatchSource<T>>(*backend_, path, start_recipe, offer);
+      source->start();
+      return source;
+    });
+  }
+  ~Watch() {
+    source_.cancel();
+    delivery_->end();
+  }
+  Watch(const Watch&) = delete;
+  Watch& operator=(const Watch&) = delete;
+
+ private:
+  const std::shared_ptr<Backend> backend_;
+  const std::shared_ptr<Delivery<T>> delivery_;
+  client::Subscription source_;
+};
+
+template <class T>
 std::shared_ptr<void> start_watch(const std::shared_ptr<Core>& core, std::string_view path,
-                                  Expected<T> (*read)(const Call&),
+                                  typename WatchSource<T>::StartRecipe start_recipe,
                                   const std::function<void(const Expected<T>&)>& callback) {
-  std::shared_ptr<void> watcher;
-  const Expected<> started = perform<void>(core, {"watch", path, {}}, [&](const Call& call) {
-    watcher = make_process_local<Watcher<T, Recipe>>(core, call.path(), read, callback);
-    return Expected<>();
-  });
-  if (!started) callback(Error(started.code(), started.message()));
-  return watcher;
+  const CallRequest request{"watch", path, {}};
+  if (const auto error = admit(core.get(), request)) {
+    callback(*error);
+    return nullptr;
+  }
+  const Call call(*core, request);
+  return make_process_local<Watch<T>>(call.backend(), call.path(), start_recipe, callback);
 }
 
-// The session that had the notification also reads, so this read need not be linearizable.
-Expected<Node> read_watched_node(const Call& call) {
-  auto node = call.read([&] { return call.zk().get(call.path(), call.limits()); });
-  if (!node) return call.error(node.err);
-  return Node{std::move(node.value.data), node.value.stat.version};
+std::shared_ptr<void> follow_node(Backend& backend, const std::string& path,
+                                  const WatchSource<Node>::Tell& tell,
+                                  const recipes::OnWatchError& on_error) {
+  const auto convert = [tell, path](const std::optional<client::NodeData>& node) {
+    if (!node) return tell(call_error({"watch", path, {}}, Errc::no_node));
+    tell(Node{node->data, node->stat.version});
+  };
+  return std::make_shared<recipes::DataWatch>(backend.zk().client(), path, convert, on_error);
+}
+
+std::shared_ptr<void> follow_members(Backend& backend, const std::string& path,
+                                     const WatchSource<MemberNames>::Tell& tell,
+                                     const recipes::OnWatchError& on_error) {
+  return std::make_shared<recipes::MembersWatch>(backend.zk().client(), path, backend.group_layout(), tell,
+                                                 on_error);
 }
 
 Expected<MemberNames> read_members(const Call& call) {
   auto names = call.read([&] {
     return call.zk().run([&] {
-      return recipes::members(call.zk().client(), call.path(), call.limits(), call.core().group_layout());
+      return recipes::members(call.zk().client(), call.path(), call.limits(), call.backend()->group_layout());
     });
   });
   if (!names) return call.error(names.err);
@@ -132,19 +237,22 @@ Expected<MemberNames> read_members(const Call& call) {
 }
 
 Expected<std::shared_ptr<void>> join_group(const Call& call, const std::string& name) {
-  const recipes::GroupLayout layout = call.core().group_layout();
+  const recipes::GroupLayout layout = call.backend()->group_layout();
   if (layout == recipes::GroupLayout::curator && (name.empty() || name.find('/') != std::string::npos)) {
     return call.error(Errc::bad_arguments, "in Curator's layout, a member is the name of a node");
   }
   recipes::Member* member = nullptr;
   const auto membership =
       make_process_local<client::Subscription>(call.zk().loop()->subscribe([&](const client::CallbackScope&) {
-        auto created = std::make_shared<recipes::Member>(call.zk().client(), call.path(), name, layout);
+        auto created =
+            std::make_shared<recipes::Member>(call.zk().client(), call.path(), name, layout,
+                                              recipes::Parents::by_layout, recipes::IfTaken::replace);
         member = created.get();
         return created;
       }));
   const auto joined = call.zk().run([&] { return member->until_present(call.limits()); });
   if (!joined) return call.error(joined.err);
+  call.zk().call([&] { call.backend()->check_directory_of(recipes::child_path(call.path(), "member")); });
   return std::shared_ptr<void>(membership);
 }
 
@@ -156,15 +264,14 @@ inline namespace v1 {
 
 Registration Connection::watch(std::string_view path,
                                const std::function<void(const Expected<Node>&)>& callback) const {
-  return Registration(
-      facade::start_watch<Node, recipes::DataWatch>(core_, path, facade::read_watched_node, callback));
+  return Registration(facade::start_watch<Node>(core_, path, facade::follow_node, callback));
 }
 
 Registration Connection::watch_members(
     std::string_view group,
     const std::function<void(const Expected<std::vector<std::string>>&)>& callback) const {
-  return Registration(facade::start_watch<facade::MemberNames, recipes::ChildrenWatch>(
-      core_, group, facade::read_members, callback));
+  return Registration(
+      facade::start_watch<facade::MemberNames>(core_, group, facade::follow_members, callback));
 }
 
 Expected<Registration> Connection::join(std::string_view group, std::string_view member,

@@ -3,7 +3,7 @@ if(NOT PADDOCK_PYTHON OR PADDOCK_SANITIZE OR NOT TARGET paddockd)
   return()
 endif()
 
-foreach(program agent checks)
+foreach(program agent checks random_client)
   add_executable(facade_${program} ${program}.cpp)
   target_link_libraries(facade_${program} PRIVATE paddock_shared paddock_test_flags)
 endforeach()
@@ -21,10 +21,16 @@ paddock_facade_test(facade_elections facade.py ${server} ${programs} ThreeElecti
 paddock_facade_test(facade_elections_apache facade.py apache ${programs} ThreeElections)
 paddock_facade_test(facade_package package.py ${server} ${tools} Package)
 paddock_facade_test(facade_curator package.py ${server} ${tools} BesideCurator)
+paddock_facade_test(facade_random random_programs.py ${server} ${programs})
+paddock_facade_test(facade_random_apache random_programs.py apache ${programs})
+set(others other_libraries.py ${server} ${programs} --shell $<TARGET_FILE:paddock> --commit ${PADDOCK_PREVIOUS_RELEASE})
+paddock_facade_test(facade_other_libraries ${others} Table)
+paddock_facade_test(fencing_examples ${others} Fencing)
 paddock_quick(facade facade_package PROGRAMS facade_checks)
 
 set(sanitized --programs "${CMAKE_BINARY_DIR}/facade_under_tsan" --tsan --cmake "${CMAKE_COMMAND}" --compiler "${CMAKE_CXX_COMPILER}")
 paddock_facade_test(facade_under_tsan facade.py ${server} ${sanitized})
 paddock_facade_test(facade_under_tsan_apache facade.py apache ${sanitized} ThreeElections)
-set_tests_properties(facade_under_tsan facade_under_tsan_apache PROPERTIES
+paddock_facade_test(facade_random_under_tsan random_programs.py ${server} ${sanitized})
+set_tests_properties(facade_under_tsan facade_under_tsan_apache facade_random_under_tsan PROPERTIES
   LABELS sanitizer PROCESSORS 2 RESOURCE_LOCK facade_under_tsan TIMEOUT 1900 ENVIRONMENT PADDOCK_TEST_LIMIT_S=1800)

@@ -3,12 +3,16 @@
 // its tag:
 //
 //   TAG lock|read|write|semaphore PATH   holds the lock until `ANY release TAG`; a semaphore has two permits
+//   TAG elect PATH                       the same with lead()
+//   TAG members PATH                     reports the size of the group whenever it changes
+//   TAG exit CODE                        calls exit() while all its threads run
 //   TAG lead PATH                        campaigns; reports `started TIME FENCE` and `stopped TIME
 //   LAST_WRITE_TIME`
 //
 // Its logging hook, its watch and a callback of each `lost` block, as a careless program's would.
 #include <paddock/paddock.h>
 
+#include <cstdlib>
 #include <future>
 #include <iostream>
 #include <map>
@@ -43,6 +47,7 @@ void hold(const paddock::Connection& zk, const std::string& tag, const std::stri
     await(released);
   };
   const auto result = kind == "lock"    ? zk.with_lock(path, released, work)
+                      : kind == "elect" ? zk.lead(path, released, work)
                       : kind == "read"  ? zk.with_read_lock(path, released, work)
                       : kind == "write" ? zk.with_write_lock(path, released, work)
                                         : zk.with_semaphore(path, 2, released, work);
@@ -84,7 +89,15 @@ int main(int argc, char** argv) {
   const paddock::Registration watch = zk.watch("/setting", block);
 
   std::map<std::string, std::jthread> requests;
+  std::vector<paddock::Registration> groups;
   for (std::string tag, command, argument; std::cin >> tag >> command >> argument;) {
+    if (command == "exit") std::exit(std::stoi(argument));
+    if (command == "members") {
+      groups.push_back(zk.watch_members(argument, [tag](const auto& names) {
+        if (names) say(tag + " ok " + std::to_string(names->size()));
+      }));
+      continue;
+    }
     if (command == "release") {
       requests.erase(argument);
       say(tag + " ok");

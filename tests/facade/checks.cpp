@@ -1,5 +1,6 @@
 // Checks of <paddock/paddock.h> and <paddock/testing.h>, for facade.py. `checks` lists their names, and
 // `checks NAME` runs one against a server of its own. The program uses nothing but those two headers.
+#include <fcntl.h>
 #include <paddock/paddock.h>
 #include <paddock/testing.h>
 #include <sys/wait.h>
@@ -7,6 +8,7 @@
 
 #include <atomic>
 #include <condition_variable>
+#include <csignal>
 #include <cstdlib>
 #include <deque>
 #include <filesystem>
@@ -15,6 +17,7 @@
 #include <iostream>
 #include <map>
 #include <mutex>
+#include <set>
 #include <sstream>
 #include <thread>
 
@@ -153,7 +156,8 @@ void waits_end(Server& server) {
   OK(holder.with_lock("/lock", kPatience, [&](const std::stop_token&, Fence) {
     EXPECT(zk.leader("/lock").value() == "ann");
     FAILS(timeout, zk.with_lock("/lock", 0s, never_runs));
-    zk.with_lock("/lock", 50ms, never_runs);
+    // On a busy machine, the server may not answer in that time.
+    while (zk.with_lock("/lock", 50ms, never_runs).code() == Errc::unavailable) continue;
     log.skip_until("with_lock /lock: timed out");
     await_children(zk, "/lock", 1);
     const std::jthread waiter(
@@ -481,6 +485,216 @@ void lead_outlasts_a_full_disk(Server&) {
   OK(zk.lead("/election", shutdown, never_runs));
 }
 
+void a_loss_ends_every_wait(Server& server) {
+  const auto zk = connect(server.address("leader"), {.session_timeout = 6s});
+  const auto standby = connect(server.address());
+  const Timeout never = Timeout::never();
+  FAILS(lost, zk.with_lock("/lock", kPatience, [&](const LockScope& lock) {
+    Mailbox<bool> reading;
+    Mailbox<bool> is_cut_off;
+    Registration watch = zk.watch("/setting", [&, is_first = true](const Expected<Node>&) mutable {
+      if (!std::exchange(is_first, false)) return;
+      reading.put(true);
+      is_cut_off.take();
+      FAILS(cancelled, zk.get("/", never));
+    });
+    reading.take();
+    server.cut_off("leader");
+    is_cut_off.put(true);
+    const std::jthread threads[] = {
+        std::jthread([&] { FAILS(lost, lock.children("/", never)); }),
+        std::jthread([&] { FAILS(lost, lock.leader("/lock", never)); }),
+        std::jthread([&] { FAILS(lost, lock.members("/group", never)); }),
+        std::jthread([&] { FAILS(lost, lock.join("/group", "ann", never)); }),
+        std::jthread([&] { FAILS(lost, lock.with_lock("/inner", never, never_runs)); }),
+        std::jthread([&] { EXPECT(!lock.set("/value", "late", never)); }),
+    };
+    FAILS(lost, zk.get("/", never));
+    EXPECT(lock.lost().stop_requested() && lock.is_lost());
+    watch = Registration();
+  }));
+  OK(standby.with_lock("/lock", kPatience, idle));
+  server.reconnect("leader");
+  FAILS(no_node, zk.get("/value"));
+  EXPECT(thrown_by([&] { server.cut_off("nobody"); }) == Errc::bad_arguments);
+}
+
+void a_scope_is_fenced_on_any_thread(Server& server) {
+  const auto zk = connect(server.address());
+  std::optional<LockScope> kept;
+  OK(zk.with_lock("/lock", kPatience, [&](const LockScope& lock) {
+    kept = lock;
+    std::jthread([copy = lock] {
+      OK(copy.set("/a/value", to_string(copy.fence())));
+      FAILS(already_held, copy.with_lock("/lock", kPatience, never_runs));
+    }).join();
+    EXPECT(!lock.is_lost() && zk.get("/a/value")->data == to_string(lock.fence()));
+  }));
+  EXPECT(kept->is_lost() && kept->lost().stop_requested());
+  FAILS(lost, kept->set("/a/value", "after the work"));
+  FAILS(lost, zk.with_lock("/lock", kPatience, [&](const LockScope& lock) {
+    const std::string node = "/lock/" + zk.children("/lock")->at(0);
+    server.cut_off();
+    std::jthread([&] {
+      FAILS(unknown_outcome, zk.remove(node, 1s));
+      FAILS(unknown_outcome, lock.remove("/a/value", 1s));
+    }).join();
+    server.reconnect();
+  }));
+  OK(zk.get("/a/value"));
+}
+
+void shutdown_reaches_inner_locks(Server& server) {
+  const auto zk = connect(server.address());
+  const auto other = connect(server.address());
+  std::stop_source shutdown;
+  OK(other.with_lock("/taken", kPatience, [&](const LockScope&) {
+    OK(zk.lead("/election", shutdown, [&](const LockScope& leader) {
+      const std::jthread waiter(
+          [&] { FAILS(cancelled, leader.with_lock("/taken", Timeout::never(), never_runs)); });
+      await_children(other, "/taken", 2);
+      OK(zk.with_lock("/inner", kPatience, [&](const std::stop_token& lost, Fence) {
+        // This callback runs before that of the library, and waits for it.
+        const std::stop_callback blocking(shutdown.get_token(), [&] { await(lost); });
+        shutdown.request_stop();
+        OK(zk.set("/state", "saved"));
+      }));
+      EXPECT(leader.is_lost() && leader.get("/state")->data == "saved");
+      FAILS(cancelled, zk.with_lock("/inner", kPatience, never_runs));
+    }));
+  }));
+}
+
+void silence_is_no_timeout(Server& server) {
+  const auto zk = connect(server.address(), {.log = [](LogLevel, std::string_view) {}});
+  OK(zk.set("/ready", ""));
+  server.cut_off();
+  FAILS(unavailable, zk.with_lock("/lock", 50ms, never_runs));
+  FAILS(unavailable, zk.with_semaphore("/counted", 2, 50ms, never_runs));
+  FAILS(unavailable, zk.get("/ready", 50ms));
+  server.reconnect();
+  OK(zk.with_lock("/lock", 0s, idle));
+}
+
+void private_nodes_share_their_parents(Server& server) {
+  Mailbox<std::string> log;
+  const auto team = [&](const std::string& user) {
+    return connect(server.address(),
+                   {.login = UserLogin{.user = user, .secret = "secret"},
+                    .private_nodes = true,
+                    .log = [&](LogLevel, std::string_view line) { log.put(std::string(line)); }});
+  };
+  const auto ann = team("ann");
+  const auto bob = team("bob");
+  OK(ann.with_lock("/locks/ann", kPatience, idle));
+  OK(bob.with_lock("/locks/bob", kPatience, idle));
+  FAILS(no_auth, bob.with_lock("/locks/ann", kPatience, never_runs));
+  OK(connect(server.address()).create("/open", ""));
+  OK(ann.with_lock("/open", kPatience, idle));
+  log.skip_until("the ACL of /open lets any client delete the holder's node; change it with setAcl");
+
+  // Others may create nodes in /locks, but not delete them.
+  const auto guest = connect(server.address());
+  FAILS(not_released, guest.with_lock("/locks", kPatience, idle));
+  FAILS(no_auth, guest.with_lock("/locks", kPatience, never_runs));
+  FAILS(timeout, ann.with_lock("/locks", 0s, never_runs));
+  guest.close();
+  OK(ann.with_lock("/locks", kPatience, idle));
+}
+
+void only_the_own_directory_vanishes(Server&) {
+  const Server server({.settings = {"znode.container.checkIntervalMs=50"}});
+  const auto zk = connect(server.address(), {.layout = LockLayout::curator});
+  OK(zk.with_lock("/a/1/lock", kPatience, idle));
+  OK(zk.with_semaphore("/a/2/counted", 2, kPatience, idle));
+  OK(zk.lead("/a/3/election", std::stop_token(), idle));
+  OK(zk.join("/a/4/group", "ann"));
+  for (const char* parent : {"/a/1", "/a/2", "/a/3", "/a/4"}) await_children(zk, parent, 0);
+  // After this one has gone, the server has looked at the others again.
+  OK(zk.with_lock("/b/lock", kPatience, idle));
+  await_children(zk, "/b", 0);
+  EXPECT(zk.children("/a")->size() == 4);
+}
+
+void join_after_a_crash(Server& server) {
+  for (const LockLayout layout : {LockLayout::kazoo, LockLayout::curator}) {
+    const std::string group = layout == LockLayout::kazoo ? "/kazoo" : "/curator";
+    const auto crashed = connect(server.address(group), {.layout = layout});
+    const Registration before = crashed.join(group, "ann").value();
+    server.cut_off(group);
+    const auto restarted = connect(server.address(), {.layout = layout});
+    const Registration after = restarted.join(group, "ann").value();
+    server.expire_session(crashed);
+    EXPECT(restarted.members(group).value() == Names{"ann"});
+  }
+}
+
+std::set<std::string> entries_of(const std::string& directory) {
+  std::set<std::string> names;
+  for (const auto& entry : std::filesystem::directory_iterator(directory))
+    names.insert(entry.path().filename());
+  return names;
+}
+
+void idle_locks_and_watches_have_no_thread(Server& server) {
+  const auto zk = connect(server.address());
+  const size_t before = entries_of("/proc/self/task").size();
+  Mailbox<bool> called;
+  std::vector<Registration> watches;
+  const std::function<void(int)> nest = [&](int depth) {
+    const std::string path = "/" + std::to_string(depth);
+    watches.push_back(zk.watch(path + "-setting", [&](const Expected<Node>&) { called.put(true); }));
+    called.take();
+    if (depth > 0) return OK(zk.with_lock(path, kPatience, [&](const LockScope&) { nest(depth - 1); }));
+    const auto deadline = std::chrono::steady_clock::now() + kPatience;
+    for (; entries_of("/proc/self/task").size() > before; std::this_thread::sleep_for(5ms))
+      EXPECT(std::chrono::steady_clock::now() < deadline);
+  };
+  nest(10);
+}
+
+void a_good_guest(Server& server) {
+  const auto zk = connect(server.address("another"));
+  Mailbox<bool> blocked;
+  Mailbox<bool> unblock;
+  const Registration watch = zk.watch("/setting", [&](const Expected<Node>&) {
+    blocked.put(true);
+    unblock.take();
+  });
+  blocked.take();
+  for (const std::string& descriptor : entries_of("/proc/self/fd")) {
+    const int flags = ::fcntl(std::stoi(descriptor), F_GETFD);
+    EXPECT(std::stoi(descriptor) <= STDERR_FILENO || flags < 0 || (flags & FD_CLOEXEC) != 0);
+  }
+  // A thread that does not block the signal would take it, and the process would end.
+  sigset_t signals;
+  sigemptyset(&signals);
+  sigaddset(&signals, SIGTERM);
+  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  ::kill(::getpid(), SIGTERM);
+  OK(zk.get("/"));
+  int number = 0;
+  EXPECT(::sigwait(&signals, &number) == 0);
+  unblock.put(true);
+}
+
+void exit_in_a_callback(Server& server) {
+  static const Connection zk = connect(server.address());
+  static Registration watch;
+  zk.with_lock("/lock", kPatience, [](const LockScope& lock) {
+    watch = zk.watch("/setting", [](const Expected<Node>& node) {
+      if (node) std::exit(0);
+    });
+    static_cast<void>(lock.set("/setting", "exit"));
+    await(lock.lost());
+    ::pause();
+  });
+}
+
+void killed(Server&) {
+  ::raise(SIGKILL);
+}
+
 void forked_child(Server& server) {
   auto zk = std::make_unique<Connection>(connect(server.address()));
   Registration watch = zk->watch("/setting", [](const Expected<Node>&) {});
@@ -529,6 +743,19 @@ int main(int argc, char** argv) {
       {"calls fail without a server, and work once there is one", no_server_at_first},
       {"invalid options throw", invalid_options},
       {"a login protects private nodes, and a rejected one ends a campaign", sasl_logins},
+      {"a loss ends every wait of the work, and another client takes over", a_loss_ends_every_wait},
+      {"writes through a scope are fenced on any thread, and after the work",
+       a_scope_is_fenced_on_any_thread},
+      {"shutdown stops inner locks, but not reads and writes", shutdown_reaches_inner_locks},
+      {"a silent server is unavailable, not a taken lock", silence_is_no_timeout},
+      {"private nodes share /locks, and open directories and refused releases are reported",
+       private_nodes_share_their_parents},
+      {"only a recipe's own directory is a container", only_the_own_directory_vanishes},
+      {"a restarted member joins at once in every layout", join_after_a_crash},
+      {"idle locks and watches have no thread", idle_locks_and_watches_have_no_thread},
+      {"the library's threads take no signal, and its descriptors close on exec", a_good_guest},
+      {"a callback can exit the process while a lock is held", exit_in_a_callback},
+      {"a test program that is killed leaves no files", killed},
       {"a forked child gets errors and exits, and the parent keeps its lock", forked_child},
   };
   if (argc == 1) {

@@ -24,6 +24,8 @@ from kazoo.client import KazooClient
 from sanitized import FIXED_ADDRESSES
 
 ELECTIONS = ("/first", "/second", "/third")
+OPTIONS = (("--programs", {"type": Path, "required": True}), ("--tsan", {"action": "store_true"}), ("--cmake", {"default": "cmake"}),
+           ("--compiler", {"default": "c++"}))
 
 
 def setUpModule():
@@ -55,8 +57,9 @@ class Checks(cases.ServerCase):
         with ThreadPoolExecutor(3) as pool:  # they mostly wait
             for name, done in zip(names, pool.map(run, names), strict=True):
                 with self.subTest(name):
-                    self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertEqual(list(temporary.iterdir()), [])
+                    self.assertEqual(done.returncode, -signal.SIGKILL if "is killed" in name else 0, done.stderr)
+        # One of the checks kills itself.
+        self.wait_for("an empty temporary directory", lambda: not list(temporary.iterdir()), 60)
 
 
 @dataclass
@@ -185,6 +188,5 @@ class ThreeElections(cases.ServerCase):
 
 
 if __name__ == "__main__":
-    cases.parse(("--programs", {"type": Path, "required": True}), ("--tsan", {"action": "store_true"}),
-                ("--cmake", {"default": "cmake"}), ("--compiler", {"default": "c++"}))
+    cases.parse(*OPTIONS)
     cases.run()

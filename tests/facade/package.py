@@ -28,6 +28,8 @@ int main(int, char** argv) {
   auto zk = paddock::connect(argv[1]);
   zk.with_lock("/locks/report", 10s, [](std::stop_token lost, paddock::Fence fence) { /* work */ });
   zk.lead("/elections/scheduler", shutdown, [](std::stop_token lost, paddock::Fence fence) { /* work */ });
+  zk.with_lock("/locks/report", 10s, [](const paddock::LockScope& lock) { /* work */ });
+  zk.with_lock("/locks/report", 10s, [](auto&&...) { /* fits both forms */ });
 }
 """
 
@@ -112,6 +114,11 @@ class Package(InstalledCase):
         included = {name for header in self.prefix.rglob("*.h") for name in re.findall(r"#include (.*)", header.read_text())}
         self.assertEqual({name for name in included if not re.fullmatch(r"<\w+>", name)}, {"<paddock/paddock.h>"})
 
+    def test_it_keeps_every_symbol_of_the_earlier_releases(self):
+        defined = set(run("nm", "--dynamic", "--defined-only", "--format=just-symbols", self.library).split())
+        released = {line for line in (HERE / "released_symbols.txt").read_text().splitlines() if not line.startswith("#")}
+        self.assertEqual(released - defined, set())
+
     def test_the_shortest_program_compiles_without_a_warning_and_runs(self):
         source = self.directory / "shortest.cpp"
         source.write_text(SHORTEST)
@@ -142,16 +149,60 @@ class Package(InstalledCase):
         self.assertTrue(client.ReadLock("/shared").acquire(timeout=120))
         self.contend(2, *(through(agent, "semaphore", "/counted") for _ in range(2)), through_kazoo(client.Semaphore("/counted", max_leases=2)))
 
-    def test_it_connects_with_tls_and_a_client_certificate(self):
-        keys = Keys(self.directory / "keys")
-        keys.issue("server", "/CN=server")
-        keys.issue("client", "/CN=client")
+    def test_a_change_of_a_large_group_costs_a_watcher_few_requests(self):
+        self.server.start()
+        client, agent = self.kazoo(), self.agent("kazoo")
+        for number in range(100):
+            client.Party("/group", str(number)).join()
+        tag, size = agent.ask("members", "/group")
+        self.assertEqual(size, ["100"])
+        before = int(self.server.srvr("Received"))
+        party = client.Party("/group", "new")
+        for change, size in ((party.join, "101"), (party.leave, "100")):
+            change()
+            self.assertEqual(agent.next(tag), ["ok", size])
+        self.assertLess(int(self.server.srvr("Received")) - before, 100)
+
+    def start_with_tls(self):
+        """Returns the files of a client: the CA, its certificate and its key."""
+        self.keys = Keys(self.directory / "keys")
+        self.keys.issue("server", "/CN=server")
+        self.keys.issue("client", "/CN=client")
         port = free_port()
         self.server.settings |= {"secureClientPort": port, "secureClientPortAddress": "127.0.0.1",
-                                 "ssl.keyStore.location": keys.store("server"), "ssl.trustStore.location": keys.store("ca")}
+                                 "ssl.keyStore.location": self.keys.store("server"), "ssl.trustStore.location": self.keys.store("ca")}
         self.server.start()
         self.address = f"127.0.0.1:{port}"
-        self.agent("kazoo", keys.store("ca"), keys.store("client", "signed"), keys.store("client", "key")).ask("lock", "/lock")
+        return self.keys.store("ca"), self.keys.store("client", "signed"), self.keys.store("client", "key")
+
+    def test_renewed_tls_files_are_used_and_unusable_ones_are_not(self):
+        files = self.start_with_tls()
+        agent = self.agent("kazoo", *files)
+        agent.ask("lock", "/first")
+        Path(files[1]).write_text("half a certificate")
+        self.server.kill()
+        self.server.start()
+        agent.ask("lock", "/with-the-last-good-files")
+        # The server accepts only the new CA, and its own certificate is from that CA.
+        renewed = Keys(self.directory / "renewed", "New CA")
+        renewed.issue("server", "/CN=server")
+        renewed.issue("client", "/CN=client")
+        for new, old in zip((renewed.store("ca"), renewed.store("client", "signed"), renewed.store("client", "key")), files, strict=True):
+            shutil.copyfile(new, old)
+        self.server.kill()
+        self.server.settings["ssl.keyStore.location"] = renewed.store("server")
+        self.server.start()
+        agent.ask("lock", "/with-the-new-files")
+
+    def test_the_process_can_exit_during_a_tls_handshake(self):
+        files = self.start_with_tls()
+        for number in range(40):
+            agent = self.agent("kazoo", *files)
+            agent.ask("release", "nothing")
+            agent.begin("lock", f"/lock-{number}")
+            time.sleep(number % 10 / 5000)  # varies the moment
+            agent.begin("exit", 7)
+            self.assertEqual(agent.process.wait(120), 7)
 
 
 class BesideCurator(InstalledCase):

@@ -94,7 +94,7 @@ class Examples(ReadmeCase):
 
     def test_the_kazoo_fencing_example_writes_increasing_tokens(self):
         [example] = blocks(FENCING, "kazoo")
-        program = (f"from kazoo.client import KazooClient\nzk = KazooClient('{self.start_standalone()}')\nzk.start(60)\n"
+        program = (f"import threading\nfrom kazoo.client import KazooClient\nzk = KazooClient('{self.start_standalone()}')\nzk.start(60)\n"
                    f"write = print\n{example}\n{example}\nzk.stop()")
         first, second = map(int, subprocess.check_output([sys.executable, "-c", program], text=True).split())
         self.assertLess(first, second)

@@ -23,7 +23,7 @@ from sources import TOP, project_files
 BUILD = TOP / "build/tidy"
 INCLUDE = re.compile(r'^#include "(.*)"', re.MULTILINE)
 # A source that no target compiles is an example program. It gets the compiler options of this file.
-LIKE_AN_EXAMPLE = "client/facade/core.cpp"
+LIKE_AN_EXAMPLE = "client/facade/backend.cpp"
 NEEDS_OTHER_LIBRARIES = ("tests/catch3/",)
 
 

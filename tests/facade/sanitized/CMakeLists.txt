@@ -6,7 +6,7 @@ add_compile_options(-fsanitize=thread -O0 -g1 -w)
 add_link_options(-fsanitize=thread)
 add_subdirectory(../../.. paddock)
 
-foreach(program agent checks)
+foreach(program agent checks random_client)
   add_executable(facade_${program} ../${program}.cpp)
   target_link_libraries(facade_${program} PRIVATE paddock::paddock)
 endforeach()

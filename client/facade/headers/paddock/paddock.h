@@ -1,8 +1,8 @@
 // Locks, leader election, group membership and shared settings on Paddock or Apache ZooKeeper.
 //
 //   auto zk = paddock::connect("zk1,zk2,zk3");
-//   const auto done = zk.with_lock("/locks/report", 10s, [](std::stop_token lost, paddock::Fence fence) {
-//     while (!lost.stop_requested() && write_next_page(fence)) {}
+//   const auto done = zk.with_lock("/locks/report", 10s, [](const paddock::LockScope& lock) {
+//     while (!lock.is_lost() && write_next_page(lock.fence())) {}
 //   });
 //   if (!done) std::cerr << done.message() << '\n';
 //
@@ -16,6 +16,9 @@
 // Errors: calls return an Expected. Only connect() and Expected::value() throw an Error.
 // fork(): the parent keeps its locks. In the child, calls on an inherited Connection fail with Errc::forked,
 // no callback runs, and `lost` never fires. The child can destroy what it inherited, and connect() anew.
+// The process: it may exit at any moment, and a child program inherits no descriptor of the library. The
+// library's threads block all signals except faults such as SIGSEGV. They also run the callbacks, so a child
+// program that a callback starts inherits that mask. An idle lock or watch has no thread.
 #pragma once
 
 #include <chrono>
@@ -47,9 +50,9 @@ inline namespace v1 {
 // Later releases may add values.
 enum class Errc {
   ok,
-  timeout,          // the timeout passed, usually because another client has the lock
-  unavailable,      // no server was reachable or able to serve in time; a write has not happened
-  cancelled,        // the stop token of the Timeout was triggered
+  timeout,          // a server showed another holder of the lock, and the timeout passed
+  unavailable,      // no server answered, or was able to serve, in time; a write has not happened
+  cancelled,        // the stop token of the Timeout was triggered, or the `shutdown` of an outer lead()
   lost,             // the lock was lost while the work ran
   already_held,     // this thread holds the lock, and would wait for itself
   unknown_outcome,  // a write got no response; it may have happened, or may still happen
@@ -63,6 +66,7 @@ enum class Errc {
   rejected,         // another error of the server, such as an exceeded quota
   closed,           // the Connection was closed or moved from
   forked,           // the Connection belongs to the parent process
+  not_released,     // the work ran under the lock, but the server refuses to delete the lock's node
 };
 
 class Error : public std::runtime_error {
@@ -98,6 +102,7 @@ class Expected<void> {
   std::string message_;
 };
 
+class LockScope;
 class Registration;
 
 template <class T>
@@ -155,21 +160,20 @@ class Fence {
 std::string to_string(Fence fence);  // in decimal
 std::ostream& operator<<(std::ostream& out, Fence fence);
 
+// A ScopedWork that gets only LockScope::lost() and LockScope::fence(). A token cannot read the clock, so
+// right after a pause of the process, `lost` may be unset although another client has the lock.
+using Work = std::function<void(std::stop_token lost, Fence fence)>;
+
 // The function that runs under a lock, on the thread that asked for the lock. The lock is released when the
 // function returns or throws, and an exception passes on to the caller.
-//
-// `lost` fires when the lock is in danger: no server has confirmed the session for too long, or someone has
-// deleted the lock's node. Stop the work then. In the first case no other client gets the lock for another
-// quarter of the session timeout, at most 5 s. The restart of a server does not lose a lock. `lost` also
-// fires on Connection::close(), and after the function has ended.
-//
-// Each lock fires `lost` from a thread of its own, which also runs the token's std::stop_callbacks. No watch,
-// logging hook or callback of another lock can delay it.
-//
-// The writes that the function makes through the same Connection, on its own thread, are fenced: the servers
-// apply them only while the lock is held, and they fail with Errc::lost otherwise. The function may take
-// other locks. If the outer lock is lost, the inner wait ends or the inner `lost` fires.
-using Work = std::function<void(std::stop_token lost, Fence fence)>;
+class ScopedWork : public std::function<void(const LockScope&)> {
+ public:
+  // A function that accepts both forms of arguments is a Work.
+  template <class Function>
+  requires(!std::is_constructible_v<Work, Function> && std::is_invocable_v<Function&, const LockScope&>)
+      ScopedWork(Function work)
+      : std::function<void(const LockScope&)>(std::move(work)) {}
+};
 
 // --- Data
 
@@ -197,7 +201,8 @@ struct WriteOp {
 };
 
 // Keeps a watch or a membership until it is destroyed or assigned to. It may outlive its Connection.
-// Ending a watch waits for its running callback, unless that callback is the caller.
+// Ending a watch waits for its running callback, unless that callback is the caller. If the caller loses a
+// lock meanwhile, the calls of that callback fail with Errc::cancelled.
 class [[nodiscard]] Registration {
  public:
   Registration() = default;
@@ -213,7 +218,12 @@ class [[nodiscard]] Registration {
 // --- Connecting
 
 // The node names of locks, elections and groups. kazoo and Curator do not see each other's nodes, so choose
-// the layout of the programs that share your paths.
+// the layout of the programs that share your paths. Calls behave the same in all layouts, except for this
+// and for what with_semaphore() and join() state:
+//
+// In Curator's layout, a lock, election or group creates its path as a container, which the servers delete
+// some time after its last holder or member. A value that is stored at that path vanishes with it. The nodes
+// above it stay.
 enum class LockLayout {
   kazoo,
   curator,
@@ -222,7 +232,8 @@ enum class LockLayout {
 
 enum class LogLevel { info, warning };
 
-// PEM, PKCS12 or JKS files. connect() reads them once.
+// PEM, PKCS12 or JKS files. Renewed files are read at the next connection to a server. If they are unusable,
+// the last good ones stay, and a warning is logged.
 struct TlsFiles {
   std::string ca = {};           // the authorities to trust; empty: those of the system
   std::string certificate = {};  // the client's own, if the servers ask for one
@@ -249,10 +260,13 @@ struct ConnectOptions {
   std::optional<TlsFiles> tls = {};
   std::optional<UserLogin> login = {};
   // Only clients with the same login or certificate may use the nodes that this one creates. By default,
-  // every client may read, change and delete them.
+  // every client may read, change and delete them. All users share /locks, /elections and /semaphores, so
+  // anyone may read these three and create nodes there. A warning is logged if the directory of a lock or
+  // group is older and lets any client delete its nodes.
   bool private_nodes = false;
-  // Gets changes of the connection, and each lock that was lost or not acquired. It runs on a thread of its
-  // own, one message at a time. Without a hook, warnings go to standard error.
+  // Gets changes of the connection, each lock that was lost or not acquired, and each node of a lock or
+  // member that the server refuses to delete. It runs on a thread of its own, one message at a time. Without
+  // a hook, warnings go to standard error.
   std::function<void(LogLevel level, std::string_view message)> log = {};
 };
 
@@ -263,20 +277,35 @@ class Connection {
   ~Connection() { close(); }
 
   // Waits for the lock, runs `work`, and releases the lock. Success means that the lock was held throughout.
-  // With Errc::lost, and possibly with Errc::closed, `work` has run but may have stopped early. With any
-  // other error it has not run. Contenders are served in order of arrival, and threads exclude each other
-  // as processes do. The timeout limits only the wait. With 0s, the call fails if the lock is taken.
+  // With Errc::lost and Errc::closed, `work` may have run and stopped early. With Errc::not_released it has
+  // run, and the lock stays taken until the server allows the deletion or the session ends. With any other
+  // error it has not run. Contenders are served in order of arrival, and threads exclude each other as
+  // processes do. The timeout limits only the wait. With 0s, the call fails if the lock is taken.
+  Expected<> with_lock(std::string_view path, const Timeout& timeout, const ScopedWork& work) const;
   Expected<> with_lock(std::string_view path, const Timeout& timeout, const Work& work) const;
   // The same for a shared lock, which admits any number of readers or one writer.
+  Expected<> with_read_lock(std::string_view path, const Timeout& timeout, const ScopedWork& work) const;
   Expected<> with_read_lock(std::string_view path, const Timeout& timeout, const Work& work) const;
+  Expected<> with_write_lock(std::string_view path, const Timeout& timeout, const ScopedWork& work) const;
   Expected<> with_write_lock(std::string_view path, const Timeout& timeout, const Work& work) const;
   // The same for a counted lock, which admits `permits` holders. All of them must give the same number.
+  // Only kazoo's layout checks that, for which it stores the number at `path`.
+  Expected<> with_semaphore(std::string_view path, int permits, const Timeout& timeout,
+                            const ScopedWork& work) const;
   Expected<> with_semaphore(std::string_view path, int permits, const Timeout& timeout,
                             const Work& work) const;
 
   // Waits to be elected, however long that takes, and runs `work` as the leader. After a loss, it waits for
-  // `work` to return and campaigns again. `shutdown` ends the campaign, and fires `lost`. Returns success
-  // after `shutdown`, or when `work` returns without a loss. Fails only if a retry would not help.
+  // `work` to return and campaigns again. Returns success after `shutdown`, or when `work` returns without a
+  // loss. Fails only if a retry would not help.
+  //
+  // `shutdown` ends the campaign, and fires `lost` of the leader and of its inner locks. Calls for inner
+  // locks then fail with Errc::cancelled. Reads and fenced writes still succeed, so the leader can save its
+  // state.
+  Expected<> lead(std::string_view path, const std::stop_token& shutdown, const ScopedWork& work) const;
+  Expected<> lead(std::string_view path, const std::stop_source& shutdown, const ScopedWork& work) const {
+    return lead(path, shutdown.get_token(), work);
+  }
   Expected<> lead(std::string_view path, const std::stop_token& shutdown, const Work& work) const;
   Expected<> lead(std::string_view path, const std::stop_source& shutdown, const Work& work) const {
     return lead(path, shutdown.get_token(), work);
@@ -284,8 +313,9 @@ class Connection {
   // The ConnectOptions::id of the leader, or of an exclusive lock's holder. Errc::no_node: there is none.
   Expected<std::string> leader(std::string_view path, const Timeout& timeout = {}) const;
 
-  // Makes `member` a member of the group until the Registration ends, also through new sessions. In Curator's
-  // layout, `member` must be a node name that no other member has.
+  // Makes `member` a member of the group until the Registration ends, also through new sessions. A
+  // crashed process stays a member until its session expires, and may join again before that. In kazoo's
+  // layout, a name is then listed twice. In Curator's, `member` must be a node name, and is listed once.
   Expected<Registration> join(std::string_view group, std::string_view member,
                               const Timeout& timeout = {}) const;
   // Sorted. A group that nobody has joined is empty.
@@ -312,8 +342,9 @@ class Connection {
 
   // Calls `callback` with the node's current value or an error, and again whenever that changes. A missing
   // node is Errc::no_node, and 5 s without a connection are Errc::unavailable. The watch continues after an
-  // error. Each watch has a thread of its own, so the callback may block and may call the Connection. It
-  // then misses intermediate values, but never the latest. An exception that it throws is logged.
+  // error. The callback runs once at a time, but not always on the same thread. It may block and may call the
+  // Connection, which delays no other callback. It then misses intermediate values, but never the latest. An
+  // exception that it throws is logged.
   // If the watch cannot start, as with a malformed path, the callback gets the error before watch() returns.
   Registration watch(std::string_view path, const std::function<void(const Expected<Node>&)>& callback) const;
   // The same for members().
@@ -323,13 +354,50 @@ class Connection {
 
   // Ends all waits with Errc::closed, stops all watches, and fires every `lost`. Waits until the running
   // calls and callbacks have returned, and only then ends the session, so that no lock passes on while its
-  // work runs. Inside a Work or a callback, it returns at once and the rest happens later.
+  // work runs. Inside a work or a callback, it returns at once and the rest happens later.
   void close() const;
 
  private:
   friend class facade::Core;
+  friend class LockScope;
   explicit Connection(std::shared_ptr<facade::Core> core) : core_(std::move(core)) {}
   std::shared_ptr<facade::Core> core_;
+};
+
+// A held lock. It is a Connection whose calls belong to that lock:
+//
+// - The servers apply its writes only while the lock is held.
+// - When the lock is lost, its waits end and its calls fail with Errc::lost. A write that was already sent
+//   fails with Errc::unknown_outcome instead.
+// - A lock that is taken through it is lost together with this one.
+//
+// On the thread that runs the work, the same applies to the Connection that took the lock, but not to other
+// Connections. Any thread may use or copy a LockScope. After the work has ended, it counts as lost. Watches
+// and memberships do not end with the lock, and the calls of a watch's callback do not belong to it.
+class LockScope : public Connection {
+ public:
+  LockScope(const LockScope& other) : Connection(other.core_) {}
+  LockScope& operator=(const LockScope& other) {
+    if (this != &other) core_ = other.core_;
+    return *this;
+  }
+
+  // True if the work must stop: no server has confirmed the session for too long, someone has deleted the
+  // lock's node, or lead() is shutting down or the Connection closing. In the first case no other client gets
+  // the lock for another quarter of the session timeout, at most 5 s. The restart of a server does not lose a
+  // lock. This reads the clock, so it is correct right after a pause of the process. True in a forked child.
+  bool is_lost() const;
+  // Fires for the same reasons, but can lag behind is_lost(). Use it to interrupt waits. No other callback
+  // can delay it. The lock is released only after the token's std::stop_callbacks have returned.
+  std::stop_token lost() const;
+  Fence fence() const;
+
+  // A scope does not own the session, so Connection::close() does nothing here.
+  void close() const = delete;
+
+ private:
+  friend class facade::Core;
+  explicit LockScope(std::shared_ptr<facade::Core> core) : Connection(std::move(core)) {}
 };
 
 // `servers` is a list such as "zk1,zk2:2182,[fd00::3]". The default port is 2181. A path at its end, as in

@@ -2,14 +2,14 @@
 //
 //   paddock::testing::Server server;
 //   auto zk = paddock::connect(server.address());
-//   const auto done = zk.with_lock("/locks/a", 10s, [&](std::stop_token lost, paddock::Fence) {
+//   const auto done = zk.with_lock("/locks/a", 10s, [&](const paddock::LockScope& lock) {
 //     server.expire_session(zk);
-//     work_until(lost);
+//     work_until(lock.lost());
 //   });
 //   assert(done.code() == paddock::Errc::lost);
 //
 // Each Server has its own loopback port and temporary directory, so tests can run in parallel. The process
-// ends with the object, or with the test program if that crashes.
+// and the directory go with the object, or with the test program if that crashes or is killed.
 //
 // Threads: any thread may call any function. Errors: every failure throws a paddock::Error that explains it.
 #pragma once
@@ -18,6 +18,7 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #pragma GCC visibility push(default)
@@ -49,6 +50,8 @@ class Server {
 
   // The connect string. It never changes.
   std::string address() const;
+  // Another connect string of the same server for each name, so that a test can cut off one client.
+  std::string address(std::string_view client) const;
 
   // Kills the server, and returns when it serves again. Its nodes and sessions survive.
   void restart();
@@ -56,8 +59,11 @@ class Server {
   // keeps running, and expires the sessions whose timeout passes.
   void cut_off();
   void reconnect();
+  // The same for only those who use address(client). reconnect() without a name reconnects them too.
+  void cut_off(std::string_view client);
+  void reconnect(std::string_view client);
   // Ends the current session of `zk`, which deletes its locks and memberships without any warning. Returns
-  // when `zk` has started a new session, or at once if the server is cut off.
+  // when `zk` has started a new session, or at once if it is cut off.
   void expire_session(const Connection& zk);
 
  private:

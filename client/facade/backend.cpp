@@ -1,4 +1,4 @@
-#include "client/facade/core.h"
+#include "client/facade/backend.h"
 
 #include <fmt/format.h>
 
@@ -6,13 +6,22 @@
 #include <limits>
 
 #include "client/digest_login.h"
+#include "client/facade/core.h"
 #include "client/kerberos_login.h"
+#include "client/openssl_exit.h"
+#include "client/recipes/private_locks.h"
 #include "client/tls_transport.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::facade {
 namespace {
 
 thread_local int calls_on_this_thread = 0;
+
+// When the library is loaded, because the program may use OpenSSL before it connects.
+[[gnu::constructor]] void prepare_openssl() {
+  client::keep_openssl_during_exit();
+}
 
 template <class T>
 T option_value(Result<T> result) {
@@ -24,7 +33,7 @@ void require_option(bool is_valid, const std::string& problem) {
   if (!is_valid) throw Error(Errc::bad_arguments, "connect: " + problem);
 }
 
-client::MakeTransport tls_transport(const TlsFiles& files) {
+client::MakeTransport tls_transport(const TlsFiles& files, Backend& backend) {
   require_option(files.key.empty() || !files.certificate.empty(), "tls.key needs tls.certificate");
   client::TlsOptions tls;
   tls.trusted.location = files.ca;
@@ -33,7 +42,8 @@ client::MakeTransport tls_transport(const TlsFiles& files) {
   tls.keys.key_location = files.key;
   tls.keys.password = files.password;
   tls.verify_host = files.verify_host;
-  return option_value(client::make_tls_transport(tls));
+  const auto warn = [&backend](const std::string& warning) { backend.log(LogLevel::warning, warning); };
+  return option_value(client::make_tls_transport(tls, warn));
 }
 
 void add_login(const UserLogin& login, client::ClientOptions& options) {
@@ -49,7 +59,7 @@ void add_login(const UserLogin& login, client::ClientOptions& options) {
   }
 }
 
-client::ClientOptions client_options(const ConnectOptions& given) {
+client::ClientOptions client_options(const ConnectOptions& given, Backend& backend) {
   const auto timeout_ms = given.session_timeout.count();
   require_option(timeout_ms > 0 && timeout_ms <= std::numeric_limits<int32_t>::max(),
                  "session_timeout must be between 1 ms and 24 days");
@@ -58,9 +68,12 @@ client::ClientOptions client_options(const ConnectOptions& given) {
   client::ClientOptions options;
   options.renew_sessions = true;
   options.session.timeout_ms = static_cast<int32_t>(timeout_ms);
-  if (given.tls) options.transport = tls_transport(*given.tls);
+  if (given.tls) options.transport = tls_transport(*given.tls, backend);
   if (given.login) add_login(*given.login, options);
-  if (given.private_nodes) options.default_acl = {client::creator_acl()};
+  if (given.private_nodes) {
+    options.default_acl = {client::creator_acl()};
+    recipes::share_lock_parents(options);
+  }
   return options;
 }
 
@@ -72,38 +85,65 @@ std::string host_and_pid() {
 
 }  // namespace
 
-Core::Core(std::string_view servers, const ConnectOptions& options)
+Backend::Backend(std::string_view servers, const ConnectOptions& options)
     : id_(options.id.empty() ? host_and_pid() : options.id),
       layout_(options.layout),
+      has_private_nodes_(options.private_nodes),
       log_(std::make_unique<LogQueue>(options.log)),
-      zk_(option_value(client::parse_connect_string(servers)), client_options(options)) {
-  states_ = zk_.loop()->subscribe([this](const client::CallbackScope&) {
+      zk_(option_value(client::parse_connect_string(servers)), client_options(options, *this)),
+      spare_thread_(*zk_.loop()) {
+  subscription_ = zk_.loop()->subscribe([this](const client::CallbackScope&) {
     const client::ClientPtr& client = zk_.client();
     if (client->connection_state() != client::ConnectionState::lost) log_state(client->connection_state());
-    return std::make_shared<client::Subscription>(
+    const auto states = std::make_shared<client::Subscription>(
         client->listen_state([this](const client::ConnectionState& state) { log_state(state); }));
+    leftovers_ = std::make_unique<Leftovers>(
+        client, [this](const std::string& warning) { log(LogLevel::warning, warning); });
+    open_directories_ = std::make_shared<std::set<std::string>>();
+    return std::make_shared<client::Subscription>([this, states] {
+      states->cancel();
+      leftovers_.reset();
+      open_directories_.reset();
+    });
   });
 }
 
-Connection Core::open(std::string_view servers, const ConnectOptions& options) {
-  return Connection(make_process_local<Core>(servers, options));
+void Backend::run_callback(std::function<void()> callback) {
+  if (pool_.run(std::move(callback))) return;
+  // The process can start no more threads. Callbacks may then delay each other, but none is dropped.
+  spare_thread_.wrap(pool_.helper())();
 }
 
-recipes::Naming Core::naming() const {
+void Backend::check_directory_of(const std::string& node) {
+  constexpr size_t kMaxRemembered = 1000;
+  const std::string directory(parent_path(node));
+  if (!has_private_nodes_ || open_directories_->contains(directory)) return;
+  const auto done = [this, directory, weak = std::weak_ptr(open_directories_)](
+                        const std::exception_ptr&, const std::optional<std::string>& warning) {
+    const auto warned = weak.lock();
+    if (!warned || !warning) return;
+    if (warned->size() == kMaxRemembered) warned->clear();
+    if (warned->insert(directory).second) log(LogLevel::warning, *warning);
+  };
+  boost::asio::co_spawn(zk_.client()->executor(), recipes::open_directory_warning(zk_.client(), node, {}),
+                        done);
+}
+
+recipes::Naming Backend::naming() const {
   if (layout_ == LockLayout::both) return recipes::Naming::bridge;
   return layout_ == LockLayout::curator ? recipes::Naming::curator : recipes::Naming::kazoo;
 }
 
-recipes::GroupLayout Core::group_layout() const {
+recipes::GroupLayout Backend::group_layout() const {
   return layout_ == LockLayout::curator ? recipes::GroupLayout::curator : recipes::GroupLayout::kazoo;
 }
 
-void Core::log(LogLevel level, std::string message) {
+void Backend::log(LogLevel level, std::string message) {
   const std::scoped_lock guard(lock_);
   if (log_) log_->write(level, std::move(message));
 }
 
-void Core::log_state(client::ConnectionState state) {
+void Backend::log_state(client::ConnectionState state) {
   const client::ClientPtr& client = zk_.client();
   if (state == client::ConnectionState::connected) {
     log(LogLevel::info,
@@ -118,7 +158,7 @@ void Core::log_state(client::ConnectionState state) {
   }
 }
 
-Errc Core::enter() {
+Errc Backend::enter() {
   if (is_forked()) return Errc::forked;
   const std::scoped_lock guard(lock_);
   if (is_closing_) return Errc::closed;
@@ -127,7 +167,7 @@ Errc Core::enter() {
   return Errc::ok;
 }
 
-void Core::leave() {
+void Backend::leave() {
   --calls_on_this_thread;
   {
     const std::scoped_lock guard(lock_);
@@ -137,7 +177,7 @@ void Core::leave() {
   zk_.close();
 }
 
-void Core::close() {
+void Backend::close() {
   if (is_forked()) return;
   std::unique_lock guard(lock_);
   is_closing_ = true;
@@ -145,7 +185,7 @@ void Core::close() {
   closing_.request_stop();
   guard.lock();
   // A running call may be the caller, or may be waiting for it. The last one to leave closes the session.
-  const bool may_wait = calls_on_this_thread == 0 && !CallbackThread::is_current();
+  const bool may_wait = calls_on_this_thread == 0 && !runs_callbacks();
   if (!may_wait && running_ > 0) return;
   changed_.wait(guard, [this] { return running_ == 0; });
   const std::unique_ptr<LogQueue> flushed_last = may_wait ? std::move(log_) : nullptr;
@@ -161,7 +201,7 @@ inline namespace v1 {
 Error::~Error() = default;
 
 Connection connect(std::string_view servers, const ConnectOptions& options) {
-  return facade::Core::open(servers, options);
+  return facade::Core::connection(facade::make_process_local<facade::Backend>(servers, options));
 }
 
 Connection& Connection::operator=(Connection&& other) noexcept {
@@ -172,8 +212,8 @@ Connection& Connection::operator=(Connection&& other) noexcept {
 }
 
 void Connection::close() const {
-  // The copy keeps the Core alive if a callback destroys this Connection meanwhile.
-  if (const auto core = core_) core->close();
+  // The copy keeps the Backend alive if a callback destroys this Connection meanwhile.
+  if (const auto core = core_; core && !core->lock()) core->backend()->close();
 }
 
 }  // namespace v1

@@ -1,0 +1,77 @@
+// Backend is the state behind a paddock::Connection: the client, the options, and the count of running calls.
+//
+// Owner: shared by the Connection, its scopes, its running calls and its Registrations. Objects on the
+// client's thread must not own it.
+// Thread rule: any thread. In a forked child, only is_forked(), enter() and close() may be called.
+//
+// Invariants
+// 1. No code of the program runs on the client's thread.
+// 2. The session is closed only after the last running call has left.
+#pragma once
+
+#include <paddock/paddock.h>
+
+#include <condition_variable>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <stop_token>
+#include <string>
+
+#include "client/blocking_client.h"
+#include "client/facade/callback_pool.h"
+#include "client/facade/leftovers.h"
+#include "client/facade/log_queue.h"
+#include "client/recipes/group.h"
+
+namespace paddock::facade {
+
+class Backend {
+ public:
+  // Throws Error for an invalid connect string or option.
+  Backend(std::string_view servers, const ConnectOptions& options);
+
+  client::BlockingClient& zk() { return zk_; }
+  const std::string& id() const { return id_; }
+  recipes::Naming naming() const;
+  recipes::GroupLayout group_layout() const;
+  void log(LogLevel level, std::string message);
+  bool is_forked() const { return ::getpid() != process_; }
+  // Runs code of the program soon, on a thread where it may block.
+  void run_callback(std::function<void()> callback);
+
+  // These two belong on the client's thread.
+  Leftovers& leftovers() { return *leftovers_; }
+  // With private_nodes, logs a warning if others may delete `node`. Does not wait for the result.
+  void check_directory_of(const std::string& node);
+
+  // Counts a call or a callback as running. After Errc::ok, the same thread must call leave().
+  Errc enter();
+  void leave();
+  // See Connection::close().
+  void close();
+  std::stop_token closing() const { return closing_.get_token(); }
+
+ private:
+  void log_state(client::ConnectionState state);
+
+  const pid_t process_ = ::getpid();
+  const std::string id_;
+  const LockLayout layout_;
+  const bool has_private_nodes_;
+  std::stop_source closing_;
+  std::condition_variable changed_;
+  std::mutex lock_;  // guards the next three fields
+  int running_ = 0;
+  bool is_closing_ = false;
+  std::unique_ptr<LogQueue> log_;  // null after close() has waited for it
+  client::BlockingClient zk_;
+  CallbackPool pool_;
+  client::CallbackScope spare_thread_;
+  // These belong to the client's thread, where `subscription_` also destroys them.
+  std::unique_ptr<Leftovers> leftovers_;
+  std::shared_ptr<std::set<std::string>> open_directories_;  // of which a warning was logged
+  client::Subscription subscription_;
+};
+
+}  // namespace paddock::facade
