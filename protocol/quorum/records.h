@@ -65,7 +65,7 @@ struct LearnerInfo {
   std::optional<int64_t> config_version;  // absent from 3.4
   friend bool operator==(const LearnerInfo&, const LearnerInfo&) = default;
 };
-// What Java sends, and what a Paddock server sends so that its leader knows it (rule "next epoch in place").
+// What Java sends, and what a Paddock server sends so that its leader knows it.
 inline constexpr int32_t kProtocolJava = 0x10000;
 inline constexpr int32_t kProtocolPaddock = 0x10001;
 // It also understands LeaderWord and kNoticeOfSilence, and stops answering clients when no word comes

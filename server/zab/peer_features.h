@@ -12,7 +12,7 @@ namespace paddock::zab {
 
 struct PeerFeatures {
   // --- Announced by the protocol version in FOLLOWERINFO, OBSERVERINFO and LEADERINFO
-  bool is_paddock = false;    // it knows Paddock's packet types, and changes epochs in place
+  bool is_paddock = false;    // it knows Paddock's packet types
   bool fragments = false;     // its links are offered fragments after UPTODATE (protocol/quorum/fragments.h)
   bool confirmation = false;  // it serves clients only while a quorum confirms the leader
   bool member_changes = false;  // it follows changes through etcd's API

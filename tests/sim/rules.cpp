@@ -438,7 +438,6 @@ void Rules::packet_received(Server& server, LinkId link, ServerId peer, const qu
   const Zxid zxid{packet.zxid};
   switch (static_cast<PacketType>(packet.type)) {
     case PacketType::leader_info:
-      // Of a server that follows already: a new epoch over the same link (rule "next epoch in place").
       sync = {zxid.epoch(), sync.last, sync.last, false, false, sync.nameless};
       return;
     case PacketType::trunc:

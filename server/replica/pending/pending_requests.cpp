@@ -250,8 +250,8 @@ void PendingRequests::snapshot_began(Now now) {
   lose_all(independent_, now);
 }
 
-// A new epoch is not enough: the same leader can start one without an election, and keeps its queued requests
-// (rule "next epoch in place").
+// A new epoch is not enough: up to release 0.3.0, a leader can start one within its role, and keeps its
+// queued requests (rule "writes in flight").
 PendingRequests::Verdict PendingRequests::role_began(Route& route, ServerId leader) {
   const bool is_same_epoch = server_.epoch <= epoch_;
   const bool has_led_or_leads = leader_ == server_.self || leader == server_.self;

@@ -31,9 +31,6 @@ void LeaderDiscovery::begin() {
   const store::Epochs& epochs = log_.disk.epochs();
   const uint32_t logged = log_.disk.last_logged().epoch();
   quorums_.join(context_.self(), std::max({epochs.accepted, epochs.current, logged, context_.skipped_epoch}));
-  learners_.for_each([this](const Progress& learner) {
-    if (learner.is_renewing() && learner.is_voter()) quorums_.join(learner.server(), epoch_);
-  });
   if (quorums_.epoch()) choose_epoch();
 }
 

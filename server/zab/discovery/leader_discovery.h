@@ -2,7 +2,7 @@
 // The learners report their accepted epochs, LEADERINFO proposes a higher one, and ACKEPOCH promises to
 // follow no leader of an earlier epoch.
 //
-// Owner: Leading. It begins again when the counter is exhausted (rule "next epoch in place").
+// Owner: Leading. A standalone server begins it again (rule "an exhausted counter ends the epoch").
 //
 // Invariants
 // 1. LEADERINFO leaves only when this server's own promise is durable.
@@ -31,7 +31,6 @@ class LeaderDiscovery {
   LeaderDiscovery(const Context& context, Configs& configs, LocalLog& log, Peers& peers, Learners& learners,
                   RoleEnd& end);
 
-  // Renewing voters count as joined, because they have accepted the last epoch and no later one.
   void begin();
   // A learner has joined. It may also come after the epoch is established.
   void join(Progress& learner, uint32_t accepted);
@@ -53,7 +52,7 @@ class LeaderDiscovery {
   // Discovery has counted this recovering learner, and the promises prove that this server leads.
   bool is_supporter(const Progress& learner) const { return quorums_.has_support(learner.server()); }
   bool is_quorum_synced() const { return quorums_.synced(); }
-  // 0 until a quorum has joined. After another begin(), the previous epoch until then.
+  // 0 until a quorum has joined.
   uint32_t epoch() const { return epoch_; }
   Instant last_progress() const { return last_progress_; }
 

@@ -18,7 +18,7 @@ RemainingQuorum DrainCheck::without(ServerId server, const Request& request) con
   };
   if (!context_.is_draining) add(context_.self(), disk_.last_logged() >= request.last_proposed);
   learners_.for_each([&](const Progress& each) {
-    if (each.is_voter() && each.is_serving() && !each.is_draining())
+    if (each.is_active_voter() && !each.is_draining())
       add(each.server(), each.acks.has_logged(request.last_proposed));
   });
   RemainingQuorum rest;
@@ -35,7 +35,7 @@ RemainingQuorum DrainCheck::without(ServerId server, const Request& request) con
 
 bool DrainCheck::take_leave(Progress& learner, const QuorumPacket& packet) {
   const auto request = jute::decoded<quorum::LeaveRequest>(packet.data.view());
-  if (!request || !learner.is_serving()) return false;
+  if (!request || !learner.is_active()) return false;
   learner.set_draining(request->leaves);
   requests_[learner.link()] = new_request();
   answer_learners();

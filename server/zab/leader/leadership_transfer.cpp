@@ -16,6 +16,10 @@ constexpr int64_t kElectionMs = 20;
 constexpr int64_t kDepartureMs = 500;
 constexpr int64_t kUrgentDepartureMs = 100;
 
+bool can_follow_successor(const Progress& learner) {
+  return learner.is_active_voter() && learner.features().is_paddock;
+}
+
 }  // namespace
 
 // --- Requests
@@ -42,7 +46,7 @@ void LeadershipTransfer::note_hung_disk(bool writes_wait) {
 
 void LeadershipTransfer::request(Reason reason) {
   const auto stays = [](const Progress& each) {
-    return each.is_voter() && each.is_serving() && !each.is_draining();
+    return each.is_active_voter() && !each.is_draining();
   };
   if (context_.configs.is_quorum(learners_.servers(stays))) begin(Kind::voluntary, reason, context_.now);
 }
@@ -55,6 +59,15 @@ bool LeadershipTransfer::request_to(ServerId successor, Instant since, Reason re
   begin(reason == Reason::priority_transfer ? Kind::optional : Kind::voluntary, reason, since);
   preferred_ = successor;
   return true;
+}
+
+void LeadershipTransfer::succeed_itself() {
+  begin(Kind::voluntary, Reason::counter_exhausted, context_.now);
+  std::set<ServerId> next_quorum = learners_.servers(can_follow_successor);
+  next_quorum.insert(context_.self());
+  if (context_.configs.sole() || !context_.configs.is_quorum_for_epoch(next_quorum)) return end_.set(reason_);
+  out_.command(ListenForLearners{false});  // or the learners would rejoin the epoch that ends
+  name(context_.self(), 0);
 }
 
 // --- Choosing the successor
@@ -79,7 +92,7 @@ const Progress* LeadershipTransfer::choose(Among among, std::optional<ServerId> 
   std::set<ServerId> next_quorum;
   if (kind_ != Kind::urgent) next_quorum.insert(context_.self());
   learners_.for_each([&](const Progress& each) {
-    if (!each.is_active_voter() || !each.features().is_paddock) return;
+    if (!can_follow_successor(each)) return;
     const bool is_fit = among == Among::checked ? check_.passes(each, since_) : check_.may_lead(each);
     if (among != Among::connected && !is_responsive(each)) return;
     next_quorum.insert(each.server());
@@ -118,7 +131,7 @@ void LeadershipTransfer::advance(bool is_drained, Zxid last_proposed) {
   }
   const bool is_as_good = ready->is_draining() == best->is_draining() && ready->rank == best->rank &&
                           best->server() != preferred_;
-  if (ready == best || is_late || (is_as_good && responsive != best)) return name(*ready);
+  if (ready == best || is_late || (is_as_good && responsive != best)) return name(ready->server(), check_.test_ms(*ready));
   if (is_as_good || kind_ == Kind::urgent)
     limit_wait(kElectionMs + best->pings.distance_ms() + check_.test_ms(*ready));
 }
@@ -137,7 +150,7 @@ void LeadershipTransfer::advance_optional(bool is_drained) {
   };
   if (is_drained && learners_.servers(is_unready).empty() &&
       choose(Among::responsive, preferred_) == successor)
-    name(*successor);
+    name(*preferred_, check_.test_ms(*successor));
 }
 
 // One very slow link must not hold up a stop, so this is limited.
@@ -157,9 +170,9 @@ void LeadershipTransfer::limit_wait(int64_t ms) {
 
 // --- Leaving
 
-void LeadershipTransfer::name(const Progress& successor) {
-  named_ = successor.server();
-  delay_ms_ = std::max(farthest_ms(true), check_.test_ms(successor));
+void LeadershipTransfer::name(ServerId successor, int64_t test_ms) {
+  named_ = successor;
+  delay_ms_ = std::max(farthest_ms(true), test_ms);
   const Bytes packet =
       encode_packet(PacketType::hand_over, Zxid{delay_ms_}, jute::encoded(quorum::HandOver{named_->value}));
   learners_.for_each([&](const Progress& each) {
@@ -176,7 +189,7 @@ void LeadershipTransfer::name(const Progress& successor) {
 
 // Learners that are left without a quorum have read the name too, because it precedes the end of the link.
 void LeadershipTransfer::await_departures(bool has_quorum) {
-  if (context_.now >= *deadline_ || !has_quorum)
+  if (context_.now >= *deadline_ || !has_quorum || learners_.paddock_links().empty())
     end_.set(reason_, fmt::format("; server {} takes over", named_->value));
 }
 

@@ -36,6 +36,8 @@ class LeadershipTransfer {
   // Returns false, and does not stop proposals, until `successor` has passed a check that began at `since` or
   // later. If it is lost afterwards, a transfer for a priority is cancelled, and others choose again.
   [[nodiscard]] bool request_to(ServerId successor, Instant since, Reason reason);
+  // Rule "an exhausted counter ends the epoch". Requires: no proposal is outstanding, and not is_wanted().
+  void succeed_itself();
   bool is_wanted() const { return kind_ != Kind::none; }
   bool is_required() const { return kind_ > Kind::optional; }
 
@@ -67,7 +69,7 @@ class LeadershipTransfer {
   const Progress* choose(Among among, std::optional<ServerId> preferred);
   int64_t farthest_ms(bool voters_only) const;
   void limit_wait(int64_t ms);
-  void name(const Progress& successor);
+  void name(ServerId successor, int64_t test_ms);
 
   const Context& context_;
   Outgoing& out_;

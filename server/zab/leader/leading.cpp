@@ -106,8 +106,6 @@ void Leading::begin_synchronization() {
 }
 
 void Leading::synchronize(Progress& learner) {
-  // Links are FIFO, so a renewing learner must have the whole previous epoch.
-  if (learner.is_renewing() && learner.position() != renewed_at_) return close(learner);
   if (!broadcast_) return synchronizer_->begin(learner, log_.memory.end());
   const FollowerCommit& follower_commit = broadcast_->follower_commit();
   // This voter may have committed a write as a Paddock server, and its stream would truncate that write.
@@ -149,7 +147,7 @@ void Leading::deliver(const HistoryPromise& promise) {
 }
 
 void Leading::begin_broadcast() {
-  if (!std::exchange(renewed_epoch_, std::nullopt)) parts_.confirmation.reset(std::nullopt);
+  parts_.confirmation.reset(std::nullopt);
   parts_.link_failures.clear();
   log_.commit_to(log_.disk.last_appended());
   configs_.adopt(configs_.proposed());
@@ -168,8 +166,7 @@ void Leading::begin_broadcast() {
 
 // Invariant 3.
 void Leading::admit(Progress& learner) {
-  const bool ends_fast_failover =
-      parts_.confirmation.last() && !learner.features().confirmation && !learner.is_renewing();
+  const bool ends_fast_failover = parts_.confirmation.last() && !learner.features().confirmation;
   if (is_recovering(learner.server()) || ends_fast_failover) return broadcast_->request_admission(learner);
   activate(learner);
 }
@@ -212,28 +209,14 @@ void Leading::advance() {
   }
   if (transfer_.is_wanted()) {
     transfer_.advance(broadcast_->outstanding() == 0, last_proposed());
-    if (transfer_.has_named_successor()) check_quorum();
   } else if (broadcast_->outstanding() == 0 && !has_free_counter()) {
-    renew_epoch();
+    if (context_.is_standalone()) {
+      broadcast_.reset();
+      return discovery_.begin();
+    }
+    transfer_.succeed_itself();
   }
-}
-
-// Rule "next epoch in place". An Apache voter can change its epoch only by an election.
-void Leading::renew_epoch() {
-  if (!context_.is_standalone()) {
-    const auto is_apache_voter = [](const Progress& each) {
-      return each.is_voter() && !each.features().is_paddock;
-    };
-    if (!learners_.servers(is_apache_voter).empty()) return end_.set(Reason::counter_exhausted);
-    if (!watch_.has_quorum()) return end_.set(Reason::quorum_lost);
-    if (log_.disk.last_logged() != log_.disk.last_appended() || broadcast_->waiting_syncs() > 0) return;
-    renewed_epoch_ = discovery_.epoch();
-    renewed_at_ = log_.disk.last_appended();
-    learners_.close_if([](const Progress& each) { return !each.is_active() || !each.features().is_paddock; });
-    learners_.for_each([](Progress& learner) { learner.renew(); });
-  }
-  broadcast_.reset();
-  discovery_.begin();
+  if (transfer_.has_named_successor()) check_quorum();
 }
 
 void Leading::transfer_leadership() {
@@ -277,9 +260,9 @@ bool Leading::accept(Progress& learner, const QuorumPacket& packet) {
       if (!packet.data.is_null()) learner.read_features(packet);
       return take_ack(learner, Zxid{packet.zxid});
     case PacketType::ping:
-      if (!learner.is_serving()) return true;
+      if (!learner.is_active()) return true;
       if (packet.data.is_null() || !learner.pings.note_answer(context_.now)) return false;
-      if (broadcast_) broadcast_->note_ping_answered(learner);
+      broadcast_->note_ping_answered(learner);
       confirm(watch_.confirmed_at());
       [[fallthrough]];
     case PacketType::request:
@@ -287,18 +270,18 @@ bool Leading::accept(Progress& learner, const QuorumPacket& packet) {
     case PacketType::ask_load:
     case PacketType::tell_load:
     case PacketType::condition:
-      if (learner.is_serving()) learners_.pass_to_replica(learner, packet);
-      return learner.is_serving();
+      if (learner.is_active()) learners_.pass_to_replica(learner, packet);
+      return learner.is_active();
     case PacketType::leave:
       return drain_check_.take_leave(learner, packet);
     case PacketType::priority:
-      if (auto report = quorum::decode_priority_report(packet.data.view()); report && learner.is_serving()) {
+      if (auto report = quorum::decode_priority_report(packet.data.view()); report && learner.is_active()) {
         successor_check_.take_report(learner, *report);
         placement_.take_report(learner, std::move(*report));
       }
-      return learner.is_serving();
+      [[fallthrough]];
     default:
-      return learner.is_serving();  // ignored, as in Apache ZooKeeper
+      return learner.is_active();  // ignored, as in Apache ZooKeeper
   }
 }
 
@@ -316,7 +299,7 @@ bool Leading::take_ack(Progress& learner, Zxid zxid) {
 void Leading::link_down(LinkId link) {
   Progress* const learner = learners_.find(link);
   if (learner == nullptr) return;
-  if (!established_epoch() && learner->is_voter() && learner->takes_broadcast())
+  if (!broadcast_ && learner->is_voter() && learner->takes_broadcast())
     parts_.link_failures.learner_failed(learner->server());
   learners_.note_disconnected(*learner);
   check_quorum();
@@ -396,26 +379,26 @@ std::optional<Instant> Leading::wake_at() const {
 
 // Once learners have been told that they may leave early, the confirmation is tracked whoever joins later.
 void Leading::confirm(Instant at) {
-  if (established_epoch() && (parts_.confirmation.last() || learners_.all_use_confirmation()))
+  if (broadcast_ && (parts_.confirmation.last() || learners_.all_use_confirmation()))
     parts_.confirmation.confirm(at);
 }
 
 void Leading::check_quorum() {
   if (transfer_.has_named_successor()) return transfer_.await_departures(watch_.has_quorum());
-  if (!established_epoch()) return;
+  if (!broadcast_) return;
   // Invariant 4.
   const bool leads_alone = parts_.oracle.grants(context_.now) && watch_.followers().empty();
   if (leads_alone != configs_.sole().has_value()) {
     configs_.rely_on(leads_alone ? std::optional(context_.self()) : std::nullopt);
-    if (broadcast_) broadcast_->reconfigured();
+    broadcast_->reconfigured();
   }
   if (watch_.has_quorum()) return;
-  end_.set(broadcast_ && broadcast_->next_leader() ? Reason::replaced_by_reconfig : Reason::quorum_lost);
+  end_.set(broadcast_->next_leader() ? Reason::replaced_by_reconfig : Reason::quorum_lost);
 }
 
 void Leading::check_oracle() {
   if (end_.is_set()) return;
-  if (!established_epoch() && configs_.sole() && !parts_.oracle.grants(context_.now))
+  if (!broadcast_ && configs_.sole() && !parts_.oracle.grants(context_.now))
     end_.set(Reason::oracle_withdrawn);
   check_quorum();
 }
@@ -432,9 +415,8 @@ void Leading::report(EngineMetrics& metrics) const {
   metrics.priority.preferred = placement_.preferred();
   learners_.for_each([&](const Progress& each) {
     if (!each.is_active()) return;
-    const auto behind = each.is_voter() && broadcast_
-                            ? std::optional(each.acks.missing_count(last_proposed()))
-                            : std::nullopt;
+    const auto behind =
+        each.is_voter() ? std::optional(each.acks.missing_count(last_proposed())) : std::nullopt;
     metrics.peers.push_back({each.server(), each.pings.round_trip_us(), behind, each.pings.round_trips_us(),
                              each.acks.last(), each.features().member_changes});
   });

@@ -88,9 +88,8 @@ class Leading {
 
   // --- Status
   Phase phase() const;
-  // During a change of epoch in place, the previous one.
   std::optional<uint32_t> established_epoch() const {
-    return broadcast_ ? discovery_.epoch() : renewed_epoch_;
+    return broadcast_ ? std::optional(discovery_.epoch()) : std::nullopt;
   }
   bool may_propose() const { return is_active() && !context_.is_state_suspect; }
   Zxid last_proposed() const { return broadcast_ ? broadcast_->last_proposed() : log_.disk.last_appended(); }
@@ -112,7 +111,6 @@ class Leading {
   bool has_free_counter() const;
   // The epoch is established, and neither it nor the role is about to end.
   bool is_active() const;
-  void renew_epoch();
   Reason request_reason() const {
     return context_.is_state_suspect ? Reason::tree_suspect : Reason::transfer_requested;
   }
@@ -142,8 +140,6 @@ class Leading {
   std::optional<LeaderBroadcast> broadcast_;  // once the epoch is established
   std::set<LinkId> deferred_;                 // learners that must reconnect once it is
   Instant sync_began_;
-  std::optional<uint32_t> renewed_epoch_;  // the previous epoch, while the next one begins in place
-  Zxid renewed_at_;                        // its last zxid
 
   // The timer of every phase. It also enforces initLimit before the broadcast phase, and syncLimit in it.
   Instant next_heartbeat_ = context_.now.plus_ms(context_.limits.heartbeat_ms);

@@ -30,7 +30,7 @@ std::optional<JoinRequest> Learners::read_join(const Progress& learner, const Qu
 // This applies only to a serving learner, or a stranger could keep a link by sending slowly.
 void Learners::note_receiving(LinkId link) {
   Progress* const learner = find(link);
-  if (learner != nullptr && learner->is_serving()) learner->note_heard(context_.now);
+  if (learner != nullptr && learner->is_active()) learner->note_heard(context_.now);
 }
 
 void Learners::note_disconnected(Progress& learner) {
@@ -74,7 +74,7 @@ void Learners::report_loss(const Progress& learner, std::string reason) {
   if (!learner.takes_broadcast()) return;
   // A recovering voter joins as an observer under another id, and disconnects once it has the data.
   const bool recovers = is_recovering(learner.server());
-  if (!learner.is_serving() && !(recovers && learner.stage() == Progress::Stage::synced)) {
+  if (!learner.is_active() && !(recovers && learner.stage() == Progress::Stage::synced)) {
     if (reason.empty()) reason = "it has reconnected or sent an unexpected packet, or the epoch has ended";
     reason = "its synchronization was aborted: " + reason;
   } else if (reason.empty() || recovers) {
@@ -122,7 +122,7 @@ bool Learners::all_use_confirmation() const {
 std::vector<LinkId> Learners::paddock_links() const {
   std::vector<LinkId> links;
   for (const auto& [link, learner] : learners_) {
-    if (learner.features().is_paddock && learner.is_serving()) links.push_back(link);
+    if (learner.features().is_paddock && learner.is_active()) links.push_back(link);
   }
   return links;
 }
@@ -165,16 +165,14 @@ void Learners::limit_queues(Zxid committed) {
 
 void Learners::respond(LinkId link, PacketType type, Zxid zxid, const Bytes& data) {
   Progress* const learner = find(link);
-  if (learner == nullptr || !learner->is_serving()) return;
+  if (learner == nullptr || !learner->is_active()) return;
   const bool is_null = type == PacketType::sync && data.empty();
-  // With the highest zxid, it survives every trim of a renewing learner's queue.
-  broadcast(*learner, Zxid{INT64_MAX},
-            encode_packet(type, zxid, is_null ? quorum::Buffer() : quorum::Buffer(data.view())));
+  send(*learner, encode_packet(type, zxid, is_null ? quorum::Buffer() : quorum::Buffer(data.view())));
 }
 
 // The first message that a learner counts from is its ACK of NEWLEADER (quorum_confirmation.h).
 Bytes Learners::encode_with_confirmation(const Progress& learner, PacketType type, Zxid zxid) const {
-  const bool has_answered = learner.stage() >= Progress::Stage::synced || learner.is_renewing();
+  const bool has_answered = learner.stage() >= Progress::Stage::synced;
   if (!learner.features().confirmation || !confirmed_at() || !has_answered) return encode_packet(type, zxid);
   const int64_t age_ms = (context_.now.ns - confirmed_at()->ns) / 1'000'000 + 1;
   const quorum::LeaderWord word{static_cast<int64_t>(learner.pings.answered()), age_ms,

@@ -77,18 +77,6 @@ void Progress::end_sync() {
   queue.trim(sync_end_);  // a snapshot can be newer than its plan
 }
 
-void Progress::activate() {
-  advance(Stage::synced, Stage::active);
-  is_renewing_ = false;
-}
-
-void Progress::renew() {
-  advance(Stage::active, Stage::joined);
-  is_renewing_ = true;
-  acks.forget_pending();
-  round.ping = round.answered = round.awaited = 0;
-}
-
 bool Progress::has_timed_out(const TimeLimits& limits, Instant now) const {
   // At these stages the learner waits for this server.
   if (stage_ == Stage::joined || stage_ == Stage::promised || stage_ == Stage::synced) return false;

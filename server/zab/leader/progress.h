@@ -1,8 +1,6 @@
 // Progress: what a leader or an observer master knows about the learner on one link.
 //
 //   connected -> joined -> invited -> promised -> syncing -> sync_sent -> synced -> active
-//                  ^                                                                  |
-//                  +------------------ renew(): the next epoch in place ---------------+
 //
 // Owner: Learners. A transition from the wrong stage is a bug and aborts, so callers check a learner's packet
 // against stage() first.
@@ -62,7 +60,6 @@ class AckRecord {
     if (pending_ && pending_->oldest >= zxid) pending_->oldest_sent = now;
     if (pending_ && pending_->newest >= zxid) pending_->newest_sent = now;
   }
-  void forget_pending() { pending_.reset(); }
 
   Zxid last() const { return last_; }  // 0: none on this link
   bool is_pending() const { return pending_.has_value(); }
@@ -144,8 +141,7 @@ class Progress {
   void begin_sync(std::unique_ptr<SyncSender> sync);
   void end_sync();
   void acknowledge_sync() { advance(Stage::sync_sent, Stage::synced); }
-  void activate();
-  void renew();
+  void activate() { advance(Stage::synced, Stage::active); }
 
   // --- Events at any stage
   void note_heard(Instant now) { heard_at_ = now; }
@@ -167,9 +163,6 @@ class Progress {
   Stage stage() const { return stage_; }
   bool is_active() const { return stage_ == Stage::active; }
   bool is_active_voter() const { return is_voter_ && is_active(); }
-  // It was active in the previous epoch, and keeps sending requests and answering PINGs.
-  bool is_renewing() const { return is_renewing_; }
-  bool is_serving() const { return is_active() || is_renewing_; }
   // Until UPTODATE, through its queue.
   bool takes_broadcast() const { return stage_ >= Stage::syncing; }
 
@@ -197,7 +190,6 @@ class Progress {
   PeerFeatures features_;
   bool is_observer_ = false;
   bool is_voter_ = false;
-  bool is_renewing_ = false;
   bool is_unreachable_ = false;
   bool is_draining_ = false;
   Instant heard_at_;

@@ -6,7 +6,7 @@ namespace paddock::zab {
 
 std::set<ServerId> QuorumWatch::followers() const {
   return learners_.servers([this](const Progress& each) {
-    return each.is_voter() && each.is_serving() &&
+    return each.is_active_voter() &&
            context_.now <= each.heard_at().plus_ms(context_.limits.sync_ms);
   });
 }
@@ -36,7 +36,7 @@ bool QuorumWatch::has_synced_quorum(const Membership& membership) const {
 Instant QuorumWatch::confirmed_at() const {
   std::vector<std::pair<Instant, ServerId>> answers;
   learners_.for_each([&](const Progress& each) {
-    if (each.is_voter() && each.is_serving()) answers.emplace_back(each.pings.confirmed_at(), each.server());
+    if (each.is_active_voter()) answers.emplace_back(each.pings.confirmed_at(), each.server());
   });
   std::ranges::sort(answers, std::greater());
   std::set<ServerId> following{context_.self()};

@@ -27,17 +27,12 @@ Learning::Learning(const Parts& parts, ServerId leader)
 
 Succession Learning::leave() {
   detector_.leave();
-  stop_mastering();
+  if (master_) master_->leave();
   // The epoch is on its way to the disk, and the next vote waits for that.
   if (stage_ == Stage::awaiting_quorum && !confirming_cxid_) log_.identity.recovered();
   link_.close();
   if (sync_) sync_->abandon();
   return succession_;
-}
-
-void Learning::stop_mastering() {
-  if (master_) master_->leave();
-  master_.reset();
 }
 
 // --- Time and links
@@ -127,7 +122,8 @@ void Learning::receive(LinkId link, const QuorumPacket& packet) {
     case Stage::connecting:
       return;
     case Stage::joining:
-      return take_leader_info(packet);
+      stage_ = Stage::promising;
+      return discovery_.take_leader_info(leader_, packet);
     case Stage::promising:
       return end_.set(Reason::unexpected_packet, "it did not wait for ACKEPOCH");
     case Stage::syncing:
@@ -148,11 +144,6 @@ void Learning::advance() {
 
 // --- Discovery
 
-void Learning::take_leader_info(const QuorumPacket& packet) {
-  discovery_.take_leader_info(leader_, packet);
-  if (!end_.is_set()) stage_ = Stage::promising;
-}
-
 void Learning::deliver(const EpochPromise& promise) {
   discovery_.send_ack_epoch(leader_);
   sync_.emplace(SyncReceiver::Parts{context_, parts_.configs, log_, parts_.out, parts_.commit_guard, end_},
@@ -160,21 +151,10 @@ void Learning::deliver(const EpochPromise& promise) {
   stage_ = Stage::syncing;
 }
 
-// Rule "next epoch in place".
-void Learning::renew_epoch(const QuorumPacket& packet) {
-  if (!link_.features().is_paddock || Zxid{packet.zxid}.epoch() <= discovery_.epoch() ||
-      !log_.memory.tail().empty())
-    return end_.set(Reason::unexpected_packet, "LEADERINFO during the broadcast");
-  stop_mastering();
-  take_leader_info(packet);
-}
-
 // --- Synchronization
 
 void Learning::take_sync(const QuorumPacket& packet) {
   const auto type = static_cast<PacketType>(packet.type);
-  if (established_epoch_ && (type == PacketType::snap || type == PacketType::trunc))
-    return end_.set(Reason::unexpected_packet, "SNAP or TRUNC for a server that is serving");
   if (type == PacketType::ping || type == PacketType::up_to_date) take_confirmation(packet.data);
   sync_->receive(packet);
   if (!sync_->is_up_to_date()) return;
@@ -219,7 +199,7 @@ void Learning::deliver(const HistoryPromise& promise) {
   log_.trust.set_complete_epoch(promise.epoch);
   log_.trust.sync_is_durable();
   if (!discovery_.is_recovering()) log_.identity.entered();
-  if (!established_epoch_) answers_.add(context_.now);
+  answers_.add(context_.now);
   const std::string features = link_.features().ack_data();
   link_.send(encode_packet(PacketType::ack, Zxid::of(promise.epoch, 0),
                            link_.features().confirmation ? quorum::Buffer(features) : quorum::Buffer()));
@@ -244,7 +224,6 @@ void Learning::begin_broadcast() {
   log_.outbox.hold(log_.disk.durable(), ServingPromise{epoch});
   broadcast_.begin(epoch, unacknowledged);
   stage_ = Stage::serving;
-  established_epoch_ = epoch;
   link_.note_established();
   if (observes_ || context_.options.observer_master_port <= 0) return;
   master_.emplace(ObserverMaster::Parts{context_, log_.memory, log_.identity, parts_.out, parts_.confirmation,
@@ -281,7 +260,8 @@ void Learning::take_broadcast(const QuorumPacket& packet) {
       broadcast_.take_inform(zxid, packet.data.view().substr(kLeaderIdBytes));
       return take_next_leader(packet.data);
     case PacketType::leader_info:
-      return renew_epoch(packet);
+      // Up to release 0.3.0, a leader begins its next epoch on the same link. This server rejoins instead.
+      return end_.set(Reason::unexpected_packet, "LEADERINFO during the broadcast");
     case PacketType::ping:
       take_confirmation(packet.data);
       if (link_.features().is_paddock && link_.server() == leader_) priority_reporter_.pinged();
@@ -320,7 +300,7 @@ void Learning::take_confirmation(const quorum::Buffer& data) {
   detector_.allow(word->may_be_left);
   answers_.note_received(static_cast<uint64_t>(word->answers) + 1);
   confirmed_at_ = std::max(confirmed_at_, std::optional(answers_.last_received().plus_ms(-word->backed_ms)));
-  if (established_epoch_) parts_.confirmation.confirm(*confirmed_at_);
+  if (stage_ == Stage::serving) parts_.confirmation.confirm(*confirmed_at_);
 }
 
 // A committed reconfiguration names the leader, which saves an election.
@@ -356,7 +336,7 @@ void Learning::send_to_leader(PacketType type, Zxid zxid, const Bytes& data, con
   if (is_ping && link_.features().confirmation) answers_.add(context_.now);
   // The leader reads an observer's lag from the response, and its PING may have overtaken transactions.
   if (is_ping && observes_ && link_.may_send_urgently())
-    zxid = std::min(zxid, std::max(log_.memory.end(), Zxid::of(*established_epoch_, 0)));
+    zxid = std::min(zxid, std::max(log_.memory.end(), Zxid::of(discovery_.epoch(), 0)));
   link_.send(encode_packet(request_pool_, type, zxid, data.view(), authinfo.view()), is_ping);
 }
 

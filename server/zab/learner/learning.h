@@ -2,9 +2,6 @@
 // part of the current phase: LearnerDiscovery, SyncReceiver or LearnerBroadcast.
 //
 //   connecting -> joining -> promising -> syncing -> serving
-//                               ^            |          |
-//                               |            |          +-- LEADERINFO: the next epoch in place
-//                               +------------|----------+
 //                                            +-> awaiting_quorum, if this server is recovering
 //
 // Owner: RoleCycle. After its RoleEnd is set, it ignores its inputs, and leave() follows.
@@ -12,9 +9,8 @@
 // Invariants
 // 1. A recovering server enters the epoch only when a quorum is known to have followed this leader since it
 //    connected. It then leaves, and joins again under its own id (rule "forgotten promises").
-// 2. During a change of epoch in place, the server keeps serving, and its log does not change.
-// 3. A committed reconfiguration that changes the leader, or this server's role, ends the role.
-// 4. A packet can end the role, but nothing worse (rule "bad input ends a link").
+// 2. A committed reconfiguration that changes the leader, or this server's role, ends the role.
+// 3. A packet can end the role, but nothing worse (rule "bad input ends a link").
 #pragma once
 
 #include <optional>
@@ -92,9 +88,10 @@ class Learning {
   ServerId leader() const { return leader_; }
   Role role() const { return observes_ || discovery_.is_recovering() ? Role::observing : Role::following; }
   Phase phase() const;
-  // During a change of epoch in place, the previous one.
-  std::optional<uint32_t> established_epoch() const { return established_epoch_; }
-  bool is_serving() const { return established_epoch_ && !end_.is_set(); }
+  std::optional<uint32_t> established_epoch() const {
+    return stage_ == Stage::serving ? std::optional(discovery_.epoch()) : std::nullopt;
+  }
+  bool is_serving() const { return stage_ == Stage::serving && !end_.is_set(); }
   std::optional<size_t> sync_backlog_bytes() const;
 
  private:
@@ -103,10 +100,9 @@ class Learning {
   bool is_master() const { return master_ && !end_.is_set(); }
   Progress* find_observer(LinkId link) { return is_master() ? learners()->find(link) : nullptr; }
   void note_heard();
-  bool is_synced() const { return established_epoch_ || (sync_ && sync_->has_new_leader()); }
+  bool is_synced() const { return stage_ == Stage::serving || (sync_ && sync_->has_new_leader()); }
   Instant silence_deadline() const;
   void check_failure_detector();
-  void take_leader_info(const QuorumPacket& packet);
   void take_sync(const QuorumPacket& packet);
   void await_quorum(const QuorumPacket& packet);
   void enter_recovered();
@@ -116,8 +112,6 @@ class Learning {
   void take_confirmation(const quorum::Buffer& data);
   void take_next_leader(const quorum::Buffer& data);
   void take_hand_over(const QuorumPacket& packet);
-  void renew_epoch(const QuorumPacket& packet);
-  void stop_mastering();
 
   const Parts parts_;
   const Context& context_ = parts_.context;
@@ -128,7 +122,6 @@ class Learning {
   const bool observes_ = context_.is_observer() && (!context_.is_voter() || is_former_voter_);
   RoleEnd end_;
   Stage stage_ = Stage::connecting;
-  std::optional<uint32_t> established_epoch_;
   Succession succession_;
 
   LeaderLink link_;

@@ -196,38 +196,6 @@ TEST_CASE("what the replica cannot read ends the learner's link, and without a q
   CHECK(leader->status().role() == Role::looking);
 }
 
-TEST_CASE(
-    "next epoch in place: what a renewing learner is told leaves behind UPTODATE, and PINGs still count") {
-  Leader leader;
-  leader.options.last_counter = 1;
-  leader.lead();
-  leader.introduce_ours(Leader::link(1), 1);
-  leader.persist();
-  leader.promise(Leader::link(1), o(4));
-  leader.persist();
-  leader.ack(Leader::link(1), e(0));
-  leader->request_sync(1);
-  leader.look();
-  leader.propose();
-  leader.persist();
-  leader.ack(Leader::link(1), e(1));
-  leader.forget();
-  CHECK_FALSE(leader->status().may_propose());
-  leader.say(Leader::link(1), PacketType::ping, e(1), "");
-  CHECK(leader.told().find(" s1") != std::string::npos);
-  leader.persist();
-  CHECK(leader.sent(Leader::link(1)) == " LEADERINFO4.0");
-  leader->send_to_learner(Leader::link(1), PacketType::sync, Zxid{}, Bytes());
-  leader.look();
-  leader.promise(Leader::link(1), e(1), 3);
-  leader.persist();
-  CHECK(leader.sent(Leader::link(1)) == " DIFF3.1 NEWLEADER4.0");
-  leader.ack(Leader::link(1), Zxid::of(4, 0));
-  CHECK(leader.sent(Leader::link(1)) == " UPTODATE SYNC0.0");
-  CHECK(leader.told() == " serving4.0");
-  CHECK(leader->status().may_propose());
-}
-
 TEST_CASE("a Java server's (e,0) is no history ahead of a log that ends before it") {
   Leader leader;
   leader.recovered.epochs = {5, 5};  // with nothing logged in 5

@@ -239,7 +239,7 @@ TEST_CASE("an observer far behind gets its master's history, from disk or as a s
   CHECK(ensemble.master_of(4) != 3);
 }
 
-TEST_CASE("a new epoch in place ends the links of observers, and they come again") {
+TEST_CASE("the observers of a follower return after an exhausted counter, under the same leader") {
   Ensemble ensemble(3, 1);
   ensemble.options.observer_master_port = kPort;
   ensemble.options.last_counter = 2;
@@ -251,7 +251,7 @@ TEST_CASE("a new epoch in place ends the links of observers, and they come again
   ensemble.propose(3);
   REQUIRE(
       ensemble.run_until([&] { return ensemble.committed().size() == 3 && ensemble.all_converged(); }, 5000));
-  CHECK(ensemble.server(1).told.find("stopped") == std::string::npos);
+  CHECK(ensemble.leader() == 3);
 }
 
 TEST_CASE("a silent observer is dropped, and what no observer sends closes its link") {
