@@ -48,6 +48,7 @@ Link::~Link() {
 
 void Link::start(Handler handler) {
   handler_ = std::move(handler);
+  for (const HostPort& server : hosts_.all()) transport_->remember_server(server);
   next_host();
   tick();
 }
@@ -222,6 +223,7 @@ void Link::close() {
 
 void Link::set_hosts(std::vector<HostPort> hosts) {
   const bool leaves = hosts_.replace(std::move(hosts), host_);
+  for (const HostPort& server : hosts_.all()) transport_->remember_server(server);
   if (stopped_ || has_ended() || !leaves) return;
   if (!under_way_) return next_host();
   boost::asio::post(executor_, [self = shared_from_this(), left = host_] { self->leave(left); });

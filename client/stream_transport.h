@@ -32,6 +32,7 @@
 #include "client/tcp_transport.h"
 #include "client/transport.h"
 #include "protocol/base/peer_silence.h"
+#include "protocol/errands/name_look_ups.h"
 #include "protocol/errands/resolver.h"
 
 namespace paddock::client {
@@ -67,6 +68,7 @@ class StreamTransport : public Transport, public std::enable_shared_from_this<St
                       step([this](Error err, const std::vector<Tcp::endpoint>& found) {
                         patience_.cancel();
                         if (err) return fail("cannot resolve the name: " + err.message());
+                        if (resolver_.is_stale()) limit_connect();
                         connect(found);
                       }));
     patience_.expires_after(kNamePatience);
@@ -109,6 +111,7 @@ class StreamTransport : public Transport, public std::enable_shared_from_this<St
   }
 
   void set_unreachable_ms(int64_t limit_ms) override { unreachable_ms_ = limit_ms; }
+  void remember_server(const HostPort& server) override { errands::remember_addresses(server.host); }
 
  protected:
   using Tcp = boost::asio::ip::tcp;
@@ -148,6 +151,17 @@ class StreamTransport : public Transport, public std::enable_shared_from_this<St
             handler = std::move(handler)](auto&&... results) -> void {
       if (number == self->number_) handler(std::forward<decltype(results)>(results)...);
     };
+  }
+
+  // The name may be gone with its host, whose last address then drops all packets.
+  void limit_connect() {
+    patience_.expires_after(std::chrono::milliseconds(2 * unreachable_ms_));
+    patience_.async_wait(step([this](Error stopped) {
+      if (stopped) return;
+      Error unconnected;
+      stream_->lowest_layer().remote_endpoint(unconnected);
+      if (unconnected) fail("cannot resolve the name, and its last address does not respond");
+    }));
   }
 
   void connect(std::vector<Tcp::endpoint> endpoints) {

@@ -39,6 +39,8 @@ class Transport {
   virtual bool is_gone(Now) { return false; }
   // Sets the time after which is_gone() reports a silent host. Called before open(), with a positive value.
   virtual void set_unreachable_ms(int64_t) {}
+  // This server may be needed later, when DNS is down. The transport can look up its name in advance.
+  virtual void remember_server(const HostPort&) {}
 };
 
 using MakeTransport = std::function<std::shared_ptr<Transport>(const boost::asio::any_io_executor&)>;

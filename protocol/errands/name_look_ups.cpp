@@ -77,6 +77,8 @@ NameAnswer ask_system(const std::string& host) {
 class LookUps {
  public:
   void ask(const std::string& host, Hear hear);
+  void remember(const std::string& host);
+  LastAddresses last(const std::string& host);
 
  private:
   struct Kept {
@@ -85,13 +87,15 @@ class LookUps {
   };
 
   void work();
-  // Requires: mutex_.
+  // Both require mutex_.
+  void begin(const std::string& host, Hear hear);
   void tell(const std::string& host, const NameAnswer& answer);
 
   std::mutex mutex_;
   std::map<std::string, std::vector<Hear>> under_way_;  // who waits, by name
   std::deque<std::string> queue_;                       // of these, what no thread has begun with
   std::map<std::string, Kept> kept_;
+  std::map<std::string, LastAddresses> remembered_;
   size_t threads_ = 0;
 };
 
@@ -102,9 +106,27 @@ void LookUps::ask(const std::string& host, Hear hear) {
     hear(late.mapped().answer);
     return;
   }
+  begin(host, std::move(hear));
+}
+
+void LookUps::remember(const std::string& host) {
+  const std::lock_guard lock(mutex_);
+  remembered_.try_emplace(host);
+  // The answer counts as heard, so the next caller gets a newer one.
+  if (!under_way_.contains(host)) begin(host, [](const NameAnswer&) { return true; });
+}
+
+LastAddresses LookUps::last(const std::string& host) {
+  const std::lock_guard lock(mutex_);
+  const auto found = remembered_.find(host);
+  return found == remembered_.end() ? LastAddresses{} : found->second;
+}
+
+void LookUps::begin(const std::string& host, Hear hear) {
   const auto [asked, is_first] = under_way_.try_emplace(host);
   asked->second.push_back(std::move(hear));
   if (!is_first) return;
+  if (remembered_.contains(host)) remembered_[host].asked_at = Clock::now();
   queue_.push_back(host);
   if (threads_ == kMostNames) return;
   ++threads_;
@@ -129,19 +151,38 @@ void LookUps::work() {
 
 void LookUps::tell(const std::string& host, const NameAnswer& answer) {
   const auto asked = under_way_.extract(host);
+  if (const auto last = remembered_.find(host); last != remembered_.end()) {
+    last->second.asked_at.reset();
+    if (!answer.error) last->second.addresses = answer.addresses;
+  }
+  if (!answer.error) kept_.erase(host);
   bool heard = false;
   for (const Hear& hear : asked.mapped()) heard = hear(answer) || heard;
   if (!heard && !answer.error) kept_[host] = {answer, Clock::now() + kLateAnswerIsKept};
 }
 
-}  // namespace
-
-void look_up(const std::string& host, Hear hear) {
+LookUps& all_look_ups() {
   static LookUps* all = new LookUps;  // threads that nobody waits for use it
   // A forked child would wait for lookups whose threads it does not have.
   [[maybe_unused]] static const int registered =
       ::pthread_atfork(nullptr, nullptr, [] { all = new LookUps; });
-  all->ask(host, std::move(hear));
+  return *all;
+}
+
+}  // namespace
+
+void look_up(const std::string& host, Hear hear) {
+  all_look_ups().ask(host, std::move(hear));
+}
+
+void remember_addresses(const std::string& host) {
+  error_code no_number;
+  asio::ip::make_address(host, no_number);
+  if (no_number) all_look_ups().remember(host);
+}
+
+LastAddresses last_addresses(const std::string& host) {
+  return all_look_ups().last(host);
 }
 
 }  // namespace paddock::errands

@@ -8,6 +8,7 @@
 // 2. Each name is looked up once at a time, whoever asks for it: an answer is for all who ask until it comes.
 // 3. An answer that came too late for those who asked is kept for the next one who does: where name servers
 //    are slow, asking again and again would otherwise never come to an end.
+// 4. The last good answer for a name is stored only after remember_addresses(). A failure does not erase it.
 #pragma once
 
 #include <boost/asio/ip/address.hpp>
@@ -15,6 +16,7 @@
 #include <chrono>
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,5 +34,15 @@ struct NameAnswer {
 // `hear` is called once, on another thread or at once on this one; it returns false if nobody waits any more.
 // Requires: it does not ask for a name.
 void look_up(const std::string& host, std::function<bool(const NameAnswer&)> hear);
+
+// Looks up the name of a server in the background, unless that is in progress, and from now on stores its
+// last good addresses in this process. A Resolver uses them while DNS fails. A numeric address is ignored.
+void remember_addresses(const std::string& host);
+
+struct LastAddresses {
+  std::vector<boost::asio::ip::address> addresses;               // empty: none are stored
+  std::optional<std::chrono::steady_clock::time_point> asked_at;  // of the lookup that is in progress
+};
+LastAddresses last_addresses(const std::string& host);
 
 }  // namespace paddock::errands

@@ -17,6 +17,7 @@ struct NameServers {
   bool silent = false;
   bool knows_all = false;
   std::map<std::string, int> asked;
+  std::map<std::string, std::string> addresses;
 };
 
 // Never destroyed: who hangs may do so when the program ends.
@@ -25,14 +26,15 @@ NameServers& name_servers() {
   return all;
 }
 
-// False: nobody knows the name.
-bool wait_for_answer(const std::string& host) {
+// Empty: nobody knows the name.
+std::string wait_for_answer(const std::string& host) {
   NameServers& all = name_servers();
   std::unique_lock lock(all.mutex);
   ++all.asked[host];
-  if (!host.ends_with(".dead")) return true;
+  if (host.ends_with(".good")) return "127.0.0.1";
   all.changed.wait(lock, [&] { return !all.silent; });
-  return all.knows_all;
+  if (host.ends_with(".moving")) return all.addresses[host];
+  return all.knows_all ? "127.0.0.1" : "";
 }
 
 void set(bool silent, bool knows_all) {
@@ -55,6 +57,12 @@ void Silence::end_with_answers() {
   set(false, true);
 }
 
+void set_address(const std::string& host, const std::string& address) {
+  NameServers& all = name_servers();
+  const std::lock_guard lock(all.mutex);
+  all.addresses[host] = address;
+}
+
 int times_asked(const std::string& host) {
   NameServers& all = name_servers();
   const std::lock_guard lock(all.mutex);
@@ -67,7 +75,8 @@ extern "C" int getaddrinfo(const char* host, const char* service, const addrinfo
   using Function = int (*)(const char*, const char*, const addrinfo*, addrinfo**);
   static const auto real = reinterpret_cast<Function>(::dlsym(RTLD_NEXT, "getaddrinfo"));
   const std::string name = host == nullptr ? "" : host;
-  if (!name.ends_with(".good") && !name.ends_with(".dead")) return real(host, service, hints, found);
-  if (!paddock::tests::wait_for_answer(name)) return EAI_AGAIN;
-  return real("127.0.0.1", service, hints, found);
+  if (!name.ends_with(".good") && !name.ends_with(".dead") && !name.ends_with(".moving"))
+    return real(host, service, hints, found);
+  const std::string address = paddock::tests::wait_for_answer(name);
+  return address.empty() ? EAI_AGAIN : real(address.c_str(), service, hints, found);
 }

@@ -21,6 +21,10 @@ class Silence {
   void end_with_answers();
 };
 
+// What a name that ends in ".moving" stands for from now on; empty: it is unknown. During a Silence, such a
+// name hangs too.
+void set_address(const std::string& host, const std::string& address);
+
 // How often the system was asked for the name.
 int times_asked(const std::string& host);
 

@@ -82,6 +82,47 @@ class Names(ServerCase):
         ensemble.wait_leader([1, 3])
         ensemble.wait_serving(1, 3)
 
+    def fail_leader_without_dns(self, resolver):
+        """The followers have never dialed each other's quorum port."""
+        directory = cases.options.directory.resolve()  # its files are mounted over those of /etc
+        self.addCleanup((directory / "hosts").write_text, KNOWN)
+        settings = directory / Path("/etc/resolv.conf").resolve().name
+        self.addCleanup(settings.write_text, RESOLVER)
+        ensemble = self.make_ensemble().start()
+        leader = ensemble.wait_leader()
+        others = ensemble.followers()
+        settings.write_text(resolver)
+        (directory / "hosts").write_text("127.0.0.1 localhost\n")
+        ensemble.kill(leader)
+        ensemble.wait_leader(others)
+        ensemble.wait_serving(*others)
+        self.assertEqual(Session(ensemble[others[0]].address).call("create", create_body("/after"))[1], 0)
+
+    def test_a_leader_is_replaced_while_the_name_server_hangs(self):
+        self.fail_leader_without_dns(RESOLVER)
+
+    def test_a_leader_is_replaced_while_the_name_server_refuses(self):
+        self.fail_leader_without_dns("nameserver 127.0.0.2\n")
+
+    def test_a_client_moves_to_a_server_that_it_has_never_used_while_the_name_server_hangs(self):
+        if cases.options.shell is None:
+            self.skipTest("without --shell")
+        hosts = cases.options.directory.resolve() / "hosts"
+        self.addCleanup(hosts.write_text, KNOWN)
+        ensemble = self.make_ensemble().start()
+        servers = ",".join(f"s{member.number}.good:{member.port}" for member in ensemble)
+        shell = subprocess.Popen([cases.options.shell, "-s", servers], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                 text=True)
+        self.addCleanup(shell.kill)
+        print("create -e /before", file=shell.stdin, flush=True)
+        ensemble.wait_for("the shell's node", lambda: "/before" in ensemble[1].words("dump"))
+        (used,) = [member.number for member in ensemble if "sid=" in member.words("cons")]
+        hosts.write_text("127.0.0.1 localhost\n")
+        ensemble.kill(used)
+        others = [member for member in ensemble if member.number != used]
+        ensemble.wait_for("the shell's session", lambda: any("sid=" in member.words("cons") for member in others))
+        self.assertIn("before", shell.communicate("ls /\n", timeout=PATIENCE_S)[0])
+
     def test_a_majority_serves_whoever_of_them_has_a_name_that_hangs(self):
         ensemble = self.make_ensemble().start()
         Session(ensemble[2].address).call("create", create_body("/before"))

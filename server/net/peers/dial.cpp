@@ -1,5 +1,6 @@
 #include "server/net/peers/dial.h"
 
+#include <algorithm>
 #include <boost/asio/connect.hpp>
 #include <boost/asio/post.hpp>
 #include <chrono>
@@ -25,9 +26,11 @@ bool is_own_end(const tcp::socket& socket) {
 }  // namespace
 
 struct Dial::Way {
-  explicit Way(asio::io_context& io) : resolver(io.get_executor()), socket(io) {}
+  explicit Way(asio::io_context& io) : resolver(io.get_executor()), socket(io), next_lookup(io) {}
   errands::Resolver resolver;
   tcp::socket socket;
+  errands::Resolver::Endpoints endpoints;
+  asio::steady_timer next_lookup;
 };
 
 std::shared_ptr<Dial> Dial::start(asio::io_context& io, const std::vector<PeerAddress>& addresses,
@@ -57,16 +60,30 @@ void Dial::begin(const std::vector<PeerAddress>& addresses, int64_t timeout_ms) 
 }
 
 void Dial::resolve(Way& way, const PeerAddress& address) {
-  way.resolver.resolve(
-      address.host, static_cast<uint16_t>(address.port),
-      [self = shared_from_this(), &way](const error_code& error, const errands::Resolver::Endpoints& found) {
-        if (!self->done_) return;
-        if (error) return self->failed(error);
-        self->connect(way, found);
-      });
+  const auto resolved = [self = shared_from_this(), &way, address](const error_code& error, const auto& found) {
+    if (!self->done_) return;
+    if (error) return self->failed(error);
+    if (way.endpoints.empty()) {
+      self->connect(way, found);
+    } else if (!std::ranges::is_permutation(found, way.endpoints)) {
+      ++self->open_ways_;
+      return self->connect(*self->ways_.emplace_back(std::make_unique<Way>(self->io_)), found);
+    }
+    if (way.resolver.is_stale()) self->resolve_again(way, address);
+  };
+  way.resolver.resolve(address.host, static_cast<uint16_t>(address.port), resolved);
+}
+
+// A replaced pod has no name for a while, and its old address drops all packets.
+void Dial::resolve_again(Way& way, const PeerAddress& address) {
+  way.next_lookup.expires_after(errands::kSlowLookup);
+  way.next_lookup.async_wait([self = shared_from_this(), &way, address](const error_code& stopped) {
+    if (!stopped && self->done_) self->resolve(way, address);
+  });
 }
 
 void Dial::connect(Way& way, const std::vector<tcp::endpoint>& endpoints) {
+  way.endpoints = endpoints;
   asio::async_connect(way.socket, endpoints,
                       [self = shared_from_this(), &way](const error_code& error, const tcp::endpoint&) {
                         if (!self->done_) return;
@@ -99,6 +116,7 @@ void Dial::cancel() {
   for (const auto& way : ways_) {
     error_code ignored;
     way->resolver.cancel();
+    way->next_lookup.cancel();
     way->socket.close(ignored);
   }
 }

@@ -1,5 +1,6 @@
 // Dial: one attempt to reach a server under any of its addresses. Names are resolved anew; several addresses
 // are tried side by side, and what one name stands for in turn. The first that answers wins.
+// While it waits for a name's last good address, it repeats the lookup and also tries a new answer.
 //
 // Owner: whoever started it and the operations that are pending. Loop thread.
 #pragma once
@@ -33,6 +34,7 @@ class Dial : public std::enable_shared_from_this<Dial> {
 
   void begin(const std::vector<PeerAddress>& addresses, int64_t timeout_ms);
   void resolve(Way& way, const PeerAddress& address);
+  void resolve_again(Way& way, const PeerAddress& address);
   void connect(Way& way, const std::vector<boost::asio::ip::tcp::endpoint>& endpoints);
   void failed(const boost::system::error_code& error);
   void finish(const boost::system::error_code& error, boost::asio::ip::tcp::socket socket);

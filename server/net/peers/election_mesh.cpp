@@ -11,6 +11,7 @@
 #include <random>
 
 #include "protocol/base/host_port.h"
+#include "protocol/errands/name_look_ups.h"
 #include "protocol/quorum/address_check.h"
 #include "protocol/quorum/shared_port.h"
 #include "server/net/farewell.h"
@@ -108,6 +109,8 @@ struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl
   bool make_room_for_a_stranger();
   void set_peers(const std::map<ServerId, std::vector<PeerAddress>>& peers);
   void update_verifiers();
+  void remember_addresses(ServerId peer) const;
+  void refresh_addresses();
   void remark(const std::string& text);
   void schedule_batch();
   void shut();
@@ -127,6 +130,7 @@ struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl
   std::map<ServerId, int64_t> last_refused_;  // the instance whose refusal was logged
   std::map<ServerId, std::string> told_;  // the last remark about a peer
   RemarkPace pace_;                       // of what strangers cause
+  asio::steady_timer refresh_timer_{io_};
   int64_t next_nobody_ = -1;
   bool batch_scheduled_ = false;
   bool shut_ = false;
@@ -325,11 +329,29 @@ void ElectionMesh::Impl::set_peers(const std::map<ServerId, std::vector<PeerAddr
   }
   configured_ = peers;
   configured_.erase(options_.self);
+  refresh_addresses();
   for (const auto& [id, known] : peers_) {
     const auto found = configured_.find(id);
     if (found != configured_.end()) known->set_addresses(found->second);
   }
   if (options_.verifies_addresses) update_verifiers();
+}
+
+void ElectionMesh::Impl::remember_addresses(ServerId peer) const {
+  const auto found = configured_.find(peer);
+  if (found == configured_.end()) return;
+  for (const PeerAddress& address : found->second) errands::remember_addresses(address.host);
+}
+
+// This server may first dial a peer when DNS is down. A peer's name can also appear or change some time after
+// that peer has connected.
+void ElectionMesh::Impl::refresh_addresses() {
+  constexpr auto kPeriod = std::chrono::seconds(10);
+  for (const auto& entry : configured_) remember_addresses(entry.first);
+  refresh_timer_.expires_after(kPeriod);
+  refresh_timer_.async_wait([weak = weak_from_this()](const error_code& stopped) {
+    if (const auto self = weak.lock(); self && !stopped && !self->shut_) self->refresh_addresses();
+  });
 }
 
 void ElectionMesh::Impl::update_verifiers() {
@@ -358,6 +380,7 @@ void ElectionMesh::Impl::peer_message(ServerId peer, std::string_view body) {
 
 void ElectionMesh::Impl::peer_up(ServerId peer) {
   told_.erase(peer);
+  remember_addresses(peer);  // it may have moved
   schedule_batch();
   handler_.on_peer_up(peer);
 }
@@ -395,6 +418,7 @@ void ElectionMesh::Impl::schedule_batch() {
 
 void ElectionMesh::Impl::shut() {
   shut_ = true;
+  refresh_timer_.cancel();
   listeners_.reset();
   for (const auto& handshake : std::exchange(handshakes_, {})) handshake->cancel();
   for (const auto& greeting : std::exchange(greetings_, {})) greeting->close();

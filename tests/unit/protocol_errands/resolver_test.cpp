@@ -16,6 +16,7 @@ namespace paddock::errands {
 namespace {
 
 using Error = boost::system::error_code;
+using tests::set_address;
 using tests::Silence;
 using tests::times_asked;
 
@@ -36,6 +37,12 @@ struct Asker {
       io.run_one_for(std::chrono::milliseconds(100));
     }
     REQUIRE(answers.size() >= count);
+  }
+
+  std::string answer_for(const std::string& host) {
+    ask(host);
+    await(answers.size() + 1);
+    return answers.back().substr(host.size());
   }
 
   boost::asio::io_context io;
@@ -124,6 +131,43 @@ TEST_CASE("beyond so many names that hang others wait, and are answered in the e
   asker.ask("patient.good");
   silence.reset();
   asker.await(kMostNames + 1);
+}
+
+TEST_CASE("a remembered name keeps its last good address while lookups fail, until a new answer comes") {
+  Asker asker;
+  set_address("fails.moving", "127.0.0.2");
+  remember_addresses("fails.moving");
+  CHECK(asker.answer_for("fails.moving") == "=127.0.0.2");
+  set_address("fails.moving", "");
+  CHECK(asker.answer_for("fails.moving") == "=127.0.0.2");
+  CHECK(asker.resolver.is_stale());
+  set_address("fails.moving", "127.0.0.3");
+  while (asker.answer_for("fails.moving") != "=127.0.0.3") REQUIRE(asker.resolver.is_stale());
+}
+
+TEST_CASE("a name that is not remembered, such as that of a health check, fails with its lookup") {
+  Asker asker;
+  set_address("check.moving", "127.0.0.2");
+  CHECK(asker.answer_for("check.moving") == "=127.0.0.2");
+  set_address("check.moving", "");
+  CHECK(asker.answer_for("check.moving") == "?");
+}
+
+TEST_CASE("callers get the last good address while one lookup hangs, and its late answer wins") {
+  Asker asker;
+  set_address("hangs.moving", "127.0.0.2");
+  remember_addresses("hangs.moving");
+  CHECK(asker.answer_for("hangs.moving") == "=127.0.0.2");
+  const int asked = times_asked("hangs.moving");
+  std::optional<Silence> silence(std::in_place);
+  for (int i = 0; i < 1000; ++i) {
+    remember_addresses("hangs.moving");
+    REQUIRE(asker.answer_for("hangs.moving") == "=127.0.0.2");
+  }
+  CHECK(times_asked("hangs.moving") <= asked + 1);
+  set_address("hangs.moving", "127.0.0.3");
+  silence.reset();
+  while (asker.answer_for("hangs.moving") != "=127.0.0.3") REQUIRE(asker.resolver.is_stale());
 }
 
 TEST_CASE("without a loop a look-up waits for no longer than it is told to") {

@@ -1,0 +1,42 @@
+#include "server/net/peers/dial.h"
+
+#include <catch2/catch.hpp>
+#include <chrono>
+
+#include "protocol/errands/name_look_ups.h"
+#include "protocol/errands/resolver.h"
+#include "tests/names/names.h"
+
+namespace paddock::net {
+
+TEST_CASE("a dial that waits for a silent last good address follows the name when it returns") {
+  using boost::asio::ip::make_address;
+  using boost::asio::ip::tcp;
+  boost::asio::io_context io;
+  // With a full accept queue, the old address drops connection attempts.
+  tcp::acceptor old_host(io, {make_address("127.0.0.2"), 0});
+  old_host.listen(0);
+  const uint16_t port = old_host.local_endpoint().port();
+  tcp::socket queued(io);
+  queued.connect(old_host.local_endpoint());
+  const tcp::acceptor new_host(io, {make_address("127.0.0.3"), port});
+
+  const std::string name = "replaced.moving";
+  tests::set_address(name, "127.0.0.2");
+  errands::remember_addresses(name);
+  boost::system::error_code error;
+  REQUIRE(errands::resolve_within(std::chrono::seconds(30), name, port, error).size() == 1);
+  tests::set_address(name, "");
+  const int asked = tests::times_asked(name);
+
+  std::string reached;
+  const auto dial = Dial::start(io, {{name, port}}, 30'000, [&](const auto& failure, tcp::socket socket) {
+    reached = failure ? failure.message() : socket.remote_endpoint().address().to_string();
+  });
+  while (reached.empty() && tests::times_asked(name) < asked + 2) io.run_one();
+  tests::set_address(name, "127.0.0.3");
+  io.run();
+  CHECK(reached == "127.0.0.3");
+}
+
+}  // namespace paddock::net
