@@ -44,6 +44,10 @@ struct WriteEpochs {
   std::string lineage =
       {};  // to be known with this current epoch (server/zab/identity/lineage.h); empty: no other one
   bool enters = false;  // the leader's history of the current epoch is now held, even by a copy
+  // The lineage that the accepted epoch will probably be entered with. Storing it now saves a sync then.
+  std::string next_lineage = {};
+  // It changes nothing and only shows that the disk works, so it may run beside earlier work.
+  bool is_disk_test = false;
 };
 // All earlier work of a role has ended: the fence of the rule "FIFO is explicit".
 struct Fence {

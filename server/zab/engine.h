@@ -167,7 +167,7 @@ class Engine {
 
   // --- Leadership (leader/leadership_transfer.h)
   void set_condition(const HostCondition& condition);
-  // A leader proposes nothing more, and follows its successor. It needs a quorum of undrained followers.
+  // A leader checks its followers, and then follows one of them. It needs a quorum of undrained followers.
   void transfer_leadership();
   // The same with a chosen successor. The first call starts a check (leader/successor_check.h), and writes
   // continue. Repeat it with the same `asked_at` until it returns true, which needs a fit Paddock follower.

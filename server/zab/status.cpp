@@ -78,7 +78,7 @@ ReconfigPlan EngineStatus::plan_reconfig(const ReconfigRequest& request, Zxid zx
   if (request.from_version != -1 && request.from_version != current.version)
     return {ErrorCode::bad_version, {}};
   ReconfigPlan plan = plan_membership(current, request, state_.context.options.standalone_enabled, zxid);
-  if (plan.err == ErrorCode::ok && !roles_.leading()->quorum_watch().has_synced_quorum(plan.membership))
+  if (plan.err == ErrorCode::ok && !roles_.leading()->learners()->has_synced_quorum(plan.membership))
     plan.err = ErrorCode::new_config_no_quorum;
   return plan;
 }

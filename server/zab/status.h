@@ -89,7 +89,7 @@ class EngineStatus {
   const std::set<ServerId>& bootstrapped_without() const;
 
   // --- Proposals
-  // True while this server leads an established epoch that has a free counter, and no transfer is under way.
+  // True while this server leads an established epoch that has a free counter, unless a transfer stops it.
   bool may_propose() const;
   // Requires: may_propose().
   Zxid next_zxid() const;

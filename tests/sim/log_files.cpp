@@ -153,7 +153,9 @@ Status LogFiles::carry_out_one(const store::LogWork& work) {
     }
     Status operator()(const store::WriteEpochs& write) {
       if (Status done = store::note_lineage(*files.env_, kDirectories.data, write); !done.ok()) return done;
-      Status done = store::write_epochs(*files.env_, kDirectories.data, write.epochs);
+      if (write.is_disk_test) return store::test_epoch_file(*files.env_, kDirectories.data);
+      Status done = store::note_next_lineage(*files.env_, kDirectories.data, write);
+      if (done.ok()) done = store::write_epochs(*files.env_, kDirectories.data, write.epochs);
       if (!done.ok() || !files.damaged_ || write.epochs.current == 0) return done;
       files.damaged_ = false;
       return store::forget_damage(*files.env_, kDirectories);

@@ -50,7 +50,7 @@ void apply_setup(const ServerSetup& setup, replica::TestOptions& options) {
 
 void hide_identity(zab::Ready& ready) {
   for (store::LogWork& work : ready.disk) {
-    if (auto* write = std::get_if<store::WriteEpochs>(&work)) write->lineage.clear();
+    if (auto* write = std::get_if<store::WriteEpochs>(&work)) write->lineage = write->next_lineage = {};
   }
   for (zab::MessageOut& message : ready.messages) {
     if (auto* vote = std::get_if<zab::NotificationOut>(&message)) vote->message.extension.clear();

@@ -154,4 +154,16 @@ Status write_epochs(Env& env, const std::string& directory, const Epochs& epochs
   return write_slots(**file, {epochs, old.generation + 1}, newest);
 }
 
+// The slot that counts is not touched, so a torn write loses nothing.
+Status test_epoch_file(Env& env, const std::string& directory) {
+  const std::string path = path_in(directory);
+  auto file = env.open(path, Env::Open::existing);
+  if (!file.ok()) return file.fault();
+  const auto stored = read_slots(**file, path);
+  if (!stored.ok()) return stored.fault();
+  const size_t newest = *stored->newest();
+  const Status written = (*file)->write_at(kSlotOffsets[1 - newest], encode(*stored->slots[newest]));
+  return written.ok() ? (*file)->sync_data() : written;
+}
+
 }  // namespace paddock::store

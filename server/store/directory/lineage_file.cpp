@@ -94,6 +94,21 @@ Status write_lineage_slot(Env& env, const std::string& directory, size_t index, 
   return (*file)->sync_data();
 }
 
+// Keeps the slot of `kept_epoch`. What can be read is durable, because startup rewrites the file.
+Status store_lineage(Env& env, const std::string& directory, uint32_t kept_epoch, uint32_t epoch,
+                     const std::string& lineage) {
+  if (lineage.size() > kLineageSlotBytes - kLineageHeadBytes - kLineageSumBytes)
+    return make_fault("{}/{}: the file is too large ({} bytes)", directory, kHistory, lineage.size());
+  const auto slots = read_lineage_slots(env, directory);
+  if (!slots.ok()) return slots.fault();
+  const auto found = slot_of(*slots, epoch);
+  if (epoch != kept_epoch && found && (*slots)[*found]->lineage == lineage) return ok_status();
+  uint64_t generation = 0;
+  for (const auto& slot : *slots) generation = std::max(generation, slot ? slot->generation : 0);
+  const size_t kept = slot_of(*slots, kept_epoch).value_or(1);
+  return write_lineage_slot(env, directory, 1 - kept, encode_lineage_slot({epoch, generation + 1, lineage}));
+}
+
 }  // namespace
 
 Result<std::string> read_lineage(Env& env, const std::string& directory, uint32_t current_epoch) {
@@ -105,17 +120,15 @@ Result<std::string> read_lineage(Env& env, const std::string& directory, uint32_
 
 Status note_lineage(Env& env, const std::string& directory, const WriteEpochs& epochs) {
   if (epochs.lineage.empty()) return ok_status();
-  if (epochs.lineage.size() > kLineageSlotBytes - kLineageHeadBytes - kLineageSumBytes)
-    return make_fault("{}/{}: the file is too large ({} bytes)", directory, kHistory, epochs.lineage.size());
-  const auto epoch = noted_epoch(env, directory);
-  if (!epoch.ok()) return epoch.fault();
-  const auto slots = read_lineage_slots(env, directory);
-  if (!slots.ok()) return slots.fault();
-  uint64_t generation = 0;
-  for (const auto& slot : *slots) generation = std::max(generation, slot ? slot->generation : 0);
-  const size_t kept = slot_of(*slots, *epoch).value_or(1);
-  return write_lineage_slot(env, directory, 1 - kept,
-                            encode_lineage_slot({epochs.epochs.current, generation + 1, epochs.lineage}));
+  const auto stored = noted_epoch(env, directory);
+  if (!stored.ok()) return stored.fault();
+  return store_lineage(env, directory, *stored, epochs.epochs.current, epochs.lineage);
+}
+
+Status note_next_lineage(Env& env, const std::string& directory, const WriteEpochs& epochs) {
+  const auto [accepted, current] = epochs.epochs;
+  if (epochs.next_lineage.empty() || accepted == current) return ok_status();
+  return store_lineage(env, directory, current, accepted, epochs.next_lineage);
 }
 
 }  // namespace paddock::store

@@ -17,5 +17,8 @@ namespace paddock::store {
 Result<std::string> read_lineage(Env& env, const std::string& directory, uint32_t current_epoch);
 // To be called before the epochs are written; durable when it returns. Nothing is done without a lineage.
 Status note_lineage(Env& env, const std::string& directory, const WriteEpochs& epochs);
+// Stores `next_lineage` for the accepted epoch, so that note_lineage() finds it when that epoch is entered.
+// It does not read the epochs, and may run while they are written. Requires: the current epoch is unchanged.
+Status note_next_lineage(Env& env, const std::string& directory, const WriteEpochs& epochs);
 
 }  // namespace paddock::store

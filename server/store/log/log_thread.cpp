@@ -19,10 +19,18 @@ constexpr size_t kGroupBytes = 4 << 20;
 constexpr std::chrono::milliseconds kCheckpointPatience{500};
 constexpr std::chrono::milliseconds kCheckpointPoll{2};
 
+// If no thread can be started, the caller of get() does the work.
+constexpr std::launch kConcurrently = std::launch::async | std::launch::deferred;
+
 using Moment = std::chrono::steady_clock::time_point;
 
 int64_t microseconds_between(Moment start, Moment end) {
   return std::chrono::duration_cast<std::chrono::microseconds>(end - start).count();
+}
+
+bool is_disk_test(const LogWork& work) {
+  const auto* const write = std::get_if<WriteEpochs>(&work);
+  return write != nullptr && write->is_disk_test;
 }
 
 }  // namespace
@@ -63,6 +71,8 @@ void LogThread::submit(std::vector<LogWork> work, CommitPoint commit, bool may_w
       work_off(work, wanted_);
       return;
     }
+    if (!disk_test_.valid() && std::ranges::any_of(work, is_disk_test))
+      disk_test_ = std::async(kConcurrently, [this] { return test_disk(); });
     if (pending_.empty()) {
       pending_since_ = std::chrono::steady_clock::now();
       pending_ = std::move(work);
@@ -123,6 +133,7 @@ void LogThread::run_task(const Task& task, const Notes& notes) {
 }
 
 Status LogThread::update_metadata(const std::function<Status()>& write) const {
+  const std::lock_guard guard(metadata_mutex_);
   return options_.metadata != nullptr ? options_.metadata->update(write) : write();
 }
 
@@ -347,12 +358,24 @@ Status LogThread::carry_out(const Truncate& truncate) {
 }
 
 Status LogThread::carry_out(const WriteEpochs& epochs) {
-  return update_metadata([&] { return write_epoch_files(epochs); });
+  if (!epochs.is_disk_test) return update_metadata([&] { return write_epoch_files(epochs); });
+  std::unique_lock lock(mutex_);
+  std::future<Status> begun = std::move(disk_test_);
+  lock.unlock();
+  return begun.valid() ? begun.get() : test_disk();
+}
+
+Status LogThread::test_disk() const {
+  if (fatal_.met()) return ok_status();
+  return update_metadata([this] { return test_epoch_file(env_, options_.directories.data); });
 }
 
 Status LogThread::write_epoch_files(const WriteEpochs& epochs) {
   if (Status done = note_lineage(env_, options_.directories.data, epochs); !done.ok()) return done;
+  auto next_lineage = std::async(epochs.next_lineage.empty() ? std::launch::deferred : kConcurrently,
+                                 [&] { return note_next_lineage(env_, options_.directories.data, epochs); });
   if (Status done = write_epochs(env_, options_.directories.data, epochs.epochs); !done.ok()) return done;
+  if (Status done = next_lineage.get(); !done.ok()) return done;
   // If it was a copy, what its original has acknowledged is here now.
   if (Status done = epochs.enters ? note_place(env_, options_.directories.data) : ok_status(); !done.ok())
     return done;

@@ -3,7 +3,7 @@
 //
 // Invariants
 // 1. Work is done in the order of submit(); persisted(seq) is told only when seq and all before it are
-//    durable.
+//    durable. Only a disk test, which changes nothing, begins at once on a thread of its own.
 // 2. The log is touched by one thread at a time: this one, or a submit() or admit_snapshot() that holds
 //    the mutex while it has no work.
 // 3. A segment goes only when a checkpoint point at or above its end has been noted durably, and another
@@ -19,6 +19,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <functional>
+#include <future>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -125,6 +126,7 @@ class LogThread {
   Status make_room();
   Status update_metadata(const std::function<Status()>& write) const;
   Status write_epoch_files(const WriteEpochs& epochs);
+  Status test_disk() const;
   void run_task(const Task& task, const Notes& notes);
   void note_filled(const Base& base);
   bool write_group(Notes notes);
@@ -142,6 +144,8 @@ class LogThread {
   const LogPins& pins_;
   const Hooks hooks_;
   Fatal& fatal_;
+
+  mutable std::mutex metadata_mutex_;  // held in update_metadata()
 
   // The log's: see invariant 2.
   Base base_;
@@ -174,6 +178,7 @@ class LogThread {
   LogView view_;
   const Task* task_ = nullptr;
   bool stopping_ = false;
+  std::future<Status> disk_test_;  // at most one runs ahead, so a hung disk collects no threads
 
   std::atomic<uint64_t> tail_bytes_ = 0;
   std::atomic<uint64_t> disk_bytes_ = 0;

@@ -52,7 +52,7 @@ void LeaderDiscovery::choose_epoch() {
   if (epoch_ > kLastEpoch) return end_.set(Reason::no_epoch_left);
   last_progress_ = context_.now;
   log_.identity.lead_epoch(epoch_);
-  log_.outbox.hold(log_.disk.accept_epoch(epoch_), EpochPromise{epoch_});
+  log_.outbox.hold(log_.accept_epoch(epoch_), EpochPromise{epoch_});
 }
 
 // --- Collecting promises

@@ -31,7 +31,7 @@ void LearnerDiscovery::take_leader_info(ServerId leader, const QuorumPacket& pac
   epoch_ = epoch;
   was_accepted_ = epoch == epochs.accepted;
   may_count_ = !was_accepted_ && !is_recovering_ && !(summary && summary->established_epoch == epoch);
-  const DiskSeq after = was_accepted_ || is_recovering_ ? log_.disk.durable() : log_.disk.accept_epoch(epoch);
+  const DiskSeq after = was_accepted_ || is_recovering_ ? log_.disk.durable() : log_.accept_epoch(epoch);
   log_.outbox.hold(after, EpochPromise{epoch});
 }
 

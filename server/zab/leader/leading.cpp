@@ -98,11 +98,8 @@ void Leading::begin_synchronization() {
   synchronizer_.emplace(
       Synchronizer::Parts{context_, log_.memory, log_.identity, parts_.out, parts_.counters, learners_},
       epoch, std::move(complete_epochs));
-  std::vector<Progress*> waiting;
-  learners_.for_each([&](Progress& learner) {
-    if (learner.stage() == Progress::Stage::promised) waiting.push_back(&learner);
-  });
-  for (Progress* learner : waiting) synchronize(*learner);
+  const auto has_promised = [](const Progress& each) { return each.stage() == Progress::Stage::promised; };
+  for (Progress* learner : learners_.select(has_promised)) synchronize(*learner);
 }
 
 void Leading::synchronize(Progress& learner) {
@@ -185,7 +182,7 @@ bool Leading::has_free_counter() const {
 }
 
 bool Leading::is_active() const {
-  return broadcast_ && !end_.is_set() && !transfer_.is_wanted() && !broadcast_->next_leader() &&
+  return broadcast_ && !end_.is_set() && !transfer_.stops_proposals() && !broadcast_->next_leader() &&
          has_free_counter();
 }
 
@@ -224,7 +221,8 @@ void Leading::transfer_leadership() {
 }
 
 bool Leading::transfer_leadership_to(ServerId successor, Instant asked_at) {
-  if (!is_active() || !transfer_.request_to(successor, asked_at, request_reason())) return false;
+  if (!is_active() || transfer_.is_wanted()) return false;
+  if (!transfer_.request_to(successor, asked_at, request_reason())) return false;
   placement_.note_requested_transfer(successor);
   return true;
 }
@@ -263,15 +261,8 @@ bool Leading::accept(Progress& learner, const QuorumPacket& packet) {
       if (!learner.is_active()) return true;
       if (packet.data.is_null() || !learner.pings.note_answer(context_.now)) return false;
       broadcast_->note_ping_answered(learner);
-      confirm(watch_.confirmed_at());
-      [[fallthrough]];
-    case PacketType::request:
-    case PacketType::revalidate:
-    case PacketType::ask_load:
-    case PacketType::tell_load:
-    case PacketType::condition:
-      if (learner.is_active()) learners_.pass_to_replica(learner, packet);
-      return learner.is_active();
+      confirm(learners_.quorum_answered_at());
+      return learners_.pass_to_replica(learner, packet);
     case PacketType::leave:
       return drain_check_.take_leave(learner, packet);
     case PacketType::priority:
@@ -279,9 +270,9 @@ bool Leading::accept(Progress& learner, const QuorumPacket& packet) {
         successor_check_.take_report(learner, *report);
         placement_.take_report(learner, std::move(*report));
       }
-      [[fallthrough]];
+      return learner.is_active();
     default:
-      return learner.is_active();  // ignored, as in Apache ZooKeeper
+      return learners_.pass_to_replica(learner, packet);
   }
 }
 
@@ -335,7 +326,6 @@ void Leading::reconfigured() {
 // --- Time and the quorum
 
 void Leading::tick() {
-  successor_check_.tick();
   discovery_.tick();
   const Instant next = context_.now.plus_ms(context_.limits.heartbeat_ms);
   if (transfer_.has_named_successor()) {
@@ -362,9 +352,10 @@ void Leading::heartbeat() {
   const int64_t disk_wait_ms = log_.disk.wait_ms(context_.now);
   if (broadcast_ && disk_wait_ms > context_.limits.sync_ms)
     transfer_.note_hung_disk(broadcast_->outstanding() > 0 || !has_free_counter());
-  confirm(watch_.confirmed_at());
+  confirm(learners_.quorum_answered_at());
   drain_check_.answer_learners();
-  if (may_propose()) placement_.tick(disk_wait_ms);
+  successor_check_.tick();
+  if (may_propose() && !transfer_.is_wanted()) placement_.tick(disk_wait_ms);
   learners_.for_each([this](Progress& learner) {
     if (learner.stage() >= Progress::Stage::sync_sent) learners_.ping(learner, last_proposed());
   });
@@ -373,7 +364,6 @@ void Leading::heartbeat() {
 std::optional<Instant> Leading::wake_at() const {
   if (context_.is_standalone()) return std::nullopt;
   return std::min({next_heartbeat_, transfer_.deadline().value_or(next_heartbeat_),
-                   successor_check_.wake_at().value_or(next_heartbeat_),
                    discovery_.wake_at().value_or(next_heartbeat_)});
 }
 
@@ -384,15 +374,15 @@ void Leading::confirm(Instant at) {
 }
 
 void Leading::check_quorum() {
-  if (transfer_.has_named_successor()) return transfer_.await_departures(watch_.has_quorum());
+  if (transfer_.has_named_successor()) return transfer_.await_departures(learners_.has_quorum());
   if (!broadcast_) return;
   // Invariant 4.
-  const bool leads_alone = parts_.oracle.grants(context_.now) && watch_.followers().empty();
+  const bool leads_alone = parts_.oracle.grants(context_.now) && learners_.followers().empty();
   if (leads_alone != configs_.sole().has_value()) {
     configs_.rely_on(leads_alone ? std::optional(context_.self()) : std::nullopt);
     broadcast_->reconfigured();
   }
-  if (watch_.has_quorum()) return;
+  if (learners_.has_quorum()) return;
   end_.set(broadcast_->next_leader() ? Reason::replaced_by_reconfig : Reason::quorum_lost);
 }
 

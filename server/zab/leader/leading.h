@@ -22,7 +22,6 @@
 #include "server/zab/discovery/leader_discovery.h"
 #include "server/zab/leader/drain_check.h"
 #include "server/zab/leader/leadership_transfer.h"
-#include "server/zab/leader/quorum_watch.h"
 #include "server/zab/link_failures.h"
 #include "server/zab/membership/oracle.h"
 #include "server/zab/priority/leader_placement.h"
@@ -82,7 +81,6 @@ class Leading {
   Synchronizer* synchronizer() { return synchronizer_ ? &*synchronizer_ : nullptr; }
   DrainCheck& drain_check() { return drain_check_; }
   const DrainCheck& drain_check() const { return drain_check_; }
-  const QuorumWatch& quorum_watch() const { return watch_; }
   // Null outside the broadcast phase.
   const LeaderBroadcast* broadcast() const { return broadcast_ ? &*broadcast_ : nullptr; }
 
@@ -109,7 +107,7 @@ class Leading {
   void activate(Progress& learner);
   // Broadcast
   bool has_free_counter() const;
-  // The epoch is established, and neither it nor the role is about to end.
+  // The epoch is established, has a free counter, and no transfer has stopped proposals.
   bool is_active() const;
   Reason request_reason() const {
     return context_.is_state_suspect ? Reason::tree_suspect : Reason::transfer_requested;
@@ -129,7 +127,6 @@ class Leading {
   LocalLog& log_ = parts_.log;
   RoleEnd end_;
   Learners learners_;
-  QuorumWatch watch_{context_, learners_};
   SuccessorCheck successor_check_{context_, log_.memory, learners_};
   LeadershipTransfer transfer_{context_, parts_.out, learners_, successor_check_, end_};
   DrainCheck drain_check_{context_, log_.disk, learners_};

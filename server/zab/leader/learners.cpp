@@ -44,12 +44,8 @@ void Learners::close(Progress& learner, std::string reason) {
   remove(learner);
 }
 
-void Learners::close_if(const std::function<bool(const Progress&)>& matches) {
-  std::vector<Progress*> found;
-  for (auto& [link, learner] : learners_) {
-    if (matches(learner)) found.push_back(&learner);
-  }
-  for (Progress* learner : found) close(*learner);
+void Learners::close_if(const Filter& matches) {
+  for (Progress* learner : select(matches)) close(*learner);
 }
 
 void Learners::close_timed_out() {
@@ -105,7 +101,15 @@ Progress* Learners::of_server(ServerId server) {
   return nullptr;
 }
 
-std::set<ServerId> Learners::servers(const std::function<bool(const Progress&)>& matches) const {
+std::vector<Progress*> Learners::select(const Filter& matches) {
+  std::vector<Progress*> found;
+  for (auto& [link, learner] : learners_) {
+    if (matches(learner)) found.push_back(&learner);
+  }
+  return found;
+}
+
+std::set<ServerId> Learners::servers(const Filter& matches) const {
   std::set<ServerId> found;
   for (const auto& [link, learner] : learners_) {
     if (matches(learner)) found.insert(learner.server());
@@ -135,6 +139,51 @@ void Learners::report(EngineMetrics& metrics) const {
     if (learner.is_observer())
       metrics.observers.push_back({link, learner.server(), learner.queue.size(), learner.queue.bytes()});
   }
+}
+
+// --- The quorum
+
+std::set<ServerId> Learners::followers() const {
+  return servers([this](const Progress& each) {
+    return each.is_active_voter() && context_.now <= each.heard_at().plus_ms(context_.limits.sync_ms);
+  });
+}
+
+// If followers may leave before syncLimit, the leader gives up as early (rule "silent machines").
+bool Learners::has_quorum() const {
+  std::set<ServerId> following = followers();
+  following.insert(context_.self());
+  if (all_use_confirmation()) {
+    for_each([&](const Progress& each) {
+      if (each.is_voter() && each.is_unreachable()) following.erase(each.server());
+    });
+  }
+  return context_.configs.is_quorum(following);
+}
+
+// A server that has just become an observer may not know it yet, but could not vote once it does.
+bool Learners::has_synced_quorum(const Membership& membership) const {
+  std::set<ServerId> synced = servers([this](const Progress& each) {
+    return each.is_active() && !each.is_observer() &&
+           !context_.configs.committed().is_observer(each.server());
+  });
+  synced.insert(context_.self());
+  return context_.configs.is_quorum_of(membership, synced);
+}
+
+Instant Learners::quorum_answered_at() const {
+  std::vector<std::pair<Instant, ServerId>> answers;
+  for_each([&](const Progress& each) {
+    if (each.is_active_voter()) answers.emplace_back(each.pings.confirmed_at(), each.server());
+  });
+  std::ranges::sort(answers, std::greater());
+  std::set<ServerId> following{context_.self()};
+  if (context_.configs.is_quorum(following)) return context_.now;
+  for (const auto& [at, server] : answers) {
+    following.insert(server);
+    if (context_.configs.is_quorum(following)) return at;
+  }
+  return {};
 }
 
 // --- Packets
@@ -199,12 +248,17 @@ void Learners::activate(Progress& learner) {
   for (SendQueue::Item& item : learner.queue.take()) send(learner, std::move(item.packet));
 }
 
-void Learners::pass_to_replica(const Progress& learner, const QuorumPacket& packet) {
+bool Learners::pass_to_replica(const Progress& learner, const QuorumPacket& packet) {
+  using enum PacketType;
+  constexpr std::array kTypes{ping, request, revalidate, ask_load, tell_load, condition};
+  const auto type = static_cast<PacketType>(packet.type);
+  if (!learner.is_active() || std::ranges::count(kTypes, type) == 0) return learner.is_active();
   const PeerFeatures& features = learner.features();
-  out_.emit(FromLearner{learner.link(), learner.server(), static_cast<PacketType>(packet.type),
-                        Zxid{packet.zxid}, request_pool_.copy(packet.data.view()),
+  out_.emit(FromLearner{learner.link(), learner.server(), type, Zxid{packet.zxid},
+                        request_pool_.copy(packet.data.view()),
                         request_pool_.copy(jute::encoded(packet.authinfo)), features.is_paddock,
                         features.confirmation ? std::optional(learner.pings.confirmed_at()) : std::nullopt});
+  return true;
 }
 
 }  // namespace paddock::zab

@@ -33,6 +33,8 @@ struct JoinRequest {
 
 class Learners {
  public:
+  using Filter = std::function<bool(const Progress&)>;
+
   // `leader` has the features of these learners' leader. `on_removed` is called for each link that ends.
   Learners(const Context& context, Outgoing& out, const QuorumConfirmation& confirmation,
            const PeerFeatures& leader, std::function<void(const Progress&)> on_removed = {})
@@ -50,7 +52,7 @@ class Learners {
   void note_disconnected(Progress& learner);
   // A `reason` is logged as an error.
   void close(Progress& learner, std::string reason = {});
-  void close_if(const std::function<bool(const Progress&)>& matches);
+  void close_if(const Filter& matches);
   void close_all() {
     close_if([](const Progress&) { return true; });
   }
@@ -67,13 +69,22 @@ class Learners {
   void for_each(Visit&& visit) const {
     for (const auto& [link, learner] : learners_) visit(learner);
   }
-  // The servers of the links that match.
-  std::set<ServerId> servers(const std::function<bool(const Progress&)>& matches) const;
+  std::vector<Progress*> select(const Filter& matches);
+  std::set<ServerId> servers(const Filter& matches) const;
   // Whether this server, and each learner that has joined, has PeerFeatures::confirmation.
   bool all_use_confirmation() const;
   std::optional<Instant> confirmed_at() const { return confirmation_.last(); }
   std::vector<LinkId> paddock_links() const;  // that are serving
   void report(EngineMetrics& metrics) const;
+
+  // --- Whether a quorum still follows this leader (rule "leaders need a quorum")
+  // The active voters that were heard within syncLimit.
+  std::set<ServerId> followers() const;
+  bool has_quorum() const;
+  // This server and its active followers are a quorum of `membership`.
+  bool has_synced_quorum(const Membership& membership) const;
+  // The last time at which a quorum is known to have followed, or 0 (quorum_confirmation.h).
+  Instant quorum_answered_at() const;
 
   // --- Packets
   void send(const Progress& learner, Bytes packet) { out_.send(learner.link(), std::move(packet)); }
@@ -90,7 +101,8 @@ class Learners {
   // Trims long queues, and closes the links whose queue still exceeds the limit. Requires: every commit up to
   // `committed` has been broadcast, and no for_each() is running.
   void limit_queues(Zxid committed);
-  void pass_to_replica(const Progress& learner, const QuorumPacket& packet);
+  // Ignores an unknown type, as Apache ZooKeeper does. Returns false if the learner is not active yet.
+  [[nodiscard]] bool pass_to_replica(const Progress& learner, const QuorumPacket& packet);
 
  private:
   std::string describe_problem(const Progress& learner) const;

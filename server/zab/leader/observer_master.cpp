@@ -58,19 +58,11 @@ bool ObserverMaster::accept(Progress& observer, const QuorumPacket& packet) {
       }
       return zxid.counter() == 0;  // also the ACK of UPTODATE
     case PacketType::ping:
-      if (!observer.is_active() || packet.data.is_null()) return !observer.is_active();
-      [[fallthrough]];
-    case PacketType::request:
-    case PacketType::revalidate:
-    case PacketType::ask_load:
-    case PacketType::tell_load:
-    case PacketType::condition:
-      if (observer.is_active()) learners_.pass_to_replica(observer, packet);
-      return observer.is_active();
+      return !observer.is_active() || (!packet.data.is_null() && learners_.pass_to_replica(observer, packet));
     case PacketType::follower_info:
       return false;  // a voter must join the leader
     default:
-      return observer.is_active();  // ignored, as in Apache ZooKeeper
+      return learners_.pass_to_replica(observer, packet);
   }
 }
 
@@ -87,15 +79,10 @@ bool ObserverMaster::take_observer_info(Progress& observer, const QuorumPacket& 
   return true;
 }
 
-// Extra entries of an earlier epoch were never committed, so only those of this epoch make an observer wait.
 bool ObserverMaster::take_ack_epoch(Progress& observer, Zxid position) {
   if (observer.stage() != Progress::Stage::invited || position.epoch() > epoch_) return false;
   observer.promise(position);
-  if (position.epoch() == epoch_ && position > memory_.last_committed()) {
-    has_waiting_ = true;
-  } else {
-    synchronizer_.begin(observer);
-  }
+  synchronize_waiting();
   return true;
 }
 
@@ -123,20 +110,16 @@ void ObserverMaster::committed(Zxid zxid, const Bytes& txn, std::optional<Server
     learners_.broadcast(observer, zxid, packet);
   });
   learners_.limit_queues(memory_.last_committed());
-  if (std::exchange(has_waiting_, false)) synchronize_waiting();
+  synchronize_waiting();
 }
 
+// Extra entries of an earlier epoch were never committed, so only those of this epoch make an observer wait.
 void ObserverMaster::synchronize_waiting() {
-  std::vector<Progress*> caught_up;
-  learners_.for_each([&](Progress& observer) {
-    if (observer.stage() != Progress::Stage::promised) return;
-    if (observer.position() > memory_.last_committed()) {
-      has_waiting_ = true;
-    } else {
-      caught_up.push_back(&observer);
-    }
-  });
-  for (Progress* observer : caught_up) synchronizer_.begin(*observer);
+  const auto is_due = [this](const Progress& each) {
+    return each.stage() == Progress::Stage::promised &&
+           (each.position().epoch() < epoch_ || each.position() <= memory_.last_committed());
+  };
+  for (Progress* observer : learners_.select(is_due)) synchronizer_.begin(*observer);
 }
 
 }  // namespace paddock::zab

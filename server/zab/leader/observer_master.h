@@ -64,7 +64,6 @@ class ObserverMaster {
   Learners learners_;
   Synchronizer synchronizer_;
   Instant next_heartbeat_;    // a timer of the broadcast phase
-  bool has_waiting_ = false;  // an observer may be waiting by invariant 2
   std::deque<LinkId> syncs_;  // that are outstanding, oldest first
 };
 

@@ -10,21 +10,13 @@ constexpr int64_t kValidMs = 2000;
 
 }  // namespace
 
-bool SuccessorCheck::may_lead(const Progress& learner) const {
-  return learner.is_active_voter() && learner.features().is_paddock &&
-         context_.configs.may_lead(learner.server());
-}
-
 bool SuccessorCheck::passes(const Progress& follower, Instant since) {
-  if (!may_lead(follower)) return false;
   const Instant now = context_.now;
   if (!checks_.contains(follower.link()) || checks_[follower.link()].began < since) {
     checks_.erase(follower.link());
     poll(follower);  // cancels an earlier test
     checks_[follower.link()] = {now, round_ + 1, {}, {}, {}, {}};
     poll(follower);
-    poll_ms_ = 1;
-    next_poll_ = now.plus_ms(poll_ms_);
   }
   Check& check = checks_[follower.link()];
   check.expires_at = check.tested_at.value_or(now).plus_ms(kValidMs);
@@ -38,9 +30,8 @@ bool SuccessorCheck::passes(const Progress& follower, Instant since) {
 
 int64_t SuccessorCheck::test_ms(const Progress& follower) const {
   const auto found = checks_.find(follower.link());
-  return found == checks_.end()
-             ? 0
-             : found->second.tested_at.value_or(context_.now).ms() - found->second.began.ms();
+  if (found == checks_.end()) return 0;
+  return found->second.tested_at.value_or(context_.now).ms() - found->second.began.ms();
 }
 
 void SuccessorCheck::take_report(const Progress& learner, const quorum::PriorityReport& report) {
@@ -49,12 +40,9 @@ void SuccessorCheck::take_report(const Progress& learner, const quorum::Priority
   if (report.has_tested_disk && report.round >= found->second.round) found->second.tested_at = context_.now;
 }
 
-int64_t SuccessorCheck::announce(const quorum::PriorityNotice& notice) {
-  quorum::PriorityNotice numbered = notice;
-  numbered.round = ++round_;
-  learners_.for_each([&](const Progress& learner) {
-    if (learner.features().is_paddock && learner.is_active()) send(learner, numbered);
-  });
+int64_t SuccessorCheck::announce(quorum::PriorityNotice notice) {
+  notice.round = ++round_;
+  for (const LinkId link : learners_.paddock_links()) send(*learners_.find(link), notice);
   return round_;
 }
 
@@ -67,19 +55,14 @@ void SuccessorCheck::send(const Progress& learner, quorum::PriorityNotice notice
                  encode_packet(PacketType::priority, Zxid{}, quorum::encode_priority_notice(notice)));
 }
 
-// A follower reports the result of its test only when it is asked again. The interval grows with the wait.
+// Up to release 0.3.0, a follower reports the result of its test only when it is asked again.
 void SuccessorCheck::tick() {
   std::erase_if(checks_, [this](const auto& entry) {
     const Progress* const learner = learners_.find(entry.first);
     return learner == nullptr || !learner->is_active() || context_.now > entry.second.expires_at;
   });
-  if (!next_poll_ || context_.now < *next_poll_) return;
-  next_poll_.reset();
-  poll_ms_ = std::min(poll_ms_ + poll_ms_ / 4 + 1, context_.limits.heartbeat_ms);
   for (const auto& [link, check] : checks_) {
-    if (check.tested_at) continue;
-    poll(*learners_.find(link));
-    next_poll_ = context_.now.plus_ms(poll_ms_);
+    if (!check.tested_at) poll(*learners_.find(link));
   }
 }
 

@@ -20,20 +20,17 @@ class SuccessorCheck {
   SuccessorCheck(const Context& context, const MemoryLog& memory, Learners& learners)
       : context_(context), memory_(memory), learners_(learners) {}
 
-  // It is an active Paddock voter with the weight to lead.
-  bool may_lead(const Progress& learner) const;
   // Whether the follower has passed a check that began at `since` or later. This starts one if necessary, so
-  // call it again until it returns true.
+  // call it again until it returns true. Requires: it is an active Paddock voter.
   bool passes(const Progress& follower, Instant since);
-  // How long the follower's last disk test has taken, or is taking.
+  // How long its disk test has taken, or is taking.
   int64_t test_ms(const Progress& follower) const;
 
   void take_report(const Progress& learner, const quorum::PriorityReport& report);
   // Sends the notice to every active Paddock learner. Returns its round.
-  int64_t announce(const quorum::PriorityNotice& notice);
-  // The timer runs in the broadcast phase, while a disk test is pending.
+  int64_t announce(quorum::PriorityNotice notice);
+  // Call it once per heartbeat.
   void tick();
-  std::optional<Instant> wake_at() const { return next_poll_; }
 
  private:
   struct Check {
@@ -54,8 +51,6 @@ class SuccessorCheck {
   Learners& learners_;
   std::map<LinkId, Check> checks_;
   int64_t round_ = 0;
-  int64_t poll_ms_ = 0;
-  std::optional<Instant> next_poll_;
 };
 
 }  // namespace paddock::zab

@@ -70,10 +70,6 @@ void LeaderLink::read_features(const QuorumPacket& packet) {
   features_ = features_.common_with(parts_.context.features);
 }
 
-void LeaderLink::note_established() {
-  if (!established_at_) established_at_ = parts_.context.now;
-}
-
 // An established link that ends without a known cause has not failed, because leaders come and go.
 void LeaderLink::close() {
   using Severity = Transition::Severity;

@@ -40,7 +40,7 @@ class LeaderLink {
   // LEADERINFO or UPTODATE.
   void read_features(const QuorumPacket& packet);
   // This server begins to serve.
-  void note_established();
+  void note_established() { established_at_ = parts_.context.now; }
 
   // An urgent packet may overtake requests, but only on an established link to a Paddock server.
   void send(Bytes packet, bool is_urgent = false) const {

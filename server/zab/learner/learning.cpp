@@ -139,6 +139,7 @@ void Learning::advance() {
   if (end_.is_set()) return;
   if (stage_ == Stage::serving)
     parts_.counters.follower_commits += broadcast_.commit_announced(confirmed_at_);
+  priority_reporter_.advance();
   if (stage_ == Stage::syncing) sync_->advance();
 }
 

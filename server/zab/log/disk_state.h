@@ -111,12 +111,15 @@ class DiskState {
   DiskSeq write_barrier() { return submit(store::Fence{}); }
 
   // --- The epochs. `lineage` is encoded.
-  DiskSeq accept_epoch(uint32_t epoch) { return write_epochs({epoch, submitted_epochs_.current}); }
+  DiskSeq accept_epoch(uint32_t epoch, const std::string& lineage = {}) {
+    return write_epochs({.seq = {}, .epochs = {epoch, submitted_epochs_.current}, .next_lineage = lineage});
+  }
   // `epoch` may already be the current one, as in a copied directory, which is no copy afterwards.
   DiskSeq enter_epoch(uint32_t epoch, std::string lineage) {
-    return write_epochs({std::max(submitted_epochs_.accepted, epoch), epoch}, std::move(lineage), true);
+    return write_epochs({{}, {std::max(submitted_epochs_.accepted, epoch), epoch}, std::move(lineage), true});
   }
-  DiskSeq write_lineage(std::string lineage) { return write_epochs(submitted_epochs_, std::move(lineage)); }
+  DiskSeq write_lineage(const std::string& lineage) { return write_epochs({{}, submitted_epochs_, lineage}); }
+  DiskSeq test() { return write_epochs({.seq = {}, .epochs = submitted_epochs_, .is_disk_test = true}); }
 
   // --- A snapshot. Appends between its begin and its end follow the snapshot, not the current log.
   void begin_snapshot(Zxid base) {
@@ -157,12 +160,13 @@ class DiskState {
     work_.push_back(std::move(work));
     return submitted_;
   }
-  DiskSeq write_epochs(store::Epochs epochs, std::string lineage = {}, bool enters = false) {
+  DiskSeq write_epochs(store::WriteEpochs write) {
+    const store::Epochs epochs = write.epochs;
     const store::Epochs last = std::exchange(submitted_epochs_, epochs);
     PADDOCK_CHECK(epochs.accepted >= last.accepted && epochs.current >= last.current,
                   "epochs {}/{} written after {}/{}", epochs.accepted, epochs.current, last.accepted,
                   last.current);
-    writes_.emplace_back(submit(store::WriteEpochs{{}, epochs, std::move(lineage), enters}), epochs);
+    writes_.emplace_back(submit(std::move(write)), epochs);
     return submitted_;
   }
 

@@ -42,7 +42,10 @@ class LocalLog {
     memory.commit_to(zxid, out_);
     configs_.commit_to(memory.last_committed());
   }
-  // Stores the epoch as the current one, with identity.next_lineage().
+  // Both store the epoch with identity.next_lineage(): as the accepted one, and as the current one.
+  DiskSeq accept_epoch(uint32_t epoch) {
+    return disk.accept_epoch(epoch, encode_lineage(identity.next_lineage()));
+  }
   DiskSeq enter_epoch(uint32_t epoch) { return disk.enter_epoch(epoch, identity.encode_for_disk()); }
   // Finds the pending configuration again after the log was truncated or replaced.
   void rescan_configs();

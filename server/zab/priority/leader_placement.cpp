@@ -45,15 +45,6 @@ std::string unreached_text(ServerId server) {
 
 }  // namespace
 
-LeaderPlacement::LeaderPlacement(const Parts& parts)
-    : context_(parts.context),
-      priority_(parts.priority),
-      out_(parts.out),
-      learners_(parts.learners),
-      successor_check_(parts.successor_check),
-      transfer_(parts.transfer),
-      manual_until_(std::exchange(priority_.manual_until, {})) {}
-
 void LeaderPlacement::tick(int64_t disk_wait_ms) {
   std::erase_if(peers_, [this](const auto& entry) { return learners_.find(entry.first) == nullptr; });
   if (!is_in_use()) {
@@ -94,7 +85,7 @@ void LeaderPlacement::poll() {
   next_poll_ = context_.now.plus_ms(poll_ms());
   quorum::PriorityNotice notice;
   for (const auto& [id, peer] : peers_) notice.peers.insert(peer.server);
-  const int64_t round = successor_check_.announce(notice);
+  const int64_t round = parts_.successor_check.announce(notice);
   if (check_ && check_->round == 0) check_->round = round;
 }
 
@@ -116,7 +107,7 @@ void LeaderPlacement::take_report(Progress& learner, quorum::PriorityReport repo
 // A leader with a wrong tree also chooses its successor, but not on an operator's request.
 void LeaderPlacement::note_requested_transfer(ServerId successor) {
   if (is_in_use() && !context_.is_state_suspect)
-    successor_check_.announce({.kind = NoticeKind::manual, .server = successor, .peers = {}});
+    parts_.successor_check.announce({.kind = NoticeKind::manual, .server = successor, .peers = {}});
 }
 
 // --- The state of each learner
@@ -242,9 +233,9 @@ void LeaderPlacement::advance_check(LinkId chosen) {
   Peer& peer = peers_.at(chosen);
   const Progress& candidate = *learners_.find(chosen);
   std::string missing = missing_probes(peer, check.round);
-  if (!successor_check_.passes(candidate, check.began))
+  if (!parts_.successor_check.passes(candidate, check.began))
     missing = "it lags behind the leader, or its disk is slow or hangs";
-  if (missing.empty() && transfer_.request_to(peer.server, check.began, Reason::priority_transfer))
+  if (missing.empty() && parts_.transfer.request_to(peer.server, check.began, Reason::priority_transfer))
     return begin_transfer(peer);
   if (context_.now < check.began.plus_ms(kFinalCheckMs + 2 * candidate.pings.distance_ms())) return;
   check_.reset();
@@ -264,8 +255,8 @@ std::string LeaderPlacement::missing_probes(const Peer& peer, int64_t first_roun
 void LeaderPlacement::begin_transfer(Peer& peer) {
   priority_.attempts.add(peer.server, peer.report.priority, context_.now);
   ++priority_.transfers;
-  out_.report(PriorityEvent{PriorityEvent::Kind::transfer, peer.server.value, attempts_of(peer), {}});
-  successor_check_.announce(
+  parts_.out.report(PriorityEvent{PriorityEvent::Kind::transfer, peer.server.value, attempts_of(peer), {}});
+  parts_.successor_check.announce(
       {NoticeKind::transfer, 0, peer.server, attempts_of(peer), peer.report.priority, {}});
   check_.reset();
   peer.stable_since = context_.now;
@@ -295,7 +286,7 @@ void LeaderPlacement::explain(std::optional<Obstacle> obstacle) {
   if (!preferred_ || !obstacle->is_fault) blocked_since_ = context_.now;
   const bool is_overdue = context_.now > blocked_since_.plus_ms(kOverdueDelays * priority_.options.delay_ms);
   if (is_overdue && preferred_ && !preferred_->is_overdue)
-    out_.report(PriorityEvent{PriorityEvent::Kind::overdue, peer.server.value, 0, obstacle->reason});
+    parts_.out.report(PriorityEvent{PriorityEvent::Kind::overdue, peer.server.value, 0, obstacle->reason});
   preferred_ = PreferredLeader{peer.server.value, std::move(obstacle->reason), is_overdue};
 }
 

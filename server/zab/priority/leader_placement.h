@@ -17,6 +17,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "server/zab/leader/leadership_transfer.h"
 
@@ -32,7 +33,7 @@ class LeaderPlacement {
     SuccessorCheck& successor_check;
     LeadershipTransfer& transfer;
   };
-  explicit LeaderPlacement(const Parts& parts);
+  explicit LeaderPlacement(const Parts& parts) : parts_(parts) {}
 
   void take_report(Progress& learner, quorum::PriorityReport report);
   // Call it once per heartbeat while the leader may propose.
@@ -87,13 +88,11 @@ class LeaderPlacement {
   void begin_transfer(Peer& peer);
   void explain(std::optional<Obstacle> obstacle);
 
-  const Context& context_;
-  PriorityState& priority_;
-  Outgoing& out_;
-  Learners& learners_;
-  SuccessorCheck& successor_check_;
-  LeadershipTransfer& transfer_;
-  const Instant manual_until_;
+  const Parts parts_;
+  const Context& context_ = parts_.context;
+  PriorityState& priority_ = parts_.priority;
+  Learners& learners_ = parts_.learners;
+  const Instant manual_until_ = std::exchange(priority_.manual_until, {});
   std::map<LinkId, Peer> peers_;
   Instant next_poll_;
   std::optional<Instant> polls_since_;

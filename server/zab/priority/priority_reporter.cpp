@@ -20,9 +20,11 @@ void PriorityReporter::pinged() {
   priority_.expire_attempts(context_.now);
   if (!sent_ && priority_.options.priority == PriorityOptions::kDefault) return;
   if (sent_ && sent_->priority == priority_.options.priority && sent_->impairment == impairment()) return;
-  quorum::PriorityReport change;
-  change.has_apache_observers = sent_ && sent_->has_apache_observers;
-  send(std::move(change));
+  send({});
+}
+
+void PriorityReporter::advance() {
+  if (has_tested_disk() && !sent_->has_tested_disk) send({.round = round_, .heard = {}});
 }
 
 void PriorityReporter::take_notice(std::string_view data, bool has_apache_observers) {
@@ -45,16 +47,15 @@ void PriorityReporter::take_notice(std::string_view data, bool has_apache_observ
     disk_test_.reset();
   } else if (!disk_test_) {
     // An idle disk may hang unnoticed. This rewrites, unchanged, the file that a new leader writes first.
-    disk_test_ = disk_.accept_epoch(disk_.epochs().accepted);
+    disk_test_ = disk_.test();
   }
   for (const ServerId peer : notice->peers) {
     const bool is_other = peer != context_.self() && context_.configs.find(peer) != nullptr;
     if (is_other && (context_.is_voter() || context_.configs.is_voter(peer))) probe_targets_.push_back(peer);
   }
-  send({.round = notice->round,
-        .has_tested_disk = disk_test_ && disk_.durable() >= *disk_test_,
-        .has_apache_observers = has_apache_observers,
-        .heard = std::exchange(heard_, {})});
+  round_ = notice->round;
+  has_apache_observers_ = has_apache_observers;
+  send({.round = round_, .heard = std::exchange(heard_, {})});
 }
 
 void PriorityReporter::take_probe(ServerId from) {
@@ -64,6 +65,8 @@ void PriorityReporter::take_probe(ServerId from) {
 void PriorityReporter::send(quorum::PriorityReport report) {
   report.priority = priority_.options.priority;
   report.impairment = impairment();
+  report.has_tested_disk = has_tested_disk();
+  report.has_apache_observers = has_apache_observers_;
   const std::string data = quorum::encode_priority_report(report);
   link_.send(encode_packet(PacketType::priority, Zxid{}, quorum::Buffer(data)));
   sent_ = std::move(report);

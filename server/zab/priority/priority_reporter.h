@@ -29,12 +29,15 @@ class PriorityReporter {
   void pinged();
   // Answers a PriorityNotice. A malformed one is ignored.
   void take_notice(std::string_view data, bool has_apache_observers);
+  // Reports the end of a disk test. Call it after each batch of inputs.
+  void advance();
   void take_probe(ServerId from);
   // The servers to which a reachability probe is due.
   std::vector<ServerId> take_probe_targets() { return std::exchange(probe_targets_, {}); }
 
  private:
   quorum::Impairment impairment() const;
+  bool has_tested_disk() const { return disk_test_ && disk_.durable() >= *disk_test_; }
   void send(quorum::PriorityReport report);
 
   const Context& context_;
@@ -44,6 +47,8 @@ class PriorityReporter {
   const ServerId leader_;
   const Instant began_;
   std::optional<quorum::PriorityReport> sent_;
+  int64_t round_ = 0;  // of the last notice
+  bool has_apache_observers_ = false;
   std::optional<DiskSeq> disk_test_;
   std::set<ServerId> heard_;
   std::vector<ServerId> probe_targets_;

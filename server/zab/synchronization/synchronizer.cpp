@@ -38,11 +38,9 @@ bool Synchronizer::close_if_over_limit(Progress& learner) {
 }
 
 Progress* Synchronizer::find(const std::function<bool(const SyncSender&)>& matches) {
-  Progress* found = nullptr;
-  parts_.learners.for_each([&](Progress& learner) {
-    if (learner.sync() != nullptr && matches(*learner.sync())) found = &learner;
-  });
-  return found;
+  const auto found =
+      parts_.learners.select([&](const Progress& each) { return each.sync() && matches(*each.sync()); });
+  return found.empty() ? nullptr : found.back();
 }
 
 void Synchronizer::link_drained(LinkId link) {

@@ -102,6 +102,20 @@ TEST_CASE("each operation of an epoch write that fails is a fault that names the
   }
 }
 
+TEST_CASE("a power cut during a disk test leaves the epochs, and a complete one leaves them in both slots") {
+  for (uint64_t cut = 1; cut <= 3; ++cut) {
+    FaultyEnv env;
+    make_data(env);
+    REQUIRE(write_epochs(env, "/data", {1, 1}).ok());
+    REQUIRE(write_epochs(env, "/data", {2, 1}).ok());
+    const std::string content = env.content("/data/epochs");
+    env.cut_power_at(env.operations() + cut);
+    CHECK(test_epoch_file(env, "/data").ok() == (cut == 3));  // one write and one sync
+    CHECK(env.content("/data/epochs") == content);
+    for_each_crash(env, [&](FaultyEnv& crashed) { REQUIRE(read_epochs(crashed) == Epochs{2, 1}); });
+  }
+}
+
 TEST_CASE("one rotten byte never brings an older promise back; two rotten slots are refused") {
   FaultyEnv env;
   make_data(env);

@@ -256,7 +256,7 @@ TEST_CASE("a leader that is told to stop drains, closes its links and leaves the
   three.engine(3).stop();
   REQUIRE(three.run_until([&] { return three.server(3).told.find("stopped") != std::string::npos; }, 1000));
   CHECK(three.server(3).told == " serving1.0 c1.1 c1.2 stopped");
-  REQUIRE(three.run_until([&] { return three.leader() == 2 && three.converged({1, 2}); }, 1000));
+  REQUIRE(three.run_until([&] { return three.leader() == 1 && three.converged({1, 2}); }, 1000));
   CHECK(three.engine(3).status().role() == Role::looking);
 }
 
@@ -264,8 +264,8 @@ TEST_CASE("a leader that hands over follows the next one, whatever its own place
   Three three;
   three.propose(3, 2);
   three.engine(3).transfer_leadership();
-  CHECK_FALSE(three.engine(3).status().may_propose());
-  REQUIRE(three.run_until([&] { return three.leader() == 2 && three.all_converged(); }, 1000));
+  CHECK(three.engine(3).status().may_propose());
+  REQUIRE(three.run_until([&] { return three.leader() == 1 && three.all_converged(); }, 1000));
   CHECK(three.engine(3).status().role() == Role::following);
   CHECK(three.server(3).told == " serving1.0 c1.1 c1.2 stopped serving2.0");
   CHECK(three.server(1).told == " serving1.0 c1.1 c1.2 stopped serving2.0");

@@ -302,11 +302,12 @@ TEST_CASE("a drained leader names only a follower that has answered a new PING")
   CHECK(named->next_leader == 1);
 }
 
-TEST_CASE("a stopping leader resigns after half a second if its proposals do not commit") {
+TEST_CASE("a stopping leader resigns before its host gives up if no follower's disk works") {
   BackedLeader leader;
   leader->propose(Zxid::of(kEpoch, 1), Bytes("x"));
   leader->stop();
-  leader.pass(499);
+  leader.pass(3000);
+  leader.pass(1499);
   CHECK(leader->status().role() == Role::leading);
   leader.pass(1);
   CHECK(leader->status().role() == Role::looking);

@@ -10,7 +10,7 @@ constexpr int32_t kPriorityDelayMs = 2000;
 
 enum class Request { stop, drain, move, priority };
 
-// Five voters, of which server 5 leads. Server 4 is the first choice for a successor.
+// Five voters, of which server 5 leads. Server 1 is the first to pass a check.
 struct TransferEnsemble : Ensemble {
   TransferEnsemble() : Ensemble(5) {
     options.tick_ms = 2000;
@@ -45,8 +45,8 @@ struct TransferEnsemble : Ensemble {
 
 TEST_CASE("a leader that stops or is drained passes over a follower whose idle disk hangs") {
   TransferEnsemble five;
-  five.server(4).is_disk_hung = true;
-  CHECK(five.transfer(GENERATE(Request::stop, Request::drain), 50) == 3);
+  five.server(1).is_disk_hung = true;
+  CHECK(five.transfer(GENERATE(Request::stop, Request::drain), 50) == 2);
 }
 
 TEST_CASE("a chosen successor whose idle disk hangs gets no leadership, and writes continue") {
@@ -101,24 +101,24 @@ TEST_CASE("followers give up on a successor whose disk hangs after its check") {
   five.engine(5).stop();
   five.touch(5);
   REQUIRE(five.run_until([&] {
-    const EngineStatus successor = five.engine(4).status();
+    const EngineStatus successor = five.engine(1).status();
     return successor.role() == Role::leading && (hangs_in_discovery || successor.phase() != Phase::discovery);
   }));
-  five.server(4).is_disk_hung = true;
-  REQUIRE(five.run_until([&] { return five.leader() == 3; }, 3500));
-  CHECK_THAT(five.engine(1).status().election_reason(), Catch::Contains("has not begun to lead"));
+  five.server(1).is_disk_hung = true;
+  REQUIRE(five.run_until([&] { return five.leader() == 4; }, 3500));
+  CHECK_THAT(five.engine(2).status().election_reason(), Catch::Contains("has not begun to lead"));
 }
 
 TEST_CASE("a follower does not blame the successor for the time that its own disk takes") {
   TransferEnsemble five;
   five.engine(5).transfer_leadership();
   five.touch(5);
-  REQUIRE(five.run_until([&] { return five.engine(1).status().leader() == ServerId{4}; }));
-  five.server(1).is_disk_hung = true;
+  REQUIRE(five.run_until([&] { return five.engine(2).status().leader() == ServerId{1}; }));
+  five.server(2).is_disk_hung = true;
   five.run_for(8000);
-  five.server(1).is_disk_hung = false;
+  five.server(2).is_disk_hung = false;
   REQUIRE(five.run_until([&] { return five.all_converged(); }, 100));
-  CHECK(five.engine(1).status().election_reason() == "lost server 5: it has transferred its leadership");
+  CHECK(five.engine(2).status().election_reason() == "lost server 5: it has transferred its leadership");
 }
 
 TEST_CASE("an input with an earlier time does not restart the successor check") {
@@ -133,13 +133,35 @@ TEST_CASE("an input with an earlier time does not restart the successor check") 
   CHECK(leader.take_ready().empty());  // the owner takes work until there is none
 }
 
+TEST_CASE("writes continue until a follower has passed its check, and no equal one is awaited") {
+  TransferEnsemble five;
+  for (const int64_t id : {1, 2, 3, 4}) five.server(id).is_disk_hung = true;
+  CHECK(five.transfer(GENERATE(Request::stop, Request::drain), 2000) == 0);
+  CHECK(five.engine(5).status().may_propose());
+  five.server(1).is_disk_hung = false;
+  five.run_for(5);
+  CHECK_THAT(five.engine(5).status().election_reason(), Catch::Contains("server 1 takes over"));
+}
+
+TEST_CASE("a follower with a higher priority is awaited while writes continue") {
+  TransferEnsemble five;
+  five.engine(5).set_condition(PriorityOptions{20, kPriorityDelayMs});
+  five.engine(2).set_condition(PriorityOptions{10, kPriorityDelayMs});
+  five.run_for(1000);
+  five.server(2).is_disk_hung = true;
+  CHECK(five.transfer(Request::drain, 200) == 0);
+  CHECK(five.engine(5).status().may_propose());
+  five.server(2).is_disk_hung = false;
+  CHECK(five.run_until([&] { return five.leader() == 2; }, 100));
+}
+
 TEST_CASE("a leader whose followers all have slow disks still names one") {
   TransferEnsemble five;
   for (const int64_t id : {1, 2, 3, 4}) five.server(id).is_disk_hung = true;
-  CHECK(five.transfer(Request::stop, 3000) == 0);
+  CHECK(five.transfer(Request::stop, 3500) == 0);
   for (const int64_t id : {1, 2, 3, 4}) five.server(id).is_disk_hung = false;
   CHECK(five.engine(5).status().election_reason() ==
-        "this server has given up its leadership because it is stopping; server 4 takes over");
+        "this server has given up its leadership because it is stopping; server 3 takes over");
   CHECK(five.run_until([&] { return five.leader() != 0; }, 1000));
 }
 
