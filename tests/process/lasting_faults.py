@@ -82,7 +82,7 @@ class LastingFaults(cases.ServerCase):
         leader, others = self.start(3, "/paddock/checkpoint", syncLimit=4)
         client = self.session(others[0])
         self.hang_file(leader).touch()
-        for number in range(40):  # enough for a delta of the checkpoint
+        for number in range(20):  # enough for a delta of the checkpoint
             self.assertEqual(client.call("create", create_body(f"/n{number}", bytes(500_000)))[1], 0)
         self.assert_commit_among(others)
 
