@@ -26,7 +26,10 @@ class LeadershipTransfer {
       : context_(context), out_(out), learners_(learners), check_(check), end_(end) {}
 
   // --- Requests
-  void stop() { begin(Kind::urgent, Reason::stopping); }
+  void stop() {
+    begin(Kind::urgent, Reason::stopping);
+    if (is_choosing_) choose();  // without a possible successor, proposals stop at once
+  }
   // This server's disk hangs. Nothing happens unless the connected voters are a quorum without it, or, if
   // `writes_wait`, the configured ones.
   void note_hung_disk(bool writes_wait);

@@ -113,12 +113,12 @@ TEST_CASE("a follower does not blame the successor for the time that its own dis
   TransferEnsemble five;
   five.engine(5).transfer_leadership();
   five.touch(5);
-  REQUIRE(five.run_until([&] { return five.engine(2).status().leader() == ServerId{1}; }));
-  five.server(2).is_disk_hung = true;
+  REQUIRE(five.run_until([&] { return five.engine(4).status().leader() == ServerId{1}; }));
+  five.server(4).is_disk_hung = true;
   five.run_for(8000);
-  five.server(2).is_disk_hung = false;
+  five.server(4).is_disk_hung = false;
   REQUIRE(five.run_until([&] { return five.all_converged(); }, 100));
-  CHECK(five.engine(2).status().election_reason() == "lost server 5: it has transferred its leadership");
+  CHECK(five.engine(4).status().election_reason() == "lost server 5: it has transferred its leadership");
 }
 
 TEST_CASE("an input with an earlier time does not restart the successor check") {
