@@ -84,6 +84,8 @@ HeldHistory parse_hist(std::string_view server, std::string_view text) {
   held.nodes = number_of(value_of(text, "Node count"));
   held.written_ms = number_of(value_of(text, "Last written"));
   held.reason = value_of(text, "Reason");
+  held.server = number_of(value_of(text, "Server id"));
+  held.data_dir = value_of(text, "Data directory");
   return held;
 }
 

@@ -24,6 +24,8 @@ struct HeldHistory {
   int64_t written_ms = 0;  // wall clock; 0: never
   int64_t etcd_revision = 0;  // 0: there is no keyspace, or it is not known
   std::string reason;      // why it does not serve, if that is its history
+  int64_t server = 0;      // its id and its dataDir, which it reports only while it has no leader
+  std::string data_dir;
 };
 
 // The answer to `hist`.

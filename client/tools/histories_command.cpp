@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 
 #include "client/shell/backups/backup_choice.h"
 #include "client/shell/backups/flags.h"
@@ -14,6 +15,7 @@
 #include "client/tools/file_commands.h"
 #include "client/tools/held_history.h"
 #include "client/tools/history_files.h"
+#include "server/recovery/recovery_request.h"
 
 namespace paddock::client::tools {
 namespace {
@@ -177,28 +179,86 @@ std::string loss_of(const std::optional<zab::Membership>& voters, const HeldHist
       others.empty() ? " not recorded" : " servers" + others, held.last.value);
 }
 
-ExitCode go_on(Shell& shell, const Arguments& arguments) {
-  const auto bump = shell::revision_bump_of(arguments);
-  if (!bump.ok()) return shell.wrong_usage(bump.fault().message);
+ExitCode report_recovery(Shell& shell, Zxid last, int64_t revision, const std::string& text) {
+  Json report = {{"zxid", shell::hex_text(last.value)}};
+  if (revision != 0) {
+    shell.complain(fmt::format("etcd's keyspace continues at revision {}, and is compacted there", revision));
+    report["revision"] = revision;
+  }
+  shell.out().show(text, report);
+  return ExitCode::ok;
+}
+
+ExitCode recover_stopped(Shell& shell, const Arguments& arguments, int64_t bump) {
   const ServerPlace place = place_of(arguments);
+  if (Status stopped = expect_stopped(place); !stopped.ok())
+    return shell.fail(ExitCode::refused, stopped.fault().message);
   const HeldHistory held = read_held_history(place.data_dir, place.log_dir);
   const auto voters = servers_of_history(place);
   if (!voters.ok()) return shell.fail(ExitCode::refused, voters.fault().message);
   const std::string what = fmt::format("{} holds {}. {}. The ensemble will continue from this data alone",
                                        place.data_dir, account_of(held), loss_of(*voters, held));
   if (!is_agreed(shell, arguments, what)) return not_agreed(shell);
-  const auto revision = go_on_alone(place, *bump);
+  const auto revision = go_on_alone(place, bump);
   if (!revision.ok()) return shell.fail(ExitCode::refused, revision.fault().message);
-  Json report = {{"zxid", shell::hex_text(held.last.value)}};
-  if (*revision) {
-    shell.complain(
-        fmt::format("etcd's keyspace continues at revision {}, and is compacted there", **revision));
-    report["revision"] = **revision;
+  return report_recovery(
+      shell, held.last, revision->value_or(0),
+      "Start this server, and then the other servers with empty data directories: they copy its data");
+}
+
+// `offer`: the server's response to the request without a confirmation.
+ExitCode recover_running(Shell& shell, const Arguments& arguments, int64_t bump, const std::string& data_dir,
+                         const Result<recovery::Response>& offer) {
+  if (!offer.ok()) return shell.fail(ExitCode::refused, offer.fault().message);
+  const std::string what = fmt::format(
+      "Server {} holds {} nodes up to zxid 0x{:x}, last written {}. {}. The ensemble will continue from this "
+      "data alone",
+      offer->server.value, offer->nodes, offer->last.value, written_text(offer->written_ms), offer->remark);
+  if (!is_agreed(shell, arguments, what)) return not_agreed(shell);
+  const auto done = recovery::send_request(data_dir, {true, offer->last, bump});
+  if (!done.ok()) return shell.fail(ExitCode::refused, done.fault().message);
+  return report_recovery(shell, done->last, done->revision,
+                         fmt::format("Server {} continues from zxid 0x{:x}. {}", done->server.value,
+                                     done->last.value, done->remark));
+}
+
+// Without DATADIR: the one server of -s that runs on this machine. Servers often have the same path.
+ExitCode recover_local(Shell& shell, const Arguments& arguments, int64_t bump) {
+  const std::vector<HeldHistory> servers = ask_for_histories(shell);
+  std::set<std::string> directories;
+  for (const HeldHistory& held : servers) {
+    if (held.data_dir.empty()) {
+      if (!held.trouble.empty()) continue;
+      return shell.fail(ExitCode::refused,
+                        fmt::format("Nothing was changed, because {} has a leader. If it runs release 0.3.0 or "
+                                    "earlier, stop it and name its DATADIR",
+                                    held.where));
+    }
+    const auto is_running = recovery::is_server_running(held.data_dir);
+    if (!is_running.ok()) return shell.fail(ExitCode::refused, is_running.fault().message);
+    if (*is_running) directories.insert(held.data_dir);
   }
-  shell.out().show(
-      "Start this server, and then the other servers with empty data directories: they copy its data",
-      report);
-  return ExitCode::ok;
+  const std::string usage =
+      "histories continue: name DATADIR, or run it on the server's machine with only that server in -s";
+  if (directories.size() != 1) return shell.wrong_usage(usage);
+  const std::string& data_dir = *directories.begin();
+  const auto offer = recovery::send_request(data_dir, {});
+  const auto is_responder = [&](const HeldHistory& held) {
+    return held.data_dir == data_dir && held.server == offer->server.value;
+  };
+  if (offer.ok() && std::ranges::none_of(servers, is_responder)) return shell.wrong_usage(usage);
+  return recover_running(shell, arguments, bump, data_dir, offer);
+}
+
+ExitCode go_on(Shell& shell, const Arguments& arguments) {
+  const auto bump = shell::revision_bump_of(arguments);
+  if (!bump.ok()) return shell.wrong_usage(bump.fault().message);
+  if (arguments.count() < 2) return recover_local(shell, arguments, *bump);
+  const std::string& data_dir = arguments.at(1);
+  const auto is_running = recovery::is_server_running(data_dir);
+  if (!is_running.ok()) return shell.fail(ExitCode::refused, is_running.fault().message);
+  if (!*is_running) return recover_stopped(shell, arguments, *bump);
+  return recover_running(shell, arguments, *bump, data_dir, recovery::send_request(data_dir, {}));
 }
 
 ExitCode run_histories(Shell& shell, const Arguments& arguments) {
@@ -209,16 +269,16 @@ ExitCode run_histories(Shell& shell, const Arguments& arguments) {
   if (what != "aside" && what != "back" && what != "continue")
     return shell.wrong_usage(
         fmt::format("histories: expected show, aside, back or continue, not '{}'", what));
-  if (arguments.count() < 2) return shell.wrong_usage(fmt::format("histories {}: DATADIR is missing", what));
   const size_t most = what == "continue" ? 2 : 3;
   if (arguments.count() > most) {
     return shell.wrong_usage(fmt::format("histories {}: unexpected argument '{}'", what, arguments.at(most)));
   }
+  if (what == "continue") return go_on(shell, arguments);
+  if (arguments.count() < 2) return shell.wrong_usage(fmt::format("histories {}: DATADIR is missing", what));
   if (Status stopped = expect_stopped(place_of(arguments)); !stopped.ok()) {
     return shell.fail(ExitCode::refused, stopped.fault().message);
   }
-  if (what == "aside") return aside(shell, arguments);
-  return what == "back" ? back(shell, arguments) : go_on(shell, arguments);
+  return what == "aside" ? aside(shell, arguments) : back(shell, arguments);
 }
 
 }  // namespace

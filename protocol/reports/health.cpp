@@ -548,13 +548,16 @@ std::optional<Finding> check_quorum(const Reports& reports, const zab::Membershi
                    fmt::format("Start the missing voters: {}.", fmt::join(voters.not_running, ", "))};
   }
   if (!has_service) {
-    return Finding{Condition::no_leader,
-                   {},
-                   Severity::critical,
-                   "no leader",
-                   "The ensemble has no leader, so no client can write.",
-                   "An election takes less than a second. If this lasts, read the logs and check the network "
-                   "between the servers."};
+    return Finding{
+        Condition::no_leader,
+        {},
+        Severity::critical,
+        "no leader",
+        "The ensemble has no leader, so no client can write.",
+        voters.not_running.empty()
+            ? "An election takes less than a second. If this lasts, follow the reasons that the "
+              "servers give, and check the network between them."
+            : fmt::format("Start or reconnect the missing voters: {}.", fmt::join(voters.not_running, ", "))};
   }
   if (is_leader_unresponsive(reports)) return unresponsive_leader();
   if (voters.not_up.empty()) return std::nullopt;

@@ -130,6 +130,8 @@ std::string hist_text(const replica::HistoryStatus& history) {
   fmt::format_to(out, "Node count: {}\nLast written: {}\n", history.node_count, history.last_written_ms);
   fmt::format_to(out, "Voters: {}\n", fmt::join(history.voters, ","));
   if (!history.outlook.empty()) fmt::format_to(out, "Reason: {}\n", history.outlook);
+  if (!history.data_dir.empty())
+    fmt::format_to(out, "Server id: {}\nData directory: {}\n", history.server, history.data_dir);
   fmt::format_to(out, "Account: {}\n", history.account);
   return text;
 }

@@ -27,6 +27,7 @@
 #include "server/main/commands/etcd_membership.h"
 #include "server/main/commands/export_command.h"
 #include "server/main/commands/probe_command.h"
+#include "server/main/ensemble/recovery_watch.h"
 #include "server/main/history_files.h"
 #include "server/main/host.h"
 #include "server/main/memory_trimmer.h"
@@ -216,6 +217,7 @@ struct Origin {
   config::Config config;
   bool is_new_etcd_member = false;
   std::optional<EtcdMemberDir> etcd_member{};
+  bool is_confined = false;  // by an earlier run in this process
 };
 
 // Exits if the start is bound to fail. Nothing on disk has changed at that point.
@@ -258,13 +260,16 @@ struct CompletionDispatch {
   Host& host;
 };
 
-int serve(const Settings& configured, AuditLog* audit, const Origin& origin) {
+// Returns the forced recovery for which the server has stopped, or null after a shutdown.
+std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* audit, Origin& origin) {
   log_start(configured);
   boost::asio::io_context io(1);
   net::PortReservation ports(io);
   check_before_start(configured, ports, audit);
   if (configured.quorum) warn_of_changed_id(configured);
-  const Settings settings = fit_to_disk(configured);
+  Settings settings = fit_to_disk(configured);
+  settings.replica.data_dir = absolute_directory(settings.store.data_dir);
+  settings.replica.log_dir = absolute_directory(settings.store.data_log_dir);
   Host* host = nullptr;  // there is one before the first completion is worked off
   const auto completions =
       std::make_shared<net::Mailbox<Completion>>(io, io, [&host](std::vector<Completion>& all) {
@@ -294,7 +299,7 @@ int serve(const Settings& configured, AuditLog* audit, const Origin& origin) {
     const Status recorded = record_server_id(settings.store.data_dir, settings.server_id);
     if (!recorded) refuse(kBadDataDirectory, recorded.fault(), audit);
   }
-  std::optional<EtcdMemberDir> etcd_member = origin.etcd_member;
+  std::optional<EtcdMemberDir>& etcd_member = origin.etcd_member;
   if (const Status stamped = etcd_member ? etcd_member->stamp() : ok_status(); !stamped)
     refuse(kBadDataDirectory, stamped.fault(), audit);
   log_leftovers((*store)->leftovers());
@@ -337,10 +342,12 @@ int serve(const Settings& configured, AuditLog* audit, const Origin& origin) {
   MemoryTrimmer trimmer(io, replica);
   ports.release();
   auto started = loop.start();
+  RecoveryWatch recovery_watch(io, origin.command_line, settings, replica);
   // Not before: until here a signal ends the process at once, whatever the start waits for.
   boost::asio::signal_set signals(io, SIGTERM, SIGINT);
   signals.async_wait([&](const boost::system::error_code& error, int) {
     if (error) return;
+    recovery_watch.close();
     loop.drain();
     signals.async_wait([&](const boost::system::error_code& again, int) {
       if (!again) io.stop();
@@ -361,7 +368,8 @@ int serve(const Settings& configured, AuditLog* audit, const Origin& origin) {
   };
   await_hangup();
 
-  if (started && settings.confined) started = give_up_what_a_server_does_not_need();
+  if (started && settings.confined && !std::exchange(origin.is_confined, true))
+    started = give_up_what_a_server_does_not_need();
   if (!started) refuse(kUnexpected, started.fault(), audit);
   audit_own(audit, "serverStart", AuditResult::success);
   logging::info("listening", {{"port", loop.client_port()},
@@ -369,14 +377,21 @@ int serve(const Settings& configured, AuditLog* audit, const Origin& origin) {
                               {"remark", binding_text(settings, loop)}});
   net::run_polling(io, std::chrono::microseconds(settings.idle_poll_us));
 
+  recovery_watch.close();
+  if (recovery_watch.accepted()) {
+    // Signals act as during a start. Asio would leave their default actions, which process 1 does not have.
+    signals.clear();
+    hangups.clear();
+    prepare_process();
+  }
   loop.finish();
   if (const Status stamped = etcd_member ? etcd_member->stamp_at_stop() : ok_status(); !stamped)
     logging::error("configuration_not_written", {{"reason", stamped.fault().message}});
   if (history) history->stop();  // before the checkpoint, which waits for it
   store->reset();                // finishes and flushes what was handed in
   audit_own(audit, "serverStop", AuditResult::invoked);
-  logging::info("stopped");
-  return kFinished;
+  if (!recovery_watch.accepted()) logging::info("stopped");
+  return recovery_watch.accepted();
 }
 
 // Null if there is to be none.
@@ -450,9 +465,16 @@ int start(const config::CommandLine& command_line, const EtcdStart& etcd = {}) {
   log_etcd_notices(etcd);
   log_remarks(*config);
   AuditLog* const audit = open_audit_log(*config);
-  const auto settings = settings_of(*config);
+  auto settings = settings_of(*config);
   if (!settings) refuse(kBadInvocation, settings.fault(), audit);
-  return serve(*settings, audit, {command_line, *config, etcd.is_new_member, etcd.member});
+  Origin origin{command_line, *config, etcd.is_new_member, etcd.member};
+  while (const auto accepted = serve(*settings, audit, origin)) {
+    carry_out(*accepted);
+    settings = accepted->settings;
+    origin.config = accepted->config;
+    origin.is_new_etcd_member = false;
+  }
+  return kFinished;
 }
 
 int run_as_etcd(const std::vector<std::string>& arguments) {

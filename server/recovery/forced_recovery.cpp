@@ -47,11 +47,39 @@ Status commit_in_lone_epoch(const Context& context, store::OpenedStore& opened, 
   return done.ok() ? opened.wal->append_group({}, {record.zxid}, opened.noted_checkpoint) : done;
 }
 
-Status skip_epochs(store::Env& env, const std::string& directory) {
-  const auto epochs = store::read_epochs(env, directory);
-  if (!epochs.ok()) return epochs.fault();
-  if (!*epochs) return make_fault("{} holds no epochs, so it has no history", directory);
-  return store::write_epochs(env, directory, {(*epochs)->accepted + kSkippedEpochs, (*epochs)->current});
+// `is_forced`: also if there is no keyspace.
+Result<std::optional<int64_t>> begin_lone_epoch(const Context& context, const ServerPlace& place,
+                                                const std::string& name, int64_t seen, int64_t extra,
+                                                bool is_forced) {
+  const auto is_used = context.env.exists(place.data_dir + "/" + name + "/FORMAT");
+  if (!is_used.ok()) return is_used.fault();
+  if (!*is_used) return std::optional<int64_t>();
+  store::StoreOptions options;
+  options.wal = context.wal;
+  options.data_dir = place.data_dir;
+  std::error_code unknown;
+  if (!std::filesystem::equivalent(place.log_dir, place.data_dir, unknown))
+    options.data_log_dir = place.log_dir;
+  znode::State state(options_for_any_tree());
+  auto opened = store::open_store(context.env, options, state, store::OpenFor::exporting, name);
+  if (!opened.ok()) return opened.fault();
+  const auto last = apply_whole_log(opened->recovered, state);
+  if (!last.ok()) return last.fault();
+  const auto header = etcd::recovered_header(state, seen, {.extra = extra});
+  if (!header.ok()) return header.fault();
+  if (!*header && !is_forced) return std::optional<int64_t>();
+  if (*last == Zxid{} && opened->recovered.epochs.current == 0)
+    return make_fault("{} holds no data from which to continue", place.data_dir);
+
+  const uint32_t newest = std::max(opened->recovered.epochs.accepted, opened->recovered.last_logged.epoch());
+  const Zxid zxid = Zxid::of(newest + kSkippedEpochs, 1);
+  const store::Append record{
+      {},
+      zxid,
+      Bytes(*header ? header_txn(state, **header, zxid, context.now) : empty_txn(zxid, context.now))};
+  if (const Status done = commit_in_lone_epoch(context, *opened, record, *last); !done.ok())
+    return done.fault();
+  return *header ? std::optional((*header)->revision_floor) : std::nullopt;
 }
 
 }  // namespace
@@ -70,46 +98,22 @@ Status change_lineage(store::Env& env, const std::string& directory,
 
 Result<std::optional<int64_t>> raise_stored_revision(const Context& context, const ServerPlace& place,
                                                      const std::string& name, int64_t seen, int64_t extra) {
-  const auto is_used = context.env.exists(place.data_dir + "/" + name + "/FORMAT");
-  if (!is_used.ok()) return is_used.fault();
-  if (!*is_used) return std::optional<int64_t>();
-  store::StoreOptions options;
-  options.wal = context.wal;
-  options.data_dir = place.data_dir;
-  std::error_code unknown;
-  if (!std::filesystem::equivalent(place.log_dir, place.data_dir, unknown))
-    options.data_log_dir = place.log_dir;
-  znode::State state(options_for_any_tree());
-  auto opened = store::open_store(context.env, options, state, store::OpenFor::exporting, name);
-  if (!opened.ok()) return opened.fault();
-  const auto last = apply_whole_log(opened->recovered, state);
-  if (!last.ok()) return last.fault();
-  const auto header = etcd::recovered_header(state, seen, {.extra = extra});
-  if (!header.ok()) return header.fault();
-  if (!*header) return std::optional<int64_t>();
-
-  const uint32_t newest = std::max(opened->recovered.epochs.accepted, opened->recovered.last_logged.epoch());
-  const Zxid zxid = Zxid::of(newest + kSkippedEpochs, 1);
-  const store::Append record{{}, zxid, Bytes(header_txn(state, **header, zxid, context.now))};
-  if (const Status done = commit_in_lone_epoch(context, *opened, record, *last); !done.ok())
-    return done.fault();
-  return std::optional((*header)->revision_floor);
+  return begin_lone_epoch(context, place, name, seen, extra, false);
 }
 
 Result<std::optional<int64_t>> force_recovery(const Context& context, const ServerPlace& place,
                                               int64_t extra_revisions) {
-  auto revision = raise_stored_revision(context, place, "paddock", 0, extra_revisions);
+  auto revision = begin_lone_epoch(context, place, "paddock", 0, extra_revisions, true);
   if (!revision.ok()) return revision;
   const std::string directory = place.data_dir + "/paddock";
   const auto lock = context.env.lock(directory + "/LOCK");
   if (!lock.ok()) return lock.fault();
-  Status done = *revision ? ok_status() : skip_epochs(context.env, directory);
-  if (done.ok()) {
-    done = change_lineage(context.env, directory, [](zab::Lineage& lineage) {
-      lineage.voters.emplace();
-      lineage.owner.reset();
-    });
-  }
+  Status done = change_lineage(context.env, directory, [](zab::Lineage& lineage) {
+    // The version marks the recovery as forced, and outranks the configurations in the log.
+    lineage.voters.emplace().version =
+        lineage.marks.empty() ? 0 : Zxid::of(lineage.marks.back().epoch, 0).value;
+    lineage.owner.reset();
+  });
   if (done.ok()) done = store::note_place(context.env, directory);
   return done.ok() ? revision : done.fault();
 }

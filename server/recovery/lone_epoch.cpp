@@ -25,4 +25,9 @@ std::string header_txn(const znode::State& state, const etcd::Header& header, Zx
                 txn::SetDataTxn{znode::kReservedRoot, data, state.tree().persisted(root).version});
 }
 
+std::string empty_txn(Zxid zxid, WallTime now) {
+  return txn::encode_txn(
+      {{0, 0, zxid.value, now.ms, static_cast<int32_t>(OpCode::error)}, txn::ErrorTxn{}, {}});
+}
+
 }  // namespace paddock::recovery

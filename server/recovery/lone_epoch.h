@@ -22,5 +22,7 @@ std::string lone_lineage(const zab::Lineage& lineage, const zab::EpochMark& mark
 
 // The encoded transaction that gives `state` this header.
 std::string header_txn(const znode::State& state, const etcd::Header& header, Zxid zxid, WallTime now);
+// An encoded transaction that changes nothing.
+std::string empty_txn(Zxid zxid, WallTime now);
 
 }  // namespace paddock::recovery

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "server/history/recorder.h"
 #include "server/zab/engine.h"
@@ -35,6 +36,9 @@ struct ReplicaOptions {
   // A standalone server has the windows too, and the leader's window also counts the stored values that its
   // transactions make the servers copy.
   bool has_memory_limit = false;
+  // Absolute. The replica only prints them, in commands for the operator.
+  std::string data_dir = {};
+  std::string log_dir = {};
 
   bool has_write_windows() const { return !standalone || has_memory_limit; }
 };

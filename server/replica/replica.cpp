@@ -8,6 +8,7 @@
 #include "server/replica/core.h"
 #include "server/replica/history_report.h"
 #include "server/replica/status_report.h"
+#include "server/replica/wait_advice.h"
 
 namespace paddock::replica {
 namespace {
@@ -258,7 +259,7 @@ ServerStatus Replica::status(Now now) const {
   status.uptime_ms = now.monotonic.ms() - core.started.ms();
   status.drained = core.server.is_drained;
   status.restoring = core.server.is_restoring;
-  status.outlook = !serving() ? explain(core.engine.status().wait_reason()) : status.restoring ? kRestoringRemark : "";
+  status.outlook = !serving() ? explain_wait(core.engine, core.options) : status.restoring ? kRestoringRemark : "";
   if (core.server.is_state_suspect) status.outlook = kSuspectRemark;
   status.integrity = core.state_guard.status();
   core.divergence_guard.describe(status.integrity);
@@ -283,7 +284,7 @@ DigestStatus Replica::digests() const {
 }
 
 HistoryStatus Replica::history() const {
-  return report_history(core_->engine, core_->machine);
+  return report_history(core_->engine, core_->options, core_->machine);
 }
 
 Activity& Replica::activity() {

@@ -325,6 +325,10 @@ void RoleCycle::election_message(ServerId from, const quorum::Notification& mess
     state_.oracle.listen_from(context_.now);
   }
   if (configs_.is_voter(from)) state_.commit_guard.take_vote(from, vote, context_.now);
+  if (configs_.find(from)) {
+    state_.peers[from].last_vote = vote;
+    state_.peers[from].last_vote_at = context_.now;
+  }
   state_.peer_logs.set_own(log_.identity.summary());
   if (learning()) learning()->take_notification(from, message);
   // The sender finds its leader silent, and does not know yet that there is another.

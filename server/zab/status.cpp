@@ -37,23 +37,38 @@ const std::string& EngineStatus::election_reason() const {
 
 WaitReason EngineStatus::wait_reason() const {
   using Kind = WaitReason::Kind;
-  const Context& context = state_.context;
-  const bool is_looking = roles_.looking() && !context.is_standalone();
+  const bool is_looking = roles_.looking() && !state_.context.is_standalone();
   WaitReason wait = state_.peer_logs.wait_reason();
   if (!is_looking && wait.kind != Kind::other_cluster) wait = {};
-  if (is_looking && wait.kind == Kind::none) {
-    if (WaitReason refusal = state_.commit_guard.wait_reason(context.now); refusal.kind != Kind::none)
-      return refusal;
-    if (const Membership* const previous = context.configs.previous_voters()) {
-      for (const auto& [id, member] : previous->members) {
-        if (id != context.self() && !state_.peer_logs.has_data(id)) wait.servers.insert(id);
-      }
-      if (!wait.servers.empty()) wait.kind = Kind::previous_voters_missing;
-    }
+  if (is_looking && wait.kind == Kind::none) wait = state_.commit_guard.wait_reason(state_.context.now);
+  if (is_looking && wait.kind == Kind::none) wait = missing_quorum();
+  return wait.kind == Kind::none && phase() != Phase::broadcast ? state_.link_failures.wait_reason() : wait;
+}
+
+// Nothing if the only cause is that too few voters run.
+WaitReason EngineStatus::missing_quorum() const {
+  using Kind = WaitReason::Kind;
+  std::set<ServerId> voting = {state_.context.self()};
+  std::set<ServerId> abstaining;
+  for (const auto& [id, last] : reachable_peers()) {
+    const bool is_copy = last.log && last.log->promises == LogSummary::Promises::lost;
+    const bool counts = last.ballot.vote.zxid != kNoVote && !(is_copy && configs().is_former_voter(id));
+    if (configs().is_voter(id)) (counts ? voting : abstaining).insert(id);
   }
-  if (wait.kind == Kind::none && phase() != Phase::broadcast) return state_.link_failures.wait_reason();
-  wait.is_confirmed = state_.peer_logs.confirms(wait);
-  return wait;
+  if (configs().may_begin_epoch(state_.peer_logs.support_of(voting))) return {};
+  std::set<ServerId> reachable = voting;
+  reachable.insert(abstaining.begin(), abstaining.end());
+  const auto absent_from = [&](const Membership& members) {
+    std::set<ServerId> absent = Configs(members).voters_except(state_.context.self());
+    std::erase_if(absent, [&](ServerId id) { return reachable.contains(id); });
+    return absent;
+  };
+  const Membership* const previous = configs().previous_voters();
+  if (previous != nullptr && !previous->is_quorum(reachable) && !configs().is_quorum_for_epoch(reachable))
+    return {Kind::previous_voters_missing, absent_from(*previous)};
+  if (abstaining.empty()) return {};
+  if (log_summary().state == LogSummary::State::intact) return {Kind::voters_empty, abstaining};
+  return {Kind::first_start, absent_from(configs().committed())};
 }
 
 const std::set<ServerId>& EngineStatus::bootstrapped_without() const {
@@ -125,6 +140,20 @@ std::optional<size_t> EngineStatus::sync_backlog_bytes() const {
 
 const Configs& EngineStatus::configs() const {
   return state_.context.configs;
+}
+
+// A host can fail silently, so a vote must be recent. But a looking Apache server may be silent for a minute.
+std::map<ServerId, ReceivedVote> EngineStatus::reachable_peers() const {
+  constexpr int64_t kSilenceMs = 4000;
+  std::map<ServerId, ReceivedVote> reachable;
+  for (const auto& [id, peer] : state_.peers) {
+    if (!peer.last_vote || peer.is_down || !configs().find(id)) continue;
+    const auto& [ballot, log] = *peer.last_vote;
+    const bool may_be_silent = !log && ballot.looking() && peer.is_current;
+    if (may_be_silent || state_.context.now <= peer.last_vote_at.plus_ms(kSilenceMs))
+      reachable[id] = {ballot, log ? log : peer.log};
+  }
+  return reachable;
 }
 
 bool EngineStatus::has_paddock_leader() const {

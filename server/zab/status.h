@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -11,7 +12,7 @@
 
 #include "protocol/base/summary.h"
 #include "protocol/membership/leader_priority.h"
-#include "server/zab/identity/log_summary.h"
+#include "server/zab/election/vote.h"
 #include "server/zab/membership/configs.h"
 #include "server/zab/membership/reconfig.h"
 #include "server/zab/ready.h"
@@ -111,6 +112,8 @@ class EngineStatus {
 
   // --- Other servers
   const Configs& configs() const;
+  // While looking: the last votes of the members that respond. An Apache server's log is inferred.
+  std::map<ServerId, ReceivedVote> reachable_peers() const;
   // The Paddock servers that this one can send to. Apache ZooKeeper logs a warning for an unknown packet.
   bool has_paddock_leader() const;
   std::vector<LinkId> paddock_learners() const;
@@ -122,6 +125,8 @@ class EngineStatus {
   Status check_invariants(Watermarks& seen) const;
 
  private:
+  WaitReason missing_quorum() const;
+
   const EngineState& state_;
   const RoleCycle& roles_;
 };

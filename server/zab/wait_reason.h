@@ -1,4 +1,5 @@
 // WaitReason: why this server does not serve, or what its operator should know although it does.
+// Each kind needs a way out (replica/wait_advice.h), and a test that takes it (tests/process/waits.py).
 #pragma once
 
 #include <set>
@@ -15,7 +16,7 @@ struct WaitReason {
     lone_start,               // the same, but this server is about to bootstrap without `servers`
     data_elsewhere,           // `servers` have the data, and too few of them are available
     previous_voters_missing,  // the voters have changed, and a quorum of the old ones needs `servers`
-    voters_empty,             // `servers` have lost their data, and there is no quorum without them
+    voters_empty,             // `servers` are empty or copies, and the other reachable ones are no quorum
     copied,                   // this directory is a copy or has one, so `servers` must report first
     other_cluster,            // `servers` have data of a different cluster
     two_clusters,             // this server is empty, and `servers` have data of different clusters
@@ -25,8 +26,7 @@ struct WaitReason {
   };
   Kind kind = Kind::none;
   std::set<ServerId> servers;
-  bool is_confirmed = false;  // current reports of all `servers` show that their data is lost or different
-  std::string reason = {};    // empty: unknown
+  std::string reason = {};  // empty: unknown
   friend bool operator==(const WaitReason&, const WaitReason&) = default;
 };
 

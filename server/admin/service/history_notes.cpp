@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "server/logging/logger.h"
-#include "server/replica/history_report.h"
+#include "server/replica/wait_advice.h"
 
 namespace paddock {
 namespace {
@@ -15,7 +15,8 @@ constexpr int64_t kLongestPauseMs = 600'000;
 
 }  // namespace
 
-void HistoryNotes::look(const zab::WaitReason& outlook, Instant now) {
+void HistoryNotes::look(const zab::Engine& engine, const replica::ReplicaOptions& options, Instant now) {
+  const zab::WaitReason outlook = engine.status().wait_reason();
   if (outlook != seen_) {
     seen_ = outlook;
     due_ = now.plus_ms(kPatienceMs);
@@ -24,10 +25,11 @@ void HistoryNotes::look(const zab::WaitReason& outlook, Instant now) {
   if (outlook.kind == zab::WaitReason::Kind::none || now < due_) return;
   due_ = now.plus_ms(pause_ms_);
   pause_ms_ = std::min(2 * pause_ms_, kLongestPauseMs);
+  const std::string reason = replica::explain_wait(engine, options);
   if (outlook.kind == zab::WaitReason::Kind::lacks_commits)
-    return logging::warn("leader_refused", {{"reason", replica::explain(outlook)}});
+    return logging::warn("leader_refused", {{"reason", reason}});
   const bool apart = outlook.kind == zab::WaitReason::Kind::other_cluster;
-  logging::warn(apart ? "another_history" : "awaits_servers", {{"reason", replica::explain(outlook)}});
+  logging::warn(apart ? "another_history" : "awaits_servers", {{"reason", reason}});
 }
 
 }  // namespace paddock

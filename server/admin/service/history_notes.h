@@ -7,14 +7,15 @@
 #include <cstdint>
 
 #include "protocol/base/time.h"
-#include "server/zab/wait_reason.h"
+#include "server/replica/options.h"
+#include "server/zab/engine.h"
 
 namespace paddock {
 
 class HistoryNotes {
  public:
   // To be called with every tick.
-  void look(const zab::WaitReason& outlook, Instant now);
+  void look(const zab::Engine& engine, const replica::ReplicaOptions& options, Instant now);
 
  private:
   zab::WaitReason seen_;

@@ -64,7 +64,7 @@ void Telemetry::batch_ended(const replica::HostWork& work, const zookeeper::Outp
 
 void Telemetry::tick(Now now) {
   if (parts_.peers != nullptr)
-    history_notes_.look(parts_.replica.engine().status().wait_reason(), now.monotonic);
+    history_notes_.look(parts_.replica.engine(), parts_.settings.replica, now.monotonic);
   descriptor_log_.tick(now.monotonic);
   if (!path_log_) return;
   path_log_->tick(now.monotonic, [&](int64_t window_ms) {

@@ -169,6 +169,8 @@ struct HistoryStatus {
   std::vector<int64_t> voters;  // that served it last; empty: this server alone, or not known
   std::string account;          // for tools: its description for the other servers, in hex
   std::string outlook;          // as above; also of a server that serves beside another history
+  int64_t server = 0;
+  std::string data_dir = {};  // for `paddock histories continue`; empty while the server has a leader
 };
 
 struct DigestStatus {

@@ -44,6 +44,12 @@ bool has_bootstrapped_beside(const LocalSummary& own, const LogSummary& holder) 
          holder.lineage.name() != lineage.name();
 }
 
+// A forced recovery on `forced` has given up whatever the voters of `log` have promised. Only that gives a
+// version to a lineage without voters.
+bool is_superseded(const LogSummary& log, const LogSummary& forced) {
+  return was_standalone(forced) && forced.lineage.voters->version > log.position.zxid.value;
+}
+
 }  // namespace
 
 // --- Reports
@@ -179,7 +185,7 @@ std::set<ServerId> PeerLogs::skipped_voters() const {
 bool PeerLogs::is_or_has_copy() const {
   if (own_.is_copy) return true;
   const auto is_twin = [this](ServerId id, const LogSummary& log) {
-    return configs_.is_voter(id) && !is_foreign(id) && was_standalone(log);
+    return configs_.is_voter(id) && !is_foreign(id) && was_standalone(log) && !is_superseded(log, own_.log);
   };
   return was_standalone(own_.log) && !reporters(is_twin).empty();
 }
@@ -188,8 +194,7 @@ std::set<ServerId> PeerLogs::awaited_by_copy() const {
   std::set<ServerId> awaited;
   if (own_.has_promises && !is_or_has_copy()) return awaited;
   const auto has_continued_alone = [this](ServerId id, const LogSummary& log) {
-    return configs_.is_voter(id) && !is_foreign(id) && was_standalone(log) && !was_standalone(own_.log) &&
-           log.position.epoch > own_.log.position.epoch;
+    return configs_.is_voter(id) && !is_foreign(id) && is_superseded(own_.log, log);
   };
   if (!reporters(has_continued_alone).empty()) return awaited;
   if (!own_.has_promises) {
@@ -235,8 +240,13 @@ ElectionRole PeerLogs::election_role() const {
   if (is_empty && nobody_has_written()) return candidate;
   const std::set<ServerId> holders = voters_with_data();
   if (holders.empty()) return is_empty && own_.may_bootstrap && !own_.asks_first ? candidate : abstainer;
-  const bool may_have_forgotten = !own_.has_promises && std::ranges::any_of(holders, [this](ServerId id) {
-    return may_have_served(*peers_.of(id).log, id, self_) || predates_config(*peers_.of(id).log);
+  const bool may_have_forgotten = !own_.has_promises && std::ranges::any_of(holders, [&](ServerId id) {
+    const LogSummary& log = *peers_.of(id).log;
+    const auto supersedes = [&](ServerId other) {
+      return peers_.of(other).is_current && is_superseded(log, *peers_.of(other).log);
+    };
+    return (may_have_served(log, id, self_) || predates_config(log)) &&
+           std::ranges::none_of(holders, supersedes);
   });
   return may_have_forgotten || are_of_different_clusters(holders) ? abstainer : supporter;
 }
@@ -261,10 +271,11 @@ WaitReason PeerLogs::wait_reason() const {
       [this](ServerId id, const Peer& peer) { return peer.is_foreign && configs_.is_voter(id); });
   if (!foreign.empty()) return {Kind::other_cluster, foreign};
   for (const auto& [id, peer] : peers_) {
-    if (peer.rejected_address) return {Kind::address_rejected, {id}, false, *peer.rejected_address};
+    if (peer.rejected_address) return {Kind::address_rejected, {id}, *peer.rejected_address};
   }
-  if (own_.log.state == State::intact) return wait_reason_with_data();
-  if (election_role() == ElectionRole::candidate) return {};
+  const bool is_voter = configs_.is_voter(self_);
+  if (own_.log.state == State::intact) return is_voter ? wait_reason_with_data() : WaitReason{};
+  if (is_voter ? election_role() == ElectionRole::candidate : nobody_has_written()) return {};
   const std::set<ServerId> holders = voters_with_data();
   if (!holders.empty())
     return {are_of_different_clusters(holders) ? Kind::two_clusters : Kind::data_elsewhere, holders};
@@ -283,22 +294,7 @@ WaitReason PeerLogs::wait_reason_with_data() const {
     std::erase_if(holders, [&](ServerId id) { return peers_.of(id).log->position < least; });
     return {Kind::copied, holders};
   }
-  // Voters that have lost this data abstain until a leader has synchronized them.
-  const std::set<ServerId> wiped = reporters([this](ServerId id, const LogSummary& log) {
-    return log.state != State::intact && peers_.of(id).is_current && configs_.is_voter(id) &&
-           may_have_served(own_.log, self_, id);
-  });
-  std::set<ServerId> rest = configs_.voters_except(self_);
-  std::erase_if(rest, [&](ServerId id) { return wiped.contains(id); });
-  rest.insert(self_);
-  return configs_.is_quorum_for_epoch(rest) ? WaitReason{} : WaitReason{Kind::voters_empty, wiped};
-}
-
-bool PeerLogs::confirms(const WaitReason& wait) const {
-  const bool is_about_loss = wait.kind != Kind::other_cluster && wait.kind != Kind::two_clusters;
-  return !wait.servers.empty() && std::ranges::all_of(wait.servers, [&](ServerId id) {
-    return peers_.of(id).is_current && has_data(id) != is_about_loss;
-  });
+  return {};
 }
 
 }  // namespace paddock::zab

@@ -71,9 +71,8 @@ class PeerLogs {
   std::optional<ServerId> owner_of(ServerId server) const;
   // If this server would bootstrap alone: the voters that have not reported an empty directory.
   std::set<ServerId> skipped_voters() const;
+  // Why this server does not vote, or does not stand.
   WaitReason wait_reason() const;
-  // The value for WaitReason::is_confirmed.
-  bool confirms(const WaitReason& wait) const;
 
  private:
   bool reports(ServerId server, LogSummary::State state) const;

@@ -65,6 +65,10 @@ struct Peer {
   };
   std::optional<CommitReport> commit_report;  // its last notification; also expires when it is down
   std::optional<Refusal> refusal;             // this server has rejected its snapshot
+
+  // --- Its last notification, also if it is no voter (RoleCycle). Only the operator's advice depends on it.
+  std::optional<ReceivedVote> last_vote;
+  Instant last_vote_at;
 };
 
 class Peers {

@@ -1,10 +1,8 @@
-// What the replica adds to the rule "transactions fit": identities and restores. Also advice that discards
-// data.
+// What the replica adds to the rule "transactions fit": identities and restores.
 #include <catch2/catch.hpp>
 
 #include "protocol/txn/txn.h"
 #include "server.h"
-#include "server/replica/history_report.h"
 
 namespace paddock::replica {
 using namespace testing;
@@ -57,18 +55,6 @@ TEST_CASE("a restore with a node that cannot fit is refused before anything chan
   CHECK(server.replica().restore(snapshot_with_node(10, 2500), Zxid{1}));  // the first one is over
   alice.exists("/large");
   CHECK(alice.heard() == Heard{"1 -101"});
-}
-
-TEST_CASE("a command that discards data is recommended only on current evidence") {
-  using Kind = zab::WaitReason::Kind;
-  const Kind kind =
-      GENERATE(Kind::previous_voters_missing, Kind::copied, Kind::other_cluster, Kind::two_clusters);
-  const auto recommends = [&](bool is_confirmed) {
-    const std::string text = explain({kind, {ServerId{2}}, is_confirmed});
-    return text.find("histories continue") != text.npos || text.find("histories aside") != text.npos;
-  };
-  CHECK(recommends(true));
-  CHECK_FALSE(recommends(false));
 }
 
 }  // namespace paddock::replica

@@ -40,7 +40,7 @@ TEST_CASE("a link that fails repeatedly backs off, reports its reason, and recov
   CHECK(learner.dropped_links >= 10);
   CHECK(learner.dropped_links <= 15);
   CHECK(ensemble.engine(1).status().wait_reason() ==
-        WaitReason{WaitReason::Kind::link_fails, {ServerId{3}}, false, "over the limit"});
+        WaitReason{WaitReason::Kind::link_fails, {ServerId{3}}, "over the limit"});
   CHECK(ensemble.engine(3).status().wait_reason() == WaitReason{});
   learner.max_packet_bytes = SIZE_MAX;
   SECTION("with the same leader") {

@@ -90,7 +90,7 @@ TEST_CASE("voters with data keep it when a weighted voter has begun alone, even 
   for (const int64_t id : {2, 3}) {
     CHECK(ensemble.server(id).store.last_logged() == held);
     CHECK(ensemble.engine(id).status().wait_reason() ==
-          WaitReason{WaitReason::Kind::other_cluster, {ServerId{1}}, true});
+          WaitReason{WaitReason::Kind::other_cluster, {ServerId{1}}});
   }
 }
 
@@ -171,8 +171,13 @@ TEST_CASE("a survivor reports lost data only while the other voters say so") {
   ensemble.start_all();
   ensemble.run_for(5000);
   CHECK(ensemble.engine(1).status().wait_reason() ==
-        WaitReason{WaitReason::Kind::voters_empty, kLightVoters, true});
+        WaitReason{WaitReason::Kind::voters_empty, kLightVoters});
   ensemble.crash(3);
+  ensemble.run_for(5000);
+  CHECK(ensemble.engine(1).status().wait_reason() ==
+        WaitReason{WaitReason::Kind::voters_empty, {ServerId{2}}});
+  CHECK(ensemble.engine(1).status().reachable_peers().size() == 1);
+  ensemble.crash(2);
   ensemble.run_for(100);
   CHECK(ensemble.engine(1).status().wait_reason() == WaitReason{});
 }

@@ -200,18 +200,6 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("a survivor says whose data is gone, once too few are left without them") {
-  Voter voter({served_by({1, 2, 3}), true, false});
-  voter.hear(1, kNothing);
-  CHECK(voter.logs.wait_reason() == WaitReason{});
-  voter.hear(2, {State::damaged, {}, {}});
-  CHECK(voter.logs.wait_reason() == WaitReason{Kind::voters_empty, servers({1, 2})});
-  SECTION("not of those who were not there before: they vote") {
-    voter.logs.set_own({kAlone, true, false});
-    CHECK(voter.logs.wait_reason() == WaitReason{});
-  }
-}
-
 TEST_CASE("two servers that both have served one history alone wait until all have said what they hold") {
   Voter voter({kAlone, true, false});
   CHECK(voter.logs.election_role() == ElectionRole::candidate);
@@ -260,6 +248,9 @@ TEST_CASE("a copy supports a server that was forced to continue, although a vote
   voter.hear(1, survivor);
   CHECK(voter.logs.election_role() == ElectionRole::abstainer);
   survivor.lineage.voters = Membership{};
+  voter.hear(1, survivor);
+  CHECK(voter.logs.election_role() == ElectionRole::abstainer);  // it has only run standalone
+  survivor.lineage.voters->version = Zxid::of(survivor.position.epoch, 0).value;
   voter.hear(1, survivor);
   CHECK(voter.logs.election_role() == ElectionRole::supporter);
 }

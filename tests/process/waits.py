@@ -1,0 +1,536 @@
+#!/usr/bin/python3
+"""Every wait has a way out: each test reaches one, does what `paddock health` prints, and finds the data served.
+
+  waits.py SERVER [--directory DIR] [test names]         SERVER: a paddockd
+
+A kind of WaitReason needs a line in REASONS, and a test in Waits whose name begins with test_KIND.
+"""
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import cases
+from harness.dynamic import DynamicEnsemble
+from harness.ensemble import APACHE, FIRST_PORT, LAST_PORT, Ensemble, write
+from harness.etcd import PORTS
+from harness.etcd_entry import EntryCluster
+from harness.servers import free_port
+from histories import HistoryCase
+
+REASONS = {
+    "first_start": "a new ensemble starts only after every voter has reported",
+    "lone_start": "may start a new cluster without the other voters",
+    "data_elsewhere": "this server holds no data, and waits for a leader that has it",
+    "previous_voters_missing": "the voters have changed",
+    "voters_empty": "no quorum can confirm that this server has every acknowledged write",
+    "copied": "the data directory of this server is a copy",
+    "other_cluster": "another history (data of a different cluster)",
+    "two_clusters": "hold different histories",
+    "address_rejected": "refuses this server",
+    "link_fails": "fails repeatedly",
+    "lacks_commits": "the committed transaction",
+}
+SERVERS = r"servers? ((?:\d+(?:, | and )?)+)"
+FORCE = r"Only if .* gone for good, force recovery, which loses .* run this there: (paddock histories continue .*)$"
+DATA = {"kept"}
+
+
+def numbers_in(text):
+    return [int(number) for number in re.findall(r"\d+", text)]
+
+
+def programs():
+    return Path(cases.options.server).resolve().parent
+
+
+def shell_environment():
+    return os.environ | {"PATH": f"{programs()}:{os.environ['PATH']}"}
+
+
+class WaitCase(HistoryCase):
+    """An ensemble, its faults, and an operator who knows only what health prints."""
+
+    def create(self, kinds=3, name="an ensemble", **options):
+        """The space in the name must be quoted in the printed commands."""
+        kinds = [cases.options.server] * kinds if isinstance(kinds, int) else kinds
+        self.ensemble = Ensemble(self.directory / name, kinds, **options)
+        self.addCleanup(self.ensemble.kill)
+        self.lines = {n: self.ensemble[1].settings[f"server.{n}"].removesuffix(":observer") for n in self.ensemble.members}
+        self.paused = set()
+        return self.ensemble
+
+    def fill(self, *numbers, names=DATA):
+        self.ensemble.start(*numbers)
+        self.write(self.ensemble[numbers[0] if numbers else 1], *names)
+        self.ensemble.wait_equal()
+        running = [member for member in self.ensemble if member.is_running]
+        self.ensemble.wait_for("equal logs", lambda: len({member.srvr("Zxid") for member in running}) == 1)
+
+    def configure(self, numbers, voters, observers=()):
+        for number in numbers:
+            settings = self.ensemble[number].settings
+            settings["peerType"] = None
+            for other, line in self.lines.items():
+                listed = line if other in voters else f"{line}:observer" if other in observers else None
+                settings[f"server.{other}"] = listed
+
+    def replace_disks(self, *numbers, copy=False):
+        """Stops the servers, and puts their disks aside."""
+        for number in numbers:
+            member = self.ensemble[number]
+            member.terminate()
+            self.data_of(member).rename(member.directory / "original")
+            if copy:
+                shutil.copytree(member.directory / "original", self.data_of(member))
+
+    def lose_one_and_replace_one(self, copy=False):
+        """Server 1 is intact, server 2 has another disk, and server 3 is down."""
+        self.fill()
+        self.ensemble.kill(3)
+        self.replace_disks(2, copy=copy)
+        self.ensemble.start(2, wait=False)
+
+    # --- What health prints
+
+    def health(self):
+        running = [member for member in self.ensemble if member.is_running and member.number not in self.paused]
+        servers = ",".join(f"{host}:{port}" for host, port in (member.address for member in running))
+        done = subprocess.run([programs() / "paddock", "-s", servers, "-o", "json", "health"], text=True,
+                              capture_output=True, timeout=60, check=False)
+        rows = [json.loads(line) for line in done.stdout.splitlines()]
+        return {row["id"]: " ".join(row["notes"]) for row in rows}
+
+    def reach(self, **servers_by_kind):
+        """Waits until these servers give these reasons at once."""
+        def is_reached():
+            notes = self.health()
+            return all(REASONS[kind] in notes.get(number, "") for kind, numbers in servers_by_kind.items() for number in numbers)
+        self.ensemble.wait_for(f"the reasons {servers_by_kind}", is_reached)
+
+    def advice(self, number, pattern):
+        """Returns the pattern's group. The text may still change while the servers find each other."""
+        return self.ensemble.wait_for(f"'{pattern}' for server {number}",
+                                      lambda: re.search(pattern, self.health().get(number, "")))[1]
+
+    def expect_advice(self, number, pattern, servers):
+        self.ensemble.wait_for(f"'{pattern}' with {servers}", lambda: numbers_in(self.advice(number, pattern)) == servers)
+
+    def run_printed(self, command, code=0, answer="yes\n"):
+        done = subprocess.run(command, shell=True, env=shell_environment(), input=answer, text=True, capture_output=True,
+                              timeout=120, check=False)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def paddock_fails(self, *words):
+        return self.run_printed(shlex.join(["paddock", *map(str, words)]), code=1)
+
+    # --- The ways out
+
+    def start_missing(self, adviser, *numbers):
+        self.expect_advice(adviser, f"^[^.]*\\. Start or reconnect {SERVERS}", list(numbers))
+        for number in self.paused & set(numbers):
+            self.ensemble[number].resume()
+        self.ensemble.start(*numbers, wait=False)
+
+    def mount(self, *numbers):
+        for number in numbers:
+            member = self.ensemble[number]
+            member.terminate()
+            shutil.rmtree(self.data_of(member))
+            (member.directory / "original").rename(self.data_of(member))
+            member.start()
+
+    def force(self, number):
+        """No server is restarted or wiped."""
+        member = self.ensemble[number]
+        command = self.advice(number, FORCE)
+        self.ensemble.wait_for("one command", lambda: " ".join(self.health().values()).count("histories continue") == 1)
+        self.assertIn(f"Server {number} continues from zxid", self.run_printed(command))
+        member.wait_logged("event=forced_recovery ")
+        self.assertTrue(member.is_running)
+
+    def quarantine(self, number):
+        command = self.advice(number, f"stop server {number}, .* start it again: (paddock histories aside .*)$")
+        self.ensemble[number].terminate()
+        self.run_printed(command)
+        self.ensemble[number].start()
+
+    def assert_serves(self, names=DATA):
+        running = [member for member in self.ensemble if member.is_running]
+        self.ensemble.wait_serving(*(member.number for member in running))
+        self.write(running[0], "afterwards")
+        tree = self.ensemble.wait_equal()
+        self.assertEqual({path[1:] for path in tree if path != "/" and not path.startswith("/zookeeper")},
+                         {*names, "afterwards"})
+
+
+class Waits(WaitCase):
+    def reach(self, **servers_by_kind):
+        self.assertTrue(any(self.id().rpartition(".")[2].startswith(f"test_{kind}_") for kind in servers_by_kind))
+        super().reach(**servers_by_kind)
+        self.has_waited = True
+
+    def assert_serves(self, names=DATA):
+        self.assertTrue(self.has_waited)
+        super().assert_serves(names)
+
+    def test_every_kind_has_a_test(self):
+        header = (Path(__file__).resolve().parents[2] / "server/zab/wait_reason.h").read_text()
+        enumerators = re.sub(r"//.*", "", header).partition("enum class Kind {")[2].partition("}")[0]
+        kinds = set(re.findall(r"\w+", enumerators)) - {"none"}
+        self.assertEqual(kinds, set(REASONS))
+        self.assertEqual([kind for kind in kinds if not any(name.startswith(f"test_{kind}_") for name in dir(self))], [])
+
+    def test_first_start_ends_with_the_disks_of_servers_that_look_new(self):
+        self.create()
+        self.fill()
+        self.ensemble.kill(3)
+        self.replace_disks(1, 2)
+        self.ensemble.start(1, 2, wait=False)
+        self.reach(first_start=(1, 2))
+        for number in (1, 2):
+            self.advice(number, r"Start or reconnect server 3\. (If this server has held data, mount its disk and restart it)")
+        self.mount(1, 2)
+        self.assert_serves()
+
+    def test_first_start_ends_with_the_file_initialize_and_an_observer_gives_the_reason_too(self):
+        self.create(4, observers=(4,)).start(1, 2, 4, wait=False)
+        self.reach(first_start=(1, 2, 4))
+        paths = [self.advice(number, "create the file initialize .* restart it. Here that is (.*)$") for number in (1, 2)]
+        for number, path in enumerate(paths, 1):
+            Path(path).touch()
+            self.ensemble[number].terminate()
+            self.ensemble[number].start()
+        self.assert_serves(())
+
+    def test_lone_start_ends_when_the_others_are_reconnected(self):
+        self.create(settings={"group.1": "1:2:3", "weight.1": 10, "weight.2": 1, "weight.3": 1}).start(2, 3, wait=False)
+        for number in (2, 3):
+            self.ensemble[number].wait_logged("event=awaits_servers", 60)
+            self.ensemble[number].pause()
+            self.paused.add(number)
+        self.ensemble.start(1, wait=False)
+        self.reach(lone_start=(1,))
+        self.start_missing(1, 2, 3)
+        self.assert_serves(())
+
+    def test_data_elsewhere_ends_when_the_missing_voter_starts(self):
+        self.create()
+        self.lose_one_and_replace_one()
+        self.reach(voters_empty=(1,), data_elsewhere=(2,))
+        self.start_missing(2, 3)
+        self.assert_serves()
+
+    def test_voters_empty_ends_when_the_disk_is_mounted(self):
+        self.create()
+        self.lose_one_and_replace_one()
+        self.reach(voters_empty=(1,))
+        self.expect_advice(1, f"Start or reconnect server 3. If {SERVERS} still has its original disk, mount it", [2])
+        self.mount(2)
+        self.assert_serves()
+
+    def test_voters_empty_ends_by_force_on_a_restored_copy_beside_two_empty_servers(self):
+        self.create()
+        self.fill()
+        self.replace_disks(1, copy=True)
+        self.replace_disks(2, 3)
+        self.ensemble.start(wait=False)
+        self.reach(voters_empty=(1,), data_elsewhere=(2, 3))
+        self.force(1)
+        self.assert_serves()
+
+    def test_voters_empty_ends_by_force_beside_a_copy(self):
+        self.create()
+        self.lose_one_and_replace_one(copy=True)
+        self.reach(voters_empty=(1,), copied=(2,))
+        self.advice(1, "^(server 2 runs on a copied data directory)")
+        self.force(1)
+        self.assert_serves()
+
+    def test_voters_empty_ends_by_force_with_two_of_five_intact(self):
+        self.create(5)
+        self.fill()
+        self.ensemble.kill()
+        self.replace_disks(3)
+        self.ensemble.start(1, 2, 3, wait=False)
+        self.reach(voters_empty=(1, 2), data_elsewhere=(3,))
+        self.force(int(self.advice(3, r"force recovery on server (\d+)")))
+        self.assert_serves()
+
+    def test_copied_ends_when_the_missing_voter_starts(self):
+        self.create()
+        self.lose_one_and_replace_one(copy=True)
+        self.reach(copied=(2,))
+        self.start_missing(2, 3)
+        self.assert_serves()
+
+    def test_copied_ends_by_force_on_a_copy_that_has_the_newest_data(self):
+        self.create()
+        self.fill()
+        self.ensemble.kill(2)
+        self.fill(1, 3, names={"late"})
+        self.ensemble.kill()
+        self.replace_disks(1, copy=True)
+        self.ensemble.start(1, 2, wait=False)
+        self.reach(copied=(1,), voters_empty=(2,))
+        refusal = self.paddock_fails("histories", "continue", "--yes", self.data_of(self.ensemble[2]))
+        self.assertIn("newer data; force recovery on server 1", refusal)
+        self.force(1)
+        self.assert_serves({*DATA, "late"})
+
+    def test_copied_ends_by_force_if_all_running_voters_are_copies(self):
+        self.create(5)
+        self.fill()
+        self.ensemble.kill()
+        self.replace_disks(1, 2, 3, 4, copy=True)
+        self.ensemble.start(1, 2, 3, 4, wait=False)
+        self.reach(copied=(1, 2, 3, 4))
+        self.force(4)
+        self.assert_serves()
+
+    def test_copied_ends_by_force_beside_a_copy_of_a_standalone_server(self):
+        self.create()
+        self.serve_alone(1, "kept")
+        shutil.copytree(self.data_of(self.ensemble[1]), self.data_of(self.ensemble[2]))
+        self.ensemble.start(1, 2, wait=False)
+        self.reach(copied=(1, 2))
+        self.force(1)
+        self.assert_serves()
+
+    def promote_observers(self):
+        self.create(4, observers=(3, 4))
+        self.fill()
+        self.ensemble.kill()
+        self.configure((3, 4), voters=(3, 4))
+        self.ensemble.start(3, 4, wait=False)
+        self.reach(previous_voters_missing=(3, 4))
+
+    def test_previous_voters_missing_ends_when_they_are_listed_as_observers(self):
+        self.promote_observers()
+        self.expect_advice(3, f"List {SERVERS} in the server.N lines of all servers again, as voters or observers", [1, 2])
+        self.ensemble.stop()
+        self.configure((1, 2, 3, 4), voters=(3, 4), observers=(1, 2))
+        self.ensemble.start(wait=False)
+        self.assert_serves()
+
+    def test_previous_voters_missing_ends_by_force(self):
+        self.promote_observers()
+        self.force(4)
+        self.assert_serves()
+
+    def test_previous_voters_missing_ends_by_force_on_any_server_with_the_newest_data(self):
+        self.promote_observers()
+        self.paddock("histories", "continue", "--yes", self.data_of(self.ensemble[3]))
+        self.assert_serves()
+
+    def test_previous_voters_missing_ends_when_the_last_of_the_remaining_voters_is_back(self):
+        self.create(5)
+        self.fill()
+        self.ensemble.kill()
+        self.configure((1, 2, 3), voters=(1, 2, 3))
+        self.ensemble.start(1, 2, wait=False)
+        self.reach(previous_voters_missing=(1, 2))
+        self.start_missing(1, 3)
+        self.assert_serves()
+
+    def serve_alone(self, number, name):
+        self.configure((number,), voters=())
+        self.fill(number, names={name})
+        self.ensemble[number].terminate()
+        self.configure((number,), voters=(1, 2, 3))
+
+    def test_other_cluster_ends_with_a_quarantine_also_of_a_separate_log(self):
+        self.create()
+        self.ensemble[1].settings["dataLogDir"] = self.ensemble[1].directory / "log"
+        self.serve_alone(1, "unwanted")
+        self.ensemble.initialize(2, 3)
+        self.fill(2, 3)
+        self.ensemble.start(1, wait=False)
+        self.reach(other_cluster=(1,))
+        self.assertIn("a leader", self.paddock_fails("histories", "continue", "--yes", self.data_of(self.ensemble[1])))
+        self.quarantine(1)
+        self.assert_serves()
+
+    def test_two_clusters_ends_with_a_quarantine_of_one(self):
+        self.create()
+        self.serve_alone(1, "kept")
+        self.serve_alone(2, "unwanted")
+        self.ensemble.start(wait=False)
+        self.reach(two_clusters=(3,), other_cluster=(1, 2))
+        self.advice(3, "(quarantine the unwanted data; `paddock health` shows the command)")
+        self.quarantine(2)
+        self.assert_serves()
+
+    def test_address_rejected_ends_at_the_registered_address(self):
+        self.create(settings={"paddock.verifyPeerAddresses": "true"})
+        self.fill()
+        member = self.ensemble[3]
+        member.terminate()
+        member.settings["server.3"] = self.lines[3].replace("127.0.0.1", "127.0.0.2")
+        member.start()
+        self.reach(address_rejected=(3,))
+        host = self.advice(3, r"does not find it at ([\d.]+):\d+, .*\. Start this server at that address")
+        member.terminate()
+        member.settings["server.3"] = member.settings["server.3"].replace("127.0.0.2", host)
+        member.start()
+        self.assert_serves()
+
+    def test_link_fails_ends_when_the_named_setting_is_corrected(self):
+        self.create()
+        self.fill()
+        member = self.ensemble[1]
+        member.terminate()
+        self.ensemble.wait_serving(2, 3)
+        self.write(self.ensemble[2], "first")
+        write(self.ensemble[2], "/large", b"x" * 50_000)
+        member.defines["jute.maxbuffer"] = 10_000
+        member.start()
+        self.reach(link_fails=(1,))
+        del member.defines[self.advice(1, r"(jute\.maxbuffer)")]
+        member.terminate()
+        member.start()
+        self.assert_serves({*DATA, "first", "large"})
+
+    def test_lacks_commits_ends_when_the_missing_voter_starts(self):
+        # Server 3 gets the files of an Apache server that has stored an epoch before its transactions.
+        self.create()
+        self.fill()
+        self.ensemble[3].terminate()
+        self.fill(1, 2, names={"late"})
+        epoch = int(self.ensemble[1].srvr("Zxid"), 16) >> 32
+        self.ensemble.stop()
+        exported = self.data_of(self.ensemble[3])
+        self.ensemble.replace(3, APACHE)
+        self.paddock("export", exported, self.data_of(self.ensemble[3]))
+        for name in ("acceptedEpoch", "currentEpoch"):
+            (self.data_of(self.ensemble[3]) / "version-2" / name).write_text(str(epoch + 1))
+        self.ensemble.start(2, 3, wait=False)
+        self.reach(lacks_commits=(2,))
+        self.start_missing(2, 1)
+        self.assert_serves({*DATA, "late"})
+
+
+class RunningRecovery(WaitCase):
+    """`paddock histories continue` on a server that keeps running."""
+
+    def wait_for_command(self):
+        self.lose_one_and_replace_one()
+        return self.advice(1, FORCE)
+
+    def files(self):
+        return [path.name for path in self.data_of(self.ensemble[1]).rglob("recovery*")]
+
+    def test_it_needs_a_confirmation_and_checks_again_after_it(self):
+        self.create()
+        command = self.wait_for_command()
+        self.assertIn("will be lost. This server cannot reach server 3", self.run_printed(command, 1, "no\n"))
+        with subprocess.Popen(command, shell=True, env=shell_environment(), text=True, stdin=subprocess.PIPE,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as asking:
+            self.assertIn("will be lost", asking.stdout.readline())
+            self.ensemble.start()
+            self.assertIn("has a leader", asking.communicate("yes\n", 120)[0])
+        self.assertEqual((asking.returncode, self.files()), (1, []))
+        self.assertNotIn("forced_recovery", self.ensemble[1].log_path.read_text())
+
+    def test_a_copied_or_abandoned_request_has_no_effect(self):
+        self.create()
+        command = self.wait_for_command()
+        member = self.ensemble[1]
+        request = self.data_of(member) / "paddock/recovery-request"
+        with subprocess.Popen(f"exec {command}", shell=True, env=shell_environment(), text=True, stdin=subprocess.PIPE,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as asking:
+            asking.stdout.readline()
+            member.pause()
+            asking.stdin.write("yes\n")
+            asking.stdin.flush()
+            self.wait_for("the request", request.exists)
+            copied = request.read_bytes()
+            asking.kill()
+        member.resume()
+        self.wait_for("the removal of the abandoned request", lambda: not request.exists())
+        request.write_bytes(copied)
+        self.wait_for("the removal of the copy", lambda: not request.exists())
+        self.force(1)  # it would be refused after another recovery
+        self.assertEqual((member.log_path.read_text().count("event=forced_recovery "), self.files()), (1, []))
+        self.assert_serves()
+
+    def test_it_finds_both_directories_and_the_server_still_handles_signals(self):
+        self.create()
+        member = self.ensemble[1]
+        member.settings["dataLogDir"] = member.directory / "log"
+        self.wait_for_command()
+        without_directory = ("histories", "continue", "--yes")
+        self.assertIn("holds no data", self.paddock_fails("-s", f"127.0.0.1:{self.ensemble[2].port}", *without_directory))
+        self.paddock("-s", f"127.0.0.1:{member.port}", *without_directory)
+        self.assert_serves()
+        self.assertIn("has a leader", self.paddock_fails("-s", f"127.0.0.1:{member.port}", *without_directory))
+        self.assertEqual(member.terminate(), 0)
+        self.ensemble.start()
+        self.assert_serves()
+
+    def test_it_refuses_while_the_server_could_not_start_again(self):
+        self.create()
+        command = self.wait_for_command()
+        member = self.ensemble[1]
+        with open(member.directory / "zoo.cfg", "a") as config:
+            config.write("tickTime=soon\n")
+        self.assertIn("could not start again", self.run_printed(command, 1))
+        member.write_config(member.directory / "zoo.cfg")
+        self.force(1)
+        self.assert_serves()
+
+    def test_the_server_continues_with_the_members_of_the_last_reconfiguration(self):
+        self.ensemble = DynamicEnsemble(self.directory, [cases.options.server] * 4, (FIRST_PORT, LAST_PORT))
+        self.paused = set()
+        self.addCleanup(self.ensemble.kill)
+        self.fill()
+        client = self.ensemble.client(1)
+        client.reconfig(joining=None, leaving="4", new_members=None)
+        client.stop()
+        client.close()
+        self.ensemble.kill(4)
+        self.fill(1, 2, 3)
+        self.ensemble.kill(3)
+        self.replace_disks(2)
+        self.ensemble.start(2, wait=False)
+        self.force(1)
+        self.assert_serves()
+
+    def test_with_etcds_flags_it_raises_the_revision(self):
+        cluster = EntryCluster(cases.options.server, self.directory, "abc")
+        self.addCleanup(cluster.kill)
+        port = free_port(*PORTS)
+        cluster[1].variables = {"PADDOCK_CLIENT_ADDRESS": str(port), "PADDOCK_SETTINGS": "paddock.seccomp=true"}
+        cluster[1].flags["wal-dir"] = cluster[1].directory / "wal"
+        seen = cluster.start().gateway().put("key", "kept")
+        cluster.kill(2, 3)
+        for number in (2, 3):
+            shutil.rmtree(cluster[number].flags["data-dir"])
+            cluster[number].flags["initial-cluster-state"] = "existing"
+        cluster.start(2, 3, wait=False)
+
+        def printed():
+            notes = json.loads(self.paddock("-s", f"127.0.0.1:{port}", "-o", "json", "health", code=1).splitlines()[0])["notes"]
+            return re.search(FORCE, " ".join(notes))
+        command = cluster.wait_for("the command", printed)[1]
+        self.assertIn("the limit is", self.run_printed(f"{command} --bump-revision {2**47 - 1}", 1))
+        cluster.wait_for("the next start", lambda: cluster[1].log().count("event=listening") == 2)
+        self.assertIn(f"revision {seen + 10**9 + 7}", self.run_printed(f"{command} --bump-revision 7"))
+        for restarts in (False, True):
+            if restarts:
+                self.assertEqual(cluster[1].terminate(), 0)
+                cluster.start(1)
+            cluster.wait_etcd()
+            for number in (1, 2, 3):
+                response = cluster.gateway(number).range("key")
+                self.assertEqual((response["kvs"][0]["value"], response["header"]["revision"]), ("kept", seen + 10**9 + 7))
+
+
+if __name__ == "__main__":
+    cases.main()
