@@ -100,7 +100,7 @@ class Actor {
   void act(const Connection& zk) {
     const int choice = below(8);
     if (choice == 0) {
-      lock(zk, "lock", "/unshared/" + unique_name(), 1ms * below(300), [](const Held&) {});
+      lock(zk, "lock", "/unshared/" + unique_name(), 1ms + 1ms * below(300), [](const Held&) {});
     } else if (choice == 1) {
       const auto joined = zk.join("/groups/" + settings_.family, name_, timeout());
       pause(100);
@@ -213,16 +213,17 @@ class Actor {
 void run_program(const Settings& settings) {
   std::mutex lock;  // guards `client`
   auto client = std::make_shared<Client>(settings);
+  const auto current = [&] {
+    const std::scoped_lock guard(lock);
+    return client;
+  };
   std::vector<std::jthread> threads;
   for (const auto step : {&Actor::lead, &Actor::retry_impatiently, &Actor::act, &Actor::act, &Actor::act}) {
     threads.emplace_back(
         [&, step, number = static_cast<unsigned>(threads.size())](const std::stop_token& stop) {
           Actor actor(settings, number, stop);
           while (!stop.stop_requested()) {
-            std::unique_lock guard(lock);
-            const auto current = client;
-            guard.unlock();
-            (actor.*step)(current->zk);
+            (actor.*step)(current()->zk);
           }
         });
   }

@@ -210,7 +210,8 @@ class RandomPrograms(cases.ServerCase):
         ways = {
             "a write is applied after the lock has passed on": lambda old, new: old.wrote > new.start,
             "is_lost() is false after the lock has passed on": lambda old, new: old.checked > new.start and old.fence not in self.deleted_fences,
-            "a call succeeds although its lock has passed on": lambda old, new: old.call in succeeded and old.kind != "lead",
+            "a call succeeds although its lock has passed on": lambda old, new: old.call in succeeded and old.kind != "lead"
+            and old.fence not in self.deleted_fences,
             "works overlap": lambda old, new: old.fence not in self.deleted_fences and not old.client.was_paused(new.start - SESSION_S, old.end),
         }
         running = collections.defaultdict(list)

@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <optional>
 
+#include "client/client_async.h"
 #include "fake_server.h"
 
 namespace paddock::client {
