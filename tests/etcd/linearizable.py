@@ -13,6 +13,7 @@ from pathlib import Path
 
 sys.path[:0] = [str(Path(__file__).resolve().parents[1] / part) for part in (".", "process")]
 from harness import cases
+from harness.ensemble import DEFAULT_STALL_DETECTOR
 from harness.etcd import driver, end_process, start_cluster
 from partition import Network, enter_namespaces
 
@@ -22,7 +23,7 @@ WRITES_PER_STEP = 30  # through each server that can write
 class History(cases.ServerCase):
     def begin(self, *flags, hosts=None):
         self.random = random.Random(cases.options.seed)
-        self.cluster = start_cluster(self, cases.options.server, hosts=hosts)
+        self.cluster = start_cluster(self, cases.options.server, settings=DEFAULT_STALL_DETECTOR, hosts=hosts)
         command = [cases.options.driver, "history", "--endpoints", self.cluster.endpoints(), f"--seed={cases.options.seed}", *flags]
         self.clients = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                                         text=True, bufsize=1)

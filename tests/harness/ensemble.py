@@ -11,6 +11,8 @@ FIRST_PORT, LAST_PORT = 25000, 25299
 # A server that is silent for syncLimit ticks is lost: 3 s, because the machine may be busy.
 SETTINGS = {"tickTime": 200, "initLimit": 50, "syncLimit": 15, "minSessionTimeout": 400, "maxSessionTimeout": 60000}
 STALL_KEY = "paddock.leaderStallMs"
+# Settings for a test that passes even if a stall of the machine causes an additional election.
+DEFAULT_STALL_DETECTOR = {STALL_KEY: None}
 JVM_FLAGS = ("-Xmx256m", *SHORT_RUN, WITH_LOG,
              "-Dorg.slf4j.simpleLogger.showDateTime=true", "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss,SSS")
 
@@ -25,7 +27,7 @@ class Member(Server):
         self.number = number
 
     def command(self):
-        # On a busy machine a leader may stall at any time. A test of the stall detector names the limit itself, or None.
+        # A test that relies on its connections or its leader would fail on a machine that stalls. Others set the key.
         command = super().command()
         if not self.is_apache and STALL_KEY not in self.settings and STALL_KEY not in self.defines:
             command.insert(-1, f"-D{STALL_KEY}=0")

@@ -12,7 +12,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.cases import ServerCase
-from harness.ensemble import Ensemble
+from harness.ensemble import DEFAULT_STALL_DETECTOR, Ensemble
 from harness.tree import read_tree
 from harness.wire import Closed, Session, create_body, path_body, set_body
 
@@ -20,8 +20,10 @@ from history import Load
 
 
 class EnsembleCase(ServerCase):
-    def make_ensemble(self, count, **more):
-        ensemble = Ensemble(self.directory, [cases.options.server] * count, **more)
+    SETTINGS = None
+
+    def make_ensemble(self, count, settings=None, **more):
+        ensemble = Ensemble(self.directory, [cases.options.server] * count, settings or self.SETTINGS, **more)
         self.addCleanup(ensemble.kill)
         return ensemble.start()
 
@@ -203,6 +205,7 @@ class Initialized(EnsembleCase):
 
 
 class Killed(EnsembleCase):
+    SETTINGS = DEFAULT_STALL_DETECTOR
     ROUNDS = 5
 
     def test_the_leader_again_and_again(self):
@@ -265,6 +268,8 @@ class Killed(EnsembleCase):
 
 
 class Stopped(EnsembleCase):
+    SETTINGS = DEFAULT_STALL_DETECTOR
+
     def test_a_leader_that_comes_back_follows_and_has_committed_nothing_meanwhile(self):
         ensemble = self.make_ensemble(3)
         with Load(ensemble) as load:
@@ -348,6 +353,8 @@ class RolledOver(EnsembleCase):
 
 
 class Restarted(EnsembleCase):
+    SETTINGS = DEFAULT_STALL_DETECTOR
+
     def test_one_after_the_other_under_load_without_a_lost_session(self):
         ensemble = self.make_ensemble(3)
         with Load(ensemble) as load:

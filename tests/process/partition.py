@@ -15,7 +15,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases, missing
 from harness.cases import ServerCase
-from harness.ensemble import SETTINGS, Ensemble
+from harness.ensemble import DEFAULT_STALL_DETECTOR, SETTINGS, Ensemble
 from harness.wire import Closed, Session, create_body, set_body
 
 from history import Load
@@ -71,9 +71,9 @@ class Cut(ServerCase):
     def setUpClass(cls):
         cls.network = Network(5)
 
-    def make_ensemble(self, count=3):
+    def make_ensemble(self, count=3, settings=DEFAULT_STALL_DETECTOR):
         self.addCleanup(self.network.heal)
-        ensemble = Ensemble(self.directory, [cases.options.server] * count, hosts=self.network.places(count))
+        ensemble = Ensemble(self.directory, [cases.options.server] * count, settings, hosts=self.network.places(count))
         self.addCleanup(ensemble.kill)
         return ensemble.start()
 
@@ -102,7 +102,7 @@ class Cut(ServerCase):
         load.check()
 
     def test_what_a_cut_leader_took_is_not_acknowledged(self):
-        ensemble = self.make_ensemble()
+        ensemble = self.make_ensemble(settings={})
         leader, others = self.leader_and_others(ensemble)
         session = Session(ensemble[leader].address, 10000, socket_timeout=SYNC_LIMIT_S + SLACK_S)
         self.network.cut(leader, *others)
@@ -134,7 +134,7 @@ class Cut(ServerCase):
         self.cut_leader_one_way(deaf=False)
 
     def test_a_follower_that_lost_only_its_leader_disturbs_nobody_and_comes_back(self):
-        ensemble = self.make_ensemble()
+        ensemble = self.make_ensemble(settings={})
         with Load(ensemble) as load:
             load.wait_progress()
             leader, (lonely, other) = self.leader_and_others(ensemble)

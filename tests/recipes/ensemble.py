@@ -9,7 +9,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases  # noqa: E402
 from harness.agent import Agent  # noqa: E402
-from harness.ensemble import Ensemble  # noqa: E402
+from harness.ensemble import DEFAULT_STALL_DETECTOR, Ensemble  # noqa: E402
 from harness.service import UpToDateClient  # noqa: E402
 from recipes import Holders  # noqa: E402
 
@@ -23,7 +23,7 @@ KILLS = 3
 class OnThreeServers(cases.ServerCase):
     def setUp(self):
         super().setUp()
-        self.ensemble = Ensemble(self.directory, [cases.options.server] * 3, ports=PORTS)
+        self.ensemble = Ensemble(self.directory, [cases.options.server] * 3, DEFAULT_STALL_DETECTOR, ports=PORTS)
         self.addCleanup(self.ensemble.kill)
         self.ensemble.start()
         self.servers = ",".join(f"{host}:{port}" for host, port in self.ensemble.addresses)
