@@ -237,7 +237,7 @@ std::string help_text() {
   for (const FlagSpec& flag : kFlagSpecs) {
     if (flag.handling == FlagSpec::Handling::ignored) continue;
     (flag.handling == kTranslated ? translated : refused) +=
-        fmt::format("  --{:<35}{}\n", flag.name, flag.description);
+        fmt::format("  --{:<34} {}\n", flag.name, flag.description);
   }
   return fmt::format("{}\nFlags:\n{}\nFlags that stop the start:\n{}{}", kUsage, translated, refused,
                      kOwnVariables);
