@@ -45,7 +45,9 @@ class Quickstart(cases.ServerCase):
         self.assertIn("<title>", ask(port, "/", headers={"Accept": "text/html"}).text)
 
     def test_the_first_and_a_second_run_end_with_the_address_of_the_console(self):
-        self.assert_ends_with_console(self.quickstart(), 8080)
+        first = self.quickstart()
+        self.assertRegex(first, r"(?s)will:.*port 2181 of all addresses.*Starting a server")
+        self.assert_ends_with_console(first, 8080)
         again = self.quickstart()
         self.assertIn("running already", again)
         self.assert_ends_with_console(again, 8080)
