@@ -74,7 +74,7 @@ def as_pattern(lines):
                    for part in re.split(r"(\.\.\.)", comparable(lines)))
 
 
-class Transcripts(ShellCase):
+class TranscriptCase(ShellCase):
     def start_server(self, name, **settings):
         server = super().start_server(name, **settings)
         link = self.directory / "data"
@@ -131,6 +131,8 @@ class Transcripts(ShellCase):
                 break
         self.assertGreater(replayed, 30, "where are the transcripts?")
 
+
+class Transcripts(TranscriptCase):
     def test_the_guide_tells_what_happens(self):
         self.replay_page(GUIDE)
 
