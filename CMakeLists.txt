@@ -30,7 +30,7 @@ paddock_pch(paddock_pch_asio HEADERS <boost/asio.hpp> LINKS paddock_asio)
 enable_testing()
 add_subdirectory(protocol)
 add_subdirectory(znode)
-if(CMAKE_BUILD_TYPE STREQUAL "Draft" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+if(CMAKE_BUILD_TYPE MATCHES "^(Draft|Debugger)$" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
   # At -O0, g++ 14 rejects the constant arguments of SSE intrinsics after it has loaded a precompiled header.
   set_source_files_properties(znode/digests/crc32.cpp TARGET_DIRECTORY znode
     PROPERTIES SKIP_PRECOMPILE_HEADERS ON SKIP_UNITY_BUILD_INCLUSION ON)

@@ -72,8 +72,24 @@ function(paddock_skipped_test name reason)
   set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 LABELS quick)
 endfunction()
 
+# A test of programs that the preset asan-draft builds when the test runs. ARGN: the command, with these programs in ${asan_bin}.
+set(asan_bin "${CMAKE_SOURCE_DIR}/build/asan-draft/bin")
+function(paddock_asan_test name targets)
+  if(NOT PADDOCK_SANITIZE)
+    add_test(NAME ${name} COMMAND "${CMAKE_SOURCE_DIR}/tests/runner/sanitized" asan-draft "${targets}"
+      "${CMAKE_SOURCE_DIR}/tests/runner/without_reports" ${ARGN})
+    set_tests_properties(${name} PROPERTIES LABELS sanitizer TIMEOUT 3600 SKIP_RETURN_CODE 77)
+  endif()
+endfunction()
+
+add_executable(use_after_return EXCLUDE_FROM_ALL runner/use_after_return.cpp)
+paddock_asan_test(asan_use_after_return use_after_return "${asan_bin}/use_after_return")
+if(NOT PADDOCK_SANITIZE)
+  set_tests_properties(asan_use_after_return PROPERTIES PASS_REGULAR_EXPRESSION "AddressSanitizer: stack-use-after-return")
+endif()
+
 # The commit of the previous release, 0.3.0. The upgrade tests run its programs, and CI runs clang-tidy on the files that differ
-# from it. tests/runner/prepare reads this line too.
+# from it. tests/runner/prepare and changes.py read this line too.
 set(PADDOCK_PREVIOUS_RELEASE db3e30b7)
 
 add_subdirectory(unit)

@@ -18,6 +18,11 @@ if(PADDOCK_QUICK_BUILD)
   set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2")
 endif()
 set(CMAKE_CXX_FLAGS_DRAFT "-O0 -g1")  # to try a change: a third of the time to compile
+set(CMAKE_CXX_FLAGS_DEBUGGER "-O0 -g")
+# For clang. %c keeps the counters in the file, so a server that a test kills is counted too (scripts/coverage).
+set(CMAKE_CXX_FLAGS_COVERAGE
+  "-O0 -fcoverage-mapping \"-fprofile-instr-generate=${CMAKE_BINARY_DIR}/profiles/%m%c.profraw\" -mllvm -runtime-counter-relocation")
+set(CMAKE_EXE_LINKER_FLAGS_COVERAGE -Wno-unused-command-line-argument)
 set(CMAKE_CXX_FLAGS_DEBUG "-O1 -g1 -fno-omit-frame-pointer")
 
 option(PADDOCK_UNITY "Compile twelve files of a room as one: half the time for a whole build" ON)
@@ -50,6 +55,9 @@ set(PADDOCK_SANITIZE "" CACHE STRING "Value of -fsanitize=, empty for none")
 if(PADDOCK_SANITIZE)
   add_compile_options(-fsanitize=${PADDOCK_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${PADDOCK_SANITIZE})
+  if(PADDOCK_SANITIZE MATCHES "address" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    add_compile_options(-fsanitize-address-use-after-return=always)  # clang 14 leaves this check off
+  endif()
   if(PADDOCK_FUZZ)
     add_compile_options(-fsanitize=fuzzer-no-link)  # counts what is reached; tests/fuzz links libFuzzer
   endif()
@@ -78,6 +86,8 @@ if(PADDOCK_CCACHE)
     CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 ${PADDOCK_CCACHE})
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     add_compile_options(-fpch-preprocess)
+  else()
+    add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
   endif()
 endif()
 

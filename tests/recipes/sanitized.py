@@ -2,6 +2,7 @@
 """The client library under a sanitizer: sanitized.py SERVER --sanitizer address|thread --build DIRECTORY --compiler PROGRAM
 
 It builds the project in library/, which contains only the client library and the test programs."""
+import os
 import re
 import shutil
 import signal
@@ -28,6 +29,7 @@ def build(target):
 
 
 def setUpModule():
+    os.environ["ASAN_OPTIONS"] = "detect_stack_use_after_return=1"  # g++ has no compiler option for it
     ccache = shutil.which("ccache")
     done = run(cases.options.cmake, "-G", "Ninja", "-S", PROJECT, "-B", cases.options.build,
                f"-DSANITIZER={cases.options.sanitizer}", f"-DCMAKE_CXX_COMPILER={cases.options.compiler}",

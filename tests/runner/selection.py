@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Checks that some ctest entry selects each test case, and that gate.txt and skips.txt name only entries that exist.
+"""Checks that some ctest entry selects each test case, and that gate.txt, changes.txt and skips.txt name only entries that exist.
 
   selection.py BUILD        a configured build directory; nothing has to be built
 """
@@ -14,6 +14,7 @@ import sys
 import unittest
 from pathlib import Path
 
+from changes import read_table
 from ctest import tests
 from gate import read_gate
 from skips import AllowedSkips
@@ -89,6 +90,9 @@ def main(build):
                                  json.loads((build / "compile_commands.json").read_text()), entries)]
     problems = [f"{path.relative_to(TOP)}: no ctest entry selects {case}" for path, case in unselected]
     problems += [f"gate.txt: there is no test {name}" for name in read_gate() if name not in entries]
+    for row in read_table():
+        problems += [f"changes.txt: there is no test {name}" for name in row.seconds if name not in entries]
+        problems += [f"changes.txt: there is no path {prefix}" for prefix in row.prefixes if not any(TOP.glob(f"{prefix}*"))]
     problems += [f"skips.txt: there is no test {name}" for name, _ in AllowedSkips().patterns if not fnmatch.filter(entries, name)]
     print("\n".join(problems) or f"the {len(entries)} ctest entries select every case")
     return 1 if problems else 0

@@ -15,6 +15,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
+import changes
 import gate
 import promises
 import run
@@ -260,6 +261,52 @@ class Gate(SuiteCase):
         self.assertEqual(self.started(), ["listed", "quick"])
         self.assertEqual(results.failures(), {"forgotten": "did not run", "renamed": "did not run"})
         self.assert_counts(results, "2 passed, 2 failed")
+
+
+class Changes(SuiteCase):
+    def choose(self, changed, budget_s, unavailable=()):
+        table = self.write("changes.txt", "# a comment\nzab/ net/: both 10, long 50,\n  short 5  # another\n\nstore/: disk 20, both 10\n")
+        choice = changes.choose(changed, changes.read_table(table), budget_s, unavailable)
+        return choice.chosen, choice.left_out
+
+    def test_only_touched_rows_count_and_they_take_turns_within_the_budget(self):
+        self.assertEqual(self.choose(["other/zab/a"], 100), ([], []))
+        self.assertEqual(self.choose(["net/a"], 65), (["both", "long", "short"], []))
+        self.assertEqual(self.choose(["store/a", "zab/b"], 65), (["both", "disk", "short"], ["long"]))
+        self.assertEqual(self.choose(["store/a"], 65, ["disk"]), (["both"], ["disk"]))
+
+    def test_the_report_names_the_tests_that_did_not_fit(self):
+        self.assertIn("did not fit: long", changes.Choice(["short"], ["long"]).report())
+
+    def test_a_branch_counts_from_main_and_main_from_the_previous_release(self):
+        def git(*words):
+            command = ["git", "-C", self.build, "-c", "user.name=test", "-c", "user.email=test@localhost", *words]
+            return subprocess.check_output(command, text=True).strip()
+
+        def commit(name, text=""):
+            self.write(name, text)
+            git("add", "-A")
+            git("commit", "-qm", name)
+            return git("rev-parse", "HEAD")
+
+        def changed():
+            return sorted(changes.changed_files(changes.default_base(self.build), self.build))
+        git("init", "-q", "-b", "main")
+        (self.build / "tests").mkdir()
+        main = commit("tests/CMakeLists.txt", f"set(PADDOCK_PREVIOUS_RELEASE {commit('old')})\n")
+        self.assertEqual(changed(), ["tests/CMakeLists.txt"])
+        git("update-ref", "refs/remotes/origin/main", main)
+        self.assertEqual(changed(), ["tests/CMakeLists.txt"])
+        (self.build / "old").unlink()
+        commit("committed")
+        self.write("untracked")
+        self.assertEqual(changed(), ["committed", "old", "untracked"])
+        with contextlib.redirect_stderr(io.StringIO()):
+            self.assertIn("program.py", changes.changed_files("0123abcd", self.build))
+
+    def test_the_programs_of_a_chosen_test_are_built(self):
+        entries = {"slow": (["python3", "slow.py", str(self.build / "bin/paddockd"), str(self.build / "bin/shim.so")], [])}
+        self.assertEqual(gate.with_targets(["slow"], entries, self.build), {"slow": ["paddockd", "shim"]})
 
 
 class Selection(SuiteCase):

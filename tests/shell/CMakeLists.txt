@@ -25,5 +25,11 @@ if(TARGET paddockd)
   paddock_shell_test(shell_terminal terminal.py $<TARGET_FILE:paddockd>)
   paddock_shell_test(shell_transcripts transcripts.py $<TARGET_FILE:paddockd>)
   paddock_shell_test(shell_zkcli zkcli.py $<TARGET_FILE:paddockd>)
+  paddock_shell_test(shell_options options.py $<TARGET_FILE:paddockd>)
   paddock_quick(shell_signals shell_transcripts)
+  foreach(name transcripts options)
+    paddock_asan_test(sanitized_shell_${name} paddock
+      "${CMAKE_SOURCE_DIR}/tests/harness/in_directory" "${CMAKE_BINARY_DIR}/black-box/sanitized_shell_${name}"
+      ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/${name}.py" $<TARGET_FILE:paddockd> --shell "${asan_bin}/paddock")
+  endforeach()
 endif()

@@ -22,7 +22,7 @@ class ShellCase(cases.ServerCase):
         self.server = self.start_server("server")
         self.address = "127.0.0.1:%d" % self.server.port
         # Nothing of the person who runs the tests.
-        self.environment = {name: os.environ[name] for name in ("PATH", "LD_LIBRARY_PATH") if name in os.environ}
+        self.environment = {name: os.environ[name] for name in ("PATH", "LD_LIBRARY_PATH", "ASAN_OPTIONS") if name in os.environ}
         self.environment.update(HOME=str(self.directory), PADDOCK_SERVER=self.address, LANG="C.UTF-8", TZ="UTC")
 
     def start_server(self, name, **settings):

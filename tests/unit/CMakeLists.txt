@@ -86,6 +86,11 @@ paddock_unit_test(client/bench)
 paddock_unit_test(client/tools LINKS tests/records)
 paddock_unit_test(tests/registers)
 
+# CI cannot wait for the optimized build of the preset `asan`. The recipes' tests have deadlines that are too short without it.
+foreach(name client_session client)
+  paddock_asan_test(sanitized_${name} test_${name} "${asan_bin}/test_${name}" -d yes --order decl)
+endforeach()
+
 # The arrows are enforced by the include paths; each case compiles a file that goes against one and must fail.
 function(paddock_wrong_arrow name room include)
   set(source "${CMAKE_CURRENT_BINARY_DIR}/wrong_arrow_${name}.cpp")
