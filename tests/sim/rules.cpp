@@ -348,6 +348,7 @@ void Rules::packet_sent(Server& server, LinkId link, ServerId peer, const quorum
     if (sync.nameless && type == PacketType::ack_epoch) mandates_.supports(server.id(), peer, sync.epoch, all_servers());
   } else if (type == PacketType::up_to_date && readmissions_.has_asked(server.id(), link) &&
              server.replica()->engine().status().phase() == zab::Phase::synchronization) {
+    world_.coverage.insert("an empty voter completes the quorum of discovery");
     return readmissions_.readmits_early(server.id(), link, all_servers());
   } else {
     observed_syncs_.sent(server.id(), link, type, zxid, server.replica()->engine().status().last_logged());
