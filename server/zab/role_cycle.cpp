@@ -319,6 +319,7 @@ void RoleCycle::election_message(ServerId from, const quorum::Notification& mess
   const ReceivedVote vote = read_vote(message);
   take_committed_config(from, message.config, vote);
   if (vote.log) take_pending_config(from, *vote.log);
+  find_former_voters(from, message.config, vote);
   // The oracle must not let this server lead alone while the other voter takes part.
   if (is_electing() && configs_.is_voter(from) && message.zxid != kNoVote) {
     configs_.rely_on(std::nullopt);
@@ -401,6 +402,18 @@ void RoleCycle::take_pending_config(ServerId from, const LogSummary& sender) {
     return;
   if (are_different_clusters(log_.identity.summary().log, sender)) return;
   if (auto pending = parse_membership(sender.pending_config)) configs_.take_report(std::move(*pending));
+}
+
+// Rule "intact voters decide". A server without data has no lineage of its own that would list them.
+void RoleCycle::find_former_voters(ServerId from, const std::string& text, const ReceivedVote& vote) {
+  const Membership& committed = configs_.committed();
+  const auto observes = [&](const auto& voter) { return committed.is_observer(voter.first); };
+  if (log_.identity.is_blank() && committed.is_voter(from) && vote.log && vote.log->lineage.voters &&
+      std::ranges::any_of(vote.log->lineage.voters->members, observes))
+    configs_.set_previous_voters(*vote.log->lineage.voters);
+  if (configs_.previous_voters() == nullptr || !committed.is_observer(from)) return;
+  const auto theirs = parse_membership(text);
+  configs_.note_files(from, !theirs || theirs->is_voter(from));
 }
 
 void RoleCycle::note_reconfigured() {

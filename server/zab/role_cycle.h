@@ -101,6 +101,7 @@ class RoleCycle {
   // Configurations
   void take_committed_config(ServerId from, const std::string& text, const ReceivedVote& vote);
   void take_pending_config(ServerId from, const LogSummary& sender);
+  void find_former_voters(ServerId from, const std::string& text, const ReceivedVote& vote);
   void note_reconfigured();
   void update_election_peers();
 

@@ -64,7 +64,8 @@ WaitReason EngineStatus::missing_quorum() const {
     return absent;
   };
   const Membership* const previous = configs().previous_voters();
-  if (previous != nullptr && !previous->is_quorum(reachable) && !configs().is_quorum_for_epoch(reachable))
+  if (previous != nullptr && !previous->is_quorum(reachable) &&
+      !configs().may_begin_epoch(state_.peer_logs.support_of(reachable)))
     return {Kind::previous_voters_missing, absent_from(*previous)};
   if (abstaining.empty()) return {};
   if (log_summary().state == LogSummary::State::intact) return {Kind::voters_empty, abstaining};

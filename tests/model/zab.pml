@@ -451,7 +451,8 @@ inline synchronize_partly(s, l) {
 /* `set` has promised, `intact` is the part of it with all its data, and `wiped` supports the candidate. */
 #define COVERS(of)          (MAJORITY(set, of) || \
                              (MAJORITY(set | wiped, of) && (BLOCKS(intact, of) || !rule(INTACT_VOTERS_DECIDE))))
-#define COVERS_PREVIOUS     (MAJORITY((set & NEW) | intact, OLD) || BLOCKS(intact, OLD) || !rule(PREVIOUS_VOTERS))
+#define COVERS_PREVIOUS     (MAJORITY((set & NEW) | intact, OLD) || (BLOCKS(intact, OLD) && BLOCKS(intact, NEW)) || \
+                             !rule(PREVIOUS_VOTERS))
 #define MAY_BEGIN(c)        ((c == OLD_ONLY || COVERS(NEW)) && \
                              (c == NEW_ONLY || (c == CHANGED -> COVERS_PREVIOUS : COVERS(OLD))))
 

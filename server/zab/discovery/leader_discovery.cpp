@@ -131,27 +131,30 @@ bool LeaderDiscovery::take_promise(const Progress& learner, int32_t current_epoc
   if (quorums_.promised()) {
     is_open_ = false;
     deadline_.reset();
-  } else if (has_uncounted_ && !deadline_ && configs_.is_quorum_for_epoch(answered())) {
+  } else if (has_uncounted_ && !deadline_ && configs_.may_begin_epoch(answered())) {
     deadline_ = context_.now.plus_ms(std::max(context_.now.ms() - invited_at_.ms(), kPromiseGraceMs));
   }
   return true;
 }
 
-// This server, and those whose ACKEPOCH has arrived, under their usual ids.
-std::set<ServerId> LeaderDiscovery::answered() const {
-  std::set<ServerId> servers{context_.self()};
+// This server, and those whose ACKEPOCH has arrived. Those with their usual ids are assumed to be intact.
+Support LeaderDiscovery::answered() const {
+  Support support{{context_.self()}};
   learners_.for_each([&](const Progress& learner) {
     if (learner.stage() != Progress::Stage::promised || !takes_part(learner)) return;
-    servers.insert(is_recovering(learner.server()) ? usual_id(learner.server()) : learner.server());
+    const ServerId server = learner.server();
+    is_recovering(server) ? support.empty.insert(usual_id(server)) : support.voters.insert(server);
   });
-  return servers;
+  support.intact = support.voters;
+  return support;
 }
 
 void LeaderDiscovery::tick() {
   if (!deadline_ || context_.now < *deadline_) return;
   if (!first_) return invite_joined();
-  const std::set<ServerId> voters = answered();
-  for (auto& [id, peer] : peers_) peer.is_awaited = id != context_.self() && voters.contains(id);
+  const Support support = answered();
+  for (auto& [id, peer] : peers_)
+    peer.is_awaited = id != context_.self() && (support.voters.contains(id) || support.empty.contains(id));
   end_.set(Reason::promise_late);
 }
 

@@ -62,7 +62,7 @@ class LeaderDiscovery {
   void invite(Progress& learner);
   bool takes_part(const Progress& learner) const;
   std::optional<Position> true_position(const Progress& learner, uint32_t current_epoch) const;
-  std::set<ServerId> answered() const;
+  Support answered() const;
   bool is_new_voter(const Progress& learner) const;
   bool is_excused(const Progress& learner, const Position& position) const;
   bool is_ahead(const Progress& learner) const { return ahead_.contains(learner.link()); }

@@ -32,7 +32,12 @@ bool Configs::is_voter(ServerId id) const {
 
 bool Configs::is_former_voter(ServerId id) const {
   return previous_ && committed_.is_observer(id) && previous_->is_voter(id) && !latest().is_voter(id) &&
-         !has_oracle_ && previous_voters() != nullptr;
+         !unchanged_.contains(id) && !has_oracle_ && previous_voters() != nullptr;
+}
+
+void Configs::note_files(ServerId observer, bool list_it_as_voter) {
+  if (!list_it_as_voter) return void(unchanged_.erase(observer));
+  unchanged_.insert(observer);
 }
 
 bool Configs::is_quorum(const std::set<ServerId>& acks) const {
@@ -61,7 +66,10 @@ bool Configs::may_begin_epoch(const Support& support) const {
     const auto owner = owners_.find(id);
     if (owner != owners_.end() && find(owner->second) == nullptr) present.insert(owner->second);
   }
-  return previous->is_quorum(present) || intersects_every_quorum(*previous, support.intact);
+  // The other half of the previous voters may have begun an epoch too, and an empty voter takes itself for
+  // new.
+  return previous->is_quorum(present) || (intersects_every_quorum(*previous, support.intact) &&
+                                          intersects_every_quorum(committed_, support.intact));
 }
 
 bool Configs::intersects_every_quorum(const Membership& membership, const std::set<ServerId>& servers) const {

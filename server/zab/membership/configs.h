@@ -102,6 +102,9 @@ class Configs {
   void forget_report(uint32_t established);
 
   void set_previous_voters(const Membership& voters) { previous_ = voters; }
+  // While its own files list it as a voter, an observer belongs to the previous ensemble, and is no former
+  // voter.
+  void note_files(ServerId observer, bool list_it_as_voter);
   // `server` has the directory of `owner`. It counts as that previous voter if `owner` is no longer a member.
   void stand_in(ServerId server, ServerId owner) { owners_[server] = owner; }
 
@@ -119,6 +122,7 @@ class Configs {
   std::optional<Membership> reported_;
   uint32_t established_ = 0;  // see forget_report()
   std::optional<Membership> previous_;
+  std::set<ServerId> unchanged_;  // see note_files()
   std::map<ServerId, ServerId> owners_;
   std::optional<ServerId> sole_;
   uint64_t revision_ = 0;
