@@ -37,12 +37,10 @@ void MemoryGuard::begin_batch(Now now) {
   pace_writes(is_history_behind, now);
 }
 
-// The engine sees only a hung log, and reports that itself. The checkpoint can be on another disk.
+// The engine sees only a hung log. The checkpoint can be on another disk.
 void MemoryGuard::tick() {
-  const bool is_hung = parts_.watchdog.longest_wait().ms > parts_.sync_limit_ms;
-  const bool does_log_work = std::exchange(has_persisted_, false) || !backlog_.has_log();
-  is_stuck_ = is_hung && delays_writes_;
-  if (is_hung && does_log_work) parts_.replica.engine().transfer_leadership();
+  is_stuck_ = delays_writes_ && parts_.watchdog.longest_wait().ms > parts_.sync_limit_ms;
+  if (is_stuck_ && !backlog_.has_log()) parts_.replica.engine().transfer_leadership();
 }
 
 // One transaction can make a delta of any size, on all followers at once. If they all stopped reading for

@@ -8,8 +8,8 @@
 // 1. Writes wait for the change history for at most a second. It is then left behind until it has caught up.
 // 2. While writes wait, the host runs a batch every few milliseconds, because no event reports a written
 //    delta.
-// 3. If a disk has hung for syncLimit, a leader transfers its leadership, also without a limit. If writes
-//    wait, a learner stops reading. The other servers then continue, and its clients move to them.
+// 3. If writes wait while a disk has hung for syncLimit, a leader transfers its leadership and a learner
+//    stops reading. The other servers then continue, and its clients move to them.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -47,10 +47,7 @@ class MemoryGuard {
   // Call them around Replica::take_ready(). The work must still be complete.
   void begin_batch(Now now);
   void note_work(const replica::HostWork& work);
-  void persisted(DiskSeq seq) {
-    backlog_.persisted(seq);
-    has_persisted_ = true;
-  }
+  void persisted(DiskSeq seq) { backlog_.persisted(seq); }
   // Only in an ensemble. A batch must follow.
   void tick();
 
@@ -71,9 +68,8 @@ class MemoryGuard {
   size_t sampled_ephemerals_ = 0;
   size_t mean_path_bytes_ = 0;  // of those
   bool delays_writes_ = false;
-  bool is_stuck_ = false;       // see invariant 3
-  bool has_persisted_ = false;  // since the last tick()
-  Instant history_deadline_;    // while writes wait
+  bool is_stuck_ = false;     // see invariant 3
+  Instant history_deadline_;  // while writes wait
   boost::asio::steady_timer timer_;
   bool is_timer_armed_ = false;
 };

@@ -11,19 +11,19 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.ensemble import Ensemble, write
 from harness.servers import preload_environment
-from harness.wire import Session, create_body, set_body
+from harness.wire import Session, set_body
 
 SETTINGS = {"tickTime": 1000, "initLimit": 600, "syncLimit": 600}
 QUORUM_PORT, ELECTION_PORT = 1, 2  # fields of a server line
 
 
 class LastingFaults(cases.ServerCase):
-    def start(self, count, slow_path="/", **settings):
+    def start(self, count, **settings):
         self.ensemble = Ensemble(self.directory, [cases.options.server] * count, {**SETTINGS, **settings})
         self.addCleanup(self.ensemble.kill)
         for member in self.ensemble:
             member.environment.update(preload_environment(cases.options.shim),
-                                      PADDOCK_SLOW_FILE=str(self.hang_file(member)), PADDOCK_SLOW_PATH=slow_path)
+                                      PADDOCK_SLOW_FILE=str(self.hang_file(member)))
         self.ensemble.start()
         leader = self.ensemble[self.ensemble.wait_leader()]
         return leader, [member for member in self.ensemble if member is not leader]
@@ -77,14 +77,6 @@ class LastingFaults(cases.ServerCase):
         self.ensemble.wait_for("the old leader follows", lambda: leader.mode() == "follower")
         self.assertIn("disk has completed no write within syncLimit", leader.log_path.read_text())
         self.ensemble.wait_equal()
-
-    def test_a_leader_whose_checkpoint_hangs_hands_over_without_a_memory_limit(self):
-        leader, others = self.start(3, "/paddock/checkpoint", syncLimit=4)
-        client = self.session(others[0])
-        self.hang_file(leader).touch()
-        for number in range(20):  # enough for a delta of the checkpoint
-            self.assertEqual(client.call("create", create_body(f"/n{number}", bytes(500_000)))[1], 0)
-        self.assert_commit_among(others)
 
     def test_a_leader_with_a_hung_disk_makes_way_for_a_voter_that_cannot_reach_it(self):
         leader, (stays, returns) = self.start(3, syncLimit=4)
