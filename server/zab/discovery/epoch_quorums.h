@@ -33,7 +33,7 @@ class EpochQuorums {
   void join(ServerId server, uint32_t accepted) {
     if (epoch_) return;
     highest_ = std::max(highest_, accepted);
-    add(joined_, server, true);  // only ACKEPOCH shows whether it is intact
+    add(joined_, server, accepted > 0);  // only ACKEPOCH shows whether it is a copy
     if (is_complete(joined_)) epoch_ = highest_ + 1;
   }
   // Nullopt until a quorum has joined.

@@ -403,6 +403,10 @@ bool Election::join_if_quorum(BallotField field, const Ballot& ballot, const std
   const bool is_confirmed = leader == self_ ? votes() && ballot.vote == candidacy()
                                             : leaders_own && leaders_own->state == PeerState::leading;
   if (!is_quorum || !is_confirmed) return false;
+  // Empty followers do not know that the previous voters are needed too.
+  if (leader == self_ && configs_.previous_voters() != nullptr &&
+      !configs_.may_begin_epoch(peer_logs_.support_of(followers)))
+    return false;
   const ServerId voted_for = vote_.leader;
   decide(ballot.vote, followers);
   // That candidate may have counted this server, and would wait for it until initLimit.
