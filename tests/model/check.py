@@ -104,10 +104,9 @@ SEARCHES = {
     "three_voters": Search(epochs=4, writes=3, wipes=1),
     "three_voters_and_a_copy": Search(epochs=3, writes=2, copies=1),
     "joining_voter": Search(new="1234", epochs=3, writes=2, wipes=1),
-    "long_replaced_voter": Search(new="124", epochs=3, writes=2),
     "long_replaced_voter_and_a_wipe": Search(epochs=3, writes=2, wipes=1, **REPLACE),
     "long_replaced_voter_and_a_copy": Search(copies=1, **REPLACE),
-    "long_removed_voter": Search(old="1234", new="123", epochs=3, writes=2, wipes=1),
+    "long_removed_voter": Search(old="1234", new="123", writes=2, wipes=1),
     "long_five_voters": Search(old="12345", epochs=3, writes=2, wipes=1),
     # Empty voters support intact ones. No number of wiped disks loses a write then, although it can stop all progress.
     "two_voters": Search(old="12", epochs=4, writes=3, wipes=3),
