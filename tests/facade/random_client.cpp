@@ -82,7 +82,7 @@ class Actor {
 
   void lead(const Connection& zk) {
     lock(zk, "lead", "/leader", stop_, [&](const Held& held) {
-      report("leads");
+      report("leads", held.fence);
       write(held, "/leader");
       while (passes_check(held)) {
         below(2) == 0 ? static_cast<void>(held.zk.get("/data"))

@@ -54,7 +54,7 @@ class Client:
         self.layout = layout
         self.events = collections.defaultdict(list)
         self.watches = {}
-        self.led_at = 0.0
+        self.leader_fence = 0
         words = [*facade.program("facade_random_client"), self.relay.address, SESSION_S * 1000, layout, seed, len(WATCHED)]
         self.process = subprocess.Popen(list(map(str, words)), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
         self.reader = threading.Thread(target=self.read, daemon=True)
@@ -69,7 +69,7 @@ class Client:
             if kind == "watch":
                 self.watches[words[0]] = " ".join(words[1:])
             elif kind == "leads":
-                self.led_at = time.monotonic()
+                self.leader_fence = int(words[0])
             else:
                 self.events[kind].append(words)
 
@@ -116,7 +116,8 @@ class RandomPrograms(cases.ServerCase):
         self.wait_for(f"{client} to {command}", lambda: len(client.events["done"]) > before, 2 * PATIENCE_S)
 
     def leader(self):
-        return max(self.clients, key=lambda client: client.led_at)
+        """The fences give the order, because the reports of two clients can arrive out of order."""
+        return max(self.clients, key=lambda client: client.leader_fence)
 
     # --- Faults. Their sleeps are their durations.
 
@@ -239,7 +240,7 @@ class RandomPrograms(cases.ServerCase):
                                                        if result != "unknown" and (result == "applied") != (path in created)]
 
     def test_the_contract_holds_through_all_faults(self):
-        self.wait_for("a leader", lambda: self.leader().led_at, PATIENCE_S)
+        self.wait_for("a leader", lambda: self.leader().leader_fence, PATIENCE_S)
         faults = [self.partition_until_expiry, self.pause_until_expiry, self.partition_briefly, self.break_connections, self.deny_access,
                   self.delete_lock_nodes, self.close_a_connection]
         for _ in range(cases.options.rounds):
