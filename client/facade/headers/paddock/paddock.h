@@ -300,7 +300,8 @@ class Connection {
   // loss. Fails only if a retry would not help.
   //
   // `shutdown` ends the campaign, and fires `lost` of the leader and of its inner locks. Calls for inner
-  // locks then fail with Errc::cancelled. Reads and fenced writes still succeed, so the leader can save its
+  // locks then fail with Errc::cancelled, unless their work has started: its lock is still held, so the call
+  // succeeds even if the work stops early. Reads and fenced writes still succeed, so the leader can save its
   // state.
   Expected<> lead(std::string_view path, const std::stop_token& shutdown, const ScopedWork& work) const;
   Expected<> lead(std::string_view path, const std::stop_source& shutdown, const ScopedWork& work) const {
@@ -315,7 +316,8 @@ class Connection {
 
   // Makes `member` a member of the group until the Registration ends, also through new sessions. A
   // crashed process stays a member until its session expires, and may join again before that. In kazoo's
-  // layout, a name is then listed twice. In Curator's, `member` must be a node name, and is listed once.
+  // layout, a name is then listed twice. In Curator's, `member` must be a node name, and is listed once:
+  // join() replaces the node of any other member with that name, so it cannot claim a unique name.
   Expected<Registration> join(std::string_view group, std::string_view member,
                               const Timeout& timeout = {}) const;
   // Sorted. A group that nobody has joined is empty.
