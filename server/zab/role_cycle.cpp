@@ -411,9 +411,10 @@ void RoleCycle::find_former_voters(ServerId from, const std::string& text, const
   if (log_.identity.is_blank() && committed.is_voter(from) && vote.log && vote.log->lineage.voters &&
       std::ranges::any_of(vote.log->lineage.voters->members, observes))
     configs_.set_previous_voters(*vote.log->lineage.voters);
-  if (configs_.previous_voters() == nullptr || !committed.is_observer(from)) return;
+  if (configs_.previous_voters() == nullptr || !configs_.find(from)) return;
   const auto theirs = parse_membership(text);
-  configs_.note_files(from, !theirs || theirs->is_voter(from));
+  if (committed.is_observer(from)) configs_.note_files(from, !theirs || theirs->is_voter(from));
+  state_.peers[from].has_old_files = theirs && theirs->is_voter(context_.self());
 }
 
 void RoleCycle::note_reconfigured() {

@@ -38,7 +38,8 @@ Eligibility Election::eligibility(const Ballot& ballot, Instant now) const {
           .has_shorter_log = is_too_short(vote),
           .has_no_data = role_ == ElectionRole::supporter && !peer_logs_.has_data(vote.leader),
           .is_down = candidate.is_down,
-          .is_excluded = candidate.exclusion.has_value(),
+          // A candidate with the old files would count the vote of a former voter, but not its promise.
+          .is_excluded = candidate.exclusion || (candidate.has_old_files && configs_.is_former_voter(self_)),
           .is_former_self = vote.leader == self_ && vote.position() != comparable(own_)};
 }
 

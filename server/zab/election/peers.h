@@ -66,6 +66,9 @@ struct Peer {
   std::optional<CommitReport> commit_report;  // its last notification; also expires when it is down
   std::optional<Refusal> refusal;             // this server has rejected its snapshot
 
+  // --- Its configuration gives this server a vote (RoleCycle). Only a former voter reads this.
+  bool has_old_files = false;
+
   // --- Its last notification, also if it is no voter (RoleCycle). Only the operator's advice depends on it.
   std::optional<ReceivedVote> last_vote;
   Instant last_vote_at;
