@@ -64,6 +64,8 @@ Status servers(Stage& stage, Words& words) {
       options.commit_cache_count = static_cast<size_t>(words.number());
     } else if (words.take("groups")) {
       divide(membership, words.number());
+    } else if (words.take("weightless")) {
+      membership.members[ServerId{words.number()}].weight = 0;
     } else if (words.take("masters")) {
       options.observer_master_port = kMasterPort;
     } else if (words.take("queue")) {

@@ -96,10 +96,8 @@ void FakeDisk::carry_out(const store::WriteEpochs& work) {
                 "epochs {}/{} written over {}/{}", work.epochs.accepted, work.epochs.current, epochs.accepted,
                 epochs.current);
   epochs = work.epochs;
-  if (!work.lineage.empty()) {
-    lineage = work.lineage;
-    copied = false;
-  }
+  if (!work.lineage.empty()) lineage = work.lineage;
+  if (work.enters) copied = false;
   if (epochs.current > 0) damage.clear();
 }
 

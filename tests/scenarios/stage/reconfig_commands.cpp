@@ -76,7 +76,10 @@ Status reconfigure(Stage& stage, Words& words) {
   const int64_t id = words.number();
   Machine* machine = running(stage, id);
   if (machine == nullptr) return not_running(id);
-  const zab::Membership wanted = read_members(words);
+  zab::Membership wanted = read_members(words);
+  // An ensemble with groups gets a single one, in which every voter has weight.
+  wanted.hierarchical = machine->options.membership.hierarchical;
+  for (auto& [server, member] : wanted.members) member.group = wanted.hierarchical ? 1 : member.group;
   if (!words.ok()) return words.status("servers");
   if (!machine->engine->status().may_propose()) {
     stage.story.tell(fmt::format("{} may not propose it", id));

@@ -278,6 +278,12 @@ void force_recovery(Deployment& site) {
   // The others go on, possibly in later epochs.
   site.random.one_in(2) ? site.isolate(survivor) : site.stop(survivor);
   site.wait(3000);
+  // The recovery and its first leader use two epochs, so only further ones show whether it skips more.
+  for (uint64_t elections = site.random.below(4); elections > 0; --elections) {
+    for (const int64_t id : site.members_except(survivor)) site.stop(id);
+    for (const int64_t id : site.members_except(survivor)) site.start(id);
+    site.wait(3000);
+  }
   site.stop_all();
   std::optional<std::pair<int64_t, Directory>> newer;
   for (const int64_t id : site.members_except(survivor)) {
