@@ -112,8 +112,7 @@ void LookUps::ask(const std::string& host, Hear hear) {
 void LookUps::remember(const std::string& host) {
   const std::lock_guard lock(mutex_);
   remembered_.try_emplace(host);
-  // The answer counts as heard, so the next caller gets a newer one.
-  if (!under_way_.contains(host)) begin(host, [](const NameAnswer&) { return true; });
+  if (!under_way_.contains(host)) begin(host, nullptr);
 }
 
 LastAddresses LookUps::last(const std::string& host) {
@@ -157,8 +156,11 @@ void LookUps::tell(const std::string& host, const NameAnswer& answer) {
   }
   if (!answer.error) kept_.erase(host);
   bool heard = false;
-  for (const Hear& hear : asked.mapped()) heard = hear(answer) || heard;
-  if (!heard && !answer.error) kept_[host] = {answer, Clock::now() + kLateAnswerIsKept};
+  // An answer that no caller has asked for is not kept, so that the next one gets a newer one.
+  std::vector<Hear> callers = asked.mapped();
+  std::erase(callers, nullptr);
+  for (const Hear& hear : callers) heard = hear(answer) || heard;
+  if (!heard && !callers.empty() && !answer.error) kept_[host] = {answer, Clock::now() + kLateAnswerIsKept};
 }
 
 LookUps& all_look_ups() {

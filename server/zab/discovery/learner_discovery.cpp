@@ -37,6 +37,7 @@ void LearnerDiscovery::take_leader_info(ServerId leader, const QuorumPacket& pac
 
 void LearnerDiscovery::send_ack_epoch(ServerId leader) {
   log_.trust.sync_begins(leader);
+  if (may_count_ && log_.trust.needs_snapshot()) log_.trust.request_tree_from(leader);  // on the next link
   const Zxid position = log_.trust.needs_snapshot() && !may_count_ ? Zxid{} : log_.disk.last_logged();
   const int32_t current = was_accepted_ ? -1 : static_cast<int32_t>(log_.disk.epochs().current);
   link_.send(encode_ack_epoch(

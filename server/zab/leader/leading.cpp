@@ -53,9 +53,8 @@ bool Leading::take_learner_info(Progress& learner, const QuorumPacket& packet) {
   if (is_member && discovery_.epoch() != 0 && request->accepted_epoch > discovery_.epoch())
     end_.set(Reason::later_epoch, std::to_string(server.value));
   if (Progress* const older = learners_.of_server(server)) learners_.close(*older);
-  // A recovering server has lost what it acknowledged on its former link, even if that is still open.
-  if (Progress* const former = is_recovering(server) ? learners_.of_server(usual_id(server)) : nullptr)
-    close(*former);
+  // A server has one link under both of its ids. A recovering one has lost what it acknowledged on the other.
+  if (Progress* const former = learners_.of_server(recovering_id(server))) close(*former);
   if (end_.is_set()) return false;
   learner.join(server, request->is_observer, request->features);
   learner.update_vote(configs_);

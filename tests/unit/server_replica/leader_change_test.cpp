@@ -220,7 +220,7 @@ TEST_CASE("a follower that rejoins the same leader closes only connections with 
   ensemble.serve();
   CHECK(in_doubt.heard() == Heard{"closed"});
   idle.create("/a");
-  ensemble.run();
+  ensemble.pass(200);  // the counter may be exhausted again
   CHECK(idle.heard() == Heard{"1 ok"});
   CHECK_FALSE(has_node(member, "/in-doubt"));
 }

@@ -236,10 +236,10 @@ TEST_CASE("after a leadership transfer, clients wait at most 5 s and a third of 
   Member& successor = ensemble.other_follower();
   Client short_session = member.client(9'000);
   Client long_session = member.client(20'000);
-  old.replica().engine().transfer_leadership();
-  ensemble.run();
-  old.replica().tick({ensemble.now().monotonic.plus_ms(1), ensemble.now().wall});  // asks for the disk test
-  for (int packets = 0; packets < 100 && member.mode() == "follower"; ++packets) ensemble.run(1);
+  for (int packets = 0; packets < 100 && member.mode() == "follower"; ++packets) {
+    std::ignore = old.replica().engine().transfer_leadership_to(successor.id(), ensemble.now().monotonic);
+    ensemble.run(1);
+  }
   REQUIRE(member.mode() != "follower");
   ensemble.stop(successor);
   ensemble.stop(old);

@@ -42,6 +42,11 @@ struct Restoring {
     client.create("/late");
     ensemble.run();
   }
+  // A restore begins with this, and it takes time. A test that moves single packets does it beforehand.
+  void skip_epoch() {
+    ensemble.leader().replica().engine().skip_epochs(newest.epoch());
+    ensemble.pass(500);
+  }
   void begin(Member& through) { REQUIRE(through.replica().restore(copy_of(*snapshot), newest)); }
   void check_all() {
     for (const int64_t id : {1, 2, 3}) {
@@ -135,6 +140,7 @@ TEST_CASE("a snapshot that names epochs which no ensemble reaches is refused") {
 
 TEST_CASE("a restore that is interrupted shows nobody half of it") {
   Restoring test;
+  test.skip_epoch();
   Ensemble& ensemble = test.ensemble;
   Member& through = ensemble.follower();
   Member& other = ensemble.other_follower();
@@ -181,6 +187,7 @@ TEST_CASE("a restore that is interrupted shows nobody half of it") {
 
 TEST_CASE("a restore without the reserved subtree does not complete one that was replacing it") {
   Restoring test;
+  test.skip_epoch();
   const auto reserve = [&](const std::string& path) {
     const txn::TxnHeader header{0, 0, test.snapshot->last_applied().next().value, 5,
                                 static_cast<int32_t>(client::OpCode::create)};
