@@ -154,6 +154,8 @@ void LocalIdentity::catch_up_with_disk() {
 
 void LocalIdentity::publish_previous_voters() {
   if (!lineage_.voters || context_.is_standalone()) return;
+  // No other server knows a standalone one as a voter, and a new server counts as standalone.
+  configs_.note_files(context_.self(), has_standalone_lineage());
   configs_.set_previous_voters(has_standalone_lineage() ? membership_of_one(context_.self())
                                                         : *lineage_.voters);
 }
