@@ -12,7 +12,7 @@ constexpr int32_t kMagic = 0x504b4831;  // "PKH1"
 
 // An epoch without a commit may never have been established, so others may have continued without it.
 bool is_proven(const EpochMark& mark, const LogSummary& log) {
-  return mark.epoch <= log.committed.epoch();
+  return Zxid::of(mark.epoch, 0) < log.committed;
 }
 
 const EpochMark* first_epoch_of(const LogSummary& log) {

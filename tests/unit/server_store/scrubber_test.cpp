@@ -176,7 +176,13 @@ TEST_CASE("scrub: a read of a corrupt log finds a hole and causes the repair") {
 
 TEST_CASE("scrub: a merge that meets corruption causes the repair") {
   ScrubbedStore server;
-  server.flip(server.table(), 10);
+  // A merge may already have read any table but the newest.
+  const std::vector<std::string> before = server.files(kScrubbedTables, ".ldb");
+  server.write_some();
+  server.await_checkpoint();
+  for (const std::string& table : server.files(kScrubbedTables, ".ldb")) {
+    if (table > before.back() && server.env.content(table).size() > 10) server.flip(table, 10);
+  }
   for (int delta = 0; delta < 20; ++delta) server.write_some();
   CHECK(server.await(ScrubEvent::Kind::repaired).part == StoredPart::checkpoint);
   server.expect_all_after_power_cut();
