@@ -343,7 +343,7 @@ class Waits(WaitCase):
         self.configure((number,), voters=())
         self.fill(number, names={name})
         self.ensemble[number].terminate()
-        self.configure((number,), voters=(1, 2, 3))
+        self.configure((number,), voters=self.lines)
 
     def test_other_cluster_ends_with_a_quarantine_also_of_a_separate_log(self):
         self.create()
@@ -358,10 +358,10 @@ class Waits(WaitCase):
         self.assert_serves()
 
     def test_two_clusters_ends_with_a_quarantine_of_one(self):
-        self.create()
+        self.create(5)  # of three voters, server 3 would elect the first one that it hears
         self.serve_alone(1, "kept")
         self.serve_alone(2, "unwanted")
-        self.ensemble.start(wait=False)
+        self.ensemble.start(1, 2, 3, wait=False)
         self.reach(two_clusters=(3,), other_cluster=(1, 2))
         self.advice(3, "(quarantine the unwanted data; `paddock health` shows the command)")
         self.quarantine(2)
