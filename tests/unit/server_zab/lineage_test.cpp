@@ -136,6 +136,15 @@ TEST_CASE("a history that went on without what is committed is another one") {
   }
 }
 
+TEST_CASE("a checkpoint at the start of an epoch does not prove that epoch") {
+  LogSummary abandoned = account(Zxid::of(1, 0), {{1, 10, Zxid{}}});
+  LogSummary cluster = account(Zxid::of(2, 5), {{2, 20, Zxid{}}});
+  abandoned.lineage.has_first_epoch = cluster.lineage.has_first_epoch = true;
+  CHECK_FALSE(are_different_clusters(abandoned, cluster));
+  abandoned.committed = Zxid::of(1, 1);
+  CHECK(are_different_clusters(abandoned, cluster));
+}
+
 TEST_CASE("the shorter log summaries of earlier releases are read without the later fields") {
   LogSummary log = account(Zxid::of(2, 5), {{2, 20, Zxid::of(1, 3)}});
   log.pending_config = "server.1=a:1:2:participant\nversion=200000006";
