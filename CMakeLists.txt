@@ -1,4 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
+include(scripts/cmake/PaddockCompiler.cmake)
 project(paddock VERSION 0.3.0 LANGUAGES CXX)
 
 if(POLICY CMP0167)

@@ -55,6 +55,12 @@ function(paddock_directory_test name)
   set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77)
 endfunction()
 
+# The compiler of the tests that stand for a user's project. Most users have g++, whichever compiler has built the libraries.
+cmake_path(REPLACE_FILENAME CMAKE_CXX_COMPILER g++ OUTPUT_VARIABLE user_compiler)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR NOT EXISTS "${user_compiler}")
+  set(user_compiler "${CMAKE_CXX_COMPILER}")
+endif()
+
 # What `scripts/test` runs by itself: all unit tests, and one test of each kind that the others prove at length. The targets in
 # PROGRAMS are built for them.
 add_custom_target(quick_programs)

@@ -6,17 +6,17 @@
 # Every unit instantiates the same templates of Asio, JSON, fmt and the standard library, which takes longer than its own code.
 # A sanitizer also instruments each copy.
 get_property(modules GLOBAL PROPERTY PADDOCK_COMPILED_ROOMS)
-if(PADDOCK_QUICK_BUILD OR PADDOCK_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Coverage")
+if(PADDOCK_QUICK_BUILD OR PADDOCK_SANITIZE)
   set_target_properties(${modules} paddockd PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 endif()
 if(NOT PADDOCK_QUICK_BUILD)
   return()
 endif()
 
-# Compiles the targets with -${level}. Recent versions of gcc reject a header that was precompiled at another level.
+# Compiles the targets with -${level}. clang and recent versions of gcc reject a header that was precompiled at another level.
 function(paddock_optimize level)
   set_property(TARGET ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -${level})
-  if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
     return()
   endif()
   foreach(target IN LISTS ARGN)
@@ -24,11 +24,31 @@ function(paddock_optimize level)
     if(NOT TARGET ${pch}_${level})
       get_target_property(headers ${pch} PRECOMPILE_HEADERS)
       get_target_property(libraries ${pch} LINK_LIBRARIES)
-      paddock_pch(${pch}_${level} HEADERS ${headers} LINKS ${libraries})
+      list(FILTER headers INCLUDE REGEX "^<")
+      paddock_pch(${pch}_${level} HEADERS ${headers} <nlohmann/json.hpp> LINKS ${libraries} nlohmann_json::nlohmann_json)
       target_compile_options(${pch}_${level} PRIVATE -${level})
     endif()
     set_property(TARGET ${target} PROPERTY PRECOMPILE_HEADERS_REUSE_FROM ${pch}_${level})
   endforeach()
+endfunction()
+
+# Moves the sources of `target` that match `pattern` into a library of their own, which is not optimized.
+function(paddock_split_unoptimized target pattern)
+  get_target_property(sources ${target} SOURCES)
+  set(moved ${sources})
+  list(FILTER moved INCLUDE REGEX "${pattern}")
+  list(REMOVE_ITEM sources ${moved})
+  set_property(TARGET ${target} PROPERTY SOURCES ${sources})
+  add_library(${target}_setup STATIC ${moved})
+  target_include_directories(${target}_setup PRIVATE $<TARGET_PROPERTY:${target},INCLUDE_DIRECTORIES>)
+  target_compile_definitions(${target}_setup PRIVATE $<TARGET_PROPERTY:${target},COMPILE_DEFINITIONS>)
+  get_target_property(libraries ${target} LINK_LIBRARIES)
+  target_link_libraries(${target}_setup PRIVATE ${libraries} ${ARGN})
+  set_property(TARGET ${target} APPEND PROPERTY LINK_LIBRARIES ${target}_setup)
+  set_property(TARGET ${target} APPEND PROPERTY INTERFACE_LINK_LIBRARIES ${target}_setup)
+  target_precompile_headers(${target}_setup REUSE_FROM paddock_pch_asio)
+  set_target_properties(${target}_setup PROPERTIES UNITY_BUILD ${PADDOCK_UNITY} UNITY_BUILD_BATCH_SIZE 0)
+  paddock_optimize(O0 ${target}_setup)
 endfunction()
 
 # These modules parse configuration, render reports or wait for a server.
@@ -37,9 +57,17 @@ set(lightly_optimized client client_agent client_agent_port client_four_letter c
   server_config server_config_settings server_confinement server_console server_etcd_entry)
 # These serve monitoring and logins, or read whole logs.
 set(moderately_optimized protocol_sasl server_admin server_admin_service server_inspect server_logging)
-if(NOT CMAKE_BUILD_TYPE STREQUAL "Draft")  # there, these levels would add work and invalidate the precompiled headers
+if(CMAKE_BUILD_TYPE STREQUAL "Draft")
+  # Any other level would add work.
+elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   paddock_optimize(Og ${lightly_optimized})
   paddock_optimize(O1 ${moderately_optimized})
+else()
+  # clang's -Og and -O1 save only a tenth of the time of -O2.
+  list(APPEND lightly_optimized protocol_certs protocol_errands protocol_sasl server_admin server_admin_service server_recovery)
+  paddock_optimize(O0 ${lightly_optimized})
+  paddock_split_unoptimized(paddockd "/server/main/(commands/|startup/|ensemble/recovery_watch|main|reload|etcd_metrics)")
+  paddock_split_unoptimized(client_bench "/(bench_main|lock_load|report)\\.cpp" client_bench)
 endif()
 
 # The largest unit must fit into the memory that scripts/jobs allows for a compiler.

@@ -59,17 +59,17 @@ if(TARGET paddockd AND NOT PADDOCK_SANITIZE)
   set_tests_properties(leadership_apache PROPERTIES TIMEOUT 1000 ENVIRONMENT PADDOCK_TEST_LIMIT_S=900)
 endif()
 
-# These tests build projects of their own with this build's compiler: the client library under a sanitizer, and the manual's examples.
+# These tests build projects of their own with the user's compiler: the client library under a sanitizer, and the manual's examples.
 if(TARGET paddockd AND NOT PADDOCK_SANITIZE)
   function(paddock_sanitized_client_test name sanitizer)
     paddock_directory_test(${name} "${CMAKE_CURRENT_SOURCE_DIR}/sanitized.py" $<TARGET_FILE:paddockd> --sanitizer ${sanitizer}
-      --build "${CMAKE_BINARY_DIR}/${name}" --cmake "${CMAKE_COMMAND}" --compiler "${CMAKE_CXX_COMPILER}" ${ARGN})
+      --build "${CMAKE_BINARY_DIR}/${name}" --cmake "${CMAKE_COMMAND}" --compiler "${user_compiler}" ${ARGN})
     set_tests_properties(${name} PROPERTIES LABELS sanitizer PROCESSORS 2 TIMEOUT 1900 ENVIRONMENT PADDOCK_TEST_LIMIT_S=1800)
   endfunction()
   paddock_sanitized_client_test(client_under_asan address)
   paddock_sanitized_client_test(client_under_tsan thread BlockingInterface)
 
   paddock_directory_test(client_manual "${CMAKE_CURRENT_SOURCE_DIR}/manual.py" $<TARGET_FILE:paddockd>
-    --build "${CMAKE_BINARY_DIR}" --cmake "${CMAKE_COMMAND}" --compiler "${CMAKE_CXX_COMPILER}")
+    --build "${CMAKE_BINARY_DIR}" --cmake "${CMAKE_COMMAND}" --compiler "${user_compiler}")
   set_tests_properties(client_manual PROPERTIES LABELS recipes PROCESSORS 2)
 endif()
