@@ -53,11 +53,7 @@ bool Election::is_too_short(const Vote& vote) const {
 bool Election::is_better(const Vote& a, const Vote& b) const {
   // Voters that have missed a reconfiguration do not know its new voters. One that names such a voter does.
   const auto is_known = [this](ServerId leader) {
-    const Membership& committed = configs_.committed();
-    return committed.is_voter(leader) || std::ranges::any_of(peers_, [&](const auto& entry) {
-             const auto& [id, peer] = entry;
-             return peer.vote && peer.vote->vote.leader == leader && id != self_ && committed.is_voter(id);
-           });
+    return configs_.committed().is_voter(leader) || peers_.of(leader).is_nominated;
   };
   const auto rank = [&](const Vote& vote) {
     return std::tuple(configs_.may_lead(vote.leader), vote.position(), configs_.has_weight(vote.leader),
@@ -144,7 +140,15 @@ int64_t Election::next_round(int64_t step) const {
 
 void Election::enter_round(int64_t number) {
   round_ = number;
-  peers_.expire(&Peer::vote);
+  peers_.expire(&Peer::vote, &Peer::is_nominated);
+}
+
+// A nomination outlasts the vote. If the order of candidates could revert within a round, two voters whose
+// votes cross would swap them forever.
+void Election::record_vote(ServerId from, const Ballot& ballot) {
+  peers_[from].vote = ballot;
+  if (configs_.committed().is_voter(from) && is_new_voter(ballot.vote.leader))
+    peers_[ballot.vote.leader].is_nominated = true;
 }
 
 std::map<ServerId, Ballot> Election::take_early_votes() {
@@ -254,7 +258,7 @@ void Election::count(ServerId from, const Ballot& ballot, Instant now) {
   const Vote& theirs = ballot.vote;
   const bool is_new_round = theirs.round > round_;
   if (is_new_round) enter_round(theirs.round);
-  peers_[from].vote = ballot;
+  record_vote(from, ballot);
   const bool is_eligible = eligibility(ballot, now).may_get_vote();
   const Vote ours = counter_vote(theirs);
   if (is_new_round) {
@@ -375,7 +379,7 @@ void Election::take_role(ServerId from, const Ballot& ballot, Instant now) {
   }
   const bool counts_self = votes() && !leader.is_excluded;
   if (counts_self && ballot.vote.round == round_) {
-    peer.vote = Ballot{ballot.vote, ballot.state, false};
+    record_vote(from, {ballot.vote, ballot.state, false});
     if (join_if_quorum(&Peer::vote, ballot, agreeing(&Peer::vote, ballot))) return;
     // This server's candidate has counted it, and may have voters that this server cannot hear.
     if (from == vote_.leader && ballot.state == PeerState::leading && ballot.vote == vote_) {

@@ -119,6 +119,7 @@ class Election {
   // Rounds
   int64_t next_round(int64_t step) const;
   void enter_round(int64_t number);
+  void record_vote(ServerId from, const Ballot& ballot);
   void start_round(int64_t number, const Position& own, Instant now);
   std::map<ServerId, Ballot> take_early_votes();
   bool must_vote_again(Instant now) const;

@@ -19,6 +19,7 @@ struct Peer {
   std::optional<Ballot> vote;       // until the next round
   std::optional<Ballot> role;       // it follows or leads: until it looks or is down, or an election starts
   std::optional<Ballot> early;      // it arrived while this server could not count it: until it is counted
+  bool is_nominated = false;        // it is a new voter, and a current one has named it: until the next round
   bool abstains = false;            // until its next notification
   bool is_elector = false;          // it supports the current result: until it names another
   bool is_down = false;             // it refused or reset the connection: until it is connected or heard

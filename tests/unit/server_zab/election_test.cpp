@@ -258,6 +258,17 @@ TEST_CASE("while a reconfiguration is under way, of two that stand as far everyb
     seat.hear(1, PeerState::looking, 3, z1, 2, 1);
     CHECK(seat.said()[1].leader == ServerId{3});
   }
+  SECTION("and it does not change back when that voter does, because their votes may have crossed") {
+    Membership larger = voters({1, 2, 3, 4, 5, 6});
+    larger.version = z1.value;
+    Seat seat(2, voters({1, 2, 3, 4, 5}));
+    seat.knows_of(larger);
+    seat.start(1, z1);
+    seat.hear(1, PeerState::looking, 6, z1, 1, 1);
+    CHECK(seat.said()[1].leader == ServerId{6});
+    seat.hear(1, PeerState::looking, 2, z1, 1, 1);
+    CHECK(seat.said().empty());
+  }
   SECTION("and to one that holds more") {
     Seat seat(2, voters({1, 2}));
     seat.knows_of(next);
