@@ -53,8 +53,9 @@ struct Batch {
   uint64_t base = 0;           // ResumePoint::base
   BatchTraits traits = {};
   bool is_urgent = false;  // the store writes it without waiting for more
-  // Set on a marker if the history skipped the transactions between this zxid and the marker to save memory.
+  // Set on a marker if the history skipped the transactions between this zxid and the marker.
   std::optional<Zxid> skipped_after = std::nullopt;
+  bool is_skipped_for_corruption = false;  // and not to save memory
 
   size_t memory_bytes() const {
     return sizeof(Batch) + records.capacity() + keys.capacity() * sizeof(uint64_t);

@@ -95,7 +95,8 @@ void HistoryStore::take(std::vector<Batch> batches, bool before_checkpoint) {
       if (batch.is_urgent) due_ = taken_;
       if (batch.skipped_after) {
         ++dropped_;
-        on_notice_({Notice::Kind::gap, *batch.skipped_after, batch.span.until, kShortOfMemory});
+        on_notice_({Notice::Kind::gap, *batch.skipped_after, batch.span.until,
+                    batch.is_skipped_for_corruption ? "an old value was corrupt in memory" : kShortOfMemory});
       }
       memory_bytes_ += batch.memory_bytes();
       waiting_.emplace_back(new Batch(std::move(batch)), [this](const Batch* freed) {

@@ -154,6 +154,12 @@ znode::Witness* Recorder::before(const txn::Txn& txn, const znode::State& state,
   client_ = client;
   if (gap_ || closed_bytes_ > room_bytes_) {
     skip(txn.header);
+  } else if (state.is_corrupt() && changes_corrupt_node(txn)) {
+    skip(txn.header);
+    mark_gap();
+    batches_.back().is_skipped_for_corruption = true;
+    gap_.reset();
+    start_batch(Span(batch_.span));
   } else if (std::holds_alternative<txn::MultiTxn>(txn.body) ||
              static_cast<OpCode>(txn.header.type) == OpCode::close_session) {
     record_many(txn);
@@ -162,6 +168,19 @@ znode::Witness* Recorder::before(const txn::Txn& txn, const znode::State& state,
     return this;
   }
   return nullptr;
+}
+
+// A server still applies transactions after a check has found its memory corrupt.
+bool Recorder::changes_corrupt_node(const txn::Txn& txn) const {
+  const znode::Tree& tree = state_->tree();
+  std::vector<znode::NodeIndex> nodes;
+  if (static_cast<OpCode>(txn.header.type) == OpCode::close_session)
+    nodes = tree.ephemerals_of(txn.header.session_id);
+  if (const auto single = touched_by(txn.body)) nodes.push_back(tree.find(single->path));
+  for (const Touched& each : named_by(txn.body)) nodes.push_back(tree.find(each.path));
+  return std::ranges::any_of(nodes, [&](znode::NodeIndex node) {
+    return node != znode::kNoNode && !tree.is_intact(node, tree.path(node));
+  });
 }
 
 void Recorder::advance(const txn::TxnHeader& header) {

@@ -9,6 +9,7 @@
 // 4. The reserved subtree is not recorded, so that deleted etcd keys do not stay on the disk.
 // 5. The batches of one take() exceed the room of set_memory() by about two batches at most. Transactions are
 //    skipped instead, each as a whole, and a marker reports the gap.
+// 6. Once the state is known to be corrupt, a transaction that changes a corrupt node is skipped likewise.
 #pragma once
 
 #include <cstdint>
@@ -87,6 +88,7 @@ class Recorder : private znode::Witness {
   void removes(const znode::HashedPath& path, znode::NodeIndex node) override;
   void changes(const znode::HashedPath& path, znode::NodeIndex node) override;
 
+  bool changes_corrupt_node(const txn::Txn& txn) const;
   void prepare_batch(const txn::TxnHeader& header);
   void advance(const txn::TxnHeader& header);
   void skip(const txn::TxnHeader& header);

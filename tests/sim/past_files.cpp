@@ -81,9 +81,11 @@ std::optional<history::ResumePoint> PastFiles::start(ServerId server, const hist
 }
 
 void PastFiles::take(ServerId server, const std::vector<history::Batch>& pieces, uint64_t base,
-                     bool before_checkpoint, const Chronicle& chronicle) {
+                     bool before_checkpoint, bool is_corrupt, const Chronicle& chronicle) {
   for (const history::Batch& piece : pieces) {
-    require(!written_ || written_->base != base || written_->until == piece.span.after, "U2",
+    const bool reports_gap = is_corrupt && piece.is_skipped_for_corruption;
+    const Zxid start = reports_gap ? *piece.skipped_after : piece.span.after;
+    require(!written_ || written_->base != base || written_->until == start, "U2",
             "the history of s{} has a gap in front of {}", server.value, text(piece.span.after));
     check_piece(server, piece, chronicle);
     written_ = history::ResumePoint{piece.span.until, piece.span.until_ms, base};

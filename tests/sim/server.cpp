@@ -389,7 +389,9 @@ void Server::carry_out(replica::TestWork& ready) {
   }
   world_.observer->stepped(*this);
   if (!world_.has_lost_writes)
-    history_.take(id_, ready.history, base, before_checkpoint, world_.rules->chronicle());
+    history_.take(id_, ready.history, base, before_checkpoint,
+                  world_.knobs.memory_fault > 0 && replica()->status(now()).integrity.corruptions > 0,
+                  world_.rules->chronicle());
   if (world_.on_step) world_.on_step(*this);
   for (const zab::LinkCommand& command : ready.peers.links) {
     if (!std::holds_alternative<zab::CloseLink>(command)) learners_.carry_out(command);

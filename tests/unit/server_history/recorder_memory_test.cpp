@@ -82,6 +82,31 @@ TEST_CASE("old values that exceed the room are skipped, and the history shows th
   CHECK(world.ask(PastTask::nodes, "/small", skipped).value() == "two");
 }
 
+TEST_CASE("a value that is known to be corrupt is not recorded, and only its transaction is missing") {
+  FullWorld world;
+  const znode::NodeIndex node = world.state->tree().find("/n7");
+  const_cast<char&>(world.state->tree().data(node).view().back()) ^= 1;
+  REQUIRE_FALSE(world.state->verify(node));
+  const Zxid intact = world.set("/small", "three");
+  SECTION("an overwrite") {
+    world.set("/n7", "");
+  }
+  SECTION("a multi") {
+    world.delete_by_multi();
+  }
+  SECTION("the end of a session") {
+    world.end_session();
+  }
+  const Zxid skipped = world.now();
+  world.set("/small", "four");
+  world.recorder->cut();
+  world.write_files();
+  const std::vector<Span> gaps = world.timeline().gaps();
+  REQUIRE(gaps.size() == 1);
+  CHECK(gaps[0].after == intact);
+  CHECK(gaps[0].until == skipped);
+}
+
 TEST_CASE("a large deletion that fits the room leaves no gap") {
   FullWorld world;
   world.recorder->set_memory(0, 4 * FullWorld::kRoomBytes);
