@@ -9,7 +9,6 @@
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
-#include <optional>
 #include <sstream>
 #include <system_error>
 #include <thread>
@@ -71,32 +70,6 @@ bool share_with_server(int fd, const std::string& directory) {
   return true;
 }
 
-std::optional<Request> parse_request(const std::string& text) {
-  std::istringstream words(text);
-  std::string word;
-  Request request;
-  words >> word >> request.is_confirmed >> request.last.value >> request.extra_revisions;
-  return words && word == kRequestWord && request.extra_revisions >= 0 ? std::optional(request)
-                                                                       : std::nullopt;
-}
-
-Result<Response> parse_response(const std::string& text) {
-  std::istringstream words(text);
-  std::string word;
-  Response response;
-  if (words >> word && word == "ok") {
-    words >> response.server.value >> response.last.value >> response.nodes >> response.written_ms >>
-        response.revision;
-  }
-  if (!std::getline(words >> std::ws, response.remark)) {
-    return make_fault(
-        "The server has not responded to the request. Read its log, and repeat the command if it still "
-        "waits");
-  }
-  if (word != "ok") return Fault{response.remark};
-  return response;
-}
-
 class TakenRequest final : public IncomingRequest {
  public:
   explicit TakenRequest(int fd) : file_(fd) {}
@@ -125,6 +98,32 @@ class TakenRequest final : public IncomingRequest {
 };
 
 }  // namespace
+
+std::optional<Request> parse_request(const std::string& text) {
+  std::istringstream words(text);
+  std::string word;
+  Request request;
+  words >> word >> request.is_confirmed >> request.last.value >> request.extra_revisions;
+  return words && word == kRequestWord && request.extra_revisions >= 0 ? std::optional(request)
+                                                                       : std::nullopt;
+}
+
+Result<Response> parse_response(const std::string& text) {
+  std::istringstream words(text);
+  std::string word;
+  Response response;
+  if (words >> word && word == "ok") {
+    words >> response.server.value >> response.last.value >> response.nodes >> response.written_ms >>
+        response.revision;
+  }
+  if (!std::getline(words >> std::ws, response.remark)) {
+    return make_fault(
+        "The server has not responded to the request. Read its log, and repeat the command if it still "
+        "waits");
+  }
+  if (word != "ok") return Fault{response.remark};
+  return response;
+}
 
 Result<bool> is_server_running(const std::string& data_dir) {
   const std::string directory = data_dir + "/paddock";

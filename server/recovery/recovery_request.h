@@ -8,11 +8,12 @@
 //    neither has the request of a command that was killed. The server removes those without acting.
 // 2. A request that its sender has withdrawn is never taken: only one side can unlink the file.
 //
-// Threads: any. All functions block.
+// Threads: any. The functions that take a directory block.
 #pragma once
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "protocol/base/ids.h"
@@ -34,6 +35,11 @@ struct Response {
   int64_t revision = 0;    // etcd's, after the recovery; 0: there is no keyspace
   std::string remark;      // for the operator: what may be lost, or after the recovery what remains to do
 };
+
+// These parse the two lines of the file, and do not block. A fault is the server's refusal, or a bad
+// response.
+std::optional<Request> parse_request(const std::string& text);
+Result<Response> parse_response(const std::string& text);
 
 // Whether a process has locked the directory. Fails if the caller may not write there.
 Result<bool> is_server_running(const std::string& data_dir);

@@ -16,7 +16,7 @@
 
 namespace paddock::replica {
 
-// What a server knows about the ensemble at one moment.
+// One server's view of the ensemble at one moment.
 struct WaitState {
   struct Server {
     zab::LogSummary log;
@@ -42,9 +42,9 @@ std::string explain_wait(const zab::Engine& engine, const ReplicaOptions& option
 
 // Why this server must not force a recovery now, and what to do instead. Empty: it may.
 std::string obstacle_to_recovery(const WaitState& state);
-// What a forced recovery on this server may lose.
+// Describes the writes that a forced recovery on this server may lose.
 std::string risk_of_recovery(const WaitState& state);
-// What the operator must still do after it.
+// Describes the operator's next step after it.
 std::string step_after_recovery(const WaitState& state);
 
 }  // namespace paddock::replica
