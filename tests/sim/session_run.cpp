@@ -32,6 +32,7 @@ Knobs session_knobs(Random& random) {
   knobs.tick_ms = 200;
   knobs.init_limit_ticks = knobs.sync_limit_ticks = 50;
   knobs.silence_ms = random.one_in(2) ? 500 : 2000;
+  knobs.has_observer_masters = knobs.observers > 0 && knobs.silence_ms == 2000;
   knobs.wire = {200, 2000, 50};
   knobs.sync = {500, 5000, 50};
   knobs.real_log = false;
@@ -85,7 +86,11 @@ class SessionRun {
     for (const auto& client : clients_) client->start();
     recover();
     for (; played_ < kScenariosPerRun; ++played_) {
-      const Scenario& scenario = kScenarios.at(random_.below(kScenarios.size()));
+      // Most scenarios need the failure detector, which observer masters turn off.
+      const Scenario scenario = world_.knobs.has_observer_masters
+                                    ? Scenario{"sessions: a client moves beside an observer master",
+                                               &SessionRun::overtake_own_write}
+                                    : kScenarios.at(random_.below(kScenarios.size()));
       world_.tell("{}", scenario.name);
       world_.coverage.insert(scenario.name);
       (this->*scenario.play)();
