@@ -118,7 +118,7 @@ std::unique_ptr<http::Exchange> ConnectionState::start(uint32_t stream, http::Ve
   if (is_grpc && caller->has_grpc) {
     exchange = start_grpc(*this, stream, head);
   } else if (const auto method = may_be_gateway ? etcd::method_of_json_path(path) : std::nullopt) {
-    exchange = start_gateway(*this, stream, head, *method);
+    exchange = start_gateway(*this, stream, head, *method, version);
   } else {
     exchange = start_status_page(*this, stream, head);
   }

@@ -27,6 +27,7 @@ struct CallState {
   Limits limits;
   std::vector<etcd::CallEvent> events{};  // for the service
   size_t incomplete_bytes = 0;
+  size_t json_stream_bytes = 0;
 };
 
 // The parts of a request's head that matter here.
@@ -134,7 +135,7 @@ class Exchange : public http::Exchange {
 
 std::unique_ptr<Exchange> start_grpc(ConnectionState& connection, uint32_t stream, const RequestHead& head);
 std::unique_ptr<Exchange> start_gateway(ConnectionState& connection, uint32_t stream, const RequestHead& head,
-                                        etcd::Method method);
+                                        etcd::Method method, http::Version version);
 // /version, /metrics, the health checks, and errors for everything else.
 std::unique_ptr<Exchange> start_status_page(ConnectionState& connection, uint32_t stream,
                                             const RequestHead& head);

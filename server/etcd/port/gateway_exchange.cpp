@@ -1,5 +1,7 @@
-// The JSON gateway's encoding of a call. Each message of a stream is one chunk of the output, because some
-// clients parse every HTTP chunk as a document.
+// The JSON gateway's encoding of a call. Each message of a stream is one HTTP chunk, because clients such as
+// etcd3gw parse every chunk as a document. A chunk begins with its size, so a message that the service sends
+// in parts is collected first. That happens only while nothing else waits for the client, so a client that
+// does not read holds one message and one window. Limits::max_json_stream_bytes bounds their sum.
 #include <fmt/format.h>
 
 #include <optional>
@@ -13,10 +15,13 @@ namespace {
 
 class GatewayExchange final : public Exchange {
  public:
-  GatewayExchange(ConnectionState& connection, uint32_t stream, const RequestHead& head, etcd::Method method)
+  GatewayExchange(ConnectionState& connection, uint32_t stream, const RequestHead& head, etcd::Method method,
+                  http::Version version)
       : Exchange(connection, stream, head, "application/json"),
+        calls_(connection.calls),
         method_(method),
-        streaming_(etcd::info_of(method).streaming) {
+        streaming_(etcd::info_of(method).streaming),
+        has_message_chunks_(streaming_ != etcd::Streaming::none && version == http::Version::http11) {
     if (head.method != "POST") {
       end(etcd::GrpcCode::unimplemented, "Method Not Allowed");
     } else if (streaming_ == etcd::Streaming::both) {
@@ -25,6 +30,8 @@ class GatewayExchange final : public Exchange {
       end_too_large(head.content_length);
     }
   }
+
+  ~GatewayExchange() override { calls_.json_stream_bytes -= held_bytes_; }
 
   bool is_stream() const override { return streaming_ != etcd::Streaming::none; }
 
@@ -77,28 +84,50 @@ class GatewayExchange final : public Exchange {
     if (output.kind == etcd::CallOutput::Kind::message) {
       converter_.emplace(method_);
       remaining_ = output.size() + output.remaining;
+      if (wrapped) text_ = "{\"result\":";
     }
-    std::string text = wrapped && output.kind == etcd::CallOutput::Kind::message ? "{\"result\":" : "";
-    bool valid = converter_ && output.size() <= remaining_ && converter_->convert(output.head, text) &&
-                 converter_->convert(output.shared.view(), text);
+    text_credit_ += output.size();
+    bool valid = converter_ && output.size() <= remaining_ && converter_->convert(output.head, text_) &&
+                 converter_->convert(output.shared.view(), text_);
     remaining_ -= output.size();
     if (valid && remaining_ == 0) {
-      valid = converter_->finish(text);
+      valid = converter_->finish(text_);
       converter_.reset();
-      if (wrapped) text += "}\n";
+      if (wrapped) text_ += "}\n";
     }
-    // The converter keeps an incomplete field, so its credit must be returned for the rest to arrive.
-    if (!valid || text.empty()) release(output.size());
     if (!valid) return end(etcd::GrpcCode::internal, "the response cannot be converted to JSON");
-    if (text.empty()) return;
-    has_output_ = true;
-    output_.push({}, std::move(text), {}, output.size());
+    if (!text_.empty() && (remaining_ == 0 || !collects_message())) {
+      has_output_ = true;
+      is_inside_message_ = remaining_ > 0;
+      output_.push({}, std::exchange(text_, {}), {}, std::exchange(text_credit_, 0));
+    }
+    update_credit();
+  }
+
+  void on_taken(size_t credit) override {
+    release(credit);
+    update_credit();
+  }
+
+  bool collects_message() const {
+    return has_message_chunks_ && !is_inside_message_ &&
+           calls_.json_stream_bytes - held_bytes_ <= limits().max_json_stream_bytes;
+  }
+
+  // The rest of a message, or of a field that the converter keeps, arrives only if its credit is returned.
+  void update_credit() {
+    if (output_.empty() && text_credit_ > 0) release(std::exchange(text_credit_, 0));
+    if (!has_message_chunks_) return;
+    calls_.json_stream_bytes -= std::exchange(held_bytes_, text_.size() + output_.size());
+    calls_.json_stream_bytes += held_bytes_;
   }
 
   void on_end() override {
     std::string().swap(json_);
-    broken_ =
-        has_output_ && (converter_ || (streaming_ == etcd::Streaming::none && code() != etcd::GrpcCode::ok));
+    std::string().swap(text_);
+    release(std::exchange(text_credit_, 0));
+    broken_ = is_inside_message_ ||
+              (has_output_ && streaming_ == etcd::Streaming::none && code() != etcd::GrpcCode::ok);
     if (broken_ || code() == etcd::GrpcCode::ok) return;
     if (!has_output_) http_status_ = etcd::http_status_of(code());
     std::string message;
@@ -112,20 +141,26 @@ class GatewayExchange final : public Exchange {
                  {}, 0);
   }
 
+  CallState& calls_;
   const etcd::Method method_;
   const etcd::Streaming streaming_;
+  const bool has_message_chunks_;
   etcd::JsonSplitter splitter_;
   std::string json_;                               // the request that is arriving
   std::optional<etcd::ResponseToJson> converter_;  // of the response that is arriving
   size_t remaining_ = 0;
+  std::string text_;        // of that response; not yet in the output
+  size_t text_credit_ = 0;  // not yet released
+  size_t held_bytes_ = 0;   // this exchange's share of CallState::json_stream_bytes
   bool has_output_ = false;
+  bool is_inside_message_ = false;  // the output ends with a part of a message
 };
 
 }  // namespace
 
 std::unique_ptr<Exchange> start_gateway(ConnectionState& connection, uint32_t stream, const RequestHead& head,
-                                        etcd::Method method) {
-  return std::make_unique<GatewayExchange>(connection, stream, head, method);
+                                        etcd::Method method, http::Version version) {
+  return std::make_unique<GatewayExchange>(connection, stream, head, method, version);
 }
 
 }  // namespace paddock::etcd::port

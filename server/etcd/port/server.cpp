@@ -28,6 +28,7 @@ Server::Server(net::IoThreads& threads, ServerOptions options, EventHandler on_e
   Limits limits = options_.limits;
   limits.max_incomplete_bytes = std::max(limits.max_incomplete_bytes / std::max<size_t>(threads.size(), 1),
                                          limits.max_request_bytes_per_connection);
+  limits.max_json_stream_bytes /= std::max<size_t>(threads.size(), 1);
   if (threads.size() == 0) add_lane(threads.loop(), limits);
   for (size_t i = 0; i < threads.size(); ++i) add_lane(threads.at(i), limits);
 }

@@ -19,6 +19,8 @@ struct Limits : http::Limits {
   size_t max_request_bytes_per_connection = size_t{64} << 20;
   // The incomplete requests of all connections of one thread.
   size_t max_incomplete_bytes = size_t{256} << 20;
+  // The unsent messages of all JSON streams of one thread. Above it, a message may take several chunks.
+  size_t max_json_stream_bytes = size_t{512} << 20;
 };
 
 struct ListenerOptions {

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <catch2/catch.hpp>
+#include <numeric>
 
 #include "protocol/etcd/codec.h"
 #include "test_client.h"
@@ -62,6 +63,87 @@ TEST_CASE("a gateway stream sends each message as a chunk while its request is s
         chunk("{\"error\":{\"code\":3,\"message\":\"invalid JSON at byte 2\"}}\n") + "0\r\n\r\n");
   CHECK(pair.count(Kind::cancel) == 1);
   CHECK(pair.session->is_finished());
+}
+
+// A watch whose service sends large revisions in parts, as far as the call's window allows.
+struct LargeWatch : Http1Pair {
+  static constexpr size_t kPartBytes = 64 << 10;
+
+  LargeWatch() {
+    send(post("watch", R"({"create_request":{}})"));
+    call = events.at(0).call;
+    outbox.send(call, "");
+    produce();
+    etcd::WatchResponse response;
+    response.events.assign(2000, {.kv = {.key = "k", .value = value}});
+    message = etcd::encode(response);
+  }
+
+  // The client reads nothing meanwhile. Returns false if the window is closed.
+  bool send_part() {
+    if (outbox.room(call) == 0) return false;
+    std::string part = message.substr(offset, kPartBytes);
+    const size_t begin = std::exchange(offset, (offset + part.size()) % message.size());
+    begin == 0 ? outbox.begin_message(call, message.size(), std::move(part))
+               : outbox.continue_message(call, std::move(part));
+    for (etcd::CallOutput& output : std::exchange(outbox.outputs(), {}))
+      connection.deliver(*session, std::move(output));
+    collect_events();
+    return true;
+  }
+
+  // Returns the chunks that a client gets while the current message is completed.
+  std::vector<std::string> finish_message() {
+    std::string bytes;
+    do {
+      bytes += produce();
+      REQUIRE(send_part());
+    } while (offset != 0);
+    bytes += produce();
+    std::vector<std::string> chunks;
+    for (size_t at = 0; at < bytes.size();) {
+      const size_t begin = bytes.find("\r\n", at) + 2;
+      chunks.push_back(bytes.substr(begin, std::stoul(bytes.substr(at, begin - at), nullptr, 16)));
+      at = begin + chunks.back().size() + 2;
+    }
+    return chunks;
+  }
+
+  const std::string value = std::string(1000, 'v');
+  etcd::CallId call;
+  std::string message;
+  size_t offset = 0;
+};
+
+TEST_CASE("a message of a stream is one chunk at any size, and a client that does not read holds only one") {
+  LargeWatch watch;
+  const std::vector<std::string> first = watch.finish_message();
+  REQUIRE(first.size() == 1);
+  CHECK((first[0].starts_with("{\"result\":{") && first[0].ends_with("}]}}\n")));
+  for (int parts = 0; parts < 100 && watch.send_part();) ++parts;
+  CHECK(watch.shared.json_stream_bytes > first[0].size());
+  CHECK(watch.shared.json_stream_bytes < first[0].size() + 2 * etcd::Outbox::kCallWindow);
+  CHECK((watch.finish_message() == std::vector{first[0], first[0]}));
+  CHECK(watch.shared.json_stream_bytes == 0);
+  watch.send_part();
+  watch.session.reset();
+  CHECK(watch.shared.json_stream_bytes == 0);
+}
+
+TEST_CASE("a message leaves in several chunks only while other streams hold too much") {
+  LargeWatch watch;
+  const std::string whole = watch.finish_message().at(0);
+  watch.shared.json_stream_bytes += watch.shared.limits.max_json_stream_bytes + 1;
+  const std::vector<std::string> chunks = watch.finish_message();
+  CHECK(chunks.size() > 1);
+  CHECK((std::accumulate(chunks.begin(), chunks.end(), std::string()) == whole));
+}
+
+TEST_CASE("a stream that ends inside a large message sends only its error") {
+  LargeWatch watch;
+  watch.send_part();
+  watch.outbox.finish(watch.call, etcd::GrpcCode::unavailable, "stop");
+  CHECK(watch.produce() == chunk("{\"error\":{\"code\":14,\"message\":\"stop\"}}\n") + "0\r\n\r\n");
 }
 
 TEST_CASE("a chunked request that arrives byte by byte is read whole") {
