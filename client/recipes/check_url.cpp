@@ -14,12 +14,40 @@ bool is_visible_ascii(char c) {
   return c > ' ' && c < '\x7f';
 }
 
+// Servers such as Tomcat reject the listed characters in a path. A query is sent as it is, as Go does.
 std::string request_target(std::string_view text) {
+  constexpr std::string_view kEscapedInPath = "\"<>\\^`{|}";
   std::string target = text.starts_with('/') ? "" : "/";
+  bool is_query = false;
   for (const char c : text.substr(0, text.find('#'))) {
-    target += is_visible_ascii(c) ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
+    is_query = is_query || c == '?';
+    const bool is_plain =
+        is_visible_ascii(c) && (is_query || kEscapedInPath.find(c) == std::string_view::npos);
+    target += is_plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
   }
   return target;
+}
+
+// RFC 3986, section 5.2.4. `target` begins with '/'.
+std::string without_dot_segments(std::string_view target) {
+  const std::string_view path = target.substr(0, target.find('?'));
+  const std::vector<std::string_view> segments = split(path.substr(1), '/');
+  std::string result;
+  for (const std::string_view segment : segments) {
+    if (segment == ".." && !result.empty()) result.erase(result.rfind('/'));
+    if (segment != "." && segment != "..") result.append("/").append(segment);
+  }
+  if (segments.back() == "." || segments.back() == "..") result += '/';
+  return result.append(target.substr(path.size()));
+}
+
+// As in Go, a port without a host is on this machine, and an empty port is the default.
+std::string complete_authority(std::string authority) {
+  if (authority.ends_with(':')) authority.pop_back();
+  if (authority.starts_with(':')) authority.insert(0, "localhost");
+  if (const size_t zone = authority.find("%25"); authority.starts_with('[') && zone != std::string::npos)
+    authority.erase(zone + 1, 2);
+  return authority;
 }
 
 Result<std::string> decode_login(std::string_view text) {
@@ -85,19 +113,30 @@ Result<CheckUrl> parse_check_url(std::string_view text) {
     url.authority.erase(0, at + 1);
     text.remove_prefix(at + 1);
   }
+  url.target = request_target(text.substr(url.authority.size()));
+  url.authority = complete_authority(std::move(url.authority));
   auto server = parse_check_address(url.authority, url.tls ? 443 : 80);
   if (!server && may_have_login)
     return make_fault("the URL has no valid host and port; in a login, write /, ? and # as %2F, %3F and %23");
   if (!server) return server.fault();
   url.server = std::move(*server);
-  url.target = request_target(text.substr(url.authority.size()));
+  // The zone of an IPv6 address means nothing to the server.
+  if (const size_t zone = url.authority.find('%');
+      url.authority.starts_with('[') && zone != std::string::npos)
+    url.authority.erase(zone, url.authority.find(']') - zone);
   return url;
 }
 
 Result<CheckUrl> resolve_location(const CheckUrl& from, std::string_view location) {
-  if (location.starts_with("//"))
-    return parse_check_url(fmt::format("http{}:{}", from.tls ? "s" : "", location));
-  if (location.find(':') < location.find_first_of("/?#")) return parse_check_url(location);
+  if (location.starts_with("//") || location.find(':') < location.find_first_of("/?#")) {
+    const char* scheme = !location.starts_with("//") ? "" : from.tls ? "https:" : "http:";
+    auto url = parse_check_url(fmt::format("{}{}", scheme, location));
+    if (!url) return url;
+    url->target = without_dot_segments(url->target);
+    if (url->login.empty() && keeps_credentials(from, *url)) url->login = from.login;
+    return url;
+  }
+  if (location.starts_with('#')) return from;
   std::string prefix = from.target.substr(0, from.target.find('?'));
   if (location.starts_with('/')) {
     prefix.clear();
@@ -105,8 +144,12 @@ Result<CheckUrl> resolve_location(const CheckUrl& from, std::string_view locatio
     prefix.erase(prefix.rfind('/') + 1);
   }
   CheckUrl url = from;
-  url.target = request_target(prefix.append(location));
+  url.target = without_dot_segments(request_target(prefix.append(location)));
   return url;
+}
+
+bool keeps_credentials(const CheckUrl& from, const CheckUrl& to) {
+  return to_lower(from.server.host) == to_lower(to.server.host) && (to.tls || !from.tls);
 }
 
 Result<std::optional<ResponseHead>> parse_response_head(std::string_view bytes) {
@@ -130,7 +173,10 @@ Result<std::optional<ResponseHead>> parse_response_head(std::string_view bytes) 
 }
 
 bool is_valid_header(std::string_view name, std::string_view value) {
-  const auto fits_name = [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_'; };
+  const auto fits_name = [](unsigned char c) {
+    return std::isalnum(c) != 0 ||
+           std::string_view("!#$%&'*+-.^_`|~").find(static_cast<char>(c)) != std::string_view::npos;
+  };
   const auto fits_value = [](unsigned char c) { return c == '\t' || (c >= ' ' && c != 0x7f); };
   return !name.empty() && std::all_of(name.begin(), name.end(), fits_name) &&
          std::all_of(value.begin(), value.end(), fits_value);

@@ -21,8 +21,11 @@ struct CheckUrl {
 
 // Accepts http:// and https://. A fault quotes no part of a login.
 Result<CheckUrl> parse_check_url(std::string_view text);
-// Where the Location header of a response to `from` points.
+// Where the Location header of a response to `from` points. The result has the login of the location, or else
+// that of `from` if keeps_credentials().
 Result<CheckUrl> resolve_location(const CheckUrl& from, std::string_view location);
+// False if a redirect leads to another host, or from https to http.
+bool keeps_credentials(const CheckUrl& from, const CheckUrl& to);
 
 // "host:port". The port is required unless there is a `default_port`.
 Result<client::HostPort> parse_check_address(std::string_view text,

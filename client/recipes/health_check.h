@@ -58,8 +58,9 @@ struct HttpCheckOptions {
   bool follows_redirects = true;  // false: a redirect is a failure
 };
 
-// Sends the request and passes on a status from 200 to 299. Follows up to five redirects on the same host.
-// A login in the URL is sent with Basic authentication.
+// Sends the request and passes on a status from 200 to 299. A login in the URL is sent with Basic
+// authentication. Follows up to nine redirects. After one to another host, or from https to http, it no
+// longer sends the login or the headers Authorization and Cookie.
 Result<HealthCheck> http_check(const std::string& url, const HttpCheckOptions& options = {});
 // Passes if "host:port" accepts a connection.
 Result<HealthCheck> tcp_check(const std::string& address);

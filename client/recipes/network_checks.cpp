@@ -14,7 +14,7 @@ namespace {
 using client::Async;
 using client::Limits;
 
-constexpr int kMaxRedirects = 5;
+constexpr int kMaxRedirects = 9;  // as in Consul
 constexpr std::chrono::milliseconds kDrainTime{50};
 
 // One connection of a probe.
@@ -114,14 +114,14 @@ struct HttpProbe {
   std::string body;
   bool follows_redirects = true;
 
-  std::string request_for(const CheckUrl& at) const {
-    std::string request = fmt::format("{} {} HTTP/1.1\r\n", method, at.target);
+  std::string request_text() const {
+    std::string request = fmt::format("{} {} HTTP/1.1\r\n", method, url.target);
     const auto add_default = [&](std::string_view name, std::string_view value) {
       const auto has_name = [&](const auto& header) { return to_lower(header.first) == to_lower(name); };
       if (std::none_of(headers.begin(), headers.end(), has_name))
         request += fmt::format("{}: {}\r\n", name, value);
     };
-    add_default("Host", at.authority);
+    add_default("Host", url.authority);
     if (!url.login.empty()) add_default("Authorization", "Basic " + base64(url.login));
     add_default("User-Agent", "Paddock health check");
     add_default("Accept", "*/*");
@@ -132,29 +132,53 @@ struct HttpProbe {
     return request + "\r\n" + body;
   }
 
-  client::MakeTransport transport_for(const CheckUrl& at) const {
-    return at.tls ? tls : client::MakeTransport(client::make_tcp_transport);
+  client::MakeTransport transport() const {
+    return url.tls ? tls : client::MakeTransport(client::make_tcp_transport);
+  }
+
+  void drop_header(std::string_view name) {
+    std::erase_if(headers, [&](const auto& header) { return to_lower(header.first) == name; });
+  }
+
+  // Turns this into the request that follows a redirect. Credentials that were dropped do not return.
+  bool follow(const ResponseHead& head) {
+    Result<CheckUrl> next = resolve_location(url, head.location);
+    if (!next) return false;
+    if (!keeps_credentials(url, *next)) {
+      for (const char* name :
+           {"authorization", "proxy-authorization", "www-authenticate", "cookie", "cookie2"})
+        drop_header(name);
+    }
+    if (next->authority != url.authority) drop_header("host");
+    if (head.status != 307 && head.status != 308) {
+      if (method != "HEAD") method = "GET";
+      body.clear();
+      drop_header("content-length");
+    }
+    url = std::move(*next);
+    return true;
   }
 };
 
-Async<ServiceHealth> probe_http(std::shared_ptr<const HttpProbe> probe, Limits limits) {
+bool is_redirect_status(int status) {
+  return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
+}
+
+Async<ServiceHealth> probe_http(std::shared_ptr<const HttpProbe> first, Limits limits) {
   const auto executor = co_await boost::asio::this_coro::executor;
-  CheckUrl url = probe->url;
+  HttpProbe probe = *first;
   for (int redirects = 0; redirects <= kMaxRedirects; ++redirects) {
-    ProbeConnection connection(executor, probe->transport_for(url));
-    const Status opened = co_await connection.open(url.server, limits);
+    ProbeConnection connection(executor, probe.transport());
+    const Status opened = co_await connection.open(probe.url.server, limits);
     if (!opened) co_return failed_probe(opened.fault().message);
-    const std::string request = probe->request_for(url);
+    const std::string request = probe.request_text();
     const Result<ResponseHead> head = co_await connection.exchange(request, limits);
     if (!head) co_return failed_probe(head.fault().message);
     if (head->status / 100 == 2) co_return passed_probe();
-    if (head->status / 100 != 3 || head->location.empty() || !probe->follows_redirects)
+    if (!is_redirect_status(head->status) || head->location.empty() || !probe.follows_redirects)
       co_return failed_probe(fmt::format("status {}", head->status));
-    // The headers may hold credentials, and another host's response says nothing about this instance.
-    const Result<CheckUrl> next = resolve_location(url, head->location);
-    if (!next || to_lower(next->server.host) != to_lower(url.server.host) || (url.tls && !next->tls))
-      co_return failed_probe(fmt::format("status {} redirects to another host or protocol", head->status));
-    url = *next;
+    if (!probe.follow(*head))
+      co_return failed_probe(fmt::format("status {} redirects to an invalid URL", head->status));
   }
   co_return failed_probe("too many redirects");
 }

@@ -41,18 +41,21 @@ class Case(DiscoveryCase):
 
 
 class Checks(Case):
-    def test_an_http_check_follows_the_status_and_redirects_on_its_host(self):
+    def test_an_http_check_follows_the_status_and_redirects(self):
         backend = self.backend("a")
         backend.status = 503
-        self.register("web", "a", "--check-http", f"{backend.url}/moved", "--check-header", "X-Token: secret", *FAST_CHECKS)
+        self.register("web", "a", "--check-http", f"{backend.url}/moved", "--check-header", "X-Token: secret",
+                      "--check-header", "Cookie: secret", *FAST_CHECKS)
         self.wait_state("critical", "status 503")
         backend.status = 204
         self.wait_state("passing")
         self.assertEqual(backend.last_headers["X-Token"], "secret")
         other = self.backend("other", "127.0.0.2")
+        other.status = 500
         backend.location = f"{other.url}/health"
-        self.wait_state("critical", "redirects to another host")
-        self.assertEqual(other.last_headers, {})
+        self.wait_state("critical", "status 500")
+        self.assertEqual(other.last_headers["X-Token"], "secret")
+        self.assertNotIn("Cookie", other.last_headers)
 
     def test_an_https_check_verifies_the_certificate(self):
         key, certificate = self.directory / "key.pem", self.directory / "certificate.pem"

@@ -93,6 +93,33 @@ TEST_CASE("the URL of a check and its redirects cannot break the request line") 
   CHECK_FALSE(http_check("http://h", {{{"X", "a\r\nb"}}}).ok());
 }
 
+TEST_CASE("a URL and a redirect mean what they mean to Go") {
+  CHECK(parse_check_url("http://:8080")->server == client::HostPort{"localhost", 8080});
+  CHECK(parse_check_url("https://h:/")->server == client::HostPort{"h", 443});
+  const CheckUrl zoned = parse_check_url("http://[fe80::1%25eth0]:81/{a}?{b}").value();
+  CHECK((zoned.server.host == "fe80::1%eth0" && zoned.authority == "[fe80::1]:81"));
+  CHECK(zoned.target == "/%7Ba%7D?{b}");
+  const CheckUrl url = parse_check_url("http://h/b/c/d?q").value();
+  for (const auto& [location, target] :
+       std::vector<std::pair<std::string, std::string>>{{"..", "/b/"},
+                                                        {".", "/b/c/"},
+                                                        {"../../../g", "/g"},
+                                                        {"./g/../h?x/../y", "/b/c/h?x/../y"},
+                                                        {"#s", "/b/c/d?q"},
+                                                        {"//h/a//./b", "/a//b"},
+                                                        {"/..", "/"}}) {
+    CHECK(resolve_location(url, location)->target == target);
+  }
+}
+
+TEST_CASE("a login follows a redirect only on its host, and never from https to http") {
+  const CheckUrl url = parse_check_url("https://me:secret@h/").value();
+  for (const char* location : {"/a", "https://H:444/", "//h/"})
+    CHECK(resolve_location(url, location)->login == "me:secret");
+  for (const char* location : {"http://h/", "https://sub.h/", "//other/", "http://h:443/"})
+    CHECK(resolve_location(url, location)->login.empty());
+}
+
 TEST_CASE("the head of a response is read when it is complete") {
   const std::string head = "HTTP/1.1 103 Early\r\nLocation: no\r\n\r\nHTTP/1.0 302\nlocation:  /a \r\n\r\n";
   for (size_t size = 0; size < head.size(); ++size)
