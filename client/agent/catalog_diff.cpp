@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "protocol/base/paths.h"
-#include "server/discovery/service.h"
 
 namespace paddock::agent {
 namespace {
@@ -25,28 +24,27 @@ std::map<std::string_view, const Node*> merge_subtrees(const std::vector<const S
   return nodes;
 }
 
+// The zxid of the last change that matters, except that of the children of a service.
+int64_t changed_at(const catalog::CatalogPaths::Place& place, const client::Stat& stat) {
+  return !place.id.empty() || (place.is_copy && stat.version != 0) ? stat.mzxid : 0;
+}
+
+// In this order, a copy that comes or goes together with its original is never visible in between.
+void sort_copies(std::vector<catalog::NodeUpdate>& updates) {
+  std::ranges::stable_sort(updates, {}, [](const catalog::NodeUpdate& update) {
+    return !update.is_copy ? 1 : update.exists ? 2 : 0;
+  });
+}
+
 }  // namespace
 
-CatalogDiff::CatalogDiff(std::string base)
-    : base_(std::move(base)), nodes_path_(services::nodes_path(base_)) {}
-
-bool CatalogDiff::is_in_catalog(std::string_view path) const {
-  return is_at_or_below(path, base_) || is_at_or_below(path, nodes_path_);
-}
-
-bool CatalogDiff::is_instance(std::string_view path) const {
-  return path != base_ && path != nodes_path_ && parent_path(path) != base_;
-}
-
 catalog::NodeUpdate CatalogDiff::update_of(std::string_view path, const Merged& nodes) const {
-  catalog::NodeUpdate update;
-  if (is_instance(path)) update.id = last_component(path);
-  const std::string_view directory = update.id.empty() ? path : parent_path(path);
-  if (directory != base_)
-    update.service = directory == nodes_path_ ? catalog::kNodesService : last_component(directory);
+  const auto place = paths_.locate(path).value_or(catalog::CatalogPaths::Place());
+  catalog::NodeUpdate update{std::string(place.service), std::string(place.id)};
+  update.is_copy = place.is_copy;
   if (const auto found = nodes.find(path); found != nodes.end()) {
     const Node& node = *found->second;
-    update.zxid = update.id.empty() ? node.stat.pzxid : node.stat.mzxid;
+    update.zxid = place.id.empty() && !place.is_copy ? node.stat.pzxid : changed_at(place, node.stat);
     update.exists = true;
     update.is_readable = !node.is_denied;
     update.created_zxid = node.stat.czxid;
@@ -68,13 +66,14 @@ catalog::UpdateBatch CatalogDiff::next(const std::vector<const Subtree*>& snapsh
   catalog::UpdateBatch batch;
   // As in the tree, parents come before their children and go after them.
   for (const auto& [path, node] : nodes) {
-    if (!is_in_catalog(path)) continue;
-    const Version version{is_instance(path) ? node->stat.mzxid : 0, node->is_denied};
+    const auto place = paths_.locate(path);
+    if (!place) continue;
+    const Version version{changed_at(*place, node->stat), node->is_denied};
     const auto known = known_.find(path);
     if (known != known_.end() && known->second == version) continue;
     // A change of an ACL has no zxid that could raise an index.
     replaces |= known != known_.end() ? known->second.is_denied != version.is_denied
-                                      : version.is_denied && path == base_;
+                                      : version.is_denied && path == paths_.base;
     known_[std::string(path)] = version;
     if (!replaces) batch.nodes.push_back(update_of(path, nodes));
   }
@@ -84,11 +83,13 @@ catalog::UpdateBatch CatalogDiff::next(const std::vector<const Subtree*>& snapsh
     replaces |= batch.nodes.back().zxid < known->second.zxid;
     known = known_.erase(known);
   }
+  sort_copies(batch.nodes);
   if (!replaces && (!may_be_restored || batch.nodes.empty())) return batch;
-  batch.nodes = {update_of(base_, nodes)};
+  batch.nodes = {update_of(paths_.base, nodes)};
   for (const auto& known : known_) {
-    if (known.first != base_) batch.nodes.push_back(update_of(known.first, nodes));
+    if (known.first != paths_.base) batch.nodes.push_back(update_of(known.first, nodes));
   }
+  sort_copies(batch.nodes);
   batch.snapshot_zxid = 0;  // the indexes follow from the stats, and so agree between agents
   batch.snapshot_nodes = batch.nodes.size();
   return batch;

@@ -5,16 +5,18 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "client/agent/subtree.h"
+#include "server/discovery/catalog_paths.h"
 #include "server/discovery/updates.h"
 
 namespace paddock::agent {
 
 class CatalogDiff {
  public:
-  explicit CatalogDiff(std::string base);
+  explicit CatalogDiff(std::string base) : paths_(std::move(base)) {}
 
   // `snapshot`: subtrees as of one zxid, whose ancestors may be older or missing. `may_be_restored`: the
   // server has changed since the last call, so zxids may have fallen. Any difference then replaces the
@@ -23,18 +25,15 @@ class CatalogDiff {
 
  private:
   struct Version {
-    int64_t zxid = 0;  // 0 for a directory
+    int64_t zxid = 0;  // 0 for a directory, except one of copies
     bool is_denied = false;
     friend bool operator==(const Version&, const Version&) = default;
   };
   using Merged = std::map<std::string_view, const Node*>;
 
-  bool is_in_catalog(std::string_view path) const;
-  bool is_instance(std::string_view path) const;
   catalog::NodeUpdate update_of(std::string_view path, const Merged& nodes) const;
 
-  const std::string base_;
-  const std::string nodes_path_;
+  const catalog::CatalogPaths paths_;
   std::map<std::string, Version, std::less<>> known_;
   bool is_loaded_ = false;
 };

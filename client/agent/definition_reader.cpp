@@ -8,7 +8,6 @@
 
 #include "client/recipes/check_url.h"
 #include "protocol/base/host_port.h"
-#include "protocol/base/paths.h"
 #include "protocol/base/text.h"
 
 namespace paddock::agent {
@@ -35,7 +34,8 @@ bool is_token(std::string_view text) {
 
 void read_probe_options(Fields& fields, CheckDefinition& check) {
   check.method = fields.text("method");
-  fields.require(is_token(check.method), "method", "Invalid check: the method is not valid");
+  fields.require(check.method.empty() || recipes::is_valid_header(check.method, ""), "method",
+                 "Invalid check: the method is not valid");
   check.body = fields.text("body");
   check.follows_redirects = !fields.flag("disableredirects");
   check.uses_tls = fields.flag("grpcusetls");
@@ -51,15 +51,15 @@ void read_probe_options(Fields& fields, CheckDefinition& check) {
   }
 }
 
-// `name`: the field that has the target.
-void validate_target(const Fields& fields, std::string_view name, CheckDefinition& check) {
-  const auto require_valid = [&](const auto& parsed) {
-    if (!parsed) fields.require(false, name, "Invalid check: " + parsed.fault().message);
+// Completes the target, and returns why it cannot be probed.
+std::optional<std::string> fault_in_target(CheckDefinition& check) {
+  const auto fault_of = [](const auto& parsed) {
+    return parsed ? std::nullopt : std::optional(parsed.fault().message);
   };
-  if (check.kind == CheckKind::http) return require_valid(recipes::parse_check_url(check.target));
+  if (check.kind == CheckKind::http) return fault_of(recipes::parse_check_url(check.target));
   if (check.target.starts_with(':')) check.target.insert(0, "localhost");
   const size_t end = check.kind == CheckKind::grpc ? check.target.find('/') : std::string::npos;
-  require_valid(recipes::parse_check_address(check.target.substr(0, end)));
+  return fault_of(recipes::parse_check_address(check.target.substr(0, end)));
 }
 
 services::TaggedAddress read_address(Fields& fields) {
@@ -138,7 +138,7 @@ int64_t DefinitionReader::duration_ms(Fields& fields, std::string_view name) con
   return ms;
 }
 
-void DefinitionReader::read_check_kind(Fields& fields, CheckDefinition& check) const {
+void DefinitionReader::read_check_kind(Fields& fields, CheckDefinition& check) {
   int probes = 0;
   for (const CheckKind kind : {CheckKind::http, CheckKind::tcp, CheckKind::grpc}) {
     std::string target = fields.text(check_type(kind));
@@ -173,8 +173,11 @@ void DefinitionReader::read_check_kind(Fields& fields, CheckDefinition& check) c
                  "Invalid check: only one of HTTP, TCP, GRPC and Args can be specified");
   check.period_ms = std::max<int64_t>(interval_ms, 1000);
   if (check.timeout_ms == 0) check.timeout_ms = check.kind == CheckKind::script ? 30'000 : 10'000;
-  if (check.kind != CheckKind::script) return validate_target(fields, check_type(check.kind), check);
-  fields.require(!check.command.front().empty(), "args", "Invalid check: the command is empty");
+  if (check.kind == CheckKind::script)
+    return fields.require(!check.command.front().empty(), "args", "Invalid check: the command is empty");
+  // Consul registers the service too. A refusal would stop a program, or the agent, that runs with Consul.
+  if (const auto fault = fault_in_target(check))
+    warnings_.push_back({fields.peek(check_type(check.kind)), "the check will be critical: " + *fault});
 }
 
 void DefinitionReader::warn_of_other_kinds(Fields& fields, const CheckDefinition& check) {
@@ -293,8 +296,6 @@ ServiceDefinition DefinitionReader::service(const Json& object) {
   read_checks(fields, service);
   fields.refuse_unknown();
   fields.require(!service.name.empty(), "name", "Missing service name");
-  fields.require(service.name.find('/') == std::string::npos && is_valid_path("/" + service.name), "name",
-                 "Invalid service name: it must be a valid znode name");
   return service;
 }
 

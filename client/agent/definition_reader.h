@@ -30,7 +30,7 @@ class DefinitionReader {
  private:
   void ignore(Fields& fields, const std::vector<std::string_view>& names, std::string_view reason);
   int64_t duration_ms(Fields& fields, std::string_view name) const;
-  void read_check_kind(Fields& fields, CheckDefinition& check) const;
+  void read_check_kind(Fields& fields, CheckDefinition& check);
   void warn_of_other_kinds(Fields& fields, const CheckDefinition& check);
   CheckDefinition read_check(Fields& fields);
   void read_checks(Fields& fields, ServiceDefinition& service);

@@ -73,7 +73,8 @@ Json instance_paths(const LocalServices& local) {
   size_t bytes = 0;
   for (const auto& [id, service] : local.services()) {
     if (id == kNodeId) continue;
-    const std::string path = service.definition.name + "/" + instance_name(local.node(), id);
+    const std::string path =
+        services::service_directory(service.definition.name) + "/" + instance_name(local.node(), id);
     bytes += path.size();
     if (bytes > kMaxInstanceListBytes) return nullptr;
     paths.push_back(path);
@@ -106,7 +107,7 @@ recipes::ServiceInstance published_instance(const LocalServices& local, const st
   const LocalService& service = *local.find(id);
   const ServiceDefinition& definition = service.definition;
   recipes::ServiceInstance instance;
-  instance.name = definition.name;
+  instance.name = services::service_directory(definition.name);
   instance.id = id == kNodeId ? to_lower(node.name) : instance_name(node, id);
   instance.address = definition.address.empty() ? node.address : definition.address;
   instance.port = definition.port;
@@ -125,6 +126,7 @@ recipes::ServiceInstance published_instance(const LocalServices& local, const st
                     {"WarningWeight", definition.warning_weight},
                     {"EnableTagOverride", definition.enables_tag_override},
                     {"TaggedAddresses", tagged_addresses_json(definition)}});
+    if (instance.name != definition.name) details["Service"] = definition.name;
     for (Json& check : checks_json(service, true)) details["Checks"].push_back(std::move(check));
   }
   object["consul"] = std::move(details);

@@ -55,9 +55,9 @@ class RequestParser {
  public:
   RequestParser(const http::Request& request, const NodeInfo& node) : request_(request), node_(node) {}
 
-  Request parse() {
+  Request parse(bool allows_remote) {
     const std::string& path = request_.target.path;
-    refuse_web_pages();
+    refuse_web_pages(allows_remote);
     if (std::any_of(path.begin(), path.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; }))
       throw Refusal{400, "The path contains a control character"};
     if (const std::string cleaned = cleaned_path(path); cleaned != path)
@@ -71,6 +71,8 @@ class RequestParser {
     if (is("PUT", "/v1/txn")) return txn_request();
     if (below("/v1/session/")) return session_request();
     if (path == "/v1/agent/members") return catalog_request();
+    if (is("PUT", "/v1/agent/leave")) return Leave{};
+    if (is("PUT", "/v1/agent/force-leave/")) return ForceLeave{rest_};
     if (auto local = read_local_request(request_)) return std::move(*local);
     if (path == "/") return text_response(200, "Paddock agent");
     throw path.starts_with("/v1/") ? unsupported() : Refusal{404, "The paths of the API begin with /v1/"};
@@ -78,8 +80,11 @@ class RequestParser {
 
  private:
   // A browser adds Origin to every request but GET and HEAD, and no page can remove it.
-  void refuse_web_pages() const {
-    if (request_.is_rebound) throw Refusal{403, "The Host header names another machine"};
+  void refuse_web_pages(bool allows_remote) const {
+    if (request_.is_rebound && !allows_remote) {
+      throw Refusal{
+          403, "The Host header names another machine. To accept it, start the agent with --allow-remote"};
+    }
     if (request_.method != "GET" && (!request_.origin.empty() || !request_.fetch_site.empty()))
       throw Refusal{403, "The agent accepts no writes from web pages"};
   }
@@ -292,9 +297,9 @@ class RequestParser {
 
 }  // namespace
 
-Request parse_request(const http::Request& request, const NodeInfo& node) {
+Request parse_request(const http::Request& request, const NodeInfo& node, bool allows_remote) {
   try {
-    return RequestParser(request, node).parse();
+    return RequestParser(request, node).parse(allows_remote);
   } catch (const Refusal& refusal) {
     return text_response(refusal.status, refusal.message);
   }

@@ -51,11 +51,17 @@ struct ReadSessions {
 
 struct ReadCatalog {};  // catalog::ConsulApi parses it
 struct ReadLeader {};
+struct Leave {};
+struct ForceLeave {
+  std::string node;
+};
 
 // A Response is the complete answer. A CreateSession has no id yet.
 using Request = std::variant<http::Response, Command, ReadKeys, DeleteTree, ReadSessions, LocalRequest,
-                             ReadCatalog, ReadLeader>;
+                             ReadCatalog, ReadLeader, Leave, ForceLeave>;
 
-Request parse_request(const http::Request& request, const NodeInfo& node);
+// `allows_remote`: any name may be in the Host header. Otherwise a web page that has its own name resolved to
+// this machine could read the keys.
+Request parse_request(const http::Request& request, const NodeInfo& node, bool allows_remote = false);
 
 }  // namespace paddock::agent

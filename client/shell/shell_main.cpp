@@ -108,6 +108,7 @@ Result<ShellOptions> shell_options_of(const Invocation& invocation) {
   }
   if (const auto remark = renew_servers(options.servers)) print_notice(*remark);
   options.connection.read_only = invocation.has("--read-only");
+  options.connection.has_own_timeout = invocation.has("--timeout");
   options.zkcli_paths = invocation.has("--zkcli");
   for (const GivenOption& given : invocation.options) {
     if (!given.option->security) continue;

@@ -19,6 +19,14 @@ inline std::string nodes_path(std::string_view base) {
   return std::string(base) + "-nodes";
 }
 
+// Above the persistent copies of nodes and instances (server/discovery/catalog_paths.h). No reader of the two
+// paths above looks here, so none that is unaware of the copies takes a dead instance for a live one.
+inline constexpr std::string_view kKnownSuffix = "-known";
+
+// The znode of a service below the base path. That is its name, unless no znode can have that name: then it
+// is "%%" and the name with lowercase percent escapes. The empty name stays empty.
+std::string service_directory(std::string_view name);
+
 struct TaggedAddress {
   std::string address;
   int32_t port = 0;
@@ -49,6 +57,8 @@ struct AgentRegistration {
   // Only in the znode of a node.
   std::string version = {};
   std::optional<std::vector<std::string>> instances = {};  // "SERVICE/ID"; nothing: too many to list
+  // Only in an instance, and only if it differs from its service_directory().
+  std::string service_name = {};
   friend bool operator==(const AgentRegistration&, const AgentRegistration&) = default;
 };
 

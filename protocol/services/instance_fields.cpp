@@ -104,6 +104,7 @@ void read_agent_details(const Json& details, InstanceFields& fields) {
                           member_or(details, "EnableTagOverride", false)};
   if (agent.service_id.empty() || agent.node.empty()) return;
   agent.version = text(details, "Version");
+  agent.service_name = text(details, "Service");
   read_agent_collections(details, agent);
   fields.agent = std::move(agent);
   const Json* checks = member(details, "Checks");

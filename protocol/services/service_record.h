@@ -17,6 +17,9 @@
 namespace paddock::services {
 
 inline constexpr std::string_view kDefaultBasePath = "/services";
+// The default timeout of a session that owns instances, and so about the time for which a dead host stays
+// passing. It leaves a client a few seconds to move from a server that hangs.
+inline constexpr int32_t kPresenceTimeoutMs = 10'000;
 inline constexpr size_t kMaxRecordBytes = 256 << 10;
 
 // All strings are valid UTF-8.

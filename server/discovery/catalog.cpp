@@ -25,7 +25,7 @@ size_t passing_in(const Service& service) {
 
 // Null if there is no such list.
 const std::vector<std::string>* listed_instances(const Instance* node) {
-  if (node == nullptr) return nullptr;
+  if (node == nullptr || node->has_failed) return nullptr;
   const auto& agent = node->record.agent;
   if (!agent) return nullptr;
   const auto& paths = agent->instances;
@@ -37,7 +37,47 @@ std::pair<std::string, std::string> service_and_id(const std::string& path) {
   return {path.substr(0, slash), path.substr(slash + 1)};
 }
 
+InstancePtr make_instance(const NodeUpdate& node, services::ServiceRecord record) {
+  Instance instance{node.service, node.id, std::move(record), {}, node.created_zxid, node.zxid, node.is_copy};
+  if (const auto& agent = instance.record.agent;
+      agent && services::service_directory(agent->service_name) == node.service)
+    instance.service = agent->service_name;
+  for (const std::string& tag : instance.record.tags) instance.tag_keys.push_back(to_lower(tag));
+  std::sort(instance.tag_keys.begin(), instance.tag_keys.end());
+  return std::make_shared<const Instance>(std::move(instance));
+}
+
+// As in Consul, the checks keep their last states, and only `serfHealth` turns critical.
+InstancePtr parse_copy(const NodeUpdate& node) {
+  if (!node.is_readable) return nullptr;
+  auto record = services::parse_service_record(node.data);
+  if (!record || !record->agent) return nullptr;
+  record->healthy = false;
+  return make_instance(node, std::move(*record));
+}
+
 }  // namespace
+
+InstancePtr Catalog::Directory::visible(const std::string& id) const {
+  if (const auto found = instances.find(id); found != instances.end())
+    return is_readable ? found->second : nullptr;
+  const auto copy = copies.find(id);
+  return copy != copies.end() && (is_readable || !exists) ? copy->second : nullptr;
+}
+
+std::vector<InstancePtr> Catalog::Directory::all_visible() const {
+  std::vector<InstancePtr> all;
+  if (exists && !is_readable) return all;
+  auto copy = copies.begin();
+  for (const auto& [id, instance] : instances) {
+    for (; copy != copies.end() && copy->first <= id; ++copy) {
+      if (copy->first != id) all.push_back(copy->second);
+    }
+    if (instance && is_readable) all.push_back(instance);
+  }
+  for (; copy != copies.end(); ++copy) all.push_back(copy->second);
+  return all;
+}
 
 CatalogChanges Catalog::apply(const UpdateBatch& batch) {
   CatalogChanges changes;
@@ -61,9 +101,7 @@ const Instance* Catalog::find(const std::string& service, const std::string& id)
   const auto group = groups_.find(to_lower(service));
   if (!is_base_readable_ || group == groups_.end()) return nullptr;
   const auto directory = group->second.directories.find(service);
-  if (directory == group->second.directories.end() || !directory->second.is_readable) return nullptr;
-  const auto instance = directory->second.instances.find(id);
-  return instance == directory->second.instances.end() ? nullptr : instance->second.get();
+  return directory == group->second.directories.end() ? nullptr : directory->second.visible(id).get();
 }
 
 const Instance* Catalog::find_node(const std::string& name) const {
@@ -79,7 +117,8 @@ int64_t Catalog::index_of_node(const std::string& name) const {
   for (const std::string& path : *paths) {
     const auto [service, id] = service_and_id(path);
     const Instance* instance = find(service, id);
-    index = std::max(index, instance != nullptr ? instance->modify_index : index_of(to_lower(service)));
+    const bool is_live = instance != nullptr && !instance->has_failed;
+    index = std::max(index, is_live ? instance->modify_index : index_of(to_lower(service)));
   }
   return index;
 }
@@ -89,7 +128,8 @@ std::vector<const Instance*> Catalog::instances_of_node(const std::string& name)
   if (const std::vector<std::string>* paths = listed_instances(find_node(name))) {
     for (const std::string& path : std::set<std::string>(paths->begin(), paths->end())) {
       const auto [service, id] = service_and_id(path);
-      if (const Instance* instance = find(service, id)) instances.push_back(instance);
+      const Instance* instance = find(service, id);
+      if (instance != nullptr && !instance->has_failed) instances.push_back(instance);
     }
     return instances;
   }
@@ -116,11 +156,15 @@ void Catalog::begin_snapshot(const NodeUpdate& base, int64_t zxid) {
   counts_.skipped = 0;
 }
 
-// A znode that is not visible counts too: its last change may have hidden it.
+// A znode that is not visible counts too: its last change may have hidden it. If a service has only copies,
+// the removal of its directory has changed the base.
 void Catalog::load(const NodeUpdate& node, CatalogChanges& changes) {
   const std::string key = to_lower(node.service);
-  groups_.try_emplace(key, Group{{}, least_loaded_index_});
+  groups_.try_emplace(key, Group{{}, node.is_copy ? index_of_unknown_ : least_loaded_index_});
   update(node, changes);
+  const auto& directories = groups_.try_emplace(key, Group{{}, index_of_unknown_}).first->second.directories;
+  const auto directory = directories.find(node.service);
+  if (node.is_copy && directory != directories.end() && directory->second.instances.contains(node.id)) return;
   raise(key, node.zxid, Scope::registration);
 }
 
@@ -135,7 +179,7 @@ void Catalog::update_base(const NodeUpdate& node) {
   if (std::exchange(is_base_readable_, is_readable) == is_readable) return;
   for (const auto& [key, group] : groups_) {
     for (const auto& [name, directory] : group.directories) {
-      if (directory.is_readable && !directory.instances.empty()) raise(key, node.zxid, Scope::directory);
+      if (!directory.all_visible().empty()) raise(key, node.zxid, Scope::directory);
     }
   }
 }
@@ -145,14 +189,29 @@ Catalog::Directory& Catalog::directory_of(const std::string& key, const std::str
 }
 
 void Catalog::update_directory(const std::string& key, const NodeUpdate& node) {
+  if (node.is_copy) {
+    if (node.exists && groups_.contains(key) && node.zxid > index_of(key))
+      raise(key, node.zxid, Scope::registration);
+    return;
+  }
   Directory& directory = directory_of(key, node.service);
-  const bool was_readable = std::exchange(directory.is_readable, node.is_readable);
-  if (is_base_readable_ && was_readable != node.is_readable && !directory.instances.empty())
+  const bool was_empty = directory.all_visible().empty();
+  directory.exists = node.exists;
+  directory.is_readable = node.is_readable;
+  if (!node.exists) {
+    counts_.skipped -= std::exchange(directory.skipped, {}).size();
+    directory.instances.clear();
+  }
+  if (is_base_readable_ && was_empty != directory.all_visible().empty())
     raise(key, node.zxid, Scope::directory);
-  if (node.exists) return;
-  counts_.skipped -= directory.skipped.size();
+  drop_if_unused(key, node.service);
+}
+
+void Catalog::drop_if_unused(const std::string& key, const std::string& name) {
   Group& group = groups_.at(key);
-  group.directories.erase(node.service);
+  const Directory& directory = group.directories.at(name);
+  if (directory.exists || !directory.instances.empty() || !directory.copies.empty()) return;
+  group.directories.erase(name);
   if (group.directories.empty()) removed_.push_back(key);
   forget_removed_services();
 }
@@ -168,18 +227,20 @@ void Catalog::forget_removed_services() {
 
 void Catalog::update_instance(const std::string& key, const NodeUpdate& node, CatalogChanges& changes) {
   Directory& directory = directory_of(key, node.service);
-  const InstancePtr instance = parse(node, directory, changes);
-  const auto known = directory.instances.find(node.id);
-  const InstancePtr old = known == directory.instances.end() ? nullptr : known->second;
-  if (old ? instance && old->record == instance->record : !instance) return;
-  if (instance) {
-    directory.instances[node.id] = instance;
-  } else {
-    directory.instances.erase(known);
+  const InstancePtr old = directory.visible(node.id);
+  InstancePtr parsed = node.is_copy ? parse_copy(node) : parse(node, directory, changes);
+  std::map<std::string, InstancePtr>& instances = node.is_copy ? directory.copies : directory.instances;
+  if (node.is_copy ? !parsed : !node.exists) {
+    instances.erase(node.id);
+  } else if (InstancePtr& kept = instances[node.id]; !kept || !parsed || kept->record != parsed->record) {
+    kept = std::move(parsed);
   }
-  if (!is_base_readable_ || !directory.is_readable) return;
-  const bool is_health = old && instance && differs_in_health_only(old->record, instance->record);
-  raise(key, node.zxid, is_health ? Scope::health : Scope::registration);
+  if (const InstancePtr now = directory.visible(node.id); now != old && is_base_readable_) {
+    const bool is_health =
+        old && now && old->has_failed == now->has_failed && differs_in_health_only(old->record, now->record);
+    raise(key, node.zxid, is_health ? Scope::health : Scope::registration);
+  }
+  if (node.is_copy) drop_if_unused(key, node.service);
 }
 
 InstancePtr Catalog::parse(const NodeUpdate& node, Directory& directory, CatalogChanges& changes) {
@@ -194,10 +255,7 @@ InstancePtr Catalog::parse(const NodeUpdate& node, Directory& directory, Catalog
     ++counts_.skipped;
     return nullptr;
   }
-  Instance instance{node.service, node.id, std::move(*record), {}, node.created_zxid, node.zxid};
-  for (const std::string& tag : instance.record.tags) instance.tag_keys.push_back(to_lower(tag));
-  std::sort(instance.tag_keys.begin(), instance.tag_keys.end());
-  return std::make_shared<const Instance>(std::move(instance));
+  return make_instance(node, std::move(*record));
 }
 
 void Catalog::raise(const std::string& key, int64_t zxid, Scope scope) {
@@ -215,10 +273,9 @@ ServicePtr Catalog::build(const std::string& key) const {
   Service service;
   std::set<std::string_view> tags;
   for (const auto& [name, directory] : group->second.directories) {
-    if (!directory.is_readable) continue;
-    for (const auto& [id, instance] : directory.instances) {
-      service.instances.push_back(instance);
+    for (InstancePtr& instance : directory.all_visible()) {
       tags.insert(instance->record.tags.begin(), instance->record.tags.end());
+      service.instances.push_back(std::move(instance));
     }
   }
   if (service.instances.empty()) return nullptr;

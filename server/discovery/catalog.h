@@ -13,6 +13,8 @@
 // 2. Every visible change raises the index of its service and index_of_all(). Nothing lowers an index, except
 //    a snapshot of different data with a lower zxid.
 // 3. The indexes do not depend on how the updates are divided into batches.
+// 4. An agent's copy (catalog_paths.h) is visible only while its original does not exist, and is never
+//    healthy. An ACL of the original's directory or of the base hides it too.
 #pragma once
 
 #include <cstddef>
@@ -56,14 +58,15 @@ class Catalog {
 
   // False until the first snapshot.
   bool is_loaded() const { return is_loaded_; }
-  // By name in lower case.
+  // By the name of their directories, in lower case.
   const std::map<std::string, ServicePtr>& services() const { return services_; }
   // The znodes of the agents' nodes; null if there are none.
   const ServicePtr& nodes() const { return nodes_; }
   int64_t index_of(const std::string& key) const;
-  // Covers a node's checks and instances. `name`: in lower case. A node without a znode has index_of_all().
+  // Covers a node's checks and instances. `name`: in lower case. A node without a running agent has
+  // index_of_all().
   int64_t index_of_node(const std::string& name) const;
-  // Null if no agent has registered this node. `name`: in lower case.
+  // Null if no agent has registered this node, or it has left. `name`: in lower case.
   const Instance* find_node(const std::string& name) const;
   // Searches all services unless the node's znode lists its instances. `name`: in lower case.
   std::vector<const Instance*> instances_of_node(const std::string& name) const;
@@ -74,9 +77,15 @@ class Catalog {
 
  private:
   struct Directory {
+    bool exists = false;  // otherwise it is kept for its copies
     bool is_readable = false;
-    std::map<std::string, InstancePtr> instances;
+    std::map<std::string, InstancePtr> instances;  // null: the znode is unreadable or malformed
+    std::map<std::string, InstancePtr> copies;
     std::map<std::string, std::string> skipped;  // the reasons, by id
+
+    // These two ignore the ACL of the base.
+    InstancePtr visible(const std::string& id) const;
+    std::vector<InstancePtr> all_visible() const;  // by id
   };
   // Everything that shares a name in lower case.
   struct Group {
@@ -93,6 +102,7 @@ class Catalog {
   void update_base(const NodeUpdate& node);
   void update_directory(const std::string& key, const NodeUpdate& node);
   void update_instance(const std::string& key, const NodeUpdate& node, CatalogChanges& changes);
+  void drop_if_unused(const std::string& key, const std::string& name);
   // Null if the znode is missing, unreadable or malformed.
   InstancePtr parse(const NodeUpdate& node, Directory& directory, CatalogChanges& changes);
   Directory& directory_of(const std::string& key, const std::string& name);

@@ -56,20 +56,26 @@ void Feed::take_snapshot() {
   const NodeIndex base = tree.find(options_.base_path);
   std::string_view nearest = options_.base_path;
   while (tree.find(nearest) == kNoNode) nearest = parent_path(nearest);
-  add({}, {}, base, last_directory_change(tree, tree.find(nearest), base == kNoNode ? 0 : zxid));
+  add({}, base, last_directory_change(tree, tree.find(nearest), base == kNoNode ? 0 : zxid));
 
   const int64_t base_acl_change = base == kNoNode ? 0 : last_acl_change(tree, base, zxid);
-  const auto add_directory = [&](std::string_view name, NodeIndex directory) {
-    add(name, {}, directory, std::max(last_directory_change(tree, directory, zxid), base_acl_change));
+  const auto add_directory = [&](std::string_view name, NodeIndex directory, bool is_copy) {
+    if (directory == kNoNode) return;
+    add({name, {}, is_copy}, directory,
+        std::max({last_directory_change(tree, directory, zxid), base_acl_change,
+                  is_copy ? tree.persisted(directory).mzxid : 0}));
     for (NodeIndex node = tree.first_child(directory); node != kNoNode; node = tree.next_sibling(node))
-      add(name, tree.name(node), node,
+      add({name, tree.name(node), is_copy}, node,
           std::max(tree.persisted(node).mzxid, last_acl_change(tree, node, zxid)));
   };
-  for (NodeIndex service = base == kNoNode ? kNoNode : tree.first_child(base); service != kNoNode;
-       service = tree.next_sibling(service)) {
-    add_directory(tree.name(service), service);
+  for (const bool is_copy : {false, true}) {
+    const NodeIndex top = is_copy ? tree.find(paths_.known_instances) : base;
+    for (NodeIndex service = top == kNoNode ? kNoNode : tree.first_child(top); service != kNoNode;
+         service = tree.next_sibling(service)) {
+      add_directory(tree.name(service), service, is_copy);
+    }
+    add_directory(kNodesService, tree.find(is_copy ? paths_.known_nodes : paths_.nodes), is_copy);
   }
-  if (const NodeIndex nodes = tree.find(nodes_path_); nodes != kNoNode) add_directory(kNodesService, nodes);
   batch_.snapshot_nodes = batch_.nodes.size();
   batch_.bytes = 0;  // a large snapshot must not cause the next one
 }
@@ -81,16 +87,18 @@ void Feed::before(const txn::Txn& txn, replica::Ticket, Now) {
     return;
   }
   const znode::Tree& tree = host_->state().tree();
-  const NodeIndex base = tree.find(options_.base_path);
-  const NodeIndex nodes = tree.find(nodes_path_);
-  if (base == kNoNode && nodes == kNoNode) return;
-  for (const NodeIndex node : tree.ephemerals_of(txn.header.session_id)) {
-    const NodeIndex parent = tree.parent(node);
-    if (parent == nodes) note_change(kNodesService, tree.name(node), kNoNode, txn.header.zxid);
-    if (base == kNoNode) continue;
-    if (parent == base) note_change(tree.name(node), {}, kNoNode, txn.header.zxid);
-    if (tree.parent(parent) == base)
-      note_change(tree.name(parent), tree.name(node), kNoNode, txn.header.zxid);
+  for (const bool is_copy : {false, true}) {
+    const NodeIndex top = tree.find(is_copy ? paths_.known_instances : paths_.base);
+    const NodeIndex nodes = tree.find(is_copy ? paths_.known_nodes : paths_.nodes);
+    if (top == kNoNode && nodes == kNoNode) continue;
+    for (const NodeIndex node : tree.ephemerals_of(txn.header.session_id)) {
+      const NodeIndex parent = tree.parent(node);
+      if (parent == nodes) note_change({kNodesService, tree.name(node), is_copy}, kNoNode, txn.header.zxid);
+      if (top == kNoNode) continue;
+      if (parent == top) note_change({tree.name(node), {}, is_copy}, kNoNode, txn.header.zxid);
+      if (tree.parent(parent) == top)
+        note_change({tree.name(parent), tree.name(node), is_copy}, kNoNode, txn.header.zxid);
+    }
   }
 }
 
@@ -102,8 +110,8 @@ void Feed::note_body(const txn::TxnBody& body, int64_t zxid) {
   if (std::holds_alternative<txn::CheckVersionTxn>(body)) return;
   if (const auto* multi = std::get_if<txn::MultiTxn>(&body)) {
     for (const txn::SubTxn& entry : multi->txns.items) {
-      // Every record that changes a znode begins with its path, after four bytes of length. The path of the
-      // nodes begins with the base path too.
+      // Every record that changes a znode begins with its path, after four bytes of length. The paths of
+      // the nodes and the copies begin with the base path too.
       const std::string_view record = entry.data.view();
       if (record.size() < 4 || !record.substr(4).starts_with(options_.base_path)) continue;
       if (const auto part = txn::decode_sub_txn(entry)) note_body(*part, zxid);
@@ -118,25 +126,23 @@ void Feed::note_body(const txn::TxnBody& body, int64_t zxid) {
 }
 
 void Feed::note_path(std::string_view path, int64_t zxid) {
-  if (path.starts_with(nodes_path_) && (path == nodes_path_ || parent_path(path) == nodes_path_)) {
-    const std::string_view name = path == nodes_path_ ? std::string_view() : last_component(path);
-    return note_change(kNodesService, name, host_->state().tree().find(path), zxid);
-  }
-  if (!is_at_or_below(path, options_.base_path)) return;
-  const std::string_view below = path.substr(std::min(path.size(), options_.base_path.size() + 1));
-  const size_t slash = below.find('/');
-  const std::string_view id = slash == std::string_view::npos ? std::string_view() : below.substr(slash + 1);
-  if (id.find('/') != std::string_view::npos) return;
-  note_change(below.substr(0, slash), id, host_->state().tree().find(path), zxid);
+  const auto place = paths_.locate(path);
+  if (!place) return;
+  const znode::Tree& tree = host_->state().tree();
+  const NodeIndex node = tree.find(path);
+  const bool is_directory_of_copies = place->is_copy && place->id.empty();
+  if (is_directory_of_copies && (node == kNoNode || tree.persisted(node).version == 0)) return;
+  note_change(*place, node, zxid);
 }
 
-void Feed::note_change(std::string_view service, std::string_view id, NodeIndex node, int64_t zxid) {
+void Feed::note_change(const Place& place, NodeIndex node, int64_t zxid) {
   has_missed_changes_ = has_missed_changes_ || is_backlogged_();
-  if (!has_missed_changes_) add(service, id, node, zxid);
+  if (!has_missed_changes_) add(place, node, zxid);
 }
 
-void Feed::add(std::string_view service, std::string_view id, NodeIndex node, int64_t zxid) {
-  NodeUpdate update{std::string(service), std::string(id), zxid, node != kNoNode};
+void Feed::add(const Place& place, NodeIndex node, int64_t zxid) {
+  NodeUpdate update{std::string(place.service), std::string(place.id), zxid, node != kNoNode};
+  update.is_copy = place.is_copy;
   if (update.exists) {
     const znode::State& state = host_->state();
     const znode::NodeContent content = state.tree().content(node);
@@ -145,10 +151,10 @@ void Feed::add(std::string_view service, std::string_view id, NodeIndex node, in
         options_.admits_anonymous &&
         znode::allows(state.acls().list(content.acl), client::kPermRead, znode::kNobody, state.options());
     // One byte more than the limit is enough for the parser to refuse it.
-    if (update.is_readable && !id.empty())
+    if (update.is_readable && !place.id.empty())
       update.data = content.data.view().substr(0, services::kMaxRecordBytes + 1);
   }
-  batch_.bytes += sizeof update + service.size() + id.size() + update.data.size();
+  batch_.bytes += sizeof update + place.service.size() + place.id.size() + update.data.size();
   batch_.nodes.push_back(std::move(update));
 }
 

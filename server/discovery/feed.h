@@ -1,7 +1,7 @@
 // Feed: the front end of the replica for service discovery. It copies the znodes at most two levels below the
 // base path as they change, and hands them on once per batch. It parses nothing, so a change costs the loop
-// thread one lookup and one copy. The znodes below services::nodes_path() appear as the service
-// kNodesService.
+// thread one lookup and one copy. The agents' nodes appear as the service kNodesService, and their copies
+// with NodeUpdate::is_copy (catalog_paths.h).
 //
 // Owner: the discovery service. Threads: the loop thread. Pure.
 //
@@ -18,7 +18,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/discovery/service.h"
+#include "server/discovery/catalog_paths.h"
 #include "server/discovery/updates.h"
 #include "server/replica/api/front_end.h"
 
@@ -52,18 +52,20 @@ class Feed final : public replica::FrontEnd {
   void tick(Now now) override;
 
  private:
+  using Place = CatalogPaths::Place;
+
   void take_snapshot();
   void note_body(const txn::TxnBody& body, int64_t zxid);
   void note_path(std::string_view path, int64_t zxid);
-  void note_change(std::string_view service, std::string_view id, znode::NodeIndex node, int64_t zxid);
+  void note_change(const Place& place, znode::NodeIndex node, int64_t zxid);
   // `node`: kNoNode if it does not exist.
-  void add(std::string_view service, std::string_view id, znode::NodeIndex node, int64_t zxid);
+  void add(const Place& place, znode::NodeIndex node, int64_t zxid);
   void note_ensemble();
   void confirm_read();
   void probe(Instant now);
 
   const FeedOptions options_;
-  const std::string nodes_path_ = services::nodes_path(options_.base_path);
+  const CatalogPaths paths_{options_.base_path};
   const std::function<bool()> is_backlogged_;
   replica::FrontEndHost* host_ = nullptr;
   bool is_ready_ = false;

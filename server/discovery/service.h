@@ -16,12 +16,13 @@ namespace paddock::catalog {
 inline constexpr const char* kNodesService = "/nodes";
 
 struct Instance {
-  std::string service;  // the name of its directory
+  std::string service;  // its name, from which the name of its directory follows
   std::string id;       // the name of its znode
   services::ServiceRecord record;
   std::vector<std::string> tag_keys;  // the tags in lower case, sorted
   int64_t create_index = 0;
   int64_t modify_index = 0;
+  bool has_failed = false;  // its agent has died, and this is the last known state; it is never healthy
 
   const std::string& node_name() const { return record.agent ? record.agent->node : record.address; }
   bool has_tag(const std::string& key) const {
@@ -39,7 +40,7 @@ struct Service {
 using ServicePtr = std::shared_ptr<const Service>;
 
 struct ServiceChange {
-  std::string key;     // the name in lower case
+  std::string key;     // the name of its directory, in lower case
   ServicePtr service;  // null: it has no visible instance
 };
 

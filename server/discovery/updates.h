@@ -24,6 +24,9 @@ struct NodeUpdate {
   bool is_readable = false;  // by an anonymous client
   int64_t created_zxid = 0;
   std::string data = {};  // of a readable instance
+  // It is one of the agents' copies (catalog_paths.h), or their directory. The `zxid` of such a directory is
+  // not older than the last removal of a copy that was shown. A snapshot has the copies after the originals.
+  bool is_copy = false;
 };
 
 struct ServerAddress {

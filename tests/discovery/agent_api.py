@@ -66,6 +66,22 @@ class Basics(AgentCase):
             self.assertEqual(done.returncode, code, done.stderr)
             self.assertIn(message, done.stderr)
 
+    def test_allow_remote_accepts_any_host_name_but_no_write_of_a_web_page(self):
+        self.start()
+        agent, alias = self.agent(), {"Host": "consul.example.org"}
+        self.assertIn("--allow-remote", agent.call("GET", "kv/a", headers=alias).text)
+        agent.ok("PUT", "agent/leave")
+        self.assertEqual(agent.process.wait(PATIENCE_S), 0)
+        agent.command.append("--allow-remote")
+        agent.start()
+        for headers in alias, {"Host": "consul:8500", "X-Forwarded-For": "192.0.2.1", "Via": "1.1 proxy"}:
+            self.assertEqual(agent.call("PUT", "kv/a", "x", headers=headers).status, 200)
+            self.assertEqual(agent.call("GET", "kv/a?raw", headers=headers).text, "x")
+        for page in {"Origin": "http://consul.example.org"}, {"Origin": "null"}, {"Sec-Fetch-Site": "same-origin"}:
+            for method, path in ("PUT", "kv/a"), ("DELETE", "kv/a"), ("PUT", "agent/leave"):
+                self.assertEqual(agent.call(method, path, headers=alias | page).status, 403, page)
+        self.assertEqual(agent.entry("a")["Value"], b"x")
+
     def test_a_missing_chroot_is_reported_and_used_once_it_exists(self):
         self.start()
         agent = self.agent(servers=f"{self.servers}/app")

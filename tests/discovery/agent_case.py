@@ -2,6 +2,7 @@
 import base64
 import json
 import os
+import re
 from urllib.parse import quote
 
 from discovery_case import DiscoveryCase, cases
@@ -90,6 +91,10 @@ class Agent(Api):
             return self.answers("session/list" if connected else "agent/self", (200, 403))
         self.case.wait_for("the agent's start", is_ready, PATIENCE_S)
         return self
+
+    def session_id(self):
+        """Of the main ZooKeeper session."""
+        return re.findall(r"connected with the session (0x\w+)", self.process.log.read_text())[-1]
 
     def kill(self):
         self.process.kill()

@@ -56,6 +56,18 @@ class ConsulCommands(ClientCase):
         self.consul(self.first, "maint", "-disable")
         self.eventually(lambda: self.second.instances("web"), {"a/web": "passing"})
 
+    def test_leave_and_force_leave(self):
+        def members():
+            return [line.split()[:3:2] for line in self.consul(self.first, "members").splitlines()[1:]]
+        dying = self.agent("c", options=("--timeout", "2000"))
+        dying.register("web")
+        self.eventually(lambda: len(members()), 3)
+        dying.kill()
+        self.consul(self.second, "leave")
+        self.eventually(members, [["a", "alive"], ["c", "failed"]])
+        self.consul(self.first, "force-leave", "-prune", "c")
+        self.assertEqual(members(), [["a", "alive"]])
+
     def test_info(self):
         self.first.register("web", Check={"TTL": "1h"})
         self.assertIn("agent:\n\tcheck_monitors = 0\n\tcheck_ttls = 1\n\tchecks = 1\n\tservices = 1\nbuild:\n", self.consul(self.first, "info"))

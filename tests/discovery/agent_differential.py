@@ -5,13 +5,17 @@ Session ids and indexes differ, so a request names them by placeholders, and a r
 Two known differences are not compared: Consul returns a service's empty address, and no type for a file's check outside a service.
 """
 import contextlib
+import http.server
 import json
 import random
 import re
-from urllib.parse import quote
+import ssl
+import subprocess
+from urllib.parse import parse_qs, quote, urlsplit
 
 from agent_case import PATIENCE_S, AgentCase, Api, consul_program, operation
-from discovery_case import cases, parse
+from discovery_case import Backend, cases, parse
+from harness.discovery import resolve
 from harness.servers import free_port
 
 UNKNOWN = "11111111-1111-1111-1111-111111111111"
@@ -37,6 +41,40 @@ check = { id = "disk" name = "Disk" ttl = "1h" notes = <<END
 END
 }
 '''
+
+
+class Redirector(Backend):
+    """Answers `?status=302&to=LOCATION` and `?hops=N` with redirects. `seen` has the other requests, by sender and X-Case."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def respond(self):
+            query = {name: values[0] for name, values in parse_qs(urlsplit(self.path).query).items()}
+            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            if hops := int(query.get("hops", 0)):
+                query = {"status": 302, "to": f"?hops={hops - 1}"}
+            if "status" not in query:
+                headers = [self.headers[name] for name in ("Authorization", "Cookie", "X.Token")]
+                sender = self.headers["User-Agent"].split()[0]
+                self.server.seen[sender, self.headers["X-Case"]] = self.command, self.path, body, headers, self.headers["Host"] == "site.test"
+            self.send_response(int(query.get("status", 200)))
+            if "to" in query:
+                self.send_header("Location", query["to"])
+            self.end_headers()
+
+        do_GET = do_HEAD = do_POST = do_PUT = respond
+
+        def log_message(self, *_):
+            pass
+
+    request_queue_size = 256
+
+    def __init__(self, seen, *arguments, **options):
+        self.seen = seen
+        super().__init__("", *arguments, **options)
+
+
+def redirect(url, to, status=302):
+    return f"{url}?status={status}&to={quote(to, safe='')}"
 
 
 class Side:
@@ -226,11 +264,75 @@ class Differential(AgentCase):
                            ("maintenance?enable=1&reason=reboot", None), ("maintenance?enable=x", None), ("maintenance", None)):
             self.same("PUT", f"agent/{path}", body)
             self.same_nodes()
-        for path in "catalog/node/", "health/node/", "agent/maintenance", "agent/reload":
+        for node in "none", "":
+            self.same("PUT", f"agent/force-leave/{node}")
+        for path in "agent/force-leave/a", "agent/leave", "catalog/node/", "health/node/", "agent/maintenance", "agent/reload":
             self.same_status("GET", path)
         (self.files / "host.hcl").write_text("services {")
         self.same_status("PUT", "agent/reload")
         self.same_nodes()
+
+    def test_service_names(self):
+        names = ["a/b", "A/c", "a%2Fb", "100%", "%", ".", "..", "/x", "x/", "/nodes", "😀", "ü", "\ue000", "a\x01", " ", "a b", "a.b", "a?b#c",
+                 "zookeeper", "n" * 500]
+        for name in names:
+            self.same("PUT", "agent/service/register", {"Name": name})
+        self.same("GET", "agent/services")
+        self.wait_equal(lambda: len(self.sides[0].api.ok("GET", "catalog/services")), len(names) + 1)
+        for api in self.sides[1].api, Api(self.server.http_port):
+            self.sides = self.sides[0], Side(api)
+            self.same("GET", "catalog/services")
+            self.same("GET", "catalog/node/a", view=lambda node: {one["Service"] for one in node["Services"].values()} - {"consul"})
+            for name in {*names, "a/C", "a/d"} - {".", "..", "/x", "/nodes", "\ue000", "a\x01"}:  # Consul takes no URL with these
+                self.same("GET", f"health/service/{quote(name)}", view=lambda entries: [one["Service"]["Service"] for one in entries])
+        self.assertLessEqual({"a%2Fb", "100%", "%", "ü", "a b"}, set(self.client().get_children("/services")))
+        self.wait_equal(lambda: resolve(self.server.dns_port, "a/b.service.consul").answers, ["127.0.0.1"])
+
+    def test_check_urls_and_redirects(self):
+        key, certificate = self.directory / "key.pem", self.directory / "certificate.pem"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=web",
+                        "-keyout", key, "-out", certificate], check=True, capture_output=True)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(certificate, key)
+        seen = {}
+        own, other, secure = servers = Redirector(seen), Redirector(seen, "127.0.0.2"), Redirector(seen, tls=tls)
+        for server in servers:
+            self.addCleanup(server.close)
+        start, port = f"{own.url}/a/b/c", own.port
+        login = start.replace("//", "//me:p%40ss@")
+        secrets = {"Authorization": ["Bearer x"], "Cookie": ["a=b"], "X.Token": ["t"]}
+        urls = [own.url, f"{own.url}?x=1", f"HTTP://LocalHost:{port}/a#b", f"http://:{port}/", f"http://127.0.0.1:0{port}", login,
+                f"http://me@127.0.0.1:{port}", f"{own.url}/a b/ü/{{x}}|^?y={{z}}", f"{own.url}/a%2Fb/../c", f"{own.url}//a", secure.url,
+                f"127.0.0.1:{port}", f"ftp://127.0.0.1:{port}", "/health", "http://127.0.0.1:99999", f"{start}?status=302",
+                *(f"{start}?hops={hops}" for hops in (6, 9, 10)),
+                *(redirect(start, to) for to in ("d", "../d", "./", "../../../d", "/d/./e?x", "?x", "/d e", "/d#e", "ftp://127.0.0.2/",
+                                                 f"//127.0.0.2:{other.port}/d", f"http://you:pw@127.0.0.2:{other.port}", secure.url)),
+                *(redirect(login, to) for to in ("d", other.url)), redirect(secure.url.replace("//", "//me:pw@"), own.url)]
+        checks = [{"HTTP": url} for url in urls]
+        checks += [{"HTTP": redirect(start, "d", status), "Method": method, "Body": "" if method == "HEAD" else "ping"}
+                   for status in (300, 301, 302, 303, 304, 307, 308) for method in ("POST", "HEAD")]
+        checks += [{"HTTP": redirect(first, to), "Header": secrets | {"Host": ["site.test"]}}
+                   for first, to in ((start, "d"), (start, other.url), (secure.url, own.url))]
+        checks += [{"TCP": address} for address in (f":{port}", "127.0.0.1")]
+        for number, check in enumerate(checks):
+            header = check.get("Header", {}) | {"X-Case": [str(number)]}
+            self.same("PUT", "agent/check/register", check | {"Name": str(number), "Interval": "1s", "Header": header, "TLSSkipVerify": True})
+
+        def results(side, sender):
+            states = side.api.ok("GET", "agent/checks")
+            return [(check, states[str(number)]["Output"] and states[str(number)]["Status"], seen.get((sender, str(number))))
+                    for number, check in enumerate(checks)]
+        with contextlib.suppress(AssertionError):  # the comparison below shows the difference
+            self.wait_for("", lambda: all(one[1] and one == ours for one, ours in zip(results(self.sides[0], "Consul"),
+                                                                                      results(self.sides[1], "Paddock"))), 30)
+        for expected, actual in zip(results(self.sides[0], "Consul"), results(self.sides[1], "Paddock")):
+            with self.subTest(expected[0]):
+                self.assertEqual(actual, expected)
+        # Consul 1.7 sends the secrets again if the other host redirects to itself.
+        for name, to in ("itself", "/"), ("back", own.url):
+            check = {"HTTP": redirect(login, redirect(other.url, to)), "Interval": "1s", "Header": secrets | {"X-Case": [name]}}
+            self.sides[1].api.ok("PUT", "agent/check/register", check | {"Name": name})
+            self.wait_equal(lambda name=name: seen.get(("Paddock", name)), ("GET", "/", b"", [None, None, "t"], False))
 
     def test_registration(self):
         register = "agent/service/register"

@@ -148,10 +148,9 @@ class Nodes(AgentCase):
 
 class Catalog(AgentCase):
     def packets_to(self, agent):
-        session = re.findall(r"session (0x\w+)", agent.process.log.read_text())[-1]
         with socket.create_connection(("127.0.0.1", self.server.port), 60) as connection, connection.makefile() as response:
             connection.sendall(b"cons")
-            return int(re.search(rf"sent=(\d+),sid={session}", response.read())[1])
+            return int(re.search(rf"sent=(\d+),sid={agent.session_id()}", response.read())[1])
 
     def test_an_agent_hears_only_of_what_its_clients_wait_for(self):
         self.start({"4lw.commands.whitelist": "*"})

@@ -9,6 +9,7 @@
 #include <future>
 
 #include "client/agent/port/catalog_service.h"
+#include "client/agent/port/failed_nodes.h"
 #include "client/agent/port/store_service.h"
 #include "client/agent/responses.h"
 #include "client/four_letter/four_letter_client.h"
@@ -16,6 +17,7 @@
 #include "client/shell/output/errors.h"
 #include "protocol/base/host_port.h"
 #include "protocol/config/text_file.h"
+#include "protocol/services/service_record.h"
 #include "server/http/http_server.h"
 #include "server/http/own_names.h"
 
@@ -26,6 +28,14 @@ using client::ConnectionState;
 using client::shell::ExitCode;
 
 constexpr int64_t kCloseMs = 2000;
+constexpr int64_t kLeaveMs = 5000;  // covers an election, or the move from a server that hangs
+
+// A longer --timeout is the way out for hosts on a poor link, so it lengthens both sessions.
+client::ClientOptions presence_options(client::ClientOptions options) {
+  int32_t& timeout_ms = options.session.timeout_ms;
+  timeout_ms = std::max(timeout_ms / 3, std::min(timeout_ms, services::kPresenceTimeoutMs));
+  return options;
+}
 
 // The names under which a local client may address the agent.
 std::vector<std::string> own_host_names(const NodeInfo& node) {
@@ -43,13 +53,24 @@ class Agent {
         zk_(std::make_shared<client::AsyncClient>(http_.context().get_executor(), options.servers,
                                                   options.client)),
         connection_(*zk_, options.servers, options.client),
-        registrar_(zk_, options.node, options.registrar, directory),
+        presence_options_(presence_options(options.client)),
+        presence_(std::make_shared<client::AsyncClient>(http_.context().get_executor(), options.servers,
+                                                        presence_options_)),
+        presence_connection_(*presence_, options.servers, presence_options_),
+        registrar_(presence_, options.node, options.registrar, directory,
+                   [this] {
+                     return presence_->connection_state() == ConnectionState::connected ||
+                            zk_->connection_state() == ConnectionState::connected;
+                   }),
+        failed_nodes_(connection_, options.registrar.base),
         catalog_(connection_, options.registrar.base, options.node, options.servers.hosts),
         store_(connection_, options.layout, options.node,
                [this](const SessionRecord& session) {
                  return !registrar_.is_starting() && registrar_.services().fault_of(session).has_value();
                }),
-        states_(zk_->listen_state([this](const ConnectionState& state) { on_state(state); })) {}
+        states_(zk_->listen_state([this](const ConnectionState& state) { on_state(state); })),
+        presence_states_(
+            presence_->listen_state([this](const ConnectionState& state) { on_presence_state(state); })) {}
   ~Agent() { http_.stop(); }
   Agent(const Agent&) = delete;
   Agent& operator=(const Agent&) = delete;
@@ -98,7 +119,7 @@ class Agent {
       reply([made = std::make_shared<http::Response>(std::move(response))] { return std::move(*made); });
     };
     if (is_stopping_) return respond(text_response(500, "The agent is stopping"));
-    Request request = parse_request(http_request, options_.node);
+    Request request = parse_request(http_request, options_.node, options_.allows_remote);
     // Only a query that may block is watched: other clients may close their side early, as `nc` does.
     const auto hold = [&](std::function<void()> withdraw) {
       if (withdraw && http_request.target.parameter("index")) http_request.hold(std::move(withdraw));
@@ -112,6 +133,12 @@ class Agent {
     if (std::holds_alternative<ReadLeader>(request)) return find_leader(respond);
     if (std::holds_alternative<ReadCatalog>(request))
       return hold(catalog_.query(http_request.target, respond));
+    if (const auto* removal = std::get_if<ForceLeave>(&request))
+      return failed_nodes_.force_leave(removal->node, respond);
+    if (std::holds_alternative<Leave>(request)) {
+      respond({200, "", ""});
+      return stop(ExitCode::ok);
+    }
     http_request.hold([] {});  // a large deletion takes as long as it takes
     store_.query(std::get<DeleteTree>(request), respond);
   }
@@ -165,11 +192,22 @@ class Agent {
     if (state == ConnectionState::lost) client::shell::print_notice("the ZooKeeper session has expired");
   }
 
+  void on_presence_state(ConnectionState state) {
+    if (state == ConnectionState::closed) return on_state(state);
+    if (is_stopping_ || state != ConnectionState::lost || connection_.outage_ms() > 0) return;
+    client::shell::print_notice(
+        "the session of the node has expired, so its services may have been critical; registering them "
+        "again. If this host is often cut off or paused, raise --timeout");
+  }
+
   void tick() {
+    presence_connection_.tick();
+    registrar_.tick();
+    if (is_stopping_) return;
     connection_.tick();
     if (connection_.is_cut_off() && !std::exchange(has_reported_outage_, true))
       client::shell::print_notice("no server answers; trying again; last: " + zk_->last_error());
-    registrar_.tick();
+    failed_nodes_.tick();
     catalog_.tick();
     store_.tick(false);
   }
@@ -177,7 +215,7 @@ class Agent {
   void schedule_tick() {
     timer_.expires_after(std::chrono::milliseconds(kTickMs));
     timer_.async_wait([this](const boost::system::error_code& stopped) {
-      if (stopped || is_stopping_) return;
+      if (stopped || has_left_) return;
       tick();
       schedule_tick();
     });
@@ -192,26 +230,41 @@ class Agent {
     });
   }
 
-  // The holders of locks hear first. Closing the session then removes the instances at once.
+  // The holders of locks hear first. Closing the presence session removes the instances at once, and they
+  // leave no trace if their copies are gone by then.
   void stop(ExitCode code) {
     is_stopping_ = true;
     store_.tick(true);
-    zk_->within_ms(kCloseMs).async_close([this, code](const auto&) { exit_code_.set_value(code); });
+    const auto closed = [this, code](const auto&) {
+      if (--open_sessions_ == 0) exit_code_.set_value(code);
+    };
+    zk_->within_ms(kCloseMs).async_close(closed);
+    registrar_.leave(monotonic_now().plus_ms(kLeaveMs - presence_connection_.outage_ms()), [this, closed] {
+      has_left_ = true;
+      presence_->within_ms(kCloseMs).async_close(closed);
+    });
   }
 
   const AgentOptions& options_;
   http::HttpServer http_;  // before everything that uses its io_context
   const client::ClientPtr zk_;
   Connection connection_;
+  const client::ClientOptions presence_options_;
+  const client::ClientPtr presence_;
+  Connection presence_connection_;
   Registrar registrar_;
+  FailedNodes failed_nodes_;
   CatalogService catalog_;
   StoreService store_;
   const client::Subscription states_;
+  const client::Subscription presence_states_;
   boost::asio::steady_timer timer_{http_.context()};
   boost::asio::signal_set signals_{http_.context(), SIGINT, SIGTERM, SIGHUP};
   std::promise<ExitCode> exit_code_;
   bool has_reported_outage_ = false;
   bool is_stopping_ = false;
+  bool has_left_ = false;
+  int open_sessions_ = 2;
 };
 
 }  // namespace

@@ -1,9 +1,13 @@
-// The process `paddock agent`: Consul's HTTP API on one port, served through one ZooKeeper session.
+// The process `paddock agent`: Consul's HTTP API on one port, served through two ZooKeeper sessions.
 //
 //   HTTP --parse_request()--> Registrar       services and checks of this host
 //                             CatalogService  catalog and health
 //                             StoreService    keys, sessions and locks (the rules are in
 //                             client/agent/store.h)
+//
+// The presence session owns the node and its instances, and nothing else. Its short timeout is how long a
+// dead host stays passing. The main session does the rest, and its long timeout lets locks outlast an outage.
+// Each has a Connection, which moves it off a server that hangs.
 //
 // Threads: everything runs on the thread of the HTTP server.
 //
@@ -25,6 +29,7 @@ namespace paddock::agent {
 struct AgentOptions {
   std::string address = "127.0.0.1";
   uint16_t port = 8500;
+  bool allows_remote = false;
   NodeInfo node;
   Layout layout;
   RegistrarOptions registrar;
@@ -32,7 +37,7 @@ struct AgentOptions {
   client::ClientOptions client;
 };
 
-// Runs until SIGINT or SIGTERM, or until a server rejects the login. Prints its errors.
+// Runs until SIGINT, SIGTERM or a request to leave, or until a server rejects the login. Prints its errors.
 client::shell::ExitCode run_agent(const AgentOptions& options, const DataDirectory& directory);
 
 }  // namespace paddock::agent

@@ -22,6 +22,7 @@
 #include "protocol/base/paths.h"
 #include "protocol/base/text.h"
 #include "protocol/services/service_record.h"
+#include "server/discovery/catalog_paths.h"
 
 namespace paddock::agent {
 namespace {
@@ -39,6 +40,7 @@ std::string variable(const char* name) {
 }
 
 Status read_listener(const shell::Arguments& arguments, AgentOptions& options) {
+  options.allows_remote = arguments.has("--allow-remote");
   if (!arguments.has("--listen")) return ok_status();
   const std::string text = arguments.text("--listen");
   const bool is_port = parse_port_number(text).has_value();
@@ -50,7 +52,7 @@ Status read_listener(const shell::Arguments& arguments, AgentOptions& options) {
   const ip::address address = ip::make_address(options.address, not_numeric);
   if (not_numeric || options.port == 0)
     return make_fault("--listen: '{}' is not an IP address with a port, such as 127.0.0.1:8500", text);
-  if (address.is_loopback() || arguments.has("--allow-remote")) return ok_status();
+  if (address.is_loopback() || options.allows_remote) return ok_status();
   return make_fault(
       "--listen: {} is not a loopback address. Everyone who reaches the port acts with the agent's login; "
       "add "
@@ -120,9 +122,11 @@ Status read_paths(const shell::Arguments& arguments, AgentOptions& options) {
   }
   if (is_at_or_below(options.layout.base, options.registrar.base))
     return make_fault("--kv-base must not be at or below --base");
-  if (const std::string nodes = services::nodes_path(options.registrar.base);
-      is_at_or_below(options.layout.base, nodes))
-    return make_fault("--kv-base must not be at or below {}, which everyone may read", nodes);
+  const catalog::CatalogPaths paths(options.registrar.base);
+  for (const std::string& top : {paths.nodes, paths.known}) {
+    if (is_at_or_below(options.layout.base, top))
+      return make_fault("--kv-base must not be at or below {}, which everyone may read", top);
+  }
   options.registrar.config_directory = arguments.text("--config-dir");
   if (arguments.has("--config-dir") && options.registrar.config_directory.empty())
     return make_fault("--config-dir: the path is empty");
@@ -134,6 +138,7 @@ Status read_paths(const shell::Arguments& arguments, AgentOptions& options) {
 }
 
 // With a login, everyone may still read the services and add new ones, as after `paddock service register`.
+// Nobody else may add a copy, which would list an address under a service that is closed to them.
 Status read_access(const shell::Arguments& arguments, AgentOptions& options) {
   client::ClientOptions& client = options.client;
   if (arguments.has(shell::kDigestFlag.name)) {
@@ -151,9 +156,11 @@ Status read_access(const shell::Arguments& arguments, AgentOptions& options) {
     client.default_acl = std::move(*acl);
   }
   if (client.default_acl.empty()) return ok_status();
-  client.acl_provider = [own = client.default_acl, base = options.registrar.base](const std::string& path) {
+  client.acl_provider = [own = client.default_acl,
+                         paths = catalog::CatalogPaths(options.registrar.base)](const std::string& path) {
     std::vector<client::OwnedAcl> acl = own;
-    for (const std::string& top : {base, services::nodes_path(base)}) {
+    if (is_at_or_below(path, paths.known)) acl.push_back(client::world_acl(client::kPermRead));
+    for (const std::string& top : {paths.base, paths.nodes}) {
       if (path == top) acl.push_back(client::world_acl(client::kPermCreate | client::kPermRead));
       if (path != top && is_at_or_below(path, top)) acl.push_back(client::world_acl(client::kPermRead));
     }
@@ -214,7 +221,8 @@ shell::Family agent_commands() {
       .summary = "serve Consul's HTTP API on this host: registration, catalog, keys, sessions and locks",
       .flags =
           {{"--listen", "ADDRESS:PORT", "where to listen (default: 127.0.0.1:8500)"},
-           {"--allow-remote", "", "allow --listen beyond loopback; the port has no authentication"},
+           {"--allow-remote", "",
+            "allow --listen beyond loopback, and any Host header; the port has no authentication"},
            {"--data-dir", "DIR", "where registrations are kept (default: ~/.local/state/paddock/agent-PORT)"},
            {"--config-dir", "DIR", "load Consul's HCL and JSON service files from here, and again on SIGHUP"},
            {"--node", "NAME", "name of this node (default: the host name)"},

@@ -44,8 +44,8 @@ CatalogView::CatalogView(Connection& connection, ServiceNames& names, CatalogSub
     : connection_(connection),
       names_(names),
       subject_(std::move(subject)),
-      base_(names.base().scope.anchor),
-      diff_(base_),
+      paths_(names.base().scope.anchor),
+      diff_(paths_.base),
       api_(catalog_, agent, kMaxBlockingQueries, seed),
       scopes_(needed_scopes({})) {
   api_.set_obsolete_index_test(std::bind_front(&Connection::is_from_before_restore, &connection));
@@ -53,7 +53,7 @@ CatalogView::CatalogView(Connection& connection, ServiceNames& names, CatalogSub
 
 // Nothing if the node has no znode that lists its instances.
 std::optional<std::set<Scope>> CatalogView::scopes_of_node(const Snapshot& snapshot) const {
-  const std::string path = child_or_placeholder(services::nodes_path(base_), subject_.name);
+  const std::string path = child_or_placeholder(paths_.nodes, subject_.name);
   std::set<Scope> scopes = {Scope{path}};
   if (snapshot.empty()) return scopes;
   const auto subtree = std::find_if(snapshot.begin(), snapshot.end(),
@@ -65,7 +65,7 @@ std::optional<std::set<Scope>> CatalogView::scopes_of_node(const Snapshot& snaps
   if (!instances) return std::nullopt;
   for (const std::string& instance : *instances) {
     if (std::count(instance.begin(), instance.end(), '/') == 1 && is_valid_path("/" + instance))
-      scopes.insert(Scope{base_ + "/" + instance});
+      scopes.insert(Scope{paths_.base + "/" + instance});
   }
   return scopes;
 }
@@ -73,16 +73,21 @@ std::optional<std::set<Scope>> CatalogView::scopes_of_node(const Snapshot& snaps
 std::set<Scope> CatalogView::needed_scopes(const Snapshot& snapshot) const {
   std::set<Scope> scopes;
   if (subject_.kind == SubjectKind::service) {
-    scopes.insert(Scope{child_or_placeholder(base_, subject_.name), 1});
-    for (const std::string& name : names_.spellings_of(subject_.name))
-      scopes.insert(Scope{base_ + "/" + name, 1});
+    std::vector<std::string> names = names_.spellings_of(subject_.name);
+    names.push_back(subject_.name);
+    for (const std::string& name : names) {
+      scopes.insert(Scope{child_or_placeholder(paths_.base, name), 1});
+      scopes.insert(Scope{child_or_placeholder(paths_.known_instances, name), 1});
+    }
     return scopes;
   }
   if (subject_.kind == SubjectKind::node) {
     if (auto listed = scopes_of_node(snapshot)) return std::move(*listed);
   }
-  if (subject_.kind != SubjectKind::all_nodes) scopes.insert(Scope{base_, 2});
-  if (subject_.kind != SubjectKind::all_services) scopes.insert(Scope{services::nodes_path(base_), 1});
+  if (subject_.kind != SubjectKind::all_nodes)
+    scopes.insert({Scope{paths_.base, 2}, Scope{paths_.known_instances, 2}});
+  if (subject_.kind != SubjectKind::all_services)
+    scopes.insert({Scope{paths_.nodes, 1}, Scope{paths_.known_nodes, 1}});
   return scopes;
 }
 

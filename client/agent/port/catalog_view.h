@@ -32,7 +32,7 @@ struct CatalogSubject {
   enum class Kind : uint8_t { service, node, all_services, all_nodes, everything };
 
   Kind kind = Kind::everything;
-  std::string name;  // of the service or the node, in lower case
+  std::string name;  // of the service's directory or the node, in lower case
   bool allows_stale = false;
 
   static CatalogSubject of(const catalog::Query& query);
@@ -81,7 +81,7 @@ class CatalogView : public std::enable_shared_from_this<CatalogView> {
   Connection& connection_;
   ServiceNames& names_;
   const CatalogSubject subject_;
-  const std::string base_;
+  const catalog::CatalogPaths paths_;
   CatalogDiff diff_;
   catalog::Catalog catalog_;
   catalog::ConsulApi api_;

@@ -50,9 +50,12 @@ void warn_of_namesake(client::Client& zk, const std::string& directory,
 
 }  // namespace
 
-client::Limits Publisher::limits() const {
-  const bool is_connected = zk_->connection_state() == client::ConnectionState::connected;
-  return client::Deadline::in_ms(is_connected ? kPublicationMs : 0);
+int64_t Publisher::patience_ms() const {
+  return has_server_() ? kPublicationMs : 0;
+}
+
+void Publisher::reserve(const std::string& id, const recipes::ServiceInstance& instance) {
+  if (id != kNodeId) copies_.reserve(id, instance.name + "/" + instance.id);
 }
 
 void Publisher::publish(const std::string& id, recipes::ServiceInstance instance, Done done) {
@@ -66,6 +69,8 @@ void Publisher::publish(const std::string& id, recipes::ServiceInstance instance
   if (published.instance == instance) return done();
   published.instance = std::move(instance);
   published.directory = directory;
+  reserve(id, published.instance);
+  uncopied_.insert(id);
   if (is_new) {
     if (id == kNodeId) warn_of_namesake(*zk_, directory, published.instance);
     published.registration = std::make_shared<recipes::ServiceRegistration>(
@@ -75,8 +80,10 @@ void Publisher::publish(const std::string& id, recipes::ServiceInstance instance
 }
 
 void Publisher::write(const std::string& id, Done done) {
-  const OnPublished report = [this, id, done = std::move(done)](ErrorCode err) {
-    done();
+  const Instant deadline = monotonic_now().plus_ms(patience_ms());
+  const OnPublished report = [this, id, deadline, done = std::move(done)](ErrorCode err) {
+    update_copies();
+    copies_.when_settled(deadline, done);
     // no_node: it has been withdrawn meanwhile.
     if (err == ErrorCode::ok || err == ErrorCode::operation_timeout || err == ErrorCode::no_node) return;
     const auto found = published_.find(id);
@@ -87,20 +94,42 @@ void Publisher::write(const std::string& id, Done done) {
   };
   const Published& published = published_.at(id);
   const auto instance = std::make_shared<const recipes::ServiceInstance>(published.instance);
-  boost::asio::co_spawn(zk_->executor(),
-                        update_registration(published.registration, instance, limits(), report),
-                        boost::asio::detached);
+  boost::asio::co_spawn(
+      zk_->executor(),
+      update_registration(published.registration, instance, client::Deadline::in_ms(patience_ms()), report),
+      boost::asio::detached);
 }
 
 void Publisher::withdraw(const std::string& id, Done done) {
   const auto removed = published_.extract(id);
+  uncopied_.erase(id);
+  copies_.forget(id, removed && removed.mapped().registration->is_registered());
   if (!removed) return done();
   boost::asio::co_spawn(zk_->executor(),
-                        end_registration(removed.mapped().registration, limits(), std::move(done)),
+                        end_registration(removed.mapped().registration,
+                                         client::Deadline::in_ms(patience_ms()), std::move(done)),
                         boost::asio::detached);
 }
 
+void Publisher::leave(Instant deadline, Done done) {
+  update_copies();
+  for (const auto& [id, published] : published_) copies_.forget(id, published.registration->is_registered());
+  copies_.leave(deadline, std::move(done));
+}
+
+void Publisher::update_copies() {
+  std::erase_if(uncopied_, [this](const std::string& id) {
+    const Published& published = published_.at(id);
+    if (!published.registration->is_registered()) return false;
+    copies_.put(id, recipes::format_instance(published.instance).value_or(""));
+    return true;
+  });
+  const auto node = published_.find(kNodeId);
+  copies_.update(node != published_.end() && node->second.registration->is_registered());
+}
+
 void Publisher::tick(Instant now) {
+  update_copies();
   if (now < next_repair_ || zk_->connection_state() != client::ConnectionState::connected) return;
   next_repair_ = now.plus_ms(kRepairEveryMs);
   for (const auto& [id, published] : published_) {

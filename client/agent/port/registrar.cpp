@@ -26,12 +26,12 @@ void print_failure(const Status& status) {
 }  // namespace
 
 Registrar::Registrar(const client::ClientPtr& zk, const NodeInfo& node, RegistrarOptions options,
-                     const DataDirectory& directory)
+                     const DataDirectory& directory, Publisher::HasServer has_server)
     : options_(std::move(options)),
       directory_(directory),
       services_(node),
       probes_(zk, std::bind_front(&Registrar::record, this)),
-      publisher_(zk, options_.base),
+      publisher_(zk, options_.base, node.name, std::move(has_server)),
       disk_(zk->executor()) {}
 
 Registrar::~Registrar() {
@@ -270,6 +270,7 @@ void Registrar::publish(Ids ids, Done done) {
     if (services_.find(id) == nullptr) {
       publisher_.withdraw(id, count_down);
     } else if (is_held_back(id)) {
+      publisher_.reserve(id, published_instance(services_, id, options_.payload));
       count_down();
     } else {
       publisher_.publish(id, published_instance(services_, id, options_.payload), count_down);

@@ -37,7 +37,7 @@ class Registrar {
  public:
   // `directory` must outlive it.
   Registrar(const client::ClientPtr& zk, const NodeInfo& node, RegistrarOptions options,
-            const DataDirectory& directory);
+            const DataDirectory& directory, Publisher::HasServer has_server);
   // Stores the last heartbeats.
   ~Registrar();
   Registrar(const Registrar&) = delete;
@@ -50,6 +50,7 @@ class Registrar {
 
   void handle(const LocalRequest& request, const Respond& respond);
   void tick();
+  void leave(Instant deadline, Publisher::Done done) { publisher_.leave(deadline, std::move(done)); }
 
   const LocalServices& services() const { return services_; }
   bool is_starting() const { return !held_back_.empty(); }

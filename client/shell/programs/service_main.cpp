@@ -25,7 +25,7 @@ and --timeout for the session timeout, come before 'service'. With '-o json', li
 JSON object for each row.
 
 register runs until SIGINT, SIGTERM or SIGQUIT, or until COMMAND exits. It removes the instance before it stops
-COMMAND. SIGHUP, SIGUSR1 and SIGUSR2 are forwarded to COMMAND.
+COMMAND. SIGHUP, SIGUSR1 and SIGUSR2 are forwarded to COMMAND. Its session timeout is 10 s by default.
 
 Exit codes of register: the command's own, or 0 without a command; 125 invalid arguments, no server, or the
 registration was rejected; 127 the command could not be run.
@@ -313,6 +313,7 @@ int service_main(const std::string& servers, const ConnectionOptions& connection
   line.client.session.login = connection.login;
   line.client.transport = connection.transport;
   if (line.action == "register") {
+    if (!connection.has_own_timeout) line.client.session.timeout_ms = services::kPresenceTimeoutMs;
     line.agent.servers = servers;
     line.agent.connect_timeout_ms = connection.connect_timeout_ms;
     return run_service_agent(*hosts, line.client, line.agent);

@@ -8,6 +8,7 @@
 #include "client/shell/trees/subtree.h"
 #include "protocol/base/paths.h"
 #include "protocol/client/owner.h"
+#include "protocol/services/agent_details.h"
 #include "protocol/services/consul_locks.h"
 
 namespace paddock::client::shell {
@@ -118,13 +119,23 @@ class UndoPlanner {
            past_.contains(join_path(std::string(parent_path(directory)), "kv"));
   }
 
+  // Restored copies would list hosts as dead that have left, and removed ones would hide dead hosts.
+  static bool is_copy_of_node(const PastFound& found) {
+    const std::string_view directory = parent_path(found.path);
+    return last_component(directory) == "nodes" && parent_path(directory).ends_with(services::kKnownSuffix) &&
+           found.node.data && found.node.data->find(R"("NodeID":)") != std::string::npos;
+  }
+
   void find_session_records() {
     PathSet bases;
+    PathSet known;
     for (const PastTree* tree : {&then_, &now_}) {
       for (const PastFound& found : tree->nodes) {
         if (reveals_agents(found)) bases.insert(parent_path(parent_path(found.path)));
+        if (is_copy_of_node(found)) known.insert(parent_path(parent_path(found.path)));
       }
     }
+    for (const std::string_view directory : known) leave_out_records(std::string(directory));
     for (const std::string_view base : bases) {
       for (const std::string_view name : consul_locks::kStateDirectories)
         leave_out_records(join_path(std::string(base), std::string(name)));
@@ -373,6 +384,8 @@ std::string skip_text(const UndoSkip& skip) {
     case UndoSkip::Reason::held:
       return fmt::format("{} is left alone: a session holds or held its lock", skip.path);
     case UndoSkip::Reason::sessions:
+      if (skip.path.ends_with(services::kKnownSuffix))
+        return fmt::format("{} is left alone: it records the agents' hosts", skip.path);
       return fmt::format("{} is left alone: it records Consul's sessions and locks", skip.path);
     case UndoSkip::Reason::above_lock:
       return fmt::format("{} is not deleted: it contains a Consul lock or session", skip.path);

@@ -3,8 +3,9 @@
 // Lifetime: a plan points into both trees, which must outlive it.
 //
 // Invariants
-// 1. A plan never creates, changes or deletes an ephemeral node, or the agents' records of Consul's sessions.
-//    Without UndoOptions::includes_held, the same applies to a key that a session holds in either tree.
+// 1. A plan never creates, changes or deletes an ephemeral node, or the agents' records of Consul's sessions
+//    and hosts. Without UndoOptions::includes_held, the same applies to a key that a session holds in either
+//    tree.
 // 2. After an interrupted restore, the next plan holds the remaining steps.
 // 3. A plan skips a node that either tree hides, and all its descendants.
 // 4. Every difference between the trees is a step, or lies at or below a path in `skipped`.

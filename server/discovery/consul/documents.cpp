@@ -245,7 +245,7 @@ class DocumentWriter {
     json_.close(']');
   }
 
-  // Status 1 is "alive". There is no gossip, and so no port.
+  // Status 1 is "alive", and 4 is "failed". There is no gossip, and so no port.
   void members() {
     json_.open('[');
     for (const InstancePtr& node : agent_nodes()) {
@@ -255,7 +255,8 @@ class DocumentWriter {
       json_.key("Addr").string(node->record.address);
       json_.key("Tags").object(
           member_tags({agent_.datacenter, details.node, details.version}, details.node_id, false));
-      json_.raw(R"("Port":0,"Status":1)");
+      json_.raw(R"("Port":0)");
+      json_.key("Status").number(node->has_failed ? 4 : 1);
       json_.close('}');
     }
     json_.close(']');
@@ -393,17 +394,21 @@ class DocumentWriter {
 
   void checks(const Instance& instance) { checks_with(instance, "any"); }
 
-  // The instance's znode is ephemeral, so its agent is alive.
-  void agent_check(const Instance& instance) {
+  void agent_check(const Instance& instance, std::string_view state) {
+    const std::string_view status = services::health_name(!instance.has_failed);
+    if (state != "any" && state != status) return;
     json_.open('{');
     json_.key("Node").string(instance.node_name());
-    json_.raw(R"("CheckID":"serfHealth","Name":"Serf Health Status","Type":"","Notes":"","Status":"passing",)"
-              R"("Output":"Agent alive and reachable","ServiceID":"","ServiceName":"","ServiceTags":[])");
+    json_.raw(R"("CheckID":"serfHealth","Name":"Serf Health Status","Type":"","Notes":"")");
+    json_.key("Status").string(status);
+    json_.key("Output").string(instance.has_failed ? "Agent not live or unreachable"
+                                                   : "Agent alive and reachable");
+    json_.raw(R"("ServiceID":"","ServiceName":"","ServiceTags":[])");
     close_with_indexes(instance.create_index, instance.create_index);
   }
 
   void node_checks(const Instance& instance, std::string_view state) {
-    if (instance.record.agent && (state == "any" || state == "passing")) agent_check(instance);
+    if (instance.record.agent) agent_check(instance, state);
     for (const services::AgentCheck& one : instance.record.checks) {
       if (one.is_of_node && (state == "any" || state == one.status)) check(instance, one);
     }

@@ -8,6 +8,7 @@
 
 #include "protocol/base/result.h"
 #include "protocol/base/text.h"
+#include "protocol/services/agent_details.h"
 
 namespace paddock::catalog {
 namespace {
@@ -171,6 +172,8 @@ std::variant<Query, http::Response> parse_query(std::string_view method, const h
   if (method != "GET") return unsupported(405, "This method");
   Query query;
   query.selection = {route->endpoint, to_lower(std::string_view(target.path).substr(route->path.size()))};
+  if (query.selection.reads_one_service())
+    query.selection.name = services::service_directory(query.selection.name);
   for (const Status& status : {read_selection(target, query.selection), read_blocking(target, query)}) {
     if (!status) return error_response(400, status.fault().message);
   }

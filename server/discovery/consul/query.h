@@ -43,7 +43,7 @@ enum class Endpoint : uint8_t {
 // Everything that determines the body of the response.
 struct Selection {
   Endpoint endpoint = Endpoint::leader;
-  std::string name = {};               // of the service, the node or the state, in lower case
+  std::string name = {};               // of the service's directory, the node or the state, in lower case
   std::vector<std::string> tags = {};  // in lower case
   bool only_passing = false;
   std::map<std::string, std::string> node_meta = {};  // a node needs all of these

@@ -241,7 +241,7 @@ Zone::Found Zone::find_address(std::string ip) {
 }
 
 Zone::Records* Zone::records_of(const std::string& name, const std::string& tag) {
-  const auto found = services_.find(name);
+  const auto found = services_.find(services::service_directory(name));
   if (found == services_.end())
     return name == "consul" && tag.empty() && !servers_.targets.empty() ? &servers_ : nullptr;
   Entry& entry = found->second;

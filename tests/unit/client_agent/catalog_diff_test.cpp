@@ -52,6 +52,41 @@ TEST_CASE("a catalog that follows snapshots equals a new one, with the index of 
   }
 }
 
+TEST_CASE("copies raise the index only when they are shown, in a followed catalog as in a new one") {
+  std::mt19937 random(1);
+  WebSubtree web;
+  Subtree copies{{"/services-known/instances/web", 1}};
+  client::Stat& directory = copies.nodes[copies.scope.anchor].stat;
+  DiffedCatalog followed;
+  int64_t last_visible_change = web.zxid;
+  for (int step = 0; step < 300; ++step) {
+    const std::string id = std::to_string(random() % 3);
+    const std::string path = copies.scope.anchor + "/" + id;
+    const bool has_original = web.nodes.contains(web.scope.anchor + "/" + id);
+    if (const auto choice = random() % 3; choice == 0) {  // it registers
+      web.put(id);
+      last_visible_change = web.zxid;
+      Node& copy = copies.nodes[path];
+      copy.data = R"({"name":"web","id":"i","address":"h","payload":{"consul":{"ID":"i","Node":"n"}}})";
+      copy.stat.mzxid = directory.pzxid = ++web.zxid;
+    } else if (has_original) {  // it deregisters, or dies
+      if (choice == 1 && copies.nodes.erase(path) > 0) directory.pzxid = ++web.zxid;
+      web.remove(id);
+      last_visible_change = web.zxid;
+    } else if (copies.nodes.erase(path) > 0) {  // force-leave
+      last_visible_change = directory.pzxid = directory.mzxid = ++web.zxid;
+      ++directory.version;
+    }
+    DiffedCatalog loaded;
+    for (DiffedCatalog* one : {&loaded, &followed}) {
+      one->apply(one->diff.next({&web, &copies}, false));
+      REQUIRE(one->index_of("web") == last_visible_change);
+    }
+    REQUIRE(followed.counts().critical == loaded.counts().critical);
+    REQUIRE(loaded.counts().critical == copies.nodes.size() - web.nodes.size());
+  }
+}
+
 TEST_CASE("a restore or a new ACL replaces the catalog, but a new connection alone does not") {
   WebSubtree web;
   web.put("a");

@@ -66,7 +66,6 @@ TEST_CASE("an error names the file, the line and the cause") {
       {"meta { version = 1 }", "\"version\" must be a string"},
       {"check { ttl = 30 }", "needs a unit"},
       {R"(check { tcp = ":1" intervall = "1s" })", "unknown field \"intervall\""},
-      {R"(check { http = "http://u:secret/@h" interval = "1s" })", "%2F"},
       {"connect { sidecar_service {} }", "no service mesh"},
       {"tags = " + std::string(100'000, '['), "levels deep"}};
   for (const auto& [line, cause] : cases) {
@@ -89,6 +88,12 @@ TEST_CASE("a field without effect causes a warning with its line") {
     REQUIRE(files.warnings.size() == 1);
     CHECK_THAT(files.warnings[0], Catch::StartsWith("a.hcl:2: "));
   }
+}
+
+TEST_CASE("a target that cannot be probed causes a warning without its login") {
+  const ServiceFiles files = one_file(R"(check { id = "c" http = "http://u:secret/@h" interval = "1s" })");
+  CHECK_THAT(files.warnings.at(0), Catch::StartsWith("a.hcl:1: the check will be critical") &&
+                                       Catch::Contains("%2F") && !Catch::Contains("secret"));
 }
 
 TEST_CASE("an empty file causes a warning") {

@@ -96,6 +96,19 @@ TEST_CASE("a plan never revives Consul's sessions, but restores an application's
   CHECK(plan_undo(then.tree, now.tree, "/c/sessions").count(Kind::create) == 2);
 }
 
+TEST_CASE("a plan neither revives nor removes the agents' copies of their hosts") {
+  Tree then, now;
+  for (Tree* tree : {&then, &now}) {
+    for (const char* path : {"/s-known", "/s-known/instances", "/s-known/instances/web"}) tree->add(path, "");
+    tree->add(tree == &then ? "/s-known/instances/web/left" : "/s-known/instances/web/dead", "{}");
+    tree->add("/s-known/nodes", "");
+    tree->add(tree == &then ? "/s-known/nodes/left" : "/s-known/nodes/dead", R"({"NodeID":"1"})");
+  }
+  const UndoPlan plan = plan_undo(then.tree, now.tree, "/s-known");
+  CHECK(plan.steps.empty());
+  CHECK(plan.count(Reason::sessions) == 1);
+}
+
 TEST_CASE("what cannot be made as it was is left out, and counted") {
   Tree then, now;
   then.add("/hidden", "").presence = Presence::hidden;

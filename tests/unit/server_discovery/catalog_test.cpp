@@ -52,6 +52,45 @@ TEST_CASE("directories whose names differ in case are one service") {
   CHECK(fed.catalog.services().at("web")->name == "web");
 }
 
+TEST_CASE("a copy appears as failed only while its original is missing") {
+  FedCatalog fed;
+  fed.put("web", "2");
+  const int64_t index = fed.zxid;
+  CHECK(fed.copy("web", "2").services.empty());
+  CHECK(fed.catalog.index_of("web") == index);
+  fed.copy("web", "1");
+  fed.copy("web", "3");
+  const auto states = [&] {
+    std::string text;
+    for (const InstancePtr& one : fed.catalog.services().at("web")->instances)
+      text += one->id + (one->has_failed && !one->record.healthy ? "-" : "+");
+    return text;
+  };
+  CHECK(states() == "1-2+3-");
+  fed.put("web", "2", "broken");
+  CHECK(states() == "1-3-");
+  fed.remove("web", "2");
+  CHECK(states() == "1-2-3-");
+  CHECK((fed.catalog.index_of("web") == fed.zxid && fed.catalog.counts().critical == 3));
+  fed.change({"web", "", 0, true, false});
+  CHECK(fed.catalog.services().empty());
+  fed.remove("web");
+  fed.copy("web", "1", false);
+  CHECK(states() == "2-3-");
+}
+
+TEST_CASE("a service whose name no znode can have keeps that name") {
+  for (const std::string name : {"web", "100%", "a%2Fb", "a b", "ü"})
+    CHECK(services::service_directory(name) == name);
+  CHECK(services::service_directory("..") == "%%..");
+  REQUIRE(services::service_directory("A/%") == "%%A%2f%25");
+  FedCatalog fed;
+  const std::string data =
+      instance_text("h", R"(,"payload":{"consul":{"ID":"i","Node":"n","Service":"A/%"}})");
+  CHECK(fed.put("%%A%2f%25", "1", data).services.at(0).service->name == "A/%");
+  CHECK(fed.put("other", "1", data).services.at(0).service->name == "other");
+}
+
 TEST_CASE("a published service does not change") {
   FedCatalog fed;
   const ServicePtr before = fed.put("web", "1").services.at(0).service;

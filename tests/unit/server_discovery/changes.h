@@ -15,6 +15,7 @@ inline std::string instance_text(const std::string& address = "10.0.0.1", const 
 }
 inline constexpr const char* kDisabled = R"(,"enabled":false)";
 inline constexpr const char* kTagged = R"(,"payload":{"tags":["V1.2"]})";
+inline constexpr const char* kOfAgent = R"(,"payload":{"consul":{"ID":"i","Node":"host"}})";
 
 inline UpdateBatch empty_snapshot(int64_t zxid = 1) {
   UpdateBatch batch;
@@ -37,6 +38,9 @@ struct FedCatalog {
                      const std::string& data = instance_text()) {
     change({service, "", 0, true, true});
     return change({service, id, 0, true, true, 2, data});
+  }
+  CatalogChanges copy(const std::string& service, const std::string& id, bool exists = true) {
+    return change({service, id, 0, exists, exists, 2, instance_text("10.0.0.1", kOfAgent), true});
   }
   CatalogChanges remove(const std::string& service, const std::string& id = "") {
     return change({service, id});

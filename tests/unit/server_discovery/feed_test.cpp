@@ -95,17 +95,21 @@ std::string content_of(const Catalog& catalog, const std::string& key) {
 
 void random_transaction(FeedScene& scene, std::mt19937& random) {
   const znode::Tree& tree = scene.state().tree();
-  std::string path = "/services";
+  const bool is_copy = random() % 3 == 0;
+  std::string path = is_copy ? "/services-known/instances" : "/services";
+  const size_t directory_size = path.size() + 2;
   const unsigned depth = std::min<unsigned>(random() % 6, 2);
   for (unsigned level = 0; level < depth && tree.find(path) != znode::kNoNode; ++level)
     path += random() % 2 == 0 ? "/a" : "/b";
-  const std::string data =
-      random() % 5 == 0 ? "broken"
-                        : instance_text(std::to_string(random() % 2), random() % 2 == 0 ? "" : kDisabled);
+  const std::string data = random() % 5 == 0
+                               ? "broken"
+                               : instance_text(std::to_string(random() % 2), is_copy             ? kOfAgent
+                                                                             : random() % 2 == 0 ? ""
+                                                                                                 : kDisabled);
   const znode::NodeIndex node = tree.find(path);
   const unsigned choice = random() % 10;
   if (node == znode::kNoNode) {
-    scene.create(path, data, path.size() > 11 && choice < 5 ? 5 : 0);
+    scene.create(path, data, path.size() > directory_size && choice < 5 ? 5 : 0);
   } else if (choice == 0) {
     scene.commit(OpCode::close_session, txn::BareCloseSessionTxn{}, 5);
     scene.commit(OpCode::create_session, txn::CreateSessionTxn{1000}, 5);
@@ -125,9 +129,10 @@ TEST_CASE("a catalog that follows transactions equals one that is loaded, and it
   std::mt19937 random(GENERATE(1, 2, 3));
   FeedScene scene;
   scene.commit(OpCode::create_session, txn::CreateSessionTxn{1000}, 5);
+  scene.create("/services-known");
   std::string content;
   int64_t index = 0, changes = 0;
-  for (int step = 0; step < 400; ++step) {
+  for (int step = 0; step < 2000; ++step) {
     random_transaction(scene, random);
     scene.deliver();
     const Catalog loaded = scene.after_restart();

@@ -1,0 +1,41 @@
+// FailedNodes: removes the copies that a dead agent has left (known_copies.h), on `force-leave` or after 72
+// hours. A removal needs no proof that the agent is dead: one that runs writes its copies again, and they are
+// hidden behind its originals meanwhile.
+//
+//   <base>-known/sweep               its mtime is the time of the last sweep
+//   <base>-known/nodes/NODE/failed   when a sweep first found the node dead; its return removes this
+//
+// About every ten minutes, the first agent that changes `sweep` looks at all nodes. Both times come from the
+// leader's clock, so an agent with a wrong clock removes nothing early.
+//
+// Owner: the agent. Thread: the client's executor, which must have stopped before it is destroyed.
+#pragma once
+
+#include <string>
+
+#include "client/agent/port/connection.h"
+#include "client/agent/port/known_copies.h"
+
+namespace paddock::agent {
+
+class FailedNodes {
+ public:
+  // `connection` must outlive it.
+  FailedNodes(Connection& connection, const std::string& base) : connection_(connection), paths_(base) {}
+
+  void force_leave(const std::string& node, const Respond& respond);
+  void tick();
+
+ private:
+  // `done` gets no_node if the node has no copy. `attempts`: how many more may follow this one.
+  void remove(const std::string& path, int attempts, const OnRemoved& done);
+  void sweep(int64_t now_ms);
+  void examine(const std::string& node, int64_t now_ms);
+
+  Connection& connection_;
+  client::Client& zk_ = connection_.client();
+  const catalog::CatalogPaths paths_;
+  Instant next_look_;
+};
+
+}  // namespace paddock::agent
