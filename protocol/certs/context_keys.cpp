@@ -1,16 +1,16 @@
 #include "protocol/certs/context_keys.h"
 
+#include "protocol/certs/key_choice.h"
+#include "protocol/certs/store_entries.h"
+
 namespace paddock::certs {
 
 Status use_key(SSL_CTX* context, const KeyFile& file, const std::string& setting) {
-  const auto loaded = load_key(file, setting);
-  if (!loaded) return loaded.fault();
-  bool taken = SSL_CTX_use_certificate(context, loaded->certificate.get()) == 1 &&
-               SSL_CTX_use_PrivateKey(context, loaded->key.get()) == 1;
-  for (const CertificatePtr& issuer : loaded->chain)
-    taken = taken && SSL_CTX_add1_chain_cert(context, issuer.get()) == 1;
-  if (taken) return ok_status();
-  return make_fault("{}: {}: {}", setting, file.location, take_openssl_reason());
+  auto keys = load_keys(file, setting);
+  if (!keys) return keys.fault();
+  const Status used = use_best_keys(context, std::move(*keys));
+  if (!used) return make_fault("{}: {}: {}", setting, file.location, used.fault().message);
+  return ok_status();
 }
 
 Status use_trusted(SSL_CTX* context, const KeyFile& file, const std::string& setting) {

@@ -9,7 +9,8 @@
 
 namespace paddock::certs {
 
-// A key, its certificate and the certificates of its issuers: what is shown to the other side.
+// A key, its certificate and the certificates of its issuers: what is shown to the other side. Among
+// several keys, each handshake takes one that is valid and fits its purpose.
 Status use_key(SSL_CTX* context, const KeyFile& file, const std::string& setting);
 // Who is believed: what is in the file, whether it may issue certificates or not, as in Java. Without a
 // location, whom the system trusts.

@@ -4,6 +4,8 @@
 #include <openssl/sha.h>
 #include <openssl/x509.h>
 
+#include <algorithm>
+#include <array>
 #include <optional>
 
 #include "protocol/certs/openssl_handles.h"
@@ -50,10 +52,18 @@ class Cursor {
   bool ok_ = true;
 };
 
-std::string utf16(std::string_view ascii) {
-  std::string wide;
-  for (const char c : ascii) wide.append({'\0', c});
-  return wide;
+// The UTF-16 forms that Java may have seen. It reads a password file and -D options as UTF-8, but zoo.cfg as
+// ISO 8859-1.
+std::array<std::string, 2> utf16_forms(std::string_view password) {
+  std::string from_latin1;
+  for (const char c : password) from_latin1.append({'\0', c});
+  int length = 0;  // includes two bytes of a terminator
+  unsigned char* const bytes =
+      OPENSSL_utf82uni(std::string(password).c_str(), static_cast<int>(password.size()), nullptr, &length);
+  if (bytes == nullptr) return {from_latin1, from_latin1};
+  const std::string from_utf8(reinterpret_cast<const char*>(bytes), static_cast<size_t>(length) - 2);
+  OPENSSL_clear_free(bytes, static_cast<size_t>(length));
+  return {from_utf8, from_latin1};
 }
 
 std::string sha1(std::initializer_list<std::string_view> parts) {
@@ -107,8 +117,10 @@ Result<JavaKeyStore> parse_java_key_store(std::string_view bytes, std::string_vi
     if (!take_entry(cursor, version, store)) return make_fault("entry {} of the JKS store is damaged", i + 1);
   }
   if (!cursor.rest().empty()) return make_fault("the JKS store has extra data after its entries");
-  const std::string seal = sha1({utf16(password), kWhitener, signed_part});
-  if (!password.empty() && seal != bytes.substr(signed_part.size())) {
+  const auto is_sealed_with = [&](const std::string& wide) {
+    return sha1({wide, kWhitener, signed_part}) == bytes.substr(signed_part.size());
+  };
+  if (!password.empty() && std::ranges::none_of(utf16_forms(password), is_sealed_with)) {
     return make_fault("the password is wrong, or the JKS store is damaged");
   }
   return store;
@@ -127,17 +139,16 @@ Result<std::string> recover_java_key(std::string_view protected_key, std::string
   const std::string_view data(reinterpret_cast<const char*>(ASN1_STRING_get0_data(octets)),
                               static_cast<size_t>(ASN1_STRING_length(octets)));
   if (data.size() < 2 * kSha1) return make_fault("the key is too short");
-  const std::string wide = utf16(password);
-  std::string key(data.substr(kSha1, data.size() - 2 * kSha1));
-  std::string stream(data.substr(0, kSha1));
-  for (size_t i = 0; i < key.size(); ++i) {
-    if (i % kSha1 == 0) stream = sha1({wide, stream});
-    key[i] = static_cast<char>(key[i] ^ stream[i % kSha1]);
+  for (const std::string& wide : utf16_forms(password)) {
+    std::string key(data.substr(kSha1, data.size() - 2 * kSha1));
+    std::string stream(data.substr(0, kSha1));
+    for (size_t i = 0; i < key.size(); ++i) {
+      if (i % kSha1 == 0) stream = sha1({wide, stream});
+      key[i] = static_cast<char>(key[i] ^ stream[i % kSha1]);
+    }
+    if (sha1({wide, key}) == data.substr(data.size() - kSha1)) return key;
   }
-  if (sha1({wide, key}) != data.substr(data.size() - kSha1)) {
-    return make_fault("the key's password differs from the store's password");
-  }
-  return key;
+  return make_fault("the key's password differs from the store's password");
 }
 
 }  // namespace paddock::certs

@@ -84,7 +84,14 @@ bool may_sign(const X509* certificate) {
 
 bool may_speak(X509* certificate, bool as_server) {
   const int purpose = as_server ? X509_PURPOSE_SSL_SERVER : X509_PURPOSE_SSL_CLIENT;
-  return may_sign(certificate) && X509_check_purpose(certificate, purpose, 0) == 1;
+  const bool has_any_purpose = (X509_get_extension_flags(certificate) & EXFLAG_NSCERT) == 0 &&
+                               (X509_get_extended_key_usage(certificate) & XKU_ANYEKU) != 0;
+  return may_sign(certificate) && (has_any_purpose || X509_check_purpose(certificate, purpose, 0) == 1);
+}
+
+bool has_unusual_curve(X509* certificate) {
+  const EVP_PKEY* const key = X509_get0_pubkey(certificate);
+  return key != nullptr && EVP_PKEY_get_base_id(key) == EVP_PKEY_EC && !has_good_key(certificate);
 }
 
 // --- The trust store
@@ -219,6 +226,39 @@ int verify(X509_STORE_CTX* context, void*) {
   return 1;
 }
 
+// Java's objection to a chain that OpenSSL has verified, or X509_V_OK.
+int objection_to(const STACK_OF(X509) * chain, bool is_client) {
+  const int length = sk_X509_num(chain);
+  if (is_client && !may_sign(sk_X509_value(chain, 0))) return X509_V_ERR_KEYUSAGE_NO_DIGITAL_SIGNATURE;
+  if (length > 1 && !may_issue_as_trusted(sk_X509_value(chain, length - 1))) return X509_V_ERR_INVALID_CA;
+  for (int i = 0; i < length; ++i) {
+    if (has_unusual_curve(sk_X509_value(chain, i))) return X509_V_ERR_UNSUPPORTED_SIGNATURE_ALGORITHM;
+  }
+  return X509_V_OK;
+}
+
+// Not trusted_by(), because other threads add the system's CAs to the store as they need them.
+bool is_itself_trusted(X509_STORE_CTX* context) {
+  const X509* const own = X509_STORE_CTX_get0_cert(context);
+  const CertificateStackPtr namesakes(X509_STORE_CTX_get1_certs(context, X509_get_subject_name(own)));
+  for (int i = 0; i < sk_X509_num(namesakes.get()); ++i) {
+    if (X509_cmp(sk_X509_value(namesakes.get(), i), own) == 0) return true;
+  }
+  return false;
+}
+
+// OpenSSL reports the peer's own certificate last. It also calls this to complete the local chain, and then
+// there is no connection.
+int apply_objections(int is_valid, X509_STORE_CTX* context) {
+  const auto* const connection =
+      static_cast<SSL*>(X509_STORE_CTX_get_ex_data(context, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  if (is_valid != 1 || connection == nullptr || X509_STORE_CTX_get_error_depth(context) != 0) return is_valid;
+  const int objection = objection_to(X509_STORE_CTX_get0_chain(context), SSL_is_server(connection) != 0);
+  if (objection == X509_V_OK || is_itself_trusted(context)) return 1;
+  X509_STORE_CTX_set_error(context, objection);
+  return 0;
+}
+
 using SecurityCallback = int (*)(const SSL*, const SSL_CTX*, int, int, int, void*, void*);
 
 SecurityCallback usual_security() {
@@ -247,6 +287,17 @@ void allow_keys_as_java(SSL_CTX* context) {
 
 void trust_as_java(SSL_CTX* context) {
   SSL_CTX_set_cert_verify_callback(context, verify, nullptr);
+}
+
+void refuse_as_java(SSL_CTX* context) {
+  X509_STORE_set_verify_cb(SSL_CTX_get_cert_store(context), apply_objections);
+  X509_VERIFY_PARAM* const parameters = SSL_CTX_get0_param(context);
+  X509_VERIFY_PARAM_add0_policy(parameters, OBJ_nid2obj(NID_any_policy));
+  X509_VERIFY_PARAM_set_flags(parameters, X509_V_FLAG_POLICY_CHECK);
+}
+
+bool may_issue_in_java(X509* certificate) {
+  return may_issue_as_trusted(certificate) && !has_unusual_curve(certificate);
 }
 
 std::string indulgence_of(const SSL* connection) {

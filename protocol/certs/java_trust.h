@@ -6,6 +6,7 @@
 //   policies and the length of chains binds nobody: its key counts, and that it may sign certificates
 //   a certificate whose subject is its issuer's is not taken for a self-signed one
 //   SHA-1 and RSA keys from 1024 bits on will do
+//   anyExtendedKeyUsage allows both sides of a connection
 //
 // Everything else that makes OpenSSL refuse a chain is refused. So is, other than by Java, an authority that
 // the peer has shown, that demands policies, and that stands below one which only Java believes.
@@ -24,6 +25,14 @@ void allow_keys_as_java(SSL_CTX* context);
 // Peers are judged so, on either side of a connection. Requires: the trusted certificates are in the context,
 // not only places to look for them.
 void trust_as_java(SSL_CTX* context);
+
+// Also refuses what OpenSSL accepts and Java does not: a client's key that may not sign, a trusted issuer for
+// which may_issue_in_java() is false, an unusual curve, and a chain without the policy that it demands. A
+// certificate that is itself trusted is exempt. This takes the verification callback of the context's store.
+void refuse_as_java(SSL_CTX* context);
+
+// Whether Java accepts this certificate of a trust store as the issuer of others.
+bool may_issue_in_java(X509* certificate);
 
 // Why OpenSSL alone would not have trusted the peer of this connection; empty: it would, or nobody did.
 std::string indulgence_of(const SSL* connection);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "protocol/base/result.h"
 #include "protocol/certs/openssl_handles.h"
@@ -17,5 +18,22 @@ struct Pkcs12Store {
 
 // A fault says what is wrong with the bytes, and of an encryption that is not to be had how to convert them.
 Result<Pkcs12Store> open_pkcs12(const std::string& bytes, const std::string& password);
+
+// All keys and certificates of a store, in the file's order.
+struct Pkcs12Entries {
+  struct Certificate {
+    CertificatePtr certificate;
+    bool is_trusted = false;      // it has the attribute with which Java marks a trusted entry
+    bool belongs_to_key = false;  // it has a localKeyID
+  };
+  std::vector<Result<KeyPtr>> keys;  // a key may have a password of its own
+  std::vector<Certificate> certificates;
+};
+
+// As in Java, a store needs no MAC. Faults are those of open_pkcs12().
+Result<Pkcs12Entries> read_pkcs12_entries(const std::string& bytes, const std::string& password);
+
+// Opens an EncryptedPrivateKeyInfo, from a PKCS12 store or a PEM file, with old algorithms too.
+Result<KeyPtr> decrypt_private_key(const X509_SIG* encrypted, const std::string& password);
 
 }  // namespace paddock::certs

@@ -70,6 +70,11 @@ if(TARGET paddockd)
   paddock_black_box(revocation LABELS compat COMMAND "${compat}/revocation.py" $<TARGET_FILE:paddockd>)
   paddock_black_box(aged_certificates LABELS compat
     COMMAND "${compat}/aged_certificates.py" $<TARGET_FILE:paddockd>)
+  paddock_black_box(tls_trust LABELS compat COMMAND "${compat}/tls_trust.py" $<TARGET_FILE:paddockd>)
+  paddock_black_box(tls_differential_short LABELS compat
+    COMMAND "${compat}/tls_differential/run.py" $<TARGET_FILE:paddockd> --short)
+  paddock_black_box(tls_differential LABELS compat COMMAND "${compat}/tls_differential/run.py" $<TARGET_FILE:paddockd>)
+  set_property(TEST tls_differential_short tls_differential APPEND PROPERTY FIXTURES_REQUIRED zookeeper_3.10.0)
   paddock_black_box(configuration LABELS compat
     COMMAND "${compat}/configuration.py" $<TARGET_FILE:paddockd>)
   paddock_black_box(apache_keys LABELS compat COMMAND "${compat}/apache_keys.py" $<TARGET_FILE:paddockd> ApacheKeys)

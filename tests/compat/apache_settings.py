@@ -163,26 +163,26 @@ class UnsupportedRestrictions(SettingsCase):
 
     def test_they_stop_a_new_server_but_not_one_with_data(self):
         settings = self.make_keys()
-        for key, value in (JVM_TRUST, self.clients.ca), ("authProvider.x509", "com.example.Provider"):
-            with self.subTest(key), self.make_server(settings, {key: value}) as server:
-                server.wipe()
-                self.assert_refused(server, key)
-                del server.defines[key]
-                write(server.start(), "/kept")
-                server.terminate()
-                server.defines[key] = value
-                self.assert_critical(server.start(), key)
+        key, value = "authProvider.x509", "com.example.Provider"
+        server = self.make_server(settings, {key: value})
+        self.assert_refused(server, key)
+        del server.defines[key]
+        write(server.start(), "/kept")
+        server.terminate()
+        server.defines[key] = value
+        self.assert_critical(server.start(), key)
 
-    def test_the_jvms_trust_store_is_harmless_where_a_port_has_its_own(self):
-        server = self.make_server(self.make_keys() | {"ssl.server.trustStore.location": self.clients.ca}, {JVM_TRUST: "any"})
+    def test_the_jvms_trust_store_is_harmless_on_the_client_port(self):
+        server = self.make_server(self.make_keys(), {JVM_TRUST: self.clients.ca})
         self.assertNotIn("unsupported_restriction", self.health(server.start()))
+        self.assertFalse(self.is_admitted(self.clients, "client"))
 
     def test_they_stop_a_new_ensemble_and_an_import_but_not_a_member_that_joins(self):
-        settings = self.make_keys()
+        self.make_keys()
         ensemble = Ensemble(self.directory, [cases.options.server] * 3)
         self.addCleanup(ensemble.kill)
         third = ensemble[3]
-        third.settings |= settings
+        third.settings |= {"portUnification": "true", "ssl.quorum.keyStore.location": self.servers.store("server")}
         third.defines[JVM_TRUST] = self.clients.ca
         data = third.settings["dataDir"]
         for name in "initialize", "version-2/snapshot.5":

@@ -51,7 +51,7 @@ http::HttpPort port_of(const config::Config& config, const std::string& address,
 }
 
 // As in ZooKeeper, the stores are ssl.quorum.keyStore and ssl.quorum.trustStore. Without the latter,
-// ssl.quorum.server.trustStore is safer than the system's CAs.
+// ssl.quorum.server.trustStore takes its place.
 Status set_tls(const config::Config& config, http::HttpPort& port) {
   const bool is_forced = config.flag("admin.forceHttps", false);
   if (!is_forced && !config.flag("admin.portUnification", false)) return ok_status();
@@ -60,7 +60,9 @@ Status set_tls(const config::Config& config, http::HttpPort& port) {
   if (tls->outgoing && !tls->outgoing->trusted.location.empty()) {
     tls->trusted = tls->outgoing->trusted;
     tls->trust_store = "trustStore";
+    tls->has_legacy_rules = tls->outgoing->has_legacy_rules;
   }
+  tls->trusts_key_entries = true;
   tls->outgoing.reset();
   using PeerCertificate = net::TlsOptions::PeerCertificate;
   const bool asks_back = config.flag("admin.needClientAuth", false);

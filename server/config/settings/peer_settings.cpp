@@ -35,6 +35,7 @@ Result<std::optional<net::PeerSecurityOptions>> security_of(const config::Config
                                              options.handshake_timeout_ms, 1, Numbers::kIntMax);
   if (!handshake_ms) return handshake_ms.fault();
   options.tls = std::move(*tls);
+  options.tls.is_for_peers = true;
   const std::string rules = to_lower(config.property("paddock.peerCertificateRules").value_or("zookeeper"));
   if (rules != "zookeeper" && rules != "etcd" && rules != "none")
     return make_fault("paddock.peerCertificateRules: '{}' is not zookeeper, etcd or none", rules);

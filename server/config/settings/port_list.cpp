@@ -148,9 +148,11 @@ bool Port::requires_certificate() const {
 
 reports::PortReport Port::report() const {
   std::vector<std::string> access = logins;
-  if (requires_certificate())
-    access.insert(access.begin(),
-                  tls->trusted.location.empty() ? "certificate of a system CA" : "certificate");
+  if (requires_certificate()) {
+    const char* const without_store =
+        tls->is_for_peers ? "certificate of a system CA" : "certificate (no CA is trusted)";
+    access.insert(access.begin(), tls->trusted.location.empty() ? without_store : "certificate");
+  }
   const char* const mode = accepts_plaintext ? "optional" : "required";
   return {.name = std::string(name),
           .setting = setting,

@@ -158,6 +158,8 @@ class SecurityChecks {
     } else {
       check_stores(kClientTls, users);
       check_certificate_use(kClientTls, users);
+      if (has_value("ssl.protocol", "tlsv1.2") && !asks("ssl.enabledProtocols"))
+        report({"ssl.protocol"}, "because only ssl.enabledProtocols limits the client port, as in ZooKeeper");
     }
     if (asks("ssl.crl") || asks("ssl.ocsp"))
       report({"paddock.tlsResumption"}, "because revocation is checked");
@@ -226,8 +228,10 @@ class SecurityChecks {
     if (!users.empty()) check_certificate_use(kEtcdTlsGroup, users);
     for (const std::string store : {"keyStore.", "trustStore."}) {
       const std::string group = kEtcdTlsGroup + store;
-      if (!asks(group + "location"))
-        report(tls_keys(group), fmt::format("because {}location is not set", group));
+      if (asks(group + "location")) continue;
+      Keys keys = tls_keys(group);
+      std::erase(keys, group + "legacyRules");  // it applies to the client port's store then
+      report(keys, fmt::format("because {}location is not set", group));
     }
   }
 
@@ -337,13 +341,12 @@ std::vector<std::string> unsupported_restrictions(const config::Config& config, 
     const bool is_client_port = port.name == "client" || port.name == "secure_client";
     verifies_clients = verifies_clients || (is_client_port && verifies);
     if (port.name == "quorum" && port.tls->for_outgoing().trusted.location.empty()) trusts_system = true;
-    if (is_client_port && verifies && port.tls->trusted.location.empty()) trusts_system = true;
   }
   std::vector<std::string> found;
   if (trusts_system && config.defines.contains("javax.net.ssl.trustStore")) {
     found.emplace_back(
         "javax.net.ssl.trustStore is not supported, so certificates of the system's CAs are accepted; set "
-        "ssl.trustStore.location and ssl.quorum.trustStore.location instead");
+        "ssl.quorum.trustStore.location instead");
   }
   const std::string provider = config.property("authProvider.x509").value_or("");
   if (verifies_clients && !provider.empty() &&

@@ -365,6 +365,8 @@ Result<Settings> settings_of(const config::Config& config) {
   if (speaks_tls(config)) {
     auto tls = tls_options(config, kClientTls);
     if (!tls) return tls.fault();
+    tls->needs_trust_store =
+        settings.clients.port < 0 && tls->peer_certificate == net::TlsOptions::PeerCertificate::demanded;
     settings.clients.tls = std::move(*tls);
   }
   if (settings.quorum) {

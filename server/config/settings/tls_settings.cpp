@@ -73,17 +73,18 @@ class Reader {
     if (!has_keys && !has_trust) return;
     const std::string key_store = has_keys ? "client.keyStore" : "keyStore";
     options.outgoing = net::TlsOptions::Outgoing{has_keys ? file(key_store) : options.keys, options.trusted,
-                                                 key_store, prefix_ == kQuorumTls};
+                                                 key_store, prefix_ == kQuorumTls, options.has_legacy_rules};
     if (!has_trust) return;
     options.trust_store = "server.trustStore";
     options.trusted = file(options.trust_store);
+    options.has_legacy_rules = flag("server.trustStore.legacyRules", false);
   }
 
-  // ssl.protocol names the newest version, ssl.enabledProtocols the very ones.
+  // enabledProtocols lists the versions, and protocol names the newest. ZooKeeper's client port ignores that.
   std::vector<std::string> protocols() const {
     const std::string enabled = text("enabledProtocols");
     if (!enabled.empty()) return split_list(enabled);
-    const std::string newest = text("protocol");
+    const std::string newest = prefix_ == kClientTls ? "" : text("protocol");
     if (newest.empty() || newest == "TLSv1.3" || newest == "TLS") return {};
     return {newest};
   }
@@ -108,6 +109,8 @@ Result<net::TlsOptions> tls_options(const config::Config& config, const std::str
     reader.refuse("keyStore.keyLocation", "set " + prefix + "keyStore.location to the key's certificate");
   }
   options.trusted = reader.file("trustStore");
+  options.has_legacy_rules = reader.flag("trustStore.legacyRules", false);
+  options.trusts_key_entries = prefix == kMetricsTls;
   if (clients || quorum) reader.separate_directions(options);
   options.peer_certificate = reader.peer_certificate();
   options.check_client_address = clients && reader.flag("hostnameVerification", true) &&
@@ -121,6 +124,10 @@ Result<net::TlsOptions> tls_options(const config::Config& config, const std::str
   using Revocation = net::TlsOptions::Revocation;
   if (reader.checks_revocation("crl")) options.revocation = Revocation::by_crl;
   if (reader.checks_revocation("ocsp")) options.revocation = Revocation::by_ocsp;
+  // ZooKeeper 3.10 checks nothing without crl or without a trust store, so its users may have such settings
+  // with certificates that name no source.
+  options.needs_revocation_source =
+      options.strict || (reader.checks_revocation("crl") && !(quorum && options.trusted.location.empty()));
   if (!reader.text("context.supplier.class").empty()) {
     reader.refuse("context.supplier.class", "it names a Java class, which Paddock cannot run");
   }

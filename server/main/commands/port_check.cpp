@@ -1,8 +1,10 @@
 #include "server/main/commands/port_check.h"
 
+#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <chrono>
 #include <set>
+#include <tuple>
 #include <vector>
 
 #include "protocol/base/host_port.h"
@@ -50,7 +52,7 @@ std::string certificate_line(const reports::CertificateReport& certificate) {
 Result<std::string> check_ports(const Settings& settings) {
   std::string advice;
   std::string lines;
-  std::set<std::string> loaded_groups;
+  std::set<std::tuple<std::string, bool, net::TlsOptions::PeerCertificate>> loaded;
   std::vector<reports::CertificateReport> certificates;
   for (const Port& port : ports_of(settings)) {
     lines += port_line(port);
@@ -60,13 +62,26 @@ Result<std::string> check_ports(const Settings& settings) {
       if (!waits) return local.fault();
       advice += fmt::format("advice: {}, so the {} port stays closed\n", local.fault().message, port.name);
     }
-    if (!port.tls || !loaded_groups.insert(port.tls->prefix).second) continue;
+    // Ports that share a group of settings may still differ in whom they trust.
+    if (!port.tls ||
+        !loaded.emplace(port.tls->prefix, port.tls->is_for_peers, port.tls->peer_certificate).second)
+      continue;
     const auto context = net::TlsContext::load(*port.tls);
     if (!context) return context.fault();
-    if (const std::string& failure = (*context)->outgoing_failure(); !failure.empty())
-      advice += fmt::format("advice: {}\n", failure);
-    for (const net::CertificateEnd& end : (*context)->ends(*port.tls))
-      certificates.push_back({end.setting, end.subject, end.seconds});
+    const auto add = [&advice](const char* level, const std::string& text) {
+      const std::string line = fmt::format("{}: {}\n", level, text);
+      if (!text.empty() && advice.find(line) == std::string::npos) advice += line;
+    };
+    add("advice", (*context)->outgoing_failure());
+    for (const std::string& notice : (*context)->notices()) add("advice", notice);
+    add("critical", (*context)->upgrade_risk());
+    for (const net::CertificateEnd& end : (*context)->ends(*port.tls)) {
+      const auto is_same = [&end](const reports::CertificateReport& known) {
+        return known.store == end.setting && known.subject == end.subject;
+      };
+      if (std::ranges::none_of(certificates, is_same))
+        certificates.push_back({end.setting, end.subject, end.seconds});
+    }
   }
   for (const auto& certificate : reports::most_urgent_certificates(std::move(certificates))) {
     const bool is_urgent = certificate.seconds_left < reports::kCertificateWarningSeconds;

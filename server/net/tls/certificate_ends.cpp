@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <ctime>
 
+#include "protocol/certs/key_choice.h"
 #include "server/net/tls/subject_name.h"
 
 namespace paddock::net {
@@ -14,10 +15,16 @@ namespace {
 // visit(certificate, options.key_store or options.trust_store)
 template <class Visit>
 void for_each_certificate(SSL_CTX* context, const TlsOptions& options, Visit&& visit) {
-  if (X509* const certificate = SSL_CTX_get0_certificate(context)) visit(certificate, options.key_store);
-  STACK_OF(X509)* issuers = nullptr;
-  SSL_CTX_get0_chain_certs(context, &issuers);
-  for (int i = 0; i < sk_X509_num(issuers); ++i) visit(sk_X509_value(issuers, i), options.key_store);
+  std::vector<const certs::KeyAndChain*> keys = certs::keys_in_use(context, certs::KeyPurpose::server);
+  if (options.is_for_peers) {
+    for (const certs::KeyAndChain* key : certs::keys_in_use(context, certs::KeyPurpose::client)) {
+      if (std::ranges::count(keys, key) == 0) keys.push_back(key);
+    }
+  }
+  for (const certs::KeyAndChain* key : keys) {
+    visit(key->certificate.get(), options.key_store);
+    for (const certs::CertificatePtr& issuer : key->chain) visit(issuer.get(), options.key_store);
+  }
   if (options.trusted.location.empty()) return;
   STACK_OF(X509_OBJECT)* const objects = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
   for (int i = 0; i < sk_X509_OBJECT_num(objects); ++i) {

@@ -47,6 +47,10 @@ void Revocations::next_certificate(const std::shared_ptr<Check>& check) {
   if (closed_) return;
   if (check->at + 1 >= check->chain.size()) return check->done(ok_status());
   check->sources = sources_of(*check);
+  if (check->sources.empty() && !needs_source_) {
+    ++check->at;
+    return next_certificate(check);
+  }
   check->next_source = 0;
   check->doubts = check->sources.empty() ? "the certificate names no usable CRL or OCSP address" : "";
   next_source(check);
@@ -54,8 +58,9 @@ void Revocations::next_certificate(const std::shared_ptr<Check>& check) {
 
 void Revocations::next_source(const std::shared_ptr<Check>& check) {
   if (check->next_source == check->sources.size()) {
-    return check->done(make_fault("the revocation status of {} is unknown: {}",
-                                  subject_name(check->chain[check->at].get()), check->doubts));
+    return check->done(make_fault("the revocation status of {} is unknown: {}{}",
+                                  subject_name(check->chain[check->at].get()), check->doubts,
+                                  needs_source_ ? "" : "; repair the source, or turn off crl and ocsp"));
   }
   const Source& source = check->sources[check->next_source++];
   ask(source, [this, check, source](const Answer& answer) { heard(check, source, answer); });

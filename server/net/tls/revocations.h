@@ -35,7 +35,9 @@ class Revocations : public std::enable_shared_from_this<Revocations> {
   static constexpr int64_t kFailedMs = 1'000;  // before a server that gave no answer is asked again
 
   using Done = std::function<void(Status)>;
-  Revocations(boost::asio::io_context& io, bool by_ocsp) : io_(io), by_ocsp_(by_ocsp) {}
+  // Without `needs_source`, a certificate that names neither a list nor a responder is accepted.
+  Revocations(boost::asio::io_context& io, bool by_ocsp, bool needs_source = true)
+      : io_(io), by_ocsp_(by_ocsp), needs_source_(needs_source) {}
 
   // `chain`: verified, from the peer's own certificate to the one that is trusted; empty: it has shown none.
   // `done` is called once, never from within, unless close() comes before.
@@ -78,6 +80,7 @@ class Revocations : public std::enable_shared_from_this<Revocations> {
 
   boost::asio::io_context& io_;
   const bool by_ocsp_;
+  const bool needs_source_;
   std::map<Source, Asked> asked_;
   bool closed_ = false;
 };

@@ -1,18 +1,21 @@
 #include "server/net/tls/tls_context.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/stat.h>
 
 #include <algorithm>
 #include <chrono>
+#include <initializer_list>
+#include <string_view>
 
 #include "protocol/certs/context_keys.h"
 #include "protocol/certs/java_trust.h"
 #include "server/net/tls/certificate_ends.h"
 #include "server/net/tls/certificate_registry.h"
-#include "server/net/tls/go_trust.h"
 #include "server/net/tls/session_tickets.h"
 #include "server/net/tls/subject_name.h"
+#include "server/net/tls/trial_handshake.h"
+#include "server/net/tls/trust_anchors.h"
 
 namespace paddock::net {
 namespace {
@@ -30,17 +33,6 @@ Status set_key(SSL_CTX* context, const TlsOptions& options) {
     return refused(options, "keyStore.location", "it is not set, and TLS needs a key and a certificate");
   }
   return certs::use_key(context, options.keys, options.prefix + options.key_store + ".location");
-}
-
-Status set_trust(SSL_CTX* context, const TlsOptions& options) {
-  if (options.trusts_anyone) {
-    SSL_CTX_set_cert_verify_callback(
-        context, [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
-    return ok_status();
-  }
-  if (!options.strict && options.ignores_key_usage) check_purposes_as_go(context);
-  if (!options.strict && !options.trusted.location.empty()) certs::trust_as_java(context);
-  return certs::use_trusted(context, options.trusted, options.prefix + options.trust_store + ".location");
 }
 
 void set_peer_certificate(SSL_CTX* context, TlsOptions::PeerCertificate wanted) {
@@ -67,24 +59,84 @@ Status set_protocols(SSL_CTX* context, const TlsOptions& options) {
   return ok_status();
 }
 
+bool has_any_of(std::string_view name, std::initializer_list<std::string_view> parts) {
+  return std::ranges::any_of(
+      parts, [name](std::string_view part) { return name.find(part) != std::string_view::npos; });
+}
+
+// Old lists still name these suites. Java knows them, but has disabled them too.
+bool is_obsolete_suite(std::string_view name) {
+  return (name.starts_with("TLS_") || name.starts_with("SSL_")) &&
+         has_any_of(name, {"TLS_ECDH_", "TLS_DH_", "TLS_KRB5_", "_anon_", "_NULL_", "_EXPORT_", "_RC4_",
+                           "_DES_", "_3DES_", "_SCSV"});
+}
+
+// Tells a suite that this build of OpenSSL lacks from a misspelled one, with which ZooKeeper serves nobody.
+bool is_java_suite(std::string_view name) {
+  for (const char* exchange :
+       {"ECDHE_ECDSA_WITH_", "ECDHE_RSA_WITH_", "DHE_RSA_WITH_", "DHE_DSS_WITH_", "RSA_WITH_", ""}) {
+    for (const char* cipher :
+         {"AES_128_GCM_SHA256", "AES_256_GCM_SHA384", "CHACHA20_POLY1305_SHA256", "AES_128_CBC_SHA",
+          "AES_256_CBC_SHA", "AES_128_CBC_SHA256", "AES_256_CBC_SHA256", "AES_256_CBC_SHA384"}) {
+      if (name == fmt::format("TLS_{}{}", exchange, cipher)) return true;
+    }
+  }
+  return false;
+}
+
 // OpenSSL keeps the suites of TLS 1.3 in a list of their own.
-Status set_ciphers(SSL_CTX* context, const TlsOptions& options) {
+Status set_ciphers(SSL_CTX* context, const TlsOptions& options, std::vector<std::string>& notices) {
   if (options.ciphers.empty()) return ok_status();
   std::string v12;
   std::string v13;
+  std::vector<std::string> skipped;
   for (const std::string& name : options.ciphers) {
     const bool modern = name.starts_with("TLS_") && name.find("_WITH_") == std::string::npos;
     const std::string known = OPENSSL_cipher_name(name.c_str());
-    if (known == "(NONE)") return refused(options, "ciphersuites", name + " is not known to OpenSSL");
+    const bool is_known = known != "(NONE)";
+    if (!is_known && !is_obsolete_suite(name) && !is_java_suite(name))
+      return refused(options, "ciphersuites", name + " is not known to OpenSSL");
+    if (!is_known || is_obsolete_suite(name) ||
+        (!modern && SSL_CTX_set_cipher_list(context, known.c_str()) != 1)) {
+      skipped.push_back(name);
+      continue;
+    }
     std::string& list = modern ? v13 : v12;
     list += (list.empty() ? "" : ":") + (modern ? name : known);
   }
+  ERR_clear_error();
+  if (v12.empty() && v13.empty())
+    return refused(options, "ciphersuites",
+                   "all of its suites are obsolete or missing from OpenSSL; add an ECDHE suite or one of TLS "
+                   "1.3, or remove the setting");
+  if (!skipped.empty())
+    notices.push_back(
+        fmt::format("{}ciphersuites: ignored, because they are obsolete or missing from OpenSSL: {}",
+                    options.prefix, fmt::join(skipped, ", ")));
   const bool set = SSL_CTX_set_ciphersuites(context, v13.c_str()) == 1 &&
                    (v12.empty() || SSL_CTX_set_cipher_list(context, v12.c_str()) == 1);
   if (!set) return refused(options, "ciphersuites", certs::take_openssl_reason());
   if (v12.empty()) SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
   if (v13.empty()) SSL_CTX_set_max_proto_version(context, TLS1_2_VERSION);
+  // Only for suites that are named, because OpenSSL's default list prefers slow DHE to some ECDHE suites.
+  SSL_CTX_set_dh_auto(context, 1);
   return ok_status();
+}
+
+Status check_negotiation(SSL_CTX* context, const TlsOptions& options) {
+  const Status negotiated = can_negotiate(context);
+  if (negotiated) return ok_status();
+  if (options.ciphers.empty()) {
+    return make_fault(
+        "{}{}.location: {}: no handshake can succeed with this key ({}); use an RSA key, or an EC key on "
+        "P-256 or P-384",
+        options.prefix, options.key_store, options.keys.location, negotiated.fault().message);
+  }
+  return make_fault(
+      "{0}ciphersuites: no handshake can succeed ({1}); add a suite that fits both the enabled TLS versions "
+      "and the "
+      "type of the key in {0}{2}.location, or remove the setting",
+      options.prefix, negotiated.fault().message, options.key_store);
 }
 
 // Sessions are resumed only through enable_session_tickets(). Buffers of idle connections are given back.
@@ -98,7 +150,7 @@ void set_habits(SSL_CTX* context) {
   SSL_CTX_set_read_ahead(context, 1);
 }
 
-Result<certs::SslContextPtr> make_ssl_context(const TlsOptions& options) {
+Result<certs::SslContextPtr> make_ssl_context(const TlsOptions& options, std::vector<std::string>& notices) {
   certs::SslContextPtr context(SSL_CTX_new(TLS_method()));
   PADDOCK_CHECK(context, "OpenSSL gave no context: {}", certs::take_openssl_reason());
   set_habits(context.get());
@@ -107,35 +159,63 @@ Result<certs::SslContextPtr> make_ssl_context(const TlsOptions& options) {
     enable_session_tickets(context.get());
   if (!options.strict) certs::allow_keys_as_java(context.get());
   set_peer_certificate(context.get(), options.peer_certificate);
-  for (const auto step : {set_key, set_trust, set_protocols, set_ciphers}) {
-    if (auto done = step(context.get(), options); !done) return done.fault();
-  }
+  if (auto done = set_key(context.get(), options); !done) return done.fault();
+  if (auto done = set_trust(context.get(), options, notices); !done) return done.fault();
+  if (auto done = set_protocols(context.get(), options); !done) return done.fault();
+  if (auto done = set_ciphers(context.get(), options, notices); !done) return done.fault();
   ERR_clear_error();
   return context;
 }
 
-std::shared_ptr<Revocations> make_revocations(boost::asio::io_context& io, TlsOptions::Revocation asked) {
-  if (asked == TlsOptions::Revocation::ignored) return nullptr;
-  return std::make_shared<Revocations>(io, asked == TlsOptions::Revocation::by_ocsp);
+std::shared_ptr<Revocations> make_revocations(boost::asio::io_context& io, const TlsOptions& options) {
+  if (options.revocation == TlsOptions::Revocation::ignored) return nullptr;
+  return std::make_shared<Revocations>(io, options.revocation == TlsOptions::Revocation::by_ocsp,
+                                       options.needs_revocation_source);
 }
 
 }  // namespace
 
-Result<std::shared_ptr<const TlsContext>> TlsContext::load(const TlsOptions& options) {
-  auto incoming = make_ssl_context(options);
+Status TlsContext::load_contexts(const TlsOptions& options) {
+  auto incoming = make_ssl_context(options, notices_);
   if (!incoming) return incoming.fault();
+  incoming_ = std::move(*incoming);
+  if (!options.outgoing) return ok_status();
+  std::vector<std::string> notices;
+  auto outgoing = make_ssl_context(options.for_outgoing(), notices);
+  if (!outgoing) {
+    if (options.outgoing->is_required) return outgoing.fault();
+    outgoing_failure_ = outgoing.fault().message + "; the console cannot query other servers over TLS";
+    ERR_clear_error();
+    return ok_status();
+  }
+  outgoing_ = std::move(*outgoing);
+  for (std::string& notice : notices) {
+    if (std::ranges::count(notices_, notice) == 0) notices_.push_back(std::move(notice));
+  }
+  return ok_status();
+}
+
+bool TlsContext::accepts_itself() const {
+  return accept_each_other(get(TlsSession::Side::verifying_client), get());
+}
+
+Result<std::shared_ptr<const TlsContext>> TlsContext::load(const TlsOptions& options) {
   auto context = std::make_shared<TlsContext>();
-  context->incoming_ = std::move(*incoming);
-  if (options.outgoing) {
-    auto outgoing = make_ssl_context(options.for_outgoing());
-    if (outgoing) {
-      context->outgoing_ = std::move(*outgoing);
-    } else if (options.outgoing->is_required) {
-      return outgoing.fault();
-    } else {
-      context->outgoing_failure_ =
-          outgoing.fault().message + "; the console cannot query other servers over TLS";
-      ERR_clear_error();
+  if (auto loaded = context->load_contexts(options); !loaded) return loaded.fault();
+  if (auto able = check_negotiation(context->get(), options); !able) return able.fault();
+  // The other servers probably have certificates like this one's. That is not certain, so the start goes on.
+  if (options.is_for_peers && !context->accepts_itself()) {
+    TlsOptions legacy = options;
+    legacy.has_legacy_rules = true;
+    if (legacy.outgoing) legacy.outgoing->has_legacy_rules = true;
+    if (TlsContext earlier; earlier.load_contexts(legacy) && earlier.accepts_itself()) {
+      const std::string line = legacy_rules_line(options);
+      const std::string outgoing_line = legacy_rules_line(options.for_outgoing());
+      context->upgrade_risk_ = fmt::format(
+          "{}{}.location: this server's own certificate is no longer trusted, so it cannot join servers that "
+          "have similar "
+          "ones; before you restart any server, add {}",
+          options.prefix, options.trust_store, line == outgoing_line ? line : line + " and " + outgoing_line);
     }
   }
   return std::shared_ptr<const TlsContext>(std::move(context));
@@ -167,7 +247,7 @@ TlsContexts::TlsContexts(boost::asio::io_context& io, TlsOptions options,
     : options_(std::move(options)),
       remark_(std::move(remark)),
       timer_(io),
-      revocations_(make_revocations(io, options_.revocation)) {}
+      revocations_(make_revocations(io, options_)) {}
 
 Status TlsContexts::open() {
   seen_ = fingerprint();
@@ -175,6 +255,7 @@ Status TlsContexts::open() {
   if (!loaded) return loaded.fault();
   current_ = std::move(*loaded);
   register_certificates(weak_from_this(), ends());
+  log_notices();
   tell_ends();
   arm();
   return ok_status();
@@ -208,7 +289,13 @@ void TlsContexts::look() {
   current_ = std::move(*loaded);
   register_certificates(weak_from_this(), ends());
   remark_(fmt::format("certificates of {} were reloaded", options_.keys.location));
+  log_notices();
   tell_ends();
+}
+
+void TlsContexts::log_notices() {
+  for (const std::string& notice : current_->notices()) remark_(notice);
+  if (!current_->upgrade_risk().empty()) remark_(current_->upgrade_risk());
 }
 
 void TlsContexts::tell_ends() {

@@ -34,14 +34,23 @@ class TlsContext {
   }
   // Why outgoing stores that are not required could not be loaded. Empty otherwise.
   const std::string& outgoing_failure() const { return outgoing_failure_; }
+  // Settings that work, but not as their author may expect: one sentence each, with the setting and a remedy.
+  const std::vector<std::string>& notices() const { return notices_; }
+  // Why servers with these stores accept each other in release 0.3.0, but not in this one. Empty otherwise.
+  const std::string& upgrade_risk() const { return upgrade_risk_; }
   // Both cover the stores of both directions. `options`: those of load().
   std::vector<CertificateEnd> ends(const TlsOptions& options) const;
   std::vector<std::string> remarks(const TlsOptions& options) const;
 
  private:
+  Status load_contexts(const TlsOptions& options);
+  bool accepts_itself() const;
+
   certs::SslContextPtr incoming_;
   certs::SslContextPtr outgoing_;  // null: incoming_ serves both directions
   std::string outgoing_failure_;
+  std::vector<std::string> notices_;
+  std::string upgrade_risk_;
 };
 
 class TlsContexts : public std::enable_shared_from_this<TlsContexts> {
@@ -65,6 +74,7 @@ class TlsContexts : public std::enable_shared_from_this<TlsContexts> {
 
  private:
   void arm();
+  void log_notices();
   void tell_ends();
   std::string fingerprint() const;
 

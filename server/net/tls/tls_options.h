@@ -18,11 +18,16 @@ struct TlsOptions {
     certs::KeyFile trusted;
     std::string key_store;    // the name of its setting
     bool is_required = true;  // false: the port works without them
+    bool has_legacy_rules = false;
   };
 
   std::string prefix = "ssl.";  // of the settings, for faults
   certs::KeyFile keys;
-  certs::KeyFile trusted;  // without a location: what the system trusts
+  certs::KeyFile trusted;           // trust_anchors.h says what an empty location means
+  bool is_for_peers = false;        // the server also opens connections with these options
+  bool needs_trust_store = false;   // without one, no client could use the server at all
+  bool has_legacy_rules = false;    // whoever release 0.3.0 trusted with this store is trusted
+  bool trusts_key_entries = false;  // also the certificates of the trust store's keys, as Jetty does
   // The names of their settings, after the prefix.
   std::string key_store = "keyStore";
   std::string trust_store = "trustStore";
@@ -44,6 +49,7 @@ struct TlsOptions {
   // What revokes certificates is asked for, and what cannot be told is refused. OCSP falls back to lists.
   enum class Revocation { ignored, by_crl, by_ocsp };  // neither ssl.crl nor ssl.ocsp; the first; the second
   Revocation revocation = Revocation::ignored;
+  bool needs_revocation_source = true;  // false: a certificate that names no source is accepted
 
   // The same options, with the stores of outgoing connections in `keys` and `trusted`.
   TlsOptions for_outgoing() const {
@@ -53,6 +59,8 @@ struct TlsOptions {
     options.trusted = outgoing->trusted;
     options.key_store = outgoing->key_store;
     options.trust_store = "trustStore";
+    options.has_legacy_rules = outgoing->has_legacy_rules;
+    if (!is_for_peers) options.peer_certificate = PeerCertificate::ignored;
     options.outgoing.reset();
     return options;
   }

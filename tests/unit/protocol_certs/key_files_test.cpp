@@ -3,6 +3,8 @@
 #include <catch2/catch.hpp>
 
 #include "protocol/certs/java_key_store.h"
+#include "protocol/certs/pkcs12_store.h"
+#include "protocol/certs/store_entries.h"
 #include "tests/certs/certificates.h"
 #include "tests/files/temporary_directory.h"
 
@@ -61,6 +63,51 @@ TEST_CASE("a password that is in a file is its first line") {
   CHECK(load_key({store, "", "", directory.write("password", "pw\r\nnot this\n")}, "keys"));
   CHECK(fault_of(load_key({store, "pw", "", "/nowhere"}, "keys")) ==
         "keys: " + store + ": its password cannot be read from /nowhere");
+}
+
+TEST_CASE("an empty password file is the empty password, but a directory is none") {
+  const TemporaryDirectory directory;
+  const Authority authority;
+  const std::string store =
+      directory.write("s.p12", pkcs12_of(authority.issue({{"CN", "x"}}), authority, ""));
+  CHECK(subject_of(load_key({store, "", "", directory.write("password", "")}, "keys")) == "x issued by 1");
+  CHECK_THAT(fault_of(load_key({store, "", "", "/"}, "keys")), Catch::Contains("password cannot be read"));
+}
+
+TEST_CASE("a JKS password that is not ASCII works in UTF-8, and as Java misreads it in zoo.cfg") {
+  const Authority authority;
+  const Issued issued = authority.issue({{"CN", "x"}});
+  // The writer takes each byte for one character.
+  for (const char* stored : {"caf\xe9", "caf\xc3\xa9"}) {
+    const std::string store = JksWriter().key("me", issued, authority, stored).sealed(stored);
+    CHECK(subject_of(read_key(store, "caf\xc3\xa9")) == "x issued by 1");
+    CHECK_FALSE(read_key(store, "caf\xc3\xa8"));
+  }
+}
+
+TEST_CASE("a key with another password does not hide the usable one after it") {
+  const Authority authority;
+  const std::string store = JksWriter()
+                                .key("locked", authority.issue({{"CN", "locked"}}), authority, "other")
+                                .key("me", authority.issue({{"CN", "x"}}), authority, "pw")
+                                .sealed("pw");
+  CHECK(subject_of(read_key(store, "pw")) == "x issued by 1");
+}
+
+TEST_CASE("the chain of a key is no trusted entry") {
+  const Authority authority;
+  const Issued issued = authority.issue({{"CN", "x"}});
+  const std::string pkcs12 = pkcs12_of(issued, authority, "pw");
+  for (const std::string& bytes : {pkcs12, JksWriter().key("me", issued, authority, "pw").sealed("pw")}) {
+    const auto store = read_trust_store(bytes, "pw");
+    REQUIRE(store);
+    CHECK(store->trusted.empty());
+    REQUIRE(store->of_keys.size() == 1);
+    CHECK(common_name(store->of_keys.front().get()) == "x");
+  }
+  const auto opened = open_pkcs12(pkcs12, "pw");
+  REQUIRE(opened);
+  CHECK(X509_check_private_key(opened->certificates.front().get(), opened->key.get()) == 1);
 }
 
 TEST_CASE("trusted certificates are read from PEM, PKCS12 and JKS alike") {

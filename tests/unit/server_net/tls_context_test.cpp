@@ -32,6 +32,15 @@ TEST_CASE("faults of a context name the setting") {
   options.protocols = {"TLSv1.2"};
   options.ciphers = {"TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256", "TLS_NO_SUCH"};
   CHECK(fault_of(TlsContext::load(options)) == "ssl.ciphersuites: TLS_NO_SUCH is not known to OpenSSL");
+  options.ciphers = {"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"};
+  CHECK(fault_of(TlsContext::load(options)).starts_with("ssl.ciphersuites: no handshake can succeed"));
+  options.ciphers = {"SSL_RSA_WITH_3DES_EDE_CBC_SHA"};
+  CHECK(fault_of(TlsContext::load(options)).starts_with("ssl.ciphersuites: all of its suites are obsolete"));
+  options.ciphers.emplace_back("TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256");
+  const auto context = TlsContext::load(options);
+  REQUIRE(context);
+  REQUIRE((*context)->notices().size() == 1);
+  CHECK((*context)->notices().front().ends_with("missing from OpenSSL: SSL_RSA_WITH_3DES_EDE_CBC_SHA"));
 }
 
 TEST_CASE("of certificates with one subject that counts which ends last") {

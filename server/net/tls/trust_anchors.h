@@ -1,0 +1,22 @@
+// Decides whom a port trusts, by Apache ZooKeeper's rules. Blocks for as long as the file system does.
+//
+// Only the trusted entries of a store count, not the chains of its keys. Without a trust store, the peer
+// ports trust the system's CAs, and all other ports trust nobody.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "protocol/base/result.h"
+#include "server/net/tls/tls_options.h"
+
+namespace paddock::net {
+
+// Adds a sentence to `notices` for each CA that release 0.3.0 trusted and this one does not, with the line
+// that trusts it again. It is a fault if the port verifies certificates and its trust store trusts none.
+Status set_trust(SSL_CTX* context, const TlsOptions& options, std::vector<std::string>& notices);
+
+// The line for zoo.cfg that restores the rules of release 0.3.0 for this trust store.
+std::string legacy_rules_line(const TlsOptions& options);
+
+}  // namespace paddock::net

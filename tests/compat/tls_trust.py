@@ -1,0 +1,146 @@
+#!/usr/bin/python3
+"""What release 0.3.0 trusted and Apache ZooKeeper does not: --check names it, and the line that it prints trusts it again.
+
+  tls_trust.py SERVER [--previous PADDOCKD] [--directory DIR] [test names]
+
+With --previous, the rolling upgrade starts from that program.
+"""
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import cases
+from harness.cases import ServerCase
+from harness.ensemble import Ensemble, write
+from harness.java import jdk_tool
+from harness.keys import PASSWORD, Keys, run
+from harness.servers import free_port
+from harness.tls import TlsSession
+from harness.wire import Closed
+
+
+def check(server):
+    """The exit code and the output of --check, by the program under test."""
+    data = Path(server.settings["dataDir"])
+    data.mkdir(parents=True, exist_ok=True)
+    (data / "myid").write_text(f"{getattr(server, 'number', 1)}\n")
+    server.write_config(server.directory / "zoo.cfg")
+    done = subprocess.run([Path(cases.options.server).resolve(), "--check", server.directory / "zoo.cfg"], env=server.environment,
+                          capture_output=True, text=True, timeout=60, check=False)
+    return done.returncode, done.stdout + done.stderr
+
+
+def advised_lines(output):
+    return dict(re.findall(r"add (\S+)=(\S+)$", output, re.MULTILINE))
+
+
+def one_store(prefix, store):
+    return {f"{prefix}{kind}.{key}": value for kind in ("keyStore", "trustStore")
+            for key, value in (("location", store), ("password", PASSWORD))}
+
+
+class Trust(ServerCase):
+    def setUp(self):
+        super().setUp()
+        self.company, self.clients = Keys(self.directory / "company", "Company"), Keys(self.directory / "clients", "Clients")
+        self.company.issue("server", "/CN=server")
+        self.company.issue("other", "/CN=other team")
+        self.clients.issue("application", "/CN=application")
+        self.secure = ("127.0.0.1", free_port())
+        self.port = {"secureClientPort": self.secure[1], "secureClientPortAddress": "127.0.0.1"}
+
+    def store_that_trusts_clients(self):
+        store = self.company.pkcs12("server")
+        run(*jdk_tool("keytool"), "-importcert", "-noprompt", "-file", self.clients.ca, "-keystore", store, "-storepass", PASSWORD)
+        return store
+
+    def is_admitted(self, issuer, name):
+        context = self.company.context()
+        context.load_cert_chain(issuer.store(name))
+        try:
+            TlsSession(self.secure, context).close()
+        except (Closed, OSError):
+            return False
+        return True
+
+    def assert_advice_admits_other_team(self, server, pattern):
+        code, output = check(server)
+        self.assertEqual(code, 0, output)
+        self.assertRegex(output, f"(?m)^advice: {pattern}")
+        server.start().wait_logged(pattern)
+        self.assertFalse(self.is_admitted(self.company, "other"))
+        server.kill()
+        server.settings |= advised_lines(output)
+        self.assertNotRegex(check(server)[1], "no longer trusted|without effect")
+        server.start()
+        self.assertTrue(self.is_admitted(self.company, "other"))
+
+    def test_the_ca_of_the_own_key_is_trusted_only_with_the_advised_line(self):
+        server = self.make_server(self.port | one_store("ssl.", self.store_that_trusts_clients()))
+        self.assert_advice_admits_other_team(server, "ssl.trustStore.location: .*: CN=Company is no longer trusted")
+        self.assertTrue(self.is_admitted(self.clients, "application"))
+
+    def test_the_cas_of_the_system_are_trusted_only_with_the_advised_line(self):
+        server = self.make_server(self.port | {"ssl.keyStore.location": self.company.store("server")},
+                                  environment={"SSL_CERT_FILE": str(self.company.ca)})
+        server.settings |= {"clientPort": None, "clientPortAddress": None}
+        self.assertRegex(check(server)[1], r"\(CN=Company\) are no longer trusted; .*\nno server would start")
+        server.settings |= {"clientPort": server.port, "clientPortAddress": "127.0.0.1"}
+        self.assert_advice_admits_other_team(server, r"ssl.trustStore.location: .*\(CN=Company\) are no longer trusted")
+
+    def test_the_admin_and_metrics_ports_do_not_trust_the_cas_of_the_system_either(self):
+        key = self.company.store("server")
+        settings = {"admin.enableServer": "true", "admin.forceHttps": "true", "admin.needClientAuth": "true",
+                    "ssl.quorum.keyStore.location": key, "metricsProvider.ssl.keyStore.location": key, "metricsProvider.httpsPort": 7001,
+                    "metricsProvider.className": "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider"}
+        _, output = check(self.make_server(settings, environment={"SSL_CERT_FILE": str(self.company.ca)}))
+        self.assertEqual(advised_lines(output), {f"{group}.trustStore.location": str(self.company.ca)
+                                                 for group in ("ssl.quorum", "metricsProvider.ssl")})
+
+    def make_ensemble(self, store, program):
+        ensemble = Ensemble(self.directory, [program] * 3, {"sslQuorum": "true"} | one_store("ssl.quorum.", store))
+        self.addCleanup(ensemble.kill)
+        return ensemble
+
+    def test_a_peer_store_without_a_trusted_entry_stops_the_start(self):
+        member = self.make_ensemble(self.company.pkcs12("server"), cases.options.server)[1]
+        code, output = check(member)
+        self.assertEqual(code, 2)
+        self.assertIn("CN=Company is no longer trusted", output)
+        self.assertEqual(member.start().wait(60), 1)
+        self.assertIn("ssl.quorum.trustStore.legacyRules=true", member.log_tail())
+        member.settings |= advised_lines(output)
+        self.assertEqual(check(member)[0], 0)
+
+    def test_the_advised_line_keeps_an_ensemble_whole_in_a_rolling_upgrade(self):
+        ensemble = self.make_ensemble(self.store_that_trusts_clients(), cases.options.previous or cases.options.server)
+        _, output = check(ensemble[1])
+        self.assertRegex(output, "(?m)^advice: ssl.quorum.trustStore.location: .*: CN=Company is no longer trusted")
+        self.assertRegex(output, "(?m)^critical: ssl.quorum.trustStore.location: this server's own certificate")
+        for member in ensemble:
+            member.settings |= advised_lines(output)
+        self.assertNotRegex(check(ensemble[1])[1], "no longer trusted")
+        ensemble.start()
+        for number in 1, 2, 3:
+            ensemble[number].terminate()
+            ensemble.replace(number, cases.options.server, fresh=False)
+            ensemble.start()
+            write(ensemble[number], f"/after-{number}")
+
+    def test_peers_use_the_keys_of_one_store_by_their_purpose(self):
+        for name in "client", "server":
+            self.company.issue(name, f"/CN={name}", extensions=f"extendedKeyUsage={name}Auth")
+        store = self.company.pkcs12("client")
+        run(*jdk_tool("keytool"), "-importkeystore", "-srckeystore", self.company.pkcs12("server"), "-srcstorepass", PASSWORD,
+            "-destkeystore", store, "-deststorepass", PASSWORD)
+        ensemble = self.make_ensemble(store, cases.options.server)
+        for member in ensemble:
+            member.settings["ssl.quorum.trustStore.location"] = self.company.ca
+        write(ensemble.start()[1], "/whole")
+
+
+if __name__ == "__main__":
+    cases.parse(("--previous", {}))
+    cases.run()
