@@ -14,7 +14,7 @@ void Outbox::observe(const CallEvent& event) {
       call_unsent_.erase(event.call);
       break;
     case CallEvent::Kind::disconnected:
-      connection_unsent_.erase(event.call.connection);
+      if (auto ended = connection_unsent_.extract(event.call.connection)) set_unsent(ended.mapped(), 0);
       break;
     case CallEvent::Kind::drained:
       if (const auto call = call_unsent_.find(event.call); call != call_unsent_.end()) {
@@ -22,7 +22,7 @@ void Outbox::observe(const CallEvent& event) {
       }
       if (const auto found = connection_unsent_.find(event.call.connection);
           found != connection_unsent_.end()) {
-        found->second -= std::min(found->second, event.connection_bytes);
+        set_unsent(found->second, found->second - std::min(found->second, event.connection_bytes));
       }
       break;
     case CallEvent::Kind::message:
@@ -31,10 +31,16 @@ void Outbox::observe(const CallEvent& event) {
   }
 }
 
+void Outbox::set_unsent(size_t& of_connection, size_t bytes) {
+  unsent_ += std::max(bytes, kConnectionDrainStep) - std::max(of_connection, kConnectionDrainStep);
+  of_connection = bytes;
+}
+
 size_t Outbox::room(CallId call) const {
   const auto connection = connection_unsent_.find(call.connection);
   if (connection == connection_unsent_.end() || connection->second >= kConnectionLimit) return 0;
-  const size_t window = connection->second < kConnectionWindow ? kCallWindow : kSmallCallWindow;
+  const bool has_room = connection->second < kConnectionWindow && unsent_ <= max_bytes_;
+  const size_t window = has_room ? kCallWindow : kSmallCallWindow;
   const auto unsent = call_unsent_.find(call);
   return unsent == call_unsent_.end() ? window : window - std::min(window, unsent->second);
 }
@@ -42,7 +48,7 @@ size_t Outbox::room(CallId call) const {
 CallOutput& Outbox::add(CallId call, CallOutput::Kind kind, size_t bytes, bool last) {
   const auto connection = connection_unsent_.find(call.connection);
   if (connection == connection_unsent_.end()) return dropped_;
-  connection->second += bytes;
+  set_unsent(connection->second, connection->second + bytes);
   if (last) {
     if (!call_unsent_.empty()) call_unsent_.erase(call);
   } else if (bytes != 0) {

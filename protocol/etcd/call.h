@@ -117,6 +117,9 @@ class Outbox {
   // Above this much no call of the connection has room.
   static constexpr size_t kConnectionLimit = size_t{64} << 20;
 
+  // Above `max_bytes` of unsent output on all connections, every call gets the small window.
+  explicit Outbox(size_t max_bytes = SIZE_MAX) : max_bytes_(max_bytes) {}
+
   // Requires every event, before the service acts on it.
   void observe(const CallEvent& event);
 
@@ -147,7 +150,10 @@ class Outbox {
 
  private:
   CallOutput& add(CallId call, CallOutput::Kind kind, size_t bytes, bool last);
+  void set_unsent(size_t& of_connection, size_t bytes);
 
+  size_t max_bytes_;
+  size_t unsent_ = 0;  // of all connections, without the kConnectionDrainStep that each may not have reported
   std::vector<CallOutput> outputs_;
   CallOutput dropped_;
   std::unordered_map<uint64_t, size_t> connection_unsent_;

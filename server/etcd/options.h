@@ -36,7 +36,8 @@ struct ServiceOptions {
   size_t max_txn_ops = 128;
   // The keys that the range comparisons of a write may visit. The leader cannot evaluate a write in slices.
   int64_t max_compared_keys = 50'000;
-  // Three limits of this size: on the unanswered requests, on the watchers, and on the ranges being sorted.
+  // Four limits of this size: on the unanswered requests, the watchers, the ranges being sorted, and the
+  // unsent responses.
   size_t max_pending_bytes = size_t{256} << 20;
 
   // The history that auto-compaction keeps. 0 turns a rule off. With both, a revision is kept if either

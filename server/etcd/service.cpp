@@ -300,7 +300,7 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
   const ServiceOptions options_;
   replica::FrontEndHost* replica_ = nullptr;
   Now now_;
-  Outbox outbox_;
+  Outbox outbox_{options_.max_pending_bytes};
   Extensions extensions_;
   Store store_;
   Planner planner_;

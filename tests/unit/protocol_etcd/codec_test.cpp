@@ -96,6 +96,16 @@ TEST_CASE("every method is found by its paths") {
   CHECK_FALSE(method_of_grpc_path(""));
 }
 
+TEST_CASE("stalled connections together shrink the window of every call, until they end") {
+  Outbox outbox(Outbox::kCallWindow);
+  const Bytes window(std::string(Outbox::kCallWindow, 'x'));
+  for (uint64_t connection = 1; connection <= 4; ++connection) outbox.observe({.call = {connection, 1}});
+  for (uint64_t connection = 1; connection <= 3; ++connection) outbox.send({connection, 1}, {}, window);
+  CHECK(outbox.room({4, 1}) == Outbox::kSmallCallWindow);
+  outbox.observe({.kind = CallEvent::Kind::disconnected, .call = {1, 0}});
+  CHECK(outbox.room({4, 1}) == Outbox::kCallWindow);
+}
+
 TEST_CASE("stalled calls use up their own room and leave some to the others") {
   Outbox outbox;
   outbox.observe({.call = {1, 1}});
