@@ -115,6 +115,18 @@ ErrorCode Reading::find(const jute::Text& path, int32_t perms, NodeIndex& node) 
   return allows(acl, perms, who, state.options()) ? ErrorCode::ok : ErrorCode::no_auth;
 }
 
+void Reading::write_data(NodeIndex node) {
+  const jute::Buffer data = state.tree().data(node);
+  if (data.size() < kMinSharedBytes || request.shared == nullptr) return body.write_buffer(data);
+  body.write_int(static_cast<int32_t>(data.size()));
+  request.shared->add(body.out().size(), state.tree().shared_data(node, *request.outdated));
+}
+
+void Reading::truncate(size_t size) {
+  body.out().resize(size);
+  if (request.shared != nullptr) request.shared->truncate(size);
+}
+
 ErrorCode read_data(Reading& reading, const client::PathWatchRequest& request) {
   NodeIndex node = kNoNode;
   const ErrorCode err = reading.find(request.path, client::kPermRead, node);
@@ -123,7 +135,7 @@ ErrorCode read_data(Reading& reading, const client::PathWatchRequest& request) {
     reading.watches.add(WatchTable::data, WatchMode::standard, request.path.view(),
                         reading.request.connection);
   }
-  reading.body.write_buffer(reading.state.tree().data(node));
+  reading.write_data(node);
   jute::encode(reading.body, reading.state.visible_stat(node));
   return ErrorCode::ok;
 }
@@ -138,7 +150,8 @@ ErrorCode read_children(Reading& reading, const client::PathWatchRequest& reques
   }
   ChildLists none;
   ChildLists& lists = reading.request.lists != nullptr ? *reading.request.lists : none;
-  lists.append(reading.state.tree(), node, reading.body, reading.state.hidden_child(node));
+  lists.append(reading.state.tree(), node, reading.body, reading.state.hidden_child(node),
+               reading.request.shared, reading.request.outdated);
   return ErrorCode::ok;
 }
 

@@ -35,6 +35,9 @@ struct ReadRequest {
   // no limit.
   int64_t max_operations = 0;
   int64_t max_payload = 0;
+  // Receives the large values and cached lists that the body omits. Null: they are copied.
+  SharedOutput* shared = nullptr;
+  const OutdatedBytes* outdated = nullptr;  // required with `shared`
 };
 
 // Appends the reply's body (nothing where it is a header only) and returns the header's err. On an error the

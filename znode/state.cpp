@@ -170,6 +170,10 @@ void State::settle_children() {
   impl_->nodes.settle_children();
 }
 
+bool State::compact(const MoveObserver& moved) {
+  return impl_->nodes.compact(moved);
+}
+
 void State::set_config_node(std::string_view text, int64_t config_version, WallTime now) {
   NodeIndex config = tree().find(kConfigNode);
   if (config == kNoNode) {

@@ -111,6 +111,8 @@ class State {
   void caught_up();
   // Until then children may be listed out of their order; from here to the next transaction they are not.
   void settle_children();
+  // As Tree::compact(). It changes no content. Call it only between transactions.
+  bool compact(const MoveObserver& moved);
 
   // Sets /zookeeper/config without a transaction, as Java does at start: version -1, mzxid = version.
   void set_config_node(std::string_view text, int64_t config_version, WallTime now);

@@ -5,14 +5,16 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdlib>
 #include <cstring>
+#include <optional>
 #include <set>
+#include <utility>
 
 #include "protocol/base/check.h"
 #include "protocol/base/paths.h"
 #include "znode/digests/digest.h"
-#include "znode/nodes/node.h"
+#include "znode/nodes/large_blob.h"
+#include "znode/nodes/node_slab.h"
 #include "znode/nodes/owner_index.h"
 #include "znode/nodes/path_index.h"
 #include "znode/nodes/siblings.h"
@@ -26,13 +28,6 @@ uint32_t hash_of(std::string_view path) {
 
 bool is_high_counter(int32_t cversion) {
   return static_cast<uint32_t>(cversion) >= uint32_t{3} << 29;
-}
-
-// Makes room for `length` bytes, of which the old ones up to that length stay.
-void resize_blob(Node& node, size_t length) {
-  char* blob = static_cast<char*>(std::realloc(node.blob, length > 0 ? length : 1));
-  PADDOCK_CHECK(blob != nullptr, "out of memory for a node of {} bytes", length);
-  node.blob = blob;
 }
 
 // Requires: the blob has exactly this room behind the name.
@@ -50,16 +45,28 @@ int64_t data_length(const Node& node) {
   return node.data_length < 0 ? 0 : node.data_length;
 }
 
+size_t blob_bytes(const Node& node) {
+  return node.name_length + static_cast<size_t>(data_length(node));
+}
+
+bool is_large_blob(size_t bytes) {
+  static_assert(kMinSharedBytes >= NodeHeap::kBlockLimit, "a shared value must not move");
+  return bytes >= NodeHeap::kBlockLimit;
+}
+
 }  // namespace
 
 struct Tree::Impl {
   explicit Impl(OwnerRules given) : rules(given), index(nodes), siblings(nodes), owners(nodes, given) {}
   ~Impl() {
-    for (uint32_t i = 0; i < nodes.end(); ++i) std::free(nodes[i].blob);
+    for (uint32_t i = 0; i < nodes.end(); ++i) {
+      if (is_large_blob(blob_bytes(nodes[i]))) release_blob(nodes[i]);
+    }
   }
 
   const OwnerRules rules;
-  NodeSlab nodes;
+  NodeHeap heap;
+  NodeSlab nodes{heap};
   PathIndex index;  // all but the root
   Siblings siblings;
   OwnerIndex owners;
@@ -68,7 +75,17 @@ struct Tree::Impl {
   uint64_t negated_sum = 0;  // of the two above: a second copy that reveals their corruption
   int64_t data_bytes = 0;
   std::set<NodeIndex> high_counters;
+  std::optional<uint32_t> chunks_to_pack;  // set during a pass of compact()
 
+  char* allocate_blob(NodeIndex node, size_t bytes) {
+    return is_large_blob(bytes) ? large_blob::allocate(bytes) : heap.allocate(bytes, {NodeHeap::Use::blob, node});
+  }
+  void release_blob(const Node& node) {
+    const size_t bytes = blob_bytes(node);
+    is_large_blob(bytes) ? large_blob::release(node.blob, bytes) : heap.release(node.blob);
+  }
+  void renew_blob(NodeIndex index, size_t bytes);
+  void move_blob(NodeIndex index, const MoveObserver& moved);
   size_t path_length(NodeIndex node) const;
   void write_path(NodeIndex node, std::string& path) const;
   bool has_path(NodeIndex node, std::string_view path) const;
@@ -82,6 +99,29 @@ struct Tree::Impl {
     node.checksum = value ^ node.acl;
   }
 };
+
+// Gives the node a blob of `bytes` that has its name, and whose data may be overwritten.
+void Tree::Impl::renew_blob(NodeIndex index, size_t bytes) {
+  Node& node = nodes[index];
+  const size_t old_bytes = blob_bytes(node);
+  if (is_large_blob(old_bytes) && is_large_blob(bytes)) {
+    node.blob = large_blob::renew(node.blob, old_bytes, bytes, node.name_length);
+    return;
+  }
+  if (bytes == old_bytes) return;
+  if (!is_large_blob(old_bytes) && !is_large_blob(bytes) && NodeHeap::fits(node.blob, bytes)) return;
+  char* const blob = allocate_blob(index, bytes);
+  std::memcpy(blob, node.blob, node.name_length);
+  release_blob(node);
+  node.blob = blob;
+}
+
+void Tree::Impl::move_blob(NodeIndex index, const MoveObserver& moved) {
+  Node& node = nodes[index];
+  const char* const old = std::exchange(node.blob, allocate_blob(index, blob_bytes(node)));
+  std::memcpy(node.blob, old, blob_bytes(node));
+  moved(index, old + node.name_length);
+}
 
 // 0 for the root.
 size_t Tree::Impl::path_length(NodeIndex node) const {
@@ -152,7 +192,7 @@ void Tree::Impl::assign_stat(NodeIndex index, const client::StatPersisted& stat)
 Tree::Tree(OwnerRules rules) : impl_(std::make_unique<Impl>(rules)) {
   const NodeIndex root = impl_->nodes.allocate();
   PADDOCK_CHECK(root == kRoot, "the root got number {}", root);
-  resize_blob(impl_->nodes[root], 0);
+  impl_->nodes[root].blob = impl_->allocate_blob(root, 0);
   store_data(impl_->nodes[root], std::string_view());
   impl_->nodes[root].prefix = digest_prefix("", {});
   impl_->assign_stat(root, {});
@@ -209,6 +249,11 @@ NodeContent Tree::content(NodeIndex index) const {
 }
 jute::Buffer Tree::data(NodeIndex node) const {
   return data_of(impl_->nodes[node]);
+}
+Bytes Tree::shared_data(NodeIndex index, const OutdatedBytes& outdated) const {
+  const Node& node = impl_->nodes[index];
+  PADDOCK_CHECK(is_large_blob(blob_bytes(node)), "a value of {} bytes is shared", node.data_length);
+  return large_blob::share(node.blob, data_of(node).view(), outdated);
 }
 client::StatPersisted Tree::persisted(NodeIndex node) const {
   return impl_->persisted(impl_->nodes[node]);
@@ -268,7 +313,7 @@ NodeIndex Tree::create(NodeIndex parent, std::string_view path, const jute::Buff
   Node& node = impl_->nodes[created];
   const std::string_view name = last_component(path);
   node.name_length = static_cast<uint32_t>(name.size());
-  resize_blob(node, name.size() + data.size());
+  node.blob = impl_->allocate_blob(created, name.size() + data.size());
   std::memcpy(node.blob, name.data(), name.size());
   store_data(node, data);
   node.set_acl(acl);
@@ -293,7 +338,7 @@ void Tree::remove(NodeIndex index) {
   if (is_high_counter(node.cversion)) impl_->high_counters.erase(index);
   impl_->index.erase(index);
   impl_->siblings.unlink(index);
-  std::free(node.blob);
+  impl_->release_blob(node);
   impl_->nodes.release(index);
 }
 
@@ -301,7 +346,7 @@ void Tree::set_data(NodeIndex index, std::string_view path, const jute::Buffer& 
                     const client::StatPersisted& stat) {
   Node& node = impl_->nodes[index];
   const int64_t growth = static_cast<int64_t>(data.size()) - data_length(node);
-  if (growth != 0) resize_blob(node, node.name_length + data.size());
+  impl_->renew_blob(index, node.name_length + data.size());
   store_data(node, data);
   impl_->data_bytes += growth;
   node.prefix = digest_prefix(path, data);
@@ -340,6 +385,31 @@ int64_t Tree::data_bytes() const {
 }
 size_t Tree::ephemeral_count() const {
   return impl_->owners.ephemeral_count();
+}
+
+size_t Tree::heap_bytes() const {
+  return impl_->heap.bytes();
+}
+size_t Tree::unused_bytes() const {
+  return impl_->heap.free_bytes() + impl_->nodes.unused_bytes();
+}
+
+// Packing comes first, because it leaves gaps in the heap.
+bool Tree::compact(const MoveObserver& moved) {
+  constexpr int kChunksPerStep = 64;
+  std::optional<uint32_t>& chunks = impl_->chunks_to_pack;
+  if (!chunks) chunks = impl_->nodes.chunk_count();
+  if (*chunks > 0) {
+    for (int i = 0; i < kChunksPerStep && *chunks > 0; ++i) impl_->nodes.pack(--*chunks);
+    impl_->heap.begin_compaction();
+    return true;
+  }
+  const bool continues = impl_->heap.compact([&](NodeHeap::Owner owner) {
+    owner.use == NodeHeap::Use::blob ? impl_->move_blob(owner.number, moved)
+                                     : impl_->nodes.move_chunk(owner.number);
+  });
+  if (!continues) chunks.reset();
+  return continues;
 }
 
 NodeIndex Tree::index_end() const {

@@ -12,6 +12,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -23,6 +24,7 @@
 #include "protocol/jute/types.h"
 #include "znode/acls/acl.h"
 #include "znode/options.h"
+#include "znode/shared_bytes.h"
 
 namespace paddock::znode {
 
@@ -81,6 +83,9 @@ struct NodeContent {
   AclId acl = kOpenAcl;
 };
 
+// The name and data of `node` have moved. The data was at `old_data`, which is still readable.
+using MoveObserver = std::function<void(NodeIndex node, const char* old_data)>;
+
 class Tree {
  public:
   // Holds the root only.
@@ -105,10 +110,12 @@ class Tree {
   void prefetch(std::span<const std::string_view> paths) const;
   NodeIndex parent(NodeIndex node) const;  // kNoNode for the root
   std::string path(NodeIndex node) const;  // "/" for the root
-  // Views below stay valid until the node is changed or removed.
+  // Views below stay valid until the node is changed or removed, or until compact() reports its move.
   std::string_view name(NodeIndex node) const;
   NodeContent content(NodeIndex node) const;
   jute::Buffer data(NodeIndex node) const;
+  // The data as it is now, without a copy. Requires: it has at least kMinSharedBytes.
+  Bytes shared_data(NodeIndex node, const OutdatedBytes& outdated) const;
   client::StatPersisted persisted(NodeIndex node) const;
   client::Stat stat(NodeIndex node) const;  // as a client sees it
   AclId acl(NodeIndex node) const;
@@ -144,6 +151,13 @@ class Tree {
   size_t node_count() const;   // without counting the root twice
   int64_t data_bytes() const;  // paths and data, as approximate_data_size counts them
   size_t ephemeral_count() const;
+
+  // --- Memory. A deletion leaves gaps between the remaining nodes, which only similar nodes can use.
+  size_t heap_bytes() const;    // of all nodes, without large values and the index
+  size_t unused_bytes() const;  // the gaps in those
+  // One step of a pass that closes the gaps and frees their memory. It takes less than a millisecond, and any
+  // change may come between two steps. Returns false when the pass is over; the next call begins another.
+  bool compact(const MoveObserver& moved);
 
   // Every node has an index below index_end(), and keeps it. Not all of these indexes are in use.
   NodeIndex index_end() const;

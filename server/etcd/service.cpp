@@ -126,6 +126,8 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
     store_.close();
   }
 
+  void data_moved(znode::NodeIndex node, const char* old_data) override { store_.data_moved(node, old_data); }
+
   void before(const txn::Txn& txn, replica::Ticket /*ticket*/, Now now) override {
     set_time(now);
     store_.before(txn);

@@ -279,6 +279,19 @@ void Store::applied(const txn::Txn& /*txn*/) {
   }
 }
 
+// Any node may look like a put. The address tells whether the index refers to it, and not to a copy.
+void Store::data_moved(znode::NodeIndex node, const char* old_data) {
+  if (!is_following() || !has_root_) return;
+  const znode::Tree& tree = state_->tree();
+  const std::optional<Position> position = parse_change(tree.name(node));
+  if (!position) return;
+  const std::string_view data = tree.data(node).view();
+  const std::optional<KeyValue> kv = decode_put(data);
+  Key* const key = kv ? index_->keys().find(kv->key) : nullptr;
+  Version* const version = key != nullptr ? key->put_at(*position) : nullptr;
+  if (version != nullptr && version->data == old_data) version->data = data.data();
+}
+
 bool Store::follow(const ReservedChange& change) {
   if (const auto rest = path_below(change.path, paths_.log())) return follow_log(change, *rest);
   if (const auto name = path_below(change.path, paths_.leases())) return follow_lease(change, *name);

@@ -55,6 +55,7 @@ class Store {
   void close();
   void before(const txn::Txn& txn);
   void applied(const txn::Txn& txn);
+  void data_moved(znode::NodeIndex node, const char* old_data);
   // Continues to load, or trims the log.
   void work(Budget& budget);
   bool has_work() const;

@@ -60,6 +60,9 @@ void MemoryGuard::measure(Instant now) {
   parts_.replica.set_short_of_memory(gauge_.refuses_growth());
   parts_.etcd.note_memory({gauge_.data_bytes(), gauge_.limit_bytes()});
   if (parts_.history != nullptr && gauge_.must_drop_history()) parts_.history->drop_for_memory();
+  const int64_t other_bytes = gauge_.data_bytes() - static_cast<int64_t>(parts_.clients.response_bytes());
+  parts_.clients.limit_responses(response_budget(gauge_.limit_bytes(), other_bytes));
+  compactor_.check(gauge_.data_bytes() + contents.reserved_bytes, gauge_.limit_bytes());
 }
 
 // The end of a session deletes any number of nodes in one step, which cannot wait. Its delta names them all

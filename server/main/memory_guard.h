@@ -1,6 +1,7 @@
 // MemoryGuard keeps the process below its memory limit while clients write. It tells the front ends when to
 // refuse growth (server/system/memory_gauge.h), gives the change history its room, and delays writes while
-// the disks are behind (server/system/memory_budget.h). Without a limit it does none of this.
+// the disks are behind (server/system/memory_budget.h). Without a limit it does none of this. It also fits
+// the bound on unsent responses to the free memory, and compacts the tree after deletions.
 //
 // Owner: Host. Threads: the loop thread.
 //
@@ -20,6 +21,8 @@
 #include "server/admin/service/disk_watchdog.h"
 #include "server/history/history_store.h"
 #include "server/main/etcd_port.h"
+#include "server/main/tree_compactor.h"
+#include "server/net/clients/client_server.h"
 #include "server/replica/replica.h"
 #include "server/store/store.h"
 #include "server/system/memory_budget.h"
@@ -39,6 +42,7 @@ class MemoryGuard {
     history::HistoryStore* history;  // null: there is none
     EtcdPort& etcd;
     std::function<void()> step;
+    net::ClientServer& clients;
   };
   explicit MemoryGuard(Parts parts);
 
@@ -63,6 +67,7 @@ class MemoryGuard {
 
   const Parts parts_;
   MemoryGauge gauge_{MemoryGauge::this_process()};
+  TreeCompactor compactor_{parts_.io, parts_.replica};
   DiskBacklog backlog_;
   size_t max_backlog_bytes_ = SIZE_MAX;
   size_t sampled_ephemerals_ = 0;

@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <boost/asio/error.hpp>
 #include <cerrno>
@@ -25,6 +26,31 @@ size_t transferred(ssize_t result, DetachedStream::Error& error) {
     error.assign(errno, boost::asio::error::get_system_category());
   }
   return 0;
+}
+
+// TLS makes a record and a system call of each write, so short buffers are joined with their neighbours.
+size_t write_records(TlsSession& tls, std::span<const std::string_view> buffers,
+                     DetachedStream::Error& error) {
+  std::array<char, 16 << 10> record;
+  size_t written = 0;
+  size_t offset = 0;  // in the first buffer
+  while (!buffers.empty()) {
+    std::string_view bytes = buffers.front().substr(offset);
+    if (bytes.size() >= record.size()) {
+      bytes.remove_suffix(bytes.size() % record.size());
+    } else {
+      size_t size = bytes.copy(record.data(), record.size());
+      for (size_t i = 1; i < buffers.size() && size < record.size(); ++i)
+        size += buffers[i].copy(record.data() + size, record.size() - size);
+      bytes = {record.data(), size};
+    }
+    const size_t count = tls.write_some(bytes, error);
+    written += count;
+    if (count < bytes.size()) break;
+    for (offset += count; !buffers.empty() && offset >= buffers.front().size(); buffers = buffers.subspan(1))
+      offset -= buffers.front().size();
+  }
+  return written;
 }
 
 }  // namespace
@@ -58,6 +84,19 @@ size_t DetachedStream::write_some(std::string_view bytes, Error& error) {
   if (bytes.empty()) return 0;
   if (tls_) return tls_->write_some(bytes, error);
   return transferred(::send(descriptor_, bytes.data(), bytes.size(), MSG_NOSIGNAL), error);
+}
+
+size_t DetachedStream::write_some(std::span<const std::string_view> buffers, Error& error) {
+  error = {};
+  if (tls_) return write_records(*tls_, buffers, error);
+  std::array<iovec, kMaxBuffers> vectors;
+  std::ranges::transform(buffers, vectors.begin(), [](std::string_view bytes) {
+    return iovec{const_cast<char*>(bytes.data()), bytes.size()};
+  });
+  msghdr message{};
+  message.msg_iov = vectors.data();
+  message.msg_iovlen = buffers.size();
+  return transferred(::sendmsg(descriptor_, &message, MSG_NOSIGNAL), error);
 }
 
 std::string DetachedStream::peek(Error& error) const {

@@ -32,9 +32,13 @@ class DetachedStream {
   TlsSession* tls() const { return tls_.get(); }
   void secure(SSL_CTX* context, TlsSession::Side side);
 
-  // These three set `error` to would_block if the socket is not ready. The end of the input is an error.
+  // These set `error` to would_block if the socket is not ready. The end of the input is an error.
   size_t read_some(std::span<char> space, Error& error);
   size_t write_some(std::string_view bytes, Error& error);
+  // Writes the start of the buffers' bytes, with one system call or in full TLS records. After would_block,
+  // the next call must begin with the same bytes. Requires: 1 to kMaxBuffers buffers, none of them empty.
+  static constexpr size_t kMaxBuffers = 128;
+  size_t write_some(std::span<const std::string_view> buffers, Error& error);
   // Returns up to four bytes from the socket, below TLS, and leaves them to be read.
   std::string peek(Error& error) const;
 

@@ -146,6 +146,12 @@ void FrontEnds::read_round_done(uint64_t round, Now now) {
   }
 }
 
+void FrontEnds::data_moved(znode::NodeIndex node, const char* old_data) {
+  for (const auto& link : links_) {
+    if (link->is_state_ready) link->front_end.data_moved(node, old_data);
+  }
+}
+
 void FrontEnds::update(Now now) {
   const bool is_ready = is_caught_up_ && !parts_.server.is_restoring && !parts_.server.is_state_suspect;
   const bool has_server_changed = std::exchange(reported_, parts_.server) != parts_.server;

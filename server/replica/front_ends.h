@@ -45,6 +45,7 @@ class FrontEnds final : public Planner {
   void before(const txn::Txn& txn, Origin origin, Now now);
   void applied(const txn::Txn& txn, Origin origin, Now now);
   void read_round_done(uint64_t round, Now now);
+  void data_moved(znode::NodeIndex node, const char* old_data);
   // Whether the server has caught up since its start or the last snapshot. update() must follow.
   void set_caught_up(bool is_caught_up) { is_caught_up_ = is_caught_up; }
   // Reports changes of the server and of the state.

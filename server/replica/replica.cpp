@@ -97,6 +97,11 @@ void Replica::set_short_of_memory(bool is_short) {
   core_->server.is_short_of_memory = is_short;
 }
 
+bool Replica::compact_tree() {
+  return core_->machine.compact(
+      [this](znode::NodeIndex node, const char* old_data) { core_->front_ends.data_moved(node, old_data); });
+}
+
 void Replica::delay_writes(bool delays, Now now) {
   core_->pending.set_delayed(delays);
   core_->leader.writes().set_delayed(delays);

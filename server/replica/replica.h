@@ -81,6 +81,8 @@ class Replica {
   // While it is set, the writes of this server's clients wait, and a leader proposes none of other servers.
   // Sessions still begin and end.
   void delay_writes(bool delays, Now now);
+  // One step of znode::Tree::compact(), with its result. Call it between batches.
+  bool compact_tree();
   // As history::Recorder::set_memory().
   void set_history_memory(size_t held_bytes, size_t room_bytes);
   // This server's free space is below its reserve (guards/space_guard.h).

@@ -41,6 +41,7 @@ class StateMachine {
   void begin_epoch(Zxid start, WallTime now);
   void set_membership(const zab::Membership& membership, WallTime now);
   void settle_children() { state_->settle_children(); }
+  bool compact(const znode::MoveObserver& moved) { return state_->compact(moved); }
 
   // --- Snapshots
   void begin_snapshot(const zab::StateBegin& begin);

@@ -7,6 +7,7 @@ namespace {
 
 // The shares stop shrinking here, because a queue must still hold a few of the largest requests.
 constexpr int64_t kSmallestBudgetedLimit = 128 << 20;
+constexpr int64_t kSmallestResponseBudget = 4 << 20;  // a few of the largest values
 
 size_t share_of(int64_t limit_bytes, int64_t divisor) {
   if (limit_bytes == 0) return SIZE_MAX;
@@ -26,6 +27,12 @@ MemoryBudget::MemoryBudget(int64_t limit_bytes)
       etcd_requests(share_of(limit_bytes, 16)),
       history_write(share_of(limit_bytes, 256)),
       history_caches(share_of(limit_bytes, 16)) {}
+
+size_t response_budget(int64_t limit_bytes, int64_t other_bytes) {
+  if (limit_bytes == 0) return SIZE_MAX;
+  const int64_t free_bytes = std::min(limit_bytes / 10 * 7 - other_bytes, limit_bytes / 4);
+  return static_cast<size_t>(std::max({free_bytes, limit_bytes / 128, kSmallestResponseBudget}));
+}
 
 void DiskBacklog::logged(DiskSeq seq, size_t bytes) {
   groups_.emplace_back(seq, bytes);

@@ -206,7 +206,8 @@ struct Service::Impl final : replica::SessionFrontEnd {
   znode::Watches watches;
   LargeRequests large_requests{options.large_requests};
   Observation observation{host.activity()};
-  PinnedValues pinned_values{state};
+  const znode::OutdatedBytes outdated = std::make_shared<std::atomic<size_t>>(0);
+  PinnedValues pinned_values{state, outdated};
   ClientTable clients{counters, watches, large_requests, options.answers.piece_bytes};
   ReplyWriter replies{state, clients, counters};
   Notifier notifier{clients, replies, observation, state};
@@ -225,7 +226,7 @@ struct Service::Impl final : replica::SessionFrontEnd {
   ConnectHandshake handshake{
       {host, options, sessions, clients, replies, maintenance, counters, remarks}, random, started};
   ReadPath reads{{options, state, sessions, clients, replies, watches, notifier, observation, counters,
-                  remarks, maintenance, past_reads, operator_questions, keeper}};
+                  remarks, maintenance, past_reads, operator_questions, keeper, outdated}};
   LinearizableReads linearizable_reads{host, clients, reads};
   GrowthFilter growth{state};
   RequestPath requests{{host, server, state, options, sessions, gate, authentication, clients, replies, reads,
@@ -299,6 +300,30 @@ void Service::client_backlog_pings(ConnectionId connection, int32_t count, Now n
 
 void Service::client_has_room(ConnectionId connection) {
   if (ClientConnection* found = impl_->clients.find(connection)) impl_->clients.continue_stream(*found);
+}
+
+size_t Service::held_output_bytes() const {
+  return impl_->clients.held_bytes() + impl_->pinned_values.copied_bytes() + outdated_output_bytes();
+}
+
+size_t Service::held_output_bytes(ConnectionId connection) const {
+  const ClientConnection* const found = impl_->clients.find(connection);
+  return found != nullptr ? found->output.size() + found->promised_bytes : 0;
+}
+
+size_t Service::outdated_output_bytes() const {
+  return impl_->outdated->load(std::memory_order_relaxed);
+}
+
+size_t Service::response_bytes(ConnectionId connection, std::string_view frame) const {
+  const ClientConnection* const found = impl_->clients.find_open(connection);
+  const auto head = RequestHead::of(frame);
+  if (found == nullptr || found->stage != Impl::Stage::established || !head) return 0;
+  return impl_->reads.response_bytes(*found, head->type, frame.substr(RequestHead::kBytes));
+}
+
+void Service::set_response_room(size_t bytes) {
+  impl_->clients.set_room(bytes);
 }
 
 bool Service::is_keeper_client(ConnectionId connection) const {

@@ -59,6 +59,16 @@ class Service {
   // --- Flow control
   // The connection's socket has taken most of a ClientOutput that was partial.
   void client_has_room(ConnectionId connection);
+  // The memory of the responses that take_output() has not returned yet, including those of queued reads, and
+  // of outdated_output_bytes().
+  size_t held_output_bytes() const;
+  size_t held_output_bytes(ConnectionId connection) const;
+  // The values and lists that have changed since responses began to share them.
+  size_t outdated_output_bytes() const;
+  // An estimate of the memory that the response to this frame would take.
+  size_t response_bytes(ConnectionId connection, std::string_view frame) const;
+  // What all responses may add before they near their bound. Streams and estimates adapt to it.
+  void set_response_room(size_t bytes);
   // Whether the connection may send a multiRead above jute.maxbuffer.
   bool is_keeper_client(ConnectionId connection) const;
   // Whether a frame of `bytes` fits the budget for large requests.

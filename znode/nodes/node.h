@@ -4,13 +4,12 @@
 #include <cstdint>
 #include <string_view>
 
-#include "znode/nodes/slab.h"
 #include "znode/tree.h"
 
 namespace paddock::znode {
 
 struct Node {
-  char* blob = nullptr;  // the name, then the data; from malloc, owned by the tree
+  char* blob = nullptr;  // the name, then the data; in the NodeHeap, or a large_blob
   int64_t czxid = 0;
   int64_t mzxid = 0;
   int64_t pzxid = 0;
@@ -44,7 +43,5 @@ struct Node {
 };
 
 static_assert(sizeof(Node) == 112, "the memory promise of tree.h counts on this size");
-
-using NodeSlab = Slab<Node>;
 
 }  // namespace paddock::znode

@@ -48,6 +48,7 @@ class NodeStore {
 
   void settle_children(Zxid since) { tree_.settle_children(since); }
   void settle_children() { tree_.settle_children(); }
+  bool compact(const MoveObserver& moved) { return tree_.compact(moved); }
 
   // Keeps a list alive over the removal of its node.
   void hold_acl(AclId acl) { acls_.add_reference(acl); }

@@ -6,7 +6,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "znode/nodes/node.h"
+#include "znode/nodes/node_slab.h"
 #include "znode/nodes/slab.h"
 #include "znode/tree.h"
 

@@ -12,7 +12,7 @@
 #include <span>
 #include <vector>
 
-#include "znode/nodes/node.h"
+#include "znode/nodes/node_slab.h"
 
 namespace paddock::znode {
 

@@ -12,7 +12,7 @@
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <cstdint>
 
-#include "znode/nodes/node.h"
+#include "znode/nodes/node_slab.h"
 
 namespace paddock::znode {
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 namespace paddock::znode {
 namespace {
@@ -28,21 +29,26 @@ void encode_names(const Tree& tree, NodeIndex node, jute::Writer& body, NodeInde
 
 }  // namespace
 
-void ChildLists::append(const Tree& tree, NodeIndex node, jute::Writer& body, NodeIndex hidden) {
+void ChildLists::append(const Tree& tree, NodeIndex node, jute::Writer& body, NodeIndex hidden,
+                        SharedOutput* shared, const OutdatedBytes* outdated) {
   const int32_t count = tree.child_count(node);
   body.write_int(count - (hidden != kNoNode ? 1 : 0));
   if (count < kManyChildren) return encode_names(tree, node, body, hidden);
   const auto list = std::ranges::find(lists_, node, &List::node);
   if (list == lists_.end()) {
     if (lists_.size() == kMaxLists) forget_oldest();
-    lists_.push_back({node, ++looks_});
+    lists_.emplace_back(node, ++looks_);
     return encode_names(tree, node, body, hidden);
   }
   list->used = ++looks_;
   bytes_ -= list->bytes();
   list->update(tree, hidden);
-  body.out().reserve(body.out().size() + list->names.size() + kRoomAfterList);
-  body.write_raw(list->names);
+  if (shared != nullptr && list->names.size() >= kMinSharedBytes && list->bytes() <= kMaxBytes) {
+    shared->add(body.out().size(), list->lender.lend(list->names, *outdated));
+  } else {
+    body.out().reserve(body.out().size() + list->names.size() + kRoomAfterList);
+    body.write_raw(list->names);
+  }
   if (list->bytes() > kMaxBytes) {
     lists_.erase(list);
     return;
@@ -50,6 +56,12 @@ void ChildLists::append(const Tree& tree, NodeIndex node, jute::Writer& body, No
   bytes_ += list->bytes();
   // It was used last, so it is the last to go.
   while (bytes_ > kMaxBytes) forget_oldest();
+}
+
+bool ChildLists::is_sharable(const Tree& tree, NodeIndex node) const {
+  if (tree.child_count(node) < kManyChildren) return false;
+  const auto list = std::ranges::find(lists_, node, &List::node);
+  return list != lists_.end() && list->names.size() >= kMinSharedBytes && list->is_current(tree);
 }
 
 void ChildLists::clear() {
@@ -63,7 +75,25 @@ void ChildLists::forget_oldest() {
   lists_.erase(oldest);
 }
 
+ChildLists::List::~List() {
+  const size_t size = names.size();
+  if (lender.is_lent()) lender.hand_over(std::move(names), size);
+}
+
+bool ChildLists::List::is_current(const Tree& tree) const {
+  return !children.empty() && children.size() == static_cast<size_t>(tree.child_count(node)) &&
+         !is_gone(tree, children.back()) && tree.next_sibling(children.back().node) == kNoNode;
+}
+
 void ChildLists::List::update(const Tree& tree, NodeIndex hidden) {
+  if (is_current(tree)) return;
+  if (lender.is_lent()) {
+    std::string copy;
+    copy.reserve(names.size() + kRoomAfterList);
+    copy = names;
+    const size_t size = names.size();
+    lender.hand_over(std::exchange(names, std::move(copy)), size);
+  }
   const auto count = static_cast<size_t>(tree.child_count(node));
   for (; !children.empty() && is_gone(tree, children.back()); children.pop_back())
     names.erase(names.size() - children.back().bytes);
@@ -81,7 +111,7 @@ void ChildLists::List::update(const Tree& tree, NodeIndex hidden) {
   }
 }
 
-// A removed node can still be read, and has no parent (slab.h).
+// A removed node can still be read, and has no parent (node_slab.h).
 bool ChildLists::List::is_gone(const Tree& tree, const Child& child) const {
   return tree.parent(child.node) != node || tree.persisted(child.node).czxid != child.czxid;
 }

@@ -23,7 +23,8 @@ class KeeperReading {
         body_(reading.body),
         sink_(sink),
         omissions_(omissions),
-        begin_(reading.body.out().size()) {}
+        begin_(reading.body.out().size()),
+        bytes_before_(reading.output_bytes()) {}
 
   ErrorCode answer() {
     const ReadRequest& request = reading_.request;
@@ -35,7 +36,7 @@ class KeeperReading {
     }
     const bool is_too_large = is_over_limit();
     if (err == ErrorCode::ok && !is_too_large) return err;
-    body_.out().resize(begin_);
+    reading_.truncate(begin_);
     omissions_ = {.after_bytes = omissions_.after_bytes, .is_over_limit = is_too_large};
     return is_too_large ? ErrorCode::marshalling_error : err;
   }
@@ -48,7 +49,7 @@ class KeeperReading {
   // The length of a frame is a signed 32-bit number.
   static constexpr size_t kMaxBodyBytes = INT32_MAX - 16;
 
-  size_t written() const { return body_.out().size() - begin_; }
+  size_t written() const { return reading_.output_bytes() - bytes_before_; }
   bool is_over_limit() const {
     return written() + visits_ * kBytesPerVisit > reading_.request.max_bytes ||
            written() + omissions_.bytes > kMaxBodyBytes;
@@ -64,7 +65,7 @@ class KeeperReading {
     const jute::Buffer data = tree_.data(node);
     if (written() < omissions_.after_bytes || data.size() < kMinOmittedBytes ||
         path.starts_with("/zookeeper"))
-      return body_.write_buffer(data);
+      return reading_.write_data(node);
     body_.write_int(static_cast<int32_t>(data.size()));
     omissions_.values.push_back({body_.out().size(), node});
     omissions_.bytes += data.size();
@@ -108,7 +109,7 @@ class KeeperReading {
       jute::encode(body_, header);
       header.err = static_cast<int32_t>(one(*operation));
       if (header.err == 0) continue;
-      body_.out().resize(before);
+      reading_.truncate(before);
       jute::encode(body_, header);
     }
     client::encode_multi_end(body_);
@@ -198,6 +199,7 @@ class KeeperReading {
   WatchSink& sink_;
   Omissions& omissions_;
   const size_t begin_;  // of the body in the writer's buffer
+  const size_t bytes_before_;
   size_t visits_ = 0;
   std::vector<NodeIndex> children_;
 };

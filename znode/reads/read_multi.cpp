@@ -23,16 +23,17 @@ ErrorCode answer_part(Reading& reading, const client::MultiOp& op, int64_t& payl
   const auto* request = std::get_if<client::PathWatchRequest>(&op.body);
   if (request == nullptr) return ErrorCode::marshalling_error;
   const size_t before = reading.body.out().size();
+  const size_t bytes_before = reading.output_bytes();
   jute::encode(reading.body, MultiHeader{static_cast<int32_t>(op.type), false, 0});
   const client::PathWatchRequest unwatched{request->path, false};
   const ErrorCode err =
       op.type == OpCode::get_data ? read_data(reading, unwatched) : read_children(reading, unwatched);
   if (err == ErrorCode::ok) {
     const size_t overhead = kPartHeaderBytes + (op.type == OpCode::get_data ? kPartStatBytes : 0);
-    payload += static_cast<int64_t>(reading.body.out().size() - before - overhead);
+    payload += static_cast<int64_t>(reading.output_bytes() - bytes_before - overhead);
     return err;
   }
-  reading.body.out().resize(before);
+  reading.truncate(before);
   if (err == ErrorCode::marshalling_error) return err;
   write_failure(err, reading.body);
   return ErrorCode::ok;
@@ -52,14 +53,15 @@ ErrorCode read_multi(Reading& reading) {
     return ErrorCode::bad_arguments;
   int64_t payload = 0;
   const size_t begin = reading.body.out().size();
+  const size_t bytes_before = reading.output_bytes();
   ErrorCode err = ErrorCode::ok;
   for (const client::MultiOp& op : ops) {
     err = answer_part(reading, op, payload);
     if (is_over(reading.request.max_payload, payload)) {
-      reading.body.out().resize(begin);
+      reading.truncate(begin);
       return ErrorCode::bad_arguments;
     }
-    if (err != ErrorCode::ok || reading.body.out().size() - begin > reading.request.max_bytes) break;
+    if (err != ErrorCode::ok || reading.output_bytes() - bytes_before > reading.request.max_bytes) break;
   }
   client::encode_multi_end(reading.body);
   return err;

@@ -15,6 +15,12 @@ struct Reading {
 
   // The node of a path if the requester has one of `perms` on it. A null path is what ZooKeeper throws at.
   ErrorCode find(const jute::Text& path, int32_t perms, NodeIndex& node) const;
+  // Appends the node's data with its length, by reference if it is large.
+  void write_data(NodeIndex node);
+  // The size of the output, including its shared parts.
+  size_t output_bytes() const { return body.out().size() + (request.shared ? request.shared->bytes : 0); }
+  // Cuts the writer's buffer to `size`, and drops the shared parts after that.
+  void truncate(size_t size);
 };
 
 // getData and getChildren, also as parts of a multiRead. They append nothing unless they return ok.

@@ -130,6 +130,7 @@ bool ConsoleSessions::take(zookeeper::ClientOutput& output) {
   if (output.connection.value < kFirstPageClient) return false;
   const auto found = clients_.find(output.connection.value);
   if (found == clients_.end()) return true;
+  output.flatten();
   found->second->visit.take(output.bytes);
   if (output.close) found->second->visit.lose();
   return true;

@@ -54,6 +54,9 @@ void add_threads(const net::ClientServer& clients, std::vector<admin::Metric>& t
   to.push_back(gauge("paddock_io_threads", usage.io_threads));
   to.push_back(gauge("paddock_io_thread_connections", usage.connections));
   to.push_back(counter("paddock_io_thread_late_closes_total", counters.late_closes));
+  to.push_back(gauge("paddock_unsent_response_bytes", clients.response_bytes()));
+  to.push_back(gauge("paddock_unsent_response_limit_bytes", clients.max_response_bytes()));
+  to.push_back(counter("paddock_slow_readers_closed_total", counters.slow_readers_closed));
   const std::initializer_list<std::pair<const char*, std::chrono::nanoseconds>> times = {
       {"loop", usage.loop_cpu}, {"io", usage.io_cpu}, {"tls", usage.handshake_cpu}};
   for (const auto& [thread, time] : times) {

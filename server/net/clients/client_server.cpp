@@ -20,6 +20,7 @@
 #include "server/net/clients/deadline_queue.h"
 #include "server/net/clients/frame_limit.h"
 #include "server/net/clients/request_glimpse.h"
+#include "server/net/clients/slow_readers.h"
 #include "server/net/peer_text.h"
 #include "server/net/remark_pace.h"
 
@@ -74,6 +75,7 @@ struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> 
   ClientServerCounters& counters() override { return counters_; }
   const WorkShares& shares() const override { return shares_; }
   FrameBudget& large_frames() override { return large_frames_; }
+  OutputBudget& output_budget() override { return output_budget_; }
   Poller& poller() override { return *poller_; }
   WireChannel* channel_to_move_to() override;
   void schedule_batch() override;
@@ -157,6 +159,8 @@ struct ClientServer::Impl : ConnectionOwner, std::enable_shared_from_this<Impl> 
   std::vector<std::shared_ptr<Connection>> awaiting_room_;
   BacklogWatch backlogs_{handler_, options_.read_ahead_bytes};
   FrameBudget large_frames_{options_.large_frame_bytes};
+  OutputBudget output_budget_{handler_, options_.response_bytes};
+  SlowReaders slow_readers_{handler_, output_budget_, connections_, parked_};
   std::map<ConnectionId, std::shared_ptr<Connection>> lobby_;  // who awaits a service
   std::vector<std::shared_ptr<Connection>> dropping_;
   std::vector<std::shared_ptr<Connection>> left_;  // not yet told to the handler
@@ -382,6 +386,7 @@ void ClientServer::Impl::end_batch() {
   shares_.next_round();
   let_in();
   if (large_frames_.has_waiting()) large_frames_.tick(FrameBudget::Clock::now());
+  slow_readers_.poll();
   resume_parked();
   continue_streams();
   backlogs_.poll(parked_);
@@ -431,7 +436,8 @@ void ClientServer::Impl::may_resume() {
   };
   const bool lets_in = !lobby_.empty() && !handler_.awaits_service();
   const bool streams = std::ranges::any_of(awaiting_room_, [](const auto& stream) { return stream->has_room(); });
-  if (lets_in || streams || std::any_of(parked_.begin(), parked_.end(), ready) || backlogs_.is_due(parked_))
+  if (lets_in || streams || std::any_of(parked_.begin(), parked_.end(), ready) || backlogs_.is_due(parked_) ||
+      slow_readers_.is_due())
     schedule_batch();
 }
 
@@ -493,7 +499,7 @@ uint16_t ClientServer::port() const {
 }
 
 void ClientServer::send(ConnectionId connection, std::string bytes, bool close, size_t event_bytes,
-                        int32_t valid_ms) {
+                        int32_t valid_ms, SharedParts&& shared) {
   Connection* receiver = impl_->recent_.find(connection);
   if (receiver == nullptr) {
     const auto found = impl_->connections_.find(connection);
@@ -501,7 +507,7 @@ void ClientServer::send(ConnectionId connection, std::string bytes, bool close, 
     receiver = impl_->recent_.insert(connection, found->second.get(), impl_->connections_.size());
   }
   if (event_bytes > 0 && !receiver->may_owe(event_bytes)) return impl_->give_up(*receiver);
-  receiver->send(std::move(bytes), close, valid_ms);
+  receiver->send(std::move(bytes), close, valid_ms, std::move(shared));
 }
 
 void ClientServer::await_room(ConnectionId connection) {
@@ -576,8 +582,25 @@ size_t ClientServer::output_bytes() const {
   return bytes;
 }
 
+size_t ClientServer::response_bytes() const {
+  return impl_->output_budget_.used_bytes();
+}
+
+size_t ClientServer::max_response_bytes() const {
+  return impl_->output_budget_.max_bytes();
+}
+
+size_t ClientServer::response_room() const {
+  return impl_->output_budget_.room();
+}
+
+void ClientServer::limit_responses(size_t bytes) {
+  impl_->output_budget_.set_max_bytes(std::min(bytes, impl_->options_.response_bytes));
+}
+
 ClientServerCounters ClientServer::counters() const {
   ClientServerCounters counters = impl_->counters_;
+  counters.slow_readers_closed = impl_->slow_readers_.closed();
   for (const auto& channel : impl_->channels_) counters.late_closes += channel->late_closes();
   return counters;
 }

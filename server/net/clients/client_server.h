@@ -7,8 +7,8 @@
 // Invariants
 // 1. No memory is taken on the word of a length before a session is established; later at most one
 //    frame's (frame_limit.h).
-// 2. A connection whose output is not taken, or that the handler throttles, is not read. So answers are
-//    bounded by what was read; events are by max_event_bytes.
+// 2. A connection whose output is not taken, or that the handler throttles, is not read. So responses are
+//    bounded for each connection and in sum (output_budget.h); events are bounded by max_event_bytes.
 // 3. The handler sees the same order of frames and outputs on whichever thread a socket is served.
 // 4. An address that has worked for its quantum is not read before it is due again (work_shares.h).
 // 5. For each on_connect() there is one on_disconnect(), and nothing about that connection behind it.
@@ -26,6 +26,7 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 #include "server/net/tls/tls_options.h"
+#include "server/net/wires/shared_parts.h"
 
 namespace boost::asio {
 class io_context;
@@ -56,6 +57,7 @@ struct ClientServerOptions {
   int32_t max_connects_per_second = 0;                          // of an address; 0: no limit
   int32_t sessionless_timeout_ms = 10000;
   size_t max_output_bytes = 8 << 20;  // a connection that owes more than this to a slow client is not read
+  size_t response_bytes = 128 << 20;  // the memory of all unsent responses (output_budget.h)
   size_t large_frame_bytes = SIZE_MAX;  // of all connections (frame_budget.h)
   size_t read_ahead_bytes = 64 << 20;   // of all connections (backlog_watch.h)
   size_t max_event_bytes = 0;  // one that owes more than this of what nobody asked for is closed; 0: no limit
@@ -81,6 +83,14 @@ class ClientHandler {
   virtual bool may_send_large_reads(ConnectionId) { return false; }
   // The answer to ClientServer::await_room().
   virtual void on_room(ConnectionId) {}
+  // The memory of the responses that the handler has not passed to send() yet, and of outdated_output_bytes().
+  // Asked before every frame.
+  virtual size_t held_output_bytes() const { return 0; }
+  virtual size_t held_output_bytes_of(ConnectionId) const { return 0; }
+  // The memory that only the shared parts of responses keep alive.
+  virtual size_t outdated_output_bytes() const { return 0; }
+  // An estimate of the memory that on_frame() would add. Asked only while responses are near their bound.
+  virtual size_t response_bytes(ConnectionId, std::string_view /*frame*/) const { return 0; }
   // False: drop the connection; what was queued for it still goes out.
   virtual bool on_frame(ConnectionId connection, std::string_view frame) = 0;
   virtual void on_disconnect(ConnectionId connection) = 0;
@@ -135,6 +145,7 @@ struct ClientServerCounters {
   uint64_t bytes_received = 0;
   uint64_t bytes_sent = 0;
   uint64_t late_closes = 0;  // an I/O thread got to their output too late
+  uint64_t slow_readers_closed = 0;  // for the bound on all unsent responses
 };
 
 struct ThreadUsage {
@@ -169,7 +180,7 @@ class ClientServer {
   // the session-less timeout ends here. `event_bytes`: as many of them come without having been asked for.
   // An I/O thread that cannot write the bytes within `valid_ms` closes the connection instead; 0: no limit.
   void send(ConnectionId connection, std::string bytes, bool close, size_t event_bytes = 0,
-            int32_t valid_ms = 0);
+            int32_t valid_ms = 0, SharedParts&& shared = {});
   // The handler's on_room() follows in a later batch, once the socket has taken most of the output and the
   // address has a turn. It does not follow if the connection ends.
   void await_room(ConnectionId connection);
@@ -195,6 +206,12 @@ class ClientServer {
   // Output that no socket has taken yet, of all connections. Until stop_accepting() it leaves out a few
   // kilobytes per connection that are on their way to an I/O thread.
   size_t output_bytes() const;
+  // The memory of all unsent responses, its bound, and what they may add before a connection waits for it.
+  size_t response_bytes() const;
+  size_t max_response_bytes() const;
+  size_t response_room() const;
+  // The bound follows the free memory. It stays at or below ClientServerOptions::response_bytes.
+  void limit_responses(size_t bytes);
   ClientServerCounters counters() const;
   ThreadUsage thread_usage() const;
   size_t handshakes() const;                             // under way

@@ -224,6 +224,7 @@ bool Connection::deliver_frames(jute::FrameSplitter& input, Turn& turn) {
     }
     const Admission admission = admission_of(input.pending());
     if (admission != Admission::taken) return admission == Admission::undecided;
+    if (defers(input.pending())) return park(), true;
     const auto frame = input.next();
     if (!frame) return claim_frame(input.pending()), true;
     if (claim_.stage != FrameBudget::Stage::none) {
@@ -234,6 +235,18 @@ bool Connection::deliver_frames(jute::FrameSplitter& input, Turn& turn) {
     if (!owner_.handler().on_frame(id_, *frame)) return false;
   }
   return true;
+}
+
+// Whether the first frame of `input` must wait, because there is no memory for its response. One that has
+// waited is let in by must_wait().
+bool Connection::defers(std::string_view input) {
+  const OutputBudget& budget = owner_.output_budget();
+  if (std::exchange(deferred_bytes_, 0) > 0 || budget.room() > 0) return false;
+  const auto length = static_cast<size_t>(jute::load_int(input.data()));
+  if (input.size() - sizeof(int32_t) < length) return false;
+  const size_t bytes = owner_.handler().response_bytes(id_, input.substr(sizeof(int32_t), length));
+  if (budget.excess_for(bytes) > 0) deferred_bytes_ = bytes;
+  return deferred_bytes_ > 0;
 }
 
 // `begun`: an incomplete frame. The next read would allocate all of it.
@@ -277,9 +290,21 @@ void Connection::refuse_undecided() {
 }
 
 bool Connection::must_wait() const {
-  return phase_ == Phase::handshaking || claim_.is_waiting() ||
-         output_bytes() > owner_.options().max_output_bytes ||
+  return phase_ == Phase::handshaking || claim_.is_waiting() || awaits_output() ||
          (phase_ == Phase::established && owner_.handler().throttled(id_));
+}
+
+bool Connection::awaits_output() const {
+  if (!sends_first_ && output_bytes() > owner_.options().max_output_bytes) return true;
+  const OutputBudget& budget = owner_.output_budget();
+  if (budget.allows_backlog(sends_first_)) return false;
+  return copied_bytes() + owner_.handler().held_output_bytes_of(id_) > OutputBudget::kFloorBytes ||
+         budget.excess_for(deferred_bytes_) > 0;
+}
+
+void Connection::detect_blocked_sender() {
+  if (!sends_first_ && phase_ == Phase::established && wire_->is_blocked() && awaits_output())
+    sends_first_ = wire_->has_input();
 }
 
 // The scratch buffer belongs to everybody: what is left of this connection's bytes moves out of it.
@@ -351,7 +376,7 @@ void Connection::resume() {
 
 // --- Out
 
-void Connection::send(std::string&& bytes, bool close, int32_t valid_ms) {
+void Connection::send(std::string&& bytes, bool close, int32_t valid_ms, SharedParts&& shared) {
   if (phase_ == Phase::closing || phase_ == Phase::gone) return;
   // Without TLS in place there is no way to say anything.
   if (phase_ < Phase::silent) return close ? finish() : void();
@@ -362,9 +387,17 @@ void Connection::send(std::string&& bytes, bool close, int32_t valid_ms) {
   if (!close && wire_ == &socket_) move_to_thread();
   // Large answers are copied for long; of small ones the clock would cost more.
   std::optional<Turn> turn;
-  if (bytes.size() >= kChargedBytes) turn.emplace(owner_.shares(), *share_);
-  owner_.counters().bytes_sent += bytes.size();
-  if (!wire_->send(std::move(bytes), valid_ms)) return lose();
+  const size_t size = bytes.size() + size_of(shared);
+  const size_t copied = bytes.size() + shared.size() * sizeof(SharedParts::value_type);
+  if (size >= kChargedBytes) turn.emplace(owner_.shares(), *share_);
+  owner_.counters().bytes_sent += size;
+  const bool is_open = shared.empty() ? wire_->send(std::move(bytes), valid_ms)
+                                      : wire_->send(std::move(bytes), std::move(shared), valid_ms);
+  if (!is_open) return lose();
+  if (output_bytes() > 0) {
+    if (copied_bytes() == 0) written_at_ = std::chrono::steady_clock::now();
+    copies_.add(owner_.output_budget(), size, copied);
+  }
   note_blocking();
   if (close) close_after_flush();
 }
@@ -388,7 +421,9 @@ bool Connection::may_owe(size_t event_bytes) {
 }
 
 bool Connection::has_room() const {
-  return phase_ != Phase::established || output_bytes() < kRoomBytes;
+  if (phase_ != Phase::established) return true;
+  return output_bytes() < kRoomBytes &&
+         (copied_bytes() <= OutputBudget::kFloorBytes || owner_.output_budget().room() > 0);
 }
 
 bool Connection::has_turn() const {
@@ -397,7 +432,11 @@ bool Connection::has_turn() const {
 
 void Connection::on_written() {
   note_blocking();
-  if (output_bytes() > 0) return;
+  copies_.settle(owner_.output_budget(), output_bytes());
+  if (output_bytes() > 0) {
+    written_at_ = std::chrono::steady_clock::now();
+    return;
+  }
   if (phase_ == Phase::closing) return finish();
   owner_.output_taken();
 }
@@ -452,6 +491,8 @@ void Connection::leave(Wire::Ending ending) {
   if (phase_ == Phase::gone) return;
   phase_ = Phase::gone;
   owner_.large_frames().release(claim_);
+  copies_.settle(owner_.output_budget(), 0);
+  deferred_bytes_ = 0;
   if (handshake_) handshake_->cancel();
   wire_->close(ending);
   owner_.left(shared_from_this());

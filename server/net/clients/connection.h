@@ -13,6 +13,7 @@
 // Only an established connection moves to an I/O thread, and it never moves back.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -23,6 +24,7 @@
 #include "protocol/jute/frame_splitter.h"
 #include "server/net/clients/client_server.h"
 #include "server/net/clients/frame_budget.h"
+#include "server/net/clients/output_budget.h"
 #include "server/net/clients/work_shares.h"
 #include "server/net/tls/tls_accept.h"
 #include "server/net/wires/socket_wire.h"
@@ -44,6 +46,7 @@ class ConnectionOwner {
   virtual ClientServerCounters& counters() = 0;
   virtual const WorkShares& shares() const = 0;
   virtual FrameBudget& large_frames() = 0;
+  virtual OutputBudget& output_budget() = 0;
   virtual Poller& poller() = 0;
   // The I/O thread to which an established connection should move now; null: it stays on the loop.
   virtual WireChannel* channel_to_move_to() = 0;
@@ -93,7 +96,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
 
   void start(DetachedStream stream);
   // See ClientServer::send().
-  void send(std::string&& bytes, bool close, int32_t valid_ms = 0);
+  void send(std::string&& bytes, bool close, int32_t valid_ms = 0, SharedParts&& shared = {});
   // From now on output_bytes() also counts the few kilobytes that are on their way to an I/O thread.
   void confirm_output() { wire_->confirm_output(); }
   // Counts events that are about to be sent. False: it has not taken those before them.
@@ -137,6 +140,19 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   bool is_negotiating() const { return phase_ == Phase::negotiating; }
   bool has_session() const { return phase_ == Phase::established; }
   size_t output_bytes() const { return wire_->unsent(); }
+  // The memory of that output, and about how much of it is shared instead.
+  size_t copied_bytes() const { return copies_.bytes(); }
+  size_t shared_bytes() const { return output_bytes() - std::min(output_bytes(), copied_bytes()); }
+  // When the socket last took some of the queued output, or when that began to wait.
+  std::chrono::steady_clock::time_point written_at() const { return written_at_; }
+  void retry_output() { wire_->retry_output(); }
+  // It is not read because of its own unsent responses, or those of all connections.
+  bool awaits_output() const;
+  // The expected size of the response for which its next request waits. 0: it does not wait.
+  size_t deferred_bytes() const { return deferred_bytes_; }
+  // Call it when the client has taken no output for a while. If the client sends meanwhile, it may be unable to
+  // read until that is done, and only the OutputBudget limits its responses from now on.
+  void detect_blocked_sender();
   // Read and not delivered, or about to be read ahead.
   size_t input_bytes() const { return (begun_ ? begun_->pending().size() : 0) + relay_.extra_window(); }
   bool is_parked() const { return parked_ && has_session(); }
@@ -181,6 +197,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   enum class Admission { taken, undecided, refused };
   Admission admission_of(std::string_view begun);
   void claim_frame(std::string_view begun);
+  bool defers(std::string_view input);
   void keep_rest(jute::FrameSplitter& input);
   bool must_wait() const;
   void move_to_thread();
@@ -207,12 +224,16 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   bool parked_ = false;
   bool unread_ = false;  // parked when there was something to read
   bool has_large_buffer_ = false;  // begun_ was sized for a claimed frame that has been delivered
+  bool sends_first_ = false;       // see detect_blocked_sender()
   int32_t deadlines_ = 1;
+  size_t deferred_bytes_ = 0;
   FrameBudget::Claim claim_;
   size_t unscanned_bytes_ = 0;  // at the end of the input, for take_backlog_pings()
   std::optional<std::chrono::steady_clock::time_point> blocked_since_;
   SocketWire socket_;
   RelayWire relay_;
+  OutputBudget::Account copies_;
+  std::chrono::steady_clock::time_point written_at_;
   size_t event_bytes_ = 0;  // sent since all output was last taken
   const std::string address_;
   const std::string remote_;

@@ -2,7 +2,7 @@
 
 #include <sys/epoll.h>
 
-#include <algorithm>
+#include <array>
 #include <boost/asio/error.hpp>
 #include <utility>
 
@@ -11,7 +11,7 @@
 namespace paddock::net {
 namespace {
 
-constexpr size_t kWrittenBytesKept = 64 << 10;
+constexpr size_t kBytesPerWrite = 1 << 20;
 constexpr uint32_t kEndEvents = EPOLLRDHUP | EPOLLHUP | EPOLLERR;
 
 }  // namespace
@@ -23,6 +23,7 @@ bool SocketWire::attach(DetachedStream stream) {
   may_have_input_ = stream_.tls() != nullptr;
   hung_up_ = false;
   called_again_ = false;
+  writes_again_ = false;
   return true;
 }
 
@@ -40,7 +41,8 @@ void SocketWire::on_ready(uint32_t events) {
   // TLS may have to write before it can read, and the other way round.
   const TlsSession* const tls = stream_.tls();
   if (tls != nullptr && tls->read_awaits() == TlsSession::Awaits::output) may_have_input_ = true;
-  if (is_blocked() && ((events & (EPOLLOUT | kEndEvents)) != 0 || tls != nullptr)) flush();
+  const bool is_retry = events == 0 && std::exchange(writes_again_, false);
+  if (is_blocked() && (is_retry || (events & (EPOLLOUT | kEndEvents)) != 0 || tls != nullptr)) flush();
   if (may_have_input_ && std::exchange(wants_input_, false)) listener_.on_readable();
 }
 
@@ -81,37 +83,46 @@ bool SocketWire::write_now(std::string_view& bytes) {
 
 bool SocketWire::write(std::string_view bytes) {
   if (!is_blocked() && !write_now(bytes)) return false;
-  if (!bytes.empty()) output_ += bytes;
+  if (!bytes.empty()) output_.append(bytes);
   return true;
 }
 
 bool SocketWire::send(std::string&& bytes, int32_t) {
-  if (is_blocked()) return write(bytes);
   std::string_view rest = bytes;
-  if (!write_now(rest)) return false;
+  if (!is_blocked() && !write_now(rest)) return false;
   if (rest.empty()) return true;
-  written_ = bytes.size() - rest.size();
-  output_ = std::move(bytes);
+  const size_t written = bytes.size() - rest.size();
+  output_.append(std::move(bytes), {}, written);
   return true;
 }
 
-void SocketWire::flush() {
-  std::string_view rest = std::string_view(output_).substr(written_);
-  if (!write_now(rest)) return listener_.on_lost();
-  if (rest.size() == unsent()) return;
-  written_ = output_.size() - rest.size();
-  if (rest.empty()) {
-    drop_output();
-  } else if (written_ >= std::max(kWrittenBytesKept, output_.size() / 2)) {
-    // A client that is always a little behind would otherwise keep all that it has ever read.
-    output_.erase(0, std::exchange(written_, 0));
-  }
-  listener_.on_written();
+bool SocketWire::send(std::string&& bytes, SharedParts&& shared, int32_t) {
+  const bool was_blocked = is_blocked();
+  output_.append(std::move(bytes), std::move(shared));
+  return was_blocked || !is_blocked() || write_queued();
 }
 
-void SocketWire::drop_output() {
-  std::string().swap(output_);
-  written_ = 0;
+bool SocketWire::write_queued() {
+  std::array<std::string_view, DetachedStream::kMaxBuffers> views;
+  const std::span head = std::span(views).first(output_.head(views, kBytesPerWrite));
+  size_t offered = 0;
+  for (const std::string_view view : head) offered += view.size();
+  Error error;
+  const size_t count = stream_.write_some(head, error);
+  output_.consume(count);
+  // The socket still has room, so the kernel will not report any.
+  if (count == offered) retry_output();
+  return !error || error == boost::asio::error::would_block;
+}
+
+void SocketWire::retry_output() {
+  if (is_blocked() && !std::exchange(writes_again_, true)) poller_.call_again(stream_.descriptor());
+}
+
+void SocketWire::flush() {
+  const size_t before = unsent();
+  if (!write_queued()) return listener_.on_lost();
+  if (unsent() < before) listener_.on_written();
 }
 
 Wire::Parting SocketWire::part(bool whatever_comes) {
@@ -125,7 +136,7 @@ void SocketWire::close(Ending ending) {
   poller_.forget(stream_.descriptor());
   wants_input_ = false;
   may_have_input_ = false;
-  drop_output();
+  output_.clear();
   if (ending == Ending::gently) stream_.close_gently();
   stream_.close();
 }

@@ -4,6 +4,7 @@
 // 1. A request costs one system call to read and one to answer. A read that does not fill its buffer has
 //    emptied the socket, so no further read is tried until the Poller reports new input.
 // 2. Output that the socket takes at once is not copied, and an idle wire holds no buffer.
+// 3. It writes about a mebibyte of queued output at a time, so that a fast reader does not hold its thread.
 #pragma once
 
 #include <string>
@@ -11,6 +12,7 @@
 
 #include "server/net/detached_stream.h"
 #include "server/net/wires/poller.h"
+#include "server/net/wires/send_queue.h"
 #include "server/net/wires/wire.h"
 
 namespace paddock::net {
@@ -38,7 +40,9 @@ class SocketWire final : public Wire, private Poller::Target {
   void want_input() override;
   bool has_input() override;
   bool send(std::string&& bytes, int32_t valid_ms) override;
-  size_t unsent() const override { return output_.size() - written_; }
+  bool send(std::string&& bytes, SharedParts&& shared, int32_t valid_ms) override;
+  void retry_output() override;
+  size_t unsent() const override { return output_.size(); }
   bool is_blocked() const override { return !output_.empty(); }
   Parting part(bool whatever_comes) override;
   void close(Ending ending) override;
@@ -48,8 +52,9 @@ class SocketWire final : public Wire, private Poller::Target {
   void on_ready(uint32_t events) override;
   // Removes what the socket takes from `bytes`. Returns false if the connection is broken.
   bool write_now(std::string_view& bytes);
+  // Returns false if the connection is broken.
+  bool write_queued();
   void flush();
-  void drop_output();
 
   Poller& poller_;
   WireListener& listener_;
@@ -58,8 +63,8 @@ class SocketWire final : public Wire, private Poller::Target {
   bool may_have_input_ = false;  // false: the poller will report any input
   bool hung_up_ = false;         // the end of the input is there, and is not reported again
   bool called_again_ = false;
-  size_t written_ = 0;  // of output_
-  std::string output_;
+  bool writes_again_ = false;  // in the next round
+  SendQueue output_;
 };
 
 }  // namespace paddock::net

@@ -14,6 +14,8 @@
 #include <span>
 #include <string>
 
+#include "server/net/wires/shared_parts.h"
+
 namespace paddock::net {
 
 class WireListener {
@@ -53,6 +55,10 @@ class Wire {
   // Writes or queues the bytes. Returns false if the connection is broken. If another thread gets to write
   // them only after `valid_ms`, it closes the connection instead; 0 means no limit.
   [[nodiscard]] virtual bool send(std::string&& bytes, int32_t valid_ms) = 0;
+  // The same for output with shared parts, which are never copied for a plain socket.
+  [[nodiscard]] virtual bool send(std::string&& bytes, SharedParts&& shared, int32_t valid_ms) = 0;
+  // Tries to write again soon, without waiting for the kernel to report room.
+  virtual void retry_output() = 0;
   // Output that the socket is not known to have taken. A RelayWire reports 0 for a few kilobytes that are
   // on their way, until confirm_output() is called.
   virtual size_t unsent() const = 0;

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "server/net/detached_stream.h"
+#include "server/net/wires/shared_parts.h"
 
 namespace paddock::net {
 
@@ -29,7 +30,8 @@ struct WireMessage {
     // From the loop
     adopt,       // the next of the batch's `streams`
     send,        // `count` bytes of the batch, which are valid for `valid_ms`
-    send_large,  // the same for the next of the batch's `large` strings
+    send_large,  // the same for the next of the batch's `large` outputs
+    retry,       // Wire::retry_output()
     credit,      // the worker may read `count` more bytes
     confirm,     // from now on, report all output that the socket takes
     part,        // if `flag` (whatever comes) is set, or the loop has consumed all input: `count` bytes
@@ -54,6 +56,11 @@ struct WireBatch {
   // A fuller batch leaves at once. Its string then stays below malloc's threshold for mmap.
   static constexpr size_t kFullBytes = 48 << 10;
 
+  struct LargeOutput {
+    std::string bytes;
+    SharedParts shared;
+  };
+
   // Returns the batch, and leaves an empty one with room for as much.
   WireBatch take() {
     WireBatch next;
@@ -64,7 +71,7 @@ struct WireBatch {
 
   std::vector<WireMessage> messages;
   std::string bytes;
-  std::vector<std::string> large;
+  std::vector<LargeOutput> large;
   std::vector<DetachedStream> streams;
   std::chrono::steady_clock::time_point begun;  // from the loop: `valid_ms` counts from here
 };

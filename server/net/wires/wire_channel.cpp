@@ -63,13 +63,13 @@ void WireChannel::stage(const WireMessage& message) {
   });
 }
 
-void WireChannel::stage_output(uint32_t slot, std::string&& bytes, int32_t valid_ms) {
-  const bool is_large = bytes.size() >= kLargeOutput;
+void WireChannel::stage_output(uint32_t slot, std::string&& bytes, SharedParts&& shared, int32_t valid_ms) {
+  const bool is_large = bytes.size() >= kLargeOutput || !shared.empty();
   stage({.kind = is_large ? MessageKind::send_large : MessageKind::send,
          .slot = slot,
-         .count = bytes.size(),
+         .count = bytes.size() + size_of(shared),
          .valid_ms = valid_ms});
-  if (is_large) return staged_.large.push_back(std::move(bytes));
+  if (is_large) return staged_.large.push_back({std::move(bytes), std::move(shared)});
   staged_.bytes += bytes;
   if (staged_.bytes.size() >= WireBatch::kFullBytes) flush();
 }
@@ -196,11 +196,16 @@ void RelayWire::want_input() {
   if ((ended_ || !unread_.empty()) && !std::exchange(called_again_, true)) channel_->call_again(slot_);
 }
 
-bool RelayWire::send(std::string&& bytes, int32_t valid_ms) {
+bool RelayWire::send(std::string&& bytes, SharedParts&& shared, int32_t valid_ms) {
   if (channel_ == nullptr) return false;
-  unreported_ += bytes.size();
-  if (!bytes.empty()) channel_->stage_output(slot_, std::move(bytes), valid_ms);
+  const size_t size = bytes.size() + size_of(shared);
+  unreported_ += size;
+  if (size > 0) channel_->stage_output(slot_, std::move(bytes), std::move(shared), valid_ms);
   return true;
+}
+
+void RelayWire::retry_output() {
+  if (channel_ != nullptr && blocked_) channel_->stage({.kind = MessageKind::retry, .slot = slot_});
 }
 
 size_t RelayWire::unsent() const {

@@ -5,7 +5,7 @@
 // Invariants
 // 1. A connection has one thread and one FIFO queue in each direction from attach() on, so responses and
 //    events keep their order.
-// 2. The ends share nothing but the two mailboxes, and neither ever waits for the other.
+// 2. The ends share nothing but the two mailboxes and immutable values, and neither ever waits for the other.
 // 3. Memory is bounded by credit. The worker reads at most kInputWindow more than the listener has consumed,
 //    and unsent() counts queued output except for less than kUnreportedOutput.
 // 4. Output is not written after its `valid_ms`: the worker closes the connection instead. A response that a
@@ -21,6 +21,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "server/net/threads/mailbox.h"
@@ -60,7 +61,7 @@ class WireChannel : public std::enable_shared_from_this<WireChannel> {
 
   uint32_t add(RelayWire& wire, DetachedStream stream);
   void stage(const WireMessage& message);
-  void stage_output(uint32_t slot, std::string&& bytes, int32_t valid_ms);
+  void stage_output(uint32_t slot, std::string&& bytes, SharedParts&& shared, int32_t valid_ms);
   void call_again(uint32_t slot);
   void deliver(const WireBatch& batch);
 
@@ -95,7 +96,9 @@ class RelayWire final : public Wire {
   size_t read_some(std::span<char> space, Error& error) override;
   void want_input() override;
   bool has_input() override { return !unread_.empty(); }
-  bool send(std::string&& bytes, int32_t valid_ms) override;
+  bool send(std::string&& bytes, int32_t valid_ms) override { return send(std::move(bytes), {}, valid_ms); }
+  bool send(std::string&& bytes, SharedParts&& shared, int32_t valid_ms) override;
+  void retry_output() override;
   size_t unsent() const override;
   void confirm_output() override;
   bool is_blocked() const override { return blocked_; }

@@ -29,6 +29,8 @@ class WireWorker::Socket final : public WireListener {
     report_output();
   }
 
+  void retry() { wire_.retry_output(); }
+
   void grant(size_t credit) {
     credit_ += credit;
     if (!ended_) wire_.want_input();
@@ -141,9 +143,13 @@ void WireWorker::execute(WireBatch& batch) {
         bytes += message.count;
         break;
       case Kind::send_large:
-        socket->send(large->size(), is_late,
-                     [&](SocketWire& wire) { return wire.send(std::move(*large), 0); });
+        socket->send(message.count, is_late, [&](SocketWire& wire) {
+          return wire.send(std::move(large->bytes), std::move(large->shared), 0);
+        });
         ++large;
+        break;
+      case Kind::retry:
+        socket->retry();
         break;
       case Kind::credit:
         socket->grant(message.count);

@@ -166,6 +166,9 @@ class FrontEnd {
   virtual void state_ready(Now now) = 0;
   // A snapshot or a restore replaces the tree. Views into it become invalid after this call.
   virtual void state_lost(Now now) = 0;
+  // The tree has moved the node's data in memory (znode::Tree::compact()). Views of it become invalid after
+  // this call.
+  virtual void data_moved(znode::NodeIndex /*node*/, const char* /*old_data*/) {}
   // The transaction is about to be applied. `ticket`: of the request of this server that it answers, or 0.
   virtual void before(const txn::Txn& /*txn*/, Ticket /*ticket*/, Now /*now*/) {}
   // A refusal is an ErrorTxn with the code that plan() returned.

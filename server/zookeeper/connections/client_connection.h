@@ -58,8 +58,9 @@ struct WaitingRequest {
   std::string body;  // read and sync: a copy of the record; write: its create2_marks() or keeper_marks()
   SharedIdentities identities;  // read
   ErrorCode refusal = ErrorCode::ok;
-  bool takes_long = false;  // read
-  uint64_t round = 0;       // unproven
+  bool takes_long = false;    // read
+  uint64_t round = 0;         // unproven
+  size_t response_bytes = 0;  // read and unproven: an estimate of the memory that the response will take
 };
 
 // The first request decides it (requests/keeper_extensions.h).
@@ -104,7 +105,8 @@ struct ClientConnection {
   int64_t counted = 0;     // those with xid > 0, of `waiting` and of what the throttle holds
   int64_t long_reads = 0;  // of `waiting`
   int64_t waiting_bytes = 0;
-  int64_t braked = 0;  // delayed requests (brake_queue.h), which have not reached `waiting` yet
+  size_t promised_bytes = 0;  // the `response_bytes` of `waiting`
+  int64_t braked = 0;         // delayed requests (brake_queue.h), which have not reached `waiting` yet
   int64_t braked_bytes = 0;
   bool is_braked_full = false;  // the connection is not read because of those
   bool has_backlog = false;     // its frames arrived earlier; the host reports when the client is heard
@@ -121,6 +123,8 @@ struct ClientConnection {
   bool is_watched = false;
   // Output since the last take_outputs()
   std::string output;
+  znode::SharedOutput shared;   // the parts that `output` omits
+  size_t counted_output = 0;    // the size of `output` in ClientTable::held_bytes()
   size_t event_bytes = 0;       // of `output`
   size_t last_output_size = 0;  // the initial capacity of the next batch
   bool due = false;
@@ -131,7 +135,13 @@ struct ClientConnection {
   std::shared_ptr<const insight::Requester> known_as;  // in the load sample; made on first use
 
   const std::string& address() const { return identities->front().id; }
-  size_t output_bytes() const { return output.size() + (stream ? stream->omitted_bytes() : 0); }
+  size_t output_bytes() const {
+    return output.size() + shared.bytes + (stream ? stream->omitted_bytes() : 0);
+  }
+  void truncate_output(size_t size) {
+    output.resize(size);
+    shared.truncate(size);
+  }
 };
 
 // A connection with this much output waits for the next batch. 64 KiB of pipelined reads can ask for
@@ -140,7 +150,7 @@ inline constexpr size_t kMaxBatchOutput = 1 << 20;
 
 // The next request must not be read yet.
 inline bool is_occupied(const ClientConnection& connection) {
-  if (connection.output.size() > kMaxBatchOutput || connection.stream) return true;
+  if (connection.stream || connection.output_bytes() > kMaxBatchOutput) return true;
   // A write after a sync could commit before the sync is confirmed. Its response would then have to wait, and
   // would carry an outdated zxid.
   if (connection.syncs > 0) return true;

@@ -1,5 +1,6 @@
 #include "server/zookeeper/connections/client_table.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "protocol/base/check.h"
@@ -62,6 +63,8 @@ void ClientTable::count(ClientConnection& connection, const WaitingRequest& requ
   if (request.takes_long) ++connection.long_reads;
   if (request.asked.type == client::OpCode::ping) ++connection.pings_queued;
   connection.waiting_bytes += request.asked.bytes;
+  connection.promised_bytes += request.response_bytes;
+  promised_bytes_ += request.response_bytes;
 }
 
 WaitingRequest ClientTable::pop(ClientConnection& connection) {
@@ -88,6 +91,8 @@ void ClientTable::uncount(ClientConnection& connection, const WaitingRequest& re
   if (request.takes_long) --connection.long_reads;
   if (request.asked.type == client::OpCode::ping) --connection.pings_queued;
   connection.waiting_bytes -= request.asked.bytes;
+  connection.promised_bytes -= request.response_bytes;
+  promised_bytes_ -= request.response_bytes;
 }
 
 std::string& ClientTable::output(ClientConnection& connection) {
@@ -107,8 +112,7 @@ void ClientTable::end(ClientConnection& connection) {
   connection.stage = Stage::closing;
   if (connection.stream) {
     connection.stream.reset();
-    connection.output.clear();
-    connection.event_bytes = 0;
+    drop_output(connection);
     continue_stream(connection);
   }
   const auto bound = by_session_.find(connection.session);
@@ -122,6 +126,14 @@ void ClientTable::end(ClientConnection& connection) {
   connection.long_reads = 0;
   connection.pings_queued = 0;
   connection.waiting_bytes = 0;
+  promised_bytes_ -= std::exchange(connection.promised_bytes, 0);
+}
+
+void ClientTable::drop_output(ClientConnection& connection) {
+  std::string().swap(connection.output);
+  connection.shared = {};
+  connection.event_bytes = 0;
+  count_output(connection);
 }
 
 void ClientTable::close(ClientConnection& connection) {
@@ -140,6 +152,7 @@ void ClientTable::drop(ConnectionId id) {
   const auto found = by_id_.find(id);
   if (found == by_id_.end()) return;
   end(*found->second);
+  drop_output(*found->second);
   forget(id);
 }
 
@@ -149,28 +162,30 @@ void ClientTable::forget(ConnectionId id) {
 }
 
 // A client that stops reading gets no further piece, so its session is not renewed, and expires.
-ClientOutput ClientTable::take_piece(ClientConnection& connection, int32_t valid_ms) const {
-  ClientOutput output{connection.id, connection.stream->next_piece(connection.output, piece_bytes_)};
+ClientOutput ClientTable::take_piece(ClientConnection& connection, int32_t valid_ms) {
+  constexpr size_t kSmallestPiece = 32 << 10;
+  ClientOutput output{connection.id, {}};
+  connection.stream->next_piece(connection.output, connection.shared.parts,
+                                std::min(piece_bytes_, std::max(room_, kSmallestPiece)), output);
   output.valid_ms = valid_ms;
   output.is_partial = connection.awaits_room = !connection.stream->is_done();
   if (output.is_partial) return output;
-  output.event_bytes = std::exchange(connection.event_bytes, 0);
+  output.event_bytes = connection.event_bytes;
   connection.stream.reset();
-  std::string().swap(connection.output);
+  drop_output(connection);
   connection.due = false;
   return output;
 }
 
 ClientOutput ClientTable::take_output(ClientConnection& connection, std::optional<int32_t> valid_ms) {
   if (connection.stream) return take_piece(connection, valid_ms.value_or(0));
-  if (!valid_ms) {
-    connection.output.clear();
-    connection.event_bytes = 0;
-  }
+  if (!valid_ms) drop_output(connection);
   connection.last_output_size = connection.output.size();
   connection.due = false;
   ClientOutput output{connection.id, std::exchange(connection.output, {}), connection.stage == Stage::closing,
                       std::exchange(connection.event_bytes, 0), valid_ms.value_or(0)};
+  if (connection.shared.bytes > 0) output.shared = std::exchange(connection.shared, {}).parts;
+  count_output(connection);
   if (output.close) forget(output.connection);
   return output;
 }

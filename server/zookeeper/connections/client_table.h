@@ -55,6 +55,17 @@ class ClientTable {
 
   // Where to append output; it will be in the next take_outputs().
   std::string& output(ClientConnection& connection);
+  // Call it after the connection's output has grown or shrunk.
+  void count_output(ClientConnection& connection) {
+    output_bytes_ += connection.output.size() - connection.counted_output;
+    connection.counted_output = connection.output.size();
+  }
+  // The memory of all output that has not been taken, and of the responses that queued reads will get.
+  size_t held_bytes() const { return output_bytes_ + promised_bytes_; }
+  size_t promised_bytes() const { return promised_bytes_; }
+  // As Service::set_response_room().
+  void set_room(size_t bytes) { room_ = bytes; }
+  size_t room() const { return room_; }
   // The next piece of its stream will be in the next take_outputs().
   void continue_stream(ClientConnection& connection);
   // Ends its requests and responses. Existing output is still sent, unless it is being streamed.
@@ -104,8 +115,9 @@ class ClientTable {
   void uncount(ClientConnection& connection, const WaitingRequest& request);
   void end(ClientConnection& connection);
   void forget(ConnectionId id);
+  void drop_output(ClientConnection& connection);
   ClientOutput take_output(ClientConnection& connection, std::optional<int32_t> valid_ms);
-  ClientOutput take_piece(ClientConnection& connection, int32_t valid_ms) const;
+  ClientOutput take_piece(ClientConnection& connection, int32_t valid_ms);
 
   ServerCounters& counters_;
   znode::Watches& watches_;
@@ -114,6 +126,9 @@ class ClientTable {
   std::unordered_map<ConnectionId, std::unique_ptr<ClientConnection>> by_id_;
   boost::unordered_flat_map<SessionId, ClientConnection*, std::hash<SessionId>> by_session_;
   IdCache<ConnectionId, ClientConnection> recent_by_id_;
+  size_t output_bytes_ = 0;
+  size_t promised_bytes_ = 0;
+  size_t room_ = SIZE_MAX;
   std::vector<ConnectionId> due_;
   size_t held_ = 0;  // the first of them: their output may not be sent yet
 };

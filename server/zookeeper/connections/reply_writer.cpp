@@ -10,11 +10,13 @@ size_t ReplyWriter::begin(jute::Writer& writer, Xid xid, Zxid zxid) {
   return start;
 }
 
-void ReplyWriter::end(ClientConnection& to, jute::Writer& writer, size_t start) {
-  writer.end_frame(start);
+void ReplyWriter::end(ClientConnection& to, size_t start, size_t shared_bytes) {
+  const size_t framed_bytes = to.output.size() - start + shared_bytes;
+  jute::store_int(to.output.data() + start, static_cast<int32_t>(framed_bytes - sizeof(int32_t)));
+  clients_.count_output(to);
   ++to.counters.sent;
   ++counters_.packets_sent;
-  counters_.response_size.add(static_cast<int64_t>(writer.out().size() - start));
+  counters_.response_size.add(static_cast<int64_t>(framed_bytes));
 }
 
 void ReplyWriter::header(ClientConnection& to, const Asked& asked, Instant now, ErrorCode err,
@@ -26,7 +28,8 @@ void ReplyWriter::header(ClientConnection& to, const Asked& asked, Instant now, 
 }
 
 void ReplyWriter::lengthen(ClientConnection& to, size_t start, size_t bytes) {
-  const size_t framed_bytes = to.output.size() - start + bytes;
+  const size_t framed_bytes =
+      sizeof(int32_t) + static_cast<size_t>(jute::load_int(to.output.data() + start)) + bytes;
   jute::store_int(to.output.data() + start, static_cast<int32_t>(framed_bytes - sizeof(int32_t)));
   counters_.response_size.add(static_cast<int64_t>(framed_bytes));
 }
@@ -37,6 +40,7 @@ void ReplyWriter::header_at_once(ClientConnection& to, Xid xid, ErrorCode err, Z
 
 void ReplyWriter::frame(ClientConnection& to, std::string_view framed) {
   clients_.output(to).append(framed);
+  clients_.count_output(to);
   ++to.counters.sent;
   ++counters_.packets_sent;
 }

@@ -1,5 +1,5 @@
-// ReplyWriter writes frames into a connection's output and counts them. It copies no bytes between the tree
-// and the output. A response carries the zxid of the state.
+// ReplyWriter writes frames into a connection's output and counts them. A frame includes the shared parts
+// that are added while it is written. A response carries the zxid of the state.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +29,7 @@ class ReplyWriter {
   void header(ClientConnection& to, const Asked& asked, Instant now, ErrorCode err,
               std::string_view body = {});
 
-  // The last frame, which begins at `start` of the output, has `bytes` more than were written.
+  // The last frame, which begins at `start` of the output, has `bytes` more than its length says.
   void lengthen(ClientConnection& to, size_t start, size_t bytes);
 
   // Outside of the pipeline (auth, sasl, refusals): not part of the latencies.
@@ -37,10 +37,11 @@ class ReplyWriter {
   void reply_at_once(ClientConnection& to, Xid xid, Zxid zxid, Fill&& fill) {
     jute::Writer writer(clients_.output(to));
     const size_t start = begin(writer, xid, zxid);
+    const size_t shared_before = to.shared.bytes;
     const ErrorCode err = fill(writer);
     const bool is_keeper_error = err != ErrorCode::ok && to.dialect == Dialect::keeper;
     set_err(writer, start, is_keeper_error ? client::keeper::known_error(err) : err);
-    end(to, writer, start);
+    end(to, start, to.shared.bytes - shared_before);
   }
   void header_at_once(ClientConnection& to, Xid xid, ErrorCode err, Zxid zxid = {});
   // The same, and closes the connection.
@@ -60,7 +61,7 @@ class ReplyWriter {
     constexpr size_t kErrAt = 4 + 4 + 8;  // after length, xid and zxid
     jute::store_int(writer.out().data() + start + kErrAt, static_cast<int32_t>(err));
   }
-  void end(ClientConnection& to, jute::Writer& writer, size_t start);
+  void end(ClientConnection& to, size_t start, size_t shared_bytes);
 
   const znode::State& state_;
   ClientTable& clients_;

@@ -14,10 +14,19 @@ PinnedValues::Key PinnedValues::pin(znode::NodeIndex node) {
   return key;
 }
 
-std::string_view PinnedValues::value(const Key& key) const {
-  if (const Pin& pin = pins_.at(key); pin.copy) return *pin.copy;
+size_t PinnedValues::append(const Key& key, ClientOutput& piece) const {
+  if (const Pin& pin = pins_.at(key); pin.copy) {
+    piece.bytes += *pin.copy;
+    return pin.copy->size();
+  }
   PADDOCK_CHECK(key_of(key.first) == key, "the value of {:#x} has changed without a copy", key.second);
-  return state_.tree().data(key.first).view();
+  const std::string_view value = state_.tree().data(key.first).view();
+  if (value.size() < znode::kMinSharedBytes) {
+    piece.bytes += value;
+  } else {
+    piece.shared.emplace_back(piece.bytes.size(), state_.tree().shared_data(key.first, outdated_));
+  }
+  return value.size();
 }
 
 void PinnedValues::unpin(const Key& key) {
@@ -68,18 +77,30 @@ void ResponseStream::add(const znode::Omissions& omissions) {
   omitted_bytes_ += omissions.bytes;
 }
 
-std::string ResponseStream::next_piece(std::string_view output, size_t bytes) {
-  std::string piece;
-  piece.reserve(bytes + bytes / 8);
-  for (; !gaps_.empty() && piece.size() < bytes; gaps_.pop_front()) {
+void ResponseStream::next_piece(std::string_view output, znode::SharedParts& shared, size_t bytes,
+                                ClientOutput& piece) {
+  piece.bytes.reserve(bytes + bytes / 8);
+  for (size_t size = 0; !gaps_.empty() && size < bytes; gaps_.pop_front()) {
     const Gap& gap = gaps_.front();
-    piece += output.substr(taken_, gap.offset - taken_);
-    taken_ = gap.offset;
-    piece += values_.value(gap.value);
+    size += take_until(gap.offset, output, shared, piece);
+    size += values_.append(gap.value, piece);
     values_.unpin(gap.value);
   }
-  if (gaps_.empty()) piece += output.substr(taken_);
-  return piece;
+  if (gaps_.empty()) take_until(output.size(), output, shared, piece);
+}
+
+// A gap follows its own length field, so no shared part has its offset.
+size_t ResponseStream::take_until(size_t end, std::string_view output, znode::SharedParts& shared,
+                                  ClientOutput& piece) {
+  size_t size = end - taken_;
+  for (; taken_parts_ < shared.size() && shared[taken_parts_].first <= end; ++taken_parts_) {
+    auto& [offset, part] = shared[taken_parts_];
+    size += part.size();
+    piece.shared.emplace_back(piece.bytes.size() + offset - taken_, std::move(part));
+  }
+  piece.bytes += output.substr(taken_, end - taken_);
+  taken_ = end;
+  return size;
 }
 
 }  // namespace paddock::zookeeper

@@ -23,6 +23,7 @@
 #include <utility>
 
 #include "protocol/txn/txn.h"
+#include "server/zookeeper/api/output.h"
 #include "znode/keeper.h"
 
 namespace paddock::zookeeper {
@@ -34,11 +35,12 @@ class PinnedValues {
  public:
   using Key = std::pair<znode::NodeIndex, int64_t>;  // the node and its mzxid
 
-  explicit PinnedValues(const znode::State& state) : state_(state) {}
+  PinnedValues(const znode::State& state, znode::OutdatedBytes outdated)
+      : state_(state), outdated_(std::move(outdated)) {}
 
   Key pin(znode::NodeIndex node);
-  // Valid until the next transaction or unpin().
-  std::string_view value(const Key& key) const;
+  // Appends the value, by reference if it is large. Returns its size.
+  size_t append(const Key& key, ClientOutput& piece) const;
   void unpin(const Key& key);
   bool is_empty() const { return pins_.empty(); }
 
@@ -57,6 +59,7 @@ class PinnedValues {
   void copy_changed(const txn::TxnBody& body);
 
   const znode::State& state_;
+  const znode::OutdatedBytes outdated_;
   boost::unordered_flat_map<Key, Pin> pins_;
   size_t copied_bytes_ = 0;
 };
@@ -71,8 +74,9 @@ class ResponseStream {
 
   // Requires: the offsets lie in the connection's output, after all earlier ones.
   void add(const znode::Omissions& omissions);
-  // The next `bytes` or slightly more. The last piece has all the remaining output.
-  std::string next_piece(std::string_view output, size_t bytes);
+  // Fills `piece` with the next `bytes` or slightly more. The last piece has all the remaining output. It
+  // takes the bytes of the output's `shared` parts as it passes them.
+  void next_piece(std::string_view output, znode::SharedParts& shared, size_t bytes, ClientOutput& piece);
   bool is_done() const { return gaps_.empty(); }
   size_t omitted_bytes() const { return omitted_bytes_; }  // in total
   Zxid began_at() const { return began_at_; }
@@ -83,10 +87,14 @@ class ResponseStream {
     PinnedValues::Key value;
   };
 
+  // Returns the number of bytes.
+  size_t take_until(size_t end, std::string_view output, znode::SharedParts& shared, ClientOutput& piece);
+
   PinnedValues& values_;
   const Zxid began_at_;
   std::deque<Gap> gaps_;
   size_t taken_ = 0;  // of the output
+  size_t taken_parts_ = 0;
   size_t omitted_bytes_ = 0;
 };
 

@@ -12,6 +12,7 @@ Port::Port(const Options& options, const net::ClientServerOptions& sockets, repl
       timer_(loop_.io) {}
 
 void Port::resume() {
+  service_.set_response_room(sockets_.response_room());
   sockets_.resume_throttled();
   const bool is_letting_go = service_.is_letting_go();
   if (is_timer_armed_ || (!is_letting_go && !service_.is_braking())) return;

@@ -39,7 +39,7 @@ class Port final : private net::ClientHandler {
   net::ClientServer& sockets() { return sockets_; }
   void send(ClientOutput output) {
     sockets_.send(output.connection, std::move(output.bytes), output.close, output.event_bytes,
-                  output.valid_ms);
+                  output.valid_ms, std::move(output.shared));
     if (output.is_partial) sockets_.await_room(output.connection);
   }
   // Call it at the end of each batch: throttled connections may continue.
@@ -64,6 +64,14 @@ class Port final : private net::ClientHandler {
     return service_.is_keeper_client(connection);
   }
   void on_room(ConnectionId connection) override { service_.client_has_room(connection); }
+  size_t held_output_bytes() const override { return service_.held_output_bytes(); }
+  size_t held_output_bytes_of(ConnectionId connection) const override {
+    return service_.held_output_bytes(connection);
+  }
+  size_t outdated_output_bytes() const override { return service_.outdated_output_bytes(); }
+  size_t response_bytes(ConnectionId connection, std::string_view frame) const override {
+    return service_.response_bytes(connection, frame);
+  }
   bool on_frame(ConnectionId connection, std::string_view frame) override {
     ++frames_;
     return service_.client_frame(connection, frame, loop_.clock.now());

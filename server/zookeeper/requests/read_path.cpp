@@ -8,6 +8,7 @@
 #include "protocol/client/subtree_read.h"
 #include "protocol/jute/codec.h"
 #include "server/zookeeper/connections/request_summary.h"
+#include "server/zookeeper/connections/response_size.h"
 
 namespace paddock::zookeeper {
 namespace {
@@ -71,6 +72,8 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
     request.identities = connection.identities.get();  // an event follows the latest, even after a wait
     request.withheld = &connection.withheld;
   }
+  request.shared = &connection.shared;
+  request.outdated = &parts_.outdated;
   request.max_bytes = max_response_bytes(parts_.options.answers, asked.type, body);
   request.max_operations = parts_.options.answers.multi_read_operations;
   request.max_payload = parts_.options.answers.multi_read_payload;
@@ -83,12 +86,14 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
   auto outcome = LargeAnswer::Outcome::sent;
   const auto read_into = [&](jute::Writer& writer) {
     const size_t begin = writer.out().size();
+    const size_t shared_before = connection.shared.bytes;
     const ErrorCode err = znode::read(parts_.state, parts_.watches, request, writer, parts_.notifier);
-    const size_t bytes = kReplyHeader + writer.out().size() - begin;
+    const size_t bytes = kReplyHeader + writer.out().size() - begin + connection.shared.bytes - shared_before;
     if (bytes < parts_.options.answers.usual_bytes) return err;
     outcome = decide_large(connection, request, bytes);
     if (outcome == LargeAnswer::Outcome::sent) return err;
     writer.out().resize(begin);
+    if (connection.shared.bytes > shared_before) connection.shared.truncate(begin);
     return ErrorCode::marshalling_error;
   };
   if (!may_raise_events(asked.type)) {
@@ -96,7 +101,7 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
     parts_.replies.reply(connection, asked, now, read_into);
     note_answer(connection, asked, body, now);
     if (outcome != LargeAnswer::Outcome::closed) return;
-    connection.output.resize(start);
+    connection.truncate_output(start);
     return parts_.clients.close(connection);
   }
 
@@ -165,7 +170,18 @@ void ReadPath::enqueue(ClientConnection& connection, const Asked& asked, std::st
                       connection.identities};
   read.takes_long = takes_long(parts_.state, asked.type, body);
   read.round = round;
+  // While there is plenty of room, a guess saves the lookup of each value.
+  const size_t room = parts_.clients.room() / 2;
+  const size_t guess_bytes = room - std::min(room, parts_.clients.promised_bytes());
+  read.response_bytes = response_bytes(connection, asked.type, body, guess_bytes);
   parts_.clients.push(connection, std::move(read));
+}
+
+size_t ReadPath::response_bytes(const ClientConnection& connection, OpCode type, std::string_view body,
+                                size_t guess_bytes) const {
+  ResponseEstimate estimate{parts_.state.tree(), child_lists_, connection.session};
+  estimate.guess_bytes = guess_bytes;
+  return std::min(estimate.bytes_of(type, body), parts_.options.answers.max_bytes);
 }
 
 void ReadPath::serve_waiting(ClientConnection& connection, Instant now) {

@@ -34,6 +34,7 @@ class ReadPath {
     PastReads& past_reads;
     OperatorQuestions& operator_questions;
     KeeperExtensions& keeper;
+    const znode::OutdatedBytes& outdated;
   };
   explicit ReadPath(const Parts& parts) : parts_(parts) {}
 
@@ -47,6 +48,9 @@ class ReadPath {
   // The connection has gained identities. A client that authenticates only after its setWatches now gets the
   // events that it was not allowed to see, because it would otherwise wait for them forever.
   void release_withheld(ClientConnection& connection);
+  // The memory that the response to this request would take now (connections/response_size.h).
+  size_t response_bytes(const ClientConnection& connection, client::OpCode type, std::string_view body,
+                        size_t guess_bytes = 0) const;
   // The tree is about to be replaced.
   void clear_cache() { child_lists_.clear(); }
 

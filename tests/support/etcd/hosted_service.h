@@ -49,6 +49,9 @@ class HostedService : public replica::FrontEnd {
   void attached(replica::FrontEndHost& host) override;
   void state_ready(Now now) override { inner().state_ready(now); }
   void state_lost(Now now) override { inner().state_lost(now); }
+  void data_moved(znode::NodeIndex node, const char* old_data) override {
+    inner().data_moved(node, old_data);
+  }
   void before(const txn::Txn& txn, replica::Ticket ticket, Now now) override {
     inner().before(txn, ticket, now);
   }

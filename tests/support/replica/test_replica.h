@@ -24,7 +24,12 @@ class TestReplica : public Replica, public zookeeper::Service {
       : Replica(options, std::move(state), recovered, random, now),
         Service(options, session_host(), random, now) {}
 
-  TestWork take_ready(Now now) { return {Replica::take_ready(now), take_output(now)}; }
+  // The clients of tests have no sockets, so they get each response in one string.
+  TestWork take_ready(Now now) {
+    TestWork work{Replica::take_ready(now), take_output(now)};
+    for (zookeeper::ClientOutput& output : work.clients) output.flatten();
+    return work;
+  }
   bool idle() const { return Replica::idle() && !has_output(); }
 };
 

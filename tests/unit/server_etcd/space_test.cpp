@@ -34,6 +34,26 @@ int64_t put_and_delete(Cluster& cluster, Node& node, int count) {
 
 }  // namespace
 
+TEST_CASE("current and old versions stay readable when the tree moves them in memory") {
+  Cluster cluster({.voters = 1});
+  Node& node = cluster.leader();
+  const auto key_of = [](int i) { return fmt::format("{}{}", i % 2 == 0 ? "k" : "stays", i); };
+  for (int i = 0; i < 200; ++i) node.put(key_of(i), std::string(1000, 'a'));
+  node.call(Method::delete_range, DeleteRangeRequest{"k", "l"});
+  node.call(Method::compact, CompactionRequest{node.put("other", ""), true});
+  RangeRequest old{.key = "stays1", .revision = node.store().revision()};
+  node.put("stays1", "new");
+  const size_t before = node.state().tree().heap_bytes();
+  while (node.member().replica().compact_tree()) continue;
+  CHECK(node.state().tree().heap_bytes() < before);
+
+  // These overwrite the memory that the versions have left.
+  for (int i = 0; i < 300; ++i) node.put("other", std::string(1000, 'b'));
+  CHECK(node.get("stays1") == "new");
+  CHECK(node.call(Method::range, old).response<RangeResponse>().kvs.at(0).value == std::string(1000, 'a'));
+  for (int i = 3; i < 200; i += 2) REQUIRE(node.get(key_of(i)) == std::string(1000, 'a'));
+}
+
 TEST_CASE("a compaction at a large deletion frees its keys after watchers have had time to read them") {
   ClusterOptions options;
   options.service.max_kept_deletion_bytes = 10'000;

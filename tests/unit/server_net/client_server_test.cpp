@@ -244,6 +244,7 @@ TEST_CASE("a throttled connection does not keep the loop busy") {
 TEST_CASE("a client that takes no answers is not read and costs bounded memory") {
   ClientServerOptions options;
   options.max_output_bytes = 1 << 20;
+  options.response_bytes = 3 << 20;  // it may be taken for a client that is blocked in a send
   ServerFixture fixture(options);
   auto client = fixture.connect_with_session();
   const std::string request = framed(std::string(100'000, 'z'));
@@ -260,7 +261,7 @@ TEST_CASE("a client that takes no answers is not read and costs bounded memory")
   const auto info = fixture.server->connections()[0];
   CHECK(info.interest == 4);
   CHECK(info.output_bytes > options.max_output_bytes);
-  CHECK(info.output_bytes < options.max_output_bytes + 3 * (64 << 10) + request.size());
+  CHECK(info.output_bytes < options.response_bytes / 4 * 3 + 3 * (64 << 10) + request.size());
   CHECK(fixture.server->output_bytes() == info.output_bytes);
 
   // Everything that was taken is answered once the client reads.

@@ -123,6 +123,45 @@ TEST_CASE("two streamed responses of one connection each show the values of thei
   CHECK(KeeperServer::values_in(reader.replies()[4]) == values);
 }
 
+TEST_CASE("shared values keep their places before, within and after a stream, and their memory is counted") {
+  KeeperServer server;
+  Client writer = server.with_table();
+  std::vector<std::string> values = KeeperServer::first_values();
+  for (const size_t i : {0, 4, 5}) {
+    values[i].resize(20'000, 'L');
+    writer.set(KeeperServer::path_of(i), values[i]);
+  }
+  server.persist();
+  Client reader = server.clickhouse();
+  reader.set("/t", "holds the queue");
+  reader.get("/t/4");
+  KeeperServer::scan(reader);
+  reader.get("/t/5");
+  CHECK(server.replica().held_output_bytes(reader.connection()) > 0);
+  server.persist();
+  writer.set("/t/5", "changed");
+  server.persist();
+  CHECK(server.replica().outdated_output_bytes() >= 20'000);
+  server.drain(reader);
+  REQUIRE(reader.heard() == Heard{"2 ok", "3 ok", "4 ok", "5 ok"});
+  CHECK(jute::decoded<client::GetDataResponse>(reader.replies()[2].body)->data.str() == values[4]);
+  CHECK(KeeperServer::values_in(reader.replies()[3]) == values);
+  CHECK(reader.last<client::GetDataResponse>().data.str() == values[5]);
+  CHECK(server.replica().held_output_bytes() == 0);
+}
+
+TEST_CASE("a connection that ends leaves no memory counted for its responses") {
+  KeeperServer server;
+  server.with_table();
+  Client reader = server.clickhouse();
+  if (GENERATE(false, true)) reader.set("/t", "holds the queue");
+  KeeperServer::scan(reader);
+  CHECK(server.replica().held_output_bytes() > 0);
+  reader.disconnect();
+  server.persist();
+  CHECK(server.replica().held_output_bytes() == 0);
+}
+
 TEST_CASE("the oldest stream ends when the copies of changed values exceed their limit") {
   KeeperServer server;
   server.options.answers.piece_bytes = 100;

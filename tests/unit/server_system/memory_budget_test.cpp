@@ -17,6 +17,14 @@ TEST_CASE("a leader's queues fit into the memory that refused growth leaves") {
   CHECK(MemoryBudget(0).disk_backlog == SIZE_MAX);
 }
 
+TEST_CASE("unsent responses get the free memory below the warning, and a little on a full server") {
+  constexpr int64_t kLimit = 400'000'000;
+  CHECK(response_budget(kLimit, 0) == kLimit / 4);
+  CHECK(response_budget(kLimit, kLimit / 10 * 6) == kLimit / 10);
+  CHECK(response_budget(kLimit, kLimit) == 4 << 20);
+  CHECK(response_budget(0, kLimit) == SIZE_MAX);
+}
+
 TEST_CASE("the backlog has the unwritten log, and each delta with the log that a restart would replay") {
   DiskBacklog backlog;
   backlog.logged(DiskSeq{1}, 1000);
