@@ -158,6 +158,36 @@ class DeadHosts(AgentCase):
         self.zk.set_acls("/", [make_acl("world", "anyone", read=True)])
         self.wait_for("the copy", lambda: self.copies("web"), PATIENCE_S)
 
+    def restart(self, settings):
+        self.zk.stop()
+        self.server.kill()
+        self.server.settings.update(settings)
+        self.server.start()
+
+    def test_an_agent_with_one_connection_names_the_limit_and_recovers(self):
+        self.restart({"maxClientCnxns": 2})
+        occupant = self.client()
+        host = self.agent("Host", options=SOON_DEAD, connected=False)
+        host.register("web")
+        self.wait_for("the message", lambda: "Check maxClientCnxns" in host.process.log.read_text(), PATIENCE_S)
+        occupant.stop()
+        self.wait_for("the second connection", lambda: host.answers("catalog/services"), PATIENCE_S)
+        self.wait_equal(lambda: self.port.instances("web"), {"Host/web": "passing"})
+
+    def test_an_agent_whose_copies_exceed_a_quota_serves_and_says_what_to_raise(self):
+        self.restart({"enforceQuota": "true"})
+        self.zk = self.client()
+        self.zk.create(KNOWN)
+        limits = f"/zookeeper/quota{KNOWN}/zookeeper_limits"
+        self.zk.create(limits, b"count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=1", makepath=True)
+        self.zk.create(f"/zookeeper/quota{KNOWN}/zookeeper_stats", b"count=0,bytes=0")
+        host = self.agent("Host", options=SOON_DEAD)
+        host.register("web")
+        self.wait_for("the message", lambda: "Raise the quota" in host.process.log.read_text(), PATIENCE_S)
+        self.wait_equal(lambda: self.port.instances("web"), {"Host/web": "passing"})
+        self.zk.set(limits, b"count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=100")
+        self.wait_for("the copy", lambda: self.copies("web"), PATIENCE_S)
+
 
 class HealthyHosts(AgentCase):
     def test_no_fault_of_one_server_removes_an_instance_or_ends_a_lock(self):

@@ -200,6 +200,24 @@ class Agent {
         "again. If this host is often cut off or paused, raise --timeout");
   }
 
+  // After an outage, one session connects before the other. A lasting difference is a connection limit.
+  void report_missing_connection() {
+    const bool has_presence = presence_->connection_state() == ConnectionState::connected;
+    const Instant now = monotonic_now();
+    if (has_presence == (zk_->connection_state() == ConnectionState::connected)) {
+      connections_agreed_at_ = now;
+      if (has_presence) has_reported_limit_ = false;
+      return;
+    }
+    if (now < connections_agreed_at_.plus_ms(presence_options_.session.timeout_ms)) return;
+    if (std::exchange(has_reported_limit_, true)) return;
+    client::shell::print_notice(
+        fmt::format("the servers accept only one of the agent's two connections, so {}; trying again. Check "
+                    "maxClientCnxns and maxCnxns; last: {}",
+                    has_presence ? "queries fail" : "its services get no traffic",
+                    (has_presence ? zk_ : presence_)->last_error()));
+  }
+
   void tick() {
     presence_connection_.tick();
     registrar_.tick();
@@ -207,6 +225,7 @@ class Agent {
     connection_.tick();
     if (connection_.is_cut_off() && !std::exchange(has_reported_outage_, true))
       client::shell::print_notice("no server answers; trying again; last: " + zk_->last_error());
+    report_missing_connection();
     failed_nodes_.tick();
     catalog_.tick();
     store_.tick(false);
@@ -261,6 +280,8 @@ class Agent {
   boost::asio::steady_timer timer_{http_.context()};
   boost::asio::signal_set signals_{http_.context(), SIGINT, SIGTERM, SIGHUP};
   std::promise<ExitCode> exit_code_;
+  Instant connections_agreed_at_ = monotonic_now();  // both were up, or both down
+  bool has_reported_limit_ = false;
   bool has_reported_outage_ = false;
   bool is_stopping_ = false;
   bool has_left_ = false;

@@ -18,6 +18,13 @@ ErrorCode unless(ErrorCode expected, ErrorCode err) {
   return err == expected ? ErrorCode::ok : err;
 }
 
+std::string_view advice_for(ErrorCode err) {
+  if (err == ErrorCode::quota_exceeded)
+    return "Raise the quota above that znode, which has a copy of each instance";
+  if (err == ErrorCode::no_auth) return "Give all agents the same login, and let them create that znode";
+  return "Run 'paddock health', and read the server's log";
+}
+
 }  // namespace
 
 void remove_copy(client::Client& zk, const std::string& path, OnRemoved done) {
@@ -249,9 +256,8 @@ void KnownCopies::take_result(ErrorCode err) {
   if (is_transient || std::exchange(reported_error_, err) == err) return;
   client::shell::print_notice(
       fmt::format("{}: the server rejects a write: {}; trying again. Until it succeeds, this host may vanish "
-                  "instead of turning critical if it dies. Give all agents the same login, and let them "
-                  "create that znode",
-                  paths_.known, name_of(err)));
+                  "instead of turning critical if it dies. {}",
+                  paths_.known, name_of(err), advice_for(err)));
 }
 
 }  // namespace paddock::agent

@@ -82,7 +82,9 @@ void Publisher::publish(const std::string& id, recipes::ServiceInstance instance
 void Publisher::write(const std::string& id, Done done) {
   const Instant deadline = monotonic_now().plus_ms(patience_ms());
   const OnPublished report = [this, id, deadline, done = std::move(done)](ErrorCode err) {
-    update_copies();
+    // Only this one: a start or a node's check writes all services at once.
+    if (uncopied_.contains(id) && copy_if_registered(id)) uncopied_.erase(id);
+    copies_.update(holds_node());
     copies_.when_settled(deadline, done);
     // no_node: it has been withdrawn meanwhile.
     if (err == ErrorCode::ok || err == ErrorCode::operation_timeout || err == ErrorCode::no_node) return;
@@ -117,15 +119,21 @@ void Publisher::leave(Instant deadline, Done done) {
   copies_.leave(deadline, std::move(done));
 }
 
-void Publisher::update_copies() {
-  std::erase_if(uncopied_, [this](const std::string& id) {
-    const Published& published = published_.at(id);
-    if (!published.registration->is_registered()) return false;
-    copies_.put(id, recipes::format_instance(published.instance).value_or(""));
-    return true;
-  });
+bool Publisher::copy_if_registered(const std::string& id) {
+  const Published& published = published_.at(id);
+  if (!published.registration->is_registered()) return false;
+  copies_.put(id, recipes::format_instance(published.instance).value_or(""));
+  return true;
+}
+
+bool Publisher::holds_node() const {
   const auto node = published_.find(kNodeId);
-  copies_.update(node != published_.end() && node->second.registration->is_registered());
+  return node != published_.end() && node->second.registration->is_registered();
+}
+
+void Publisher::update_copies() {
+  std::erase_if(uncopied_, [this](const std::string& id) { return copy_if_registered(id); });
+  copies_.update(holds_node());
 }
 
 void Publisher::tick(Instant now) {

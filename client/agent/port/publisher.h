@@ -50,6 +50,8 @@ class Publisher {
   };
 
   void write(const std::string& id, Done done);
+  bool copy_if_registered(const std::string& id);
+  bool holds_node() const;
   void update_copies();
   int64_t patience_ms() const;
 
