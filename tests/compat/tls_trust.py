@@ -5,17 +5,23 @@
 
 With --previous, the rolling upgrade starts from that program.
 """
+import functools
 import re
 import subprocess
 import sys
+import threading
+import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
+from harness.aged_keys import DAY, AgedKeys
 from harness.cases import ServerCase
 from harness.ensemble import Ensemble, write
+from harness.http import ask
 from harness.java import jdk_tool
 from harness.keys import PASSWORD, Keys, run
+from harness.revoking import RevokingKeys, Teller
 from harness.servers import free_port
 from harness.tls import TlsSession
 from harness.wire import Closed
@@ -34,6 +40,12 @@ def check(server):
 
 def advised_lines(output):
     return dict(re.findall(r"add (\S+)=(\S+)$", output, re.MULTILINE))
+
+
+def merge_keys(store, other):
+    run(*jdk_tool("keytool"), "-importkeystore", "-srckeystore", other, "-srcstorepass", PASSWORD,
+        "-destkeystore", store, "-deststorepass", PASSWORD)
+    return store
 
 
 def one_store(prefix, store):
@@ -132,13 +144,57 @@ class Trust(ServerCase):
     def test_peers_use_the_keys_of_one_store_by_their_purpose(self):
         for name in "client", "server":
             self.company.issue(name, f"/CN={name}", extensions=f"extendedKeyUsage={name}Auth")
-        store = self.company.pkcs12("client")
-        run(*jdk_tool("keytool"), "-importkeystore", "-srckeystore", self.company.pkcs12("server"), "-srcstorepass", PASSWORD,
-            "-destkeystore", store, "-deststorepass", PASSWORD)
+        store = merge_keys(self.company.pkcs12("client"), self.company.pkcs12("server"))
         ensemble = self.make_ensemble(store, cases.options.server)
         for member in ensemble:
             member.settings["ssl.quorum.trustStore.location"] = self.company.ca
         write(ensemble.start()[1], "/whole")
+
+    def test_health_follows_the_key_that_replaces_an_expired_one(self):
+        keys = AgedKeys(self.directory / "aged")
+        for name, days in ("renewed", 20), ("old", 8 / DAY):
+            keys.issue(name, f"/CN={name}", days=(-1, days))
+            run("openssl", "pkcs12", "-export", "-in", keys.path(name), "-name", name, "-passout", f"pass:{PASSWORD}",
+                "-out", keys.path(name, "p12"))
+        admin_port = free_port()
+        self.make_server(self.port | {
+            "ssl.keyStore.location": merge_keys(keys.path("old", "p12"), keys.path("renewed", "p12")), "ssl.keyStore.password": PASSWORD,
+            "ssl.clientAuth": "none", "admin.enableServer": "true", "admin.serverPort": admin_port}).start()
+
+        def names_only_the_renewed_key():
+            findings = ask(admin_port, "/console/picture").json()["reasons"]
+            return [each["text"].split()[-1] for each in findings if each["what"] == "certificate_expiry"] == ["CN=renewed."]
+        deadline = time.monotonic() + 40
+        while not names_only_the_renewed_key():
+            self.assertLess(time.monotonic(), deadline, "health still names the expired key")
+            time.sleep(0.25)
+
+    def test_peers_without_a_trust_store_refuse_a_certificate_that_only_its_responder_revokes(self):
+        port = free_port()
+        teller = Teller(port)
+        self.addCleanup(teller.close)
+        keys = RevokingKeys(self.directory / "public", f"127.0.0.1:{port}")
+        keys.issue("s1", "/CN=s1")
+        keys.issue_told("s2", "/CN=s2", crl=None, ocsp="/ocsp")
+        keys.issue_told("s3", "/CN=s3", crl=None, ocsp="/ocsp")
+        keys.revoke("s3")
+        # The responder shares its files among requests, so it answers one at a time.
+        lock = threading.Lock()
+
+        @functools.cache
+        def respond(request):
+            with lock:
+                return keys.answer(request)
+        teller.pages["/ocsp"] = respond
+        ensemble = Ensemble(self.directory, [cases.options.server] * 3, {"sslQuorum": "true", "ssl.quorum.crl": "true"})
+        self.addCleanup(ensemble.kill)
+        for member in ensemble:
+            member.settings["ssl.quorum.keyStore.location"] = keys.store(f"s{member.number}")
+            member.environment["SSL_CERT_FILE"] = str(keys.ca)
+        ensemble.initialize(1, 2).start(1, 2)
+        ensemble[3].start()
+        ensemble[1].wait_logged("CN=s3 is revoked")
+        self.assertIsNone(ensemble[3].mode())
 
 
 if __name__ == "__main__":

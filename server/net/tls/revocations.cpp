@@ -33,13 +33,15 @@ void Revocations::check(certs::Certificates chain, Done done) {
 std::vector<Revocations::Source> Revocations::sources_of(const Check& check) const {
   X509* const certificate = check.chain[check.at].get();
   std::vector<Source> sources;
-  if (by_ocsp_) {
+  std::vector<std::string> lists = crl_urls(certificate);
+  // Otherwise a revoked certificate that names only a responder would pass as one without a source.
+  if (by_ocsp_ || (lists.empty() && !needs_source_)) {
     const std::string request = ocsp_request(certificate, check.chain[check.at + 1].get());
     for (std::string& url : ocsp_urls(certificate)) {
       if (!request.empty()) sources.push_back({std::move(url), request});
     }
   }
-  for (std::string& url : crl_urls(certificate)) sources.push_back({std::move(url), {}});
+  for (std::string& url : lists) sources.push_back({std::move(url), {}});
   return sources;
 }
 

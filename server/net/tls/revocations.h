@@ -9,7 +9,8 @@
 // 1. Nothing is fetched for a chain that has not been verified: only an authority that is trusted can make
 //    this server ask anybody.
 // 2. Each certificate but the trusted end of the chain is asked for: with ssl.ocsp its responders, and then,
-//    or without, its lists. The first that knows it decides.
+//    or without, its lists. The first that knows it decides. Without `needs_source`, one that names no list
+//    is asked for at its responders too.
 // 3. An answer is believed for kFreshMs, and until it says that it ends.
 #pragma once
 

@@ -254,7 +254,6 @@ Status TlsContexts::open() {
   auto loaded = TlsContext::load(options_);
   if (!loaded) return loaded.fault();
   current_ = std::move(*loaded);
-  register_certificates(weak_from_this(), ends());
   log_notices();
   tell_ends();
   arm();
@@ -287,7 +286,7 @@ void TlsContexts::look() {
   }
   failure_.clear();
   current_ = std::move(*loaded);
-  register_certificates(weak_from_this(), ends());
+  register_certificates(weak_from_this(), ends());  // before the log says so
   remark_(fmt::format("certificates of {} were reloaded", options_.keys.location));
   log_notices();
   tell_ends();
@@ -298,8 +297,15 @@ void TlsContexts::log_notices() {
   if (!current_->upgrade_risk().empty()) remark_(current_->upgrade_risk());
 }
 
+// Runs again when a certificate expires, because another key of the store may then take its place.
 void TlsContexts::tell_ends() {
-  ends_due_ = std::chrono::steady_clock::now() + kBetweenWarnings;
+  std::vector<CertificateEnd> in_use = ends();
+  std::chrono::seconds pause = kBetweenWarnings;
+  for (const CertificateEnd& end : in_use) {
+    if (end.seconds >= 0) pause = std::min(pause, std::chrono::seconds(end.seconds + 1));
+  }
+  ends_due_ = std::chrono::steady_clock::now() + pause;
+  register_certificates(weak_from_this(), std::move(in_use));
   for (const std::string& remark : current_->remarks(options_)) remark_(remark);
 }
 
