@@ -16,7 +16,7 @@ struct NodeLimits {
   int64_t path_depth = 0;        // likewise
   int64_t acl_entries = 0;       // of a node: INVALIDACL
   int64_t multi_operations = 0;  // of a multi or a multiRead: BADARGUMENTS for all of it
-  int64_t ephemerals = 0;        // of a session: QUOTAEXCEEDED
+  int64_t ephemerals = 0;        // of a session: SYSTEMERROR
   int64_t ephemeral_path_bytes = 0;  // likewise
 };
 

@@ -100,8 +100,9 @@ ErrorCode reconfig(Preparation& preparation, jute::Writer& txn) {
 Outcome multi(Preparation& preparation, Scratch& scratch, jute::Writer& txn) {
   jute::Reader reader(preparation.request.body);
   if (!client::decode_multi(reader, scratch.ops)) return {ErrorCode::marshalling_error};
-  if (is_over(preparation.options().limits.multi_operations, static_cast<int64_t>(scratch.ops.size()))) {
-    return {ErrorCode::bad_arguments};
+  const int64_t limit = preparation.options().limits.multi_operations;
+  if (is_over(limit, static_cast<int64_t>(scratch.ops.size()))) {
+    return {preparation.refuse(OwnLimit::multi_operations, limit)};
   }
   Outcome outcome;
   outcome.err = prepare_multi(preparation, scratch.ops, txn, outcome.failure);
@@ -204,7 +205,17 @@ Prepared Preparer::prepare(const WriteRequest& request, Zxid zxid, WallTime now)
   const size_t bytes = prepared.txn.size() + (outcome.has_digest() ? txn::kDigestBytes : 0);
   if (outcome.err == ErrorCode::ok && !txn_fits(bytes, preparation.options())) {
     impl_->overlay.revoke();
-    outcome = {ErrorCode::bad_arguments};
+    outcome = {preparation.refuse_transaction_size()};
+  }
+  // The C client aborts if a multi's error is in the header of the response. With the error in the multi's
+  // own transaction, servers of any version put it into the body.
+  if (outcome.err != ErrorCode::ok && preparation.exceeded && request.type == OpCode::multi) {
+    prepared.txn.clear();
+    prepared.txn.shrink_to_fit();
+    write_header(preparation, OpCode::multi, txn);
+    write_refused_multi(impl_->scratch.ops.size(), outcome.err, txn);
+    if (txn_fits(prepared.txn.size() + txn::kDigestBytes, preparation.options()))
+      outcome = {.failure = outcome.err};
   }
   if (outcome.err != ErrorCode::ok) {
     prepared.txn.clear();
@@ -214,6 +225,7 @@ Prepared Preparer::prepare(const WriteRequest& request, Zxid zxid, WallTime now)
   }
   if (outcome.has_digest()) impl_->write_digest(txn);
   prepared.err = outcome.err != ErrorCode::ok ? outcome.err : outcome.failure;
+  prepared.exceeded = preparation.exceeded;
   return prepared;
 }
 

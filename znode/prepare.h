@@ -14,6 +14,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -24,6 +25,7 @@
 #include "protocol/base/time.h"
 #include "protocol/client/opcode.h"
 #include "znode/acls/acl.h"
+#include "znode/own_limits.h"
 #include "znode/quotas/quota_excess.h"
 #include "znode/reserved.h"
 #include "znode/state.h"
@@ -54,6 +56,8 @@ struct Prepared {
   std::string txn;                    // encoded, with header and digest
   ErrorCode err = ErrorCode::ok;      // what the error transaction carries, of a multi the first failure
   std::vector<QuotaExcess> excesses;  // with enforced quotas
+  // The reason for `err`, if that is a limit of Paddock's own.
+  std::optional<ExceededLimit> exceeded;
   // A multi or request answered MARSHALLINGERROR or SESSIONMOVED needs no more than this: session_moved
   // closes the connection instead of a reply.
 };

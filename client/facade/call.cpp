@@ -87,7 +87,9 @@ Error call_error(Backend& backend, const CallRequest& request, ErrorCode err, co
     case ErrorCode::not_read_only:
       return call_error(request, Errc::unavailable, std::string(name_of(err)));
     case ErrorCode::system_error:
-      return call_error(request, Errc::rejected, "SystemError; the servers' disks may be nearly full");
+      return call_error(request, Errc::rejected,
+                        "SystemError; a server has reached a limit on disk space, memory, watches or "
+                        "ephemeral nodes, which its log names");
     default:
       break;
   }

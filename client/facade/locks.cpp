@@ -184,7 +184,7 @@ Expected<> run_term(const Call& call, const LockKind& kind, const std::stop_toke
     const auto found = std::make_shared<Obstacles>();
     Outcome<Hold> hold = call.zk().run([&] { return take_lock(call, kind, found); });
     if (!hold && call.may_retry(hold.err)) continue;
-    // A server with a nearly full disk answers so, and a campaign must outlast that.
+    // A server at a limit answers so, and a campaign must outlast that.
     if (hold.err == ErrorCode::system_error && kind.claim == Claim::leader) {
       if (!std::exchange(has_warned, true))
         call.backend()->log(LogLevel::warning, call.error(hold.err).what());

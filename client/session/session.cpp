@@ -233,8 +233,8 @@ bool Session::Impl::on_reply(std::string_view frame) {
     case kXidPing:
       if (ping_sent) proved(*std::exchange(ping_sent, std::nullopt));
       return true;
-    case kXidSetWatches:
-      return true;
+    case kXidSetWatches:  // a connection without the watches must not look healthy
+      return header.err == 0;
     case kXidNotification:
       return on_notification(reader, Zxid{header.zxid});
     case kXidAuth:

@@ -18,9 +18,11 @@ enum class ExitCode : int {
   unknown_command = 127,
 };
 
-// The usual cause of ErrorCode::system_error in response to a write.
-inline constexpr std::string_view kFullDiskAdvice =
-    "the servers' disks may have reached the limit paddock.diskReserveMiB; see `paddock health`";
+// The usual causes of ErrorCode::system_error.
+inline constexpr std::string_view kServerLimitAdvice =
+    "a server may have reached paddock.diskReserveMiB, paddock.maxMemoryMiB, paddock.maxWatches, "
+    "paddock.maxEphemeralsPerSession or a related limit; see `paddock health`, and event=limit_reached in "
+    "the servers' logs";
 
 // Requires: err is not ok.
 ExitCode exit_code_of(ErrorCode err);

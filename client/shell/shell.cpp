@@ -39,10 +39,10 @@ std::string_view setting_advice(ErrorCode err) {
     case ErrorCode::reconfig_disabled:
       return "set reconfigEnabled=true on every server";
     case ErrorCode::system_error:
-      return kFullDiskAdvice;
-    case ErrorCode::throttled_op:  // release 0.2.0 also sends it at the disk reserve
-      return "the server has reached a limit: paddock.maxMemoryMiB, paddock.diskReserveMiB, "
-             "paddock.maxWatches or paddock.maxWatchesPerConnection";
+      return kServerLimitAdvice;
+    case ErrorCode::throttled_op:
+      return "the request has waited longer than throttled_op_wait_time, or a server of 0.3.0 or earlier has "
+             "reached paddock.maxMemoryMiB, paddock.diskReserveMiB or paddock.maxWatches";
     case ErrorCode::session_closed_require_auth:
       return "the server requires a login (enforce.auth.enabled); use --sasl, --kerberos or --jaas";
     default:

@@ -182,6 +182,7 @@ constexpr auto kMetricHelp = std::to_array<MetricHelp>({
     {"paddock_last_synchronization_ms",
      "Milliseconds from the last election until the ensemble accepted writes."},
     {"paddock_leader_priority", "Leader priority of this server."},
+    {"paddock_limit_reached_total", "Requests and connections that a limit has refused, by its setting."},
     {"paddock_log_bytes", "Bytes that the transaction log takes on disk."},
     {"paddock_log_group_writes", "Writes that share one sync of the transaction log."},
     {"paddock_log_syncs", "Syncs of the transaction log."},

@@ -18,7 +18,6 @@ namespace {
 constexpr size_t kGroupBytes = 1 << 20;
 constexpr size_t kMostBatchesPerWrite = 256;
 constexpr size_t kLeastQueueBytes = 64 << 20;
-constexpr size_t kMostQueries = 1000;
 constexpr auto kRetry = std::chrono::seconds(1);
 constexpr int64_t kMaintenanceMs = 5000;
 constexpr int64_t kCacheIdleMs = 30'000;

@@ -12,6 +12,9 @@
 
 namespace paddock::history {
 
+// So many queries may wait. HistoryStore answers a further one with throttled_op.
+inline constexpr size_t kMostQueries = 1000;
+
 // Returns the answer, or the query for the second round. Fails if the files cannot be read.
 // Requires: the task is not `purge`.
 Result<Response> respond(const Timeline& timeline, const Query& query, const znode::Options& options,

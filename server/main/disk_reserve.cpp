@@ -46,8 +46,11 @@ void DiskReserve::evaluate() {
   // A delta holds each node once, however often it was written.
   const size_t tree_bytes =
       static_cast<size_t>(state.tree().data_bytes()) + state.tree().node_count() * kBytesPerEntry;
-  const size_t queued = store_.load().checkpoint_queue * std::min(settings_.replica.delta_bytes, tree_bytes);
+  const store::StoreLoad load = store_.load();
+  const size_t queued = load.checkpoint_queue * std::min(settings_.replica.delta_bytes, tree_bytes);
   const auto unwritten = static_cast<int64_t>(state.pending_delta_bytes() + queued);
+  // Deltas pile up while the checkpoint waits for a merge, and each becomes garbage when it is written.
+  garbage_bytes_ = std::max(static_cast<int64_t>(load.checkpoint_garbage_bytes), unwritten);
   const auto warning_level = [&](const DiskSpace& volume, int64_t coming_bytes) {
     const int64_t reserve = reserve_of(volume);
     return reserve == 0 ? 0 : reserve + margin_of(volume) + coming_bytes;

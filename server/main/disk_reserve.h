@@ -27,6 +27,7 @@ class DiskReserve {
   const DiskMonitor& monitor() const { return monitor_; }
   // On the volume that has least, or INT64_MAX if that is unknown.
   int64_t free_bytes() const { return free_bytes_; }
+  int64_t garbage_bytes() const { return garbage_bytes_; }  // of the checkpoint
   void tick(Instant now);
   // This work is about to go to the log.
   void submitting(std::span<const store::LogWork> work);
@@ -45,6 +46,7 @@ class DiskReserve {
   DiskMonitor monitor_;
   bool is_low_ = false;
   int64_t free_bytes_ = INT64_MAX;
+  int64_t garbage_bytes_ = 0;
   int64_t peak_free_bytes_ = 0;  // since the disk became low, or reclaim_if_filling() last acted
   int64_t bytes_until_measurement_ = 0;
   // The last request to give space back.

@@ -100,7 +100,7 @@ void Host::arm_tick() {
     admin_.tick(now());
     disk_reserve_.tick(now().monotonic);
     tree_saver_.tick();
-    zookeeper_.service().set_free_disk_bytes(disk_reserve_.free_bytes());
+    zookeeper_.service().set_disk_space(disk_reserve_.free_bytes(), disk_reserve_.garbage_bytes());
     if (store_.wants_delta()) replica_.cut_delta();
     step();
     if (members_ && members_->tick() && !port_drain_deadline_) drain();
@@ -250,6 +250,7 @@ void Host::submit(std::vector<store::LogWork> work, Zxid committed) {
   noted_ = committed_;
   log_used_ = true;
   disk_reserve_.submitting(work);
+  zookeeper_.service().set_disk_space(disk_reserve_.free_bytes(), disk_reserve_.garbage_bytes());
   // Whoever else asks would wait for the disk.
   lone_appends_ = zookeeper_.take_frame_count() <= 1 ? lone_appends_ + 1 : 0;
   // In an ensemble, a sync that turns slow would silence this server (rule "slow is not dead").

@@ -204,6 +204,8 @@ HostWork Replica::take_ready(Now now) {
   work.configs = std::exchange(core.configs, {});
   work.remarks = std::exchange(core.remarks, {});
   for (znode::QuotaExcess& excess : core.leader.writes().take_excesses()) work.remarks.emplace_back(std::move(excess));
+  for (const auto& refusal : core.leader.writes().take_refusals())
+    core.sessions.front_end().write_refused(refusal.exceeded, refusal.address);
   for (IntegrityEvent& event : core.state_guard.take_events()) work.remarks.emplace_back(std::move(event));
   for (IntegrityEvent& event : core.divergence_guard.take_events()) work.remarks.emplace_back(std::move(event));
   work.audit = std::exchange(core.audit, {});

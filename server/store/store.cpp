@@ -197,6 +197,7 @@ StoreLoad Store::load() const {
   load.checkpoint_queue = impl_->checkpoint.unwritten();
   load.tail_bytes = impl_->log.tail_bytes();
   load.checkpoint_written_bytes = impl_->checkpoint.written_bytes();
+  load.checkpoint_garbage_bytes = impl_->checkpoint.garbage_bytes();
   load.checkpoint_fill_steps = impl_->checkpoint.fill_steps();
   return load;
 }

@@ -70,6 +70,7 @@ struct StoreLoad {
   uint64_t tail_bytes = 0;                // of log above the checkpoint: what a start replays
   uint64_t checkpoint_written_bytes = 0;  // since the start, or since a snapshot became the base
   uint64_t checkpoint_fill_steps = 0;     // grows while a received snapshot is copied into the checkpoint
+  uint64_t checkpoint_garbage_bytes = 0;  // of replaced and deleted values, after the last delta
 };
 
 struct StoreEvents {

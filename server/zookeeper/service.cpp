@@ -92,6 +92,9 @@ struct Service::Impl final : replica::SessionFrontEnd {
   void read_round_done(uint64_t round, Now now) override {
     linearizable_reads.round_done(round, now.monotonic);
   }
+  void write_refused(ExceededLimit exceeded, std::string_view address) override {
+    refusals.report(exceeded, address);
+  }
   void lost(uint64_t tag, const replica::Request& write, Now) override { failover.lost(tag, write); }
   void review(uint64_t tag, const replica::Request& write) override { failover.review(tag, write); }
   bool resubmits(uint64_t tag, replica::Request& request, Now now) override {
@@ -210,27 +213,28 @@ struct Service::Impl final : replica::SessionFrontEnd {
   PinnedValues pinned_values{state, outdated};
   ClientTable clients{counters, watches, large_requests, options.answers.piece_bytes};
   ReplyWriter replies{state, clients, counters};
+  Refusals refusals{clients, replies, remarks};
   Notifier notifier{clients, replies, observation, state};
   const std::unique_ptr<AuditTrail> audit =
       host.audit_records() != nullptr ? std::make_unique<AuditTrail>(*host.audit_records()) : nullptr;
 
   Sessions sessions{host, clients, remarks, started.monotonic};
   ResponseGate gate{host, sessions, clients, remarks};
-  Authentication authentication{{options, state, clients, replies, counters, remarks}};
+  Authentication authentication{{options, state, clients, replies, counters, remarks, refusals}};
   Maintenance maintenance{host, sessions, clients, remarks};
-  PastReads past_reads{host, options, clients, replies};
+  PastReads past_reads{host, options, clients, replies, refusals};
   OperatorQuestions operator_questions{state, clients, replies};
   KeeperExtensions keeper{
-      {options, server, state, clients, replies, watches, notifier, pinned_values, remarks}};
+      {options, server, state, clients, replies, watches, notifier, pinned_values, remarks, refusals}};
 
   ConnectHandshake handshake{
-      {host, options, sessions, clients, replies, maintenance, counters, remarks}, random, started};
+      {host, options, sessions, clients, replies, maintenance, counters, remarks, refusals}, random, started};
   ReadPath reads{{options, state, sessions, clients, replies, watches, notifier, observation, counters,
-                  remarks, maintenance, past_reads, operator_questions, keeper, outdated}};
+                  remarks, refusals, maintenance, past_reads, operator_questions, keeper, outdated}};
   LinearizableReads linearizable_reads{host, clients, reads};
-  GrowthFilter growth{state};
+  GrowthFilter growth{state, server, options.limits};
   RequestPath requests{{host, server, state, options, sessions, gate, authentication, clients, replies, reads,
-                        linearizable_reads, observation, remarks, keeper, growth, audit.get()}};
+                        linearizable_reads, observation, refusals, keeper, growth, audit.get()}};
   RequestThrottle throttle{options.request_throttle, requests, clients, large_requests, counters};
   Admission admission{host, requests, counters};
   BrakeQueue brakes{{options, sessions, clients, large_requests, admission, requests, throttle}};
@@ -270,6 +274,10 @@ void Service::client_disconnected(ConnectionId connection, Now now) {
     impl_->throttle.disconnected(*found, now);
   }
   impl_->clients.drop(connection);
+}
+
+void Service::client_refused(znode::ExceededLimit exceeded, std::string_view address) {
+  impl_->refusals.report(exceeded, address);
 }
 
 void Service::prefetch_client(ConnectionId connection) const {
@@ -402,8 +410,8 @@ void Service::admin_reply(const replica::AdminReply& reply, Now now) {
     impl_->reads.serve_waiting(*connection, now.monotonic);
 }
 
-void Service::set_free_disk_bytes(int64_t bytes) {
-  impl_->growth.set_free_disk_bytes(bytes);
+void Service::set_disk_space(int64_t free_bytes, int64_t garbage_bytes) {
+  impl_->growth.set_disk_space(free_bytes, garbage_bytes);
 }
 
 void Service::adjust(const Options& options, Now now) {
@@ -443,6 +451,10 @@ WatchCounts Service::watch_counts() const {
   const znode::Watches::Counts counts = impl_->watches.data_counts();
   return {static_cast<int64_t>(counts.connections), static_cast<int64_t>(counts.paths),
           static_cast<int64_t>(counts.watches)};
+}
+
+int64_t Service::refusals(znode::OwnLimit limit) const {
+  return impl_->refusals.counts().at(static_cast<size_t>(limit));
 }
 
 void Service::reset_connection_stats() {

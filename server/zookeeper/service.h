@@ -44,6 +44,8 @@ class Service {
   // is due still comes from take_output().
   [[nodiscard]] bool client_frame(ConnectionId connection, std::string_view frame, Now now);
   void client_disconnected(ConnectionId connection, Now now);
+  // The host has closed a connection because of a limit.
+  void client_refused(znode::ExceededLimit exceeded, std::string_view address);
   // A frame of the connection is about to follow. This only warms the processor's cache.
   void prefetch_client(ConnectionId connection) const;
   // The frames of its last turn have taken the loop `spent_ns`.
@@ -100,8 +102,9 @@ class Service {
   bool has_output() const;
   void past_answered(const history::Response& answer, Now now);
   void admin_reply(const replica::AdminReply& reply, Now now);
-  // Sizes what locks may add while the disks are nearly full (requests/growth_filter.h).
-  void set_free_disk_bytes(int64_t bytes);
+  // Decides what small writes may add at the disk reserve (requests/growth_filter.h). `garbage_bytes`: of
+  // the replaced values that the store has not removed yet.
+  void set_disk_space(int64_t free_bytes, int64_t garbage_bytes);
   // Applies the limits, the throttles, the bounds of session timeouts and the SASL passwords of `options`.
   void adjust(const Options& options, Now now);
 
@@ -111,6 +114,8 @@ class Service {
   // Adds the watches of `paths` paths from the index `first`, and returns the number of paths after those.
   size_t watches(size_t first, size_t paths, WatchList& list) const;
   WatchCounts watch_counts() const;
+  // The number of requests and connections that the limit has refused since the start.
+  int64_t refusals(znode::OwnLimit limit) const;
   void reset_connection_stats();
   void reset_request_stats();
 

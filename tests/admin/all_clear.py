@@ -24,7 +24,7 @@ from harness.wire import Session, create_body
 from health import conditions, paddock, rows
 
 TOP = Path(__file__).resolve().parents[2]
-THROTTLED = -127
+SYSTEM_ERROR = -1
 
 
 def picture(member):
@@ -149,7 +149,7 @@ class AllClear(AdminCase):
             server.process.send_signal(signal.SIGHUP)
         set_limit(1)
         self.wait_for("the finding", lambda: conditions(server.port) == {"memory_limit"}, 60)
-        self.assertEqual(session.call("create", create_body("/more"))[1], THROTTLED)
+        self.assertEqual(session.call("create", create_body("/more", bytes(5000)))[1], SYSTEM_ERROR)
         self.assertIn("\npaddock_memory_full 1", ask(self.port, "/metrics").text)
         self.assertEqual(ask(self.port, "/readyz").status, 200, "an operator must be able to connect and delete")
         set_limit(100_000)

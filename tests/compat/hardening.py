@@ -19,7 +19,7 @@ from harness.wire import OPEN_ACL, OPS, Session, create_body, path_body, set_bod
 
 XID_AUTH = -4
 SESSION_MS = 900_000  # an idle session sends no pings, and must outlast its case on a busy machine
-NO_NODE, THROTTLED, QUOTA_EXCEEDED, BAD_ARGUMENTS, INVALID_ACL, AUTH_FAILED = -101, -127, -125, -8, -114, -115
+NO_NODE, SYSTEM_ERROR, BAD_ARGUMENTS, INVALID_ACL, AUTH_FAILED = -101, -1, -8, -114, -115
 
 
 def auth_request(scheme, credential):
@@ -71,7 +71,7 @@ class Strict(ServerCase):
     def test_watches(self):
         greedy = Session(self.server.address)
         self.assertEqual(set(self.ask(greedy, "exists", (path_body(f"/w{n}", True) for n in range(100000)))), {NO_NODE})
-        self.assertEqual(self.ask(greedy, "exists", [path_body("/one-more", True)] * 3), [THROTTLED] * 3)
+        self.assertEqual(self.ask(greedy, "exists", [path_body("/one-more", True)] * 3), [SYSTEM_ERROR] * 3)
         self.assertEqual(self.ask(greedy, "exists", [path_body("/one-more")]), [NO_NODE])
         self.assert_told("paddock.maxWatchesPerConnection")
         self.assertLess(self.rss_mib(), 150)
@@ -80,7 +80,7 @@ class Strict(ServerCase):
     def test_ephemerals(self):
         greedy = Session(self.server.address)
         self.assertEqual(set(self.ask(greedy, "create", (create_body(f"/e{n}", flags=1) for n in range(10000)))), {0})
-        self.assertEqual(self.ask(greedy, "create", [create_body("/one-more", flags=1)]), [QUOTA_EXCEEDED])
+        self.assertEqual(self.ask(greedy, "create", [create_body("/one-more", flags=1)]), [SYSTEM_ERROR])
         self.assertEqual(self.ask(greedy, "create", [create_body("/persistent")]), [0])
         self.assertLess(self.rss_mib(), 150)
         greedy.call("closeSession")
@@ -91,7 +91,7 @@ class Strict(ServerCase):
         greedy = Session(self.server.address)
         names = [f"/{n:02}" + "p" * 32765 for n in range(16)]  # 512 KiB
         self.assertEqual(self.ask(greedy, "create", (create_body(name, flags=1) for name in names)), [0] * 16)
-        self.assertEqual(self.ask(greedy, "create", [create_body("/e", flags=1)]), [QUOTA_EXCEEDED])
+        self.assertEqual(self.ask(greedy, "create", [create_body("/e", flags=1)]), [SYSTEM_ERROR])
 
     def test_requests_that_are_not_answered(self):
         """They are taken as they are answered, and a client that does not read its answers is not read."""
@@ -114,7 +114,8 @@ class Strict(ServerCase):
             create_body("/acl", acl=[(1, "ip", f"10.0.0.{n}") for n in range(64)]),
             create_body("/acls", acl=[(1, "ip", f"10.0.0.{n}") for n in range(65)])]), [0, BAD_ARGUMENTS, 0, INVALID_ACL])
         self.assertEqual(self.witness.call("multi", multi_body(10000))[1], 0)
-        self.assertEqual(self.witness.call("multi", multi_body(10001))[1], BAD_ARGUMENTS)
+        _, error, results = self.witness.call("multi", multi_body(10001))
+        self.assertEqual((error, results.int(), results.bool(), results.int()), (0, -1, False, BAD_ARGUMENTS))
 
     def test_nothing_but_what_a_server_needs(self):
         """Each thread, those that began before the filter was there, too."""
@@ -207,9 +208,9 @@ class Settings(ServerCase):
         errors = set()
         for index in range(400):  # MiB
             errors.add(session.call("create", create_body(f"/n{index}", b"x" * 1000000))[1])
-            if THROTTLED in errors:
+            if SYSTEM_ERROR in errors:
                 break
-        self.assertEqual(errors, {0, THROTTLED})
+        self.assertEqual(errors, {0, SYSTEM_ERROR})
         server.wait_logged("event=limit_reached key=paddock.maxMemoryMiB ")
         self.assertEqual(session.call("exists", path_body("/n0"))[1], 0)
 

@@ -472,7 +472,7 @@ void sasl_logins(Server&) {
 
 void lead_outlasts_a_full_disk(Server&) {
   const Server server({.settings = {"paddock.diskReserveMiB=2000000000"}});
-  const std::string large(5000, 'x');  // too much for the allowance of locks
+  const std::string large(5000, 'x');  // too large to pass at the reserve
   const std::stop_source shutdown;
   const auto stop_at_warning = [source = shutdown](LogLevel level, std::string_view) mutable {
     if (level == LogLevel::warning) source.request_stop();

@@ -27,6 +27,7 @@ from kazoo.exceptions import SystemZookeeperError
 from partition import enter_namespaces
 
 SYSTEM_ERROR = -1
+LARGE = "v" * 5000  # too much for the reserve
 VALUE = random.Random(1).randbytes(500_000)
 
 
@@ -91,6 +92,32 @@ class FullDisk(EtcdCase):
     def test_an_ensemble_survives_its_full_disks_and_deletes_make_room(self):
         self.check_filling(3)
 
+    def check_small_overwrites(self, count):
+        """Each replaced value stays on disk until a merge, and together they are several times the free space."""
+        self.start_on_volumes(count, 96)
+        session = self.session()
+        session.wire.timeout = 120
+        values = random.Random(2)
+
+        def write(op, body_of, numbers):
+            for number in numbers:
+                session.submit(op, body_of(f"/n{number}", values.randbytes(4000)))
+            return {session.reply()[2] for _ in numbers}
+        nodes = next(first for first in itertools.count(0, 100) if write("create", create_body, range(first, first + 100)) != {0})
+        order, errors = values.sample(range(nodes), nodes), set()
+        for first in range(0, nodes, 100):
+            errors |= write("setData", set_body, order[first:first + 100])
+        self.assertLessEqual(errors, {0, SYSTEM_ERROR})
+        self.assertEqual(self.session(count).call("create", create_body("/lock", b"holder", flags=1))[1], 0)
+        self.cluster.wait_for("an overwrite", lambda: write("setData", set_body, [0]) == {0}, 120)
+        self.cluster.complain_of_the_dead()
+
+    def test_small_overwrites_do_not_fill_the_disk_of_a_standalone_server(self):
+        self.check_small_overwrites(1)
+
+    def test_small_overwrites_do_not_fill_the_disks_of_an_ensemble(self):
+        self.check_small_overwrites(3)
+
     def metric(self, series):
         lines = ask(self.cluster[1].settings["admin.serverPort"], "/metrics").text.splitlines()
         return next(float(line.split()[-1]) for line in lines if line.startswith(series))
@@ -126,10 +153,10 @@ class FullDisk(EtcdCase):
         client, runaway = self.kazoo(1), self.kazoo(1)
         self.set_full(True)
         transaction = client.transaction()
-        transaction.create("/data", b"value")
+        transaction.create("/data", LARGE.encode())
         self.assertIsInstance(transaction.commit_async().get(timeout=60)[0], SystemZookeeperError)
-        self.assertRaises(SystemZookeeperError, client.create_async("/data", b"value").get, timeout=60)
-        for words, text in ((["create", "/data", "value"], ""), (["multi"], "create /data value\ncommit\n")):
+        self.assertRaises(SystemZookeeperError, client.create_async("/data", LARGE.encode()).get, timeout=60)
+        for words, text in ((["create", "/data", LARGE], ""), (["multi"], f"create /data {LARGE}\ncommit\n")):
             self.assertIn("paddock.diskReserveMiB", self.paddock(*words, text=text, code=1))
         for is_ephemeral in (False, True):
             with self.assertRaises(SystemZookeeperError):
@@ -187,12 +214,16 @@ class FullDisk(EtcdCase):
         api = self.start_agent("a")
         session = api.session(TTL="600s", LockDelay="15s")
         for key in ("released", "held"):
-            self.assertTrue(api.put(key, "value", f"acquire={session}"))
+            self.assertTrue(api.put(key, LARGE, f"acquire={session}"))
         self.set_full(True)
-        self.assertEqual(api.call("PUT", "kv/new", "value").status, 500)
+        self.assertEqual(api.call("PUT", "kv/new", LARGE).status, 500)
+        for size in 4000, 100, 1:  # until the agent's share of the budget is used up
+            for number in itertools.count():
+                if api.call("PUT", f"kv/busy/{size}-{number}", "v" * size).status == 500:
+                    break
         for agent in [api, self.start_agent("b")] * 12:
             agent.ok("PUT", f"session/renew/{session}")
-        self.assertTrue(api.put("released", "value", f"release={session}"))
+        self.assertTrue(api.put("released", LARGE, f"release={session}"))
         self.assertTrue(api.ok("DELETE", "kv/released"))
         self.assertTrue(api.ok("PUT", f"session/destroy/{session}"))
         self.assertIsNone(api.holder("held"))

@@ -14,7 +14,7 @@ from harness.wire import Session, create_body, path_body, set_body
 LIMIT_MIB = 128
 LIMIT = {"paddock.maxMemoryMiB": LIMIT_MIB}
 VALUE = b"x" * 100_000
-THROTTLED = -127
+SYSTEM_ERROR = -1
 EPHEMERAL = 1
 
 
@@ -54,7 +54,7 @@ class MemoryLimit(cases.ServerCase):
             for path in paths:
                 session.submit("create", create_body(path, VALUE, flags=flags))
             errors = [session.reply()[2] for _ in paths]
-            self.assertLessEqual(set(errors), {0, THROTTLED})
+            self.assertLessEqual(set(errors), {0, SYSTEM_ERROR})
             created += [path for path, error in zip(paths, errors) if error == 0]
             if 0 not in errors:
                 break
@@ -88,6 +88,20 @@ class MemoryLimit(cases.ServerCase):
         paths = self.fill(session, EPHEMERAL)
         self.assertEqual(session.call("closeSession")[1], 0)
         self.assertEqual(self.session(server).call("exists", path_body(paths[0]))[1], -101)
+        self.assert_stayed_below_the_limit(server)
+
+    def test_small_writes_of_many_sessions_stay_below_the_limit_and_leave_room_for_locks(self):
+        server = self.start()
+        self.fill(self.session(server))
+        for number in range(400):
+            session = self.session(server)
+            for node in range(10):
+                session.submit("create", create_body(f"/small{number}-{node}", VALUE[:4000]))
+            errors = {session.reply()[2] for _ in range(10)}
+            session.call("closeSession")
+            session.close()
+        self.assertIn(SYSTEM_ERROR, errors)
+        self.assertEqual(self.session(server).call("create", create_body("/lock", b"holder", flags=EPHEMERAL))[1], 0)
         self.assert_stayed_below_the_limit(server)
 
     def test_a_history_whose_disk_hangs_stops_no_write(self):

@@ -47,9 +47,7 @@ ErrorCode read_multi(Reading& reading) {
   std::vector<client::MultiOp> ops;
   if (!client::decode_multi(reader, ops)) return ErrorCode::marshalling_error;
   if (ops.empty() && read_subtrees(reading)) return ErrorCode::ok;
-  const NodeLimits& limits = reading.state.options().limits;
-  const auto count = static_cast<int64_t>(ops.size());
-  if (is_over(limits.multi_operations, count) || is_over(reading.request.max_operations, count))
+  if (is_over(reading.request.max_operations, static_cast<int64_t>(ops.size())))
     return ErrorCode::bad_arguments;
   int64_t payload = 0;
   const size_t begin = reading.body.out().size();

@@ -23,7 +23,16 @@ struct Preparation {
   Zxid zxid;
   WallTime now;
   std::vector<QuotaExcess>& excesses;
+  std::optional<ExceededLimit> exceeded = {};
 
+  // Notes the limit for the log, and returns the code with which the operation fails.
+  ErrorCode refuse(OwnLimit limit, int64_t value) {
+    exceeded = ExceededLimit{limit, value};
+    return rule_of(limit).code;
+  }
+  ErrorCode refuse_transaction_size() {
+    return refuse(OwnLimit::transaction_bytes, static_cast<int64_t>(options().max_txn_bytes));
+  }
   const Options& options() const { return state.options(); }
   // The session's state as far as an operation cares that creates no ephemeral.
   ErrorCode session_error() const {
@@ -62,7 +71,10 @@ bool prepare_close_session(Preparation& preparation, jute::Writer& txn);
 ErrorCode prepare_multi(Preparation& preparation, const std::vector<client::MultiOp>& ops, jute::Writer& txn,
                         ErrorCode& failure);
 
-// Likewise for the request of `preparation`, which is a client::keeper::kExtendedMulti.
+// Appends the record of a multi that has failed as a whole: its first operation carries `err`.
+void write_refused_multi(size_t operations, ErrorCode err, jute::Writer& txn);
+
+// As prepare_multi(), for the request of `preparation`, which is a client::keeper::kExtendedMulti.
 ErrorCode prepare_extended_multi(Preparation& preparation, jute::Writer& txn, ErrorCode& failure);
 // One operation as an entry of a multi.
 ErrorCode prepare_entry(Preparation& preparation, const client::MultiOp& op, jute::Writer& txn);
@@ -77,6 +89,9 @@ client::OpCode reserved_txn_type(const ReservedChange& change);
 
 // The first checks of an operation on a given node: the session, then the path.
 ErrorCode target_error(const Preparation& preparation, const jute::Text& path);
+
+// As fix_up_acl(), into Preparation::scratch_acl, and within the limits.
+ErrorCode prepare_acl(Preparation& preparation, const AclView& asked);
 
 // These note a change in the overlay. `parent_cversion`: the parent's new one.
 void note_create(Preparation& preparation, Overlay::Place& parent, Overlay::Place& node,

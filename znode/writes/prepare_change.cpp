@@ -115,11 +115,7 @@ ErrorCode prepare_config(Preparation& preparation, std::string_view config, jute
 ErrorCode prepare_set_acl(Preparation& preparation, const client::SetAclRequest& request, jute::Writer& txn) {
   if (const ErrorCode err = target_error(preparation, request.path); err != ErrorCode::ok) return err;
   AclView& acl = preparation.scratch_acl;
-  const ErrorCode acl_error = fix_up_acl(request.acl, preparation.who, preparation.options(), acl);
-  if (acl_error != ErrorCode::ok) return acl_error;
-  if (is_over(preparation.options().limits.acl_entries, static_cast<int64_t>(acl.items.size()))) {
-    return ErrorCode::invalid_acl;
-  }
+  if (const ErrorCode err = prepare_acl(preparation, request.acl); err != ErrorCode::ok) return err;
   Overlay& overlay = preparation.overlay;
   Overlay::Place node = overlay.find(request.path.view());
   if (!node.exists()) return ErrorCode::no_node;

@@ -46,13 +46,16 @@ int64_t owner_of(const Preparation& preparation, const CreateOrder& order) {
   return is_ephemeral(static_cast<CreateMode>(order.flags)) ? preparation.request.session.value : 0;
 }
 
-// With one more of this path.
-bool has_too_many_ephemerals(const Preparation& preparation, std::string_view path) {
+// For one more ephemeral node with this path.
+ErrorCode ephemerals_error(Preparation& preparation, std::string_view path) {
   const NodeLimits& limits = preparation.options().limits;
-  if (limits.ephemerals == 0 && limits.ephemeral_path_bytes == 0) return false;
+  if (limits.ephemerals == 0 && limits.ephemeral_path_bytes == 0) return ErrorCode::ok;
   const EphemeralsHeld held = preparation.state.tree().ephemerals_held(preparation.request.session.value);
-  return is_over(limits.ephemerals, static_cast<int64_t>(held.nodes + 1)) ||
-         is_over(limits.ephemeral_path_bytes, static_cast<int64_t>(held.path_bytes + path.size()));
+  if (is_over(limits.ephemerals, static_cast<int64_t>(held.nodes + 1)))
+    return preparation.refuse(OwnLimit::ephemerals, limits.ephemerals);
+  if (is_over(limits.ephemeral_path_bytes, static_cast<int64_t>(held.path_bytes + path.size())))
+    return preparation.refuse(OwnLimit::ephemeral_path_bytes, limits.ephemeral_path_bytes);
+  return ErrorCode::ok;
 }
 
 void write_record(const CreateOrder& order, std::string_view path, int32_t parent_cversion, AclView& acl,
@@ -94,6 +97,15 @@ void note_create(Preparation& preparation, Overlay::Place& parent, Overlay::Plac
   overlay.create(node, new_stat(preparation, owner), data, acl);
 }
 
+ErrorCode prepare_acl(Preparation& preparation, const AclView& asked) {
+  AclView& acl = preparation.scratch_acl;
+  const ErrorCode err = fix_up_acl(asked, preparation.who, preparation.options(), acl);
+  if (err == ErrorCode::bad_arguments) return preparation.refuse_transaction_size();
+  const int64_t limit = preparation.options().limits.acl_entries;
+  if (err != ErrorCode::ok || !is_over(limit, static_cast<int64_t>(acl.items.size()))) return err;
+  return preparation.refuse(OwnLimit::acl_entries, limit);
+}
+
 std::string sequence_suffix(int32_t parent_cversion) {
   return fmt::format("{:010d}", parent_cversion);
 }
@@ -107,10 +119,7 @@ ErrorCode prepare_create(Preparation& preparation, const CreateOrder& order, jut
     return ErrorCode::bad_arguments;
   }
   AclView& acl = preparation.scratch_acl;
-  const ErrorCode acl_error = fix_up_acl(order.acl, preparation.who, preparation.options(), acl);
-  if (acl_error != ErrorCode::ok) return acl_error;
-  const NodeLimits& limits = preparation.options().limits;
-  if (is_over(limits.acl_entries, static_cast<int64_t>(acl.items.size()))) return ErrorCode::invalid_acl;
+  if (const ErrorCode err = prepare_acl(preparation, order.acl); err != ErrorCode::ok) return err;
 
   const Overlay& overlay = preparation.overlay;
   Overlay::Place parent = overlay.find(path.substr(0, slash));
@@ -121,15 +130,20 @@ ErrorCode prepare_create(Preparation& preparation, const CreateOrder& order, jut
   if (client::is_sequential(static_cast<CreateMode>(order.flags))) {
     path = sequential_path = std::string(path) + sequence_suffix(parent_cversion);
   }
-  if (!is_valid_path(path) || !allows_path(limits, path)) return ErrorCode::bad_arguments;
+  if (!is_valid_path(path)) return ErrorCode::bad_arguments;
+  if (const NodeLimits& limits = preparation.options().limits; !allows_path(limits, path)) {
+    return is_over(limits.path_bytes, static_cast<int64_t>(path.size()))
+               ? preparation.refuse(OwnLimit::path_bytes, limits.path_bytes)
+               : preparation.refuse(OwnLimit::path_depth, limits.path_depth);
+  }
   Overlay::Place node = overlay.find(path);
   if (node.exists()) return ErrorCode::node_exists;
   if (overlay.kind(parent) == NodeKind::ephemeral) return ErrorCode::no_children_for_ephemerals;
   if (!is_valid_quota_write(path, order.data)) return ErrorCode::bad_arguments;
   const ErrorCode quota = quota_error(preparation, path, static_cast<int64_t>(order.data.size()), 1);
   if (quota != ErrorCode::ok) return quota;
-  if (is_ephemeral(static_cast<CreateMode>(order.flags)) && has_too_many_ephemerals(preparation, path)) {
-    return ErrorCode::quota_exceeded;
+  if (is_ephemeral(static_cast<CreateMode>(order.flags))) {
+    if (const ErrorCode err = ephemerals_error(preparation, path); err != ErrorCode::ok) return err;
   }
 
   note_create(preparation, parent, node, next_version(parent_cversion), owner_of(preparation, order),

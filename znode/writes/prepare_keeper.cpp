@@ -185,8 +185,9 @@ ErrorCode prepare_extended_multi(Preparation& preparation, jute::Writer& txn, Er
   keeper::Operations reader(keeper::Operations::Of::multi, preparation.request.body);
   while (const auto operation = reader.next()) operations.push_back(*operation);
   if (!reader.is_complete()) return ErrorCode::marshalling_error;
-  if (is_over(preparation.options().limits.multi_operations, static_cast<int64_t>(operations.size())))
-    return ErrorCode::bad_arguments;
+  const int64_t limit = preparation.options().limits.multi_operations;
+  if (is_over(limit, static_cast<int64_t>(operations.size())))
+    return preparation.refuse(OwnLimit::multi_operations, limit);
 
   const size_t begin = txn.out().size();
   txn.write_int(0);
@@ -200,7 +201,7 @@ ErrorCode prepare_extended_multi(Preparation& preparation, jute::Writer& txn, Er
     preparation.overlay.revoke();
     if (err == ErrorCode::marshalling_error) return err;
     const bool is_too_large = err == ErrorCode::ok;
-    if (is_too_large && !expanded) return ErrorCode::bad_arguments;
+    if (is_too_large && !expanded) return preparation.refuse_transaction_size();
     // On NotEmpty, ClickHouse deletes the nodes one by one.
     failure = is_too_large ? ErrorCode::not_empty : err;
     txn.out().resize(begin);

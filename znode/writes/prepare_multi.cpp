@@ -91,6 +91,12 @@ ErrorCode prepare_entry(Preparation& preparation, const MultiOp& op, jute::Write
   return err;
 }
 
+void write_refused_multi(size_t operations, ErrorCode err, jute::Writer& txn) {
+  txn.write_int(static_cast<int32_t>(operations));
+  for (size_t i = 0; i < operations; ++i)
+    write_error_entry(i == 0 ? err : ErrorCode::runtime_inconsistency, txn);
+}
+
 ErrorCode prepare_multi(Preparation& preparation, const std::vector<MultiOp>& ops, jute::Writer& txn,
                         ErrorCode& failure) {
   failure = ErrorCode::ok;
@@ -105,7 +111,7 @@ ErrorCode prepare_multi(Preparation& preparation, const std::vector<MultiOp>& op
     // Stops early, because the ACL of each further operation could expand by megabytes.
     if (err == ErrorCode::ok && txn_fits(txn.out().size(), preparation.options())) continue;
     preparation.overlay.revoke();
-    if (err == ErrorCode::ok) return ErrorCode::bad_arguments;
+    if (err == ErrorCode::ok) return preparation.refuse_transaction_size();
     if (err == ErrorCode::marshalling_error) return err;
     failure = err;
     write_error_entry(err, txn);

@@ -52,7 +52,8 @@ std::string_view create_advice(ErrorCode err, const TxnOp& operation) {
     return "TTL nodes are disabled; set extendedTypesEnabled=true on every server";
   }
   if (err == ErrorCode::quota_exceeded && is_ephemeral) {
-    return "a quota, paddock.maxEphemeralsPerSession or paddock.maxEphemeralPathBytesPerSession";
+    return "a quota, or up to 0.3.0 paddock.maxEphemeralsPerSession or "
+           "paddock.maxEphemeralPathBytesPerSession";
   }
   if (err != ErrorCode::bad_arguments) return {};
   if (!is_valid_path(operation.path + (is_sequential(mode) ? "1" : ""))) {

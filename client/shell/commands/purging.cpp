@@ -28,7 +28,7 @@ ServerPurge failed_purge(ErrorCode err) {
     case ErrorCode::bad_arguments:
       return {ExitCode::refused, "the path is invalid, or the server's version cannot purge"};
     case ErrorCode::system_error:
-      return {ExitCode::refused, "it could not rewrite its files; see its log"};
+      return {ExitCode::refused, "it could not rewrite its files, or is too busy; see its log"};
     case ErrorCode::unimplemented:  // Apache ZooKeeper
       return {ExitCode::ok, {}, false};
     default:

@@ -49,7 +49,7 @@ ExitCode refuse_operations(const std::vector<TxnOp>& ops, const Outcome<Results>
 ExitCode commit(Shell& shell, const std::vector<TxnOp>& ops) {
   const auto outcome = shell.zk().call<Results>(
       [ops](Client& client, Callback<Results> done) { client.multi(ops, std::move(done)); });
-  // A full disk is no conflict, although the server reports it for one operation.
+  // A limit of the server is no conflict, although the server reports it for one operation.
   if (outcome.value.size() != ops.size() || outcome.err == ErrorCode::system_error)
     return refuse_request(shell, ops, outcome.err);
   if (!outcome) return refuse_operations(ops, outcome);

@@ -41,7 +41,7 @@ std::string remedy_for(ErrorCode err) {
     case ErrorCode::bad_version:
       return ": the semaphore exists with a different number of leases";
     case ErrorCode::system_error:
-      return fmt::format(": {}", kFullDiskAdvice);
+      return fmt::format(": {}", kServerLimitAdvice);
     case ErrorCode::no_node:
       return ": the chroot of the connect string does not exist";
     default:

@@ -35,7 +35,7 @@ std::string registration_error_text(ErrorCode err) {
     case ErrorCode::node_exists:
       return "another client has registered the same id";
     case ErrorCode::system_error:
-      return std::string(kFullDiskAdvice);
+      return std::string(kServerLimitAdvice);
     default:
       return std::string(name_of(err));
   }

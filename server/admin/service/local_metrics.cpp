@@ -181,6 +181,10 @@ std::vector<admin::Metric> LocalServer::details() const {
        Kind::counter},
   };
   add_refused(parts_.clients.counters(), details);
+  for (const znode::LimitRule& rule : znode::kOwnLimits) {
+    details.push_back({"paddock_limit_reached_total", parts_.zookeeper.refusals(rule.limit), Kind::counter,
+                       admin::label("key", rule.key)});
+  }
   add_threads(parts_.clients, details);
   for (size_t part = 0; part < insight::kParts; ++part) {
     details.push_back({"paddock_slow_requests_total", parts_.replica.activity().slow.counts()[part],

@@ -20,7 +20,7 @@ const EXPLAINED = {
   NotReadOnly: 'This server has no quorum, and serves only reads.',
   NoChildrenForEphemerals: 'An ephemeral node cannot have children.',
   QuotaExceeded: 'The quota of this subtree does not allow it.',
-  SystemError: 'The server could not do this. Its disk may be nearly full: see Health.',
+  SystemError: 'The server could not do this. It may have reached a limit on disk space or memory: see Health.',
   InvalidACL: 'The ACL is invalid.',
   BadArguments: 'The path or the value is invalid.',
   MarshallingError: 'The response is too large for the console.',

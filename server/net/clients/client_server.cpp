@@ -215,6 +215,7 @@ bool ClientServer::Impl::has_room_for(const std::string& address) {
     return false;
   };
   if (!address_pace_.admits(address, std::chrono::steady_clock::now())) {
+    handler_.on_too_many_connects(address, options_.max_connects_per_second);
     return refuse(Reason::too_fast,
                   fmt::format("it connects more often than paddock.maxConnectsPerSecond={} allows",
                               options_.max_connects_per_second));
@@ -331,6 +332,7 @@ void ClientServer::Impl::give_up(Connection& connection) {
       fmt::format("{} does not read its watch events: {} bytes are queued for it; paddock.maxEventBytes "
                   "allows {}, and its connection is closed",
                   connection.address(), connection.output_bytes(), options_.max_event_bytes));
+  handler_.on_too_many_events(connection.address(), static_cast<int64_t>(options_.max_event_bytes));
   connection.leave();
 }
 

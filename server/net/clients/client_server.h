@@ -104,6 +104,9 @@ class ClientHandler {
   virtual std::optional<std::string> on_word(ConnectionId connection, std::string_view received) = 0;
   // For the log, seldom: a handshake failed, certificates were loaded anew, a request was too large.
   virtual void on_client_remark(std::string_view text) = 0;
+  // A connection is closed because of max_connects_per_second, or of max_event_bytes.
+  virtual void on_too_many_connects(std::string_view /*address*/, int64_t /*limit*/) {}
+  virtual void on_too_many_events(std::string_view /*address*/, int64_t /*limit*/) {}
   // All that was read of it at a time has taken so long.
   virtual void on_worked(ConnectionId, std::chrono::nanoseconds) {}
   // Its answers have waited so long for the socket to take them, which is kLate at least.

@@ -23,6 +23,7 @@
 #include "server/replica/api/request.h"
 #include "server/replica/api/session_tracker.h"
 #include "server/replica/api/status.h"
+#include "znode/own_limits.h"
 #include "znode/watches/watches.h"
 
 namespace paddock::replica {
@@ -67,6 +68,8 @@ class SessionFrontEnd : public RequestOwner {
   virtual void applied(const txn::Txn& txn, std::string_view bytes, znode::ApplyResult& result,
                        std::optional<uint64_t> tag, Now now) = 0;
   virtual void read_round_done(uint64_t round, Now now) = 0;
+  // This leader has proposed an error for the write of a client of any server.
+  virtual void write_refused(znode::ExceededLimit exceeded, std::string_view address) = 0;
 
   // --- Roles. SessionHost::server() is up to date in each of these.
   // `is_transfer`: the leader has transferred its leadership, so the next role follows at once.

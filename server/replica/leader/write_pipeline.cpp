@@ -211,6 +211,10 @@ void WritePipeline::propose(const Submission& submission, Now now) {
   }
   znode::Prepared prepared = preparer_.prepare(request, zxid, now.wall);
   for (znode::QuotaExcess& excess : prepared.excesses) excesses_.push_back(std::move(excess));
+  if (prepared.exceeded) {
+    const auto address = std::ranges::find(*request.identities, "ip", &znode::Identity::scheme);
+    refusals_.push_back({*prepared.exceeded, address != request.identities->end() ? address->id : "none"});
+  }
   hand_to_engine(zxid, submission.session, source_of(submission), std::move(prepared.txn), submission.from);
 }
 

@@ -89,6 +89,11 @@ class WritePipeline {
   bool idle() const { return in_flight_.empty() && syncs_.empty() && held_.empty() && restore_.idle(); }
 
   std::vector<znode::QuotaExcess> take_excesses() { return std::exchange(excesses_, {}); }
+  struct Refusal {
+    znode::ExceededLimit exceeded;
+    std::string address;  // the client's
+  };
+  std::vector<Refusal> take_refusals() { return std::exchange(refusals_, {}); }
   // The number of writes that have waited for the window.
   int64_t delayed() const { return delayed_; }
   void reset_stats() { delayed_ = 0; }
@@ -137,6 +142,7 @@ class WritePipeline {
   size_t expiry_bytes_ = 0;
   int64_t delayed_ = 0;
   std::vector<znode::QuotaExcess> excesses_;
+  std::vector<Refusal> refusals_;
   bool tolerates_corruption_ = false;
   bool is_delayed_ = false;
 };

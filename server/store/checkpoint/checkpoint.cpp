@@ -206,6 +206,10 @@ uint64_t Checkpoint::written_bytes() const {
   return impl_->tables.written_bytes();
 }
 
+uint64_t Checkpoint::garbage_bytes() const {
+  return impl_->merger.garbage_bytes();
+}
+
 uint64_t Checkpoint::live_bytes() const {
   uint64_t bytes = 0;
   for (const std::shared_ptr<Table>& table : impl_->tables.version().tables)

@@ -62,6 +62,7 @@ class Checkpoint {
   std::unique_ptr<CheckpointImage> open_image() const;
   Zxid applied() const;            // of the last durable delta
   uint64_t live_bytes() const;     // of the current tables
+  uint64_t garbage_bytes() const;  // of the obsolete entries in them
   uint64_t written_bytes() const;  // to its files since it was opened
 
   // --- One other thread may call these while the owner writes.

@@ -221,6 +221,7 @@ Summary CheckpointThread::write_times_us() const {
 void CheckpointThread::measure() {
   data_bytes_ = hooks_.data_bytes(base_);
   live_bytes_ = checkpoint_->live_bytes();
+  garbage_bytes_ = checkpoint_->garbage_bytes();
   written_bytes_ = checkpoint_->written_bytes();
 }
 

@@ -76,6 +76,7 @@ class CheckpointThread {
   bool awaits_log() const;
   Zxid applied() const { return Zxid{applied_}; }
   uint64_t data_bytes() const { return data_bytes_; }
+  uint64_t garbage_bytes() const { return garbage_bytes_; }
   // Written by the checkpoint in use, merges included.
   uint64_t written_bytes() const { return written_bytes_; }
   uint64_t fill_steps() const { return fill_steps_; }
@@ -125,6 +126,7 @@ class CheckpointThread {
   std::atomic<int64_t> applied_;
   std::atomic<uint64_t> data_bytes_ = 0;
   std::atomic<uint64_t> live_bytes_ = 0;
+  std::atomic<uint64_t> garbage_bytes_ = 0;
   std::atomic<uint64_t> written_bytes_ = 0;
   std::atomic<uint64_t> fill_steps_ = 0;
   std::atomic<uint64_t> added_ = 0;

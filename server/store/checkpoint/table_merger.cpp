@@ -11,6 +11,7 @@ namespace {
 constexpr uint64_t kToleratedGarbage = 4;
 constexpr uint64_t kRewriteStep = 16;  // the extra disk space that a rewrite needs
 constexpr uint64_t kToleratedBacklog = 64;
+constexpr uint64_t kNearlyFull = 128;  // of free space
 
 uint64_t entry_bytes_of(std::span<const std::shared_ptr<Table>> tables) {
   uint64_t bytes = 0;
@@ -42,6 +43,21 @@ void TableMerger::added(uint64_t bytes) {
   changed_.wait(lock, [&] {
     return added_bytes_ <= backlog && (is_collecting_ || added_tables_ <= options_.max_tables / 2);
   });
+  // Overwrites can fill the rest of a volume before a collection has ended.
+  changed_.wait(lock, [this] { return (!has_work_ && !is_busy_) || garbage_bytes() <= room_for_garbage(); });
+}
+
+uint64_t TableMerger::garbage_of(const TableSet::Version& version) const {
+  if (version.state_bytes == 0) return 0;
+  const uint64_t stored = entry_bytes_of(version.tables);
+  return stored - std::min(stored, version.state_bytes + uncounted_bytes_);
+}
+
+uint64_t TableMerger::room_for_garbage() const {
+  const uint64_t free = options_.free_bytes ? options_.free_bytes() : UINT64_MAX;
+  if (free >= kNearlyFull * options_.delta_bytes) return UINT64_MAX;
+  // The rest is for the next delta, the log, and the output of a merge.
+  return std::max<uint64_t>(free / 2, options_.delta_bytes * 3 / 2) - options_.delta_bytes;
 }
 
 void TableMerger::collect_now() {
@@ -130,6 +146,7 @@ Tables TableMerger::neighbours_to_merge(TableSet::Version version) const {
 
 bool TableMerger::has_too_much_garbage(const TableSet::Version& version) const {
   if (version.state_bytes == 0) return false;
+  if (garbage_of(version) > room_for_garbage() / 2 && !tables_.has_replaced()) return true;
   const uint64_t stored = entry_bytes_of(version.tables);
   const uint64_t live = version.state_bytes + uncounted_bytes_;
   const uint64_t garbage = stored - std::min(stored, live + kToleratedGarbage * options_.delta_bytes);
@@ -159,8 +176,10 @@ Result<bool> TableMerger::collect_garbage(TableSet::Version version) {
   }
   std::sort(by_share.begin(), by_share.end(),
             [&](const Usage* left, const Usage* right) { return needed_share(left) < needed_share(right); });
+  // While a reader keeps replaced tables, a rewrite frees nothing.
+  const uint64_t tolerated = std::min(*live, tables_.has_replaced() ? UINT64_MAX : room_for_garbage()) / 4;
   for (Usage* const each : by_share) {
-    if (garbage == 0 || (garbage <= *live / 4 && needed_share(each) > 0.25)) break;
+    if (garbage == 0 || (garbage <= tolerated && needed_share(each) > 0.25)) break;
     each->is_chosen = true;
     garbage -= each->table->entry_bytes - each->needed_bytes;
   }
@@ -191,6 +210,8 @@ Result<bool> TableMerger::collect_garbage(TableSet::Version version) {
     if (Status done = rewrite(group); !done.ok()) return done.fault();
     group.clear();
     if (Status done = tables_.remove_replaced(); !done.ok()) return done.fault();
+    const std::lock_guard lock(mutex_);
+    changed_.notify_all();  // added() may wait for room
   }
   return has_rewritten;
 }

@@ -4,6 +4,7 @@
 // * Garbage. When obsolete entries take more space than the state, or less on a small volume, one scan finds
 //   the entries that are still needed. The tables with the largest share of garbage are then rewritten, or
 //   just removed.
+//   On a nearly full volume, garbage must also stay below the free space, and new tables wait for that.
 // * Number. Neighbouring tables are merged if they are tiny, or if there are too many tables.
 //
 // For example, with table 1 = {a, b}, table 2 = {b deleted, c} and table 3 = {a}, the scan finds that table 1
@@ -41,6 +42,8 @@ class TableMerger {
   // A table with `bytes` of entries was added. The first call starts the thread. Waits while the tables grow
   // much faster than they are merged.
   void added(uint64_t bytes);
+  // The bytes of obsolete entries, estimated. Any thread may call it.
+  uint64_t garbage_bytes() const { return garbage_of(tables_.version()); }
   // Collects garbage once, however little there is.
   void collect_now();
   void await_idle();
@@ -59,6 +62,9 @@ class TableMerger {
   Status note_unreadable(const TableScan& scan) const;
   Result<bool> merge_once();
   void set_collecting(bool is_collecting);
+  uint64_t garbage_of(const TableSet::Version& version) const;
+  // The garbage that the free space allows; UINT64_MAX unless the volume is nearly full.
+  uint64_t room_for_garbage() const;
   bool has_too_much_garbage(const TableSet::Version& version) const;
   Result<bool> collect_garbage(TableSet::Version version);
   Result<uint64_t> survey(const Tables& tables, std::vector<Usage>& usage) const;
@@ -70,8 +76,8 @@ class TableMerger {
   Env& env_;
   TableSet& tables_;
   const CheckpointOptions options_;
-  // The thread's: by how much Delta::state_bytes was too low at the last scan.
-  uint64_t uncounted_bytes_ = 0;
+  // By how much Delta::state_bytes was too low at the last scan. Only the thread changes it.
+  std::atomic<uint64_t> uncounted_bytes_ = 0;
   std::atomic<bool> must_collect_ = false;
   std::atomic<bool> stopping_ = false;  // changed under mutex_
 

@@ -44,13 +44,13 @@ struct AccessOptions {
 struct ClientLimits {
   int64_t requests = 0;       // unanswered ones of a connection, which is not read meanwhile
   int64_t request_bytes = 0;  // likewise
-  int64_t watches = 0;        // of a connection; a further one gets THROTTLEDOP
+  int64_t watches = 0;        // of a connection; a further one is refused
   int64_t all_watches = 0;    // of this server; likewise
   int64_t identities = 0;     // of a connection; a further one gets AUTHFAILED
   int64_t auth_failures = 0;  // of an address in a minute; further attempts are refused
   int64_t sessions = 0;       // of the ensemble, as far as this server knows
-  // Of this process. From 85 %, writes that add data get THROTTLEDOP, and only a reserve of sessions may
-  // begin.
+  // Of this process. From 85 %, only small writes pass (requests/growth_filter.h), and only a reserve of
+  // sessions may begin.
   int64_t memory_bytes = 0;
   // The free space below which a disk counts as full. 0: no reserve. Nothing: it follows the size of the
   // disk.

@@ -17,10 +17,6 @@ class Remarks {
   explicit Remarks(ServerCounters& counters) : counters_(counters) {}
 
   void add(Remark remark) { remarks_.push_back(std::move(remark)); }
-  // `key` names the setting, and is of static storage.
-  void limit_reached(const char* key, int64_t limit, const ClientConnection& connection) {
-    add(LimitReached{key, limit, connection.address()});
-  }
   void refused(ClientRefused::Why why, std::string detail, const ClientConnection& connection) {
     ++counters_.refused.at(static_cast<size_t>(why));
     add(ClientRefused{why, std::move(detail), connection.address()});

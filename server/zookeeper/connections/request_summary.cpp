@@ -143,6 +143,13 @@ size_t watches_of_keeper_multi_read(std::string_view body) {
   return count;
 }
 
+size_t operations_of_multi_read(std::string_view body) {
+  size_t count = 0;
+  keeper::Operations operations(keeper::Operations::Of::multi_read, body);
+  while (operations.next()) ++count;
+  return count;
+}
+
 bool takes_long(const znode::State& state, OpCode type, std::string_view body) {
   if (type == client::kAskPast) return true;
   switch (type) {

@@ -119,7 +119,12 @@ ClientConnection* PastReads::answered(const history::Response& response, Instant
     submit(std::move(query));
     return nullptr;
   }
-  replies_.header(*connection, clients_.pop(*connection).asked, now, response.err, response.body);
+  const Asked asked = clients_.pop(*connection).asked;
+  if (response.err == ErrorCode::throttled_op) {
+    refusals_.refuse({OwnLimit::history_queries, history::kMostQueries}, *connection, asked, {}, now);
+  } else {
+    replies_.header(*connection, asked, now, response.err, response.body);
+  }
   return connection;
 }
 

@@ -11,6 +11,7 @@
 
 #include "server/history/query.h"
 #include "server/replica/api/session_front_end.h"
+#include "server/zookeeper/connections/refusals.h"
 #include "server/zookeeper/connections/reply_writer.h"
 
 namespace paddock::zookeeper {
@@ -18,12 +19,14 @@ namespace paddock::zookeeper {
 class PastReads {
  public:
   // All must outlive it.
-  PastReads(replica::SessionHost& host, const Options& options, ClientTable& clients, ReplyWriter& replies)
+  PastReads(replica::SessionHost& host, const Options& options, ClientTable& clients, ReplyWriter& replies,
+            Refusals& refusals)
       : state_(host.state()),
         recorder_(host.recorder()),
         options_(options),
         clients_(clients),
-        replies_(replies) {}
+        replies_(replies),
+        refusals_(refusals) {}
 
   // Requires: no earlier request of the connection waits. Replies at once if there is nothing to look up.
   void ask(ClientConnection& connection, const Asked& asked, std::string_view body,
@@ -43,6 +46,7 @@ class PastReads {
   const Options& options_;
   ClientTable& clients_;
   ReplyWriter& replies_;
+  Refusals& refusals_;
   std::vector<history::Query> queries_;
   // The check may walk the tree, and a stream asks for every change, so a result is reused for a second. The
   // key has the number of identities, which grows with each login.

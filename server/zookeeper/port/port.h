@@ -58,6 +58,12 @@ class Port final : private net::ClientHandler {
     service_.client_certified(connection, subject);
   }
   void on_client_remark(std::string_view text) override;
+  void on_too_many_connects(std::string_view address, int64_t limit) override {
+    service_.client_refused({znode::OwnLimit::connect_rate, limit}, address);
+  }
+  void on_too_many_events(std::string_view address, int64_t limit) override {
+    service_.client_refused({znode::OwnLimit::event_bytes, limit}, address);
+  }
   void prefetch(ConnectionId connection) override { service_.prefetch_client(connection); }
   bool has_room(int32_t length) override { return service_.has_room(length); }
   bool may_send_large_reads(ConnectionId connection) override {

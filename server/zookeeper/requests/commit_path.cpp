@@ -4,6 +4,7 @@
 
 #include "protocol/base/check.h"
 #include "protocol/client/freshness.h"
+#include "server/zookeeper/connections/refusals.h"
 #include "server/zookeeper/sessions/session_claim.h"
 
 namespace paddock::zookeeper {
@@ -77,7 +78,8 @@ void CommitPath::answer(ClientConnection& connection, std::string_view bytes, zn
     // A write can fail before the leader has checked which server owns the session.
     if (connection.may_have_moved && has_succeeded(asked.type, result)) connection.may_have_moved = false;
     if (connection.dialect == Dialect::keeper) {
-      for (znode::OpResult& part : result.parts) part.err = client::keeper::known_error(part.err);
+      result.op.err = keeper_error_of_transaction(result.op.err);
+      for (znode::OpResult& part : result.parts) part.err = keeper_error_of_transaction(part.err);
     }
     if (asked.type == OpCode::create_session) {
       parts_.handshake.session_created(connection, asked, now);

@@ -76,7 +76,11 @@ bool ConnectHandshake::connect(ClientConnection& connection, std::string_view fr
         connection);
     return false;
   }
-  if (request->session_id == 0 && !may_begin_session(connection)) return false;
+  if (const auto exceeded = request->session_id == 0 ? limit_on_new_session(connection) : std::nullopt) {
+    parts_.refusals.refuse(*exceeded, connection, {Xid{}, OpCode::create_session, now.monotonic}, frame,
+                           now.monotonic);
+    return false;
+  }
   connection.stage = Stage::joining;
   connection.last_zxid_seen = Zxid{request->last_zxid_seen};
   connection.told_read_only = request->read_only.has_value();
@@ -106,7 +110,7 @@ bool ConnectHandshake::is_behind(const ClientConnection& connection) const {
   return !state.has_session(connection.session) && !parts_.sessions.is_local(connection.session);
 }
 
-bool ConnectHandshake::may_begin_session(const ClientConnection& connection) {
+std::optional<ExceededLimit> ConnectHandshake::limit_on_new_session(const ClientConnection& connection) {
   const size_t local = parts_.sessions.local() ? parts_.sessions.local()->size() : 0;
   const size_t sessions = parts_.host.state().session_count() + local;
   if (!parts_.host.server().is_short_of_memory) {
@@ -115,14 +119,11 @@ bool ConnectHandshake::may_begin_session(const ClientConnection& connection) {
     sessions_at_shortage_ = sessions;
   } else if (sessions >= *sessions_at_shortage_ +
                              (connection.is_operator ? kOperatorReserveSessions : kReserveSessions)) {
-    parts_.remarks.limit_reached("paddock.maxMemoryMiB", parts_.options.limits.memory_bytes >> 20,
-                                 connection);
-    return false;
+    return ExceededLimit{OwnLimit::memory, parts_.options.limits.memory_bytes >> 20};
   }
   const int64_t limit = parts_.options.limits.sessions;
-  if (limit == 0 || sessions < static_cast<size_t>(limit)) return true;
-  parts_.remarks.limit_reached("paddock.maxSessions", limit, connection);
-  return false;
+  if (limit == 0 || sessions < static_cast<size_t>(limit)) return std::nullopt;
+  return ExceededLimit{OwnLimit::sessions, limit};
 }
 
 void ConnectHandshake::begin_session(ClientConnection& connection, Now now) {

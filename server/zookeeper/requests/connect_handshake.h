@@ -12,6 +12,7 @@
 
 #include "protocol/client/records.h"
 #include "server/replica/api/session_ids.h"
+#include "server/zookeeper/connections/refusals.h"
 #include "server/zookeeper/connections/reply_writer.h"
 #include "server/zookeeper/operators/maintenance.h"
 #include "server/zookeeper/sessions/connection_throttle.h"
@@ -30,6 +31,7 @@ class ConnectHandshake {
     Maintenance& maintenance;
     ServerCounters& counters;
     Remarks& remarks;
+    Refusals& refusals;
   };
   ConnectHandshake(const Parts& parts, Random random, Now started);
 
@@ -49,7 +51,7 @@ class ConnectHandshake {
   int32_t negotiate_timeout_ms(int32_t requested_ms) const;
   bool can_catch_up(const client::ConnectRequest& request) const;
   bool is_behind(const ClientConnection& connection) const;
-  bool may_begin_session(const ClientConnection& connection);
+  std::optional<ExceededLimit> limit_on_new_session(const ClientConnection& connection);
   void begin_session(ClientConnection& connection, Now now);
   void resume_session(ClientConnection& connection, const client::ConnectRequest& request, Now now);
   void end_earlier(SessionId session);

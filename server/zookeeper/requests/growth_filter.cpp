@@ -1,10 +1,12 @@
 #include "server/zookeeper/requests/growth_filter.h"
 
 #include <algorithm>
-#include <vector>
+#include <functional>
+#include <iterator>
+#include <utility>
 
+#include "protocol/client/create_mode.h"
 #include "protocol/client/keeper.h"
-#include "protocol/client/multi.h"
 #include "protocol/client/records.h"
 #include "protocol/jute/codec.h"
 #include "server/zookeeper/connections/request_summary.h"
@@ -12,143 +14,136 @@
 namespace paddock::zookeeper {
 namespace {
 
-constexpr int64_t kSmallValueBytes = 32;
-constexpr int64_t kSmallRecordBytes = 4096;  // of an ephemeral value, a renewal, or a create with its ACL
-// Each of the three allowances gets a sixth of the free space.
-constexpr int64_t kFreeBytesPerAllowedByte = 6;
-constexpr int64_t kMinAllowanceBytes = 1 << 20;
-constexpr int64_t kMaxAllowanceBytes = 8 << 20;
+// It applies to the values of a write, and separately to its new paths and ACLs.
+constexpr int64_t kSmallWriteBytes = 4096;
+// Each server of an ensemble has its own budget, and all of them fill every disk and every tree.
+constexpr int64_t kFreeDiskBytesPerBudgetByte = 8;
+constexpr int64_t kMemoryBytesPerBudgetByte = 256;
+constexpr int64_t kMinHalfBudgetBytes = 1 << 20;
+constexpr int64_t kMaxHalfBudgetBytes = 8 << 20;
 
-// The effect of one write on the size of the tree.
-class TreeGrowth {
+// The sizes of a write request, and its effect on the tree.
+class WriteSizes {
  public:
-  TreeGrowth(const znode::Tree& tree, const std::optional<LockAllowance>& allowance)
-      : tree_(tree), allowance_(allowance) {}
-
-  void add(client::OpCode type, std::string_view record) {
-    // Every record that matters here begins with a path, and continues with the data if it has any.
-    jute::Reader reader(record);
-    const std::string_view path = reader.read_buffer().view();
-    const znode::NodeIndex node = tree_.find(path);
-    if (type == client::OpCode::remove) {
-      deletes_ = true;
-      // A node must not repay the allowance and also pay for another node.
-      if (node == znode::kNoNode || (allowance_ && allowance_->pays_for(path))) return;
-      bytes_ -= LockAllowance::kNodeBytes + std::ssize(path) + std::ssize(value_of(node));
-    } else if (type == client::OpCode::set_data) {
-      add_change(node, reader.read_buffer().view());
-    } else if (grows(type, record)) {
-      bytes_ += LockAllowance::kNodeBytes + std::ssize(record);
-      add_create(type, record, node);
-    }
-  }
-
-  int64_t bytes() const { return bytes_; }
-  const LockAllowance::Amounts& cost() const { return cost_; }
-  bool only_makes_garbage() const {
-    return replaces_value_ && (!deletes_ || rewritten_bytes_ > kSmallRecordBytes);
-  }
-  bool is_small() const { return !is_large_ && (deletes_ || !creates_value_); }
-
- private:
-  std::string_view value_of(znode::NodeIndex node) const {
-    return node == znode::kNoNode ? std::string_view() : tree_.data(node).view();
-  }
-
-  // `node` has the path of the record. A setACL comes here too, and is never small.
-  void add_create(client::OpCode type, std::string_view record, znode::NodeIndex node) {
-    using client::CreateMode;
-    client::CreateRequest create;  // a createTTL begins with the same fields
-    jute::Reader reader(record);
-    if (type != client::OpCode::set_acl) jute::decode(reader, create);
-    is_large_ |= type == client::OpCode::set_acl || !reader.ok() || std::ssize(record) > kSmallRecordBytes;
-    const auto mode = static_cast<CreateMode>(create.flags);
-    const LockAllowance::Pool pool = creates_ephemeral(type, record) ? LockAllowance::ephemeral
-                                     : mode == CreateMode::container ? LockAllowance::container
-                                                                     : LockAllowance::persistent;
-    const bool is_sequential = mode == CreateMode::persistent_sequential ||
-                               mode == CreateMode::ephemeral_sequential ||
-                               mode == CreateMode::persistent_sequential_ttl;
-    const int64_t value_bytes = std::ssize(create.data.view());
-    // Clients create their directories at every start, and expect NodeExists. The create succeeds only after
-    // a delete that is in flight.
-    if (node != znode::kNoNode && !is_sequential) {
-      cost_[pool] += std::max<int64_t>(value_bytes - std::ssize(value_of(node)), 0);
+  WriteSizes(const znode::State& state, const WriteBudget& budget, const GrowthFilter::Write& write)
+      : state_(state),
+        identities_(write.identities),
+        change_(state, std::bind_front(&WriteBudget::is_pledged, &budget)) {
+    if (write.type != client::OpCode::multi && write.type != client::keeper::kExtendedMulti) {
+      add(write.type, write.body);
       return;
     }
-    cost_[pool] += LockAllowance::kNodeBytes + std::ssize(record);
-    if (pool == LockAllowance::ephemeral) return;
-    creates_value_ |= value_bytes > 0;
-    is_large_ |= value_bytes > kSmallValueBytes;
+    client::keeper::Operations operations(client::keeper::Operations::Of::multi, write.body);
+    while (const auto operation = operations.next()) add(operation->type, operation->record);
+    is_malformed_ |= !operations.is_complete();
   }
 
-  // Shrinking earns no credit, because a multi may set the same node many times.
-  void add_change(znode::NodeIndex node, std::string_view new_data) {
-    const LockAllowance::Pool pool =
-        node == znode::kNoNode ? LockAllowance::persistent : LockAllowance::pool_of(tree_.kind(node));
-    const bool is_ephemeral = pool == LockAllowance::ephemeral;
-    const int64_t old_bytes = std::ssize(value_of(node));
-    const int64_t new_bytes = std::ssize(new_data);
-    const bool is_small_value = new_bytes <= (is_ephemeral ? kSmallRecordBytes : kSmallValueBytes);
-    const bool is_renewal = new_bytes <= kSmallRecordBytes && new_data == value_of(node);
-    replaces_value_ |= !is_small_value && !is_renewal;
-    // The release of a lock shortens its key, whatever the size of the value.
-    if (new_bytes >= old_bytes && !is_renewal) rewritten_bytes_ += old_bytes;
-    // The agent's receipt must be able to gain a digit after the allowance is used up.
-    if (is_ephemeral && new_bytes <= kSmallValueBytes) return;
-    const int64_t growth = std::max<int64_t>(new_bytes - old_bytes, 0);
-    bytes_ += growth;
-    cost_[pool] += growth;
-    is_large_ |= !is_small_value && growth > kSmallValueBytes;
+  const TreeChange& change() const { return change_; }
+  bool is_small() const {
+    return !is_malformed_ && value_bytes_ <= kSmallWriteBytes && name_bytes_ <= kSmallWriteBytes;
+  }
+  bool is_release() const {
+    int64_t growth = 0;
+    bool deletes = false;
+    for (const TreeChange::Node& node : change_.nodes()) {
+      growth += node.growth();
+      deletes |= node.old_size > 0 && node.size == 0;
+    }
+    return !is_malformed_ && deletes && growth <= 0 && !has_large_value_;
+  }
+  int64_t replaced_bytes() const {
+    int64_t bytes = 0;
+    for (const TreeChange::Node& node : change_.nodes()) bytes += node.is_rewritten ? node.old_size : 0;
+    return bytes;
   }
 
-  const znode::Tree& tree_;
-  const std::optional<LockAllowance>& allowance_;
-  int64_t bytes_ = 0;
-  LockAllowance::Amounts cost_{};
-  int64_t rewritten_bytes_ = 0;
-  bool deletes_ = false;
-  bool creates_value_ = false;
-  bool is_large_ = false;
-  bool replaces_value_ = false;
+ private:
+  void add(client::OpCode type, std::string_view record) {
+    using client::OpCode;
+    jute::Reader reader(record);
+    // Keeper's other removes may succeed without an effect, so they pay for nothing.
+    if (type == OpCode::remove) {
+      change_.remove(reader.read_buffer().view());
+    } else if (type == OpCode::set_data) {
+      const std::string_view path = reader.read_buffer().view();
+      const int64_t bytes = std::ssize(reader.read_buffer().view());
+      add_value(bytes, change_.set_data(path, bytes));
+    } else if (type == OpCode::set_acl) {
+      client::SetAclRequest request;
+      jute::decode(reader, request);
+      change_.set_acl(request.path.view(), stored_acl(request.acl));
+    } else if (grows(type, record)) {
+      client::CreateRequest request;  // a createTTL begins with the same fields
+      jute::decode(reader, request);
+      const auto mode = static_cast<client::CreateMode>(request.flags);
+      const bool is_transient = creates_ephemeral(type, record) || mode == client::CreateMode::container;
+      const int64_t bytes = std::ssize(request.data.view());
+      change_.create(request.path.view(), bytes, stored_acl(request.acl), is_transient,
+                     client::is_sequential(mode));
+      name_bytes_ += std::ssize(request.path.view());
+      add_value(bytes, false);
+    }
+    is_malformed_ |= !reader.ok();
+  }
+
+  void add_value(int64_t bytes, bool is_shorter) {
+    value_bytes_ += bytes;
+    has_large_value_ |= bytes > kSmallWriteBytes && !is_shorter;
+  }
+
+  // The scheme `auth` stands for all identities of the client. The leader refuses an invalid list.
+  const znode::AclView& stored_acl(const znode::AclView& asked) {
+    const bool is_valid = znode::fix_up_acl(asked, identities_, state_.options(), acl_) == ErrorCode::ok;
+    const znode::AclView& acl = is_valid ? acl_ : asked;
+    name_bytes_ += static_cast<int64_t>(jute::encoded_size(acl));
+    return acl;
+  }
+
+  const znode::State& state_;
+  const znode::Identities& identities_;
+  TreeChange change_;
+  znode::AclView acl_;
+  int64_t value_bytes_ = 0;
+  int64_t name_bytes_ = 0;
+  bool has_large_value_ = false;
+  bool is_malformed_ = false;
 };
 
 }  // namespace
 
-std::string failed_multi_results(std::string_view multi, ErrorCode refusal) {
-  std::vector<client::MultiResult> results;
-  bool has_failed = false;
-  client::keeper::Operations operations(client::keeper::Operations::Of::multi, multi);
-  while (const auto operation = operations.next()) {
-    const bool adds_data = grows(operation->type, operation->record);
-    const ErrorCode err = has_failed ? ErrorCode::runtime_inconsistency : adds_data ? refusal : ErrorCode::ok;
-    has_failed |= adds_data;
-    results.push_back({client::OpCode::error, client::ErrorResponse{static_cast<int32_t>(err)}});
+// The store keeps its garbage below half of the free space for as long as it has room to merge.
+void GrowthFilter::set_disk_space(int64_t free_bytes, int64_t garbage_bytes) {
+  free_disk_bytes_ = free_bytes;
+  if (garbage_bytes <= free_bytes) {
+    last_rewrites_.reset();
+  } else if (!last_rewrites_) {
+    last_rewrites_.emplace(kMinHalfBudgetBytes);
   }
-  std::string body;
-  jute::Writer writer(body);
-  if (has_failed && operations.is_complete()) client::encode_multi_results(writer, results);
-  return body;
 }
 
-bool GrowthFilter::admits(SessionId session, Xid xid, client::OpCode type, std::string_view body) {
-  if (!grows(type, body)) return true;
-  TreeGrowth growth(state_.tree(), allowance_);
-  if (type == client::OpCode::multi || type == client::keeper::kExtendedMulti) {
-    client::keeper::Operations operations(client::keeper::Operations::Of::multi, body);
-    while (const auto operation = operations.next()) growth.add(operation->type, operation->record);
-    if (!operations.is_complete()) return false;
-  } else {
-    growth.add(type, body);
-  }
-  if (growth.only_makes_garbage()) return false;
-  if (growth.bytes() <= 0) return true;
-  if (!growth.is_small()) return false;
-  if (!allowance_) {
-    allowance_.emplace(state_, std::clamp(free_disk_bytes_ / kFreeBytesPerAllowedByte, kMinAllowanceBytes,
-                                          kMaxAllowanceBytes));
-  }
-  return allowance_->reserve(session, xid, growth.cost());
+int64_t GrowthFilter::half_budget_bytes() const {
+  int64_t bytes = kMaxHalfBudgetBytes;
+  if (server_.full_disk) bytes = std::min(bytes, free_disk_bytes_ / kFreeDiskBytesPerBudgetByte);
+  if (server_.is_short_of_memory) bytes = std::min(bytes, limits_.memory_bytes / kMemoryBytesPerBudgetByte);
+  return std::max(bytes, kMinHalfBudgetBytes);
+}
+
+std::optional<znode::ExceededLimit> GrowthFilter::admit_in_shortage(const Write& write) {
+  if (!grows(write.type, write.body)) return std::nullopt;
+  const std::optional<int64_t> reserve = limits_.disk_reserve_bytes;
+  const znode::ExceededLimit disk{znode::OwnLimit::disk_reserve, reserve ? *reserve >> 20 : -1};
+  const znode::ExceededLimit memory{znode::OwnLimit::memory, limits_.memory_bytes >> 20};
+  if (!budget_) budget_.emplace(state_, half_budget_bytes());
+
+  const WriteSizes sizes(state_, *budget_, write);
+  const bool is_release = sizes.is_release();
+  SessionShares* const rewrites =
+      server_.full_disk && last_rewrites_ && !is_release ? &*last_rewrites_ : nullptr;
+  if (rewrites != nullptr && !rewrites->has_room(write.session, sizes.replaced_bytes())) return disk;
+  if ((!is_release && !sizes.is_small()) || !budget_->reserve(write.session, write.xid, sizes.change()))
+    return server_.is_short_of_memory ? memory : disk;
+  if (rewrites != nullptr) rewrites->add(write.session, sizes.replaced_bytes());
+  return std::nullopt;
 }
 
 }  // namespace paddock::zookeeper

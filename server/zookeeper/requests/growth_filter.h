@@ -1,55 +1,71 @@
-// GrowthFilter decides which writes pass while the disks are nearly full: those that do not enlarge the tree,
-// and the small writes of locks, elections and sessions, as far as the LockAllowance has room for them.
+// GrowthFilter decides which writes pass at the disk reserve and at the memory limit. The rule is the same
+// for both, and for every kind of node:
 //
-// A write is small if it writes only ephemeral nodes of up to 4 KiB, new nodes without a value, and values of
-// up to 32 bytes. A multi that deletes a node may also add 32 bytes to any node, old or new. `paddock agent`
-// needs that to release a lock and to end a session.
+// * A write of up to 4 KiB passes if the WriteBudget has room for what it adds to the tree.
+// * A delete always passes. So does a multi that deletes a node and does not enlarge the tree, if each value
+//   above 4 KiB becomes shorter. That is how `paddock agent` releases a lock and ends a session.
+// * All other writes are refused.
 //
-// A replaced value stays on disk until a merge, so even values of the same size can fill the reserve. A write
-// that deletes nothing may therefore only renew a larger value unchanged, and only up to 4 KiB.
+// A replaced value stays on disk until a merge, and the store slows writes down while it merges. If the disk
+// fills up even so, each session may replace only a share of a last, fixed amount.
 //
 // Owner: Service. Threads: the loop thread.
 #pragma once
 
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <string_view>
 
-#include "protocol/base/error_code.h"
 #include "protocol/client/opcode.h"
-#include "server/zookeeper/requests/lock_allowance.h"
+#include "server/replica/api/front_end.h"
+#include "server/zookeeper/api/options.h"
+#include "server/zookeeper/requests/write_budget.h"
+#include "znode/own_limits.h"
 
 namespace paddock::zookeeper {
 
-// Returns the body of the response to a multi that was not admitted: its first operation that adds data has
-// failed with `refusal`. An error in the header would make the C client abort. Empty: the multi is malformed.
-std::string failed_multi_results(std::string_view multi, ErrorCode refusal);
-
 class GrowthFilter {
  public:
-  // `state` must outlive it.
-  explicit GrowthFilter(const znode::State& state) : state_(state) {}
+  struct Write {
+    SessionId session;
+    Xid xid;
+    client::OpCode type;
+    std::string_view body;
+    const znode::Identities& identities;
+  };
 
-  // The free space at the first small write determines the size of the allowance.
-  void set_free_disk_bytes(int64_t bytes) { free_disk_bytes_ = bytes; }
-  // It judges by the applied tree.
-  bool admits(SessionId session, Xid xid, client::OpCode type, std::string_view body);
-  // The disks have room again.
-  void reset() { allowance_.reset(); }
+  // All must outlive it.
+  GrowthFilter(const znode::State& state, const replica::ServerState& server, const ClientLimits& limits)
+      : state_(state), server_(server), limits_(limits) {}
 
-  // As in LockAllowance.
+  // The free space at the first write of a shortage determines the size of the budget.
+  void set_disk_space(int64_t free_bytes, int64_t garbage_bytes);
+  // Returns the limit that refuses the write. Otherwise the write must be submitted. It judges by the applied
+  // tree.
+  std::optional<znode::ExceededLimit> admit(const Write& write) {
+    if (server_.is_short_of_memory || server_.full_disk) return admit_in_shortage(write);
+    budget_.reset();
+    return std::nullopt;
+  }
+
+  // As in WriteBudget.
   void before(const txn::Txn& txn) {
-    if (allowance_) allowance_->before(txn);
+    if (budget_) budget_->before(txn);
   }
   void recount() {
-    if (allowance_) allowance_->recount();
+    if (budget_) budget_->recount();
   }
 
  private:
+  std::optional<znode::ExceededLimit> admit_in_shortage(const Write& write);
+  int64_t half_budget_bytes() const;
+
   const znode::State& state_;
+  const replica::ServerState& server_;
+  const ClientLimits& limits_;
   int64_t free_disk_bytes_ = 0;
-  std::optional<LockAllowance> allowance_;
+  std::optional<WriteBudget> budget_;
+  std::optional<SessionShares> last_rewrites_;  // while replaced values are filling the disk
 };
 
 }  // namespace paddock::zookeeper

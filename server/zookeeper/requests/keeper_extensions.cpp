@@ -86,10 +86,11 @@ void KeeperExtensions::read(ClientConnection& connection, const Asked& asked,
     return err;
   });
   if (asked.type == OpCode::multi_read && err == ErrorCode::bad_arguments)
-    parts_.remarks.limit_reached("paddock.keeperExtensions", znode::kMaxKeeperReadOperations, connection);
+    parts_.refusals.report({OwnLimit::keeper_read_operations, znode::kMaxKeeperReadOperations},
+                           connection.address());
   if (omissions.is_over_limit)
-    parts_.remarks.limit_reached("paddock.maxAnswerBytes", static_cast<int64_t>(limits.max_bytes),
-                                 connection);
+    parts_.refusals.report({OwnLimit::response_bytes, static_cast<int64_t>(limits.max_bytes)},
+                           connection.address());
   if (omissions.values.empty()) return;
   parts_.replies.lengthen(connection, start, omissions.bytes);
   if (!connection.stream)
@@ -112,7 +113,7 @@ void KeeperExtensions::preserve_streams(const txn::Txn& txn) {
         oldest = &connection;
     });
     if (oldest == nullptr) return;
-    parts_.remarks.limit_reached("paddock.maxAnswerBytes", static_cast<int64_t>(max_bytes), *oldest);
+    parts_.refusals.report({OwnLimit::response_bytes, static_cast<int64_t>(max_bytes)}, oldest->address());
     parts_.clients.close(*oldest);
   }
 }

@@ -16,6 +16,7 @@
 #include "protocol/client/keeper.h"
 #include "server/replica/api/front_end.h"
 #include "server/zookeeper/connections/notifier.h"
+#include "server/zookeeper/connections/refusals.h"
 #include "server/zookeeper/connections/remarks.h"
 
 namespace paddock::zookeeper {
@@ -42,6 +43,7 @@ class KeeperExtensions {
     Notifier& notifier;
     PinnedValues& pinned_values;
     Remarks& remarks;
+    Refusals& refusals;
   };
   explicit KeeperExtensions(const Parts& parts) : parts_(parts) {}
 

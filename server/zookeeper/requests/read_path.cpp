@@ -27,12 +27,14 @@ bool has_memory_for_lists(const znode::Tree& tree, const ClientLimits& limits) {
 }
 
 // A multiRead can be of any size and blocks the loop, so its limit is lower. That of a subtree read is the
-// lowest, because its client can fall back to single reads.
+// lowest, because its client can fall back to single reads. No limit is below jute.maxbuffer: such responses
+// are sent unchecked, so a multiRead that had stopped early would look complete.
 size_t max_response_bytes(const AnswerLimits& limits, OpCode type, std::string_view body) {
   constexpr size_t kMultiReadFactor = 16;
-  if (type != OpCode::multi_read) return limits.max_bytes;
+  const size_t most = std::max(limits.max_bytes, limits.usual_bytes);
+  if (type != OpCode::multi_read) return most;
   const size_t least = client::first_subtree_path(body).empty() ? limits.multi_read_bytes : 0;
-  return std::min(limits.max_bytes, std::max(least, kMultiReadFactor * limits.usual_bytes));
+  return std::min(most, std::max(least, kMultiReadFactor * limits.usual_bytes));
 }
 
 // Of the requests with large responses, only multiRead does not begin with a path.
@@ -40,10 +42,6 @@ std::string path_of(const znode::ReadRequest& request) {
   if (request.type == OpCode::multi_read) return {};
   jute::Reader reader(request.body);
   return std::string(reader.read_buffer().view());
-}
-
-bool may_raise_events(OpCode type) {
-  return type == OpCode::set_watches || type == OpCode::set_watches2;
 }
 
 }  // namespace
@@ -68,7 +66,7 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
   } else {
     child_lists_.clear();
   }
-  if (may_raise_events(asked.type)) {
+  if (restores_watches(asked.type)) {
     request.identities = connection.identities.get();  // an event follows the latest, even after a wait
     request.withheld = &connection.withheld;
   }
@@ -77,8 +75,8 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
   request.max_bytes = max_response_bytes(parts_.options.answers, asked.type, body);
   request.max_operations = parts_.options.answers.multi_read_operations;
   request.max_payload = parts_.options.answers.multi_read_payload;
-  if (const ErrorCode refusal = watch_refusal(connection, request); refusal != ErrorCode::ok) {
-    parts_.replies.header(connection, asked, now, refusal);
+  if (const auto exceeded = exceeded_limit(connection, request)) {
+    parts_.refusals.refuse(*exceeded, connection, asked, body, now);
     return note_answer(connection, asked, body, now);
   }
   if (connection.dialect == Dialect::keeper && parts_.keeper.answer(connection, asked, request, now))
@@ -94,9 +92,9 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
     if (outcome == LargeAnswer::Outcome::sent) return err;
     writer.out().resize(begin);
     if (connection.shared.bytes > shared_before) connection.shared.truncate(begin);
-    return ErrorCode::marshalling_error;
+    return znode::rule_of(OwnLimit::response_bytes).code;
   };
-  if (!may_raise_events(asked.type)) {
+  if (!restores_watches(asked.type)) {
     const size_t start = connection.output.size();
     parts_.replies.reply(connection, asked, now, read_into);
     note_answer(connection, asked, body, now);
@@ -109,7 +107,15 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
   late_body_.clear();
   jute::Writer late(late_body_);
   const ErrorCode err = read_into(late);
-  parts_.replies.header(connection, asked, now, err, late_body_);
+  // A client may need several such requests, and a limit may close the connection at a later one. A newer
+  // zxid would then hide the changes that the remaining watches have missed from the next server.
+  const bool may_be_closed = parts_.options.limits.watches > 0 || parts_.options.limits.all_watches > 0;
+  const Zxid zxid = may_be_closed ? connection.last_zxid_seen : parts_.state.last_applied();
+  parts_.replies.reply_at_once(connection, asked.xid, zxid, [&](jute::Writer& writer) {
+    writer.write_raw(late_body_);
+    return err;
+  });
+  parts_.replies.count_answer(connection, asked, now);
   note_answer(connection, asked, body, now);
 }
 
@@ -129,24 +135,31 @@ void ReadPath::note_answer(ClientConnection& connection, const Asked& asked, std
   parts_.observation.read(connection, asked, body, parts_.counters.response_size.last(), now);
 }
 
-ErrorCode ReadPath::watch_refusal(const ClientConnection& connection, const znode::ReadRequest& request) {
+std::optional<ExceededLimit> ReadPath::exceeded_limit(const ClientConnection& connection,
+                                                      const znode::ReadRequest& request) const {
+  const bool is_keeper = connection.dialect == Dialect::keeper;
+  if (request.type == OpCode::multi_read && !is_keeper) {
+    const int64_t limit = parts_.state.options().limits.multi_operations;
+    if (limit > 0 && operations_of_multi_read(request.body) > static_cast<size_t>(limit))
+      return ExceededLimit{OwnLimit::multi_operations, limit};
+  }
   const ClientLimits& limits = parts_.options.limits;
-  if (limits.watches == 0 && limits.all_watches == 0) return ErrorCode::ok;
-  const size_t more = connection.dialect == Dialect::keeper && request.type == OpCode::multi_read
+  if (limits.watches == 0 && limits.all_watches == 0) return std::nullopt;
+  const size_t more = is_keeper && request.type == OpCode::multi_read
                           ? watches_of_keeper_multi_read(request.body)
                           : watches_asked(request.type, request.body);
-  if (more == 0) return ErrorCode::ok;
-  const auto is_over = [more](int64_t limit, size_t count) {
-    return limit > 0 && count + more > static_cast<size_t>(limit);
+  if (more == 0) return std::nullopt;
+  // The watches of a client that reconnects were admitted before. Twice the limit holds those of any minority
+  // of the servers, and still bounds a client that only pretends.
+  const size_t factor = restores_watches(request.type) ? 2 : 1;
+  const auto is_over = [more, factor](int64_t limit, size_t count) {
+    return limit > 0 && count + more > factor * static_cast<size_t>(limit);
   };
-  if (is_over(limits.watches, parts_.watches.count_of(connection.id) + connection.withheld.size())) {
-    parts_.remarks.limit_reached("paddock.maxWatchesPerConnection", limits.watches, connection);
-  } else if (is_over(limits.all_watches, parts_.watches.count())) {
-    parts_.remarks.limit_reached("paddock.maxWatches", limits.all_watches, connection);
-  } else {
-    return ErrorCode::ok;
-  }
-  return ErrorCode::throttled_op;
+  if (is_over(limits.watches, parts_.watches.count_of(connection.id) + connection.withheld.size()))
+    return ExceededLimit{OwnLimit::connection_watches, limits.watches};
+  if (is_over(limits.all_watches, parts_.watches.count()))
+    return ExceededLimit{OwnLimit::watches, limits.all_watches};
+  return std::nullopt;
 }
 
 // The server cannot know the client's own limit, so it sends whatever is within its maximum. A multiRead gets
@@ -161,6 +174,12 @@ LargeAnswer::Outcome ReadPath::decide_large(const ClientConnection& connection,
   parts_.remarks.add(LargeAnswer{request.type, path_of(request), bytes,
                                  above ? request.max_bytes : parts_.options.answers.usual_bytes, outcome,
                                  connection.session, connection.address()});
+  if (above) {
+    const bool is_maximum = request.max_bytes >= parts_.options.answers.max_bytes;
+    parts_.refusals.report({is_maximum ? OwnLimit::response_bytes : OwnLimit::multi_read_bytes,
+                            static_cast<int64_t>(request.max_bytes)},
+                           connection.address());
+  }
   return outcome;
 }
 

@@ -3,10 +3,12 @@
 // Owner: Service. Threads: the loop thread.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "server/zookeeper/connections/notifier.h"
+#include "server/zookeeper/connections/refusals.h"
 #include "server/zookeeper/operators/maintenance.h"
 #include "server/zookeeper/operators/operator_questions.h"
 #include "server/zookeeper/operators/past_reads.h"
@@ -30,6 +32,7 @@ class ReadPath {
     Observation& observation;
     const ServerCounters& counters;
     Remarks& remarks;
+    Refusals& refusals;
     Maintenance& maintenance;
     PastReads& past_reads;
     OperatorQuestions& operator_questions;
@@ -56,7 +59,8 @@ class ReadPath {
 
  private:
   void note_answer(ClientConnection& connection, const Asked& asked, std::string_view body, Instant now);
-  ErrorCode watch_refusal(const ClientConnection& connection, const znode::ReadRequest& request);
+  std::optional<ExceededLimit> exceeded_limit(const ClientConnection& connection,
+                                              const znode::ReadRequest& request) const;
   LargeAnswer::Outcome decide_large(const ClientConnection& connection, const znode::ReadRequest& request,
                                     size_t bytes);
   bool serve_head(ClientConnection& connection, Instant now);

@@ -139,11 +139,6 @@ void RequestPath::submit(ClientConnection& connection, const Asked& asked, OpCod
   if (const ErrorCode refusal = parts_.sessions.refusal(type, body); refusal != ErrorCode::ok) {
     return refuse(connection, asked, refusal, now);
   }
-  if (parts_.server.is_short_of_memory && grows(type, body)) {
-    parts_.remarks.limit_reached("paddock.maxMemoryMiB", parts_.options.limits.memory_bytes >> 20,
-                                 connection);
-    return refuse(connection, asked, ErrorCode::throttled_op, now);
-  }
   if (parts_.options.access.eager_acl_check) {
     const ErrorCode refusal = znode::eager_acl_error(parts_.state, type, body, *connection.identities);
     if (refusal != ErrorCode::ok) return refuse(connection, asked, refusal, now);
@@ -155,11 +150,9 @@ void RequestPath::submit(ClientConnection& connection, const Asked& asked, OpCod
       type != client::keeper::kExtendedMulti)
     return refuse(connection, asked, session_check, now);
   // The last check, because it reserves space for the write.
-  if (!parts_.server.full_disk) {
-    parts_.growth.reset();
-  } else if (!parts_.growth.admits(connection.session, asked.xid, type, body)) {
-    return refuse_growth(connection, asked, body, now);
-  }
+  if (const auto exceeded =
+          parts_.growth.admit({connection.session, asked.xid, type, body, *connection.identities}))
+    return parts_.refusals.refuse(*exceeded, connection, asked, body, now.monotonic);
   if (needs_global_session && parts_.options.upgrade_local_sessions) {
     upgrade(connection, now);
     session_check = ErrorCode::ok;
@@ -179,21 +172,6 @@ void RequestPath::turn_away(ClientConnection& connection, const Asked& asked, Er
 
 void RequestPath::refuse(ClientConnection& connection, const Asked& asked, ErrorCode refusal, Now now) {
   parts_.clients.push(connection, {Kind::refused, asked, {}, {}, refusal});
-  parts_.reads.serve_waiting(connection, now.monotonic);
-}
-
-// The disk reserve is on by default, so every released client must survive this response. -127 would end the
-// connection thread of kazoo before 2.11. ClickHouse retries after a timeout.
-void RequestPath::refuse_growth(ClientConnection& connection, const Asked& asked, std::string_view body,
-                                Now now) {
-  const std::optional<int64_t> reserve = parts_.options.limits.disk_reserve_bytes;
-  parts_.remarks.limit_reached("paddock.diskReserveMiB", reserve ? *reserve >> 20 : -1, connection);
-  if (connection.dialect == Dialect::keeper)
-    return refuse(connection, asked, ErrorCode::operation_timeout, now);
-  std::string results =
-      asked.type == OpCode::multi ? failed_multi_results(body, ErrorCode::system_error) : "";
-  const ErrorCode in_header = results.empty() ? ErrorCode::system_error : ErrorCode::ok;
-  parts_.clients.push(connection, {Kind::refused, asked, std::move(results), {}, in_header});
   parts_.reads.serve_waiting(connection, now.monotonic);
 }
 

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string_view>
 
+#include "server/zookeeper/connections/refusals.h"
 #include "server/zookeeper/operators/audit_trail.h"
 #include "server/zookeeper/requests/growth_filter.h"
 #include "server/zookeeper/requests/linearizable_reads.h"
@@ -40,7 +41,7 @@ class RequestPath {
     ReadPath& reads;
     LinearizableReads& linearizable_reads;
     Observation& observation;
-    Remarks& remarks;
+    Refusals& refusals;
     const KeeperExtensions& keeper;
     GrowthFilter& growth;
     AuditTrail* audit;  // null without an audit log
@@ -69,7 +70,6 @@ class RequestPath {
   void submit(ClientConnection& connection, const Asked& asked, client::OpCode type, std::string_view body,
               std::string marks, ErrorCode session_check, Now now);
   void refuse(ClientConnection& connection, const Asked& asked, ErrorCode refusal, Now now);
-  void refuse_growth(ClientConnection& connection, const Asked& asked, std::string_view body, Now now);
   // As Sessions::check(). ephemeral_on_local_session: the session is alive and local.
   ErrorCode check_session(ClientConnection& connection, Now now);
   void drop_request(ClientConnection& connection);

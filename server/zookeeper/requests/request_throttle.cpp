@@ -3,6 +3,8 @@
 #include <unordered_set>
 #include <utility>
 
+#include "server/zookeeper/connections/request_summary.h"
+
 namespace paddock::zookeeper {
 
 using client::OpCode;
@@ -68,7 +70,8 @@ int32_t RequestThrottle::remove_pings(const ClientConnection& connection) {
   }));
 }
 
-// As in ZooKeeper, closeSession and ping are never refused.
+// As in ZooKeeper, closeSession and ping are never refused. A refused setWatches would lose its watches
+// unnoticed.
 void RequestThrottle::begin(ClientConnection& connection, const Held& held, Now now) {
   if (held.head.xid.value > 0) --connection.counted;
   const int64_t waited_ms = now.monotonic.ms() - held.arrived.ms();
@@ -77,7 +80,8 @@ void RequestThrottle::begin(ClientConnection& connection, const Held& held, Now 
     ++counters_.stale_dropped;
     return clients_.close(connection);
   }
-  const bool may_be_refused = type != OpCode::close_session && type != OpCode::ping;
+  const bool may_be_refused =
+      type != OpCode::close_session && type != OpCode::ping && !restores_watches(type);
   if (may_be_refused && options_.wait_ms > 0 && waited_ms > options_.wait_ms) {
     ++counters_.throttled_ops;
     const auto bytes = static_cast<int64_t>(held.frame.size());

@@ -11,9 +11,8 @@ namespace paddock::zookeeper {
 bool Authentication::request(ClientConnection& connection, Xid xid, client::OpCode type,
                              std::string_view body, Instant now) {
   if (!failures_.may_try(connection.address(), now)) {
-    parts_.remarks.limit_reached("paddock.maxAuthFailuresPerMinute", parts_.options.limits.auth_failures,
-                                 connection);
-    parts_.replies.refuse(connection, xid, ErrorCode::auth_failed);
+    parts_.refusals.refuse({OwnLimit::auth_failures, parts_.options.limits.auth_failures}, connection,
+                           {xid, type, now}, body, now);
     return true;
   }
   return type == client::OpCode::auth ? add_auth(connection, xid, body, now)
@@ -31,12 +30,15 @@ bool Authentication::has_required_scheme(ClientConnection& connection, Xid xid) 
 }
 
 // The first identity of a connection is its address, which does not count.
-bool Authentication::is_within_limit(const ClientConnection& connection, const znode::Identities& proved) {
+std::optional<ExceededLimit> Authentication::limit_on_identities(const ClientConnection& connection,
+                                                                 const znode::Identities& proved) const {
+  const size_t max_bytes = parts_.state.options().max_txn_bytes;
+  if (!identities_fit(connection, proved, max_bytes))
+    return ExceededLimit{OwnLimit::transaction_bytes, static_cast<int64_t>(max_bytes)};
   const int64_t limit = parts_.options.limits.identities;
   if (limit == 0 || connection.identities->size() - 1 + proved.size() <= static_cast<size_t>(limit))
-    return true;
-  parts_.remarks.limit_reached("paddock.maxIdentitiesPerConnection", limit, connection);
-  return false;
+    return std::nullopt;
+  return ExceededLimit{OwnLimit::identities, limit};
 }
 
 void Authentication::note_failure(const ClientConnection& connection, Instant now) {
@@ -52,15 +54,15 @@ bool Authentication::add_auth(ClientConnection& connection, Xid xid, std::string
     return true;
   }
   const auto proved = znode::authenticate(*packet, *connection.identities, parts_.state.options());
-  if (!proved)
+  if (!proved) {
     parts_.remarks.refused(ClientRefused::Why::wrong_proof, std::string(packet->scheme.view()), connection);
-  const size_t max_bytes = parts_.state.options().max_txn_bytes;
-  const bool is_too_large = proved && !identities_fit(connection, *proved, max_bytes);
-  if (is_too_large)
-    parts_.remarks.limit_reached("jute.maxbuffer", static_cast<int64_t>(max_bytes), connection);
-  if (!proved || is_too_large || !is_within_limit(connection, *proved)) {
     note_failure(connection, now);
     parts_.replies.refuse(connection, xid, ErrorCode::auth_failed);
+    return true;
+  }
+  if (const auto exceeded = limit_on_identities(connection, *proved)) {
+    note_failure(connection, now);
+    parts_.refusals.refuse(*exceeded, connection, {xid, client::OpCode::auth, now}, body, now);
     return true;
   }
   if (znode::is_wrong_super_user(*proved, parts_.state.options())) {
@@ -153,9 +155,10 @@ Status Authentication::finish_sasl(ClientConnection& connection, const SaslOptio
   if (!id) return make_fault("no ACL identity can be derived from '{}'", user);
   znode::Identities proved = {{"sasl", *id}};
   if (options.super_users.contains(*id)) proved.push_back({"super", ""});
-  if (!is_within_limit(connection, proved) ||
-      !identities_fit(connection, proved, parts_.state.options().max_txn_bytes))
+  if (const auto exceeded = limit_on_identities(connection, proved)) {
+    parts_.refusals.report(*exceeded, connection.address());
     return make_fault("'{}' exceeds the limit on the identities of a connection", user);
+  }
   add_identities(connection, proved);
   return ok_status();
 }

@@ -10,6 +10,7 @@
 
 #include "protocol/base/result.h"
 #include "server/insight/auth_failures.h"
+#include "server/zookeeper/connections/refusals.h"
 #include "server/zookeeper/connections/remarks.h"
 #include "server/zookeeper/connections/reply_writer.h"
 
@@ -25,6 +26,7 @@ class Authentication {
     ReplyWriter& replies;
     ServerCounters& counters;
     Remarks& remarks;
+    Refusals& refusals;
   };
   explicit Authentication(const Parts& parts)
       : parts_(parts), failures_(parts.options.limits.auth_failures) {}
@@ -49,7 +51,8 @@ class Authentication {
   Status finish_sasl(ClientConnection& connection, const SaslOptions& options);
   void fail_sasl(ClientConnection& connection, Xid xid, const std::string& why, Instant now);
   void reply_sasl(ClientConnection& connection, Xid xid, ErrorCode err, const client::SaslToken& token);
-  bool is_within_limit(const ClientConnection& connection, const znode::Identities& proved);
+  std::optional<ExceededLimit> limit_on_identities(const ClientConnection& connection,
+                                                   const znode::Identities& proved) const;
   void note_failure(const ClientConnection& connection, Instant now);
 
   const Parts parts_;

@@ -63,6 +63,13 @@ TEST_CASE("setWatches and setWatches2 carry the lists as ZooKeeper's clients wri
   CHECK(to_hex(requests[0].body) == kSetWatches2);
 }
 
+TEST_CASE("a connection whose server refuses to restore the watches is given up") {
+  FakePeer peer;
+  peer.accept();
+  CHECK(peer.reply(kXidSetWatches, 1));
+  CHECK_FALSE(peer.reply(kXidSetWatches, 1, ErrorCode::throttled_op));
+}
+
 TEST_CASE("many watches are set again in several requests that name each once") {
   WatchRegistry registry;
   for (int i = 0; i < 1000; ++i) {

@@ -3,6 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include "protocol/client/multi.h"
+#include "protocol/client/past_records.h"
 #include "server.h"
 #include "server/insight/auth_failures.h"
 #include "server/zookeeper/connections/request_summary.h"
@@ -61,7 +62,7 @@ TEST_CASE("a connection watches as much as it may, and goes on to read") {
   alice.exists("/c", true);
   alice.exists("/c");
   server.step();
-  CHECK(alice.heard() == Heard{"1 -101", "2 -101", "3 -127", "4 -101"});
+  CHECK(alice.heard() == Heard{"1 -101", "2 -101", "3 -1", "4 -101"});
   CHECK(server.limit_told() == "paddock.maxWatchesPerConnection");
   Client bob = server.client();
   bob.exists("/c", true);
@@ -82,12 +83,64 @@ TEST_CASE("all together watch as much as the server may hold") {
   bob.exists("/a", true);
   bob.exists("/b", true);
   server.step();
-  CHECK(bob.heard() == Heard{"1 -101", "2 -127"});
+  CHECK(bob.heard() == Heard{"1 -101", "2 -1"});
   CHECK(server.limit_told() == "paddock.maxWatches");
   alice.disconnect();
   bob.exists("/b", true);
   server.step();
   CHECK(bob.heard() == Heard{"3 -101"});
+}
+
+TEST_CASE("a reconnect restores watches up to twice a limit, and is closed beyond that") {
+  LimitedServer server(GENERATE(ClientLimits{.watches = 2}, ClientLimits{.all_watches = 2}));
+  Client alice = server.client();
+  const auto restore = [&](const char* first, const char* second) {
+    client::SetWatchesRequest watches;
+    watches.exist.items = {first, second};
+    alice.send(OpCode::set_watches, jute::encoded(watches), -8);
+  };
+  restore("/a", "/b");
+  restore("/c", "/d");
+  server.client().create("/d");
+  server.persist();
+  CHECK(alice.heard() == Heard{"-8 ok", "-8 ok", "created /d"});
+  // With a newer zxid, the next server would not report what the watches of a later request have missed.
+  CHECK(alice.replies().front().header.zxid == 0);
+  CHECK(server.limit_told().empty());
+  restore("/e", "/f");
+  CHECK(alice.heard() == Heard{"closed"});
+  CHECK(server.limit_told().starts_with("paddock.maxWatches"));
+}
+
+TEST_CASE("a multiRead of too many operations reads nothing") {
+  LimitedServer server({});
+  server.tree_options.limits.multi_operations = 2;
+  Client alice = server.client();
+  for (const size_t count : {3, 2}) {
+    std::string body;
+    jute::Writer writer(body);
+    const client::MultiOp read{OpCode::get_data, client::PathWatchRequest{"/", false}};
+    client::encode_multi(writer, std::vector(count, read));
+    alice.send(OpCode::multi_read, body);
+  }
+  CHECK(alice.heard() == Heard{"1 -8", "2 ok"});
+  CHECK(server.limit_told() == "paddock.maxMultiOperations");
+}
+
+TEST_CASE("a query that finds the queue of the change history full gets -1, and the next one is served") {
+  LimitedServer server({});
+  server.options.history.emplace();
+  Client alice = server.client();
+  client::PastRequest query;
+  query.task = static_cast<int32_t>(client::PastTask::nodes);
+  query.paths.items = {"/"};
+  for (const ErrorCode err : {ErrorCode::throttled_op, ErrorCode::ok}) {
+    alice.send(client::kAskPast, jute::encoded(query));
+    server.replica().past_answered({alice.connection(), err, {}}, server.now());
+    server.step();
+  }
+  CHECK(alice.heard() == Heard{"1 -1", "2 ok"});
+  CHECK(server.limit_told() == "history_queries");
 }
 
 TEST_CASE("every form of asking for watches is counted") {
@@ -162,18 +215,18 @@ TEST_CASE("addresses that failed long ago are forgotten when there are many") {
   CHECK_FALSE(failures.may_try("new", begin.plus_ms(insight::AuthFailures::kWindowMs + 2)));
 }
 
-TEST_CASE("a server that is short of memory reads, deletes and ends sessions, and takes nothing more") {
+TEST_CASE("a server that is short of memory reads, deletes and ends sessions, and takes no large write") {
   LimitedServer server({.memory_bytes = 1000});
   Client alice = server.client();
   alice.create("/a");
   server.persist();
   CHECK(alice.heard() == Heard{"1 ok"});
   server.replica().set_short_of_memory(true);
-  alice.create("/b");
-  alice.set("/a", "x");
+  alice.create("/b", 0, std::string(5000, 'x'));
+  alice.set("/a", std::string(5000, 'x'));
   alice.get("/a");
   server.step();
-  CHECK(alice.heard() == Heard{"2 -127", "3 -127", "4 ok"});
+  CHECK(alice.heard() == Heard{"2 -1", "3 -1", "4 ok"});
   CHECK(server.limit_told() == "paddock.maxMemoryMiB");
   alice.remove("/a");
   server.persist();
@@ -198,10 +251,9 @@ TEST_CASE("an operator can connect to a server that is short of memory, and dele
     server.persist();
   };
   const client::MultiOp removal{OpCode::remove, client::DeleteRequest{"/a", -1}};
-  send_multi({{OpCode::set_data, client::SetDataRequest{"/a", "x", -1}}, removal});
   send_multi({removal});
   admin.exists("/a");
-  CHECK(admin.heard() == Heard{"1 -127", "2 ok", "3 -101"});
+  CHECK(admin.heard() == Heard{"1 ok", "2 -101"});
 
   int admitted = 1;
   for (; admitted < 2000 && server.connection().ask_session(new_session()); ++admitted) server.persist();

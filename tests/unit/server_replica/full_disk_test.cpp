@@ -10,7 +10,7 @@ namespace {
 
 bool accepts_growth(Ensemble& ensemble, Member& member) {
   Client client = member.client();
-  client.create("/n", 2, "value");
+  client.create("/n", 2, std::string(5000, 'v'));
   ensemble.run();
   const Heard heard = client.heard();
   if (heard != Heard{"1 ok"}) REQUIRE(heard == Heard{"1 -1"});
@@ -27,9 +27,41 @@ constexpr int32_t kPersistentNode = 0;
 constexpr int32_t kEphemeralNode = 1;
 constexpr int32_t kContainerNode = 4;
 
-// An ensemble at its reserve, with the smallest allowance of 1 MiB.
-struct AtReserve {
-  AtReserve() { set_disks_low(ensemble, {&ensemble.leader(), &ensemble.other_follower()}); }
+enum class Lack : uint8_t { disk, memory };
+
+// An ensemble at its disk reserve or its memory limit, with the smallest budget of twice 1 MiB.
+struct Shortage {
+  explicit Shortage(Lack lack) : lack(lack) { set(true); }
+
+  void set(bool is_short) {
+    if (lack == Lack::memory) return server.replica().set_short_of_memory(is_short);
+    set_disks_low(ensemble, {&ensemble.leader(), &ensemble.other_follower()}, is_short);
+  }
+  // Returns the first error of its operations.
+  int32_t multi(Client& client, const std::vector<client::MultiOp>& ops) {
+    std::string body;
+    jute::Writer writer(body);
+    client::encode_multi(writer, ops);
+    client.send(OpCode::multi, body);
+    REQUIRE(accepted(client) == 1);  // the C client needs the error in the body
+    jute::Reader reader(client.replies().back().body);
+    std::vector<client::MultiResult> results;
+    REQUIRE(client::decode_multi_results(reader, results));
+    REQUIRE(results.size() == ops.size());
+    for (const client::MultiResult& result : results) {
+      const auto* error = std::get_if<client::ErrorResponse>(&result.body);
+      if (error != nullptr && error->err != 0) return error->err;
+    }
+    return 0;
+  }
+  void use_up_share(Client& client) {
+    for (const int32_t flags : {kPersistentNode, kEphemeralNode}) {
+      run_away(client, flags, 100);
+      do {
+        client.create("/" + std::to_string(++nodes), flags);
+      } while (accepted(client) == 1);
+    }
+  }
 
   // The number of responses since the last call that were no refusal.
   int64_t accepted(Client& client) {
@@ -57,6 +89,7 @@ struct AtReserve {
     return accepted(client) == 4;
   }
 
+  const Lack lack;
   Ensemble ensemble;
   Member& server = ensemble.follower();
   const client::Vector<client::Acl> open_acl{{31, {"world", "anyone"}}};
@@ -95,8 +128,8 @@ TEST_CASE("full disk: reads, deletes, sessions and small writes continue") {
   Client client = ensemble.follower().client();
   client.create("/a", 0, "12345");
   set_disks_low(ensemble, {&ensemble.leader(), &ensemble.other_follower()});
-  client.set("/a", std::string(33, 'v'));
-  client.set("/a", "123456");
+  client.set("/a", std::string(4097, 'v'));
+  client.set("/a", std::string(4096, 'v'));
   client.get("/a");
   client.create("/member", kEphemeralNode, "data");
   client.create("/large", kEphemeralNode, std::string(5000, 'v'));
@@ -106,11 +139,11 @@ TEST_CASE("full disk: reads, deletes, sessions and small writes continue") {
   client.close_session();
   ensemble.run();
   CHECK(client.heard() ==
-        Heard{"1 ok", "2 -1", "3 ok", "4 ok", "5 ok", "6 -1", "7 -1", "8 -110", "9 ok", "10 ok", "closed"});
+        Heard{"1 ok", "2 -1", "3 ok", "4 ok", "5 ok", "6 -1", "7 ok", "8 -110", "9 ok", "10 ok", "closed"});
 }
 
-TEST_CASE("full disk: a lock can be taken any number of times, however it was released") {
-  AtReserve world;
+TEST_CASE("shortage: a lock can be taken any number of times, however it was released") {
+  Shortage world(GENERATE(Lack::disk, Lack::memory));
   const std::string identifier(3000, 'i');
   Client client = world.server.client();
   Client other = world.ensemble.leader().client();
@@ -131,12 +164,12 @@ TEST_CASE("full disk: a lock can be taken any number of times, however it was re
   }
 }
 
-TEST_CASE("full disk: runaway sessions get a bounded share, and leave room for the locks of others") {
-  AtReserve world;
+TEST_CASE("shortage: runaway sessions get a bounded share, and leave room for the locks of others") {
+  Shortage world(GENERATE(Lack::disk, Lack::memory));
   const int32_t flags = GENERATE(kPersistentNode, kEphemeralNode, kContainerNode);
   Client first = world.server.client();
-  CHECK(world.run_away(first, flags, 400) == 82);
-  CHECK(world.run_away(first, flags, 400) <= 1);  // a write in flight counts with its whole record
+  CHECK(world.run_away(first, flags, 400) == 83);
+  CHECK(world.run_away(first, flags, 400) == 0);
   for (int session = 0; session < 60; ++session) {
     Client runaway = world.server.client();
     CHECK(world.run_away(runaway, flags, 50) < 50);
@@ -146,8 +179,8 @@ TEST_CASE("full disk: runaway sessions get a bounded share, and leave room for t
   for (int lock = 0; lock < 20; ++lock) CHECK(world.acquires(client));
 }
 
-TEST_CASE("full disk: persistent nodes of any number of sessions take nothing from ephemeral ones") {
-  AtReserve world;
+TEST_CASE("shortage: a writer that keeps opening new sessions leaves room for the locks of others") {
+  Shortage world(GENERATE(Lack::disk, Lack::memory));
   for (int session = 0; session < 300; ++session) {
     Client runaway = world.server.client();
     world.run_away(runaway, kPersistentNode, 2);
@@ -156,50 +189,116 @@ TEST_CASE("full disk: persistent nodes of any number of sessions take nothing fr
   Client client = world.server.client();
   CHECK(world.run_away(client, kPersistentNode, 1) == 0);
   CHECK(world.server.replica().state().tree().data_bytes() < 1 << 20);
+  CHECK(world.acquires(client));
   CHECK(world.run_away(client, kEphemeralNode, 50) == 50);
 }
 
-TEST_CASE("full disk: a multi that trades a lock's node for lasting data fails at that operation") {
-  AtReserve world;
-  Client client = world.server.client();
-  client.create("/lock", kEphemeralNode, std::string(3000, 'i'));
-  REQUIRE(world.accepted(client) == 1);
-  const std::string value(2000, 'v');
-  std::string multi;
-  jute::Writer writer(multi);
-  client::encode_multi(writer, {{OpCode::remove, client::DeleteRequest{"/lock", -1}},
-                                {OpCode::create, client::CreateRequest{"/data", value, world.open_acl, 0}}});
-  client.send(OpCode::multi, multi);
-  world.ensemble.run();
-  // The C client needs a result for each operation.
-  const Reply& reply = client.replies().back();
-  CHECK(reply.header.err == 0);
-  jute::Reader reader(reply.body);
-  std::vector<client::MultiResult> results;
-  REQUIRE(client::decode_multi_results(reader, results));
-  CHECK(results == std::vector<client::MultiResult>{{OpCode::error, client::ErrorResponse{0}},
-                                                    {OpCode::error, client::ErrorResponse{-1}}});
+TEST_CASE("shortage: Hadoop's standby takes over beside a busy writer") {
+  Shortage world(GENERATE(Lack::disk, Lack::memory));
+  Client standby = world.server.client();
+  world.set(false);
+  standby.create("/ha");
+  standby.create("/ha/crumb", kPersistentNode, std::string(60, '1'));
+  REQUIRE(world.accepted(standby) == 2);
+  world.set(true);
+  Client busy = world.server.client();
+  world.use_up_share(busy);
+  standby.send(OpCode::set_acl, jute::encoded(client::SetAclRequest{"/ha", world.open_acl, -1}));
+  standby.create("/ha/lock", kEphemeralNode, std::string(60, '2'));
+  standby.set("/ha/crumb", std::string(61, '2'));
+  standby.remove("/ha/crumb");
+  CHECK(world.accepted(standby) == 4);
+  standby.create("/ha/crumb", kPersistentNode, std::string(60, '1'));
+  CHECK(world.accepted(standby) == 1);
 }
 
-TEST_CASE("full disk: a renewal passes after the session's share is used up") {
-  Ensemble ensemble(1);
-  Client client = ensemble.leader().client();
-  client.create("/session", 0, "record");
-  client.create("/receipt", 1, "9");
-  set_disks_low(ensemble, {&ensemble.leader()});
-  for (int i = 0; i < 400; ++i) {
-    client.create("/" + std::string(3000, 'e'), 3);
-    ensemble.run();
+TEST_CASE("shortage: without any budget, small writes that do not enlarge the tree and releases pass") {
+  Shortage world(GENERATE(Lack::disk, Lack::memory));
+  Client client = world.server.client();
+  const std::string small(4096, 's');
+  const std::string large(9000, 'l');
+  const std::string_view shorter = std::string_view(large).substr(36);
+  const client::Vector<client::Acl> own_acl{{31, {"ip", "127.0.0.1"}}};
+  world.set(false);
+  client.create("/small", kPersistentNode, small);
+  client.create("/large", kPersistentNode, large);
+  client.create("/hold-of-a-session");
+  client.create_with_acl("/acl", own_acl);
+  REQUIRE(world.accepted(client) == 4);
+  world.set(true);
+  world.use_up_share(client);
+
+  for (char letter = 'a'; letter <= 'z'; ++letter) client.set("/small", std::string(4096, letter));
+  client.send(OpCode::set_acl, jute::encoded(client::SetAclRequest{"/acl", own_acl, -1}));
+  CHECK(world.accepted(client) == 27);
+  client.create("/small");
+  world.ensemble.run();
+  CHECK(client.heard().back().ends_with(" -110"));
+  const auto remove = [](const char* path) {
+    return client::MultiOp{OpCode::remove, client::DeleteRequest{path, -1}};
+  };
+  const auto create = [&](const char* path, std::string_view value) {
+    return client::MultiOp{OpCode::create, client::CreateRequest{path, value, world.open_acl, 0}};
+  };
+  const auto set = [](std::string_view value) {
+    return client::MultiOp{OpCode::set_data, client::SetDataRequest{"/large", value, -1}};
+  };
+  CHECK(world.multi(client, {remove("/small"), create("/moved", small)}) == 0);
+  CHECK(world.multi(client, {remove("/hold-of-a-session"), create("/result", small)}) == -1);
+  CHECK(world.multi(client, {set(shorter)}) == -1);
+  CHECK(world.multi(client, {remove("/hold-of-a-session"), set(large)}) == -1);
+  CHECK(world.multi(client, {remove("/large"), create("/large", large)}) == -1);
+  CHECK(world.multi(client, {create("/x", ""), remove("/x"), set(shorter)}) == -1);
+  CHECK(world.multi(client, {remove("/hold-of-a-session"), set(shorter), create("/delay", "15000")}) == 0);
+}
+
+TEST_CASE("shortage: writes in flight neither get around the budget nor use up that of others") {
+  Shortage world(GENERATE(Lack::disk, Lack::memory));
+  Client client = world.server.client();
+  const std::string value(4000, 'v');
+  world.set(false);
+  for (int node = 0; node < 300; ++node) client.create("/old" + std::to_string(node), kPersistentNode, value);
+  REQUIRE(world.accepted(client) == 300);
+  world.set(true);
+  const int64_t bytes = world.server.replica().state().tree().data_bytes();
+  for (int node = 0; node < 300; ++node) {
+    client.set("/old" + std::to_string(node), "");
+    client.set("/old" + std::to_string(node), value);
   }
-  CHECK(client.heard().back() == "402 -1");
-  CHECK(ensemble.leader().replica().state().tree().data_bytes() < 1 << 20);
-  std::string multi;
-  jute::Writer writer(multi);
-  client::encode_multi(writer, {{OpCode::set_data, client::SetDataRequest{"/session", "record", -1}},
-                                {OpCode::set_data, client::SetDataRequest{"/receipt", "10", -1}}});
-  client.send(OpCode::multi, multi);
-  ensemble.run();
-  CHECK(client.heard() == Heard{"403 ok"});
+  CHECK(world.accepted(client) == 600);
+  std::string move;
+  jute::Writer writer(move);
+  client::encode_multi(
+      writer, {{OpCode::remove, client::DeleteRequest{"/old299", -1}},
+               {OpCode::create,
+                client::CreateRequest{"/new", std::string_view(value).substr(100), world.open_acl, 2}}});
+  for (int round = 0; round < 300; ++round) {
+    client.send(OpCode::multi, move);
+    client.create("/old299", kPersistentNode, value);
+  }
+  world.ensemble.run();
+  CHECK(world.server.replica().state().tree().data_bytes() < bytes + 10'000);
+  Client other = world.server.client();
+  CHECK(world.acquires(other));
+}
+
+TEST_CASE("full disk: while replaced values are filling it, only the busy writer's overwrites are refused") {
+  Shortage world(Lack::disk);
+  Client busy = world.server.client();
+  Client other = world.server.client();
+  const std::string value(4000, 'v');
+  const auto overwrite = [&](Client& client, int count) {
+    for (int i = 0; i < count; ++i) client.set("/a", value);
+    return world.accepted(client);
+  };
+  busy.create("/a", kPersistentNode, value);
+  REQUIRE(world.accepted(busy) == 1);
+  world.server.replica().set_disk_space(1 << 20, 3 << 20);
+  CHECK(overwrite(busy, 300) < 100);
+  CHECK(overwrite(other, 10) == 10);
+  CHECK(world.acquires(other));
+  world.server.replica().set_disk_space(3 << 20, 1 << 20);
+  CHECK(overwrite(busy, 300) == 300);
 }
 
 }  // namespace paddock::replica::testing

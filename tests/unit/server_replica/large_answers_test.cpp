@@ -94,6 +94,19 @@ TEST_CASE("a multiRead may always be sixteen times of what a client usually take
   CHECK(crowded.remarks().back().limit == 3200);
 }
 
+TEST_CASE("a multiRead is complete even if the maximum is below what a client usually takes") {
+  Crowded crowded;
+  crowded.server.options.answers.usual_bytes = 5000;
+  crowded.make_children(0);
+  Client client = crowded.server.client();
+  Crowded::read_many(client, 45);
+  REQUIRE(client.heard() == Heard{"1 ok"});
+  jute::Reader reader(client.replies().back().body);
+  std::vector<client::MultiResult> results;
+  REQUIRE(client::decode_multi_results(reader, results));
+  CHECK(results.size() == 45);
+}
+
 TEST_CASE("no answer is larger than the maximum, however it is asked for") {
   Crowded crowded;
   crowded.make_children(100);

@@ -71,6 +71,16 @@ TEST_CASE("who has waited for too long is refused in its turn, and nothing is do
   CHECK(world.bob.heard() == Heard{"3 -101"});
 }
 
+TEST_CASE("a setWatches is not refused for having waited, because its client would not notice") {
+  Throttled world({1, false, 100});
+  client::SetWatchesRequest watches;
+  watches.exist.items = {"/a"};
+  world.bob.send(OpCode::set_watches, jute::encoded(watches), -8);
+  world.server.pass(1000);
+  world.server.persist();
+  CHECK(world.bob.heard() == Heard{"created /a", "-8 ok"});
+}
+
 TEST_CASE("who has waited for longer than its session's timeout is dropped, with all that it asked behind") {
   Throttled world({1, true, 0});
   Client hasty = world.server.connection();

@@ -168,6 +168,21 @@ TEST_CASE("on a small volume, garbage is collected before it fills the free spac
   tree.check_reload();
 }
 
+TEST_CASE("on a nearly full volume, a delta waits until the garbage is less than the free space") {
+  FaultyEnv env;
+  constexpr size_t kNodes = 400;
+  constexpr uint64_t kFreeBytes = kNodes * 4096 / 8;
+  CheckpointedTree tree(env, {.delta_bytes = 16 << 10, .free_bytes = [] { return kFreeBytes; }});
+  REQUIRE(tree.open().ok());
+  std::mt19937 random(1);
+  for (size_t number = 0; number < 3 * kNodes; ++number) {
+    tree.put(fmt::format("/{}", number < kNodes ? number : random() % kNodes), 4096);
+    tree.flush_if_due();
+    REQUIRE(tree.checkpoint->live_bytes() < kNodes * 4096 + 3 * kFreeBytes / 2);
+  }
+  tree.check_reload();
+}
+
 TEST_CASE("deleting the tree frees the checkpoint's files without further writes, also after a restart") {
   FaultyEnv env;
   CheckpointedTree tree(env, {.delta_bytes = 4 << 10});

@@ -64,22 +64,17 @@ TEST_CASE("a node has as many ACL entries as it may have, from its creation on")
 TEST_CASE("a multi of too many operations does nothing") {
   Service service(limited({.multi_operations = 2}));
   const Caller caller = service.connect();
-  CHECK(service.write(caller, multi({op_create("/a"), op_create("/b"), op_create("/c")})).err ==
-        ErrorCode::bad_arguments);
+  const Answer refused = service.write(caller, multi({op_create("/a"), op_create("/b"), op_create("/c")}));
+  CHECK(refused.err == ErrorCode::ok);  // the C client needs the error in the body
+  jute::Reader reader(refused.body);
+  std::vector<client::MultiResult> results;
+  REQUIRE(client::decode_multi_results(reader, results));
+  const auto failed = [](int32_t code) {
+    return client::MultiResult{OpCode::error, client::ErrorResponse{code}};
+  };
+  CHECK(results == std::vector{failed(-8), failed(-2), failed(-2)});
   CHECK_FALSE(service.has("/a"));
   CHECK(service.write(caller, multi({op_create("/a"), op_create("/b")})).err == ErrorCode::ok);
-}
-
-TEST_CASE("a multiRead of too many operations reads nothing") {
-  Service service(limited({.multi_operations = 2}));
-  const Caller caller = service.connect();
-  const auto reads = [](size_t count) {
-    return multi(std::vector(count, op_read(OpCode::get_data, "/")), OpCode::multi_read);
-  };
-  const Answer refused = service.read(caller, reads(3));
-  CHECK(refused.err == ErrorCode::bad_arguments);
-  CHECK(refused.body.empty());
-  CHECK(service.read(caller, reads(2)).err == ErrorCode::ok);
 }
 
 TEST_CASE("a session owns as many ephemerals as it may, and others as many again") {
@@ -88,7 +83,7 @@ TEST_CASE("a session owns as many ephemerals as it may, and others as many again
   const Caller bob = service.connect();
   CHECK(made(service, alice, "/a1", 1) == ErrorCode::ok);
   CHECK(made(service, alice, "/a2", 1) == ErrorCode::ok);
-  CHECK(made(service, alice, "/a3", 1) == ErrorCode::quota_exceeded);
+  CHECK(made(service, alice, "/a3", 1) == ErrorCode::system_error);
   CHECK(made(service, alice, "/persistent") == ErrorCode::ok);
   CHECK(made(service, bob, "/b1", 1) == ErrorCode::ok);
   CHECK(service.write(alice, remove("/a1")).err == ErrorCode::ok);
@@ -100,7 +95,7 @@ TEST_CASE("the paths of a session's ephemerals are together as long as they may 
   Service service(limited({.ephemeral_path_bytes = 10}));
   const Caller caller = service.connect();
   CHECK(made(service, caller, "/abcde", 1) == ErrorCode::ok);
-  CHECK(made(service, caller, "/abcd", 1) == ErrorCode::quota_exceeded);
+  CHECK(made(service, caller, "/abcd", 1) == ErrorCode::system_error);
   CHECK(made(service, caller, "/abc", 1) == ErrorCode::ok);
   CHECK(service.write(caller, remove("/abcde")).err == ErrorCode::ok);
   CHECK(made(service, caller, "/abcd", 1) == ErrorCode::ok);

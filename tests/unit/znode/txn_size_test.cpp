@@ -125,7 +125,10 @@ TEST_CASE("a request whose transaction would be too large is refused and leaves 
   SECTION("a request that fits without the header and the digest") {
     service.submit(anonymous, set_data("/node", std::string(980, 'x')));
   }
-  CHECK(service.last().body == txn::TxnBody(txn::ErrorTxn{static_cast<int32_t>(ErrorCode::bad_arguments)}));
+  const auto* const failed_multi = std::get_if<txn::MultiTxn>(&service.last().body);
+  const txn::TxnBody error =
+      failed_multi != nullptr ? *txn::decode_sub_txn(failed_multi->txns.items.front()) : service.last().body;
+  CHECK(error == txn::TxnBody(txn::ErrorTxn{static_cast<int32_t>(ErrorCode::bad_arguments)}));
   service.submit(caller, create("/a", "", 0, creator));
   CHECK(service.settle().back().err == ErrorCode::ok);
   CHECK(service.stat("/node").version == 0);
