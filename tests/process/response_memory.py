@@ -2,6 +2,7 @@
 """Unsent responses share the tree's values and are bounded: response_memory.py SERVER [--directory DIR] [test names]."""
 import os
 import socket
+import ssl
 import struct
 import sys
 from pathlib import Path
@@ -29,6 +30,7 @@ LIMIT = {"paddock.maxMemoryMiB": 128}
 THREADS = {"paddock.ioThreads": 2, "paddock.ioThreadsMinConnections": 0}
 NO_THREADS = {"paddock.ioThreads": 0}
 TIMEOUT_MS = 600_000
+SSL_OP_NO_ENCRYPT_THEN_MAC = 1 << 19
 
 
 class SlowReader(Session):
@@ -105,24 +107,38 @@ class ResponseMemory(cases.ServerCase):
         self.wait_for("freed responses", lambda: self.metric("paddock_unsent_response_bytes") == 0)
         self.assertLess(anonymous_peak_mib(self.server), 48)
 
-    def check_sharing_with_tls(self, threads):
+    def start_with_tls(self, settings):
+        """Returns the secure address and a client's context."""
         keys = Keys(self.directory / "keys")
         port = free_port()
         keys.issue("server", "/CN=server")
         keys.issue("bob", "/CN=bob")
         self.start({"secureClientPort": port, "secureClientPortAddress": "127.0.0.1", "ssl.keyStore.location": keys.store("server"),
-                    "ssl.trustStore.location": keys.ca, **threads})
-        self.check_sharing(("127.0.0.1", port), keys.context("bob"))
+                    "ssl.trustStore.location": keys.ca, **settings})
+        return ("127.0.0.1", port), keys.context("bob")
 
     def test_readers_share_a_value_and_a_list_and_get_them_as_they_were(self):
         self.start(NO_THREADS)
         self.check_sharing()
 
     def test_they_share_with_tls(self):
-        self.check_sharing_with_tls(NO_THREADS)
+        self.check_sharing(*self.start_with_tls(NO_THREADS))
 
     def test_they_share_with_tls_on_io_threads(self):
-        self.check_sharing_with_tls(THREADS)
+        self.check_sharing(*self.start_with_tls(THREADS))
+
+    def test_a_long_response_outlasts_a_full_socket_with_a_cbc_cipher(self):
+        """Without encrypt-then-MAC, which Java lacks, OpenSSL encrypts several records of a long write at once."""
+        suites = "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256,TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256"
+        address, context = self.start_with_tls({"ssl.ciphersuites": suites, **NO_THREADS})
+        context.maximum_version = ssl.TLSVersion.TLSv1_2
+        context.options |= SSL_OP_NO_ENCRYPT_THEN_MAC
+        context.set_ciphers("ECDHE-RSA-AES128-SHA256:ECDHE-ECDSA-AES128-SHA256")
+        self.write("create", create_body("/small", b"x" * 15_000))
+        reader = self.connect(address, context)
+        reader.submit("multiRead", multi("getData", [path_body("/small")] * 800))
+        self.wait_for("a full socket", lambda: self.metric("paddock_unsent_response_bytes") > 0, 60)
+        self.assertGreater(len(reader.reply()[3].data), 12_000_000)
 
     def test_many_stalled_readers_of_small_values_stay_bounded_and_delay_nobody(self):
         self.start(LIMIT)

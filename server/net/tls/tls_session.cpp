@@ -119,7 +119,10 @@ size_t TlsSession::write_some(std::string_view bytes, boost::system::error_code&
   write_awaits_ = Awaits::output;
   while (count < bytes.size()) {
     forget_errors();
-    const int result = SSL_write(ssl_.get(), bytes.data() + count, clamp(bytes.size() - count));
+    // With a CBC cipher, OpenSSL can send much of a longer buffer without reporting it. It then rejects a
+    // retry that offers less than that.
+    const size_t record = std::min<size_t>(bytes.size() - count, SSL3_RT_MAX_PLAIN_LENGTH);
+    const int result = SSL_write(ssl_.get(), bytes.data() + count, clamp(record));
     if (result <= 0) {
       if (!blocked(result, write_awaits_, error)) look_for_alert();
       break;
