@@ -19,7 +19,7 @@ size_t room_below(size_t limit, size_t used) {
 
 bool BacklogWatch::is_kept_waiting(const Connection& connection) const {
   return connection.awaits_frame_budget() || connection.deferred_bytes() > 0 ||
-         handler_.is_rate_limited(connection.id());
+         connection.awaits_output_budget() || handler_.is_rate_limited(connection.id());
 }
 
 bool BacklogWatch::is_due(const Connections& parked) const {

@@ -1,6 +1,6 @@
 // BacklogWatch finds out whether a rate-limited client is still alive. The client's pings wait in the socket
 // after its requests, so the watch reads the socket ahead and reports new bytes and pings to the handler. It
-// does the same for a client whose request waits for the OutputBudget.
+// does the same for a client that is not read because of the OutputBudget.
 //
 // Owner: ClientServer. Loop thread.
 //

@@ -295,7 +295,10 @@ bool Connection::must_wait() const {
 }
 
 bool Connection::awaits_output() const {
-  if (!sends_first_ && output_bytes() > owner_.options().max_output_bytes) return true;
+  return (!sends_first_ && output_bytes() > owner_.options().max_output_bytes) || awaits_output_budget();
+}
+
+bool Connection::awaits_output_budget() const {
   const OutputBudget& budget = owner_.output_budget();
   if (budget.allows_backlog(sends_first_)) return false;
   return copied_bytes() + owner_.handler().held_output_bytes_of(id_) > OutputBudget::kFloorBytes ||

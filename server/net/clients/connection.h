@@ -148,6 +148,8 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   void retry_output() { wire_->retry_output(); }
   // It is not read because of its own unsent responses, or those of all connections.
   bool awaits_output() const;
+  // Only the latter.
+  bool awaits_output_budget() const;
   // The expected size of the response for which its next request waits. 0: it does not wait.
   size_t deferred_bytes() const { return deferred_bytes_; }
   // Call it when the client has taken no output for a while. If the client sends meanwhile, it may be unable to

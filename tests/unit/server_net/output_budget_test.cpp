@@ -25,7 +25,9 @@ struct BudgetedServer : ServerFixture {
             io_threads) {}
 
   size_t held_output_bytes() const override { return held + outdated; }
+  size_t held_output_bytes_of(ConnectionId) const override { return held_by_each; }
   size_t outdated_output_bytes() const override { return outdated; }
+  void on_backlog_pings(ConnectionId, int32_t count) override { pings += count; }
   size_t response_bytes(ConnectionId, std::string_view frame) const override {
     return frame == "hello" ? 0 : std::stoul(std::string(frame));
   }
@@ -43,7 +45,9 @@ struct BudgetedServer : ServerFixture {
   }
 
   size_t held = 0;
+  size_t held_by_each = 0;
   size_t outdated = 0;
+  int32_t pings = 0;
 };
 
 }  // namespace
@@ -113,6 +117,16 @@ TEST_CASE("a large response waits for the budget, and a small one does not") {
   fixture.held = 0;
   fixture.server->resume_throttled();
   CHECK(fixture.is_answered(large, 5'000'000));
+}
+
+TEST_CASE("the pings of a client that is not read because of the budget are still heard") {
+  BudgetedServer fixture(GENERATE(0U, 2U));
+  auto client = fixture.connect_with_session();
+  fixture.held = kResponseBound;
+  fixture.held_by_each = 2 * OutputBudget::kFloorBytes;
+  fixture.write(client, framed(std::string("\xff\xff\xff\xfe\0\0\0\x0b", 8)));
+  fixture.poll_until([&] { return fixture.pings == 1; });
+  CHECK(fixture.frames.size() == 1);
 }
 
 TEST_CASE("copies count against the budget until they are read, and shared values do not") {
