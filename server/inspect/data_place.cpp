@@ -189,7 +189,7 @@ Result<TreePlace> tree_in(store::Env& env, const Home& home) {
     case Home::Kind::java: {
       const auto newest = store::newest_java_snapshot(env, {home.path, home.path});
       if (!newest.ok()) return newest.fault();
-      if (newest->content.empty())
+      if (newest->file.path.empty())
         return make_fault("{} holds no snapshot; specify the server's dataDir", home.path);
       return TreePlace{TreeForm::zookeeper_snapshot, newest->file.path, home.path, newest->passed_over};
     }

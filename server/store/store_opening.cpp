@@ -79,7 +79,7 @@ class Opening {
     };
     const auto found = has_java_data(env_, java_);
     if (!found.ok() || !*found) return found.ok() ? std::string() : unknown(found.fault());
-    JavaImport import(env_, java_, store_.directories, options_.wal);
+    JavaImport import(env_, java_, store_.directories, options_.wal, state_.options());
     if (Status done = import.observe(); !done.ok()) return unknown(done.fault());
     const auto is_settled = import.is_settled_by_record();
     if (!is_settled.ok() || *is_settled) return is_settled.ok() ? std::string() : unknown(is_settled.fault());
@@ -271,7 +271,8 @@ class Opening {
   }
 
   Status take_over_java_data() {
-    JavaImport import(env_, java_, store_.directories, options_.wal, options_.java_log_suffices);
+    JavaImport import(env_, java_, store_.directories, options_.wal, state_.options(),
+                      options_.java_log_suffices);
     if (!fresh_ && !exporting_) {
       if (Status done = import.settle_leftovers(store_.leftovers); !done.ok()) return done;
     }
@@ -375,7 +376,7 @@ class Opening {
   }
 
   Status settle_with_java() {
-    JavaImport import(env_, java_, store_.directories, options_.wal);
+    JavaImport import(env_, java_, store_.directories, options_.wal, state_.options());
     if (Status done = import.observe(); !done.ok()) return done;
     const auto java_data = judge_java_data();
     if (!java_data.ok()) return java_data.fault();

@@ -5,8 +5,6 @@
 
 #include "protocol/txn/txn.h"
 #include "server/store/java/java_export_note.h"
-#include "server/store/java/java_snapshot.h"
-#include "znode/checkpoint/snapshot_loader.h"
 
 namespace paddock::store {
 namespace {
@@ -28,32 +26,18 @@ Status apply_up_to(const std::vector<Append>& records, Zxid end, znode::State& s
   return ok_status();
 }
 
-Status load_java_snapshot(const std::string& path, const std::string& content, Zxid zxid,
-                          znode::State& state) {
-  const auto snapshot = read_java_snapshot(content);
-  if (!snapshot.ok()) return make_fault("{}: {}", path, snapshot.fault().message);
-  znode::SnapshotLoader loader(state);
-  for (const quorum::SessionTimeout& session : snapshot->sessions) {
-    loader.session(session.session_id, session.timeout_ms);
-  }
-  for (const quorum::SnapshotAcl& acl : snapshot->acls) loader.acl(acl.id, acl.acl);
-  for (const quorum::SnapshotNode& node : snapshot->nodes) {
-    if (Status done = loader.node(node.path.view(), node.data, node.acl_id, node.stat); !done.ok())
-      return done;
-  }
-  return loader.finish(zxid);
-}
-
 // ZooKeeper writes this tree to snapshot.0 when it starts without data.
-bool is_initial_tree(const std::string& content) {
-  const auto snapshot = read_java_snapshot(content);
-  return snapshot.ok() && std::ranges::all_of(snapshot->nodes, [](const quorum::SnapshotNode& node) {
-           const std::string_view path = node.path.view();
-           if (path == znode::kConfigNode) return true;
-           return node.data.size() == 0 &&
-                  (path.empty() || path == "/zookeeper" || path == "/zookeeper/quota");
-         });
-}
+class InitialTreeCheck final : public quorum::SnapshotVisitor {
+ public:
+  Status session(const quorum::SessionTimeout& /*session*/) override { return ok_status(); }
+  Status acl(const quorum::SnapshotAcl& /*acl*/) override { return ok_status(); }
+  Status node(const quorum::SnapshotNode& node) override {
+    const std::string_view path = node.path.view();
+    const bool is_built_in = path.empty() || path == "/zookeeper" || path == "/zookeeper/quota";
+    if (path == znode::kConfigNode || (is_built_in && node.data.size() == 0)) return ok_status();
+    return make_fault("it has data");
+  }
+};
 
 class Comparison {
  public:
@@ -81,12 +65,17 @@ class Comparison {
   }
 
  private:
+  Status read_log_after(Zxid zxid, const TakeTransactions& take) {
+    return read_java_history(env_, from_, zxid, Zxid{}, max_java_entry(options_), take);
+  }
+
   Result<Zxid> find_end_of_java() {
     const auto newest = newest_java_snapshot(env_, from_);
     if (!newest.ok()) return newest.fault();
     Zxid last = snapshot_ = newest->file.zxid;
-    is_empty_ = last == Zxid{} && is_initial_tree(newest->content);
-    const Status read = read_java_history(env_, from_, last, Zxid{}, [&](const std::vector<Append>& group) {
+    InitialTreeCheck initial;
+    is_empty_ = last == Zxid{} && visit_java_snapshot(env_, newest->file, initial).ok();
+    const Status read = read_log_after(last, [&](const std::vector<Append>& group) {
       last = group.back().zxid;
       return ok_status();
     });
@@ -106,8 +95,8 @@ class Comparison {
     znode::State state(options_);
     if (Status done = load_java_snapshot_below(end, state); !done.ok()) return done.fault();
     const Zxid begin = state.last_applied();
-    const Status read = read_java_history(env_, from_, begin, Zxid{},
-                                          [&](const auto& group) { return apply_up_to(group, end, state); });
+    const Status read =
+        read_log_after(begin, [&](const auto& group) { return apply_up_to(group, end, state); });
     if (!read.ok()) return read.fault();
     return content_at(end, state, from_.log);
   }
@@ -118,9 +107,7 @@ class Comparison {
     if (!files.ok()) return files.fault();
     std::reverse(files->begin(), files->end());
     for (const JavaFile& file : *files) {
-      if (file.zxid > end) continue;
-      const auto content = read_java_snapshot_file(env_, file.path);
-      if (content.ok()) return load_java_snapshot(file.path, *content, file.zxid, state);
+      if (file.zxid <= end && load_java_snapshot(env_, file, state).ok()) return ok_status();
     }
     return make_fault("{} has no snapshot at or before zxid 0x{:x}", from_.data, end.value);
   }

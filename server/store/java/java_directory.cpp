@@ -10,6 +10,8 @@
 #include "server/store/directory/durable_file.h"
 #include "server/store/java/java_log.h"
 #include "server/store/java/java_snapshot.h"
+#include "server/store/java/java_snapshot_intake.h"
+#include "znode/checkpoint/snapshot_loader.h"
 
 namespace paddock::store {
 namespace {
@@ -19,6 +21,7 @@ constexpr std::string_view kLogPrefix = "log.";
 constexpr std::string_view kSnappy = ".snappy";
 constexpr std::string_view kGzip = ".gz";
 constexpr size_t kNewest = 100;  // that Java tries
+constexpr size_t kJavaReadBytes = 1 << 20;
 
 Result<std::vector<JavaFile>> files_in(Env& env, const std::string& directory, std::string_view prefix) {
   std::vector<JavaFile> files;
@@ -81,28 +84,80 @@ std::vector<JavaFile> logs_behind(std::vector<JavaFile> logs, Zxid above) {
   return logs;
 }
 
-class HistoryImport {
+class ElementSkipper final : public quorum::SnapshotVisitor {
  public:
-  HistoryImport(Env& env, Zxid above, Zxid fuzzy, const TakeTransactions& take)
-      : env_(env), last_(above), fuzzy_(fuzzy), take_(take) {}
+  Status session(const quorum::SessionTimeout& /*session*/) override { return ok_status(); }
+  Status acl(const quorum::SnapshotAcl& /*acl*/) override { return ok_status(); }
+  Status node(const quorum::SnapshotNode& /*node*/) override { return ok_status(); }
+};
 
-  Status add(const JavaFile& log, bool newest) {
-    const auto content = read_whole_file(env_, log.path);
-    if (!content.ok()) return content.fault();
-    if (content->empty() && newest) return ok_status();
-    const auto entries = read_java_log(*content);
-    if (!entries.ok()) return make_fault("{}: {}", log.path, entries.fault().message);
-    for (const JavaLogEntry& entry : *entries) {
-      // In the snapshot; or a repetition: a Java follower that leaves its leader between NEWLEADER and
-      // UPTODATE logs once more what the next leader sends it once more.
-      if (entry.zxid <= last_) continue;
-      if (Status done = add(log, entry); !done.ok()) return done;
+class JavaTreeLoader final : public quorum::SnapshotVisitor {
+ public:
+  explicit JavaTreeLoader(znode::State& state) : loader_(state, znode::SnapshotLoader::Index::at_last) {}
+
+  Status session(const quorum::SessionTimeout& session) override {
+    loader_.session(session.session_id, session.timeout_ms);
+    return ok_status();
+  }
+  Status acl(const quorum::SnapshotAcl& acl) override {
+    loader_.acl(acl.id, acl.acl);
+    return ok_status();
+  }
+  Status node(const quorum::SnapshotNode& node) override {
+    has_config_ = has_config_ || node.path.view() == znode::kConfigNode;
+    return loader_.node(node.path.view(), node.data, node.acl_id, node.stat);
+  }
+  // What every Java server holds before its first transaction.
+  Status add_first_nodes() {
+    for (const char* path : {"", "/zookeeper", "/zookeeper/quota"}) {
+      if (Status done = node({path, "", client::kOpenAclId, {}}); !done.ok()) return done;
     }
-    return hand_over();
+    return ok_status();
+  }
+  Status finish(Zxid applied) {
+    // A snapshot of 3.4 has no config node. The other nodes are loaded, so any id is free for its ACL.
+    if (!has_config_) {
+      constexpr int64_t kAclId = 1;
+      loader_.acl(kAclId, {client::Acl{client::kPermRead, {"world", "anyone"}}});
+      client::StatPersisted stat{};
+      stat.aversion = -1;
+      if (Status done = loader_.node(znode::kConfigNode, "", kAclId, stat); !done.ok()) return done;
+    }
+    return loader_.finish(applied);
   }
 
  private:
-  static constexpr size_t kGroupBytes = 4 << 20;
+  znode::SnapshotLoader loader_;
+  bool has_config_ = false;
+};
+
+Result<bool> is_empty_file(Env& env, const std::string& path) {
+  const auto file = env.open(path, Env::Open::existing);
+  if (!file.ok()) return file.fault();
+  const auto size = (*file)->size();
+  if (!size.ok()) return size.fault();
+  return *size == 0;
+}
+
+class HistoryImport {
+ public:
+  HistoryImport(Env& env, Zxid above, Zxid fuzzy, int32_t max_entry, const TakeTransactions& take)
+      : env_(env), last_(above), fuzzy_(fuzzy), max_entry_(max_entry), take_(take) {}
+
+  Status add(const JavaFile& log, bool newest) {
+    const auto is_empty = is_empty_file(env_, log.path);
+    if (!is_empty.ok()) return is_empty.fault();
+    if (*is_empty && newest) return ok_status();
+    const Status read = visit_java_log(env_, log.path, max_entry_, [&](const JavaLogEntry& entry) {
+      // In the snapshot; or a repetition: a Java follower that leaves its leader between NEWLEADER and
+      // UPTODATE logs once more what the next leader sends it once more.
+      return entry.zxid <= last_ ? ok_status() : add(log, entry);
+    });
+    return read.ok() ? hand_over() : read;
+  }
+
+ private:
+  static constexpr size_t kGroupBytes = 1 << 20;
 
   Status add(const JavaFile& log, const JavaLogEntry& entry) {
     auto txn = txn::decode_txn(entry.txn);
@@ -129,6 +184,7 @@ class HistoryImport {
   Env& env_;
   Zxid last_;
   const Zxid fuzzy_;
+  const int32_t max_entry_;
   const TakeTransactions& take_;
   std::vector<Append> group_;
   size_t bytes_ = 0;
@@ -207,20 +263,80 @@ Result<JavaSnapshotFile> newest_java_snapshot(Env& env, const JavaDirectories& f
   std::string faults;
   for (const JavaFile& file : *files) {
     if (file.path.ends_with(kSnappy)) return snappy_fault(file.path);
-    auto content = read_java_snapshot_file(env, file.path);
-    if (content.ok()) return JavaSnapshotFile{file, std::move(*content), std::move(faults)};
-    faults += (faults.empty() ? "" : "; ") + content.fault().message;
+    ElementSkipper skipper;
+    const auto fuzzy = visit_java_snapshot(env, file, skipper);
+    if (fuzzy.ok()) return JavaSnapshotFile{file, *fuzzy, std::move(faults)};
+    faults += (faults.empty() ? "" : "; ") + fuzzy.fault().message;
   }
   if (!faults.empty()) return make_fault("{}: no snapshot can be read: {}", from.data, faults);
   return JavaSnapshotFile{{{}, Zxid{-1}}, {}, {}};
 }
 
-Status read_java_history(Env& env, const JavaDirectories& from, Zxid above, Zxid fuzzy,
+Result<Zxid> visit_java_snapshot(Env& env, const JavaFile& file, quorum::SnapshotVisitor& visitor) {
+  const auto opened = env.open(file.path, Env::Open::existing);
+  if (!opened.ok()) return opened.fault();
+  JavaSnapshotParser parser(visitor, INT32_MAX);
+  bool is_last = false;
+  for (uint64_t offset = 0; !is_last; offset += kJavaReadBytes) {
+    const auto piece = (*opened)->read_at(offset, kJavaReadBytes);
+    if (!piece.ok()) return piece.fault();
+    is_last = piece->size() < kJavaReadBytes;
+    if (const Status fed = parser.feed(*piece, is_last); !fed.ok())
+      return make_fault("{}: {}", file.path, fed.fault().message);
+  }
+  const std::optional<JavaSnapshotDigest>& digest = parser.digest();
+  return digest ? Zxid{digest->zxid} : file.zxid;
+}
+
+Status load_java_snapshot(Env& env, const JavaFile& file, znode::State& state) {
+  JavaTreeLoader loader(state);
+  if (file.path.empty()) {
+    const Status added = loader.add_first_nodes();
+    return added.ok() ? loader.finish(Zxid{}) : added;
+  }
+  if (const auto read = visit_java_snapshot(env, file, loader); !read.ok()) return read.fault();
+  const Status done = loader.finish(file.zxid);
+  return done.ok() ? done : make_fault("{}: {}", file.path, done.fault().message);
+}
+
+Status visit_java_log(Env& env, const std::string& path, int32_t max_entry,
+                      const std::function<Status(const JavaLogEntry&)>& visit) {
+  const auto file = env.open(path, Env::Open::existing);
+  if (!file.ok()) return file.fault();
+  const auto size = (*file)->size();
+  if (!size.ok()) return size.fault();
+  for (size_t offset = 0, count = kJavaReadBytes;;) {
+    const auto part = (*file)->read_at(offset, count);
+    if (!part.ok()) return part.fault();
+    auto cursor = offset == 0 ? JavaLogCursor::open(*part, max_entry)
+                              : Result<JavaLogCursor>(JavaLogCursor::resume(*part, offset, max_entry));
+    if (!cursor.ok()) return make_fault("{}: {}", path, cursor.fault().message);
+    while (true) {
+      const auto next = cursor->next();
+      if (!next.ok()) return make_fault("{}: {}", path, next.fault().message);
+      const std::optional<JavaLogEntry>& entry = *next;
+      if (!entry) break;
+      if (Status done = visit(*entry); !done.ok()) return done;
+    }
+    const size_t needed = cursor->cut_entry_bytes();
+    offset = cursor->offset();
+    if (needed == 0 || part->size() < count || offset + needed > *size) return ok_status();
+    count = std::max(needed, kJavaReadBytes);
+  }
+}
+
+int32_t max_java_entry(const znode::Options& options) {
+  constexpr size_t kMargin = 8;  // see znode::max_txn_bytes_for()
+  return static_cast<int32_t>(
+      std::clamp<size_t>(options.max_txn_bytes + kMargin, kJavaEntryLimit, INT32_MAX));
+}
+
+Status read_java_history(Env& env, const JavaDirectories& from, Zxid above, Zxid fuzzy, int32_t max_entry,
                          const TakeTransactions& take) {
   auto logs = java_logs(env, from);
   if (!logs.ok()) return logs.fault();
   logs = logs_behind(std::move(*logs), above);
-  HistoryImport history(env, above, fuzzy, take);
+  HistoryImport history(env, above, fuzzy, max_entry, take);
   for (const JavaFile& log : *logs) {
     if (Status done = history.add(log, &log == &logs->back()); !done.ok()) return done;
   }

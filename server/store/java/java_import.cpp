@@ -1,15 +1,17 @@
 #include "server/store/java/java_import.h"
 
 #include <algorithm>
+#include <deque>
 #include <string_view>
 #include <utility>
 
-#include "protocol/quorum/snapshot_stream.h"
+#include "protocol/txn/txn.h"
 #include "server/store/directory/durable_file.h"
 #include "server/store/directory/epoch_file.h"
 #include "server/store/java/java_guard.h"
 #include "server/store/java/java_kept_files.h"
 #include "server/store/snapshot/staged_base.h"
+#include "server/store/snapshot/state_stream.h"
 
 namespace paddock::store {
 namespace {
@@ -20,54 +22,51 @@ constexpr char kMarkText[] =
     "here counts "
     "and version-2 is whole.\n";
 constexpr uint64_t kFirstBase = 1;
-constexpr std::string_view kConfigPath = "/zookeeper/config";
-constexpr size_t kImportPieceBytes = 1 << 20;
+constexpr size_t kTailEntryOverhead = 128;
+constexpr size_t kImportGroupBytes = 4 << 20;
 
-// A snapshot of 3.4 has no config node.
-void add_config_node(JavaSnapshot& snapshot) {
-  const auto is_config = [](const auto& node) { return node.path == jute::Text(kConfigPath); };
-  if (std::any_of(snapshot.nodes.begin(), snapshot.nodes.end(), is_config)) return;
-  int64_t acl_id = 1;
-  for (const quorum::SnapshotAcl& acl : snapshot.acls) acl_id = std::max(acl_id, acl.id + 1);
-  snapshot.acls.items.push_back({acl_id, {client::Acl{client::kPermRead, {"world", "anyone"}}}});
-  quorum::SnapshotNode config{kConfigPath, "", acl_id, {}};
-  config.stat.aversion = -1;
-  snapshot.nodes.push_back(config);
-}
+// The newest transactions. Each one that they displace is applied to the state.
+class ImportedTail {
+ public:
+  explicit ImportedTail(znode::State& state) : state_(state) {}
 
-Status copy_snapshot(JavaSnapshot snapshot, StagedBase& base) {
-  add_config_node(snapshot);
-  std::string piece;
-  quorum::SnapshotWriter writer(piece);
-  writer.session_count(snapshot.sessions.size());
-  for (const quorum::SessionTimeout& session : snapshot.sessions) writer.session(session);
-  writer.acl_count(snapshot.acls.size());
-  for (const quorum::SnapshotAcl& acl : snapshot.acls) writer.acl(acl);
-  for (const quorum::SnapshotNode& node : snapshot.nodes) {
-    writer.node(node);
-    if (piece.size() < kImportPieceBytes) continue;
-    if (Status done = base.append_chunk(piece); !done.ok()) return done;
-    piece.clear();
+  Status add(const std::vector<Append>& group) {
+    for (const Append& record : group) bytes_ += tail_.emplace_back(record).txn.size() + kTailEntryOverhead;
+    for (; bytes_ > JavaImport::kMaxTailBytes && tail_.size() > 1; tail_.pop_front()) {
+      const auto txn = txn::decode_txn(tail_.front().txn.view());
+      if (!txn.ok()) return txn.fault();
+      state_.apply(*txn);
+      bytes_ -= tail_.front().txn.size() + kTailEntryOverhead;
+    }
+    return ok_status();
   }
-  writer.end_of_nodes();
-  writer.signature();
-  return base.append_chunk(piece);
-}
 
-// What every Java server holds before its first transaction.
-JavaSnapshot first_state() {
-  JavaSnapshot snapshot;
-  for (const char* path : {"", "/zookeeper", "/zookeeper/quota"}) {
-    snapshot.nodes.push_back({path, "", client::kOpenAclId, {}});
+  Status move_to(Wal& wal) {
+    while (!tail_.empty()) {
+      std::vector<Append> group;
+      for (size_t bytes = 0; bytes < kImportGroupBytes && !tail_.empty(); tail_.pop_front())
+        bytes += group.emplace_back(std::move(tail_.front())).txn.size();
+      if (Status done = wal.append_group(group, {}, {}); !done.ok()) return done;
+    }
+    return ok_status();
   }
-  return snapshot;
-}
+
+ private:
+  znode::State& state_;
+  std::deque<Append> tail_;
+  size_t bytes_ = 0;
+};
 
 }  // namespace
 
 JavaImport::JavaImport(Env& env, JavaDirectories from, StoreDirectories to, const WalOptions& options,
-                       bool log_suffices)
-    : env_(env), from_(std::move(from)), to_(std::move(to)), options_(options), log_suffices_(log_suffices) {}
+                       const znode::Options& tree, bool log_suffices)
+    : env_(env),
+      from_(std::move(from)),
+      to_(std::move(to)),
+      options_(options),
+      tree_(tree),
+      log_suffices_(log_suffices) {}
 
 Result<bool> JavaImport::is_under_way() const {
   return env_.exists(to_.data + "/" + kMark);
@@ -127,22 +126,21 @@ Status JavaImport::run() {
 Status JavaImport::copy() {
   const auto snapshot = newest_java_snapshot(env_, from_);
   if (!snapshot.ok()) return snapshot.fault();
-  if (snapshot->content.empty()) return begin_with_log();
-  auto content = read_java_snapshot(snapshot->content);
-  if (!content.ok()) return make_fault("{}: {}", snapshot->file.path, content.fault().message);
-  return write_base(std::move(*content), snapshot->file.zxid, kFirstBase, {});
+  if (snapshot->file.path.empty()) {
+    if (Status whole = expect_whole_log(); !whole.ok()) return whole;
+  }
+  return write_base(*snapshot, kFirstBase, {});
 }
 
 Status JavaImport::run_behind(const Base& base, const Epochs& promised) {
   const auto snapshot = newest_java_snapshot(env_, from_);
   if (!snapshot.ok()) return snapshot.fault();
-  auto content = read_java_snapshot(snapshot->content);
-  if (!content.ok()) return make_fault("{}: {}", snapshot->file.path, content.fault().message);
-  return write_base(std::move(*content), snapshot->file.zxid, base.number + 1, promised);
+  if (snapshot->file.path.empty()) return make_fault("{}: there is no snapshot", from_.data);
+  return write_base(*snapshot, base.number + 1, promised);
 }
 
 // ZooKeeper 3.4 may not have written a snapshot yet.
-Status JavaImport::begin_with_log() {
+Status JavaImport::expect_whole_log() {
   const auto logs = java_logs(env_, from_);
   if (!logs.ok()) return logs.fault();
   if (!log_suffices_ || logs->empty()) {
@@ -158,7 +156,7 @@ Status JavaImport::begin_with_log() {
         "it",
         logs->front().path);
   }
-  return write_base(first_state(), Zxid{0}, kFirstBase, {});
+  return ok_status();
 }
 
 Status JavaImport::remove_earlier_attempt() {
@@ -170,16 +168,23 @@ Status JavaImport::remove_earlier_attempt() {
   return remove_file_if_there(env_, to_.log, to_.log + "/FORMAT");
 }
 
-Status JavaImport::write_base(JavaSnapshot snapshot, Zxid zxid, uint64_t number, const Epochs& promised) {
-  const Zxid fuzzy = snapshot.digest ? Zxid{snapshot.digest->zxid} : zxid;
-  auto base = StagedBase::begin(env_, to_, number, zxid, options_);
+Status JavaImport::write_base(const JavaSnapshotFile& snapshot, uint64_t number, const Epochs& promised) {
+  znode::State state(tree_);
+  if (Status loaded = load_java_snapshot(env_, snapshot.file, state); !loaded.ok()) return loaded;
+  ImportedTail tail(state);
+  const Status read =
+      read_java_history(env_, from_, state.last_applied(), snapshot.fuzzy, max_java_entry(tree_),
+                        [&tail](const std::vector<Append>& group) { return tail.add(group); });
+  if (!read.ok()) return read;
+  state.settle_children();
+  auto base = StagedBase::begin(env_, to_, number, state.last_applied(), options_);
   if (!base.ok()) return base.fault();
-  if (Status done = copy_snapshot(std::move(snapshot), **base); !done.ok()) return done;
+  const Status copied =
+      stream_state(state, quorum::SnapshotClosing::signature,
+                   [&base](std::string_view piece) { return (*base)->append_chunk(piece); });
+  if (!copied.ok()) return copied;
   Wal& wal = (*base)->wal();
-  const Status logged = read_java_history(env_, from_, zxid, fuzzy, [&](const std::vector<Append>& group) {
-    return wal.append_group(group, {}, {});
-  });
-  if (!logged.ok()) return logged;
+  if (Status logged = tail.move_to(wal); !logged.ok()) return logged;
   auto epochs = read_java_epochs(env_, from_, wal.last());
   if (!epochs.ok()) return epochs.fault();
   if (Status unchanged = expect_unchanged(); !unchanged.ok()) return unchanged;

@@ -1,6 +1,10 @@
 // A first start on a Java server's data directory: its snapshot, log and epochs become ours, and its
 // directories get another name, because a Java server that came back on them would break promises made since.
 //
+// The import builds the tree once before it commits, so data that is malformed or too large for the memory
+// stays ZooKeeper's. A start holds its log in memory, so all but the end of a long log is applied to that
+// tree.
+//
 // Invariants
 // 1. Until FORMAT is written everything is still Java's, unchanged; from then on everything is ours.
 // 2. IMPORTING is there from before the first change until version-2 is renamed, so that a start after a
@@ -19,16 +23,20 @@
 #include "server/store/env.h"
 #include "server/store/java/java_directory.h"
 #include "server/store/java/java_manifest.h"
-#include "server/store/java/java_snapshot.h"
 #include "server/store/log/wal.h"
+#include "znode/options.h"
 
 namespace paddock::store {
 
 class JavaImport {
  public:
+  // At most this much memory goes to the transactions that stay in the log. A leader can truncate these. If
+  // it lacks an earlier one, it has to send a snapshot.
+  static constexpr size_t kMaxTailBytes = 16 << 20;
+
   // `from`: where version-2 may be. `log_suffices`: a log that nothing is missing from needs no snapshot.
   JavaImport(Env& env, JavaDirectories from, StoreDirectories to, const WalOptions& options,
-             bool log_suffices = false);
+             const znode::Options& tree = {}, bool log_suffices = false);
 
   // Whether an import was begun and not finished.
   Result<bool> is_under_way() const;
@@ -63,14 +71,15 @@ class JavaImport {
   Result<std::optional<ImportRecord>> find_stale_copy() const;
   Result<std::string> free_suffix(const std::string& directory, std::string_view reserved = {}) const;
   Status remove_earlier_attempt();
-  Status begin_with_log();
-  Status write_base(JavaSnapshot snapshot, Zxid zxid, uint64_t number, const Epochs& promised);
+  Status expect_whole_log();
+  Status write_base(const JavaSnapshotFile& snapshot, uint64_t number, const Epochs& promised);
   Status put_aside(const std::string& directory, std::string_view reserved_suffix = {});
 
   Env& env_;
   const JavaDirectories from_;
   const StoreDirectories to_;
   const WalOptions options_;
+  const znode::Options tree_;
   const bool log_suffices_;
   JavaManifest source_;
 };

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "server/store/directory/durable_file.h"
 #include "server/store/java/java_export_note.h"
 #include "server/store/java/java_kept_files.h"
 #include "server/store/java/java_log.h"
@@ -32,18 +31,13 @@ Result<LastJavaEntry> last_java_entry(Env& env, const JavaDirectories& java) {
   if (!logs.ok()) return logs.fault();
   // The newest log has no transaction yet if ZooKeeper was killed right after it created the file.
   for (auto log = logs->rbegin(); log != logs->rend(); ++log) {
-    const auto content = read_whole_file(env, log->path);
-    if (!content.ok()) return content.fault();
-    auto cursor = JavaLogCursor::open(*content);
-    if (!cursor.ok()) continue;
     Zxid last;
-    while (true) {
-      const auto entry = cursor->next();
-      if (!entry.ok()) break;
-      const std::optional<JavaLogEntry>& found = *entry;
-      if (!found) break;
-      last = std::max(last, found->zxid);
-    }
+    const uint64_t failures = env.failures();
+    const Status read = visit_java_log(env, log->path, INT32_MAX, [&last](const JavaLogEntry& entry) {
+      last = std::max(last, entry.zxid);
+      return ok_status();
+    });
+    if (!read.ok() && env.failures() != failures) return read.fault();
     if (last != Zxid{}) return LastJavaEntry{log->path, last};
   }
   return LastJavaEntry{};

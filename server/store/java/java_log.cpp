@@ -46,7 +46,7 @@ Result<std::optional<JavaLogEntry>> JavaLogCursor::next() {
   const int32_t length = reader.read_int();
   if (!reader.ok() || length == 0) return end;
   if (length < 0 || length > max_entry_) {
-    return make_fault("the log entry at offset {} has a length of {} (limit {})", offset_, length,
+    return make_fault("the log entry at offset {} has a length of {} (limit {})", offset(), length,
                       max_entry_);
   }
   const std::string_view txn = reader.rest().substr(0, static_cast<size_t>(length));
@@ -54,12 +54,21 @@ Result<std::optional<JavaLogEntry>> JavaLogCursor::next() {
   if (reader.read_byte() != kJavaEndMarker) return end;
   if (adler32_of(txn) != checksum) {
     return make_fault("the log entry at offset {} has Adler-32 0x{:x}, but its header records 0x{:x}",
-                      offset_, adler32_of(txn), checksum);
+                      offset(), adler32_of(txn), checksum);
   }
   if (txn.size() < kTxnHeader)
-    return make_fault("the log entry at offset {} holds {} bytes", offset_, length);
+    return make_fault("the log entry at offset {} holds {} bytes", offset(), length);
   offset_ += kEntryHeader + txn.size() + 1;
   return std::optional(JavaLogEntry{txn::zxid_of(txn), txn});
+}
+
+size_t JavaLogCursor::cut_entry_bytes() const {
+  jute::Reader reader(file_.substr(offset_));
+  reader.read_long();
+  const int32_t length = reader.read_int();
+  if (!reader.ok()) return kEntryHeader;
+  if (length <= 0 || static_cast<size_t>(length) < reader.remaining()) return 0;
+  return kEntryHeader + static_cast<size_t>(length) + 1;
 }
 
 bool JavaLogCursor::is_torn() const {

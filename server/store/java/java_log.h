@@ -29,10 +29,17 @@ class JavaLogCursor {
   // A fault for bytes that are no log.
   static Result<JavaLogCursor> open(std::string_view file, int32_t max_entry = kJavaEntryLimit);
 
+  // Continues in `part`, which has the file's bytes from the entry at `offset` on.
+  static JavaLogCursor resume(std::string_view part, size_t offset, int32_t max_entry) {
+    return {part, max_entry, offset};
+  }
+
   // Nothing where the log ends. Ends and faults are those of read_java_log(), and stay.
   Result<std::optional<JavaLogEntry>> next();
   // Where the next entry begins; where the log ends, or the entry of the fault.
-  size_t offset() const { return offset_; }
+  size_t offset() const { return origin_ + offset_; }
+  // If the bytes end inside the entry there: how many it takes to get further. Otherwise 0.
+  size_t cut_entry_bytes() const;
   // Requires: the log has ended. Something was begun there: bytes other than zero.
   bool is_torn() const;
   // Requires: the log has ended. The zxid of a whole entry behind the one that lacks its end marker: then no
@@ -40,11 +47,13 @@ class JavaLogCursor {
   std::optional<Zxid> entry_behind_end() const;
 
  private:
-  JavaLogCursor(std::string_view file, int32_t max_entry) : file_(file), max_entry_(max_entry) {}
+  JavaLogCursor(std::string_view file, int32_t max_entry, size_t origin = 0)
+      : file_(file), max_entry_(max_entry), origin_(origin) {}
 
   std::string_view file_;
   int32_t max_entry_;
-  size_t offset_ = 0;
+  size_t origin_;      // of file_ in the file
+  size_t offset_ = 0;  // in file_
 };
 
 // The entries in the order of the file. The log ends, as for Java, at its end, at the first zero length

@@ -20,18 +20,14 @@ constexpr size_t kInflatedBytes = 1 << 18;
 
 }  // namespace
 
-JavaSnapshotIntake::JavaSnapshotIntake(const znode::Options& options, int32_t max_buffer,
-                                       znode::SnapshotLoader::Index index)
-    : state_(std::make_unique<znode::State>(options)),
-      loader_(*state_, index),
-      parser_(*this, max_buffer, quorum::SnapshotClosing::nothing),
-      adler_(adler32(0, nullptr, 0)) {}
+JavaSnapshotParser::JavaSnapshotParser(quorum::SnapshotVisitor& visitor, int32_t max_buffer)
+    : parser_(visitor, max_buffer, quorum::SnapshotClosing::nothing), adler_(adler32(0, nullptr, 0)) {}
 
-JavaSnapshotIntake::~JavaSnapshotIntake() {
+JavaSnapshotParser::~JavaSnapshotParser() {
   if (packing_ == Packing::gzip) inflateEnd(&gzip_);
 }
 
-Status JavaSnapshotIntake::feed(std::string_view piece, bool last) {
+Status JavaSnapshotParser::feed(std::string_view piece, bool last) {
   if (packing_ == Packing::unknown) {
     // What it is the first bytes say, which may come one by one.
     head_ += piece;
@@ -44,7 +40,7 @@ Status JavaSnapshotIntake::feed(std::string_view piece, bool last) {
   return taken && last ? finish() : taken;
 }
 
-Status JavaSnapshotIntake::open(std::string_view begun) {
+Status JavaSnapshotParser::open(std::string_view begun) {
   if (begun.starts_with(kSnappyMagic))
     return make_fault("it is compressed with snappy, which Paddock cannot read; use gzip or no compression");
   packing_ = Packing::none;
@@ -57,7 +53,7 @@ Status JavaSnapshotIntake::open(std::string_view begun) {
   return ok_status();
 }
 
-Status JavaSnapshotIntake::inflate_piece(std::string_view piece) {
+Status JavaSnapshotParser::inflate_piece(std::string_view piece) {
   gzip_.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(piece.data()));
   gzip_.avail_in = static_cast<uInt>(piece.size());
   bool is_full = false;
@@ -75,7 +71,7 @@ Status JavaSnapshotIntake::inflate_piece(std::string_view piece) {
   return gzip_.avail_in == 0 ? ok_status() : make_fault("it has extra data after the end of its gzip stream");
 }
 
-Status JavaSnapshotIntake::take(std::string_view plain) {
+Status JavaSnapshotParser::take(std::string_view plain) {
   bytes_ += plain.size();
   const auto seal = [this](std::string_view read) {
     adler_ = adler32_z(adler_, reinterpret_cast<const Bytef*>(read.data()), read.size());
@@ -100,14 +96,13 @@ Status JavaSnapshotIntake::take(std::string_view plain) {
   return ok_status();
 }
 
-Status JavaSnapshotIntake::finish() {
+Status JavaSnapshotParser::finish() {
   const bool is_whole = parser_.ended() && (packing_ != Packing::gzip || gzip_ended_);
   if (!is_whole) return make_fault("it is truncated after {} bytes", bytes_);
   if (Status sealed = read_seal(); !sealed) return sealed;
-  std::optional<uint64_t> digest;
   if (tail_.size() >= kDigestBytes + kSealBytes) {
-    note(jute::load_long(tail_.data()));
-    if (jute::load_int(tail_.data() + 8) == txn::kDigestVersion) digest = jute::load_long(tail_.data() + 12);
+    digest_ = {jute::load_long(tail_.data()), jute::load_int(tail_.data() + 8),
+               jute::load_long(tail_.data() + 12)};
     adler_ = adler32_z(adler_, reinterpret_cast<const Bytef*>(tail_.data()), kDigestBytes);
     tail_.erase(0, kDigestBytes);
     if (Status sealed = read_seal(); !sealed) return sealed;
@@ -116,24 +111,37 @@ Status JavaSnapshotIntake::finish() {
     if (tail_.size() != kZxidBytes + kSealBytes)
       return make_fault("it is truncated, or has extra data after its end, at byte {}",
                         bytes_ - tail_.size());
-    note(jute::load_long(tail_.data()));
+    last_applied_ = Zxid{jute::load_long(tail_.data())};
     adler_ = adler32_z(adler_, reinterpret_cast<const Bytef*>(tail_.data()), kZxidBytes);
     tail_.erase(0, kZxidBytes);
     if (Status sealed = read_seal(); !sealed) return sealed;
   }
-  if (Status finished = loader_.finish(newest_); !finished) return finished;
-  is_fuzzy_ = digest && *digest != state_->tree().digest();
   return ok_status();
 }
 
 // Of all that was read before it, other seals included.
-Status JavaSnapshotIntake::read_seal() {
+Status JavaSnapshotParser::read_seal() {
   if (tail_.size() < kSealBytes || std::string_view(tail_).substr(8, kSealEnd.size()) != kSealEnd)
     return make_fault("it is truncated after {} bytes", bytes_);
   if (static_cast<uint64_t>(jute::load_long(tail_.data())) != adler_)
     return make_fault("it is damaged: its checksum does not match its content");
   adler_ = adler32_z(adler_, reinterpret_cast<const Bytef*>(tail_.data()), kSealBytes);
   tail_.erase(0, kSealBytes);
+  return ok_status();
+}
+
+JavaSnapshotIntake::JavaSnapshotIntake(const znode::Options& options, int32_t max_buffer,
+                                       znode::SnapshotLoader::Index index)
+    : state_(std::make_unique<znode::State>(options)), loader_(*state_, index), parser_(*this, max_buffer) {}
+
+Status JavaSnapshotIntake::feed(std::string_view piece, bool last) {
+  if (Status fed = parser_.feed(piece, last); !fed || !last) return fed;
+  const std::optional<JavaSnapshotDigest>& digest = parser_.digest();
+  if (digest) note(digest->zxid);
+  note(parser_.last_applied().value_or(Zxid{}).value);
+  if (Status finished = loader_.finish(newest_); !finished) return finished;
+  is_fuzzy_ = digest && digest->version == txn::kDigestVersion &&
+              static_cast<uint64_t>(digest->tree_digest) != state_->tree().digest();
   return ok_status();
 }
 
