@@ -451,6 +451,8 @@ class Translator {
     }
     // Members with different request limits must still accept each other's largest transactions.
     set("jute.maxbuffer.extrasize", 32 << 20);
+    // etcd accepts connections until its file descriptors run out.
+    set("paddock.etcd.maxConnections", 0);
     if (const int64_t quota = flags_.number("quota-backend-bytes").value_or(0); quota != 0)
       set("paddock.etcd.quotaBytes", std::clamp<int64_t>(quota, 0, kMaxSize));
     constexpr const char* kProgress = "watch-progress-notify-interval";

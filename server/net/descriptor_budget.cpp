@@ -29,6 +29,11 @@ std::atomic<uint64_t>& refusals_of(PortKind kind) {
   return counts[static_cast<size_t>(kind)];
 }
 
+std::atomic<int>& listeners_of(PortKind kind) {
+  static std::array<std::atomic<int>, kPortKinds.size()> counts{};
+  return counts[static_cast<size_t>(kind)];
+}
+
 }  // namespace
 
 std::string_view name_of(PortKind kind) {
@@ -41,15 +46,22 @@ DescriptorBudget DescriptorBudget::of_process() {
   constexpr rlim_t kUnlimited = std::numeric_limits<int>::max();
   rlimit files{kUnlimited, kUnlimited};
   ::getrlimit(RLIMIT_NOFILE, &files);
-  return DescriptorBudget(static_cast<int64_t>(std::min(files.rlim_cur, kUnlimited)));
+  OpenPorts open;
+  for (const PortKind kind : kPortKinds) open[static_cast<size_t>(kind)] = listeners_of(kind) > 0;
+  return {static_cast<int64_t>(std::min(files.rlim_cur, kUnlimited)), open};
 }
 
 int64_t DescriptorBudget::ceiling(PortKind kind) const {
   const int64_t files = std::min(limit_ / 4, kFileReserve);
-  const int64_t client = limit_ - files - peer_share(limit_) - admin_share(limit_);
-  const int64_t top = limit_ - files / 2;
-  const std::array<int64_t, kPortKinds.size()> ceilings = {client / 2, client * 3 / 4, client, top, top};
-  return ceilings[static_cast<size_t>(kind)];
+  if (kind == PortKind::admin || kind == PortKind::peer) return limit_ - files / 2;
+  const int64_t for_clients = limit_ - files - (is_open(PortKind::peer) ? peer_share(limit_) : 0) -
+                              (is_open(PortKind::admin) ? admin_share(limit_) : 0);
+  // Each more important kind of client keeps a quarter.
+  int64_t quarters = 4;
+  for (const PortKind other : {PortKind::discovery, PortKind::client}) {
+    if (other > kind && is_open(other)) --quarters;
+  }
+  return for_clients * quarters / 4;
 }
 
 size_t DescriptorBudget::unidentified_peers() const {
@@ -58,6 +70,14 @@ size_t DescriptorBudget::unidentified_peers() const {
 
 size_t DescriptorBudget::admin_connections() const {
   return static_cast<size_t>(std::max<int64_t>(admin_share(limit_), 2));
+}
+
+void note_listener_opened(PortKind kind) {
+  ++listeners_of(kind);
+}
+
+void note_listener_closed(PortKind kind) {
+  --listeners_of(kind);
 }
 
 void count_descriptor_refusal(PortKind kind) {

@@ -8,6 +8,8 @@
 //   0          etcd  discovery  client          admin, peer   limit
 //   |-----------|-------|---------|------------------|----------|
 //
+// A kind of port without an open listener reserves nothing, and the ceilings below it move up.
+//
 // Files and outgoing connections have no ceiling, and also take the lowest free number. The admin and peer
 // ports therefore share one wide range with them, and limit their idle connections by count.
 //
@@ -15,6 +17,7 @@
 #pragma once
 
 #include <array>
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -31,8 +34,11 @@ std::string_view name_of(PortKind kind);
 
 class DescriptorBudget {
  public:
-  explicit DescriptorBudget(int64_t limit) : limit_(limit) {}
-  // From RLIMIT_NOFILE, which an operator may change while the server runs. One system call.
+  using OpenPorts = std::bitset<kPortKinds.size()>;  // indexed by PortKind
+
+  DescriptorBudget(int64_t limit, OpenPorts open) : limit_(limit), open_(open) {}
+  // From the listeners that are open now, and from RLIMIT_NOFILE, which an operator may change while the
+  // server runs. One system call.
   static DescriptorBudget of_process();
 
   int64_t limit() const { return limit_; }
@@ -45,8 +51,15 @@ class DescriptorBudget {
   size_t admin_connections() const;
 
  private:
+  bool is_open(PortKind kind) const { return open_[static_cast<size_t>(kind)]; }
+
   int64_t limit_;
+  OpenPorts open_;
 };
+
+// A listener reports each time that it opens and closes.
+void note_listener_opened(PortKind kind);
+void note_listener_closed(PortKind kind);
 
 // Connections that found no descriptor since the start. Like the descriptors, the counts are the process's.
 void count_descriptor_refusal(PortKind kind);

@@ -57,6 +57,7 @@ struct Listener::State : std::enable_shared_from_this<State> {
   const PortKind kind;
   const Shortage shortage;
   OnSocket on_socket;
+  bool is_listening = false;
 };
 
 Status Listener::State::open(const tcp::endpoint& endpoint, int backlog) {
@@ -69,7 +70,11 @@ Status Listener::State::open(const tcp::endpoint& endpoint, int backlog) {
   if (endpoint.address().is_v6()) step([&] { acceptor.set_option(asio::ip::v6_only(false), error); });
   step([&] { acceptor.bind(endpoint, error); });
   step([&] { acceptor.listen(backlog > 0 ? backlog : asio::socket_base::max_listen_connections, error); });
-  if (!error) return ok_status();
+  if (!error) {
+    note_listener_opened(kind);
+    is_listening = true;
+    return ok_status();
+  }
   close();
   return make_fault("cannot listen on {}: {}", endpoint_text(endpoint).substr(1), error.message());
 }
@@ -103,6 +108,7 @@ void Listener::State::accept_later() {
 }
 
 void Listener::State::close() {
+  if (std::exchange(is_listening, false)) note_listener_closed(kind);
   error_code ignored;
   acceptor.close(ignored);
   pause.cancel();

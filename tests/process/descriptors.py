@@ -9,6 +9,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases, discovery
 from harness.etcd import EtcdEnsemble
+from harness.etcd_entry import EntryCluster
 from harness.http import ask
 from harness.servers import free_port
 from harness.wire import Session, create_body, path_body, set_body
@@ -61,6 +62,17 @@ class Descriptors(cases.ServerCase):
         self.assertGreater(int(server.metrics()["paddock_out_of_descriptors"]), 0)
         held.close()
         self.cluster.wait_etcd()
+
+    def test_with_etcds_flags_its_clients_get_nearly_all_descriptors(self):
+        cluster = EntryCluster(cases.options.server, self.directory, ["a"])
+        self.addCleanup(cluster.kill)
+        cluster.start()
+        (member,) = cluster
+        resource.prlimit(member.pid, resource.RLIMIT_NOFILE, (2 * LIMIT, 2 * LIMIT))
+        for _ in range(3 * LIMIT // 2):
+            connection = self.enterContext(socket.create_connection(cluster.etcd_addresses[1], 60))
+            connection.sendall(HTTP_REQUEST)
+            self.assertIn(b" 200 ", connection.recv(1000))
 
     def test_a_leader_whose_ports_are_all_flooded_writes_and_accepts_a_follower(self):
         self.start(3)

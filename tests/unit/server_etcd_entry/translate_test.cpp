@@ -281,6 +281,7 @@ TEST_CASE("limits and compaction keep etcd's units, and tuning flags are listed 
   CHECK(setting("--auto-compaction-retention=0", "autoCompactionSeconds") == "unset");
   CHECK(setting("--auto-compaction-mode=revision --auto-compaction-retention=1000",
                 "autoCompactionRevisions") == "1000");
+  CHECK(setting("--name=a", "maxConnections") == "0");
   CHECK(setting("--quota-backend-bytes=0", "quotaBytes") == "unset");
   CHECK(setting("--quota-backend-bytes=-1", "quotaBytes") == "0");
   CHECK(setting("--max-request-bytes=33554432", "maxRequestBytes") == "16777216");
