@@ -161,8 +161,8 @@ void Housekeeping::release_deleted_keys() {
     compaction_ = submit(Operation::empty_revision);
     return;
   }
-  const bool is_urgent = kept > store_.size_bytes() || store_.header().has_alarm(AlarmType::no_space) ||
-                         host_.replica().server().full_disk;
+  const bool is_urgent = kept > store_.memory_bytes() - kept ||
+                         store_.header().has_alarm(AlarmType::no_space) || host_.replica().server().full_disk;
   if (now >= seen_compaction_since_.plus_ms(kKeptDeletionMs) &&
       (index.is_empty_revision(compacted + 1) || (is_urgent && index.kept_bytes(compacted + 1) <= limit))) {
     compaction_ = submit(Operation::auto_compact, encode_numbers(std::array{compacted + 1}));

@@ -18,12 +18,13 @@ constexpr int64_t kScannedKeysPerUnit = 2;
 constexpr size_t kMinKeysForBounds = 64;
 constexpr size_t kRevivalPrefetch = 16;
 
+// Against the quota.
 int64_t cost_of(const Version& version) {
-  return version.size + Index::kVersionOverhead;
+  return version.size + Index::kQuotaOverhead;
 }
 
-int64_t cost_of_node(std::string_view data) {
-  return static_cast<int64_t>(data.size()) + Index::kVersionOverhead;
+int64_t memory_of_node(std::string_view data) {
+  return std::ssize(data) + Index::kVersionOverhead;
 }
 
 bool leaves_garbage(const Change& change) {
@@ -212,7 +213,7 @@ void Index::put(Position position, std::string_view data, const KeyValue& kv, Ke
   }
   set_lease(*key, kv.lease);
   live_bytes_ += cost_of(version);
-  stored_bytes_ += cost_of(version);
+  stored_bytes_ += memory_of_node(data);
   log_.push_back({position, key, nullptr, history_before});
 }
 
@@ -220,8 +221,8 @@ void Index::erase(Position position, const Tombstone& tombstone, std::string_vie
   auto deletion = std::make_unique<Deletion>();
   std::vector<Key*>& keys = deletion->keys;
   const int64_t history_before = history_bytes_;
-  history_bytes_ += cost_of_node(data);
-  stored_bytes_ += cost_of_node(data);
+  history_bytes_ += std::ssize(data) + kQuotaOverhead;
+  stored_bytes_ += memory_of_node(data);
 
   // Neighbours share a leaf, so its ancestors are updated once for all of them.
   KeyLeaf* leaf = nullptr;
@@ -237,7 +238,7 @@ void Index::erase(Position position, const Tombstone& tombstone, std::string_vie
     keys.push_back(&key);
     end_version(key, position);
     const Version& ended = key.newest();
-    deletion->kept_bytes += needs_strip(&ended) ? ended.key_size + kVersionOverhead : cost_of(ended);
+    deletion->kept_bytes += (needs_strip(&ended) ? ended.key_size : ended.size) + kVersionOverhead;
     return true;
   };
   if (tombstone.lease == 0) {
@@ -302,7 +303,7 @@ void Index::roll_back(Position position) {
   for (; !planned_.empty() && log_.back().position >= first; planned_.pop_back(), log_.pop_back()) {
     const Change& change = log_.back();
     history_bytes_ = change.history_before;
-    stored_bytes_ -= cost_of_node(planned_.back());
+    stored_bytes_ -= memory_of_node(planned_.back());
     if (change.deletion) {
       const std::vector<Key*>& keys = change.deletion->keys;
       for (size_t i = 0, revived = 1; i < keys.size(); ++i, ++revived) {
@@ -346,7 +347,7 @@ Key* Index::key_to_sweep(Position position, std::string_view name) const {
 }
 
 bool Index::remove(Position position, std::string_view data) {
-  stored_bytes_ -= cost_of_node(data);
+  stored_bytes_ -= memory_of_node(data);
   const std::optional<KeyValue> kv = decode_put(data);
   if (!kv) {
     const auto change = log_from(position);

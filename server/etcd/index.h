@@ -54,7 +54,7 @@ struct Deletion {
 
   std::vector<Key*> keys;  // in key order
   size_t swept = 0;        // so many of the first keys are no longer valid
-  int64_t kept_bytes = 0;  // the size of its versions while it is at the compaction revision
+  int64_t kept_bytes = 0;  // the memory of its versions while it is at the compaction revision
 };
 
 // A put, which has `key`, or a tombstone, which has `deletion`.
@@ -68,8 +68,11 @@ struct Change {
 class Index {
  public:
   using Log = std::deque<Change>;
-  // The memory of a version beyond its encoded KeyValue. The quota counts it.
+  // The memory of a version beyond its encoded KeyValue.
   static constexpr int64_t kVersionOverhead = 240;
+  // What the quota charges instead. etcd's file has a revision key of 17 bytes and a header of 16 for each
+  // version, in pages that it fills to 90 %. Only the leader applies the quota, so servers may differ here.
+  static constexpr int64_t kQuotaOverhead = 40;
 
   // --- Reads
   const KeyTree& keys() const { return keys_; }
@@ -110,9 +113,10 @@ class Index {
   bool is_intact(Position at) const { return at > swept_; }
   // The log has every change from this position on.
   Position log_floor() const { return log_floor_; }
-  // The size of the live versions and of the history above the compaction revision, with the planned changes.
+  // What the quota charges for the live versions and the history above the compaction revision, with the
+  // planned changes.
   int64_t size_bytes(int64_t compact_revision) const;
-  // The size of all log nodes, also of those that the sweep has yet to remove.
+  // The memory of all log nodes, also of those that the sweep has yet to remove.
   int64_t stored_bytes() const { return stored_bytes_; }
   // What the sweep must leave of the keys that this revision deleted, while it is the compaction revision.
   int64_t kept_bytes(int64_t revision) const;

@@ -106,8 +106,7 @@ void Planner::charge_scans() {
 
 void Planner::set_stored_ceiling() {
   const int64_t quota = host_.options().quota_bytes > 0 ? host_.options().quota_bytes : INT64_MAX;
-  stored_ceiling_ =
-      std::min(quota, store_.index().stored_bytes() + std::min(kMaxBytesAheadOfSweep, quota / 16));
+  stored_ceiling_ = store_.index().stored_bytes() + std::min(kMaxBytesAheadOfSweep, quota / 16);
 }
 
 bool Planner::is_ahead_of_sweep() {

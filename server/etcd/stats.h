@@ -42,8 +42,8 @@ struct ServiceStats {
   int64_t compact_revision = 0;
   int64_t keys = 0;
   int64_t size_bytes = 0;
-  int64_t stored_bytes = 0;  // of the keys, with the compacted history that is not yet removed
-  int64_t held_bytes = 0;    // compacted history that reads still need
+  int64_t stored_bytes = 0;  // memory of the keys, with the compacted history that is not yet removed
+  int64_t held_bytes = 0;    // compacted history that reads still need, as the quota counts it
   int64_t quota_bytes = 0;
   MemoryUse memory;
   bool is_near_memory_limit = false;

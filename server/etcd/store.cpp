@@ -75,7 +75,11 @@ void Store::close() {
 
 int64_t Store::size_bytes() const {
   return index_->size_bytes(header_.compact_revision) +
-         static_cast<int64_t>(leases_.all().size() + 1) * Index::kVersionOverhead;
+         static_cast<int64_t>(leases_.all().size() + 1) * Index::kQuotaOverhead;
+}
+
+int64_t Store::memory_bytes() const {
+  return index_->stored_bytes() + static_cast<int64_t>(leases_.all().size() + 1) * Index::kVersionOverhead;
 }
 
 std::optional<std::string_view> Store::data_of(std::string_view path) const {

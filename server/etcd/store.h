@@ -71,7 +71,8 @@ class Store {
   int64_t revision() const { return revision_; }
   // Where a read sees the applied state.
   Position position() const { return end_of(revision_); }
-  int64_t size_bytes() const;
+  int64_t size_bytes() const;    // as the quota counts it
+  int64_t memory_bytes() const;  // an estimate, with the compacted history that is not yet removed
   const Index& index() const { return *index_; }
   Index& index() { return *index_; }
   const LeaseTable& leases() const { return leases_; }

@@ -148,7 +148,7 @@ etcd_snapshot::UndoStatus Undo::status() const {
           .compact_revision = header.compact_revision,
           .zxid = host_.replica().state().last_applied().value,
           .free_bytes = is_full ? 0 : free_bytes,
-          .version_bytes = Index::kVersionOverhead + kNumbersBytes,
+          .version_bytes = Index::kQuotaOverhead + kNumbersBytes,
           .max_write_bytes = static_cast<int64_t>(host_.replica().max_request_bytes()) - kUndoEnvelopeBytes};
 }
 

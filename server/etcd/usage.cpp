@@ -57,7 +57,7 @@ bool UsageScan::count(const Key& key, Budget& budget) {
   PrefixUsage& usage = enter(key.name());
   const auto add = [&usage](const Version& version) {
     ++usage.versions;
-    usage.bytes += version.size + Index::kVersionOverhead;
+    usage.bytes += version.size + Index::kQuotaOverhead;
   };
   const std::span<const Version> older = key.older_versions();
   for (; counted_versions_ < older.size(); ++counted_versions_) {

@@ -112,7 +112,7 @@ std::string Importer::obstacle(const Manifest& manifest) const {
            "disable authentication and delete them with etcdctl";
   }
   const double needed = static_cast<double>(manifest.bytes) +
-                        static_cast<double>(manifest.records) * static_cast<double>(Index::kVersionOverhead);
+                        static_cast<double>(manifest.records) * static_cast<double>(Index::kQuotaOverhead);
   const auto quota = static_cast<double>(host_.options().quota_bytes);
   if (quota == 0 || needed <= quota) return {};
   constexpr double kMebibyte = 1 << 20;

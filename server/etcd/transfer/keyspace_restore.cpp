@@ -53,7 +53,7 @@ Result<int64_t> verify_keyspace(const znode::State& snapshot) {
   Budget budget = Budget::unlimited();
   store.work(budget);
   if (!store.is_ready()) return make_fault("the snapshot's etcd keyspace is unusable: {}", store.problem());
-  return store.size_bytes();
+  return store.memory_bytes();
 }
 
 void KeyspaceRestore::begin(const znode::State& snapshot, const RevisionBump& bump, Done done) {

@@ -55,8 +55,8 @@ using etcd_snapshot::RestoreRequest;
 inline constexpr Error kImportUnknown = Error::lease_not_found;
 inline constexpr Error kImportReplaced = Error::lease_exists;
 
-// Loads the keyspace of `snapshot` as a server would, and returns its size in bytes. Fails if there is none,
-// or if it cannot be served. It takes as long as a load, and may run on any thread.
+// Loads the keyspace of `snapshot` as a server would, and returns its memory in bytes. Fails if there is
+// none, or if it cannot be served. It takes as long as a load, and may run on any thread.
 Result<int64_t> verify_keyspace(const znode::State& snapshot);
 
 class KeyspaceRestore {

@@ -118,6 +118,24 @@ TEST_CASE("the quota counts the bounds of a deletion") {
   CHECK(node.store().size_bytes() > 50'000);
 }
 
+TEST_CASE("the quota charges small values about what etcd does, and estimates of memory keep their cost") {
+  // etcd 3.7 has a file of 89 bytes for each of these versions.
+  constexpr int64_t kVersions = 1000;
+  ClusterOptions options;
+  options.service.quota_bytes = 89 * kVersions;
+  Cluster cluster(options);
+  Node& node = cluster.follower();
+  for (int i = 0; i < kVersions; ++i) node.put(fmt::format("/heartbeats/worker-{}", i % 125), "1700000000");
+  CHECK(alarms_of(node).empty());
+  CHECK(node.store().size_bytes() > 70 * kVersions);
+  CHECK(node.store().memory_bytes() > 270 * kVersions);
+
+  // The memory exceeds the quota, which must not make writers wait for every sweep.
+  cluster.leader().is_lazy = true;
+  node.call(Method::compact, CompactionRequest{200});
+  CHECK(node.call(Method::put, PutRequest{"a", "v"}).is_over);
+}
+
 TEST_CASE("a voter near its memory limit stops growth on all servers until it has room again") {
   Cluster cluster;
   Node& full = cluster.follower();
@@ -163,7 +181,7 @@ TEST_CASE("Kubernetes compacts a full keyspace, and the alarm ends below 80 % of
   options.service.quota_bytes = 100'000;
   Cluster cluster(options);
   Node& node = cluster.follower();
-  const std::string value(9000, 'x');
+  const std::string value(9200, 'x');
   for (int i = 0; i < 10; ++i) node.put("a", value);
   REQUIRE(node.call(Method::put, PutRequest{"a", value}).failed_with(Error::no_space));
   const auto compactor = [&](int64_t version, std::string_view number) -> Exchange& {
