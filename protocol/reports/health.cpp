@@ -30,7 +30,8 @@ constexpr double kTimesTheMedian = 5;
 constexpr double kDiskCritical = 0.03;
 constexpr int64_t kAmpleDiskBytes = int64_t{16} << 30;  // enough, however large the disk is
 constexpr double kEtcdQuotaWarning = 0.8;
-constexpr double kEtcdMemoryWarning = 0.65;
+constexpr double kMemoryWarning = 0.7;       // writes are refused from 85 %
+constexpr double kEtcdMemoryWarning = 0.65;  // etcd's from 75 %
 
 std::string name_without_address(int64_t id) {
   return fmt::format("server.{}", id);
@@ -151,11 +152,6 @@ void check_limits(const ServerReport& report, const ServerFindings& out) {
                                    report.sequence->node, report.sequence->numbers_left / 1'000'000),
                        "If it gets sequential children, move them to a new node. See docs/limits.md.");
   }
-  if (report.is_memory_full) {
-    out.add(Condition::memory_limit, Severity::critical, "memory limit reached",
-            "has reached its memory limit, and refuses writes that add data",
-            "Delete nodes, delete and compact etcd keys, or raise paddock.maxMemoryMiB.");
-  }
   if (const std::string& keys = report.unsupported_restrictions; !keys.empty()) {
     out.add(Condition::unsupported_restriction, Severity::critical, "ignores " + keys,
             fmt::format("ignores {}, and so admits callers that Apache ZooKeeper rejects", keys),
@@ -166,6 +162,29 @@ void check_limits(const ServerReport& report, const ServerFindings& out) {
             fmt::format("refuses new sessions, because the limit of {} is reached", *report.max_sessions),
             "Find the client that does not close its sessions, or raise paddock.maxSessions.");
   }
+}
+
+bool has_little_memory(const ServerReport::EtcdMemory& memory) {
+  return memory.limit_bytes > 0 && static_cast<double>(memory.resident_bytes) >=
+                                       kEtcdMemoryWarning * static_cast<double>(memory.limit_bytes);
+}
+
+void check_memory(const ServerReport& report, const ServerFindings& out) {
+  const std::string remedy =
+      "Delete nodes, delete and compact etcd keys, or raise the limit: the lower of paddock.maxMemoryMiB and "
+      "the container's.";
+  if (report.is_memory_full) {
+    return out.add(Condition::memory_limit, Severity::critical, "memory limit reached",
+                   "has reached its memory limit, and refuses writes that add data", remedy);
+  }
+  // With an etcd keyspace, check_etcd_memory() has warned earlier.
+  if (!report.memory || (report.etcd && has_little_memory(report.etcd->memory))) return;
+  const auto [used, limit] = *report.memory;
+  if (limit <= 0 || static_cast<double>(used) < kMemoryWarning * static_cast<double>(limit)) return;
+  out.add(Condition::low_memory, Severity::warning, "little memory left",
+          fmt::format("uses {} MiB of its memory limit of {} MiB, and refuses writes that add data from 85 %",
+                      used >> 20, limit >> 20),
+          remedy);
 }
 
 // Nothing may look healthy only because it was not checked.
@@ -291,8 +310,8 @@ void check_history(const ServerReport& report, const ServerFindings& out) {
 // Returns true if memory is the reason why the server refuses etcd writes.
 bool check_etcd_memory(const ServerReport::EtcdMemory& memory, const ServerFindings& out) {
   const std::string remedy =
-      "Delete etcd keys and compact the keyspace, or raise paddock.maxMemoryMiB and the container's memory "
-      "limit.";
+      "Delete etcd keys and compact the keyspace, or raise paddock.maxMemoryMiB and the memory of the "
+      "container or machine.";
   const std::string use = fmt::format("{} MiB of its memory limit of {} MiB", memory.resident_bytes >> 20,
                                       memory.limit_bytes >> 20);
   if (memory.is_near_limit) {
@@ -308,8 +327,7 @@ bool check_etcd_memory(const ServerReport::EtcdMemory& memory, const ServerFindi
                        remedy + " If that server is down, `etcdctl alarm disarm` clears its alarm.");
     return true;
   }
-  if (memory.limit_bytes > 0 && static_cast<double>(memory.resident_bytes) >=
-                                    kEtcdMemoryWarning * static_cast<double>(memory.limit_bytes)) {
+  if (has_little_memory(memory)) {
     out.add(Condition::etcd_space, Severity::warning, "little memory left for etcd keys",
             fmt::format("uses {}, and will soon refuse etcd writes", use), remedy);
   }
@@ -356,6 +374,7 @@ void check_one(const ServerReport& report, const ServerFindings& out) {
   check_service(report, out);
   check_state(report, out);
   check_limits(report, out);
+  check_memory(report, out);
   check_disk(report, out);
   check_certificates(report, out);
   if (report.scrub) check_storage(*report.scrub, out);
@@ -659,6 +678,7 @@ std::string_view name_of(Condition condition) {
                                                                   "membership_differs",
                                                                   "unexamined",
                                                                   "low_disk",
+                                                                  "low_memory",
                                                                   "certificate_expiry",
                                                                   "storage_corrupt",
                                                                   "storage_repaired",
@@ -682,7 +702,7 @@ std::string_view name_of(Condition condition) {
                                                                   "etcd_member_joining",
                                                                   "keeper_extensions",
                                                                   "leader_not_preferred"});
-  static_assert(kNames.size() == static_cast<size_t>(Condition::leader_not_preferred) + 1);
+  static_assert(kNames.size() == kConditionCount);
   return kNames.at(static_cast<size_t>(condition));
 }
 

@@ -19,7 +19,8 @@ enum class Severity : uint8_t {
   critical  // clients are not served, or soon will not be
 };
 
-// The names are an interface: see name_of().
+// The names are an interface: see name_of(). A new condition reaches the general rules of
+// conf/monitoring/alerts.yml by itself.
 enum class Condition : uint8_t {
   stalled,
   disk_hung,
@@ -43,6 +44,7 @@ enum class Condition : uint8_t {
   membership_differs,
   unexamined,
   low_disk,
+  low_memory,
   certificate_expiry,
   storage_corrupt,
   storage_repaired,
@@ -67,6 +69,7 @@ enum class Condition : uint8_t {
   keeper_extensions,
   leader_not_preferred,
 };
+inline constexpr size_t kConditionCount = static_cast<size_t>(Condition::leader_not_preferred) + 1;
 
 struct Finding {
   Condition what;

@@ -92,6 +92,8 @@ void parse_more(std::string_view text, ServerReport& report) {
   parse_priority(text, report);
   report.drained = value_of(text, "Drained: ") == "true";
   report.restoring = value_of(text, "Restoring: ") == "true";
+  if (const auto limit = count_of(text, "Memory limit: "))
+    report.memory = {count_of(text, "Memory used: ").value_or(0), *limit};
   report.is_memory_full = value_of(text, "Memory full: ") == "true";
   report.is_disk_low = value_of(text, "Disk low: ") == "true";
   report.full_disk = count_of(text, "Disk full on: ");
@@ -198,6 +200,10 @@ std::string more_of_srvr_text(const ServerReport& report) {
   add_priority_lines(report, line);
   if (report.has_keeper_writes) line("Keeper writes", *report.has_keeper_writes);
   if (report.restoring) line("Restoring", true);
+  if (report.memory) {
+    line("Memory used", report.memory->used_bytes);
+    line("Memory limit", report.memory->limit_bytes);
+  }
   if (report.is_memory_full) line("Memory full", true);
   if (report.is_disk_low) line("Disk low", true);
   if (report.full_disk) line("Disk full on", *report.full_disk);

@@ -49,6 +49,11 @@ struct ServerReport {
     int64_t reach_ms = 0;  // how far back the change history is complete
     std::string limit;     // what limits it: "none", "age", "size", "disk" or "gap"
   };
+  // The memory of the process, as it limits ZooKeeper's writes.
+  struct Memory {
+    int64_t used_bytes = 0;
+    int64_t limit_bytes = 0;
+  };
   // The memory of the process, as it limits the etcd keyspace.
   struct EtcdMemory {
     int64_t resident_bytes = 0;
@@ -103,6 +108,7 @@ struct ServerReport {
   std::optional<int64_t> disk_size;
   std::optional<int64_t> disk_warning;  // the free bytes below which that disk is close to its reserve
   std::optional<HungDisk> hung_disk;
+  std::optional<Memory> memory;      // nothing: there is no limit
   bool is_dedicated_leader = false;  // it leads and accepts no clients (leaderServes=no)
   bool drained = false;
   bool restoring = false;

@@ -48,12 +48,13 @@ Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Repli
               },
               [this](reports::ServerReport& report) {
                 for (const auto& port : ports_) port->describe(report);
+                memory_->describe(report);
               }}) {
   auto etcd = std::make_unique<EtcdPort>(io_threads_, settings.etcd, replica, [this] { step(); });
   const int64_t sync_limit_ms = int64_t{settings.replica.engine.tick_ms} * settings.replica.engine.sync_limit_ticks;
   memory_ = std::make_unique<MemoryGuard>(
       MemoryGuard::Parts{io, replica, store, watchdog, sync_limit_ms, history, *etcd, [this] { step(); }, clients_});
-  memory_->set_limit(settings.zookeeper.limits.memory_bytes);
+  memory_->set_limit(settings.configured_memory_bytes);
   admin_.accept_imports(etcd->service());
   etcd->serve_metrics({io, replica.engine(), store, peers_.get(), std::max(settings.replica.engine.stall_ms, kQuorumTimeoutMs)});
   if (settings.replica.engine.member_changes) members_.emplace(etcd->service(), *peers_, settings.store.data_dir);
@@ -156,7 +157,7 @@ void Host::adjust(const Settings& wanted) {
   settings_.zookeeper.min_session_timeout_ms = wanted.zookeeper.min_session_timeout_ms;
   settings_.zookeeper.max_session_timeout_ms = wanted.zookeeper.max_session_timeout_ms;
   settings_.zookeeper.limits = wanted.zookeeper.limits;
-  memory_->set_limit(wanted.zookeeper.limits.memory_bytes);
+  memory_->set_limit(wanted.configured_memory_bytes);
   for (const auto& port : ports_) port->adjust(wanted);
   admin_.settings_changed();
   step();

@@ -17,9 +17,9 @@ constexpr size_t kDeletionBytes = 72;
 
 MemoryGuard::MemoryGuard(Parts parts) : parts_(std::move(parts)), timer_(parts_.io) {}
 
-void MemoryGuard::set_limit(int64_t bytes) {
-  gauge_.set_configured_limit(bytes);
-  max_backlog_bytes_ = MemoryBudget(bytes).disk_backlog;
+void MemoryGuard::describe(reports::ServerReport& report) const {
+  if (const int64_t limit = gauge_.enforced_limit_bytes(); limit > 0)
+    report.memory = {gauge_.committed_bytes(), limit};
 }
 
 void MemoryGuard::begin_batch(Now now) {
@@ -57,6 +57,7 @@ void MemoryGuard::measure(Instant now) {
       tree.data_bytes() + kNodeBytesInTree * static_cast<int64_t>(tree.node_count()),
       static_cast<int64_t>(history_bytes), parts_.etcd.has_keyspace(), reserve_for_ephemerals(tree)};
   if (!gauge_.update(now, contents)) return;
+  max_backlog_bytes_ = MemoryBudget(gauge_.enforced_limit_bytes()).disk_backlog;
   parts_.replica.set_short_of_memory(gauge_.refuses_growth());
   parts_.etcd.note_memory({gauge_.data_bytes(), gauge_.limit_bytes()});
   if (parts_.history != nullptr && gauge_.must_drop_history()) parts_.history->drop_for_memory();

@@ -46,8 +46,8 @@ class MemoryGuard {
   };
   explicit MemoryGuard(Parts parts);
 
-  // paddock.maxMemoryMiB, in bytes; 0: none.
-  void set_limit(int64_t bytes);
+  // See MemoryGauge::set_configured_limit(). It applies from the next batch.
+  void set_limit(int64_t bytes) { gauge_.set_configured_limit(bytes); }
   // Call them around Replica::take_ready(). The work must still be complete.
   void begin_batch(Now now);
   void note_work(const replica::HostWork& work);
@@ -58,6 +58,7 @@ class MemoryGuard {
   // A learner should read slowly from its leader, or not at all.
   bool delays_writes() const { return delays_writes_; }
   bool is_overrun() const;
+  void describe(reports::ServerReport& report) const;
 
  private:
   void measure(Instant now);

@@ -19,7 +19,7 @@ constexpr int64_t kGroupReadingIntervalMs = 5'000;
 constexpr int64_t kMinTrimPauseMs = 250;
 constexpr int64_t kPausePerTrimTime = 50;
 
-constexpr int64_t kKeyspaceTrimPercent = 70;  // where etcd's alarm is cleared
+constexpr int64_t kWarningPercent = 70;  // where health warns, and where etcd's alarm is cleared
 constexpr int64_t kTrimPercent = 80;
 constexpr int64_t kGrowthPercent = 85;
 constexpr int64_t kHistoryPercent = 92;
@@ -35,9 +35,14 @@ int64_t percent_of(int64_t limit, int64_t percent) {
 
 }  // namespace
 
+int64_t enforced_memory_limit(int64_t configured_bytes, int64_t group_bytes) {
+  const int64_t lower = std::min(configured_bytes, group_bytes);
+  return lower == INT64_MAX ? 0 : lower;
+}
+
 MemoryGauge::Process MemoryGauge::this_process() {
   return {anonymous_bytes, [] { return control_group_memory_limit(); }, trim_memory,
-          [] { return now().monotonic; }};
+          [] { return now().monotonic; }, machine_memory()};
 }
 
 MemoryGauge::MemoryGauge(Process process) : process_(std::move(process)) {}
@@ -63,7 +68,9 @@ bool MemoryGauge::update(Instant now, const Contents& contents) {
   }
   next_measurement_ = now.plus_ms(kMeasurementIntervalMs);
   written_bytes_ = 0;
-  limit_ = std::min(group_limit_, configured_limit_ > 0 ? configured_limit_ : INT64_MAX);
+  const bool is_configured = configured_limit_ > 0 && configured_limit_ < INT64_MAX;
+  const int64_t fallback = contents.has_keyspace ? process_.machine_bytes : INT64_MAX;
+  limit_ = std::min(group_limit_, is_configured ? configured_limit_ : fallback);
   if (limit_ == INT64_MAX) {
     limit_ = used_bytes_ = 0;
     measured_ = {};
@@ -90,14 +97,19 @@ bool MemoryGauge::wants_trim(Instant now) const {
   if (is_too_full() && !refuses_growth_) return true;
   if (used_bytes_ > limit_ / 2 && peak_tree_bytes_ - measured_.tree_bytes >= limit_ / 16) return true;
   if (now < next_trim_) return false;
-  if (measured_.has_keyspace && used_bytes_ >= percent_of(limit_, kKeyspaceTrimPercent)) return true;
-  const bool has_stake = configured_limit_ > 0 || measured_.history_bytes > history_reserve();
-  return has_stake && used_bytes_ > percent_of(limit_, kTrimPercent);
+  const bool may_warn = measured_.has_keyspace || enforced_limit_bytes() > 0;
+  if (may_warn && used_bytes_ >= percent_of(limit_, kWarningPercent)) return true;
+  return measured_.history_bytes > history_reserve() && used_bytes_ > percent_of(limit_, kTrimPercent);
+}
+
+int64_t MemoryGauge::enforced_limit_bytes() const {
+  return enforced_memory_limit(configured_limit_, group_limit_);
 }
 
 bool MemoryGauge::is_too_full() const {
-  return configured_limit_ > 0 && (committed_bytes() > percent_of(configured_limit_, kGrowthPercent) ||
-                                   used_bytes_ > percent_of(configured_limit_, kLastPercent));
+  const int64_t limit = enforced_limit_bytes();
+  return limit > 0 && (committed_bytes() > percent_of(limit, kGrowthPercent) ||
+                       used_bytes_ > percent_of(limit, kLastPercent));
 }
 
 // With this much, ordinary changes are recorded however full the server is.

@@ -1,13 +1,15 @@
 // MemoryGauge measures the memory of the process against its limit, and decides what may still grow. The
-// limit is the lower of paddock.maxMemoryMiB and that of the control groups. Only this process's anonymous
-// memory counts: the usage of a control group includes file caches, and that of an outer group includes other
-// programs.
+// limit is the lower of paddock.maxMemoryMiB and that of the control groups. Without the setting, a server
+// with an etcd keyspace is also limited by the machine's memory, because the quota does not bound memory.
+// Only this process's anonymous memory counts: the usage of a control group includes file caches, and that of
+// an outer group includes other programs.
 //
 // *Data* is all of that memory except the changes that wait for the history's disk. The history can give its
 // memory up, so it is never the reason why a write is refused.
 //
+//   70 %  data      health warns (protocol/reports/health.h)
 //   75 %  data      etcd's writes are refused (etcd::MemoryUse)
-//   85 %  data      ZooKeeper's writes that add data are refused; only for paddock.maxMemoryMiB
+//   85 %  data      ZooKeeper's writes that add data are refused; only for enforced_limit_bytes()
 //   92 %  process   the history stops recording
 //   94 %  process   the history drops the changes that wait
 //
@@ -24,6 +26,9 @@
 
 namespace paddock {
 
+// The lower of the two, or 0 if neither is a limit or the setting is 0. INT64_MAX stands for a missing one.
+int64_t enforced_memory_limit(int64_t configured_bytes, int64_t group_bytes);
+
 class MemoryGauge {
  public:
   struct Process {
@@ -31,6 +36,7 @@ class MemoryGauge {
     std::function<int64_t()> group_limit;  // INT64_MAX: none
     std::function<void()> trim;            // returns freed memory to the operating system
     std::function<Instant()> clock;
+    int64_t machine_bytes = INT64_MAX;
   };
   static Process this_process();
 
@@ -44,7 +50,7 @@ class MemoryGauge {
 
   explicit MemoryGauge(Process process);
 
-  // In bytes; 0: none.
+  // paddock.maxMemoryMiB in bytes. INT64_MAX: it is not set. 0: no ZooKeeper write is refused.
   void set_configured_limit(int64_t bytes);
   // Writers can fill the rest of the limit within a tick, so their bytes also make a measurement due.
   void note_written(size_t bytes) { written_bytes_ += static_cast<int64_t>(bytes); }
@@ -54,6 +60,9 @@ class MemoryGauge {
   // As of the last measurement. Both are 0 without a limit.
   int64_t limit_bytes() const { return limit_; }
   int64_t data_bytes() const { return used_bytes_ - measured_.history_bytes; }
+  // The limit that ZooKeeper's writes are held to, and the memory that counts against it. 0: there is none.
+  int64_t enforced_limit_bytes() const;
+  int64_t committed_bytes() const { return data_bytes() + measured_.reserved_bytes; }
   bool refuses_growth() const { return refuses_growth_; }
   bool must_drop_history() const;
   // How much the history may add to the `history_bytes` that it holds now. SIZE_MAX without a limit.
@@ -62,7 +71,6 @@ class MemoryGauge {
  private:
   bool is_due(Instant now, const Contents& contents) const;
   bool wants_trim(Instant now) const;
-  int64_t committed_bytes() const { return data_bytes() + measured_.reserved_bytes; }
   bool is_too_full() const;
   int64_t history_reserve() const;
 

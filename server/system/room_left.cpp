@@ -46,6 +46,12 @@ std::optional<int64_t> size_named(const std::string& text, const std::string& na
   return std::nullopt;
 }
 
+// INT64_MAX: not known.
+int64_t meminfo_bytes(const fs::path& root, const std::string& name) {
+  const int64_t kib = size_named(config::text_of_kernel_file(root / "proc/meminfo"), name).value_or(0);
+  return kib > 0 && kib < kLargestSize / 1024 ? kib * 1024 : INT64_MAX;
+}
+
 struct GroupFiles {
   const char* limit;
   const char* used;
@@ -85,9 +91,7 @@ int64_t memory_left() {
 }
 
 int64_t memory_left(const std::string& root, int64_t own_bytes) {
-  const std::string machine = config::text_of_kernel_file(fs::path(root) / "proc/meminfo");
-  const int64_t available_kb = size_named(machine, "MemAvailable:").value_or(0);
-  int64_t left = available_kb > 0 && available_kb < kLargestSize / 1024 ? available_kb * 1024 : INT64_MAX;
+  int64_t left = meminfo_bytes(root, "MemAvailable:");
   for_each_limit(root, [&](const fs::path& group, const GroupFiles& files, int64_t limit) {
     // A group exceeds its limit only slightly, and only for a moment.
     const std::optional<int64_t> reported = unreclaimable_bytes(group, files);
@@ -102,6 +106,10 @@ int64_t control_group_memory_limit(const std::string& root) {
   for_each_limit(
       root, [&](const fs::path&, const GroupFiles&, int64_t limit) { lowest = std::min(lowest, limit); });
   return lowest;
+}
+
+int64_t machine_memory(const std::string& root) {
+  return meminfo_bytes(root, "MemTotal:");
 }
 
 int64_t disk_left(const std::string& directory) {

@@ -18,6 +18,9 @@ int64_t memory_left(const std::string& root, int64_t own_bytes);
 // The lowest memory limit of the process's control groups, in bytes. INT64_MAX: there is none.
 int64_t control_group_memory_limit(const std::string& root = "/");
 
+// The physical memory, in bytes. INT64_MAX: not known.
+int64_t machine_memory(const std::string& root = "/");
+
 // In bytes, for a user without privileges; INT64_MAX: not known.
 int64_t disk_left(const std::string& directory);
 

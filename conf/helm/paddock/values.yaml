@@ -14,7 +14,8 @@ image:
   # Names of Secrets for the registry.
   pullSecrets: []
 
-# limits.memory also sets paddock.maxMemoryMiB, unless extraConfig does.
+# limits.memory also sets paddock.maxMemoryMiB, unless extraConfig does. A limit from a LimitRange applies too.
+# From 85 % of it, servers refuse writes that add data; paddock.maxMemoryMiB=0 in extraConfig turns that off.
 resources:
   requests: {cpu: 250m, memory: 512Mi}
 

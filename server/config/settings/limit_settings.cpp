@@ -1,5 +1,8 @@
 #include "server/config/settings/limit_settings.h"
 
+#include "server/system/memory_gauge.h"
+#include "server/system/room_left.h"
+
 namespace paddock {
 namespace {
 
@@ -56,7 +59,6 @@ zookeeper::ClientLimits client_limits(const Limits& limits) {
   found.identities = limits.get("paddock.maxIdentitiesPerConnection", 16);
   found.auth_failures = limits.get("paddock.maxAuthFailuresPerMinute", 5);
   found.sessions = limits.get("paddock.maxSessions", 50'000);
-  found.memory_bytes = limits.get("paddock.maxMemoryMiB", 0) << 20;
   if (const auto mib = limits.get_optional("paddock.diskReserveMiB")) found.disk_reserve_bytes = *mib << 20;
   return found;
 }
@@ -81,6 +83,10 @@ Status set_limits(const config::Config& config, Numbers& numbers, Settings& sett
   const Limits limits(numbers, *strict);
   settings.znode.limits = node_limits(limits);
   settings.zookeeper.limits = client_limits(limits);
+  if (const auto mib = limits.get_optional("paddock.maxMemoryMiB"))
+    settings.configured_memory_bytes = *mib << 20;
+  settings.zookeeper.limits.memory_bytes =
+      enforced_memory_limit(settings.configured_memory_bytes, control_group_memory_limit());
   settings.clients.max_connects_per_second =
       static_cast<int32_t>(limits.get("paddock.maxConnectsPerSecond", 100));
   settings.clients.max_event_bytes = static_cast<size_t>(limits.get("paddock.maxEventBytes", 8 << 20));

@@ -73,6 +73,9 @@ struct Settings {
   bool dynamic_file_in_use = false;                   // zoo.cfg names the file that holds the members
   std::vector<std::string> ignored;                   // what logins say that means nothing here
   std::vector<std::string> unsupported_restrictions;  // see security_checks.h
+  // paddock.maxMemoryMiB; INT64_MAX: it is not set. zookeeper.limits has the limit that results from it and
+  // from the control group when the settings are read.
+  int64_t configured_memory_bytes = INT64_MAX;
   // jute.maxbuffer is higher than an Apache ZooKeeper server with the same configuration would have it.
   bool exceeds_apache_buffer = false;
 };

@@ -15,6 +15,7 @@
 #include "server/main/startup/start_checks.h"
 #include "server/system/build_features.h"
 #include "server/system/process.h"
+#include "server/system/room_left.h"
 
 namespace paddock {
 namespace {
@@ -60,12 +61,29 @@ void add_address(std::string& text, const char* key, const std::string& host, in
   text += fmt::format("{}={}\n{}Address={}\n", key, port, key, host.empty() ? "0.0.0.0" : host);
 }
 
+// The server may run in another control group than this command, as a service does.
+std::string memory_advice(const Settings& settings) {
+  const int64_t group = control_group_memory_limit();
+  const int64_t configured = settings.configured_memory_bytes;
+  if (group == INT64_MAX || (configured > 0 && configured <= group)) return {};
+  if (configured == 0) {
+    return fmt::format(
+        "advice: paddock.maxMemoryMiB: with 0, the kernel kills the server at this control group's limit of "
+        "{} MiB: remove the setting to refuse writes before that\n",
+        group >> 20);
+  }
+  return fmt::format("paddock.maxMemoryMiB: {}, so this control group's limit of {} MiB applies\n",
+                     configured == INT64_MAX ? "not set" : "too high", group >> 20);
+}
+
 std::string understood(const config::Config& config, const Settings& settings) {
   const AdminSettings& admin = settings.admin;
   std::string text = fmt::format("dataDir={}\ndataLogDir={}\n", config.data_dir, config.data_log_dir);
   add_address(text, "clientPort", config.client_port_address, config.client_port);
   add_address(text, "secureClientPort", config.secure_client_port_address, config.secure_client_port);
   text += fmt::format("tickTime={}\nmaxClientCnxns={}\n", config.tick_ms, config.max_client_connections);
+  if (const int64_t limit = settings.zookeeper.limits.memory_bytes; limit > 0)
+    text += fmt::format("paddock.maxMemoryMiB={}\n", limit >> 20);
   if (admin.commands) add_address(text, "admin.serverPort", admin.commands->address, admin.commands->port);
   if (admin.metrics)
     add_address(text, "metricsProvider.httpPort", admin.metrics->address, admin.metrics->port);
@@ -112,7 +130,7 @@ CheckOutcome check_configuration(const config::CommandLine& command_line) {
   if (!data) return refused(data.fault());
   for (const std::string& advice : config::deployment_advice(*config, this_machine(*config)))
     outcome.text += "advice: " + advice + "\n";
-  outcome.text += *ports + understood(*config, *settings);
+  outcome.text += memory_advice(*settings) + *ports + understood(*config, *settings);
   if (!data->empty()) outcome.text += *data + "\n";
   outcome.starts = true;
   return outcome;

@@ -306,4 +306,24 @@ TEST_CASE("health reports a nearly full etcd keyspace, its alarm, and an unavail
   CHECK(worst_of(ensemble.findings()) == Severity::critical);
 }
 
+TEST_CASE("health warns once of the memory limit before writes are refused, with or without etcd") {
+  Ensemble ensemble(3);
+  const auto report = [&](int64_t used_mib) {
+    ServerReport sent;
+    sent.memory = {used_mib << 20, 100 << 20};
+    ensemble[2].memory = parse_srvr("", more_of_srvr_text(sent)).memory;
+    return ensemble.notes(2);
+  };
+  CHECK(report(69).empty());
+  CHECK(report(71) == Notes{"little memory left"});
+  CHECK_THAT(ensemble.summary(), Catch::Contains("uses 71 MiB of its memory limit of 100 MiB"));
+  CHECK(worst_of(ensemble.findings()) == Severity::warning);
+  ensemble[2].etcd = ServerReport::Etcd{};
+  CHECK(report(71) == Notes{"little memory left"});
+  ensemble[2].etcd = ServerReport::Etcd{10, 100, false, "", {71, 100, false, {}}};
+  CHECK(report(71) == Notes{"little memory left for etcd keys"});
+  ensemble[2].is_memory_full = true;
+  CHECK(report(86) == Notes{"memory limit reached"});
+}
+
 }  // namespace paddock::reports

@@ -13,7 +13,7 @@ struct GaugedProcess {
   GaugedProcess() { gauge.set_configured_limit(100 * kUnit); }
   bool update(int64_t after_ms = 0) {
     now = now.plus_ms(after_ms);
-    return gauge.update(now, {tree * kUnit, history * kUnit, false, reserved * kUnit});
+    return gauge.update(now, {tree * kUnit, history * kUnit, has_keyspace, reserved * kUnit});
   }
   int64_t history_room() const { return static_cast<int64_t>(gauge.history_room(history * kUnit)) / kUnit; }
 
@@ -23,6 +23,7 @@ struct GaugedProcess {
   int64_t other = 0;
   int64_t freed = 0;
   int64_t group_limit = INT64_MAX;
+  bool has_keyspace = false;
   int readings = 0;
   int trims = 0;
   Instant now = Instant{}.plus_ms(1000);
@@ -35,7 +36,7 @@ struct GaugedProcess {
                        ++trims;
                        freed = 0;
                      },
-                     [this] { return now; }}};
+                     [this] { return now; }, 400 * kUnit}};
 };
 
 }  // namespace
@@ -118,7 +119,7 @@ TEST_CASE("small changes are recorded even above the limit") {
   CHECK_FALSE(process.gauge.must_drop_history());
 }
 
-TEST_CASE("a control group alone bounds the history but refuses no write") {
+TEST_CASE("with a setting of 0, a control group bounds the history but refuses no write") {
   GaugedProcess process;
   process.gauge.set_configured_limit(0);
   process.group_limit = 100 * GaugedProcess::kUnit;
@@ -127,6 +128,34 @@ TEST_CASE("a control group alone bounds the history but refuses no write") {
   CHECK(process.history_room() == 2);
   CHECK_FALSE(process.gauge.refuses_growth());
   CHECK(process.trims == 0);
+}
+
+TEST_CASE("a control group's limit applies unless the setting is lower, and follows a resize") {
+  GaugedProcess process;
+  process.gauge.set_configured_limit(GENERATE(int64_t{INT64_MAX}, 300 * GaugedProcess::kUnit));
+  process.group_limit = 100 * GaugedProcess::kUnit;
+  process.tree = 86;
+  process.update();
+  CHECK(process.gauge.refuses_growth());
+  process.group_limit = 200 * GaugedProcess::kUnit;
+  process.update(5000);
+  CHECK(process.gauge.enforced_limit_bytes() == process.group_limit);
+  CHECK_FALSE(process.gauge.refuses_growth());
+}
+
+TEST_CASE("without another limit, the machine's memory limits an etcd keyspace and no ZooKeeper write") {
+  GaugedProcess process;
+  process.gauge.set_configured_limit(GENERATE(int64_t{INT64_MAX}, int64_t{0}));
+  process.tree = 390;
+  process.update();
+  CHECK(process.gauge.limit_bytes() == 0);
+  process.has_keyspace = true;
+  process.update(100);
+  CHECK(process.gauge.limit_bytes() == 400 * GaugedProcess::kUnit);
+  CHECK_FALSE(process.gauge.refuses_growth());
+  process.gauge.set_configured_limit(800 * GaugedProcess::kUnit);
+  process.update();
+  CHECK(process.gauge.limit_bytes() == 800 * GaugedProcess::kUnit);
 }
 
 TEST_CASE("without a limit nothing is measured or bounded") {

@@ -48,6 +48,7 @@ TEST_CASE("cached files do not count as used memory") {
   CHECK(control_group_memory_limit(container.root.path()) == 512 * kMebibyte);
   container.root.write("proc/meminfo", "MemTotal: 4096000 kB\nMemAvailable: 102400 kB\n");
   CHECK(container.left() == 100 * kMebibyte);
+  CHECK(machine_memory(container.root.path()) == 4000 * kMebibyte);
 }
 
 TEST_CASE("an impossible amount of memory limits nothing") {
