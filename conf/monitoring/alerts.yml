@@ -29,6 +29,33 @@ groups:
           summary: "{{ or $labels.instance \"A server\" }} of {{ $labels.job }} is down, or is not part of the quorum"
           description: Start it, or check its log and /readyz, before another server fails.
 
+      # The findings two_leaders and standalone. No server sees them, because these servers are not connected.
+      - alert: ZooKeeperEnsembleSplit
+        expr: count by (job) (leader_uptime or (uptime unless on (job, instance) quorum_size)) > 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has {{ $value }} servers that lead or run standalone"
+          description: Its servers do not form one ensemble. Compare their zoo.cfg, or scrape each ensemble as its own job.
+
+      # The finding lagging, as the leader sees it.
+      - alert: ZooKeeperReplicaLags
+        expr: paddock_peer_behind > 1000
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Server {{ $labels.peer }} of {{ $labels.job }} is {{ $value | humanize }} transactions behind"
+          description: Check its disk, its CPU and its network.
+
+      # The finding max_buffer_differs. Only Paddock's servers have paddock_serving.
+      - alert: ZooKeeperMaxBufferDiffers
+        expr: max by (job) (paddock_max_buffer_raised) == 1 and on (job) (uptime unless on (job, instance) paddock_serving)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "One large write can stop the Apache ZooKeeper servers of {{ $labels.job }}"
+          description: They ignore jute.maxbuffer in zoo.cfg. Start all servers with -Djute.maxbuffer, or remove the setting.
+
       - alert: ZooKeeperElectsOften
         expr: max by (job) (increase(election_time_count[1h])) > 3
         labels: {severity: warning}
@@ -117,7 +144,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has reached its memory limit: writes that add data fail"
-          description: Delete nodes, delete and compact etcd keys, or raise paddock.maxMemoryMiB.
+          description: Delete nodes, delete and compact etcd keys, or raise the container's limit and paddock.maxMemoryMiB.
 
       - alert: ZooKeeperDiskReserveReached
         expr: max by (job) (paddock_disk_full) == 1
@@ -149,8 +176,11 @@ groups:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has other data than another server"
           description: Run paddock health, which names the servers and the remedy.
 
+      # Once the server's own certificate has expired, ZooKeeperHealthCritical takes over.
       - alert: ZooKeeperCertificateEnds
-        expr: paddock_certificate_days < 14
+        expr: |
+          paddock_certificate_days < 14
+            unless on (job, instance) ALERTS{alertname="ZooKeeperHealthCritical", alertstate="firing", finding="certificate_expiry"}
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.subject }} expires in {{ $value | humanize }} days ({{ $labels.instance }}, {{ $labels.store }})"
@@ -264,3 +294,41 @@ groups:
         annotations:
           summary: "Service discovery of {{ $labels.job }} skips {{ $value }} znodes that are not valid instances"
           description: Clients cannot find these instances. Correct the program that registers them.
+
+  # Every other warning and critical finding of `paddock health`. The first clause of each rule leaves out the
+  # findings that have an alert above. The other clauses add those for which that alert covers only some causes.
+  - name: paddock-health
+    rules:
+      - alert: ZooKeeperHealthCritical
+        expr: |
+          paddock_health_finding{severity="critical", finding!~"disk_(hung|full)|low_disk|memory_limit|state_corrupt|storage_corrupt|etcd_(space|unavailable)|not_serving|read_only|leader_unresponsive"}
+          or paddock_health_finding{severity="critical", finding=~"not_serving|read_only"}
+            unless on (job, instance) ALERTS{alertname=~"ZooKeeperServerMissing|ZooKeeperStateCorrupt"}
+          or paddock_health_finding{severity="critical", finding="leader_unresponsive"}
+            unless on (job) ALERTS{alertname="ZooKeeperUnavailable"}
+          or paddock_health_finding{severity="critical", finding="etcd_space"}
+            unless on (job) ALERTS{alertname="EtcdKeyspaceFull"}
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.job }} has the critical finding {{ $labels.finding }}"
+          description: Run `paddock health --verbose`, which gives the cause and the remedy.
+
+      # A certificate gets another hour, because tools such as cert-manager renew it just when health begins to warn.
+      - alert: ZooKeeperHealthWarning
+        expr: |
+          paddock_health_finding{severity="warning", finding!~"low_disk|state_(corrupt|repaired)|replicas_differ|storage_(corrupt|repaired)|sequence_counter|leader_not_preferred|etcd_(space|unavailable|member_joining)|certificate_expiry|keeper_extensions|high_latency|version_differs"}
+          or max by (job, finding) (paddock_health_finding{severity="warning", finding="version_differs"})
+          or paddock_health_finding{severity="warning", finding="certificate_expiry"} and paddock_health_finding offset 1h
+            unless on (job, instance) ALERTS{alertname="ZooKeeperCertificateEnds"}
+          or paddock_health_finding{severity="warning", finding="keeper_extensions"}
+            unless on (job, instance) ALERTS{alertname="KeeperWritesUnavailable"}
+          or paddock_health_finding{severity="warning", finding="high_latency"}
+            unless on (job, instance) ALERTS{alertname=~"ZooKeeperSlowWrites|EtcdSlowCalls"}
+          or paddock_health_finding{severity="warning", finding="etcd_space"}
+            unless on (job) ALERTS{alertname=~"EtcdKeyspaceFills|EtcdKeyspaceFull"}
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ or $labels.instance \"A server\" }} of {{ $labels.job }} has the finding {{ $labels.finding }}"
+          description: Run `paddock health --verbose`, which gives the cause and the remedy.

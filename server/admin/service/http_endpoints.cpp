@@ -269,10 +269,12 @@ void HttpEndpoints::restore(const std::string& command, const http::Request& req
   reply(status_only(command, 429));
 }
 
-http::AnswerMaker HttpEndpoints::metrics(const http::Request& request) const {
+http::AnswerMaker HttpEndpoints::metrics(const http::Request& request) {
   const admin::ServerView& view = backends_.server;
+  std::vector<admin::Metric> own_details = view.details();
+  findings_.scrape(now().monotonic, own_details);
   return [status = view.server(), count = view.connection_count(), extra = view.extra_metrics(),
-          details = view.details(),
+          details = std::move(own_details),
           load = admin::Redaction(view, admin::caller_of(view, request)).apply(view.load(insight::kMinute)),
           directories = directories_of(view.settings()), only = request.target.all("name[]"),
           tells_process = settings_.tells_process]() mutable {

@@ -14,6 +14,7 @@
 #include "server/admin/service/cluster_queries.h"
 #include "server/admin/service/console.h"
 #include "server/admin/service/console_sessions.h"
+#include "server/admin/service/finding_metrics.h"
 #include "server/admin/service/live_snapshot.h"
 #include "server/admin/service/local_server.h"
 #include "server/admin/service/snapshot_restore.h"
@@ -50,12 +51,13 @@ class HttpEndpoints {
   void take_snapshot(const http::Request& request, const http::Reply& reply);
   http::Chunks recording_backup(http::Chunks pieces);
   void restore(const std::string& command, const http::Request& request, const http::Reply& reply);
-  http::AnswerMaker metrics(const http::Request& request) const;
+  http::AnswerMaker metrics(const http::Request& request);
 
   boost::asio::io_context& io_;
   const AdminSettings settings_;
   const Backends backends_;
   admin::HttpCommands commands_;
+  FindingMetrics findings_{backends_.server, backends_.queries};
   std::optional<Instant> last_snapshot_;
   std::optional<Instant> last_restore_;  // that succeeded
   std::optional<Console> console_;       // paddock.console

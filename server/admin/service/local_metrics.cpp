@@ -195,6 +195,10 @@ std::vector<admin::Metric> LocalServer::details() const {
   const reports::ServerReport own = admin::own_report(*this);
   add_findings(reports::check_server(own), details);
   details.push_back({"paddock_memory_full", int64_t{own.is_memory_full}});
+  const auto memory = own.memory.value_or(reports::ServerReport::Memory{});
+  details.push_back({"paddock_memory_used_bytes", memory.used_bytes});
+  details.push_back({"paddock_memory_limit_bytes", memory.limit_bytes});
+  details.push_back({"paddock_max_buffer_raised", int64_t{own.raised_max_buffer.has_value()}});
   details.push_back({"paddock_disk_low", int64_t{own.is_disk_low}});
   details.push_back({"paddock_disk_full", int64_t{own.full_disk.has_value()}});
   add_disk_warnings(parts_.disks.volumes(), details);
