@@ -1,5 +1,5 @@
 # <paddock/paddock.h> and <paddock/testing.h>, used as another project would use them.
-if(NOT PADDOCK_PYTHON OR PADDOCK_SANITIZE OR NOT TARGET paddockd)
+if(NOT PADDOCK_PYTHON OR NOT TARGET paddockd)
   return()
 endif()
 
@@ -7,6 +7,9 @@ foreach(program agent checks random_client)
   add_executable(facade_${program} ${program}.cpp)
   target_link_libraries(facade_${program} PRIVATE paddock_shared paddock_test_flags)
 endforeach()
+if(PADDOCK_SANITIZE)
+  return()
+endif()
 
 function(paddock_facade_test name script)
   paddock_directory_test(${name} "${CMAKE_CURRENT_SOURCE_DIR}/${script}" ${ARGN})
@@ -27,6 +30,9 @@ set(others other_libraries.py ${server} ${programs} --shell $<TARGET_FILE:paddoc
 paddock_facade_test(facade_other_libraries ${others} Table)
 paddock_facade_test(fencing_examples ${others} Fencing)
 paddock_quick(facade facade_package PROGRAMS facade_checks)
+paddock_asan_test(sanitized_facade facade_checks
+  "${CMAKE_SOURCE_DIR}/tests/harness/in_directory" "${CMAKE_BINARY_DIR}/black-box/sanitized_facade"
+  ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/facade.py" ${server} --programs "${asan_bin}" Checks)
 
 set(sanitized --programs "${CMAKE_BINARY_DIR}/facade_under_tsan" --tsan --cmake "${CMAKE_COMMAND}" --compiler "${user_compiler}")
 paddock_facade_test(facade_under_tsan facade.py ${server} ${sanitized})

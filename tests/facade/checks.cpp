@@ -695,6 +695,8 @@ void killed(Server&) {
   ::raise(SIGKILL);
 }
 
+bool is_forked_child = false;
+
 void forked_child(Server& server) {
   auto zk = std::make_unique<Connection>(connect(server.address()));
   Registration watch = zk->watch("/setting", [](const Expected<Node>&) {});
@@ -708,6 +710,7 @@ void forked_child(Server& server) {
     EXPECT(zk->children("/lock")->size() == 1 && zk->members("/group").value() == Names{"parent"});
   });
   if (child != 0) return OK(result);
+  is_forked_child = true;
   ::alarm(kPatience.count());
   FAILS(forked, result);
   FAILS(forked, zk->get("/"));
@@ -722,6 +725,12 @@ void forked_child(Server& server) {
 }
 
 }  // namespace
+
+// A forked child has none of its parent's other threads, so their memory would count as leaked.
+// NOLINTNEXTLINE(bugprone-reserved-identifier,readability-identifier-naming): LeakSanitizer defines the name.
+extern "C" int __lsan_is_turned_off() {
+  return is_forked_child ? 1 : 0;
+}
 
 int main(int argc, char** argv) {
   const std::map<std::string, void (*)(Server&)> checks = {

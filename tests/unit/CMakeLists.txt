@@ -86,8 +86,8 @@ paddock_unit_test(client/bench)
 paddock_unit_test(client/tools LINKS tests/records)
 paddock_unit_test(tests/registers)
 
-# CI cannot wait for the optimized build of the preset `asan`. The recipes' tests have deadlines that are too short without it.
-foreach(name client_session client)
+# CI cannot wait for the optimized build of the preset `asan`.
+foreach(name client_session client client_recipes)
   paddock_asan_test(sanitized_${name} test_${name} "${asan_bin}/test_${name}" -d yes --order decl)
 endforeach()
 

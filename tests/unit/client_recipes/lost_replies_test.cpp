@@ -130,7 +130,7 @@ TEST_CASE("who gives up while he opens a double barrier is no member any more") 
     return created(jute::decoded<client::CreateRequest>(body)->path.view());
   });
   DoubleBarrier barrier(scene.zk, "/barrier", 2);
-  const auto entered = scene.run([&] { return barrier.enter(Deadline::in_ms(50)); });
+  const auto entered = scene.run_past(OpCode::multi, [&](Limits limits) { return barrier.enter(limits); });
   CHECK(entered.err == ErrorCode::operation_timeout);
   client::run_until(scene.io, [&] { return scene.count(OpCode::remove) == 1; });
 }
@@ -167,7 +167,7 @@ TEST_CASE("a semaphore is agreed upon in the next session when this one ends mea
   });
   // Others think that there are four.
   Semaphore semaphore(scene.zk, "/s", 3);
-  const auto hold = scene.run([&] { return semaphore.acquire(Deadline::in_ms(100)); });
+  const auto hold = scene.run([&] { return semaphore.acquire(Deadline::in_ms(1000)); });
   CHECK(written == 2);
   CHECK(hold.err != ErrorCode::session_expired);
 }

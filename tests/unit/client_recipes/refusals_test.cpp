@@ -32,7 +32,7 @@ TEST_CASE("who may not read the node before his waits for its end all the same")
     return {.body = jute::encoded(client::StatResponse{})};
   }));
   Lock lock(scene.zk, "/lock");
-  const auto hold = scene.run([&] { return lock.acquire(Deadline::in_ms(100)); });
+  const auto hold = scene.run_past(OpCode::exists, [&](Limits limits) { return lock.acquire(limits); });
   CHECK(hold.err == ErrorCode::operation_timeout);
   CHECK(scene.count(OpCode::exists) == 1);
   CHECK(scene.count(OpCode::get_children2) == 1);
@@ -41,7 +41,7 @@ TEST_CASE("who may not read the node before his waits for its end all the same")
 TEST_CASE("who gets no watch on the node before his looks again after a while") {
   Scene scene(second_in_line([](OpCode) -> Answer { return {.err = ErrorCode::throttled_op}; }));
   Lock lock(scene.zk, "/lock");
-  const auto hold = scene.run([&] { return lock.acquire(Deadline::in_ms(100)); });
+  const auto hold = scene.run_past(OpCode::get_data, [&](Limits limits) { return lock.acquire(limits); });
   CHECK(hold.err == ErrorCode::operation_timeout);
   CHECK(scene.count(OpCode::get_children2) == 1);
 }

@@ -34,6 +34,20 @@ struct Scene {
     return std::move(*result);
   }
   auto count(OpCode type) const { return std::count(server.seen().begin(), server.seen().end(), type); }
+  // Lets `start(Limits)` run until the server has seen `request`, and a moment longer. Then the caller gives up.
+  template <class Start>
+  auto run_past(OpCode request, Start start) {
+    using Result = typename decltype(start(Limits()))::value_type;
+    std::optional<Result> result;
+    std::stop_source stop;
+    boost::asio::co_spawn(io, start(Limits(Deadline::never(), stop.get_token())),
+                          [&](const std::exception_ptr&, Result got) { result = std::move(got); });
+    client::run_until(io, [&] { return count(request) > 0; });
+    io.run_for(std::chrono::milliseconds(50));  // a busy loop would repeat its requests meanwhile
+    stop.request_stop();
+    client::run_until(io, [&] { return result.has_value(); });
+    return std::move(*result);
+  }
 
   boost::asio::io_context io;
   client::FakeServer server;
