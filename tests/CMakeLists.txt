@@ -94,6 +94,11 @@ if(NOT PADDOCK_SANITIZE)
   set_tests_properties(asan_use_after_return PROPERTIES PASS_REGULAR_EXPRESSION "AddressSanitizer: stack-use-after-return")
 endif()
 
+# A checkout is built with clang, and the packages with the system's default compiler.
+add_test(NAME default_compiler WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}"
+  COMMAND flock build/draft.lock scripts/build draft --target paddockd paddock)
+set_tests_properties(default_compiler PROPERTIES LABELS packages TIMEOUT 3600)
+
 # The commit of the previous release, 0.3.0. The upgrade tests run its programs, and CI runs clang-tidy on the files that differ
 # from it. tests/runner/prepare and changes.py read this line too.
 set(PADDOCK_PREVIOUS_RELEASE db3e30b7)

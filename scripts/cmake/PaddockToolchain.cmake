@@ -46,9 +46,6 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     add_compile_options(-Wno-subobject-linkage -Wno-maybe-uninitialized)
   endif()
 endif()
-if(PADDOCK_QUICK_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  add_compile_options(-fno-unroll-loops -fno-vectorize -fno-slp-vectorize)  # g++ -O2 does little of this either
-endif()
 # Asio and Beast are compiled once (scripts/cmake/asio_impl.cpp). The definitions are the same for every
 # target, because a precompiled header is only reused where they agree.
 add_compile_definitions(BOOST_ASIO_SEPARATE_COMPILATION BOOST_BEAST_SEPARATE_COMPILATION

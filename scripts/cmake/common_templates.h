@@ -2,6 +2,7 @@
 // use once, and not again in every unit. Nothing calls the functions, so they produce no code.
 #pragma once
 
+#ifndef __clang_analyzer__  // clang-tidy reads the header as text, so it would gain nothing
 namespace paddock_precompiled {
 
 template <class Sequence>
@@ -84,3 +85,4 @@ inline void use_json(const std::string& text) {
 #endif
 
 }  // namespace paddock_precompiled
+#endif

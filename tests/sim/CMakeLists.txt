@@ -10,6 +10,9 @@ list(FILTER sim_sources EXCLUDE REGEX "(_test|/main)\\.cpp$")
 add_library(paddock_sim STATIC ${sim_sources})
 target_precompile_headers(paddock_sim REUSE_FROM paddock_pch_std)
 paddock_unity(paddock_sim)
+if(PADDOCK_QUICK_BUILD OR CMAKE_BUILD_TYPE STREQUAL "Coverage")  # two units, so that two cores share the longest compilation
+  set_target_properties(paddock_sim PROPERTIES UNITY_BUILD_BATCH_SIZE 45)
+endif()
 paddock_export_path(paddock_sim PUBLIC tests/sim)
 paddock_link(paddock_sim PUBLIC server/recovery server/store client/session tests/disks tests/registers tests/support/etcd
   tests/support/replica fmt::fmt CLI11::CLI11)
