@@ -173,14 +173,23 @@ znode::Witness* Recorder::before(const txn::Txn& txn, const znode::State& state,
 // A server still applies transactions after a check has found its memory corrupt.
 bool Recorder::changes_corrupt_node(const txn::Txn& txn) const {
   const znode::Tree& tree = state_->tree();
-  std::vector<znode::NodeIndex> nodes;
-  if (static_cast<OpCode>(txn.header.type) == OpCode::close_session)
-    nodes = tree.ephemerals_of(txn.header.session_id);
-  if (const auto single = touched_by(txn.body)) nodes.push_back(tree.find(single->path));
-  for (const Touched& each : named_by(txn.body)) nodes.push_back(tree.find(each.path));
-  return std::ranges::any_of(nodes, [&](znode::NodeIndex node) {
-    return node != znode::kNoNode && !tree.is_intact(node, tree.path(node));
-  });
+  const auto is_corrupt = [&](znode::NodeIndex node) {
+    const znode::AclId acl = tree.acl(node);
+    return !tree.is_intact(node, tree.path(node)) ||
+           (acl != znode::kOpenAcl && !state_->acls().is_intact(acl));
+  };
+  std::vector<Touched> named = named_by(txn.body);
+  if (const auto single = touched_by(txn.body)) named.push_back(*single);
+  for (const Touched& each : named) {
+    if (each.path.empty() || znode::is_reserved_path(each.path)) continue;
+    // Corruption can also hide a node, or the parent of a new one.
+    const znode::NodeIndex node = tree.find(each.path);
+    if (node != znode::kNoNode ? is_corrupt(node)
+                               : each.must_exist || tree.find(parent_path(each.path)) == znode::kNoNode)
+      return true;
+  }
+  return static_cast<OpCode>(txn.header.type) == OpCode::close_session &&
+         std::ranges::any_of(tree.ephemerals_of(txn.header.session_id), is_corrupt);
 }
 
 void Recorder::advance(const txn::TxnHeader& header) {
@@ -225,12 +234,14 @@ void Recorder::prepare_batch(const txn::TxnHeader& header) {
 }
 
 std::optional<Recorder::Touched> Recorder::touched_by(const txn::TxnBody& body) {
-  if (const auto* set = std::get_if<txn::SetDataTxn>(&body)) return Touched{set->path.view(), Effect::update};
+  if (const auto* set = std::get_if<txn::SetDataTxn>(&body))
+    return Touched{set->path.view(), Effect::update, true};
   if (const auto* created = std::get_if<txn::CreateTxn>(&body))
     return Touched{created->path.view(), Effect::create_or_delete};
   if (const auto* removed = std::get_if<txn::DeleteTxn>(&body))
-    return Touched{removed->path.view(), Effect::create_or_delete};
-  if (const auto* acl = std::get_if<txn::SetAclTxn>(&body)) return Touched{acl->path.view(), Effect::update};
+    return Touched{removed->path.view(), Effect::create_or_delete, true};
+  if (const auto* acl = std::get_if<txn::SetAclTxn>(&body))
+    return Touched{acl->path.view(), Effect::update, true};
   if (const auto* container = std::get_if<txn::CreateContainerTxn>(&body))
     return Touched{container->path.view(), Effect::create_or_delete};
   if (const auto* with_ttl = std::get_if<txn::CreateTtlTxn>(&body))

@@ -80,6 +80,7 @@ class Recorder : private znode::Witness {
   struct Touched {
     std::string_view path;
     Effect effect = Effect::update;
+    bool must_exist = false;  // before the transaction
   };
   static std::optional<Touched> touched_by(const txn::TxnBody& body);
   static std::vector<Touched> merge_by_path(const std::vector<Touched>& touched);

@@ -1,6 +1,7 @@
 // The recorder stays within the memory that it is given, and reports what it skips as a gap.
 #include <catch2/catch.hpp>
 
+#include "server/history/image.h"
 #include "world.h"
 
 namespace paddock::history {
@@ -105,6 +106,21 @@ TEST_CASE("a value that is known to be corrupt is not recorded, and only its tra
   REQUIRE(gaps.size() == 1);
   CHECK(gaps[0].after == intact);
   CHECK(gaps[0].until == skipped);
+}
+
+TEST_CASE("a change of a node whose ACL is known to be corrupt leaves a gap") {
+  FullWorld world;
+  world.create("/guarded", "one", only("ann"));
+  const Zxid intact = world.now();
+  const znode::NodeIndex node = world.state->tree().find("/guarded");
+  const_cast<char&>(image_of(*world.state, node).acl.back()) ^= 1;
+  REQUIRE_FALSE(world.state->verify(node));
+  world.set("/guarded", "two");
+  world.recorder->cut();
+  world.write_files();
+  const std::vector<Span> gaps = world.timeline().gaps();
+  REQUIRE(gaps.size() == 1);
+  CHECK(gaps[0].after == intact);
 }
 
 TEST_CASE("a large deletion that fits the room leaves no gap") {
