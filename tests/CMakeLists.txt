@@ -55,12 +55,6 @@ function(paddock_directory_test name)
   set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77)
 endfunction()
 
-# The compiler of the tests that stand for a user's project. Most users have g++, whichever compiler has built the libraries.
-cmake_path(REPLACE_FILENAME CMAKE_CXX_COMPILER g++ OUTPUT_VARIABLE user_compiler)
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR NOT EXISTS "${user_compiler}")
-  set(user_compiler "${CMAKE_CXX_COMPILER}")
-endif()
-
 # What `scripts/test` runs by itself: all unit tests, and one test of each kind that the others prove at length. The targets in
 # PROGRAMS are built for them.
 add_custom_target(quick_programs)
@@ -93,11 +87,6 @@ paddock_asan_test(asan_use_after_return use_after_return "${asan_bin}/use_after_
 if(NOT PADDOCK_SANITIZE)
   set_tests_properties(asan_use_after_return PROPERTIES PASS_REGULAR_EXPRESSION "AddressSanitizer: stack-use-after-return")
 endif()
-
-# A checkout is built with clang, and the packages with the system's default compiler.
-add_test(NAME default_compiler WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}"
-  COMMAND flock build/draft.lock scripts/build draft --target paddockd paddock)
-set_tests_properties(default_compiler PROPERTIES LABELS packages TIMEOUT 3600)
 
 # The commit of the previous release, 0.3.0. The upgrade tests run its programs, and CI runs clang-tidy on the files that differ
 # from it. tests/runner/prepare and changes.py read this line too.

@@ -65,6 +65,7 @@ elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
 else()
   # clang's -Og and -O1 save only a tenth of the time of -O2.
   list(APPEND lightly_optimized protocol_certs protocol_errands protocol_sasl server_admin server_admin_service server_recovery)
+  list(REMOVE_ITEM lightly_optimized client_agent)  # it serves Consul's API
   paddock_optimize(O0 ${lightly_optimized})
   paddock_split_unoptimized(paddockd "/server/main/(commands/|startup/|ensemble/recovery_watch|main|reload|etcd_metrics)")
   paddock_split_unoptimized(client_bench "/(bench_main|lock_load|report)\\.cpp" client_bench)
@@ -81,4 +82,16 @@ endfunction()
 list(REMOVE_ITEM modules ${lightly_optimized} ${moderately_optimized})
 list(FILTER modules EXCLUDE REGEX "^client")
 paddock_link_first(paddockd paddock_asio ${modules})
-paddock_link_first(paddock paddock_asio client_bench client_session server_store znode protocol_client)
+paddock_link_first(paddock paddock_asio client_bench client_session server_store znode protocol_client
+  server_http server_net server_discovery protocol_services)
+
+# g++ and clang 14 give different linker names to some specializations of Asio's executors. A program that g++ compiles with
+# BOOST_ASIO_SEPARATE_COMPILATION needs those of g++. They are weak, because asio_impl.cpp defines the names that agree.
+if(NOT PADDOCK_USER_COMPILER STREQUAL CMAKE_CXX_COMPILER)
+  add_custom_command(OUTPUT asio_gcc_names.o COMMAND_EXPAND_LISTS VERBATIM
+    COMMAND "${PADDOCK_USER_COMPILER}" -std=c++20 -O1 -fPIC -w -DBOOST_ASIO_SEPARATE_COMPILATION -DBOOST_ASIO_NO_DEPRECATED
+      "-DBOOST_ASIO_DECL=__attribute__((weak))" "-I$<JOIN:$<TARGET_PROPERTY:Boost::headers,INTERFACE_INCLUDE_DIRECTORIES>,;-I>"
+      -include boost/asio/impl/any_io_executor.ipp -include boost/asio/impl/any_completion_executor.ipp
+      -x c++ -c /dev/null -o asio_gcc_names.o)
+  target_sources(paddock_asio PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/asio_gcc_names.o")
+endif()

@@ -6,12 +6,17 @@ add_library(paddock_test_flags INTERFACE)
 target_compile_options(paddock_test_flags INTERFACE -O0 "SHELL:-U _FORTIFY_SOURCE")  # some glibc versions warn of it at -O0
 target_compile_definitions(paddock_test_flags INTERFACE CATCH_CONFIG_FAST_COMPILE)
 
+# Every unit instantiates the same templates again. g++ keeps its smaller units, because it needs more memory.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND (PADDOCK_QUICK_BUILD OR CMAKE_BUILD_TYPE STREQUAL "Coverage"))
+  set(paddock_large_test_units TRUE)
+endif()
+
 function(paddock_test)
   cmake_parse_arguments(ARG "" "NAME" "SOURCES;LINKS;LABELS" ${ARGN})
   set(target "test_${ARG_NAME}")
   add_executable(${target} ${ARG_SOURCES})
   paddock_unity(${target})
-  if(PADDOCK_QUICK_BUILD OR CMAKE_BUILD_TYPE STREQUAL "Coverage")  # see PaddockQuickBuild.cmake
+  if(paddock_large_test_units)
     set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
   endif()
   target_precompile_headers(${target} REUSE_FROM paddock_pch_test)

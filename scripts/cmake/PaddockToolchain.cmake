@@ -77,6 +77,12 @@ elseif(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
   add_link_options(-Wl,-z,relro,-z,now)
 endif()
 
+# Most users compile their own programs with g++, whichever compiler has built the libraries. So do the tests that stand for them.
+cmake_path(REPLACE_FILENAME CMAKE_CXX_COMPILER g++ OUTPUT_VARIABLE PADDOCK_USER_COMPILER)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR NOT EXISTS "${PADDOCK_USER_COMPILER}")
+  set(PADDOCK_USER_COMPILER "${CMAKE_CXX_COMPILER}")
+endif()
+
 find_program(PADDOCK_CCACHE ccache)
 if(PADDOCK_CCACHE)
   # The sloppiness settings are what ccache's manual asks for with precompiled headers. Large pages spare the compiler

@@ -18,7 +18,7 @@ endfunction()
 
 set(server $<TARGET_FILE:paddockd>)
 set(programs --programs $<TARGET_FILE_DIR:facade_checks>)
-set(tools --build "${CMAKE_BINARY_DIR}" --cmake "${CMAKE_COMMAND}" --compiler "${user_compiler}")
+set(tools --build "${CMAKE_BINARY_DIR}" --cmake "${CMAKE_COMMAND}" --compiler "${PADDOCK_USER_COMPILER}")
 paddock_facade_test(facade facade.py ${server} ${programs} Checks)
 paddock_facade_test(facade_elections facade.py ${server} ${programs} ThreeElections)
 paddock_facade_test(facade_elections_apache facade.py apache ${programs} ThreeElections)
@@ -34,7 +34,7 @@ paddock_asan_test(sanitized_facade facade_checks
   "${CMAKE_SOURCE_DIR}/tests/harness/in_directory" "${CMAKE_BINARY_DIR}/black-box/sanitized_facade"
   ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/facade.py" ${server} --programs "${asan_bin}" Checks)
 
-set(sanitized --programs "${CMAKE_BINARY_DIR}/facade_under_tsan" --tsan --cmake "${CMAKE_COMMAND}" --compiler "${user_compiler}")
+set(sanitized --programs "${CMAKE_BINARY_DIR}/facade_under_tsan" --tsan --cmake "${CMAKE_COMMAND}" --compiler "${PADDOCK_USER_COMPILER}")
 paddock_facade_test(facade_under_tsan facade.py ${server} ${sanitized})
 paddock_facade_test(facade_under_tsan_apache facade.py apache ${sanitized} ThreeElections)
 paddock_facade_test(facade_random_under_tsan random_programs.py ${server} ${sanitized})

@@ -17,6 +17,17 @@ PORTS = (28500, 28599)
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 EXAMPLE = DOCS / "example-client"
 RUN_SECONDS = 120  # for all recipes on a busy machine; they take two
+SEPARATE_ASIO = """
+#define BOOST_ASIO_SEPARATE_COMPILATION
+#include <utility>
+#include <boost/asio.hpp>
+#include <cstdio>
+int main() {
+  boost::asio::io_context io;
+  boost::asio::post(boost::asio::any_io_executor(io.get_executor()), [] { std::puts("posted"); });
+  io.run();
+}
+"""
 
 
 class Installed(cases.ServerCase):
@@ -69,6 +80,13 @@ class Installed(cases.ServerCase):
         self.configure("host", host_project.INCLUDES + "find_package(paddock REQUIRED)\n" + host_project.TARGET)
         self.run_one(cases.options.cmake, "--build", self.directory / "host/build")
         self.assertEqual(self.run_one(self.directory / "host/build/host", cases.options.server, timeout=RUN_SECONDS), host_project.OUTPUT)
+
+    def test_a_project_that_compiles_asio_separately_links_with_ours(self):
+        (self.directory / "separate.cpp").write_text(SEPARATE_ASIO)
+        self.configure("separate", "find_package(paddock REQUIRED)\nadd_executable(separate ../separate.cpp)\n"
+                       "target_link_libraries(separate paddock::asio)")
+        self.run_one(cases.options.cmake, "--build", self.directory / "separate/build")
+        self.assertEqual(self.run_one(self.directory / "separate/build/separate"), "posted\n")
 
     def test_the_package_satisfies_requests_for_earlier_releases_but_not_for_later_ones(self):
         self.configure("earlier", "find_package(paddock 0.1 REQUIRED)\nfind_package(paddock 0.2 REQUIRED)")

@@ -10,7 +10,7 @@ list(FILTER sim_sources EXCLUDE REGEX "(_test|/main)\\.cpp$")
 add_library(paddock_sim STATIC ${sim_sources})
 target_precompile_headers(paddock_sim REUSE_FROM paddock_pch_std)
 paddock_unity(paddock_sim)
-if(PADDOCK_QUICK_BUILD OR CMAKE_BUILD_TYPE STREQUAL "Coverage")  # two units, so that two cores share the longest compilation
+if(paddock_large_test_units)  # two units, so that two cores share the longest compilation
   set_target_properties(paddock_sim PROPERTIES UNITY_BUILD_BATCH_SIZE 45)
 endif()
 paddock_export_path(paddock_sim PUBLIC tests/sim)
