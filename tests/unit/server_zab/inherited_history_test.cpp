@@ -8,7 +8,7 @@ namespace {
 
 constexpr ServerId s1{1}, s3{3}, s4{4};
 
-Membership voters(std::initializer_list<int64_t> ids, int64_t version) {
+Membership versioned_voters(std::initializer_list<int64_t> ids, int64_t version) {
   Membership membership;
   membership.version = version;
   for (const int64_t id : ids) membership.members[ServerId{id}].id = ServerId{id};
@@ -26,7 +26,7 @@ InheritedHistory of_s4(const Configs& configs, bool oracle = false) {
 }  // namespace
 
 TEST_CASE("a later epoch is ahead, a longer log of the same epoch is, and its beginning counts as held") {
-  const Configs configs(voters({1, 4}, 0));
+  const Configs configs(versioned_voters({1, 4}, 0));
   const InheritedHistory inherited = of_s4(configs);
   CHECK(inherited.is_ahead({3, Zxid::of(1, 5)}));
   CHECK(inherited.is_ahead({2, at(2)}));
@@ -36,8 +36,8 @@ TEST_CASE("a later epoch is ahead, a longer log of the same epoch is, and its be
 }
 
 TEST_CASE("only a later epoch with a log that ends before a pending reconfiguration disproves it") {
-  Configs configs(voters({1, 3, 4}, 0));
-  configs.propose(voters({1, 2, 3, 4}, at(1).value));
+  Configs configs(versioned_voters({1, 3, 4}, 0));
+  configs.propose(versioned_voters({1, 2, 3, 4}, at(1).value));
   const InheritedHistory inherited = of_s4(configs);
   CHECK(inherited.disproves_pending({3, Zxid::of(1, 5)}));
   CHECK_FALSE(inherited.disproves_pending({2, Zxid::of(1, 5)}));
@@ -46,8 +46,8 @@ TEST_CASE("only a later epoch with a log that ends before a pending reconfigurat
 }
 
 TEST_CASE("a reconfiguration is not committed if too many of those that vote already have lost it") {
-  Configs configs(voters({1, 3, 4}, 0));
-  configs.propose(voters({2}, at(1).value));
+  Configs configs(versioned_voters({1, 3, 4}, 0));
+  configs.propose(versioned_voters({2}, at(1).value));
   InheritedHistory inherited = of_s4(configs);
   CHECK(inherited.pending() == Fate::unknown);
   inherited.add(s1, {1, Zxid::of(1, 5)});
@@ -76,15 +76,15 @@ TEST_CASE("a reconfiguration is not committed if too many of those that vote alr
 }
 
 TEST_CASE("by the word of an oracle one of two may have committed it") {
-  Configs configs(voters({1, 4}, 0));
-  configs.propose(voters({2}, at(1).value));
+  Configs configs(versioned_voters({1, 4}, 0));
+  configs.propose(versioned_voters({2}, at(1).value));
   InheritedHistory inherited = of_s4(configs, true);
   inherited.add(s1, {1, Zxid::of(1, 5)});
   CHECK(inherited.pending() == Fate::maybe_committed);
 }
 
 TEST_CASE("where nothing is pending there is nothing to disprove") {
-  const Configs configs(voters({1, 4}, 0));
+  const Configs configs(versioned_voters({1, 4}, 0));
   InheritedHistory inherited = of_s4(configs);
   inherited.add(s1, {1, Zxid::of(1, 5)});
   CHECK(inherited.pending() == Fate::maybe_committed);
