@@ -16,6 +16,7 @@ namespace {
 
 // It applies to the values of a write, and separately to its new paths and ACLs.
 constexpr int64_t kSmallWriteBytes = 4096;
+constexpr int64_t kTinyValueBytes = 256;
 // Each server of an ensemble has its own budget, and all of them fill every disk and every tree.
 constexpr int64_t kFreeDiskBytesPerBudgetByte = 8;
 constexpr int64_t kMemoryBytesPerBudgetByte = 256;
@@ -51,13 +52,29 @@ class WriteSizes {
     }
     return !is_malformed_ && deletes && growth <= 0 && !has_large_value_;
   }
+  // What it writes to the disk in exchange for old values, which stay there until a merge. The release of a
+  // lock only shortens values or writes tiny ones, so it counts as 0.
   int64_t replaced_bytes() const {
+    const bool may_release_lock = is_release();
     int64_t bytes = 0;
-    for (const TreeChange::Node& node : change_.nodes()) bytes += node.is_rewritten ? node.old_size : 0;
-    return bytes;
+    for (const TreeChange::Node& node : change_.nodes()) {
+      if (!may_release_lock) {
+        bytes += std::max<int64_t>(node.size, 0);
+      } else if (node.growth() >= 0 && node.value_bytes > kTinyValueBytes) {
+        bytes += node.size;
+      }
+    }
+    return may_release_lock ? bytes : std::min(bytes, old_bytes());
   }
 
  private:
+  int64_t old_bytes() const {
+    int64_t bytes = 0;
+    for (const TreeChange::Node& node : change_.nodes())
+      bytes += node.is_rewritten || node.size == 0 ? node.old_size : 0;
+    return bytes;
+  }
+
   void add(client::OpCode type, std::string_view record) {
     using client::OpCode;
     jute::Reader reader(record);
@@ -137,8 +154,7 @@ std::optional<znode::ExceededLimit> GrowthFilter::admit_in_shortage(const Write&
 
   const WriteSizes sizes(state_, *budget_, write);
   const bool is_release = sizes.is_release();
-  SessionShares* const rewrites =
-      server_.full_disk && last_rewrites_ && !is_release ? &*last_rewrites_ : nullptr;
+  SessionShares* const rewrites = server_.full_disk && last_rewrites_ ? &*last_rewrites_ : nullptr;
   if (rewrites != nullptr && !rewrites->has_room(write.session, sizes.replaced_bytes())) return disk;
   if ((!is_release && !sizes.is_small()) || !budget_->reserve(write.session, write.xid, sizes.change()))
     return server_.is_short_of_memory ? memory : disk;

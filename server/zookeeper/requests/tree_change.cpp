@@ -38,6 +38,7 @@ TreeChange::Node& TreeChange::node_at(std::string_view path) {
 void TreeChange::create(std::string_view path, int64_t value_bytes, const znode::AclView& acl,
                         bool is_transient, bool is_sequential) {
   Node& node = is_sequential ? nodes_.emplace_back(Node{path}) : node_at(path);
+  node.is_rewritten |= node.old_size > 0 && node.size == 0;
   node.value_bytes = value_bytes;
   node.acl_bytes = acl_bytes_of(acl);
   const int64_t path_bytes = std::ssize(path) + (is_sequential ? kSequenceDigits : 0);

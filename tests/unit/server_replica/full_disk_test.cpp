@@ -301,4 +301,24 @@ TEST_CASE("full disk: while replaced values are filling it, only the busy writer
   CHECK(overwrite(busy, 300) == 300);
 }
 
+TEST_CASE("full disk: a delete in the same multi does not exempt a busy writer's overwrites") {
+  Shortage world(Lack::disk);
+  Client busy = world.server.client();
+  const std::string value(4000, 'v');
+  busy.create("/a", kPersistentNode, value);
+  for (int i = 0; i < 100; ++i) busy.create("/item" + std::to_string(i));
+  REQUIRE(world.accepted(busy) == 101);
+  world.server.replica().set_disk_space(1 << 20, 3 << 20);
+  const auto consume = [&](int item, std::string_view written) {
+    const std::string path = "/item" + std::to_string(item);
+    return world.multi(busy, {{OpCode::remove, client::DeleteRequest{path, -1}},
+                              {OpCode::set_data, client::SetDataRequest{"/a", written, -1}}});
+  };
+  int item = 0;
+  while (item < 99 && consume(item, value) == 0) ++item;
+  CHECK(item > 10);
+  CHECK(item < 99);
+  CHECK(consume(item, std::string_view(value).substr(36)) == 0);  // as in the release of a lock
+}
+
 }  // namespace paddock::replica::testing
