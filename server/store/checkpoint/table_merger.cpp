@@ -180,6 +180,9 @@ Result<bool> TableMerger::collect_garbage(TableSet::Version version) {
   const uint64_t tolerated = std::min(*live, tables_.has_replaced() ? UINT64_MAX : room_for_garbage()) / 4;
   for (Usage* const each : by_share) {
     if (garbage == 0 || (garbage <= tolerated && needed_share(each) > 0.25)) break;
+    // A tiny table without garbage sorts before a large one with little. If the large one does not fit on the
+    // disk, rewriting the tiny one would count as progress forever, and added() would never return.
+    if (each->needed_bytes != 0 && each->needed_bytes == each->table->entry_bytes) continue;
     each->is_chosen = true;
     garbage -= each->table->entry_bytes - each->needed_bytes;
   }
