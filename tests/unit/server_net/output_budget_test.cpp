@@ -13,8 +13,8 @@ namespace {
 constexpr size_t kResponseBound = 64 << 20;
 
 // The response to a frame "N" is expected to take N bytes.
-struct BudgetedServer : ServerFixture {
-  explicit BudgetedServer(size_t io_threads)
+struct RespondingServer : ServerFixture {
+  explicit RespondingServer(size_t io_threads)
       : ServerFixture(
             [] {
               ClientServerOptions options;
@@ -95,7 +95,7 @@ TEST_CASE("a send queue releases a shared value as soon as it is written") {
 }
 
 TEST_CASE("a large response waits for the budget, and a small one does not") {
-  BudgetedServer fixture(GENERATE(0U, 2U));
+  RespondingServer fixture(GENERATE(0U, 2U));
   auto large = fixture.connect_with_session();
   auto usual = fixture.connect_with_session();
   auto small = fixture.connect_with_session();
@@ -120,7 +120,7 @@ TEST_CASE("a large response waits for the budget, and a small one does not") {
 }
 
 TEST_CASE("the pings of a client that is not read because of the budget are still heard") {
-  BudgetedServer fixture(GENERATE(0U, 2U));
+  RespondingServer fixture(GENERATE(0U, 2U));
   auto client = fixture.connect_with_session();
   fixture.held = kResponseBound;
   fixture.held_by_each = 2 * OutputBudget::kFloorBytes;
@@ -130,7 +130,7 @@ TEST_CASE("the pings of a client that is not read because of the budget are stil
 }
 
 TEST_CASE("copies count against the budget until they are read, and shared values do not") {
-  BudgetedServer fixture(GENERATE(0U, 2U));
+  RespondingServer fixture(GENERATE(0U, 2U));
   auto client = fixture.connect_with_session();
   const size_t size = 16 << 20;
   fixture.server->send(ConnectionId{1}, "[]", false, 0, 0, {{1, Bytes(std::string(size, 's'))}});
@@ -143,7 +143,7 @@ TEST_CASE("copies count against the budget until they are read, and shared value
 }
 
 TEST_CASE("too many changed values close the connection that shares them, and no other") {
-  BudgetedServer fixture(GENERATE(0U, 2U));
+  RespondingServer fixture(GENERATE(0U, 2U));
   auto stalled = fixture.connect_with_session();
   auto idle = fixture.connect_with_session();
   fixture.server->send(ConnectionId{1}, "[]", false, 0, 0, {{1, Bytes(std::string(16 << 20, 's'))}});
