@@ -26,7 +26,8 @@ Header* header_of(char* blob) {
 char* resize(void* block, size_t bytes) {
   void* const resized = std::realloc(block, sizeof(Header) + bytes);
   PADDOCK_CHECK(resized != nullptr, "out of memory for a node of {} bytes", bytes);
-  return reinterpret_cast<char*>(new (resized) Header + 1);
+  auto* const header = new (resized) Header;
+  return reinterpret_cast<char*>(header + 1);
 }
 
 }  // namespace
