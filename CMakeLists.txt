@@ -38,10 +38,13 @@ if(CMAKE_BUILD_TYPE MATCHES "^(Draft|Debugger)$" AND CMAKE_CXX_COMPILER_ID STREQ
 endif()
 add_subdirectory(server)
 add_subdirectory(client)
-if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # Every write passes through these modules. Their units exhaust gcc's default budget for inlining, which leaves calls even
+# Every write passes through these modules.
+set(write_path protocol_quorum protocol_txn znode server_zab server_replica server_zookeeper)
+if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  set_property(TARGET ${write_path} APPEND PROPERTY COMPILE_OPTIONS "SHELL:-mllvm -inline-threshold=700")
+elseif(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # Their units exhaust gcc's default budget for inlining, which leaves calls even
   # for the loads of a hash function. A precompiled header restores the parameters that it was built with, so they have their own.
-  set(write_path protocol_quorum protocol_txn znode server_zab server_replica server_zookeeper)
   paddock_pch(paddock_pch_write_path LINKS fmt::fmt)
   set_property(TARGET ${write_path} PROPERTY PRECOMPILE_HEADERS_REUSE_FROM paddock_pch_write_path)
   set_property(TARGET ${write_path} paddock_pch_write_path APPEND PROPERTY COMPILE_OPTIONS
