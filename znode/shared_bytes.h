@@ -22,7 +22,7 @@ inline constexpr size_t kMinSharedBytes = 16 << 10;
 // The bytes that only responses keep in memory, because their value has changed.
 using OutdatedBytes = std::shared_ptr<std::atomic<size_t>>;
 
-// What an output buffer omits: for each part, its offset in the buffer and its bytes. The offsets ascend.
+// An output buffer omits these parts. Each has its offset in the buffer and its bytes. The offsets ascend.
 using SharedParts = std::vector<std::pair<size_t, Bytes>>;
 
 struct SharedOutput {

@@ -70,7 +70,7 @@ class Index {
   using Log = std::deque<Change>;
   // The memory of a version beyond its encoded KeyValue.
   static constexpr int64_t kVersionOverhead = 240;
-  // What the quota charges instead. etcd's file has a revision key of 17 bytes and a header of 16 for each
+  // The quota uses this size instead. etcd's file has a revision key of 17 bytes and a header of 16 for each
   // version, in pages that it fills to 90 %. Only the leader applies the quota, so servers may differ here.
   static constexpr int64_t kQuotaOverhead = 40;
 
@@ -113,7 +113,7 @@ class Index {
   bool is_intact(Position at) const { return at > swept_; }
   // The log has every change from this position on.
   Position log_floor() const { return log_floor_; }
-  // What the quota charges for the live versions and the history above the compaction revision, with the
+  // The quota's charge for the live versions and the history above the compaction revision. It includes the
   // planned changes.
   int64_t size_bytes(int64_t compact_revision) const;
   // The memory of all log nodes, also of those that the sweep has yet to remove.

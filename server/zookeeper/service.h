@@ -69,7 +69,7 @@ class Service {
   size_t outdated_output_bytes() const;
   // An estimate of the memory that the response to this frame would take.
   size_t response_bytes(ConnectionId connection, std::string_view frame) const;
-  // What all responses may add before they near their bound. Streams and estimates adapt to it.
+  // All responses together may add `bytes` before they near their bound. Streams and estimates adapt to it.
   void set_response_room(size_t bytes);
   // Whether the connection may send a multiRead above jute.maxbuffer.
   bool is_keeper_client(ConnectionId connection) const;

@@ -55,7 +55,7 @@ class OutputBudget {
   void set_max_bytes(size_t bytes) { max_bytes_ = bytes; }
   size_t used_bytes() const { return copied_bytes_ + handler_.held_output_bytes(); }
 
-  // What may be added before the first rule applies. While there is room, no other question needs asking.
+  // The bytes that responses may add before the first rule applies. Callers need no other check until then.
   size_t room() const { return max_bytes_ / 2 - std::min(used_bytes(), max_bytes_ / 2); }
   // Whether a connection with more than kFloorBytes is read.
   bool allows_backlog(bool sends_first) const {

@@ -107,7 +107,7 @@ class JavaTreeLoader final : public quorum::SnapshotVisitor {
     has_config_ = has_config_ || node.path.view() == znode::kConfigNode;
     return loader_.node(node.path.view(), node.data, node.acl_id, node.stat);
   }
-  // What every Java server holds before its first transaction.
+  // Every Java server holds these nodes before its first transaction.
   Status add_first_nodes() {
     for (const char* path : {"", "/zookeeper", "/zookeeper/quota"}) {
       if (Status done = node({path, "", client::kOpenAclId, {}}); !done.ok()) return done;

@@ -52,8 +52,8 @@ class WriteSizes {
     }
     return !is_malformed_ && deletes && growth <= 0 && !has_large_value_;
   }
-  // What it writes to the disk in exchange for old values, which stay there until a merge. The release of a
-  // lock only shortens values or writes tiny ones, so it counts as 0.
+  // Returns the bytes that replace old values, which stay on the disk until a merge. The release of a lock
+  // only shortens values or writes tiny ones, so it counts as 0.
   int64_t replaced_bytes() const {
     const bool may_release_lock = is_release();
     int64_t bytes = 0;
