@@ -3,6 +3,7 @@
 // PADDOCK_CHECK. Exceptions do not cross rooms.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <variant>
@@ -11,9 +12,21 @@
 
 namespace paddock {
 
+// Code decides by the kind of a fault, and never by its message.
+enum class FaultKind : uint8_t {
+  other,
+  system,     // a system call failed; Fault::error_number has the reason
+  corrupt,    // stored data was read without an I/O error, and is invalid or incomplete
+  locked,     // another process holds the lock
+  closed,     // the other side closed the connection before it sent anything
+  too_large,  // the input exceeds a stated limit
+};
+
 // What went wrong, told to the person who must mend it: names the file, line, path, offset or limit.
 struct Fault {
   std::string message;
+  FaultKind kind = FaultKind::other;
+  int error_number = 0;  // an errno value, or 0
 };
 
 struct Unit {};
@@ -55,6 +68,17 @@ inline Status ok_status() { return Unit{}; }
 template <class... Args>
 Fault make_fault(fmt::format_string<Args...> format, Args&&... args) {
   return Fault{fmt::format(format, std::forward<Args>(args)...)};
+}
+
+template <class... Args>
+Fault make_fault(FaultKind kind, fmt::format_string<Args...> format, Args&&... args) {
+  return Fault{fmt::format(format, std::forward<Args>(args)...), kind};
+}
+
+// A new message for `cause`, whose kind and error number stay.
+template <class... Args>
+Fault reword_fault(const Fault& cause, fmt::format_string<Args...> format, Args&&... args) {
+  return Fault{fmt::format(format, std::forward<Args>(args)...), cause.kind, cause.error_number};
 }
 
 }  // namespace paddock
