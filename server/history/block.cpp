@@ -20,10 +20,6 @@ constexpr uint32_t kStepIsMeasured = 2;
 constexpr uint32_t kIsContinued = 4;
 constexpr uint32_t kEndsRestore = 8;
 
-// A batch that filled faster than this comes from a busy server and is written as the recorder packed it.
-// Full compression would cost more than the recording itself.
-constexpr int64_t kUnhurriedMs = 1000;
-
 uint64_t head_checksum(std::string_view head_and_filter) {
   return checksum_of(head_and_filter.substr(sizeof(uint64_t)));
 }
@@ -70,7 +66,7 @@ std::string encode_head(const BlockHead& head, std::string_view filter) {
 
 size_t most_block_bytes(const Batch& batch) {
   return BlockHead::kBytes + filter_bytes(batch.keys.size()) +
-         std::max(batch.records.packed_bytes(), snappy::MaxCompressedLength(batch.records.size()));
+         snappy::MaxCompressedLength(batch.records.size());
 }
 
 BlockHead write_block(const Batch& batch, char* to) {
@@ -78,13 +74,9 @@ BlockHead write_block(const Batch& batch, char* to) {
                 batch.records.size());
   const std::string filter = make_filter(batch.keys);
   char* const packed = to + BlockHead::kBytes + filter.size();
-  size_t packed_bytes = batch.records.packed_bytes();
-  if (batch.span.until_ms - batch.span.after_ms < kUnhurriedMs) {
-    batch.records.pack_to(packed);
-  } else {
-    const std::string records = batch.records.unpacked();
-    snappy::RawCompress(records.data(), records.size(), packed, &packed_bytes);
-  }
+  const std::string records = batch.records.unpacked();
+  size_t packed_bytes = 0;
+  snappy::RawCompress(records.data(), records.size(), packed, &packed_bytes);
   const BlockHead head = {batch.span,
                           batch.traits,
                           false,

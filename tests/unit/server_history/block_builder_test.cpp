@@ -41,7 +41,7 @@ TEST_CASE("snappy unpacks what was packed without it, whatever repeats") {
   CHECK(unpacked == bytes);
 }
 
-TEST_CASE("a block is as good and not longer than it may be, whether there was time to pack it well or not") {
+TEST_CASE("a block is compressed fully, however fast its batch has filled") {
   World world;
   const std::string folder = GENERATE("/a", "/a-folder-with-a-long-name");
   world.create(folder, "");
@@ -60,6 +60,8 @@ TEST_CASE("a block is as good and not longer than it may be, whether there was t
     const auto records = unpack(head, std::string_view(block).substr(block.size() - head.packed_bytes));
     REQUIRE(records.ok());
     CHECK(*records == piece.records.unpacked());
+    std::string compressed;
+    CHECK(head.packed_bytes == snappy::Compress(records->data(), records->size(), &compressed));
   }
   if (folder.size() > 10) CHECK(piece.records.packed_bytes() < piece.records.size() * 3 / 4);
 }

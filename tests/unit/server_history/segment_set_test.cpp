@@ -35,7 +35,7 @@ struct Files {
 };
 
 Batch batch_of(int64_t after, size_t bytes, int64_t ms = 1000) {
-  const std::string data(bytes, 'x');
+  const std::string data = incompressible(bytes, static_cast<uint64_t>(after));
   Batch batch{{Zxid{after}, Zxid{after + 1}, ms, ms}, {}, {key_of("/a")}};
   Image before;
   before.data = jute::Buffer(data);
@@ -135,7 +135,7 @@ TEST_CASE("a transaction that spans several blocks survives a power cut whole or
   world.keeps_model = false;
   std::vector<std::string> paths;
   for (int i = 0; i < 5; ++i)
-    world.create(paths.emplace_back("/n" + std::to_string(i)), std::string(600'000, 'x'));
+    world.create(paths.emplace_back("/n" + std::to_string(i)), incompressible(600'000, i));
   const Zxid before = world.now();
   world.recorder->cut();
   world.open_files(512 << 20);

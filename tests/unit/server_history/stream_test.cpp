@@ -223,7 +223,7 @@ TEST_CASE("the first changes of a backlog are answered without reading its later
   world.keeps_model = false;
   const Zxid start = world.create("/a", "");
   for (int i = 0; i < 10; ++i) world.create("/a/n" + std::to_string(i), "");
-  for (int i = 0; i < 600; ++i) world.set("/a/n" + std::to_string(i % 10), std::string(1000, 'x'));
+  for (int i = 0; i < 600; ++i) world.set("/a/n" + std::to_string(i % 10), incompressible(1000, i));
   world.write_files();
   const Segments segments = world.files->segments();
   REQUIRE(segments.size() > 3);

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/base/random.h"
 #include "protocol/jute/codec.h"
 #include "server/history/query.h"
 #include "server/history/recorder.h"
@@ -20,6 +21,14 @@
 #include "tests/disks/faulty_env.h"
 
 namespace paddock::history {
+
+// A value that takes its full size in the files.
+inline std::string incompressible(size_t bytes, uint64_t seed) {
+  Random random(seed);
+  std::vector<uint64_t> words(bytes / sizeof(uint64_t) + 1);
+  for (uint64_t& word : words) word = random.next();
+  return {reinterpret_cast<const char*>(words.data()), bytes};
+}
 
 using client::PastReach;
 using client::PastRefusal;
