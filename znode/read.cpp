@@ -148,10 +148,13 @@ ErrorCode read_children(Reading& reading, const client::PathWatchRequest& reques
     reading.watches.add(WatchTable::child, WatchMode::standard, request.path.view(),
                         reading.request.connection);
   }
-  ChildLists none;
-  ChildLists& lists = reading.request.lists != nullptr ? *reading.request.lists : none;
-  lists.append(reading.state.tree(), node, reading.body, reading.state.hidden_child(node),
-               reading.request.shared, reading.request.outdated);
+  const State& state = reading.state;
+  const Listing listing{state.tree(), node, state.last_applied(), state.hidden_child(node)};
+  if (ChildLists* const lists = reading.request.lists) {
+    lists->append(listing, reading.body, reading.request.shared, reading.request.outdated);
+  } else {
+    encode_children(listing, reading.body);
+  }
   return ErrorCode::ok;
 }
 

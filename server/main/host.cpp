@@ -53,7 +53,8 @@ Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Repli
   auto etcd = std::make_unique<EtcdPort>(io_threads_, settings.etcd, replica, [this] { step(); });
   const int64_t sync_limit_ms = int64_t{settings.replica.engine.tick_ms} * settings.replica.engine.sync_limit_ticks;
   memory_ = std::make_unique<MemoryGuard>(
-      MemoryGuard::Parts{io, replica, store, watchdog, sync_limit_ms, history, *etcd, [this] { step(); }, clients_});
+      MemoryGuard::Parts{io, replica, store, watchdog, sync_limit_ms, history, *etcd, [this] { step(); }, clients_,
+                         zookeeper_.service()});
   memory_->set_limit(settings.configured_memory_bytes);
   admin_.accept_imports(etcd->service());
   etcd->serve_metrics({io, replica.engine(), store, peers_.get(), std::max(settings.replica.engine.stall_ms, kQuorumTimeoutMs)});

@@ -63,6 +63,9 @@ void MemoryGuard::measure(Instant now) {
   if (parts_.history != nullptr && gauge_.must_drop_history()) parts_.history->drop_for_memory();
   const int64_t other_bytes = gauge_.data_bytes() - static_cast<int64_t>(parts_.clients.response_bytes());
   parts_.clients.limit_responses(response_budget(gauge_.limit_bytes(), other_bytes));
+  const auto list_bytes = static_cast<int64_t>(parts_.zookeeper.list_cache_bytes());
+  parts_.zookeeper.limit_list_cache(
+      list_cache_budget(gauge_.limit_bytes(), gauge_.committed_bytes() - list_bytes));
   compactor_.check(gauge_.data_bytes() + contents.reserved_bytes, gauge_.limit_bytes());
 }
 

@@ -1,7 +1,7 @@
 // MemoryGuard keeps the process below its memory limit while clients write. It tells the front ends when to
 // refuse growth (server/system/memory_gauge.h), gives the change history its room, and delays writes while
 // the disks are behind (server/system/memory_budget.h). Without a limit it does none of this. It also fits
-// the bound on unsent responses to the free memory, and compacts the tree after deletions.
+// the unsent responses and the cached child lists to the free memory, and compacts the tree after deletions.
 //
 // Owner: Host. Threads: the loop thread.
 //
@@ -27,6 +27,7 @@
 #include "server/store/store.h"
 #include "server/system/memory_budget.h"
 #include "server/system/memory_gauge.h"
+#include "server/zookeeper/service.h"
 
 namespace paddock {
 
@@ -43,6 +44,7 @@ class MemoryGuard {
     EtcdPort& etcd;
     std::function<void()> step;
     net::ClientServer& clients;
+    zookeeper::Service& zookeeper;
   };
   explicit MemoryGuard(Parts parts);
 

@@ -34,6 +34,11 @@ size_t response_budget(int64_t limit_bytes, int64_t other_bytes) {
   return static_cast<size_t>(std::max({free_bytes, limit_bytes / 128, kSmallestResponseBudget}));
 }
 
+size_t list_cache_budget(int64_t limit_bytes, int64_t other_bytes) {
+  if (limit_bytes == 0) return SIZE_MAX;
+  return static_cast<size_t>(std::max<int64_t>(limit_bytes / 10 * 6 - other_bytes, 0));
+}
+
 void DiskBacklog::logged(DiskSeq seq, size_t bytes) {
   groups_.emplace_back(seq, bytes);
   bytes_ += bytes;

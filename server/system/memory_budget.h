@@ -33,6 +33,10 @@ struct MemoryBudget {
 // cause a warning or a refusal. `other_bytes`: all other memory in use. SIZE_MAX without a limit.
 size_t response_budget(int64_t limit_bytes, int64_t other_bytes);
 
+// The bound on the cache of child lists. It gives way to all other memory, before health would warn.
+// `other_bytes`: all other memory in use. SIZE_MAX without a limit.
+size_t list_cache_budget(int64_t limit_bytes, int64_t other_bytes);
+
 // Counts the transactions and deltas that are in memory because a disk has not taken them. A delta counts at
 // least as much as the log that it covers, because a restart would hold that log in memory.
 //

@@ -334,6 +334,14 @@ void Service::set_response_room(size_t bytes) {
   impl_->clients.set_room(bytes);
 }
 
+size_t Service::list_cache_bytes() const {
+  return impl_->reads.cache_bytes();
+}
+
+void Service::limit_list_cache(size_t bytes) {
+  impl_->reads.limit_cache(bytes);
+}
+
 bool Service::is_keeper_client(ConnectionId connection) const {
   const ClientConnection* const found = impl_->clients.find(connection);
   return found != nullptr && found->dialect == Dialect::keeper;

@@ -71,6 +71,9 @@ class Service {
   size_t response_bytes(ConnectionId connection, std::string_view frame) const;
   // All responses together may add `bytes` before they near their bound. Streams and estimates adapt to it.
   void set_response_room(size_t bytes);
+  // The cache of child lists (znode/reads/child_lists.h). Set its limit regularly, even if it is SIZE_MAX.
+  size_t list_cache_bytes() const;
+  void limit_list_cache(size_t bytes);
   // Whether the connection may send a multiRead above jute.maxbuffer.
   bool is_keeper_client(ConnectionId connection) const;
   // Whether a frame of `bytes` fits the budget for large requests.

@@ -46,7 +46,7 @@ class MemoryLimit(cases.ServerCase):
         self.addCleanup(session.close)
         return session
 
-    def fill(self, session, flags=0):
+    def fill(self, session, flags=0, least_bytes=LIMIT_MIB << 19):
         """Creates nodes until the server refuses, and returns their paths."""
         created = []
         for first in range(0, 100 * LIMIT_MIB, 50):
@@ -58,7 +58,7 @@ class MemoryLimit(cases.ServerCase):
             created += [path for path, error in zip(paths, errors) if error == 0]
             if 0 not in errors:
                 break
-        self.assertGreater(len(created) * len(VALUE), LIMIT_MIB << 19)
+        self.assertGreater(len(created) * len(VALUE), least_bytes)
         return created
 
     def overwrite(self, session, count):
@@ -102,6 +102,20 @@ class MemoryLimit(cases.ServerCase):
             session.close()
         self.assertIn(SYSTEM_ERROR, errors)
         self.assertEqual(self.session(server).call("create", create_body("/lock", b"holder", flags=EPHEMERAL))[1], 0)
+        self.assert_stayed_below_the_limit(server)
+
+    def test_cached_child_lists_give_way_to_data(self):
+        server = self.make_server({"maxSessionTimeout": 600_000, "paddock.history.hours": 0}, LIMIT).start()
+        session = self.session(server)
+        for directory in range(40):
+            session.submit("create", create_body(f"/d{directory}"))
+            for child in range(100):
+                session.submit("create", create_body(f"/d{directory}/{child:06000}"))
+            self.assertEqual({session.reply()[2] for _ in range(101)}, {0})
+        for directory in 2 * list(range(40)):
+            self.assertEqual(session.call("getChildren", path_body(f"/d{directory}"))[1], 0)
+        # About 76 MiB of values fit beside the names, or 53 MiB if the lists stayed.
+        self.fill(session, least_bytes=58 << 20)
         self.assert_stayed_below_the_limit(server)
 
     def test_a_history_whose_disk_hangs_stops_no_write(self):

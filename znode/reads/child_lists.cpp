@@ -2,77 +2,222 @@
 
 #include <algorithm>
 #include <cstring>
+#include <iterator>
 #include <utility>
+
+#include "protocol/jute/endian.h"
 
 namespace paddock::znode {
 namespace {
 
-// Below it a list is encoded as fast as it is looked up.
-constexpr int32_t kManyChildren = 1000;
-constexpr size_t kMaxLists = 64;
-constexpr size_t kMaxBytes = 32 << 20;
+constexpr size_t kTreeBytesPerCachedByte = 4;
+constexpr size_t kTreeBytesPerNode = 130;  // beside its path and data
+// The List, its slot in the index, and the allocator's headers.
+constexpr size_t kListOverheadBytes = 208;
 // A stat and small responses may follow a list. Growing the output for them would copy the list again.
 constexpr size_t kRoomAfterList = 4096;
 
-// The first names tell the size of a very long list. An output that grew with it would be in memory twice.
-void encode_names(const Tree& tree, NodeIndex node, jute::Writer& body, NodeIndex hidden) {
-  constexpr size_t kSampledNames = 10'000;
-  const size_t start = body.out().size();
-  size_t names = 0;
-  for (NodeIndex child = tree.first_child(node); child != kNoNode; child = tree.next_sibling(child)) {
-    if (child != hidden) body.write_buffer(tree.name(child));
-    if (++names != kSampledNames) continue;
-    const size_t name_bytes = (body.out().size() - start) / names + 3;  // later numbers have more digits
-    body.out().reserve(start + name_bytes * static_cast<size_t>(tree.child_count(node)) + kRoomAfterList);
-  }
+size_t listed_count(const Tree& tree, NodeIndex parent, NodeIndex hidden) {
+  return static_cast<size_t>(tree.child_count(parent)) - (hidden != kNoNode ? 1 : 0);
+}
+
+// The standard containers would double their memory. Every request copies or sends the whole list anyway, so
+// more frequent reallocations cost little.
+size_t with_slack(size_t size) {
+  return size + size / 64;
+}
+
+bool fits_closely(size_t size, size_t capacity) {
+  return size <= capacity && capacity - size <= size / 8 + 32;
+}
+
+size_t encoded_name_bytes(const char* name) {
+  return sizeof(int32_t) + static_cast<size_t>(jute::load_int(name));
 }
 
 }  // namespace
 
-void ChildLists::append(const Tree& tree, NodeIndex node, jute::Writer& body, NodeIndex hidden,
-                        SharedOutput* shared, const OutdatedBytes* outdated) {
-  const int32_t count = tree.child_count(node);
-  body.write_int(count - (hidden != kNoNode ? 1 : 0));
-  if (count < kManyChildren) return encode_names(tree, node, body, hidden);
-  const auto list = std::ranges::find(lists_, node, &List::node);
-  if (list == lists_.end()) {
-    if (lists_.size() == kMaxLists) forget_oldest();
-    lists_.emplace_back(node, ++looks_);
-    return encode_names(tree, node, body, hidden);
+// The first names tell the size of a very long list. An output that grew with it would be in memory twice.
+void encode_children(const Listing& listing, jute::Writer& body) {
+  constexpr size_t kSampledNames = 10'000;
+  const Tree& tree = listing.tree;
+  const size_t count = listed_count(tree, listing.parent, listing.hidden);
+  body.write_int(static_cast<int32_t>(count));
+  const size_t start = body.out().size();
+  size_t names = 0;
+  for (auto child = tree.first_child(listing.parent); child != kNoNode; child = tree.next_sibling(child)) {
+    if (child != listing.hidden) body.write_buffer(tree.name(child));
+    if (++names != kSampledNames) continue;
+    const size_t name_bytes = (body.out().size() - start) / names + 3;  // later numbers have more digits
+    body.out().reserve(start + name_bytes * count + kRoomAfterList);
   }
-  list->used = ++looks_;
+}
+
+void ChildLists::append(const Listing& listing, jute::Writer& body, SharedOutput* shared,
+                        const OutdatedBytes* outdated) {
+  const size_t count = listed_count(listing.tree, listing.parent, listing.hidden);
+  if (count < kMinChildren) return encode_children(listing, body);
+  const auto found = by_parent_.find(listing.parent);
+  if (found == by_parent_.end()) return admit(listing, body);
+  const auto list = found->second;
+  if (count * list->bytes_per_child > budget(listing.tree)) {
+    evict(list);
+    return admit(listing, body);
+  }
+  lists_.splice(lists_.end(), lists_, list);
   bytes_ -= list->bytes();
-  list->update(tree, hidden);
-  if (shared != nullptr && list->names.size() >= kMinSharedBytes && list->bytes() <= kMaxBytes) {
+  update(*list, listing);
+  bytes_ += list->bytes();
+
+  body.write_int(static_cast<int32_t>(count));
+  const bool is_long = list->names.size() >= kMinSharedBytes;
+  const bool fits = list->bytes() <= budget(listing.tree);
+  if (shared != nullptr && is_long && fits) {
     shared->add(body.out().size(), list->lender.lend(list->names, *outdated));
   } else {
-    body.out().reserve(body.out().size() + list->names.size() + kRoomAfterList);
+    if (is_long) body.out().reserve(body.out().size() + list->names.size() + kRoomAfterList);
     body.write_raw(list->names);
   }
-  if (list->bytes() > kMaxBytes) {
-    lists_.erase(list);
-    return;
-  }
-  bytes_ += list->bytes();
-  // It was used last, so it is the last to go.
-  while (bytes_ > kMaxBytes) forget_oldest();
+  if (!fits) evict(list);
+  evict_excess(listing.tree);
 }
 
 bool ChildLists::is_sharable(const Tree& tree, NodeIndex node) const {
-  if (tree.child_count(node) < kManyChildren) return false;
-  const auto list = std::ranges::find(lists_, node, &List::node);
-  return list != lists_.end() && list->names.size() >= kMinSharedBytes && list->is_current(tree);
+  const auto found = by_parent_.find(node);
+  return found != by_parent_.end() && found->second->names.size() >= kMinSharedBytes &&
+         found->second->is_current(tree);
+}
+
+void ChildLists::set_limit(const Tree& tree, size_t bytes) {
+  limit_bytes_ = bytes;
+  evict_excess(tree);
 }
 
 void ChildLists::clear() {
+  by_parent_.clear();
   lists_.clear();
   bytes_ = 0;
 }
 
-void ChildLists::forget_oldest() {
-  const auto oldest = std::ranges::min_element(lists_, {}, &List::used);
-  bytes_ -= oldest->bytes();
-  lists_.erase(oldest);
+size_t ChildLists::budget(const Tree& tree) const {
+  const size_t tree_bytes = static_cast<size_t>(tree.data_bytes()) + kTreeBytesPerNode * tree.node_count();
+  return std::min(limit_bytes_, std::max(min_budget_bytes_, tree_bytes / kTreeBytesPerCachedByte));
+}
+
+// The first request only leaves an empty entry, so one walk over the tree does not fill the cache.
+void ChildLists::admit(const Listing& listing, jute::Writer& body) {
+  const size_t count = listed_count(listing.tree, listing.parent, listing.hidden);
+  const size_t start = body.out().size();
+  encode_children(listing, body);
+  encoded_names_ += count;
+  const size_t list_bytes = body.out().size() - start + count * sizeof(NodeIndex);
+  if (with_slack(list_bytes) + kListOverheadBytes > budget(listing.tree)) return;
+  List& list = lists_.emplace_back(listing.parent);
+  list.bytes_per_child = list_bytes / count;
+  by_parent_.emplace(listing.parent, std::prev(lists_.end()));
+  bytes_ += list.bytes();
+  evict_excess(listing.tree);
+}
+
+void ChildLists::update(List& list, const Listing& listing) {
+  const Tree& tree = listing.tree;
+  list.hidden = listing.hidden;
+  if (list.is_current(tree)) return;
+  const size_t count = listed_count(tree, list.parent, list.hidden);
+  list.reserve_names(list.names.size());
+
+  size_t kept = list.children.size();
+  while (kept > 0 && list.is_deleted(tree, list.children[kept - 1])) --kept;
+  if (kept < list.children.size()) {
+    size_t kept_bytes = 0;
+    for (size_t i = 0; i < kept; ++i) kept_bytes += encoded_name_bytes(list.names.data() + kept_bytes);
+    searched_children_ += list.children.size() - kept;
+    list.children.resize(kept);
+    list.names.resize(kept_bytes);
+  }
+
+  std::vector<NodeIndex> added;
+  const auto find_added = [&] {
+    added.clear();
+    for (NodeIndex child = list.first_new(tree); child != kNoNode; child = tree.next_sibling(child)) {
+      if (child != list.hidden) added.push_back(child);
+    }
+  };
+  find_added();
+  if (kept + added.size() > count) erase_deleted(list, tree, kept + added.size() - count);
+  // Transactions that are replayed over a fuzzy snapshot can create a child that is not the youngest.
+  if (list.children.size() + added.size() != count) {
+    list.children.clear();
+    list.names.clear();
+    find_added();
+  }
+  append_new(list, listing, added);
+}
+
+// Stops after `count` deleted children.
+void ChildLists::erase_deleted(List& list, const Tree& tree, size_t count) {
+  std::vector<NodeIndex>& children = list.children;
+  // A loop of its own lets the processor load many nodes at once.
+  size_t searched = 0;
+  for (; count > 0 && searched < children.size(); ++searched) {
+    if (!list.is_deleted(tree, children[searched])) continue;
+    children[searched] = kNoNode;
+    --count;
+  }
+  searched_children_ += searched;
+
+  char* const names = list.names.data();
+  size_t kept = 0;
+  size_t kept_bytes = 0;
+  size_t seen_bytes = 0;
+  for (size_t i = 0; i < searched; ++i) {
+    const size_t bytes = encoded_name_bytes(names + seen_bytes);
+    if (children[i] != kNoNode) {
+      if (kept != i) std::memmove(names + kept_bytes, names + seen_bytes, bytes);
+      kept_bytes += bytes;
+      children[kept++] = children[i];
+    }
+    seen_bytes += bytes;
+  }
+  list.names.erase(kept_bytes, seen_bytes - kept_bytes);
+  children.erase(children.begin() + static_cast<std::ptrdiff_t>(kept),
+                 children.begin() + static_cast<std::ptrdiff_t>(searched));
+}
+
+void ChildLists::append_new(List& list, const Listing& listing, const std::vector<NodeIndex>& added) {
+  const Tree& tree = listing.tree;
+  size_t bytes = list.names.size();
+  list.max_czxid = listing.applied.value;
+  for (const NodeIndex child : added) {
+    bytes += sizeof(int32_t) + tree.name(child).size();
+    // The child comes from a fuzzy snapshot, so a node with a lower czxid could get its number. All children
+    // then count as deleted, and the next request encodes them again.
+    if (tree.persisted(child).czxid > listing.applied.value) list.max_czxid = INT64_MIN;
+  }
+  list.reserve_names(bytes);
+  jute::Writer writer(list.names);
+  for (const NodeIndex child : added) writer.write_buffer(tree.name(child));
+  encoded_names_ += added.size();
+
+  const size_t count = list.children.size() + added.size();
+  if (!fits_closely(count, list.children.capacity())) {
+    std::vector<NodeIndex> resized;
+    resized.reserve(with_slack(count));
+    resized.assign(list.children.begin(), list.children.end());
+    list.children = std::move(resized);
+  }
+  list.children.insert(list.children.end(), added.begin(), added.end());
+}
+
+void ChildLists::evict(std::list<List>::iterator list) {
+  bytes_ -= list->bytes();
+  by_parent_.erase(list->parent);
+  lists_.erase(list);
+}
+
+void ChildLists::evict_excess(const Tree& tree) {
+  const size_t max_bytes = budget(tree);
+  for (size_t left = kMaxEvictions; left > 0 && bytes_ > max_bytes; --left) evict(lists_.begin());
 }
 
 ChildLists::List::~List() {
@@ -80,71 +225,34 @@ ChildLists::List::~List() {
   if (lender.is_lent()) lender.hand_over(std::move(names), size);
 }
 
+size_t ChildLists::List::bytes() const {
+  return kListOverheadBytes + names.capacity() + children.capacity() * sizeof(NodeIndex);
+}
+
 bool ChildLists::List::is_current(const Tree& tree) const {
-  return !children.empty() && children.size() == static_cast<size_t>(tree.child_count(node)) &&
-         !is_gone(tree, children.back()) && tree.next_sibling(children.back().node) == kNoNode;
+  return !children.empty() && children.size() == listed_count(tree, parent, hidden) &&
+         !is_deleted(tree, children.back()) && first_new(tree) == kNoNode;
 }
 
-void ChildLists::List::update(const Tree& tree, NodeIndex hidden) {
-  if (is_current(tree)) return;
-  if (lender.is_lent()) {
-    std::string copy;
-    copy.reserve(names.size() + kRoomAfterList);
-    copy = names;
-    const size_t size = names.size();
-    lender.hand_over(std::exchange(names, std::move(copy)), size);
-  }
-  const auto count = static_cast<size_t>(tree.child_count(node));
-  for (; !children.empty() && is_gone(tree, children.back()); children.pop_back())
-    names.erase(names.size() - children.back().bytes);
-  append_new(tree, hidden);
-  erase_gone(tree, count);
-  // Transactions that are replayed over a fuzzy snapshot can create a child that is not the youngest.
-  if (children.size() != count) {
-    children.clear();
-    names.clear();
-    append_new(tree, hidden);
-  }
-  if (children.size() < children.capacity() / 4) {
-    children.shrink_to_fit();
-    names.shrink_to_fit();
-  }
+// A deleted node can still be read, and has no parent (node_slab.h).
+bool ChildLists::List::is_deleted(const Tree& tree, NodeIndex child) const {
+  return tree.parent(child) != parent || tree.persisted(child).czxid > max_czxid;
 }
 
-// A removed node can still be read, and has no parent (node_slab.h).
-bool ChildLists::List::is_gone(const Tree& tree, const Child& child) const {
-  return tree.parent(child.node) != node || tree.persisted(child.node).czxid != child.czxid;
+NodeIndex ChildLists::List::first_new(const Tree& tree) const {
+  const NodeIndex child = children.empty() ? tree.first_child(parent) : tree.next_sibling(children.back());
+  return child != kNoNode && child == hidden ? tree.next_sibling(child) : child;
 }
 
-// Requires: the last of `children` is not gone.
-void ChildLists::List::append_new(const Tree& tree, NodeIndex hidden) {
-  jute::Writer writer(names);
-  NodeIndex child = children.empty() ? tree.first_child(node) : tree.next_sibling(children.back().node);
-  for (; child != kNoNode; child = tree.next_sibling(child)) {
-    const size_t before = names.size();
-    if (child != hidden) writer.write_buffer(tree.name(child));
-    children.push_back({child, static_cast<uint32_t>(names.size() - before), tree.persisted(child).czxid});
-  }
-}
-
-// Stops as soon as only `remaining` children are left.
-void ChildLists::List::erase_gone(const Tree& tree, size_t remaining) {
-  auto kept = children.begin();
-  auto seen = children.begin();
-  size_t kept_bytes = 0;
-  size_t seen_bytes = 0;
-  for (size_t left = children.size(); left > remaining && seen != children.end(); ++seen) {
-    if (is_gone(tree, *seen)) {
-      --left;
-    } else {
-      std::memmove(names.data() + kept_bytes, names.data() + seen_bytes, seen->bytes);
-      kept_bytes += seen->bytes;
-      *kept++ = *seen;
-    }
-    seen_bytes += seen->bytes;
-  }
-  names.erase(kept_bytes, seen_bytes - kept_bytes);
-  children.erase(kept, seen);
+void ChildLists::List::reserve_names(size_t size) {
+  const bool is_lent = lender.is_lent();
+  if (!is_lent && fits_closely(size, names.capacity())) return;
+  std::string other;
+  other.reserve(with_slack(size));
+  other.append(names);
+  names.swap(other);
+  const size_t lent_bytes = other.size();
+  if (is_lent) lender.hand_over(std::move(other), lent_bytes);
 }
 
 }  // namespace paddock::znode

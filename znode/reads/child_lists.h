@@ -1,72 +1,109 @@
-// ChildLists: the encoded lists of nodes with many children. Every client that watches such a node lists it
-// after each change, and encoding a list costs two cache misses for each child.
+// ChildLists caches the encoded child lists of nodes. Clients list the same nodes again and again, and
+// encoding a list costs two cache misses for each child.
 //
-// A list is kept from its second request on. A later request brings it up to date: new children are always
-// the youngest, so they are appended, and the count then tells how many have gone. The search for those
-// begins with the oldest child, because queues and logs delete that one.
+// A list is cached from its second request on. A later request brings it up to date: new children are always
+// the youngest, so they are appended, and the count then tells how many were deleted. The search for those
+// begins with the oldest child, because queues and logs delete that one. It reads no names from the tree, and
+// its cache misses overlap.
 //
-// Example. The kept list is [a b c d], and the node now has [a c d e]. After appending e, the list has one
-// child too many. The search finds that a is still there and b is not, and never looks at c or d.
+// Example. The cached list is [a b c d], and the node now has [a c d e]. With e, the list has one child too
+// many. The search finds that a is still there and b is not, and never looks at c or d.
 //
-// Responses share a kept list. If it changes before they are sent, they keep the old one.
+// A child takes 8 bytes beside its name. The cache takes at most a quarter of the tree's size, or
+// `min_budget_bytes` if that is more, and never more than set_limit() allows. It evicts the lists that were
+// used least recently. Responses share a cached list. If it changes before they are sent, they keep the old
+// one.
 //
-// Owner: whoever answers reads, who must call clear() when the tree is replaced. One thread.
+// Owner: ReadPath, which must call clear() when the tree is replaced. Threads: that of the tree.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <list>
 #include <string>
 #include <vector>
 
+#include "protocol/base/ids.h"
 #include "protocol/jute/writer.h"
 #include "znode/tree.h"
 
 namespace paddock::znode {
 
+// The children of `parent`, except `hidden`.
+struct Listing {
+  const Tree& tree;
+  NodeIndex parent = kNoNode;
+  Zxid applied;  // every node that is created from now on has a higher czxid
+  NodeIndex hidden = kNoNode;
+};
+
+// Appends the count and the names, without a cache.
+void encode_children(const Listing& listing, jute::Writer& body);
+
 class ChildLists {
  public:
-  // Appends the count and the names of `node`'s children, except `hidden`.
-  // `shared` and `outdated` are as in ReadRequest.
-  void append(const Tree& tree, NodeIndex node, jute::Writer& body, NodeIndex hidden = kNoNode,
-              SharedOutput* shared = nullptr, const OutdatedBytes* outdated = nullptr);
+  // The lookup and the overhead of an entry do not pay for fewer children.
+  static constexpr size_t kMinChildren = 16;
+  // One call evicts at most this many lists, so that a much lower limit does not pause the server.
+  static constexpr size_t kMaxEvictions = 8192;
+
+  explicit ChildLists(size_t min_budget_bytes = 32 << 20) : min_budget_bytes_(min_budget_bytes) {}
+
+  // Appends the same as encode_children(). `shared` and `outdated` are as in ReadRequest.
+  void append(const Listing& listing, jute::Writer& body, SharedOutput* shared = nullptr,
+              const OutdatedBytes* outdated = nullptr);
   // Whether a response could share the node's list as it is, and so would need no memory for it.
   bool is_sharable(const Tree& tree, NodeIndex node) const;
-  // The tree is another one.
+  // Evicts what exceeds `bytes` or the share of the tree. Call it regularly, because the tree can shrink.
+  void set_limit(const Tree& tree, size_t bytes);
   void clear();
-  size_t bytes() const { return bytes_; }  // kept
+
+  size_t bytes() const { return bytes_; }
+  // The work so far: how many names were read from the tree, and how many children were searched.
+  uint64_t encoded_names() const { return encoded_names_; }
+  uint64_t searched_children() const { return searched_children_; }
 
  private:
-  struct Child {
-    NodeIndex node = kNoNode;
-    uint32_t bytes = 0;  // in List::names
-    int64_t czxid = 0;   // numbers of nodes are used again
-  };
   struct List {
-    List(NodeIndex parent, uint64_t look) : node(parent), used(look) {}
+    explicit List(NodeIndex node) : parent(node) {}
     ~List();
     List(const List&) = delete;
     List& operator=(const List&) = delete;
 
-    NodeIndex node;
-    uint64_t used;                // the higher the later
-    std::vector<Child> children;  // oldest first
-    std::string names;            // encoded, in the same order
-    Lender<std::string> lender;   // of `names`
-
+    size_t bytes() const;
     bool is_current(const Tree& tree) const;
-    size_t bytes() const { return names.size() + children.size() * sizeof(Child); }
-    void update(const Tree& tree, NodeIndex hidden);
-    bool is_gone(const Tree& tree, const Child& child) const;
-    void append_new(const Tree& tree, NodeIndex hidden);
-    void erase_gone(const Tree& tree, size_t remaining);
+    bool is_deleted(const Tree& tree, NodeIndex child) const;
+    // The child that follows those of the list in the tree. Requires: the last of them is not deleted.
+    NodeIndex first_new(const Tree& tree) const;
+    // Makes `names` private, with room for `size` bytes and little more.
+    void reserve_names(size_t size);
+
+    const NodeIndex parent;
+    NodeIndex hidden = kNoNode;
+    // Node numbers are reused. A node with a higher czxid is not the one that `children` means.
+    int64_t max_czxid = 0;
+    size_t bytes_per_child = 0;       // at the first request; it predicts whether the list still fits
+    std::vector<NodeIndex> children;  // oldest first
+    std::string names;                // encoded, in the same order
+    Lender<std::string> lender;       // of `names`
   };
 
-  void forget_oldest();
+  size_t budget(const Tree& tree) const;
+  void admit(const Listing& listing, jute::Writer& body);
+  void update(List& list, const Listing& listing);
+  void erase_deleted(List& list, const Tree& tree, size_t count);
+  void append_new(List& list, const Listing& listing, const std::vector<NodeIndex>& added);
+  void evict(std::list<List>::iterator list);
+  void evict_excess(const Tree& tree);
 
-  std::list<List> lists_;
+  const size_t min_budget_bytes_;
+  size_t limit_bytes_ = SIZE_MAX;
+  std::list<List> lists_;  // the least recently used first
+  boost::unordered_flat_map<NodeIndex, std::list<List>::iterator> by_parent_;
   size_t bytes_ = 0;
-  uint64_t looks_ = 0;
+  uint64_t encoded_names_ = 0;
+  uint64_t searched_children_ = 0;
 };
 
 }  // namespace paddock::znode

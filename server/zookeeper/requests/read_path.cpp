@@ -18,14 +18,6 @@ using Kind = WaitingRequest::Kind;
 
 constexpr size_t kReplyHeader = 4 + 8 + 4;  // xid, zxid, err
 
-// Building the kept list of a node with most of the tree as children can take a third of the tree's memory.
-bool has_memory_for_lists(const znode::Tree& tree, const ClientLimits& limits) {
-  constexpr int64_t kBytesPerNode = 150;
-  if (limits.memory_bytes == 0) return true;
-  return tree.data_bytes() + kBytesPerNode * static_cast<int64_t>(tree.node_count()) <
-         limits.memory_bytes / 2;
-}
-
 // A multiRead can be of any size and blocks the loop, so its limit is lower. That of a subtree read is the
 // lowest, because its client can fall back to single reads. No limit is below jute.maxbuffer: such responses
 // are sent unchecked, so a multiRead that had stopped early would look complete.
@@ -61,11 +53,7 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
   if (asked.type == client::kAskServer)
     return parts_.operator_questions.ask(connection, asked, body, identities, now);
   znode::ReadRequest request{connection.id, connection.session, asked.type, body, &identities};
-  if (has_memory_for_lists(parts_.state.tree(), parts_.options.limits)) {
-    request.lists = &child_lists_;
-  } else {
-    child_lists_.clear();
-  }
+  request.lists = &child_lists_;
   if (restores_watches(asked.type)) {
     request.identities = connection.identities.get();  // an event follows the latest, even after a wait
     request.withheld = &connection.withheld;

@@ -56,6 +56,8 @@ class ReadPath {
                         size_t guess_bytes = 0) const;
   // The tree is about to be replaced.
   void clear_cache() { child_lists_.clear(); }
+  size_t cache_bytes() const { return child_lists_.bytes(); }
+  void limit_cache(size_t bytes) { child_lists_.set_limit(parts_.state.tree(), bytes); }
 
  private:
   void note_answer(ClientConnection& connection, const Asked& asked, std::string_view body, Instant now);

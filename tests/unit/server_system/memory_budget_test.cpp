@@ -25,6 +25,12 @@ TEST_CASE("unsent responses get the free memory below the warning, and a little 
   CHECK(response_budget(0, kLimit) == SIZE_MAX);
 }
 
+TEST_CASE("cached child lists get only the memory that is free below 60 % of the limit") {
+  CHECK(list_cache_budget(1000, 450) == 150);
+  CHECK(list_cache_budget(1000, 900) == 0);
+  CHECK(list_cache_budget(0, 900) == SIZE_MAX);
+}
+
 TEST_CASE("the backlog has the unwritten log, and each delta with the log that a restart would replay") {
   DiskBacklog backlog;
   backlog.logged(DiskSeq{1}, 1000);

@@ -14,7 +14,7 @@ namespace {
 // Nodes with many children, made and removed as State does it: the parent's stat follows.
 struct Crowds {
   Tree tree{OwnerRules(false)};
-  ChildLists lists;
+  ChildLists lists{64 << 10};
   int64_t zxid = 0;
 
   NodeIndex make(const std::string& path, NodeIndex parent = kRoot) {
@@ -28,6 +28,14 @@ struct Crowds {
     const NodeIndex node = make(path);
     for (int i = 0; i < children; ++i) make(path + "/child-" + std::to_string(i), node);
     return node;
+  }
+  std::vector<NodeIndex> make_cached(int directories, int children) {
+    std::vector<NodeIndex> nodes;
+    for (int i = 0; i < directories; ++i) nodes.push_back(make_crowd("/crowd" + std::to_string(i), children));
+    for (int look = 0; look < 2; ++look) {
+      for (const NodeIndex node : nodes) listed(node);
+    }
+    return nodes;
   }
   void remove(NodeIndex node) {
     const NodeIndex parent = tree.parent(node);
@@ -44,14 +52,14 @@ struct Crowds {
   std::string listed(NodeIndex node, NodeIndex hidden = kNoNode) {
     std::string bytes = "before";
     jute::Writer writer(bytes);
-    lists.append(tree, node, writer, hidden);
+    lists.append({tree, node, Zxid{zxid}, hidden}, writer);
     CHECK(bytes.starts_with("before"));
     return bytes.substr(6);
   }
   std::string encoded(NodeIndex node, NodeIndex hidden = kNoNode) const {
     std::string bytes;
     jute::Writer writer(bytes);
-    ChildLists().append(tree, node, writer, hidden);
+    encode_children({tree, node, Zxid{zxid}, hidden}, writer);
     return bytes;
   }
 };
@@ -63,7 +71,7 @@ TEST_CASE("a long list is kept when it is asked for again, and is the same") {
   const NodeIndex node = crowds.make_crowd("/crowd", 1000);
   const std::string right = crowds.encoded(node);
   CHECK(crowds.listed(node) == right);
-  CHECK(crowds.lists.bytes() == 0);
+  CHECK(crowds.lists.bytes() < 300);
   CHECK(crowds.listed(node) == right);
   CHECK(crowds.lists.bytes() >= right.size());
   CHECK(crowds.listed(node) == right);
@@ -71,7 +79,7 @@ TEST_CASE("a long list is kept when it is asked for again, and is the same") {
 
 TEST_CASE("a short list is never kept") {
   Crowds crowds;
-  const NodeIndex node = crowds.make_crowd("/crowd", 999);
+  const NodeIndex node = crowds.make_crowd("/crowd", ChildLists::kMinChildren - 1);
   for (int i = 0; i < 3; ++i) CHECK(crowds.listed(node) == crowds.encoded(node));
   CHECK(crowds.lists.bytes() == 0);
 }
@@ -127,6 +135,22 @@ TEST_CASE("a kept list gains a child that is not the youngest") {
   CHECK(crowds.listed(node) == crowds.encoded(node));
 }
 
+TEST_CASE("a replayed child that takes the number of a deleted one replaces it in the list") {
+  Crowds crowds;
+  const NodeIndex node = crowds.make_crowd("/crowd", 100);
+  crowds.zxid = 50;  // the tree is a fuzzy snapshot
+  for (int look = 0; look < 2; ++look) crowds.listed(node);
+  const NodeIndex deleted = crowds.tree.first_child(node);
+  crowds.remove(deleted);
+  REQUIRE(crowds.make("/crowd/replayed", node) == deleted);
+  if (GENERATE(false, true)) crowds.tree.settle_children();
+  CHECK(crowds.listed(node) == crowds.encoded(node));
+  crowds.zxid = 200;
+  CHECK(crowds.listed(node) == crowds.encoded(node));
+  crowds.tree.settle_children();
+  CHECK(crowds.listed(node) == crowds.encoded(node));
+}
+
 TEST_CASE("another node of the same number and as many children is another one") {
   Crowds crowds;
   const NodeIndex first = crowds.make_crowd("/first", 1000);
@@ -138,19 +162,74 @@ TEST_CASE("another node of the same number and as many children is another one")
   for (int i = 0; i < 3; ++i) CHECK(crowds.listed(second) == crowds.encoded(second));
 }
 
-TEST_CASE("what is kept is bounded: those that were used last stay") {
+TEST_CASE("any number of changing directories stay cached, and only new names are encoded") {
+  const auto [directories, children] = GENERATE(std::pair(100, 300), std::pair(3000, 20));
   Crowds crowds;
-  std::vector<NodeIndex> nodes;
-  for (int i = 10; i < 80; ++i) nodes.push_back(crowds.make_crowd("/crowd" + std::to_string(i), 1000));
-  for (int look = 0; look < 2; ++look) crowds.listed(nodes[0]);
-  const size_t bytes_of_one = crowds.lists.bytes();
+  const std::vector<NodeIndex> nodes = crowds.make_cached(directories, children);
   for (const NodeIndex node : nodes) {
-    for (int look = 0; look < 2; ++look) CHECK(crowds.listed(node) == crowds.encoded(node));
+    crowds.remove(crowds.tree.first_child(node));
+    crowds.make(crowds.tree.path(node) + "/new", node);
   }
-  CHECK(crowds.lists.bytes() == 64 * bytes_of_one);
+  uint64_t encoded = crowds.lists.encoded_names();
+  for (const NodeIndex node : nodes) REQUIRE(crowds.listed(node) == crowds.encoded(node));
+  CHECK(crowds.lists.encoded_names() - encoded == nodes.size());
+  CHECK(crowds.lists.searched_children() == nodes.size());
+
+  for (const NodeIndex node : nodes) crowds.remove(crowds.tree.find(crowds.tree.path(node) + "/child-10"));
+  encoded = crowds.lists.encoded_names();
+  for (const NodeIndex node : nodes) REQUIRE(crowds.listed(node) == crowds.encoded(node));
+  CHECK(crowds.lists.encoded_names() == encoded);
+  CHECK(crowds.lists.searched_children() == (1 + 10) * nodes.size());
+}
+
+TEST_CASE("a cached list takes little more than its names while it grows and shrinks") {
+  Crowds crowds;
+  const NodeIndex node = crowds.make_cached(1, 500).front();
+  for (int i = 0; i < 1200; ++i) {
+    i < 400 ? void(crowds.make("/crowd0/more-" + std::to_string(i), node))
+            : crowds.remove(crowds.tree.first_child(node));
+    const size_t bytes = crowds.listed(node).size() + 4 * static_cast<size_t>(crowds.tree.child_count(node));
+    REQUIRE(crowds.lists.bytes() <= bytes + bytes / 8 + 400);
+  }
+}
+
+TEST_CASE("under a limit, the lists that were used last stay") {
+  Crowds crowds;
+  const std::vector<NodeIndex> nodes = crowds.make_cached(10, 100);
+  const size_t bytes_of_one = crowds.lists.bytes() / 10;
+  crowds.listed(nodes[0]);
+  crowds.lists.set_limit(crowds.tree, 2 * bytes_of_one);
+  CHECK(crowds.lists.bytes() == 2 * bytes_of_one);
+  const uint64_t encoded = crowds.lists.encoded_names();
+  for (const NodeIndex node : {nodes[0], nodes[9]}) CHECK(crowds.listed(node) == crowds.encoded(node));
+  CHECK(crowds.lists.encoded_names() == encoded);
+
+  const NodeIndex too_long = crowds.make_crowd("/long", 1000);
+  for (int look = 0; look < 3; ++look) CHECK(crowds.listed(too_long) == crowds.encoded(too_long));
+  CHECK(crowds.lists.bytes() == 2 * bytes_of_one);
   crowds.lists.clear();
   CHECK(crowds.lists.bytes() == 0);
   CHECK(crowds.listed(nodes[3]) == crowds.encoded(nodes[3]));
+}
+
+TEST_CASE("the cache shrinks with the tree") {
+  Crowds crowds;
+  const std::vector<NodeIndex> nodes = crowds.make_cached(20, 1000);
+  REQUIRE(crowds.lists.bytes() > 256 << 10);
+  for (const NodeIndex node : nodes) {
+    while (crowds.tree.child_count(node) > 0) crowds.remove(crowds.tree.first_child(node));
+  }
+  crowds.lists.set_limit(crowds.tree, SIZE_MAX);
+  CHECK(crowds.lists.bytes() <= 64 << 10);
+}
+
+TEST_CASE("a much lower limit evicts the lists in several steps") {
+  Crowds crowds;
+  crowds.make_cached(ChildLists::kMaxEvictions + 1, ChildLists::kMinChildren);
+  crowds.lists.set_limit(crowds.tree, 0);
+  CHECK(crowds.lists.bytes() > 0);
+  crowds.lists.set_limit(crowds.tree, 0);
+  CHECK(crowds.lists.bytes() == 0);
 }
 
 TEST_CASE("getChildren2 gives the list that is, kept or not") {

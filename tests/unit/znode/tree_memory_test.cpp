@@ -138,7 +138,10 @@ TEST_CASE("responses share a cached list, and keep it when it changes") {
   std::string body;
   jute::Writer writer(body);
   SharedOutput shared;
-  const auto list = [&] { lists.append(tree, kRoot, writer, kNoNode, &shared, &outdated); };
+  const auto list = [&] {
+    const Zxid applied{static_cast<int64_t>(tree.node_count() + tree.index_end())};
+    lists.append({tree, kRoot, applied}, writer, &shared, &outdated);
+  };
   list();
   const std::string names = body.substr(4);
   list();
@@ -147,8 +150,8 @@ TEST_CASE("responses share a cached list, and keep it when it changes") {
   REQUIRE(shared.parts.size() == 2);
   CHECK(shared.parts[0].second.view().data() == shared.parts[1].second.view().data());
 
-  tree.remove(tree.find("/child-0000"));
   add_top_node(tree, "/child-2000", "");
+  tree.remove(tree.find("/child-0000"));
   CHECK_FALSE(lists.is_sharable(tree, kRoot));
   list();
   CHECK(*outdated == names.size());
