@@ -19,15 +19,16 @@ from .bench_servers import (
 
 ROWS = ("read", "write", "mix", "locks", "storm")
 # Polling would count as CPU time of the loop thread.
-THREADED = Subject("Paddock, 2 I/O threads", PADDOCK.program, {"paddock.ioThreads": 2, "paddock.idlePollUs": 0})
-SUBJECTS = {"apache": ZOOKEEPER, "paddock": PADDOCK, "threads": THREADED, "nothing": DO_NOTHING}
+THREADED = Subject("Paddock, 3 I/O threads", PADDOCK.program, {"paddock.ioThreads": 3, "paddock.idlePollUs": 0})
+UNTHREADED = Subject("Paddock, no I/O threads", PADDOCK.program, {"paddock.ioThreads": 0, "paddock.idlePollUs": 0})
+SUBJECTS = {"apache": ZOOKEEPER, "paddock": PADDOCK, "threads": THREADED, "no-threads": UNTHREADED, "nothing": DO_NOTHING}
 WARMUP_HANDSHAKES_PER_S = 200  # sets the size of the storms of a warm-up
 
 
 def has_row(subject, setup, row):
     if subject is DO_NOTHING:
         return row == "read" and setup == SETUPS["plain"]
-    if subject is THREADED:
+    if subject in (THREADED, UNTHREADED):
         return row in ("read", "write")
     return row != ("locks" if setup.tls else "storm")
 
@@ -60,14 +61,17 @@ def measure(row, setup, options, deployment):
     addresses = [endpoint.address for endpoint in deployment]
     if row == "storm":
         return tls_storm(addresses, options.storm)
-    return load_of(row, options).measure(deployment, options.duration)
+    figures = load_of(row, options).measure(deployment, options.duration)
+    if deployment.subject is PADDOCK:  # it polls
+        del figures["serial_us"], figures["ceiling"]
+    return figures
 
 
 def table_lines(options):
     for row in ("write", "read"):
         yield from load_lines(row)
         yield row, "all_us", f"{row}s: CPU of all threads, us each"
-        yield row, "serial_us", f"{row}s: CPU of the busiest thread (with I/O threads: the loop thread), us each"
+        yield row, "serial_us", f"{row}s: CPU of the busiest thread, us each"
         yield row, "ceiling", f"{row}s: computed ceiling with many cores, per second"
     yield "mix", "per_s", "90 % reads: requests per second"
     yield "mix", "p99", "90 % reads: p99, us"

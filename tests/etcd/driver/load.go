@@ -25,6 +25,7 @@ var (
 	inFlight    = flag.Int("inflight", 16, "concurrent calls on each connection")
 	valueBytes  = flag.Int("size", 100, "bytes of a value")
 	keyCount    = flag.Int("keys", 10000, "the number of keys")
+	firstKey    = flag.Int("first", 0, "fill: the number of keys that exist already")
 	warmup      = flag.Duration("warmup", time.Second, "put, get: load before the measurement")
 	duration    = flag.Duration("duration", 5*time.Second, "put, get, fanout: length of the measurement")
 	pageSize    = flag.Int64("page", 500, "list: keys in a page")
@@ -199,7 +200,7 @@ func fill() {
 	var group sync.WaitGroup
 	for writer := range writers {
 		group.Go(func() {
-			for first := writer * batch; first < *keyCount; first += writers * batch {
+			for first := *firstKey + writer*batch; first < *keyCount; first += writers * batch {
 				var puts []clientv3.Op
 				for number := first; number < min(first+batch, *keyCount); number++ {
 					puts = append(puts, clientv3.OpPut(loadKey(number), loadValue()))
