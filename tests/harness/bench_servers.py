@@ -34,6 +34,7 @@ class Subject:
     title: str
     program: object
     settings: dict = field(default_factory=dict)
+    jvm_flags: tuple = tuple(JVM_FLAGS)
 
 
 SETUPS = {"plain": Setup("one server", 1, False), "tls": Setup("one server, TLS", 1, True),
@@ -123,7 +124,7 @@ def run_servers(subject, setup, directory):
     done = threading.Event()
     try:
         for server in servers:
-            server.jvm_flags = JVM_FLAGS
+            server.jvm_flags = list(subject.jvm_flags)
             if setup.tls:
                 server.settings.update({
                     "secureClientPort": free_port(*PORTS), "secureClientPortAddress": "127.0.0.1", "ssl.clientAuth": "none",
@@ -145,7 +146,7 @@ def run_servers(subject, setup, directory):
 @contextlib.contextmanager
 def deploy(subject, setup, options):
     """Yields a new Deployment. Its files are removed unless the benchmark fails."""
-    if subject is ZOOKEEPER:
+    if subject.program == ZOOKEEPER.program:
         fetch_apache()
     directory = Path(tempfile.mkdtemp(dir=options.directory))
     with run_do_nothing(directory) if subject is DO_NOTHING else run_servers(subject, setup, directory) as deployment:
@@ -191,9 +192,7 @@ class Load:
             raise SystemExit(f"{self}: no request was answered in {seconds} s")
         shares = sampler.shares(report["began_s"], report["began_s"] + report["seconds"])
         busiest = sorted(shares, key=shares.get, reverse=True)
-        # More cores can take the work of I/O threads, but not that of the loop thread.
-        has_io_threads = "paddock.ioThreads" in deployment.subject.settings
-        serial = next(shares[thread] for thread in busiest if thread.tid == thread.pid or not has_io_threads)
+        serial = shares[busiest[0]]
         return {"per_s": rate, "p50": report["latency_us"]["p50"], "p99": report["latency_us"]["p99"],
                 "cpu": sum(shares.values()) * 100, "generator_cpu": report["own_cpu_s"] / report["seconds"] * 100,
                 "all_us": sum(shares.values()) / rate * 1e6, "serial_us": serial / rate * 1e6, "ceiling": rate / serial,
