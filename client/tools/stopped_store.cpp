@@ -8,15 +8,15 @@
 #include <tuple>
 #include <vector>
 
-#include "server/store/log/log_budget.h"
 #include "server/store/snapshot/state_stream.h"
+#include "server/store/space_budget.h"
 
 namespace paddock::client::tools {
 namespace {
 
 struct SeedingVolume {
   dev_t device = 0;
-  uint64_t free_bytes = uint64_t{1} << 60;  // if it is not known
+  store::FreeBytes free_bytes = {};
 };
 
 // The files of an interrupted attempt count as free, because the next one removes them.
@@ -29,22 +29,22 @@ SeedingVolume volume_for_seeding(const std::string& directory) {
     existing = existing.parent_path();
   SeedingVolume volume{about.st_dev};
   const fs::space_info space = fs::space(existing, error);
-  if (error || space.capacity == 0 || space.available > volume.free_bytes) return volume;
-  volume.free_bytes = space.available;
+  if (error || space.capacity == 0 || space.available > uint64_t{1} << 60) return volume;
+  uint64_t bytes = space.available;
   for (fs::recursive_directory_iterator entry(fs::path(directory) / "paddock", error), end;
        !error && entry != end; entry.increment(error)) {
-    if (lstat(entry->path().c_str(), &about) == 0)
-      volume.free_bytes += static_cast<uint64_t>(about.st_blocks) * 512;
+    if (lstat(entry->path().c_str(), &about) == 0) bytes += static_cast<uint64_t>(about.st_blocks) * 512;
   }
-  return volume;
+  return {volume.device, bytes};
 }
 
 Status expect_free(const std::string& directory, const SeedingVolume& volume, uint64_t needed) {
-  if (needed <= volume.free_bytes) return ok_status();
+  const uint64_t missing = store::missing_bytes(volume.free_bytes, needed);
+  if (missing == 0) return ok_status();
   const auto mib = [](uint64_t bytes) { return (bytes + (1 << 20) - 1) >> 20; };
   return make_fault(
       "The data needs {} MiB in {} until the server has written its checkpoint; {} MiB are missing",
-      mib(needed), directory, mib(needed - volume.free_bytes));
+      mib(needed), directory, mib(missing));
 }
 
 }  // namespace
@@ -61,9 +61,10 @@ Result<recovery::Context> context_for_seeding(const ServerPlace& place, const zn
   recovery::Context context = recovery::system_context();
   const uint64_t segment_bytes = store::segment_bytes_for(log.free_bytes, context.wal.segment_bytes);
   context.wal.segment_bytes = segment_bytes;
-  Status fits =
-      expect_free(place.data_dir, data, 2 * snapshot_bytes + (data.device == log.device ? segment_bytes : 0));
-  if (fits.ok()) fits = expect_free(log_dir, log, segment_bytes);
+  const uint64_t needed =
+      store::kSeedingNeed.bytes(snapshot_bytes, data.device == log.device ? segment_bytes : 0);
+  Status fits = expect_free(place.data_dir, data, needed);
+  if (fits.ok()) fits = expect_free(log_dir, log, store::kSeedingNeed.bytes(0, segment_bytes));
   if (!fits.ok()) return fits.fault();
   return context;
 }

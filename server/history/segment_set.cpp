@@ -17,7 +17,6 @@ constexpr uint64_t kMostSegmentBytes = 32 << 20;
 constexpr uint64_t kLeastSegmentBytes = 128 << 10;
 // A segment holds this fraction of the size and of the age that the history may have.
 constexpr int64_t kSegmentsPerHistory = 16;
-constexpr int64_t kLeastRoom = 64 << 20;
 
 // Earlier versions put no base into the name.
 std::optional<uint64_t> base_in(std::string_view name) {
@@ -144,10 +143,10 @@ Segments SegmentSet::segments() const {
 Result<size_t> SegmentSet::add(const Batches& batches) {
   prepare_for(*batches.front());
   if (!file_) {
-    const int64_t room = options_.room_left();
-    if (room < kLeastRoom) {
+    const store::FreeBytes room = options_.room_left();
+    if (room && *room < store::kHistoryNeed.margin) {
       return make_fault("{}: its disk has {} MiB left, which is reserved for the log", options_.directory,
-                        room >> 20);
+                        *room >> 20);
     }
     if (Status done = begin_segment(*batches.front()); !done.ok()) return done.fault();
   }
@@ -284,8 +283,8 @@ uint64_t SegmentSet::bytes() const {
 }
 
 uint64_t SegmentSet::allowed_bytes() const {
-  const auto room = static_cast<uint64_t>(std::max<int64_t>(0, options_.room_left()));
-  return std::min(options_.max_bytes, bytes() / 4 + room / 4);
+  return std::min(options_.max_bytes,
+                  store::kHistoryShare.of(store::space_of(options_.room_left(), bytes())));
 }
 
 uint64_t SegmentSet::segment_bytes() const {
@@ -295,7 +294,7 @@ uint64_t SegmentSet::segment_bytes() const {
 void SegmentSet::enforce_size() {
   unchecked_bytes_ = 0;
   // add() starts no new segment until the disk has room again.
-  if (options_.room_left() < kLeastRoom) close_segment();
+  if (store::missing_bytes(options_.room_left(), store::kHistoryNeed.margin) > 0) close_segment();
   while (segments().size() > 1 && bytes() > allowed_bytes()) {
     remove(0);
     has_evicted_ = true;

@@ -29,6 +29,7 @@
 #include "server/history/resume.h"
 #include "server/history/segment.h"
 #include "server/store/env.h"
+#include "server/store/space_budget.h"
 
 namespace paddock::history {
 
@@ -36,10 +37,10 @@ struct SegmentSetOptions {
   std::string directory;
   uint64_t max_bytes = 512 << 20;
   int64_t hours = 168;
-  std::function<int64_t()> room_left;  // free bytes on the disk
-  uint64_t base = 0;                   // BaseInUse::number at startup
-  size_t write_bytes = 4 << 20;        // a write ends with the batch that reaches this size
-  size_t cache_bytes = SIZE_MAX;       // a further limit for all ReadCaches together
+  store::SpaceGauge room_left = store::unknown_space;
+  uint64_t base = 0;              // BaseInUse::number at startup
+  size_t write_bytes = 4 << 20;   // a write ends with the batch that reaches this size
+  size_t cache_bytes = SIZE_MAX;  // a further limit for all ReadCaches together
 
   int64_t max_age_ms() const { return hours * 3600'000; }
 };

@@ -15,26 +15,17 @@ DiskReserve::DiskReserve(const Settings& settings, replica::Replica& replica, st
   evaluate();
 }
 
-// The log needs up to two new segments of a 24th of the volume each, and at most 64 MiB by default. A large
-// tree needs as much again for merges. A small one must not be stopped by a log that would shrink by itself.
 int64_t DiskReserve::reserve_of(const DiskSpace& volume) const {
-  constexpr int64_t kLargestDefault = int64_t{512} << 20;
   if (volume.bytes <= 0) return 0;
-  const int64_t share = std::clamp(replica_.state().tree().data_bytes(), volume.bytes / 12, volume.bytes / 6);
-  return settings_.zookeeper.limits.disk_reserve_bytes.value_or(std::min(share, kLargestDefault));
-}
-
-// As large as the reserve, unless a configured reserve leaves little of the volume.
-int64_t DiskReserve::margin_of(const DiskSpace& volume) const {
-  const int64_t reserve = reserve_of(volume);
-  return reserve < volume.bytes ? std::min(reserve, (volume.bytes - reserve) / 5) : 0;
+  return settings_.zookeeper.limits.disk_reserve_bytes.value_or(
+      store::default_reserve(volume.bytes, replica_.state().tree().data_bytes()));
 }
 
 int64_t DiskReserve::headroom(const DiskSpace& volume) const {
   const int64_t reserve = reserve_of(volume);
   if (reserve == 0) return INT64_MAX;
   // The margin keeps the reuse of a log segment from ending the condition.
-  return volume.free_bytes - reserve - (is_low_ ? margin_of(volume) / 2 : 0);
+  return volume.free_bytes - reserve - (is_low_ ? store::reserve_margin(volume.bytes, reserve) / 2 : 0);
 }
 
 void DiskReserve::evaluate() {
@@ -53,13 +44,12 @@ void DiskReserve::evaluate() {
   garbage_bytes_ = std::max(static_cast<int64_t>(load.checkpoint_garbage_bytes), unwritten);
   const auto warning_level = [&](const DiskSpace& volume, int64_t coming_bytes) {
     const int64_t reserve = reserve_of(volume);
-    return reserve == 0 ? 0 : reserve + margin_of(volume) + coming_bytes;
+    return reserve == 0 ? 0 : reserve + store::reserve_margin(volume.bytes, reserve) + coming_bytes;
   };
   monitor_.set_warning_levels(warning_level(volumes.data, unwritten), warning_level(volumes.log, 0));
-  const auto free_on = [](const DiskSpace& volume) {
-    return volume.bytes > 0 ? volume.free_bytes : INT64_MAX;
-  };
-  free_bytes_ = std::min(free_on(volumes.data), free_on(volumes.log));
+  free_bytes_ = volumes.data.known_free_bytes();
+  if (const auto log = volumes.log.known_free_bytes())
+    free_bytes_ = std::min(*log, free_bytes_.value_or(*log));
   const int64_t for_data = headroom(volumes.data) - unwritten;
   const int64_t least = std::min(for_data, headroom(volumes.log));
   bytes_until_measurement_ = std::clamp(least / 16, kMinStepBytes, kMaxStepBytes);
@@ -76,9 +66,10 @@ void DiskReserve::evaluate() {
 
 // The small writes that pass at the reserve leave replaced values behind.
 void DiskReserve::reclaim_if_filling() {
-  peak_free_bytes_ = is_low_ ? std::max(peak_free_bytes_, free_bytes_) : 0;
-  if (free_bytes_ >= peak_free_bytes_ / 3 * 2) return;
-  peak_free_bytes_ = free_bytes_;
+  const uint64_t free = free_bytes_.value_or(0);
+  peak_free_bytes_ = is_low_ ? std::max(peak_free_bytes_, free) : 0;
+  if (free >= peak_free_bytes_ / 3 * 2) return;
+  peak_free_bytes_ = free;
   store_.reclaim_space();
 }
 

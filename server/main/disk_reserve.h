@@ -25,16 +25,14 @@ class DiskReserve {
   DiskReserve(const Settings& settings, replica::Replica& replica, store::Store& store);
 
   const DiskMonitor& monitor() const { return monitor_; }
-  // On the volume that has least, or INT64_MAX if that is unknown.
-  int64_t free_bytes() const { return free_bytes_; }
-  int64_t garbage_bytes() const { return garbage_bytes_; }  // of the checkpoint
+  store::FreeBytes free_bytes() const { return free_bytes_; }  // on the volume that has least
+  int64_t garbage_bytes() const { return garbage_bytes_; }     // of the checkpoint
   void tick(Instant now);
   // This work is about to go to the log.
   void submitting(std::span<const store::LogWork> work);
 
  private:
   int64_t reserve_of(const DiskSpace& volume) const;
-  int64_t margin_of(const DiskSpace& volume) const;
   // The free bytes above the level at which is_low_ changes.
   int64_t headroom(const DiskSpace& volume) const;
   void evaluate();
@@ -45,9 +43,9 @@ class DiskReserve {
   store::Store& store_;
   DiskMonitor monitor_;
   bool is_low_ = false;
-  int64_t free_bytes_ = INT64_MAX;
+  store::FreeBytes free_bytes_;
   int64_t garbage_bytes_ = 0;
-  int64_t peak_free_bytes_ = 0;  // since the disk became low, or reclaim_if_filling() last acted
+  uint64_t peak_free_bytes_ = 0;  // since the disk became low, or reclaim_if_filling() last acted
   int64_t bytes_until_measurement_ = 0;
   // The last request to give space back.
   struct {

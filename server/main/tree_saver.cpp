@@ -8,7 +8,7 @@
 #include "server/logging/logger.h"
 #include "server/store/env.h"
 #include "server/system/clock.h"
-#include "server/system/process.h"
+#include "server/system/room_left.h"
 
 namespace paddock {
 namespace {
@@ -17,9 +17,9 @@ namespace {
 constexpr uint64_t kSaverReads = uint64_t{1} << 62;
 constexpr char kUnfinishedSave[] = "/diverged.part";
 
-int64_t snapshot_bytes_of(const znode::Tree& tree) {
-  constexpr int64_t kBytesPerNode = 76;  // two lengths, the ACL id and the stat
-  return tree.data_bytes() + static_cast<int64_t>(tree.node_count()) * kBytesPerNode;
+uint64_t snapshot_bytes_of(const znode::Tree& tree) {
+  constexpr uint64_t kBytesPerNode = 76;  // two lengths, the ACL id and the stat
+  return static_cast<uint64_t>(tree.data_bytes()) + tree.node_count() * kBytesPerNode;
 }
 
 }  // namespace
@@ -29,11 +29,9 @@ class TreeSaver::Output {
  public:
   explicit Output(std::string directory) : directory_(std::move(directory)) {}
 
-  Status open(int64_t needed_bytes) {
-    const int64_t free_bytes = disk_space(directory_).free_bytes;
-    if (free_bytes >= 0 && free_bytes < needed_bytes)
-      return make_fault("{} needs {} MiB more free space", directory_,
-                        ((needed_bytes - free_bytes) >> 20) + 1);
+  Status open(uint64_t needed_bytes) {
+    if (const uint64_t missing = store::missing_bytes(disk_left(directory_), needed_bytes); missing > 0)
+      return make_fault("{} needs {} MiB more free space", directory_, (missing >> 20) + 1);
     auto opened = env_.open(path(), store::Env::Open::create);
     if (!opened.ok()) return opened.fault();
     file_ = std::move(*opened);
@@ -91,7 +89,7 @@ void TreeSaver::begin(uint64_t request) {
   const auto output = std::make_shared<Output>(directory_);
   save_.emplace(Save{request, output});
   if (replica_.status(now()).is_disk_low) return finish(make_fault("the disk is below its reserve"));
-  const int64_t needed_bytes = 2 * snapshot_bytes_of(replica_.state().tree());
+  const uint64_t needed_bytes = store::kSavedTreeNeed.bytes(snapshot_bytes_of(replica_.state().tree()));
   run([output, needed_bytes] { return output->open(needed_bytes); },
       [this, request] { read_piece(request); });
 }

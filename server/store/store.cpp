@@ -85,7 +85,7 @@ struct Store::Impl {
   }
 
   Env& disk;
-  const std::function<uint64_t()> free_bytes;
+  const SpaceGauge free_bytes;
   const StoreDirectories directories;
   const std::vector<std::string> leftovers;
   const std::unique_ptr<ScrubLedger> ledger;
@@ -148,8 +148,8 @@ std::optional<uint64_t> Store::admit_snapshot(uint64_t submitted_bytes, uint64_t
   return impl_->log.admit_snapshot(submitted_bytes, more_bytes);
 }
 
-uint64_t Store::free_bytes() const {
-  return impl_->free_bytes ? impl_->free_bytes() : 0;
+FreeBytes Store::free_bytes() const {
+  return impl_->free_bytes();
 }
 
 uint64_t Store::segment_bytes() const {

@@ -42,9 +42,7 @@ struct StoreOptions {
   LockPatience lock_patience;
   WalOptions wal;
   uint64_t checkpoint_tail_bytes = 256ull << 20;  // a delta is wanted when the log tail is longer
-  // The free space of the log's volume, from any thread. If it is set, the log keeps to a share of the volume
-  // (log/log_budget.h).
-  std::function<uint64_t()> free_log_bytes;
+  SpaceGauge free_log_bytes = unknown_space;  // of the log's volume
   // A lone append is written by a caller that may wait, while a sync takes less than this; 0: never. Above
   // what a virtual disk's flush takes (200 to 300 us): to hand it over and back costs two wake-ups more.
   size_t inline_write_under_us = 500;
@@ -114,8 +112,8 @@ class Store {
   // submitted. Nothing: it fits. Otherwise it must be abandoned, and the result is the missing space; 0 means
   // that the next attempt will fit. Waits for the submitted work if space is short.
   std::optional<uint64_t> admit_snapshot(uint64_t submitted_bytes, uint64_t more_bytes);
-  // The free space on the volume of dataDir; 0 if it is not known.
-  uint64_t free_bytes() const;
+  // The free space on the volume of dataDir.
+  FreeBytes free_bytes() const;
   uint64_t segment_bytes() const;
   // The files and directories that open() has found obsolete, and has removed or renamed.
   const std::vector<std::string>& leftovers() const;

@@ -123,12 +123,10 @@ class Opening {
     return ok_status();
   }
 
-  // The renewal of the log's end can take a new segment, and the first writes another.
   bool is_short_of_space() const {
-    constexpr uint64_t kSmallFileBytes = 1 << 20;
-    const uint64_t needed = 2 * options_.wal.segment_bytes + kSmallFileBytes;
-    const auto is_short = [&](const auto& free_bytes) { return free_bytes && free_bytes() < needed; };
-    return is_short(options_.free_log_bytes) || is_short(options_.checkpoint.free_bytes);
+    const uint64_t needed = kStartNeed.bytes(0, options_.wal.segment_bytes);
+    return missing_bytes(options_.free_log_bytes(), needed) > 0 ||
+           missing_bytes(options_.checkpoint.free_bytes(), needed) > 0;
   }
 
   // After a disk-full exit, temporary files may hold the space that the next steps need. Those steps report

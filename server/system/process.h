@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,6 +30,9 @@ int64_t virtual_bytes();
 struct DiskSpace {
   int64_t free_bytes = -1;  // that this process may use
   int64_t bytes = -1;
+  std::optional<uint64_t> known_free_bytes() const {
+    return bytes > 0 ? std::optional(static_cast<uint64_t>(free_bytes)) : std::nullopt;
+  }
 };
 DiskSpace disk_space(const std::string& directory);
 // From the fields of statvfs. FUSE and network file systems report placeholders such as 0 and 2^64 - 1, so a

@@ -112,9 +112,11 @@ int64_t machine_memory(const std::string& root) {
   return meminfo_bytes(root, "MemTotal:");
 }
 
-int64_t disk_left(const std::string& directory) {
-  const DiskSpace space = disk_space(directory);
-  return space.bytes < 0 ? INT64_MAX : space.free_bytes;
+std::optional<uint64_t> disk_left(const std::string& directory) {
+  std::error_code unknown;
+  fs::path existing = fs::absolute(directory, unknown);
+  while (existing.has_relative_path() && !fs::exists(existing, unknown)) existing = existing.parent_path();
+  return disk_space(existing).known_free_bytes();
 }
 
 }  // namespace paddock

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace paddock {
@@ -21,7 +22,8 @@ int64_t control_group_memory_limit(const std::string& root = "/");
 // The physical memory, in bytes. INT64_MAX: not known.
 int64_t machine_memory(const std::string& root = "/");
 
-// In bytes, for a user without privileges; INT64_MAX: not known.
-int64_t disk_left(const std::string& directory);
+// In bytes, for a user without privileges; empty if it is not known. A directory that does not exist yet is
+// on the volume of its nearest ancestor.
+std::optional<uint64_t> disk_left(const std::string& directory);
 
 }  // namespace paddock

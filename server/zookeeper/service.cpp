@@ -418,7 +418,7 @@ void Service::admin_reply(const replica::AdminReply& reply, Now now) {
     impl_->reads.serve_waiting(*connection, now.monotonic);
 }
 
-void Service::set_disk_space(int64_t free_bytes, int64_t garbage_bytes) {
+void Service::set_disk_space(std::optional<uint64_t> free_bytes, int64_t garbage_bytes) {
   impl_->growth.set_disk_space(free_bytes, garbage_bytes);
 }
 

@@ -107,7 +107,7 @@ class Service {
   void admin_reply(const replica::AdminReply& reply, Now now);
   // Decides what small writes may add at the disk reserve (requests/growth_filter.h). `garbage_bytes`: of
   // the replaced values that the store has not removed yet.
-  void set_disk_space(int64_t free_bytes, int64_t garbage_bytes);
+  void set_disk_space(std::optional<uint64_t> free_bytes, int64_t garbage_bytes);
   // Applies the limits, the throttles, the bounds of session timeouts and the SASL passwords of `options`.
   void adjust(const Options& options, Now now);
 

@@ -6,6 +6,7 @@
 #include "protocol/jute/codec.h"
 #include "server/etcd/transfer/importer.h"
 #include "server/logging/logger.h"
+#include "server/store/space_budget.h"
 #include "server/system/room_left.h"
 
 namespace paddock {
@@ -63,10 +64,11 @@ Status EtcdImportRequests::find_space(const etcd_snapshot::Manifest& manifest) c
     return make_fault("The import needs {} MiB of memory on each server, and this one has {} MiB left",
                       (size + kSpare) >> 20, left >> 20);
   }
+  const uint64_t disk = store::kRestoreNeed.bytes(static_cast<uint64_t>(size));
   for (const std::string& directory : directories_) {
-    if (const int64_t left = disk_left(directory); left < 2 * size + kSpare) {
-      return make_fault("The import needs up to {} MiB in {}, and {} MiB are free", (2 * size + kSpare) >> 20,
-                        directory, left >> 20);
+    if (const store::FreeBytes free = disk_left(directory); free && *free < disk) {
+      return make_fault("The import needs up to {} MiB in {}, and {} MiB are free", disk >> 20, directory,
+                        *free >> 20);
     }
   }
   return ok_status();

@@ -11,6 +11,7 @@
 #include "server/recovery/online_restore.h"
 #include "server/replica/api/session_ids.h"
 #include "server/store/java/java_snapshot_intake.h"
+#include "server/store/space_budget.h"
 #include "server/system/clock.h"
 #include "server/system/process.h"
 #include "server/system/room_left.h"
@@ -228,11 +229,11 @@ Status SnapshotRestore::find_room(int64_t replaced_bytes, int64_t coming_bytes) 
   const int64_t memory = std::max<int64_t>(0, coming_bytes - replaced_bytes) + kSpareBytes;
   if (memory_left() < memory)
     return make_fault("its tree needs {} MiB more memory than is available", (memory - memory_left()) >> 20);
-  const int64_t disk = 2 * (replaced_bytes + coming_bytes) + kSpareBytes;
+  const uint64_t disk = store::kRestoreNeed.bytes(static_cast<uint64_t>(replaced_bytes + coming_bytes));
   for (const std::string& directory : directories_) {
-    if (disk_left(directory) < disk)
+    if (const store::FreeBytes free = disk_left(directory); free && *free < disk)
       return make_fault("it takes up to {} MiB in {}, but only {} MiB are free", disk >> 20, directory,
-                        disk_left(directory) >> 20);
+                        *free >> 20);
   }
   return ok_status();
 }

@@ -24,14 +24,10 @@ uint64_t size_of(const store::JavaFile& file) {
   return unknown ? 0 : size;
 }
 
-// As much as a snapshot lies there three times before the start is over: as it was copied, as a checkpoint,
-// and while that is put in order.
-constexpr uint64_t kCopies = 3;
-
 // Counts the newest snapshot, and the logs that may hold what is behind it.
 uint64_t bytes_to_write(const std::vector<store::JavaFile>& snapshots,
                         const std::vector<store::JavaFile>& logs) {
-  uint64_t bytes = snapshots.empty() ? 0 : kCopies * size_of(snapshots.back());
+  uint64_t bytes = snapshots.empty() ? 0 : store::kJavaImportNeed.bytes(size_of(snapshots.back()));
   for (auto log = logs.begin(); log != logs.end(); ++log) {
     const auto next = std::next(log);
     const bool ends_before = next != logs.end() && !snapshots.empty() && next->zxid <= snapshots.back().zxid;
@@ -62,11 +58,10 @@ Result<std::string> data_to_take_over(const store::StoreOptions& options, const 
   if (snapshots->empty() && logs->empty()) return std::string();
   if (const auto placed = store::expect_files_in_place(env, from); !placed) return placed.fault();
   const uint64_t wanted = bytes_to_write(*snapshots, *logs);
-  const auto free_bytes = static_cast<uint64_t>(disk_left(options.data_dir));
-  return fmt::format(
-      "{}: data of Apache ZooKeeper, which the first start imports; that takes up to {} MiB, and {} MiB are "
-      "free{}",
-      from.data, in_mib(wanted), free_bytes / kMiB, free_bytes < wanted ? ": not enough" : "");
+  const store::FreeBytes free = disk_left(options.data_dir);
+  return fmt::format("{}: data of Apache ZooKeeper, which the first start imports; that takes up to {} MiB{}{}",
+                     from.data, in_mib(wanted), free ? fmt::format(", and {} MiB are free", *free / kMiB) : "",
+                     store::missing_bytes(free, wanted) > 0 ? ": not enough" : "");
 }
 
 }  // namespace paddock

@@ -23,7 +23,7 @@ uint64_t whole_mib_for(uint64_t bytes) {
 
 bool SnapshotAdmission::may_connect(ServerId leader, Instant now) const {
   return pause_ms_ == 0 || leader != refused_leader_ || now >= retry_at_ ||
-         store_.free_bytes() >= sufficient_free_bytes_;
+         store::missing_bytes(store_.free_bytes(), sufficient_free_bytes_) == 0;
 }
 
 void SnapshotAdmission::connecting(ServerId leader, Instant now) {
@@ -47,7 +47,8 @@ bool SnapshotAdmission::admit(uint64_t last_piece_bytes, Instant now) {
   refused_leader_ = leader_;
   retry_at_ = now.plus_ms(wait_ms);
   // The refused snapshot still holds a log segment, whose removal must not look like new space.
-  sufficient_free_bytes_ = store_.free_bytes() + store_.segment_bytes() + std::max<uint64_t>(*missing, 1);
+  sufficient_free_bytes_ =
+      store_.free_bytes().value_or(0) + store_.segment_bytes() + std::max<uint64_t>(*missing, 1);
   const uint64_t snapshot_mib = whole_mib_for(received_bytes_ + last_piece_bytes);
   reason_ = *missing == 0
                 ? fmt::format("its snapshot of {} MiB must be stored in another form to fit", snapshot_mib)

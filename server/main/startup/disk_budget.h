@@ -7,7 +7,7 @@ namespace paddock {
 
 // Returns `settings` with the segment size and the size of the change history reduced where a volume is too
 // small for the configured values, and logs such a reduction. The log also follows later changes of the free
-// space (server/store/log/log_budget.h). The directories need not exist yet.
+// space (server/store/space_budget.h). The directories need not exist yet.
 Settings fit_to_disk(Settings settings);
 
 }  // namespace paddock

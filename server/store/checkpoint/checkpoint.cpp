@@ -29,8 +29,7 @@ TableCompression compression_for(const znode::Delta& delta, uint64_t previous_st
   const bool is_state_small = delta.state_bytes != 0 && delta.state_bytes <= max_state_bytes;
   const bool mostly_replaces = delta.state_bytes < previous_state_bytes + delta.bytes / 2;
   if (!is_bulky || !is_state_small || !mostly_replaces) return TableCompression::none;
-  // A merge, a repair and a snapshot from the leader write the same data without compression.
-  const bool has_room = options.free_bytes && options.free_bytes() >= 8 * max_state_bytes;
+  const bool has_room = missing_bytes(options.free_bytes(), kCompressionNeed.bytes(max_state_bytes)) == 0;
   return has_room ? TableCompression::snappy : TableCompression::none;
 }
 

@@ -19,6 +19,7 @@
 #include "protocol/base/result.h"
 #include "server/store/checkpoint/checkpoint_image.h"
 #include "server/store/env.h"
+#include "server/store/space_budget.h"
 #include "znode/checkpoint/delta.h"
 #include "znode/state.h"
 
@@ -30,8 +31,7 @@ struct CheckpointOptions {
   size_t delta_bytes = 4 << 20;  // the usual size of a delta, to which the thresholds of merges are scaled
   size_t max_tables = 512;       // a scan holds the index and one block of each table in memory
   size_t merge_width = 16;       // tables that are merged at once to lower their number
-  // The free space of the volume, called from any thread. If it is set, a small volume holds less garbage.
-  std::function<uint64_t()> free_bytes = {};
+  SpaceGauge free_bytes = unknown_space;  // a small volume holds less garbage
   // Called on any thread when the checkpoint becomes corrupt. It still accepts deltas then. If this is not
   // set, a table that cannot be read is fail-stop.
   std::function<void(const Fault&)> on_corruption = {};

@@ -11,7 +11,6 @@ namespace {
 constexpr uint64_t kToleratedGarbage = 4;
 constexpr uint64_t kRewriteStep = 16;  // the extra disk space that a rewrite needs
 constexpr uint64_t kToleratedBacklog = 64;
-constexpr uint64_t kNearlyFull = 128;  // of free space
 
 uint64_t entry_bytes_of(std::span<const std::shared_ptr<Table>> tables) {
   uint64_t bytes = 0;
@@ -51,13 +50,6 @@ uint64_t TableMerger::garbage_of(const TableSet::Version& version) const {
   if (version.state_bytes == 0) return 0;
   const uint64_t stored = entry_bytes_of(version.tables);
   return stored - std::min(stored, version.state_bytes + uncounted_bytes_);
-}
-
-uint64_t TableMerger::room_for_garbage() const {
-  const uint64_t free = options_.free_bytes ? options_.free_bytes() : UINT64_MAX;
-  if (free >= kNearlyFull * options_.delta_bytes) return UINT64_MAX;
-  // The rest is for the next delta, the log, and the output of a merge.
-  return std::max<uint64_t>(free / 2, options_.delta_bytes * 3 / 2) - options_.delta_bytes;
 }
 
 void TableMerger::collect_now() {
@@ -152,7 +144,7 @@ bool TableMerger::has_too_much_garbage(const TableSet::Version& version) const {
   const uint64_t garbage = stored - std::min(stored, live + kToleratedGarbage * options_.delta_bytes);
   if (garbage > live) return true;
   // A collection leaves up to a quarter of `live` as garbage, so the threshold must stay above that.
-  return garbage > live * 2 / 5 && options_.free_bytes && options_.free_bytes() < stored;
+  return garbage > live * 2 / 5 && missing_bytes(options_.free_bytes(), stored) > 0;
 }
 
 Result<bool> TableMerger::collect_garbage(TableSet::Version version) {
@@ -191,15 +183,14 @@ Result<bool> TableMerger::collect_garbage(TableSet::Version version) {
   // Tables without needed entries go first, because removing them frees space without taking any.
   const auto first_needed = std::stable_partition(usage.begin(), usage.end(),
                                                   [](const Usage& each) { return each.needed_bytes == 0; });
-  const uint64_t step_bytes =
-      std::clamp<uint64_t>(options_.free_bytes ? options_.free_bytes() / 4 : UINT64_MAX, 1,
-                           std::max(kRewriteStep * options_.delta_bytes, *live / 64));
+  const uint64_t step_bytes = std::clamp<uint64_t>(kMergeStepShare.of(options_.free_bytes()), 1,
+                                                   std::max(kRewriteStep * options_.delta_bytes, *live / 64));
   bool has_rewritten = false;
   for (auto next = usage.begin(); next != usage.end() && !is_interrupted();) {
     const auto end = next < first_needed ? first_needed : usage.end();
     std::vector<Usage> group;
     // A rewrite that filled the disk would end the process.
-    const uint64_t room = options_.free_bytes ? options_.free_bytes() / 4 * 3 : UINT64_MAX;
+    const uint64_t room = kMergeShare.of(options_.free_bytes());
     for (uint64_t bytes = 0; next != end && bytes < step_bytes && bytes + next->needed_bytes <= room;
          ++next) {
       bytes += next->needed_bytes;

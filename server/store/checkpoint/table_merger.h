@@ -63,8 +63,7 @@ class TableMerger {
   Result<bool> merge_once();
   void set_collecting(bool is_collecting);
   uint64_t garbage_of(const TableSet::Version& version) const;
-  // The garbage that the free space allows; UINT64_MAX unless the volume is nearly full.
-  uint64_t room_for_garbage() const;
+  uint64_t room_for_garbage() const { return garbage_limit(options_.free_bytes(), options_.delta_bytes); }
   bool has_too_much_garbage(const TableSet::Version& version) const;
   Result<bool> collect_garbage(TableSet::Version version);
   Result<uint64_t> survey(const Tables& tables, std::vector<Usage>& usage) const;

@@ -218,7 +218,7 @@ void LogThread::wait_for_work(std::unique_lock<std::mutex>& lock) {
 void LogThread::work_off(std::vector<LogWork>& work, const Notes& notes) {
   // A group that does not fit leaves the rest of its segment unused, which the budget cannot afford.
   const size_t group_bytes =
-      options_.free_bytes ? std::min<size_t>(kGroupBytes, options_.wal.segment_bytes / 4) : kGroupBytes;
+      budget_.is_limited() ? std::min<size_t>(kGroupBytes, options_.wal.segment_bytes / 4) : kGroupBytes;
   size_t bytes = 0;
   for (LogWork& piece : work) {
     if (fatal_.met()) return;
@@ -313,8 +313,8 @@ Zxid LogThread::await_checkpoint() {
 }
 
 Status LogThread::enforce_budget() {
-  if (!options_.free_bytes) return ok_status();
   update_budget();
+  if (!budget_.is_limited()) return ok_status();
   if (const uint64_t bytes = wal_->disk_bytes(); bytes > budget_.soft_limit) {
     // A learner whose part of the log is purged starts its synchronization again.
     const Zxid keep_above =
@@ -329,8 +329,8 @@ Status LogThread::enforce_budget() {
 // The log's files grow only when a segment begins.
 void LogThread::update_budget() {
   const uint64_t newest = wal_->segments().back().header.index;
-  if (!options_.free_bytes || std::exchange(budget_segment_, newest) == newest) return;
-  const uint64_t space = options_.free_bytes() + wal_->disk_bytes() + wal_->reusable_bytes();
+  if (std::exchange(budget_segment_, newest) == newest) return;
+  const FreeBytes space = space_of(options_.free_bytes(), wal_->disk_bytes() + wal_->reusable_bytes());
   budget_ = log_budget_for(space, options_.wal.segment_bytes);
 }
 

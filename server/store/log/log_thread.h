@@ -7,8 +7,8 @@
 // 2. The log is touched by one thread at a time: this one, or a submit() or admit_snapshot() that holds
 //    the mutex while it has no work.
 // 3. A segment goes only when a checkpoint point at or above its end has been noted durably, and another
-//    after it, and nobody has pinned it. Above the soft limit of the budget (log_budget.h) one checkpoint
-//    point is enough, and above the hard limit pins are ignored.
+//    after it, and nobody has pinned it. Above the soft limit of the budget (space_budget.h) one
+//    checkpoint point is enough, and above the hard limit pins are ignored.
 // 4. While a base is staged, appends go to it, and none of that is told before SnapshotEnd has made it the
 //    base, or SnapshotAbandon has removed it.
 //
@@ -33,12 +33,12 @@
 #include "server/store/env.h"
 #include "server/store/fatal.h"
 #include "server/store/log/end_record_thread.h"
-#include "server/store/log/log_budget.h"
 #include "server/store/log/log_pins.h"
 #include "server/store/log/log_view.h"
 #include "server/store/log/spare_segment.h"
 #include "server/store/log/wal.h"
 #include "server/store/snapshot/received_base.h"
+#include "server/store/space_budget.h"
 
 namespace paddock::store {
 
@@ -56,7 +56,7 @@ class LogThread {
     size_t inline_write_under_us = 0;
     bool damaged = false;           // Recovered::damage
     SpareSegment* spare = nullptr;  // outlives the thread; none: the log makes its segments itself
-    std::function<uint64_t()> free_bytes = {};  // StoreOptions::free_log_bytes
+    SpaceGauge free_bytes = unknown_space;  // StoreOptions::free_log_bytes
     MetadataFiles* metadata = nullptr;          // outlives the thread; none: no copies are kept
     CheckpointOptions checkpoint = {};
   };

@@ -129,7 +129,7 @@ void Scrubber::Impl::maintain(Checkpoint& checkpoint) {
   if (bytes != measured_bytes_ || had_replaced || parts_.checkpoint.data_bytes() > 2 * bytes + (1 << 20))
     parts_.checkpoint.refresh();
   measured_bytes_ = bytes;
-  is_short_of_space_ = tables.has_replaced() && parts_.free_bytes && parts_.free_bytes() < bytes;
+  is_short_of_space_ = tables.has_replaced() && missing_bytes(parts_.free_bytes(), bytes) > 0;
 }
 
 void Scrubber::Impl::repair(Checkpoint& checkpoint) {

@@ -1,7 +1,6 @@
 // The parts of a store that the scrubber works on. The store owns them, and outlives the scrubber.
 #pragma once
 
-#include <functional>
 #include <string>
 
 #include "server/store/checkpoint/checkpoint_thread.h"
@@ -13,8 +12,8 @@ namespace paddock::store {
 
 struct StoreParts {
   Env& env;
-  std::string directory;                 // dataDir/paddock
-  std::function<uint64_t()> free_bytes;  // of its volume; may be unset
+  std::string directory;  // dataDir/paddock
+  SpaceGauge free_bytes;  // of its volume
   CheckpointThread& checkpoint;
   LogThread& log;
   ReadThread& reads;

@@ -11,9 +11,6 @@ namespace {
 
 constexpr size_t kRepairCheckBytes = 256 << 10;
 constexpr uint64_t kTableBytesPerNode = 80;  // besides its path and data
-// A rebuild leaves this much and one segment to the log and the deltas, whose failed writes would end the
-// process.
-constexpr uint64_t kRebuildReserveBytes = 8 << 20;
 
 // A truncation or a new base can bring a path back, but with another stamp.
 bool is_same_segment(const Segment& left, const Segment& right) {
@@ -95,13 +92,13 @@ Status StoreRepair::repair(Checkpoint& checkpoint) {
 
 Status StoreRepair::rebuild(Checkpoint& checkpoint) {
   uint64_t data_bytes = 0;
-  uint64_t reserve = kRebuildReserveBytes;
+  uint64_t segment_bytes = 0;
   parts_.log.maintain([&](Wal& wal, Zxid) {
-    reserve += wal.segments().back().size;
+    segment_bytes = wal.segments().back().size;
     return ok_status();
   });
   const auto expect_space = [&](uint64_t bytes) -> Status {
-    if (!parts_.free_bytes || parts_.free_bytes() >= bytes + reserve) return ok_status();
+    if (missing_bytes(parts_.free_bytes(), kRebuildNeed.bytes(bytes, segment_bytes)) == 0) return ok_status();
     return make_fault("{}: the disk has no space for a second copy of the data", parts_.directory);
   };
   Status done = state_.use([&](const znode::State& state) {

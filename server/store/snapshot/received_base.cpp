@@ -10,28 +10,14 @@
 namespace paddock::store {
 namespace {
 
-// A snapshot file must leave room for its checkpoint, which is larger because it stores ACLs by value.
-constexpr uint64_t kCheckpointPerStreamByte = 4;
-// For manifests and small files. The installation frees the present log, which leaves room to go on.
-constexpr uint64_t kReceiveMarginBytes = 1 << 20;
 constexpr uint64_t kSnapshotBufferBytes = 1 << 20;  // that SnapshotFileWriter may not have written yet
-constexpr uint64_t kUnlimitedBytes = uint64_t{1} << 62;
-
-uint64_t free_or_unlimited(const std::function<uint64_t()>& free_bytes) {
-  return free_bytes ? free_bytes() : kUnlimitedBytes;
-}
-
-uint64_t excess_over(uint64_t needed, uint64_t available) {
-  return needed - std::min(needed, available);
-}
 
 }  // namespace
 
 bool ReceivedBase::fits_easily(const Options& options, uint64_t bytes) {
-  const uint64_t log_bytes = options.wal.segment_bytes + kReceiveMarginBytes;
-  return free_or_unlimited(options.free_log_bytes) >= log_bytes &&
-         free_or_unlimited(options.checkpoint.free_bytes) >=
-             (kCheckpointPerStreamByte + 2) * bytes + log_bytes;
+  const uint64_t segment_bytes = options.wal.segment_bytes;
+  return missing_bytes(options.free_log_bytes(), kAmpleSnapshotNeed.bytes(0, segment_bytes)) == 0 &&
+         missing_bytes(options.checkpoint.free_bytes(), kAmpleSnapshotNeed.bytes(bytes, segment_bytes)) == 0;
 }
 
 ReceivedBase::ReceivedBase(Env& env, const Options& options, const Base& present, const Plan& plan,
@@ -40,16 +26,14 @@ ReceivedBase::ReceivedBase(Env& env, const Options& options, const Base& present
 
 ReceivedBase::~ReceivedBase() = default;
 
-uint64_t ReceivedBase::free_bytes() const {
-  return free_or_unlimited(options_.checkpoint.free_bytes);
-}
-
-uint64_t ReceivedBase::margin_bytes() const {
-  return std::min(kReceiveMarginBytes, options_.wal.segment_bytes);
+uint64_t ReceivedBase::missing_data_bytes(uint64_t needed) const {
+  return missing_bytes(options_.checkpoint.free_bytes(),
+                       needed + snapshot_margin(options_.wal.segment_bytes));
 }
 
 uint64_t ReceivedBase::missing_log_bytes() const {
-  return excess_over(options_.wal.segment_bytes + margin_bytes(), free_or_unlimited(options_.free_log_bytes));
+  const uint64_t segment_bytes = options_.wal.segment_bytes;
+  return missing_bytes(options_.free_log_bytes(), segment_bytes + snapshot_margin(segment_bytes));
 }
 
 Status ReceivedBase::make_room() {
@@ -58,7 +42,7 @@ Status ReceivedBase::make_room() {
 
 Status ReceivedBase::begin(uint64_t number, Zxid zxid) {
   base_ = {number, false, zxid};
-  const auto can_begin = [this] { return missing_log_bytes() == 0 && free_bytes() >= margin_bytes(); };
+  const auto can_begin = [this] { return missing_log_bytes() == 0 && missing_data_bytes(0) == 0; };
   if (plan_.form != Form::adaptive || !can_begin()) {
     if (Status done = make_room(); !done.ok()) return done;
   }
@@ -71,14 +55,14 @@ Status ReceivedBase::begin(uint64_t number, Zxid zxid) {
 
 bool ReceivedBase::file_has_room(uint64_t more_bytes) const {
   const uint64_t total = received_bytes_ + more_bytes;
-  uint64_t ahead = kCheckpointPerStreamByte * total;
+  uint64_t ahead = kSnapshotFileNeed.bytes(total);
   if (plan_.form == Form::file) {
     const auto checkpoint =
         static_cast<uint64_t>(plan_.checkpoint_per_stream_byte * static_cast<double>(total));
-    ahead = std::max(excess_over(checkpoint, plan_.present_bytes),
+    ahead = std::max(missing_bytes(plan_.present_bytes, checkpoint),
                      std::min(received_bytes_, kSnapshotBufferBytes));
   }
-  return free_bytes() >= more_bytes + ahead + margin_bytes();
+  return missing_data_bytes(more_bytes + ahead) == 0;
 }
 
 Status ReceivedBase::provide_for(uint64_t more_bytes) {
@@ -94,7 +78,7 @@ Status ReceivedBase::change_to_tables() {
                 checkpoint_directory(directories, base_.number),
                 present_.has_checkpoint ? checkpoint_directory(directories, present_.number) : "",
                 options_.checkpoint.delta_bytes,
-                [this](uint64_t bytes) { return staged_ && free_bytes() >= bytes + margin_bytes(); }});
+                [this](uint64_t bytes) { return staged_ && missing_data_bytes(bytes) == 0; }});
   if (Status done = patch_->begin(); !done.ok() || !staged_) return done;
   if (Status done = staged_->finish_snapshot_early(); !done.ok()) return done;
   const std::string path = snapshot_path(directories, base_.number);
@@ -117,8 +101,8 @@ Status ReceivedBase::append_chunk(std::string_view bytes) {
 
 Result<std::optional<ReceivedBase::Refusal>> ReceivedBase::admit(uint64_t more_bytes) {
   if (Status done = provide_for(more_bytes); !done.ok()) return done.fault();
-  is_admitted_ = !patch_ || (!patch_->is_discarded() &&
-                             free_bytes() >= patch_->unwritten_bytes() + more_bytes + margin_bytes());
+  is_admitted_ =
+      !patch_ || (!patch_->is_discarded() && missing_data_bytes(patch_->unwritten_bytes() + more_bytes) == 0);
   if (is_admitted_) {
     if (patch_) patch_->admit();
     return std::optional<Refusal>();
@@ -132,17 +116,17 @@ ReceivedBase::Refusal ReceivedBase::measure_refusal(uint64_t more_bytes) const {
   const uint64_t as_tables = patch_->patch_bytes() + more_bytes;
   const uint64_t as_file =
       received_bytes_ + more_bytes +
-      std::max(excess_over(patch_->unshared_bytes() + more_bytes, patch_->present_bytes()),
+      std::max(missing_bytes(patch_->present_bytes(), patch_->unshared_bytes() + more_bytes),
                std::min(received_bytes_, kSnapshotBufferBytes));
-  const uint64_t needed = std::min(as_tables, as_file) + margin_bytes();
+  const uint64_t needed = std::min(as_tables, as_file);
   const double ratio = static_cast<double>(patch_->unshared_bytes() + more_bytes) /
                        static_cast<double>(std::max<uint64_t>(1, received_bytes_ + more_bytes));
   const Plan next{as_file < as_tables ? Form::file : Form::tables, ratio, patch_->present_bytes()};
-  if (staged_) return {excess_over(needed, free_bytes()), next};
-  const uint64_t log_bytes = options_.wal.segment_bytes + margin_bytes();
+  if (staged_) return {missing_data_bytes(needed), next};
+  const uint64_t log_bytes = options_.wal.segment_bytes + snapshot_margin(options_.wal.segment_bytes);
   if (options_.directories.log == options_.directories.data)
-    return {excess_over(needed + log_bytes, free_bytes()), next};
-  return {excess_over(needed, free_bytes()) + missing_log_bytes(), next};
+    return {missing_data_bytes(needed + log_bytes), next};
+  return {missing_data_bytes(needed) + missing_log_bytes(), next};
 }
 
 Result<Wal*> ReceivedBase::wal() {

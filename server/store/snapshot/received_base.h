@@ -45,7 +45,7 @@ class ReceivedBase {
     StoreDirectories directories;
     WalOptions wal;
     CheckpointOptions checkpoint;
-    std::function<uint64_t()> free_log_bytes;  // like CheckpointOptions::free_bytes, unset means no limit
+    SpaceGauge free_log_bytes = unknown_space;
   };
   struct Refusal {
     uint64_t missing_bytes = 0;  // 0: it fits with the plan `next`
@@ -75,8 +75,8 @@ class ReceivedBase {
   Status abandon();
 
  private:
-  uint64_t free_bytes() const;
-  uint64_t margin_bytes() const;
+  // On each volume, with the margin. The log needs one segment.
+  uint64_t missing_data_bytes(uint64_t needed) const;
   uint64_t missing_log_bytes() const;
   Status make_room();
   bool file_has_room(uint64_t more_bytes) const;

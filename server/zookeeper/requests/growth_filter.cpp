@@ -9,6 +9,7 @@
 #include "protocol/client/keeper.h"
 #include "protocol/client/records.h"
 #include "protocol/jute/codec.h"
+#include "server/store/space_budget.h"
 #include "server/zookeeper/connections/request_summary.h"
 
 namespace paddock::zookeeper {
@@ -18,7 +19,6 @@ namespace {
 constexpr int64_t kSmallWriteBytes = 4096;
 constexpr int64_t kTinyValueBytes = 256;
 // Each server of an ensemble has its own budget, and all of them fill every disk and every tree.
-constexpr int64_t kFreeDiskBytesPerBudgetByte = 8;
 constexpr int64_t kMemoryBytesPerBudgetByte = 256;
 constexpr int64_t kMinHalfBudgetBytes = 1 << 20;
 constexpr int64_t kMaxHalfBudgetBytes = 8 << 20;
@@ -129,9 +129,9 @@ class WriteSizes {
 }  // namespace
 
 // The store keeps its garbage below half of the free space for as long as it has room to merge.
-void GrowthFilter::set_disk_space(int64_t free_bytes, int64_t garbage_bytes) {
+void GrowthFilter::set_disk_space(std::optional<uint64_t> free_bytes, int64_t garbage_bytes) {
   free_disk_bytes_ = free_bytes;
-  if (garbage_bytes <= free_bytes) {
+  if (store::missing_bytes(free_bytes, static_cast<uint64_t>(garbage_bytes)) == 0) {
     last_rewrites_.reset();
   } else if (!last_rewrites_) {
     last_rewrites_.emplace(kMinHalfBudgetBytes);
@@ -140,7 +140,8 @@ void GrowthFilter::set_disk_space(int64_t free_bytes, int64_t garbage_bytes) {
 
 int64_t GrowthFilter::half_budget_bytes() const {
   int64_t bytes = kMaxHalfBudgetBytes;
-  if (server_.full_disk) bytes = std::min(bytes, free_disk_bytes_ / kFreeDiskBytesPerBudgetByte);
+  if (server_.full_disk && free_disk_bytes_)
+    bytes = std::min(bytes, static_cast<int64_t>(store::kSmallWriteShare.of(free_disk_bytes_)));
   if (server_.is_short_of_memory) bytes = std::min(bytes, limits_.memory_bytes / kMemoryBytesPerBudgetByte);
   return std::max(bytes, kMinHalfBudgetBytes);
 }

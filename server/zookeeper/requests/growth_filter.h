@@ -39,7 +39,7 @@ class GrowthFilter {
       : state_(state), server_(server), limits_(limits) {}
 
   // The free space at the first write of a shortage determines the size of the budget.
-  void set_disk_space(int64_t free_bytes, int64_t garbage_bytes);
+  void set_disk_space(std::optional<uint64_t> free_bytes, int64_t garbage_bytes);
   // Returns the limit that refuses the write. Otherwise the write must be submitted. It judges by the applied
   // tree.
   std::optional<znode::ExceededLimit> admit(const Write& write) {
@@ -63,7 +63,7 @@ class GrowthFilter {
   const znode::State& state_;
   const replica::ServerState& server_;
   const ClientLimits& limits_;
-  int64_t free_disk_bytes_ = 0;
+  std::optional<uint64_t> free_disk_bytes_ = 0;
   std::optional<WriteBudget> budget_;
   std::optional<SessionShares> last_rewrites_;  // while replaced values are filling the disk
 };

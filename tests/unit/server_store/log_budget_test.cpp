@@ -1,5 +1,3 @@
-#include "server/store/log/log_budget.h"
-
 #include <atomic>
 #include <catch2/catch.hpp>
 
@@ -19,17 +17,6 @@ uint64_t log_file_bytes(FaultyEnv& env) {
     }
   }
   return bytes;
-}
-
-TEST_CASE("the log's budget leaves half of a volume free, and large volumes keep the configured segments") {
-  constexpr uint64_t kMiB = 1 << 20;
-  for (uint64_t space = 32 * kMiB; space < 8192 * kMiB; space += space / 7) {
-    const uint64_t segment = segment_bytes_for(space, 64 * kMiB);
-    CHECK(log_budget_for(space, segment).soft_limit + 3 * segment <= space / 2);
-  }
-  CHECK(segment_bytes_for(2048 * kMiB, 64 * kMiB) == 64 * kMiB);
-  CHECK(segment_bytes_for(2048 * kMiB, kMiB) == kMiB);
-  CHECK(segment_bytes_for(0, 64 * kMiB) == kMiB);
 }
 
 TEST_CASE("the log gives up segments that a stalled snapshot reader holds when its volume shrinks") {
