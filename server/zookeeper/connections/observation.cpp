@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "protocol/base/paths.h"
 #include "protocol/txn/txn.h"
 #include "server/zookeeper/connections/request_summary.h"
 
@@ -25,6 +26,14 @@ std::string path_changed(std::string_view bytes) {
   if (multi->txns.empty()) return {};
   const auto first = txn::decode_sub_txn(multi->txns.items.front());
   return first ? std::visit(path_of, *first) : std::string();
+}
+
+// Empty unless the request names a node: the marker of a linearizable sync, for example, is no valid path.
+std::string_view node_asked(client::OpCode type, std::string_view body) {
+  std::string_view path = path_asked(type, body);
+  // The name of a sequential node may be only its number.
+  if (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);
+  return is_valid_path(path) ? path : std::string_view();
 }
 
 insight::PartTimes only(WritePhase part, int64_t us) {
@@ -64,7 +73,7 @@ void Observation::note_read(ClientConnection& connection, const Asked& asked, st
 void Observation::note_picked_read(ClientConnection& connection, const Asked& asked, std::string_view body,
                                    int64_t answer_bytes, Instant now) {
   const uint64_t number = activity_.load.note(insight::Kind::read, static_cast<size_t>(answer_bytes),
-                                              path_asked(asked.type, body), known(connection), now);
+                                              node_asked(asked.type, body), known(connection), now);
   const int64_t waited_us = (now.ns - asked.received.ns) / 1000;
   activity_.load.answered(number, asked.bytes, waited_us);
   if (waited_us == 0) reads_noted_.push_back(number);
@@ -73,7 +82,7 @@ void Observation::note_picked_read(ClientConnection& connection, const Asked& as
 uint64_t Observation::note_write(ClientConnection& connection, const Asked& asked, std::string_view body,
                                  Instant now) {
   return activity_.load.note(insight::Kind::write, static_cast<size_t>(asked.bytes),
-                             path_asked(asked.type, body), known(connection), now);
+                             node_asked(asked.type, body), known(connection), now);
 }
 
 void Observation::worked(ClientConnection& connection, int64_t spent_ns) {
@@ -92,13 +101,13 @@ void Observation::note_large(const ClientConnection& connection, const Asked& as
   large_.connection = connection.id;
   large_.turn = turn_;
   large_.asked = asked;
-  large_.path = path_asked(asked.type, body).substr(0, insight::Load::kMostPathBytes);
+  large_.path = node_asked(asked.type, body).substr(0, insight::Load::kMostPathBytes);
 }
 
 void Observation::note_slow_read(ClientConnection& connection, const Asked& asked, std::string_view body,
                                  Instant now) {
   const WritePhase part = asked.type == client::OpCode::sync ? WritePhase::quorum : WritePhase::queue;
-  note_slow(connection, asked, path_asked(asked.type, body), only(part, (now.ns - asked.received.ns) / 1000));
+  note_slow(connection, asked, node_asked(asked.type, body), only(part, (now.ns - asked.received.ns) / 1000));
 }
 
 void Observation::note_slow_write(ClientConnection& connection, const Asked& asked, std::string_view txn,
