@@ -49,7 +49,7 @@ start() {
     elif [[ $id -eq ${OFFSET:-1} ]]; then
       : >"$members"
     else
-      fail "there is no ensemble to join: nobody is known as $DOMAIN"
+      fail "there is no ensemble to join: cannot resolve $DOMAIN"
     fi
     grep -q "^server\.$id=" "$members" || as_member >>"$members"
     echo "$id" >"$data/myid"

@@ -73,6 +73,13 @@ std::string text_of(const logging::Event& event, std::string_view name) {
   return field == nullptr ? "" : field->text();
 }
 
+// The log has ZAB's names for the phases of a role.
+std::string phase_text(const std::string& phase) {
+  if (phase == "discovery") return "agreeing on the epoch";
+  if (phase == "synchronization") return "synchronizing";
+  return phase == "broadcast" ? "synchronized" : phase;
+}
+
 std::string filled(std::string_view phrase, const logging::Event& event) {
   std::string text;
   while (true) {
@@ -80,7 +87,8 @@ std::string filled(std::string_view phrase, const logging::Event& event) {
     text += phrase.substr(0, begin);
     if (begin == std::string_view::npos) return text;
     const size_t end = phrase.find('}', begin);
-    text += text_of(event, phrase.substr(begin + 1, end - begin - 1));
+    const std::string_view name = phrase.substr(begin + 1, end - begin - 1);
+    text += name == "phase" ? phase_text(text_of(event, name)) : text_of(event, name);
     phrase.remove_prefix(end + 1);
   }
 }
@@ -91,7 +99,8 @@ std::string plain_text(const logging::Event& event) {
   std::ranges::replace(text, '_', ' ');
   for (const logging::Field& field : event.fields) {
     text += &field == &event.fields.front() ? ": " : "; ";
-    text.append(field.name).append(" ").append(field.text());
+    if (field.name != "remark") text.append(field.name).append(" ");
+    text += field.text();
   }
   return text;
 }

@@ -207,6 +207,8 @@ std::vector<std::string> split_options(std::string_view line) {
 Result<Config> load_config(const CommandLine& command_line) {
   const Options own = separate(command_line.arguments);
   for (const std::string& word : own.others) {
+    if (word == "--probe" || word == "--export" || word == "--etcd")
+      return make_fault("{} must be the first argument", word);
     if (word.starts_with('-')) return make_fault("'{}' is not an option", word);
   }
   if (own.others.empty()) return make_fault("neither a zoo.cfg nor PORT DATADIR was given");

@@ -42,6 +42,16 @@ std::string remark_on_text(std::string_view key, std::string_view value) {
   return {};
 }
 
+// A lower limit is accepted, because configurations of earlier releases have one.
+std::string remark_on_memory_limit(std::string_view value) {
+  constexpr int64_t kSmallestMiB = 128;
+  const int64_t mib = parse_decoded(value).value_or(0);
+  if (mib <= 0 || mib >= kSmallestMiB) return {};
+  return fmt::format(
+      "{} MiB is too little, so the server may refuse all writes that add data; use at least {}", mib,
+      kSmallestMiB);
+}
+
 struct Feature {
   std::string_view group;
   std::string_view instead;
@@ -82,6 +92,7 @@ void remark_on_provider(Config& config) {
 std::string remark_on_value(std::string_view key, std::string_view value) {
   const KnownKey* const known = find_known_key(key);
   const ValueKind kind = known == nullptr ? ValueKind::text : known->kind;
+  if (key == "paddock.maxMemoryMiB") return remark_on_memory_limit(value);
   if (kind == ValueKind::flag) return remark_on_flag(value);
   if (kind == ValueKind::yes_or_no && value != "yes" && value != "no")
     return fmt::format("'{}' is neither yes nor no, and is ignored", value);

@@ -489,7 +489,10 @@ int run(std::string_view program, std::vector<std::string> arguments) {
   if (!arguments.empty() && arguments[0] == "--probe") return probe(std::move(arguments));
   if (!arguments.empty() && arguments[0] == "--export") return export_data(std::move(arguments));
   if (!arguments.empty() && arguments[0] == "--image-directories") return image_directories(arguments);
-  if (!arguments.empty() && arguments[0] == "--check") return check(std::move(arguments));
+  if (const auto flag = std::ranges::find(arguments, "--check"); flag != arguments.end()) {
+    std::rotate(arguments.begin(), flag, flag + 1);
+    return check(std::move(arguments));
+  }
   for (const std::string& argument : arguments) {
     if (argument == "--help" || argument == "-h") return tell(kHelp);
     if (argument == "--version") {

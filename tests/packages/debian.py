@@ -82,7 +82,7 @@ class Installed(cases.ServerCase):
             config.write("# mine\n")
 
         make_packages(2, self.root / "packages")
-        self.assertIn("still runs as it was", self.install(2, "paddockd", "paddock"))
+        self.assertIn("old version of paddockd is still running", self.install(2, "paddockd", "paddock"))
         self.assertEqual(self.asked_of_systemd(), ["daemon-reload", "--quiet is-active paddockd"])
         self.assertIsNone(server.poll(), "an upgrade leaves the server running")
         self.assertEqual(self.machine.run("paddock", "get", "/tour"), "hello world\n")

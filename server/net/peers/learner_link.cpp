@@ -185,7 +185,7 @@ void LearnerLink::send(const Bytes& bytes, bool is_urgent) {
   // A learner's queue holds the writes in flight of its clients and observers, and their senders limit those.
   if (opened_here_ || output_.size() <= owner_->options().max_output_bytes + largest_packet_) return;
   const auto self = shared_from_this();  // the owner drops a lost link
-  lose("it does not take what it is sent");
+  lose("the peer is not reading");
 }
 
 // A snapshot is no sequence of packets, but it always precedes the first urgent packet.

@@ -26,7 +26,7 @@
 namespace paddock::net {
 
 // The fault for a caller that closes without sending a byte, as a TCP health check does. It is not logged.
-inline constexpr std::string_view kSilentCaller = "it left before it said anything";
+inline constexpr std::string_view kSilentCaller = "the peer closed the connection before the handshake";
 
 class PeerHandshake : public std::enable_shared_from_this<PeerHandshake> {
  public:

@@ -139,7 +139,7 @@ void StateGuard::repair_as_leader(Instant now) {
       better.emplace_back(theirs->tree, id);
     }
   }
-  if (better.empty() && silent.empty()) return tolerate("no voter has a better tree");
+  if (better.empty() && silent.empty()) return tolerate("there is no intact replica");
   std::ranges::sort(better);
   // Waiting for its disk test gives a follower time to report the same finding.
   for (const auto& [tree, id] : better) {
@@ -154,14 +154,13 @@ void StateGuard::repair_as_leader(Instant now) {
       engine_.transfer_leadership();
     return;
   }
-  if (now >= waiting_since_.plus_ms(kCorruptQuorumWaitMs))
-    tolerate("no voter that is connected has a better tree");
+  if (now >= waiting_since_.plus_ms(kCorruptQuorumWaitMs)) tolerate("no intact replica is connected");
 }
 
 void StateGuard::repair_as_learner(Now now) {
   if (const auto& source = peers_.source()) {
     if (source->is_tolerated && source->tree == Tree::corrupt)
-      return tolerate("the leader has no better tree");
+      return tolerate("the leader has no intact replica either");
     const bool is_usable = source->tree == Tree::sound || source->is_tolerated;
     if (!is_usable || source->checked_at < peers_.own().found_at) return;
   } else if (now.monotonic < waiting_since_.plus_ms(kConditionWaitMs)) {

@@ -24,6 +24,13 @@ TEST_CASE("a repeated event says how often it happened") {
         "10.0.0.7 could not log in: no such user");
 }
 
+TEST_CASE("an event shows neither the name of its remark nor ZAB's name of a phase") {
+  CHECK(described("etcd_client", {{"remark", "closed the connection"}}).text ==
+        "etcd client: closed the connection");
+  CHECK(described("following", {{"phase", "broadcast"}, {"leader", 3}}).text ==
+        "This server follows server 3: synchronized");
+}
+
 TEST_CASE("an event without a phrase lists its fields") {
   const EventDescription other = described("new_event", {{"from", logging::hex(1)}, {"reason", "a test"}});
   CHECK(other.kind == "server");

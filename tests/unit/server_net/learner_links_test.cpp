@@ -155,7 +155,7 @@ TEST_CASE("A link that takes nothing is dropped when it owes too much, and is re
   for (int i = 0; i < 20; ++i) leader.send(kFirstLearner, large);
   leader.links->flush();
   loop.until([&] { return leader.log == "up learner1;learner1 3;down learner1;"; });
-  CHECK(leader.remarks == "it does not take what it is sent;");
+  CHECK(leader.remarks == "the peer is not reading;");
 }
 
 TEST_CASE("An urgent packet overtakes a large one if the peer accepts fragments") {

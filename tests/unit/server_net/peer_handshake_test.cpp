@@ -238,7 +238,7 @@ TEST_CASE("PeerHandshake: who leaves before it has said anything is a fault") {
   ends.accept_from(secured(ends, peer_keys().here));
   ends.near.close();
   ends.until([&] { return ends.accepted.is_known(); });
-  CHECK(ends.accepted.fault() == "it left before it said anything");
+  CHECK(ends.accepted.fault() == "the peer closed the connection before the handshake");
 }
 
 TEST_CASE("PeerHandshake: one that is cancelled tells nothing and closes") {
