@@ -6,7 +6,7 @@
 namespace paddock::client {
 
 // The reason with which a transport fails while the lookup of the server's name continues in the background.
-inline constexpr std::string_view kNameLookupPending = "its name has no answer yet";
+inline constexpr std::string_view kNameLookupPending = "DNS lookup pending";
 
 std::shared_ptr<Transport> make_tcp_transport(const boost::asio::any_io_executor& executor);
 

@@ -9,9 +9,10 @@ namespace {
 
 // Names from other shells that are too different from ours to be found by their spelling.
 constexpr std::pair<std::string_view, std::string_view> kForeignCommands[] = {
-    {"cat", "get"},      {"copy", "cp"},       {"del", "delete"},          {"dir", "ls"},
-    {"list", "ls"},      {"mkdir", "create"},  {"put", "create --or-set"}, {"remove", "delete"},
-    {"rmdir", "delete"}, {"status", "health"}, {"touch", "create"}};
+    {"cat", "get"},        {"copy", "cp"},          {"del", "delete"},          {"dir", "ls"},
+    {"list", "ls"},        {"mkdir", "create"},     {"put", "create --or-set"}, {"remove", "delete"},
+    {"rmdir", "delete"},   {"status", "health"},    {"touch", "create"},        {"undo", "restore"},
+    {"revert", "restore"}, {"rollback", "restore"}, {"login", "addauth"}};
 
 std::vector<Family>& families() {
   static std::vector<Family> table = {reading_commands(),     navigation_commands(), searching_commands(),

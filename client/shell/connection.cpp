@@ -3,6 +3,7 @@
 #include <boost/asio/post.hpp>
 #include <limits>
 
+#include "client/shell/connection_diagnosis.h"
 #include "client/shell/input/interrupt.h"
 #include "client/shell/output/progress.h"
 
@@ -32,6 +33,7 @@ Connection::Connection(const ConnectString& servers, const ConnectionOptions& op
   client_options.session.read_only = options.read_only;
   client_options.session.login = options.login;
   if (options.is_operator) client_options.session.protocol_version = kProtocolOfOperators;
+  if (!options.digest.empty()) client_options.credentials = {{"digest", options.digest}};
   client_options.transport = options.transport;
   client_options.max_request = std::numeric_limits<int32_t>::max();  // the server knows what it takes
   client_options.session.max_frame = kLargestResponse;
@@ -88,6 +90,14 @@ bool Connection::wait_until(const std::function<bool()>& done) {
 }
 
 Status Connection::wait_connected() {
+  return wait_for_session(false);
+}
+
+Status Connection::wait_connected_or_diagnose() {
+  return wait_for_session(true);
+}
+
+Status Connection::wait_for_session(bool diagnoses) {
   std::unique_lock lock(lock_);
   wait(lock, [&] { return state_ == SessionState::connected || is_end(state_); });
   if (state_ == SessionState::connected) return ok_status();
@@ -103,8 +113,13 @@ Status Connection::wait_connected() {
     changed_.notify_all();
   });
   changed_.wait(lock, [&] { return told; });
-  return make_fault("cannot connect to {} within {} s{}{}", servers_text_,
-                    options_.connect_timeout_ms / 1000.0, reason.empty() ? "" : "; last: ", reason);
+  lock.unlock();
+  std::string details = reason.empty() ? "" : "; last: " + reason;
+  if (diagnoses && !interrupt::requested())
+    details =
+        connection_failure_details(servers_text_, options_.transport, options_.connect_timeout_ms, reason);
+  return make_fault("cannot connect to {} within {} s{}", servers_text_, options_.connect_timeout_ms / 1000.0,
+                    details);
 }
 
 bool Connection::run_each(size_t count, StartOne start) {

@@ -28,6 +28,7 @@ struct ConnectionOptions {
   bool read_only = false;
   MakeTransport transport = nullptr;  // null: TCP
   MakeInitiator login = nullptr;      // null: none
+  std::string digest = {};            // USER:PASSWORD for the digest scheme; empty: no such login
   bool is_operator = false;           // also a drained server is to take it in (maintenance.cpp)
 };
 
@@ -45,6 +46,8 @@ class Connection {
 
   // Waits until there is a session. A fault names the servers, the time and the reason.
   Status wait_connected();
+  // As wait_connected(), for a fault that the user will read: it also probes the servers for the cause.
+  Status wait_connected_or_diagnose();
   // Wakes wait_until(); may be called from the event listener.
   void notify() { changed_.notify_all(); }
   // Waits for something that the event listener brings about; `done` is asked again after each notify(), and
@@ -89,6 +92,7 @@ class Connection {
   using StartOne = std::function<void(Client& client, size_t index, const Answered& answered)>;
 
   void on_state(SessionState state);
+  Status wait_for_session(bool diagnoses);
   // call_each() without its types: every file of the shell would otherwise compile all of it anew. False:
   // given up, and answers may still come.
   bool run_each(size_t count, StartOne start);

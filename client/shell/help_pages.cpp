@@ -17,7 +17,7 @@ Usage: paddock [OPTIONS] [COMMAND [ARGUMENTS]]
 Without a command, paddock shows a prompt on a terminal. Otherwise it reads commands from standard
 input, one per line. 'paddock help' lists the commands.
 
-Options (before the command):
+Options (before the command; --output, --read-only, TLS and logins also after it):
 )";
 
 constexpr std::string_view kHelpFooter = R"(

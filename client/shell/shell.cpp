@@ -6,6 +6,7 @@
 
 #include "client/shell/input/interrupt.h"
 #include "client/shell/input/old_forms.h"
+#include "client/shell/input/passwords.h"
 #include "client/shell/input/working_path.h"
 #include "client/shell/output/errors.h"
 #include "client/shell/output/standard_output.h"
@@ -44,7 +45,7 @@ std::string_view setting_advice(ErrorCode err) {
       return "the request has waited longer than throttled_op_wait_time, or a server of 0.3.0 or earlier has "
              "reached paddock.maxMemoryMiB, paddock.diskReserveMiB or paddock.maxWatches";
     case ErrorCode::session_closed_require_auth:
-      return "the server requires a login (enforce.auth.enabled); use --sasl, --kerberos or --jaas";
+      return "the server requires a login (enforce.auth.enabled); use --digest, --sasl, --kerberos or --jaas";
     default:
       return {};
   }
@@ -71,6 +72,17 @@ std::string quoted_word(const std::string& word, bool for_prompt) {
 
 }  // namespace
 
+Status ShellOptions::set_digest(const std::string& value) {
+  auto login = digest_option_login(value);
+  if (!login) return login.fault();
+  connection.digest = std::move(*login);
+  // Suggested commands repeat these words, so the password is left out.
+  const auto earlier = std::ranges::find(security_words, "--digest");
+  if (earlier != security_words.end()) security_words.erase(earlier, earlier + 2);
+  security_words.insert(security_words.end(), {"--digest", value.substr(0, value.find(':'))});
+  return ok_status();
+}
+
 Shell::Shell(ShellOptions options, Output& out, Notices& notices)
     : options_(std::move(options)), out_(out), notices_(notices) {}
 Shell::~Shell() = default;
@@ -93,7 +105,7 @@ ExitCode Shell::run_words(const std::vector<Word>& given) {
     return fail(ExitCode::unknown_command, fmt::format("Command not found: {}{}", name,
                                                        hint.empty() ? " ('help' lists the commands)" : hint));
   }
-  const std::vector<Word> rest(words.begin() + 1, words.end());
+  std::vector<Word> rest(words.begin() + 1, words.end());
   if (ask_for_help(*command, rest)) {
     out_.raw(help_text(*command) + '\n');
     // A script must notice that `set /a "$VALUE"` did nothing when the value is -h.
@@ -102,6 +114,7 @@ ExitCode Shell::run_words(const std::vector<Word>& given) {
     if (!has_argument || command->only_reads || !command->needs_session) return ExitCode::ok;
     return wrong_usage(fmt::format("{}: not run because of -h or --help; put -- before such data", name));
   }
+  if (const ExitCode code = take_digest(*command, rest); code != ExitCode::ok) return code;
   Result<Arguments> arguments =
       command->verbatim ? Arguments::verbatim(rest) : Arguments::parse(command->flags, rest);
   const auto usage = [&](std::string_view why) {
@@ -116,6 +129,30 @@ ExitCode Shell::run_words(const std::vector<Word>& given) {
     arguments->resolve_paths(command->paths, here_);
   }
   return run(*command, *arguments);
+}
+
+ExitCode Shell::take_digest(const Command& command, std::vector<Word>& words) {
+  if (find_flag(command.flags, "--digest") != nullptr) return ExitCode::ok;
+  constexpr std::string_view kAssigned = "--digest=";
+  for (auto word = words.begin(); word != words.end() && *word != Word{"--"}; ++word) {
+    if (word->quoted) continue;
+    const bool is_assigned = word->text.starts_with(kAssigned);
+    if (!is_assigned && word->text != "--digest") {
+      const FlagSpec* flag = find_flag(command.flags, word->text);
+      if (flag != nullptr && !flag->value.empty() && word + 1 != words.end()) ++word;
+      continue;
+    }
+    const auto next = word + 1;
+    if (!is_assigned && (next == words.end() || (!next->quoted && next->text.starts_with('-'))))
+      return wrong_usage(fmt::format("{}: --digest needs a value: --digest USER", command.name));
+    const Status set = options_.set_digest(is_assigned ? word->text.substr(kAssigned.size()) : next->text);
+    if (!set) return wrong_usage(set.fault().message);
+    words.erase(word, is_assigned ? next : next + 1);
+    if (!connection_ || connection_->ended()) return ExitCode::ok;
+    const auto added = connection_->add_auth("digest", options_.connection.digest);
+    return added ? ExitCode::ok : refuse(added.err, "digest");
+  }
+  return ExitCode::ok;
 }
 
 ExitCode Shell::check_paths(const Command& command, const Arguments& arguments) {
@@ -177,7 +214,7 @@ ExitCode Shell::connect(std::string servers) {
   connection_ = std::make_unique<Connection>(
       *parsed, options_.connection, [this](const Event& e) { on_event(e); },
       [this](SessionState before, SessionState now) { on_state(before, now); });
-  if (const auto connected = connection_->wait_connected(); !connected) {
+  if (const auto connected = connection_->wait_connected_or_diagnose(); !connected) {
     const ExitCode why = connection_->why_unconnected();
     connection_.reset();
     return interrupt::requested() ? interrupted() : fail(why, connected.fault().message);
@@ -231,6 +268,11 @@ std::vector<std::string> Shell::children_of(const std::string& path) {
 
 void Shell::complain(std::string_view line) {
   print_notice(line);
+}
+
+void Shell::warn_if_session_ends(std::string_view consequence) {
+  if (!options_.single_command || options_.zkcli_paths) return;
+  complain(fmt::format("warning: the session ends with this command, so {}", consequence));
 }
 
 ExitCode Shell::fail(ExitCode code, std::string_view why) {

@@ -29,8 +29,12 @@ struct ShellOptions {
   bool servers_given = false;         // by -s, $PADDOCK_SERVER or `connect`, and not by default
   bool zkcli_paths = false;           // only paths that Apache ZooKeeper accepts are valid
   bool interactive = false;           // commands come from the prompt
+  bool single_command = false;        // the session ends after one command
   size_t max_data = kDefaultMaxData;  // bytes of one node's data, when read from a file
   std::vector<std::string> security_words = {};  // the TLS and login options of the command line
+
+  // Takes the value of --digest. A fault changes nothing.
+  Status set_digest(const std::string& value);
 };
 
 class Shell {
@@ -58,6 +62,8 @@ class Shell {
   ExitCode fail(ExitCode code, std::string_view why);
   ExitCode wrong_usage(std::string_view why) { return fail(ExitCode::usage, why); }
   ExitCode interrupted();
+  // Prints `consequence` as a warning if the session ends after this command. zkCli.sh prints no warning.
+  void warn_if_session_ends(std::string_view consequence);
 
   // --- For commands: the connection
   // Requires: the command needs a session.
@@ -96,6 +102,9 @@ class Shell {
 
  private:
   ExitCode run(const Command& command, const Arguments& arguments);
+  // Removes --digest USER from the words of a command that does not read this flag itself, and logs in for
+  // the rest of the conversation.
+  ExitCode take_digest(const Command& command, std::vector<Word>& words);
   ExitCode check_paths(const Command& command, const Arguments& arguments);
   // The results have to arrive; returns `code`, or what is worse.
   ExitCode deliver(ExitCode code);

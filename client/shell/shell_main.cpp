@@ -8,6 +8,7 @@
 #include <new>
 
 #include "client/bench/bench.h"
+#include "client/shell/connection_diagnosis.h"
 #include "client/shell/help_pages.h"
 #include "client/shell/input/conversation.h"
 #include "client/shell/input/global_options.h"
@@ -111,6 +112,10 @@ Result<ShellOptions> shell_options_of(const Invocation& invocation) {
   options.connection.has_own_timeout = invocation.has("--timeout");
   options.zkcli_paths = invocation.has("--zkcli");
   for (const GivenOption& given : invocation.options) {
+    if (given.option->name == "--digest") {
+      if (const Status set = options.set_digest(given.value); !set) return set.fault();
+      continue;
+    }
     if (!given.option->security) continue;
     options.security_words.emplace_back(given.option->name);
     if (!given.value.empty()) options.security_words.push_back(given.value);
@@ -132,11 +137,24 @@ Output standard_output(Format format) {
 
 int run_bench(const Invocation& invocation, const ShellOptions& options, Format format) {
   if (Security::of(invocation).logs_in()) return fail_usage("bench: SASL logins are not supported");
+  if (invocation.has("--digest")) return fail_usage("bench: digest logins are not supported");
   const auto tls = options.connection.transport ? std::optional(options.tls) : std::nullopt;
   Output out = standard_output(format);
-  return bench::bench_main(options.servers_given ? options.servers : "", tls,
-                           {invocation.command.begin() + 1, invocation.command.end()},
-                           [&](std::string_view text, const Json& document) { out.show(text, document); });
+  const int code =
+      bench::bench_main(options.servers_given ? options.servers : "", tls,
+                        {invocation.command.begin() + 1, invocation.command.end()},
+                        [&](std::string_view text, const Json& document) { out.show(text, document); });
+  const auto servers = parse_connect_string(options.servers);
+  const bool names_own_servers = std::ranges::any_of(invocation.command, [](const std::string& word) {
+    return word.starts_with("-s") || word.starts_with("--server");
+  });
+  if (code != static_cast<int>(ExitCode::unreachable) || !servers || names_own_servers) return code;
+  const ConnectionOptions& connection = options.connection;
+  for (const auto& cause :
+       diagnose_servers(servers->hosts, connection.transport, connection.connect_timeout_ms)) {
+    if (!cause.empty()) print_notice(cause);
+  }
+  return code;
 }
 
 ExitCode run_shell(const Invocation& invocation, ShellOptions options, Format format) {
@@ -144,6 +162,7 @@ ExitCode run_shell(const Invocation& invocation, ShellOptions options, Format fo
   const std::vector<std::string> scripts = invocation.all("--command");
   options.interactive =
       scripts.empty() && invocation.command.empty() && ::isatty(STDIN_FILENO) && ::isatty(STDOUT_FILENO);
+  options.single_command = !invocation.command.empty();
   Output out = standard_output(format);
   Notices notices;
   Shell shell(std::move(options), out, notices);

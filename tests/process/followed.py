@@ -103,7 +103,7 @@ class Followed(ServerCase):
             self.assertEqual(versions, list(range(1, last[path] + 1)))
         zxids = [int(change["zxid"], 16) for change in follower.changes]
         self.assertEqual(zxids, sorted(zxids))
-        self.assertNotIn("is not known here", said)
+        self.assertNotIn("are unavailable", said)
         self.assertIn(f"To go on from here: watch --from {zxids[-1]:#x} /app", said)
 
     def test_it_goes_on_where_it_ended_and_never_within_a_transaction(self):
@@ -136,10 +136,10 @@ class Followed(ServerCase):
         self.wait_for("the last change", lambda: follower.changes and follower.changes[-1]["after"]["stat"]["version"] == 40000,
                       PATIENCE_S)
         said = follower.end()
-        self.assertIn("is not known here: the history of this server begins then", said)
+        self.assertIn("are unavailable: the history of this server begins then", said)
         versions = follower.versions()[KEYS[0]]
         gaps = [after for before, after in itertools.pairwise(versions) if after != before + 1]
-        self.assertEqual(len(gaps), said.count("is not known here"))
+        self.assertEqual(len(gaps), said.count("are unavailable"))
 
 
 if __name__ == "__main__":

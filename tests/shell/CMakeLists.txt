@@ -26,7 +26,10 @@ if(TARGET paddockd)
   paddock_shell_test(shell_transcripts transcripts.py $<TARGET_FILE:paddockd>)
   paddock_shell_test(shell_zkcli zkcli.py $<TARGET_FILE:paddockd>)
   paddock_shell_test(shell_options options.py $<TARGET_FILE:paddockd>)
-  paddock_quick(shell_signals shell_transcripts)
+  paddock_shell_test(shell_advice advice.py $<TARGET_FILE:paddockd> Logins Hints)
+  # Not quick: the shell gives its probes two seconds, which a very busy machine can exceed.
+  paddock_shell_test(shell_diagnoses advice.py $<TARGET_FILE:paddockd> FailedConnections)
+  paddock_quick(shell_signals shell_transcripts shell_advice)
   foreach(name transcripts options)
     paddock_asan_test(sanitized_shell_${name} paddock
       "${CMAKE_SOURCE_DIR}/tests/harness/in_directory" "${CMAKE_BINARY_DIR}/black-box/sanitized_shell_${name}"

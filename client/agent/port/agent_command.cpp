@@ -148,8 +148,8 @@ Status read_access(const shell::Arguments& arguments, AgentOptions& options) {
     if (std::getenv("PADDOCK_PASSWORD") == nullptr)
       return make_fault("--digest: $PADDOCK_PASSWORD is not set");
     client.credentials = {client::digest_credential(user, variable("PADDOCK_PASSWORD"))};
-    client.default_acl = {client::creator_acl()};
   }
+  if (!client.credentials.empty()) client.default_acl = {client::creator_acl()};
   if (arguments.has("--acl")) {
     auto acl = shell::parse_acl(arguments.text("--acl"));
     if (!acl) return make_fault("--acl: {}", acl.fault().message);
@@ -200,6 +200,7 @@ shell::ExitCode run_command(shell::Shell& shell, const shell::Arguments& argumen
   options.client.session.timeout_ms = connection.session_timeout_ms;
   options.client.session.login = connection.login;
   options.client.transport = connection.transport;
+  if (!connection.digest.empty()) options.client.credentials = {{"digest", connection.digest}};
   for (const auto read : {read_listener, read_node, read_paths, read_access}) {
     if (const Status status = read(arguments, options); !status)
       return shell.wrong_usage("agent: " + status.fault().message);

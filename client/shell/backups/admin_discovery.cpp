@@ -96,7 +96,7 @@ class AdminDiscovery {
                                                        [](const Event&) {}));
     }
     for (const auto& session : sessions_) {
-      if (const Status connected = session->wait_connected(); !connected) {
+      if (const Status connected = session->wait_connected_or_diagnose(); !connected) {
         session_error_ = session->why_unconnected();
         add_reason(session_faults_, connected.fault().message);
         continue;

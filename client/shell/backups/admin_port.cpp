@@ -9,6 +9,7 @@
 
 #include "client/shell/ensemble/attendance.h"
 #include "client/shell/input/interrupt.h"
+#include "client/shell/input/passwords.h"
 #include "client/shell/output/progress.h"
 #include "protocol/base/text.h"
 
@@ -42,10 +43,12 @@ ExitCode AdminPort::use(AdminAddress address) {
 ExitCode AdminPort::begin(const Arguments& arguments) {
   // Without a login a client has the rights of its address.
   authorization_ = "ip";
-  if (!arguments.has(kDigestFlag.name)) return ExitCode::ok;
-  const char* const password = std::getenv("PADDOCK_PASSWORD");
-  if (password == nullptr) return shell_.wrong_usage("--digest: $PADDOCK_PASSWORD is not set");
-  authorization_ = fmt::format("digest {}:{}", arguments.text(kDigestFlag.name), password);
+  const Result<std::string> login = arguments.has(kDigestFlag.name)
+                                        ? digest_option_login(arguments.text(kDigestFlag.name))
+                                        : Result<std::string>(shell_.options().connection.digest);
+  if (!login) return shell_.wrong_usage(login.fault().message);
+  if (login->empty()) return ExitCode::ok;
+  authorization_ = "digest " + *login;
   if (authorization_.find_first_of("\r\n") != std::string::npos)
     return shell_.wrong_usage("--digest: the user or $PADDOCK_PASSWORD contains a line break");
   return ExitCode::ok;

@@ -76,7 +76,7 @@ class RestoreFromBackup {
     shell_.complain(consequences_of(scope_));
     if (changes_ && changes_->replaces_etcd)
       shell_.complain(
-          "No lease can be renewed afterwards. Leased keys, such as locks, stay for one more TTL");
+          "No existing lease can be renewed afterwards. Leased keys, such as locks, stay for one more TTL");
     if (const ExitCode code = confirm(); code != ExitCode::ok) return code;
     while (!is_restored()) {
       keep_present();

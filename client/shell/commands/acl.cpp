@@ -76,7 +76,9 @@ ExitCode add_auth(Shell& shell, const Arguments& arguments) {
   const std::string& scheme = arguments.at(0);
   const std::string data = arguments.count() > 1 ? arguments.at(1) : "";
   const auto added = shell.zk().add_auth(scheme, data);
-  return added ? ExitCode::ok : shell.refuse(added.err, scheme);
+  if (!added) return shell.refuse(added.err, scheme);
+  shell.warn_if_session_ends("the login does not apply to later commands. Give them --digest USER instead");
+  return ExitCode::ok;
 }
 
 ExitCode who_am_i(Shell& shell, const Arguments&) {

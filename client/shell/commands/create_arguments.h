@@ -6,6 +6,9 @@
 
 namespace paddock::client::shell {
 
+inline constexpr std::string_view kEphemeralNodeIsDeleted =
+    "the ephemeral node is deleted at once. To keep it, create it at the prompt of 'paddock'";
+
 inline constexpr FlagSpec kDataBase64Flag{"-b", "", "decode the data from base64"};
 inline constexpr FlagSpec kVersionFlag{"-v", "VERSION", "fail unless the node has this data version"};
 inline constexpr FlagSpec kDataFileFlag{"-f", "FILE", "read the data from a file; - is standard input"};

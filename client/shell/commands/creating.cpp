@@ -141,7 +141,9 @@ ExitCode run_create(Shell& shell, const Arguments& arguments) {
     if (!data) return shell.wrong_usage(data.fault().message);
     node.data = std::move(*data);
   }
-  return NodeCreation(shell, arguments, std::move(node)).run();
+  const ExitCode code = NodeCreation(shell, arguments, std::move(node)).run();
+  if (code == ExitCode::ok && arguments.has("-e")) shell.warn_if_session_ends(kEphemeralNodeIsDeleted);
+  return code;
 }
 
 }  // namespace

@@ -70,9 +70,8 @@ std::string gap_message(const ChangeSet& gap) {
           ? "the position was rolled back, and the stream continues then"
       : gap.gap_reason == PastRefusal::gap ? "the history of this server has a gap until then"
                                            : "the history of this server begins then";
-  return fmt::format(
-      "Gap: what had happened until {} is not known here: {}, after zxid {}. Read the subtree again",
-      exact_time_text(gap.time_ms), reason, hex_text(gap.zxid));
+  return fmt::format("Gap: changes before {} are unavailable: {}, after zxid {}. Read the subtree again",
+                     exact_time_text(gap.time_ms), reason, hex_text(gap.zxid));
 }
 
 void tell(Shell& shell, const ChangeSet& set, const std::string& command) {

@@ -1,5 +1,6 @@
 // The command `health`: renders the findings of the health model as one row for each server.
 #include "protocol/reports/health.h"
+#include "client/shell/connection_diagnosis.h"
 
 #include <unistd.h>
 
@@ -114,6 +115,16 @@ void explain(Shell& shell, const std::vector<ServerReport>& all, const std::vect
   }
 }
 
+// A wrong port or TLS setting looks like an ensemble that is down.
+void diagnose_silence(Shell& shell, const std::vector<HostPort>& given,
+                      const std::vector<ServerReport>& all) {
+  if (std::ranges::any_of(all, &ServerReport::responded)) return;
+  const ConnectionOptions& options = shell.options().connection;
+  for (const std::string& cause : diagnose_servers(given, options.transport, options.connect_timeout_ms)) {
+    if (!cause.empty()) shell.complain(cause);
+  }
+}
+
 ExitCode health(Shell& shell, const Arguments& arguments) {
   const auto given = parse_connect_string(shell.options().servers);
   if (!given) return shell.wrong_usage(given.fault().message);
@@ -131,6 +142,7 @@ ExitCode health(Shell& shell, const Arguments& arguments) {
     findings.push_back(std::move(finding));
   std::ranges::stable_sort(findings, std::ranges::greater(), &Finding::severity);
   const auto tolerance = reports::fault_tolerance(survey.reports, survey.membership);
+  diagnose_silence(shell, given->hosts, survey.reports);
   if (shell.out().format() == Format::json) {
     for (size_t i = 0; i < survey.reports.size(); ++i)
       shell.out().row("", document_of(i, survey.reports[i], findings, tolerance));

@@ -8,6 +8,7 @@
 #include <map>
 
 #include "client/recipes/naming.h"
+#include "client/shell/commands/digest_login.h"
 #include "client/shell/ensemble/attendance.h"
 #include "client/shell/input/interrupt.h"
 #include "client/shell/output/json_forms.h"
@@ -174,15 +175,6 @@ std::vector<std::string> lock_paths_of(const Shell& shell, const std::string& na
   return paths;
 }
 
-// As for `paddock lock`, the value is USER or USER:PASSWORD.
-Result<std::string> lock_login_of(const std::string& value) {
-  if (value.empty() || value.starts_with(':')) return make_fault("--digest: the user name is empty");
-  if (value.find(':') != std::string::npos) return value;
-  const char* const password = std::getenv("PADDOCK_PASSWORD");
-  if (password == nullptr) return make_fault("--digest: set PADDOCK_PASSWORD, or use USER:PASSWORD");
-  return value + ':' + password;
-}
-
 ExitCode show_holders(Shell& shell, const std::vector<std::string>& paths) {
   // The connected server may lag behind. If the sync fails, the reads below report the cause.
   shell.zk().call<Nothing>([](Client& client, Callback<Nothing> done) { client.sync("/", std::move(done)); });
@@ -210,12 +202,8 @@ ExitCode run_holders(Shell& shell, const Arguments& arguments) {
   if (paths.empty()) {
     return shell.wrong_usage(fmt::format("holders: '{}' is not a valid name or znode path", arguments.at(0)));
   }
-  if (arguments.has(kDigestFlag.name)) {
-    const auto login = lock_login_of(arguments.text(kDigestFlag.name));
-    if (!login) return shell.wrong_usage(login.fault().message);
-    const auto added = shell.zk().add_auth("digest", *login);
-    if (!added) return shell.refuse(added.err, paths.front());
-  }
+  if (const ExitCode code = log_in_with_digest(shell, arguments, paths.front()); code != ExitCode::ok)
+    return code;
   return show_holders(shell, paths);
 }
 

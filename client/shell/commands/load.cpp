@@ -213,7 +213,7 @@ std::string rates_text(const Json& limit) {
 
 // How far it reaches: a limit is each server's own.
 std::string reach_text(size_t servers) {
-  return servers == 1 ? "on this server alone" : fmt::format("on {} servers, on each for itself", servers);
+  return servers == 1 ? "on this server alone" : fmt::format("per server, on {} servers", servers);
 }
 
 constexpr std::array<std::pair<const char*, const char*>, 2> kLimitFlags = {

@@ -59,6 +59,10 @@ ExitCode commit(Shell& shell, const std::vector<TxnOp>& ops) {
     const std::string verb = text.substr(0, text.find(' '));
     shell.out().row(text, {{"done", verb}, {"path", result.path.empty() ? ops[i].path : result.path}});
   }
+  const auto is_ephemeral_node = [](const TxnOp& op) {
+    return op.create.mode == CreateMode::ephemeral || op.create.mode == CreateMode::ephemeral_sequential;
+  };
+  if (std::ranges::any_of(ops, is_ephemeral_node)) shell.warn_if_session_ends(kEphemeralNodeIsDeleted);
   return ExitCode::ok;
 }
 

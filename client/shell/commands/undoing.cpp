@@ -46,8 +46,6 @@ class Restore {
     const std::string chroot = servers ? servers->chroot : "";
     if (is_at_or_below(chroot.empty() ? root_ : chroot, "/zookeeper"))
       return shell_.wrong_usage("restore: /zookeeper belongs to the servers and cannot be restored");
-    if (!arguments_.has(kAtFlag.name))
-      return shell_.wrong_usage("restore: --at is missing; give the time or the zxid to restore");
     PastPoint point;
     if (const ExitCode code = point_of(shell_, arguments_, point); code != ExitCode::ok) return code;
     if (const ExitCode code = tree_at(shell_, point, root_, then_); code != ExitCode::ok) return code;
@@ -113,7 +111,7 @@ class Restore {
     const auto conflicts = std::count_if(plan_.steps.begin(), plan_.steps.end(),
                                          [](const UndoStep& step) { return step.later_changes > 0; });
     shell_.complain(
-        fmt::format("{} to create, {} to change, {} to delete; {} of them take later changes back",
+        fmt::format("{} to create, {} to change, {} to delete; {} of them overwrite later changes",
                     plan_.count(Kind::create), plan_.count(Kind::change) + plan_.count(Kind::replace),
                     plan_.count(Kind::remove), conflicts));
     if (const size_t unreadable = plan_.count(UndoSkip::Reason::unreadable); unreadable > 0) {
@@ -155,7 +153,12 @@ ExitCode restore(Shell& shell, const Arguments& arguments) {
     if (arguments.has(flag.name))
       return shell.wrong_usage(fmt::format("restore: {} needs --from", flag.name));
   }
-  if (arguments.count() == 0) return shell.wrong_usage("restore: PATH is missing");
+  if (arguments.count() == 0 || !arguments.has(kAtFlag.name)) {
+    return shell.wrong_usage(fmt::format(
+        "restore: {} is missing. 'restore --at WHEN PATH' returns a subtree to a time or a zxid, and "
+        "'restore --from DIR' restores a backup",
+        arguments.count() == 0 ? "PATH" : "--at"));
+  }
   if (const ExitCode code = shell.ensure_session(); code != ExitCode::ok) return code;
   return Restore(shell, arguments).run();
 }

@@ -9,6 +9,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "client/shell/commands/digest_login.h"
 #include "client/shell/commands/purging.h"
 #include "client/shell/ensemble/attendance.h"
 #include "client/shell/input/interrupt.h"
@@ -292,14 +293,6 @@ ExitCode list_changes(Shell& shell, const Arguments& arguments, const std::strin
   return changes.empty() ? ExitCode::refused : ExitCode::ok;
 }
 
-ExitCode present_digest(Shell& shell, const Arguments& arguments) {
-  if (!arguments.has(kDigestFlag.name)) return ExitCode::ok;
-  const char* const password = std::getenv("PADDOCK_PASSWORD");
-  if (password == nullptr) return shell.wrong_usage("--digest: $PADDOCK_PASSWORD is not set");
-  const auto added = shell.zk().add_auth("digest", arguments.text(kDigestFlag.name) + ":" + password);
-  return added ? ExitCode::ok : shell.refuse(added.err, "digest");
-}
-
 ExitCode show_reach(Shell& shell) {
   PastView view;
   if (const ExitCode code = locate(shell, {}, view); code != ExitCode::ok) return code;
@@ -396,7 +389,7 @@ ExitCode tell_history(Shell& shell, const Arguments& arguments) {
       code != ExitCode::ok)
     return code;
   if (const ExitCode code = shell.ensure_session(); code != ExitCode::ok) return code;
-  if (const ExitCode code = present_digest(shell, arguments); code != ExitCode::ok) return code;
+  if (const ExitCode code = log_in_with_digest(shell, arguments, "digest"); code != ExitCode::ok) return code;
   if (arguments.count() == 0 || arguments.has(kReachFlag.name)) return show_reach(shell);
   const std::string path = shell.resolve(typed);
   if (const ExitCode code = check_history_covers(shell, path); code != ExitCode::ok) return code;

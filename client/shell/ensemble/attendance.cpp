@@ -1,8 +1,8 @@
 #include "client/shell/ensemble/attendance.h"
 
-#include <cstdlib>
 #include <utility>
 
+#include "client/shell/input/passwords.h"
 #include "protocol/client/server_question.h"
 #include "protocol/jute/codec.h"
 
@@ -22,14 +22,12 @@ Attendance::Attendance(Shell& shell, std::vector<HostPort> servers)
                   [](const Event&) {}) {}
 
 ExitCode Attendance::begin(const Arguments& arguments) {
-  if (const Status connected = connection_.wait_connected(); !connected)
+  if (const Status connected = connection_.wait_connected_or_diagnose(); !connected)
     return shell_.fail(connection_.why_unconnected(), connected.fault().message);
   if (!arguments.has(kDigestFlag.name)) return ExitCode::ok;
-  const char* const password = std::getenv("PADDOCK_PASSWORD");
-  if (password == nullptr) return shell_.wrong_usage("--digest: $PADDOCK_PASSWORD is not set");
-  const std::string proof = arguments.text(kDigestFlag.name) + ":" + password;
-  const auto proved = connection_.call<Nothing>(
-      [proof](Client& client, Callback<Nothing> done) { client.add_auth("digest", proof, std::move(done)); });
+  const auto login = digest_option_login(arguments.text(kDigestFlag.name));
+  if (!login) return shell_.wrong_usage(login.fault().message);
+  const auto proved = connection_.add_auth("digest", *login);
   return proved ? ExitCode::ok : refuse(proved.err);
 }
 

@@ -36,6 +36,8 @@ constexpr auto kGlobalOptions = std::to_array<GlobalOption>({
     security_option("--cert", "FILE",
                     "client key and certificate in PEM, PKCS12 or JKS format; implies --tls"),
     security_option("--any-host", "", "do not verify the host name in the server's certificate"),
+    security_option("--digest", "USER",
+                    "log in with the digest scheme and the password in $PADDOCK_PASSWORD"),
     security_option("--sasl", "USER", "log in with SASL DIGEST-MD5 and the password in $PADDOCK_PASSWORD"),
     security_option("--kerberos", "", "log in with SASL GSSAPI and the tickets from kinit"),
     security_option("--keytab", "FILE", "log in with SASL GSSAPI and this keytab; needs --principal"),
@@ -143,13 +145,22 @@ class InvocationParser {
     return ok_status();
   }
 
+  // Messages recommend these options, and users then append them to the command that failed. Shell and the
+  // programs read --digest themselves, because it also works at the prompt.
+  static bool may_follow(const Command* command, const std::string& word) {
+    const std::string name = word.starts_with("--") ? word.substr(0, word.find('=')) : word;
+    if (command != nullptr && find_flag(command->flags, name) != nullptr) return false;
+    if (name == "-o" || name == "--output" || name == "--read-only") return true;
+    const GlobalOption* option = find_global_option(name);
+    return option != nullptr && option->security && option->name == name && name != "--digest";
+  }
+
   Status take_command() {
     const Command* command = at_end() ? nullptr : find_command(peek());
     std::vector<std::string>& words = invocation_.command;
     while (!at_end() && peek() != "--") {
       const FlagSpec* own = command == nullptr ? nullptr : find_flag(command->flags, peek());
-      const bool is_output = peek() == "-o" || peek() == "--output" || peek().starts_with("--output=");
-      if (own == nullptr && is_output) {
+      if (may_follow(command, peek())) {
         if (Status taken = take_option(); !taken) return taken;
         continue;
       }

@@ -43,7 +43,8 @@ struct Invocation {
   std::vector<std::string> all(std::string_view name) const;
 };
 
-// `arguments` excludes the program's name. --output is also taken from after the command, up to "--".
+// `arguments` excludes the program's name. --output, --read-only and the options for TLS and SASL are also
+// taken from after the command, up to "--".
 Result<Invocation> split_invocation(const std::vector<std::string>& arguments);
 
 // Rejects `create /a -s host:2181` and similar commands, in which -s would be read as a flag of the command

@@ -10,6 +10,7 @@
 #include "client/recipes/private_locks.h"
 #include "client/recipes/semaphore.h"
 #include "client/recipes/session_heartbeat.h"
+#include "client/shell/connection_diagnosis.h"
 #include "client/shell/exit_code.h"
 #include "client/shell/output/errors.h"
 #include "client/shell/programs/event_loop.h"
@@ -95,8 +96,10 @@ class Guard {
     if (root.err != ErrorCode::operation_timeout) co_return 0;
     if (interrupted_) co_return 128 + interrupted_;
     print_error(kGuardFailed,
-                fmt::format("cannot connect to {} within {} s; last: {}", options_.servers,
-                            static_cast<double>(options_.connect_timeout_ms) / 1000, zk_->last_error()));
+                fmt::format("cannot connect to {} within {} s{}", options_.servers,
+                            static_cast<double>(options_.connect_timeout_ms) / 1000,
+                            connection_failure_details(options_.servers, options_.transport,
+                                                       options_.connect_timeout_ms, zk_->last_error())));
     co_return kGuardFailed;
   }
 

@@ -25,7 +25,8 @@ enum class StopPolicy {
 };
 
 struct GuardOptions {
-  std::string servers;  // for messages
+  std::string servers;      // for messages
+  MakeTransport transport;  // for the diagnosis of a failed connection
   int64_t connect_timeout_ms = 0;
   std::string path;
   std::string identifier;

@@ -170,6 +170,7 @@ bool is_guarded_command(const std::string& word) {
 int guarded_main(const std::string& servers, const ConnectionOptions& connection,
                  std::vector<std::string> words) {
   GuardedLine line;
+  if (!connection.digest.empty()) line.client.credentials = {{"digest", connection.digest}};
   if (const auto code = parse_guarded_line(std::move(words), line)) return *code;
   const auto hosts = parse_connect_string(servers);
   if (!hosts) {
@@ -177,6 +178,7 @@ int guarded_main(const std::string& servers, const ConnectionOptions& connection
     return kGuardFailed;
   }
   line.guard.servers = servers;
+  line.guard.transport = connection.transport;
   line.guard.is_election = line.kind == "elect";
   line.guard.connect_timeout_ms = connection.connect_timeout_ms;
   const int64_t wait_ms = line.guard.wait_ms.value_or(0);

@@ -1,21 +1,15 @@
 #include "client/shell/programs/program_options.h"
 
-#include <cstdlib>
-
 #include "client/shell/input/passwords.h"
 #include "client/shell/output/text_forms.h"
 
 namespace paddock::client::shell {
 namespace {
 
-Credential digest_of(const std::string& login) {
-  if (login.empty() || login.starts_with(':'))
-    throw CLI::ValidationError("--digest", "the user name is empty");
-  if (login.find(':') != std::string::npos) return {"digest", login};
-  const char* password = std::getenv("PADDOCK_PASSWORD");
-  if (password == nullptr)
-    throw CLI::ValidationError("--digest", "set PADDOCK_PASSWORD, or use USER:PASSWORD");
-  return digest_credential(login, password);
+Credential digest_of(const std::string& value) {
+  const auto login = digest_option_login(value);
+  if (!login) throw CLI::ValidationError(login.fault().message);
+  return {"digest", *login};
 }
 
 }  // namespace

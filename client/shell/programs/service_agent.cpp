@@ -9,6 +9,7 @@
 
 #include "client/recipes/naming.h"
 #include "client/recipes/service_registration.h"
+#include "client/shell/connection_diagnosis.h"
 #include "client/shell/exit_code.h"
 #include "client/shell/output/errors.h"
 #include "client/shell/programs/event_loop.h"
@@ -102,8 +103,10 @@ class ServiceAgent {
     const Outcome<Nothing> registered = co_await registration_->registered(limits);
     if (stop_signal_ != 0) co_return 128 + stop_signal_;
     if (registered.timed_out()) {
-      co_return fail(fmt::format("cannot connect to {} within {} s; last: {}", options_.servers,
-                                 static_cast<double>(options_.connect_timeout_ms) / 1000, zk_->last_error()));
+      co_return fail(fmt::format("cannot connect to {} within {} s{}", options_.servers,
+                                 static_cast<double>(options_.connect_timeout_ms) / 1000,
+                                 connection_failure_details(options_.servers, options_.transport,
+                                                            options_.connect_timeout_ms, zk_->last_error())));
     }
     if (zk_->ended()) co_return fail("the server has rejected the login", ErrorCode::auth_failed);
     if (!registered) co_return fail(registration_error_text(registered.err), registered.err);

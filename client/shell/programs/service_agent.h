@@ -19,7 +19,8 @@
 namespace paddock::client::shell {
 
 struct ServiceAgentOptions {
-  std::string servers;  // for messages
+  std::string servers;      // for messages
+  MakeTransport transport;  // for the diagnosis of a failed connection
   int64_t connect_timeout_ms = 0;
   std::string base;
   recipes::ServiceInstance instance;

@@ -11,6 +11,7 @@
 
 #include "client/recipes/naming.h"
 #include "client/recipes/tree_cache.h"
+#include "client/shell/connection_diagnosis.h"
 #include "client/shell/output/errors.h"
 #include "client/shell/output/standard_output.h"
 #include "client/shell/output/text_forms.h"
@@ -97,8 +98,10 @@ class ServiceReader {
     if (err == ErrorCode::operation_timeout) {
       code_ = ExitCode::unreachable;
       print_error(static_cast<int>(code_),
-                  fmt::format("no response from {} within {} s; last: {}", query_.servers,
-                              static_cast<double>(query_.connect_timeout_ms) / 1000, zk_->last_error()));
+                  fmt::format("no response from {} within {} s{}", query_.servers,
+                              static_cast<double>(query_.connect_timeout_ms) / 1000,
+                              connection_failure_details(query_.servers, query_.transport,
+                                                         query_.connect_timeout_ms, zk_->last_error())));
       return;
     }
     code_ = exit_code_of(err);

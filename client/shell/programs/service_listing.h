@@ -13,7 +13,8 @@
 namespace paddock::client::shell {
 
 struct ServiceQuery {
-  std::string servers;  // for messages
+  std::string servers;      // for messages
+  MakeTransport transport;  // for the diagnosis of a failed connection
   int64_t connect_timeout_ms = 0;
   std::string base;
   std::optional<std::string> name;  // required by show_service()

@@ -302,6 +302,7 @@ std::optional<int> parse_service_line(std::vector<std::string> words, ServiceLin
 int service_main(const std::string& servers, const ConnectionOptions& connection,
                  std::vector<std::string> words, Format format) {
   ServiceLine line;
+  if (!connection.digest.empty()) line.client.credentials = {{"digest", connection.digest}};
   if (const auto code = parse_service_line(std::move(words), line)) return *code;
   const auto hosts = parse_connect_string(servers);
   if (!hosts) {
@@ -315,11 +316,13 @@ int service_main(const std::string& servers, const ConnectionOptions& connection
   if (line.action == "register") {
     if (!connection.has_own_timeout) line.client.session.timeout_ms = services::kPresenceTimeoutMs;
     line.agent.servers = servers;
+    line.agent.transport = connection.transport;
     line.agent.connect_timeout_ms = connection.connect_timeout_ms;
     return run_service_agent(*hosts, line.client, line.agent);
   }
   line.client.session.read_only = connection.read_only;
   line.query.servers = servers;
+  line.query.transport = connection.transport;
   line.query.connect_timeout_ms = connection.connect_timeout_ms;
   line.query.format = format;
   const auto run = line.action == "list"   ? list_services

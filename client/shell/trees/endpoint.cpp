@@ -21,7 +21,7 @@ ExitCode Endpoint::open() {
   const auto servers = parse_connect_string(place_.servers);
   if (!servers) return shell_.wrong_usage(servers.fault().message);
   elsewhere_.emplace(*servers, shell_.options().connection, [](const Event&) {});
-  const auto connected = elsewhere_->wait_connected();
+  const auto connected = elsewhere_->wait_connected_or_diagnose();
   return connected ? ExitCode::ok : shell_.fail(elsewhere_->why_unconnected(), connected.fault().message);
 }
 

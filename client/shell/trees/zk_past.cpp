@@ -39,7 +39,7 @@ std::string refusal_text(const PastView& view) {
         hex_text(view.zxid));
   }
   if (refusal == PastRefusal::gap && !details.gaps.empty()) {
-    return fmt::format("The state at that point is not known here. {}; {}",
+    return fmt::format("The state at that point is unavailable on this server. {}; {}",
                        gap_text(details.gaps.items.front()), kTryAnother);
   }
   return fmt::format("The history of this server begins {}, after zxid {}{}; {}",
@@ -214,8 +214,7 @@ ExitCode locate(Shell& shell, const PastPoint& point, PastView& view) {
 }
 
 ExitCode point_of(Shell& shell, const Arguments& arguments, PastPoint& point) {
-  if (arguments.has("-w"))
-    return shell.wrong_usage("--at and -w exclude each other: the past does not change");
+  if (arguments.has("-w")) return shell.wrong_usage("--at and -w exclude each other");
   const auto parsed = parse_when(arguments.text(kAtFlag.name), clock_ms());
   if (!parsed) return shell.wrong_usage("--at: " + parsed.fault().message);
   point = *parsed;

@@ -37,8 +37,7 @@ TEST_CASE("a name that is answered late is of use the next time") {
   FakeServer server(io, nothing);
   const Client client(io.get_executor(), {{{"slow.dead", server.address().port}}, ""});
   run_until(io, [&] { return !client.last_error().empty(); });
-  CHECK(client.last_error() ==
-        "slow.dead:" + std::to_string(server.address().port) + ": its name has no answer yet");
+  CHECK(client.last_error() == "slow.dead:" + std::to_string(server.address().port) + ": DNS lookup pending");
   silence.end_with_answers();
   run_until(io, [&] { return client.state() == SessionState::connected; });
   CHECK(tests::times_asked("slow.dead") == 1);

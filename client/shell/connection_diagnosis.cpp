@@ -1,0 +1,202 @@
+#include "client/shell/connection_diagnosis.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/asio/io_context.hpp>
+#include <chrono>
+#include <deque>
+#include <memory>
+#include <utility>
+
+#include "client/shell/output/table.h"
+#include "client/tcp_transport.h"
+#include "client/tls_transport.h"
+#include "protocol/reports/server_report.h"
+
+namespace paddock::client::shell {
+namespace {
+
+constexpr int64_t kLongestDiagnosisMs = 2000;
+constexpr size_t kMaxProbeResponse = 16 << 10;
+
+// One request on a connection of its own. It is read until the server closes the connection.
+class PortProbe {
+ public:
+  PortProbe() = default;
+  ~PortProbe() {
+    if (transport_) transport_->close();
+  }
+  PortProbe(const PortProbe&) = delete;
+  PortProbe& operator=(const PortProbe&) = delete;
+
+  void start(std::shared_ptr<Transport> transport, const HostPort& server, std::string request) {
+    transport_ = std::move(transport);
+    const auto on_open = [this, request = std::move(request)] {
+      was_opened_ = true;
+      transport_->send(request);
+    };
+    const auto on_bytes = [this](std::string_view bytes) {
+      response_ += bytes;
+      if (response_.size() > kMaxProbeResponse) end("");
+    };
+    transport_->open(server, {on_open, on_bytes, [] {}, [this](std::string_view reason) { end(reason); }});
+  }
+
+  bool has_ended() const { return has_ended_; }
+  bool is_running() const { return transport_ && !has_ended_; }
+  const std::string& response() const { return response_; }
+  const std::string& error() const { return error_; }
+  // A transport gives its reason only as text.
+  bool failed_with(std::string_view words) const { return error_.find(words) != std::string::npos; }
+  // Requires: the probe uses TLS. A server that rejects the handshake also speaks TLS.
+  bool met_tls() const { return was_opened_ || failed_with("alert") || failed_with("certificate"); }
+  bool met_http() const { return response_.starts_with("HTTP/"); }
+  bool met_zookeeper() const {
+    return response_.starts_with("Zookeeper version") || response_.starts_with("ClickHouse Keeper") ||
+           response_.starts_with("srvr is not executed") || met_idle_server();
+  }
+  bool met_idle_server() const { return response_.find("not currently serving") != std::string::npos; }
+
+ private:
+  void end(std::string_view reason) {
+    has_ended_ = true;
+    error_ = reason;
+    transport_->close();
+  }
+
+  std::shared_ptr<Transport> transport_;
+  bool was_opened_ = false;
+  bool has_ended_ = false;
+  std::string response_;
+  std::string error_;
+};
+
+class PortDiagnosis {
+ public:
+  PortDiagnosis(boost::asio::io_context& io, HostPort server, MakeTransport users_tls)
+      : io_(io), server_(std::move(server)), users_tls_(std::move(users_tls)) {
+    same_.start(open(users_tls_), server_, "srvr");
+  }
+
+  bool has_first_result() const { return same_.has_ended(); }
+
+  // A client port logs other protocols as mistakes of a client, so they are tried only if `srvr` got no
+  // response.
+  void start_further_probes(const MakeTransport& any_tls) {
+    if (same_.met_zookeeper())
+      return details_.start(open(users_tls_), server_, std::string(reports::kMoreOfSrvr));
+    const std::string request =
+        fmt::format("GET /version HTTP/1.1\r\nHost: {}\r\nConnection: close\r\n\r\n", to_string(server_));
+    opposite_.start(open(users_tls_ ? MakeTransport() : any_tls), server_, "srvr");
+    http_.start(open(nullptr), server_, request);
+    https_.start(open(users_tls_ ? users_tls_ : any_tls), server_, request);
+  }
+
+  bool is_complete() const {
+    if (same_.met_zookeeper()) return same_.has_ended() && !details_.is_running();
+    if (const PortProbe* web = http_response()) return web->has_ended();
+    return same_.has_ended() && opposite_.has_ended() && http_.has_ended() && https_.has_ended();
+  }
+
+  std::string text() const {
+    const std::string cause = same_.met_zookeeper() ? state_text() : protocol_text();
+    return cause.empty() ? cause : fmt::format("{} {}", to_string(server_), cause);
+  }
+
+ private:
+  std::shared_ptr<Transport> open(const MakeTransport& make) const {
+    return make ? make(io_.get_executor()) : make_tcp_transport(io_.get_executor());
+  }
+
+  const PortProbe* http_response() const {
+    if (https_.met_http()) return &https_;
+    // An HTTPS port of etcd answers plaintext with an error page that does not name etcd.
+    return http_.met_http() && https_.has_ended() ? &http_ : nullptr;
+  }
+
+  std::string state_text() const {
+    const std::string& text = (details_.met_zookeeper() ? details_ : same_).response();
+    const reports::ServerReport report = reports::parse_srvr("", text);
+    if (report.mode == "read-only")
+      return "has no quorum, and is read-only. Start the other servers, or read from it with --read-only";
+    if (report.drained)
+      return fmt::format("is drained. Use another server, or run 'paddock undrain {}'", to_string(server_));
+    if (report.restoring) return "is restoring a backup. Try again when the restore has finished";
+    if (report.is_dedicated_leader) return "is the leader, and has leaderServes=no. Use another server";
+    if (!same_.met_idle_server()) return {};
+    if (text.find("\nReason: ") != std::string::npos)
+      return "is running, but is not part of a quorum: " + cell_text(report.error);
+    return "is running, but is not part of a quorum. Start or reconnect a majority of the servers; "
+           "'paddock health' shows their state";
+  }
+
+  std::string protocol_text() const {
+    constexpr const char* kUseClientPort = "Connect to the server's clientPort, which is usually 2181";
+    if (https_.met_http() || http_.met_http()) {
+      const std::string& page = (https_.met_http() ? https_ : http_).response();
+      if (page.find("\"etcdserver\"") != std::string::npos)
+        return fmt::format("is a port for etcd's clients, such as etcdctl. {}", kUseClientPort);
+      return fmt::format("speaks HTTP, as the admin port does. {}", kUseClientPort);
+    }
+    if (!users_tls_) {
+      if (!opposite_.met_tls() || !same_.has_ended()) return {};
+      return "requires TLS. Add --tls or --ca FILE, and --cert FILE if it requires a client certificate";
+    }
+    if (same_.failed_with("certificate required"))
+      return fmt::format("requires a client certificate: {}. Add --cert FILE", same_.error());
+    if (same_.met_tls() || !opposite_.met_zookeeper()) return {};
+    return "does not use TLS. Connect to the server's secureClientPort, or omit --tls, --ca and --cert";
+  }
+
+  boost::asio::io_context& io_;
+  const HostPort server_;
+  const MakeTransport users_tls_;  // null: the user chose TCP
+  PortProbe same_;                 // `srvr`, as the user connects
+  PortProbe details_;              // `srvr more`, which Apache ZooKeeper may not answer
+  PortProbe opposite_;             // `srvr` with TLS if the user has none, and otherwise without
+  PortProbe http_;
+  PortProbe https_;
+};
+
+}  // namespace
+
+std::vector<std::string> diagnose_servers(const std::vector<HostPort>& servers,
+                                          const MakeTransport& transport, int64_t timeout_ms) {
+  boost::asio::io_context io;
+  std::deque<PortDiagnosis> ports;
+  for (const HostPort& server : servers) ports.emplace_back(io, server, transport);
+  const auto began = std::chrono::steady_clock::now();
+  const std::chrono::milliseconds limit(std::min(timeout_ms, kLongestDiagnosisMs));
+  const auto run_until = [&](auto is_done, std::chrono::milliseconds time) {
+    io.restart();
+    while (!std::ranges::all_of(ports, is_done) && io.run_one_until(began + time) > 0) {
+    }
+  };
+  // An HTTP port does not answer `srvr`: it waits for the rest of the line.
+  run_until(&PortDiagnosis::has_first_result, limit / 4);
+  if (const auto any_tls = make_unverified_tls_transport()) {
+    for (PortDiagnosis& port : ports) port.start_further_probes(*any_tls);
+  }
+  run_until(&PortDiagnosis::is_complete, limit);
+  std::vector<std::string> causes;
+  causes.reserve(ports.size());
+  for (const PortDiagnosis& port : ports) causes.push_back(port.text());
+  return causes;
+}
+
+std::string connection_failure_details(std::string_view servers, const MakeTransport& transport,
+                                       int64_t timeout_ms, std::string_view last_error) {
+  std::string lines;
+  if (const auto parsed = parse_connect_string(servers)) {
+    const std::vector<std::string> causes = diagnose_servers(parsed->hosts, transport, timeout_ms);
+    for (size_t i = 0; i < causes.size(); ++i) {
+      if (causes[i].empty()) continue;
+      lines += '\n' + causes[i];
+      if (last_error.starts_with(to_string(parsed->hosts[i]) + ": ")) last_error = {};
+    }
+  }
+  return last_error.empty() ? lines : fmt::format("; last: {}{}", last_error, lines);
+}
+
+}  // namespace paddock::client::shell

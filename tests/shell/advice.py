@@ -1,0 +1,157 @@
+#!/usr/bin/python3
+"""An error names its cause, and its advice works: advice.py SERVER --shell build/bin/paddock."""
+import re
+from concurrent.futures import ThreadPoolExecutor
+
+from shell_case import PORTS, Server, ShellCase, cases, free_port, main
+
+# isort: split
+from harness.keys import Keys
+
+PASSWORD = {"PADDOCK_PASSWORD": "secret"}
+# The shell probes for as long as it has tried to connect, up to this many seconds.
+TIMEOUT = ("-t", "2")
+
+
+def local(port):
+    return f"127.0.0.1:{port}"
+
+
+class FailedConnections(ShellCase):
+    def assert_diagnoses(self, *expectations):
+        """Each expectation is (port, words, exit code, text). The commands run at the same time, because each waits for its timeout."""
+        with ThreadPoolExecutor(len(expectations)) as pool:
+            results = list(pool.map(lambda each: self.run_shell("-s", local(each[0]), *TIMEOUT, *each[1]), expectations))
+        for (port, words, wanted_code, text), (code, _, err) in zip(expectations, results, strict=True):
+            with self.subTest(words=words, text=text):
+                self.assertIn(f"{local(port)} {text}", err)
+                self.assertEqual(code, wanted_code)
+
+    def start_lone_voter(self, name, **settings):
+        port, *peer_ports = (free_port(*PORTS) for _ in range(7))
+        members = {f"server.{n + 1}": f"127.0.0.1:{peer_ports[2 * n]}:{peer_ports[2 * n + 1]}" for n in range(3)}
+        server = Server(cases.options.server, self.directory / name, port, {"initLimit": 5, "syncLimit": 2, **members, **settings})
+        self.addCleanup(server.kill)
+        (self.directory / name / "data").mkdir(parents=True)
+        (self.directory / name / "data/myid").write_text("1\n")
+        server.start(wait=False).wait_listening(server.address)
+        return server
+
+    def test_a_port_of_another_protocol_and_one_sided_tls_are_told_apart(self):
+        keys = Keys(self.directory)
+        keys.issue("server", "/CN=server", hosts="IP:127.0.0.1")
+        keys.issue("client", "/CN=client")
+        admin, secure, etcd = (free_port(*PORTS) for _ in range(3))
+        server = self.start_server("ports", **{
+            "admin.enableServer": "true", "admin.serverAddress": "127.0.0.1", "admin.serverPort": admin, "paddock.etcd.port": etcd,
+            "secureClientPortAddress": "127.0.0.1", "secureClientPort": secure,
+            "ssl.keyStore.location": keys.store("server"), "ssl.trustStore.location": keys.ca})
+        for port in (admin, secure, etcd):
+            server.wait_listening(("127.0.0.1", port))
+        ca = ("--ca", str(keys.ca))
+        self.assert_diagnoses((etcd, ("ls", "/"), 3, "is a port for etcd's clients"),
+                              (etcd, ("lock", "job", "--", "true"), 125, "is a port for etcd's clients"),
+                              (admin, ("ls", "/"), 3, "speaks HTTP, as the admin port does"),
+                              (secure, ("ls", "/"), 3, "requires TLS"),
+                              (secure, ("health",), 1, "requires TLS"),
+                              (server.port, ("--tls", "ls", "/"), 3, "does not use TLS"))
+        self.assertEqual(self.out("-s", local(secure), "ls", "/", *ca, "--cert", str(keys.store("client"))), "[zookeeper]\n")
+
+    def test_a_server_without_a_quorum_says_so_to_every_kind_of_command(self):
+        port = self.start_lone_voter("lone").port
+        text = "is running, but is not part of a quorum"
+        self.assert_diagnoses((port, ("ls", "/"), 3, text), (port, ("top", local(port)), 3, text),
+                              (port, ("elect", "job", "--", "true"), 125, text), (port, ("service", "list"), 3, text))
+
+    def test_a_url_is_rejected_as_a_url(self):
+        code, _, err = self.run_shell("-s", f"http://{self.address}", "ls", "/")
+        self.assertEqual((code, err), (2, f"'http://{self.address}' is a URL; write HOST:PORT without 'http://'\n"))
+
+
+class Logins(ShellCase):
+    def as_bob(self, *words, text=None):
+        code, out, err = self.run_shell(*words, text=text, **PASSWORD)
+        self.assertEqual(code, 0, f"{words}: {err}")
+        return out
+
+    def test_digest_works_before_and_after_the_command_and_in_a_script(self):
+        self.assertIn("--digest", self.run_shell("create", "/wrong", "x", "digest:bob:secret:cdrwa")[2])
+        self.as_bob("create", "--digest", "bob", "/private", "value", "auth::cdrwa")
+        self.assertEqual(self.run_shell("get", "/private")[0], 4)
+        for words in (("--digest", "bob", "get", "/private"), ("get", "/private", "--digest=bob"),
+                      ("--digest", "bob:secret", "-c", "close", "-c", "connect", "-c", "get /private"),
+                      ("-c", "sync", "-c", "get --digest bob /private")):
+            self.assertIn("value\n", self.as_bob(*words), words)
+        self.as_bob("multi", "--digest", "bob", "set /private new", "--read-only")
+        self.as_bob("--digest", "bob", "set", "/private", "--", "--digest")
+        self.assertEqual(self.as_bob("--digest", "bob", "get", "/private"), "--digest\n")
+        self.assertEqual(self.run_shell("get", "/private", "--digest", "bob")[::2], (2, "--digest: $PADDOCK_PASSWORD is not set\n"))
+
+    def test_every_command_takes_the_login_options_after_its_name(self):
+        own_parsers = {"lock", "elect", "semaphore", "service", "bench", "multi"}
+        commands = set(re.findall(r"(?m)^  (\w+)", self.out("help"))) - own_parsers
+        self.assertGreater(len(commands), 50)
+        # The unknown flag comes last, so the command is parsed completely and does not run.
+        for command in sorted(commands):
+            with self.subTest(command):
+                code, _, err = self.run_shell(command, "--digest", "bob", "--sasl", "bob", "--read-only", "--unknown", **PASSWORD)
+                self.assertEqual(code, 2)
+                self.assertIn("unknown flag --unknown", err)
+
+    def test_programs_log_in_and_protect_their_nodes_with_a_digest_before_the_command(self):
+        show_acl = ("sh", "-c", f'"{cases.options.shell}" --digest bob getAcl "$PADDOCK_NODE"')
+        for words in (("lock", "job"), ("elect", "job"), ("semaphore", "-n", "2", "job"),
+                      ("service", "register", "web", "--address", "10.0.0.7", "--port", "80")):
+            self.assertIn("'digest,'bob:", self.as_bob("--digest", "bob", *words, "--", *show_acl), words)
+
+    def test_a_lock_reads_the_login_options_that_its_error_recommends(self):
+        self.as_bob("--digest", "bob", "create", "/private", "", "auth::cdrwa")
+        self.assertIn("log in with --digest, --sasl, --kerberos or --cert", self.run_shell("lock", "/private", "--", "true")[2])
+        self.as_bob("lock", "/private", "--digest", "bob", "--", "true")
+        self.assertIn("--sasl: $PADDOCK_PASSWORD is not set", self.run_shell("lock", "/private", "--sasl", "bob", "--", "true")[2])
+        self.assertIn("missing.pem", self.run_shell("lock", "/private", "--cert", "missing.pem", "--", "true")[2])
+        self.assertEqual(self.out("lock", "job", "--", "echo", "--sasl", "--tls"), "--sasl --tls\n")
+
+    def test_a_backup_logs_in_with_a_digest_before_the_command(self):
+        admin = free_port(*PORTS)
+        server = self.start_server("backed-up", **{"admin.enableServer": "true", "admin.serverPort": admin})
+        server.wait_listening(("127.0.0.1", admin))
+        self.environment["PADDOCK_SERVER"] = local(server.port)
+        self.as_bob("--digest", "bob", "setAcl", "/", "auth::cdrwa,world:anyone:r")
+        self.assertIn("log in with --digest", self.run_shell("backup", "backups")[2])
+        self.as_bob("--digest", "bob", "backup", "backups")
+
+    def test_a_suggested_command_repeats_the_user_but_not_the_password(self):
+        self.out("create", "/app")
+        err = self.run_shell("--digest", "bob:secret", "deleteall", "/app/")[2]
+        self.assertIn("--digest bob restore", err)
+        self.assertNotIn("secret", err)
+
+
+class Hints(ShellCase):
+    def test_a_single_command_warns_of_what_ends_with_its_session(self):
+        warning = "warning: the session ends with this command"
+        for words in (("create", "-e", "/a"), ("multi", "create -e /b"), ("addauth", "digest", "bob:secret")):
+            code, _, err = self.run_shell(*words)
+            self.assertEqual((code, err.count(warning)), (0, 1), words)
+        for words in (("create", "/c"), ("-c", "create -e /d"), ("--zkcli", "create", "-e", "/e")):
+            self.assertEqual(self.run_shell(*words)[::2], (0, ""), words)
+
+    def test_undo_and_an_incomplete_restore_lead_to_both_kinds_of_restore(self):
+        self.assertIn("did you mean 'restore'?", self.run_shell("undo")[2])
+        self.server.kill()
+        for words in (("restore",), ("restore", "backups")):
+            code, _, err = self.run_shell(*words)
+            self.assertEqual(code, 2)
+            self.assertRegex(err, "restore --at WHEN PATH.*restore --from DIR")
+
+    def test_top_ranks_only_paths_that_a_node_can_have(self):
+        self.out("lock", "job", "--", "true")
+        self.out("-c", "create /queue", "-c", "create -s /queue/", "-c", "get --fresh /queue")
+        paths = set(re.findall(r"(?<!\S)/\S*", self.out("top", "--once", "-n", "100")))
+        self.assertLessEqual({"/queue", "/locks/job"}, paths)
+        self.assertEqual([path for path in paths if "//" in path or (path != "/" and path.endswith("/"))], [])
+
+
+if __name__ == "__main__":
+    main()
