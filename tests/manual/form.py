@@ -76,6 +76,9 @@ class Form(unittest.TestCase):
         self.assertEqual(self.pages_where(lambda path: re.search(r"\n\n {4,}\S", prose(path.read_text()))), [])
         self.assertEqual(self.pages_where(lambda path: not all(block.language for block in code_blocks(path))), [])
 
+    def test_the_readme_has_at_most_900_words(self):
+        self.assertLessEqual(len((TOP / "README.md").read_text().split()), 900)
+
     def test_every_table_column_has_a_heading(self):
         def has_empty_heading(path):
             return any(re.search(r"\| *\|", row) for row in re.findall(r"(?m)^(\|.*)\n\|[-|: ]+$", prose(path.read_text())))

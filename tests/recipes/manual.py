@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The C++ examples of the manual: manual.py SERVER --build BUILD-DIRECTORY [--cmake PROGRAM] [--compiler PROGRAM]
+"""The C++ examples of the README and the manual: manual.py SERVER --build BUILD-DIRECTORY [--cmake PROGRAM] [--compiler PROGRAM]
 
 Each program is built with the installed library, and must print the text block that follows it. A block of library.md or recipes.md without a main()
 continues the first program of that page. The other blocks are compiled as the body of a function."""
@@ -66,7 +66,7 @@ class Manual(cases.ServerCase):
         return done.stdout
 
     def test_every_example_compiles_and_prints_what_the_page_shows(self):
-        found = [*examples("client.md"), *continued_programs("library.md"), *continued_programs("recipes.md"),
+        found = [*examples("../README.md"), *examples("client.md"), *continued_programs("library.md"), *continued_programs("recipes.md"),
                  ("leader", (DOCS / "example-client/leader.cpp").read_text(), "page 1\npage 2\nI am the leader\n")]
         programs = [example for example in found if "int main(" in example[1]]
         server = self.make_server().start()
