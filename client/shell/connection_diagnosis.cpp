@@ -145,6 +145,8 @@ class PortDiagnosis {
     }
     if (same_.failed_with("certificate required"))
       return fmt::format("requires a client certificate: {}. Add --cert FILE", same_.error());
+    if (same_.failed_with("self-signed") || same_.failed_with("local issuer"))
+      return fmt::format("is not trusted: {}. Name its CA with --ca FILE", same_.error());
     if (same_.met_tls() || !opposite_.met_zookeeper()) return {};
     return "does not use TLS. Connect to the server's secureClientPort, or omit --tls, --ca and --cert";
   }

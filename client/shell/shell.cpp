@@ -78,7 +78,7 @@ Status ShellOptions::set_digest(const std::string& value) {
   connection.digest = std::move(*login);
   // Suggested commands repeat these words, so the password is left out.
   const auto earlier = std::ranges::find(security_words, "--digest");
-  if (earlier != security_words.end()) security_words.erase(earlier, earlier + 2);
+  if (security_words.end() - earlier >= 2) security_words.erase(earlier, earlier + 2);
   security_words.insert(security_words.end(), {"--digest", value.substr(0, value.find(':'))});
   return ok_status();
 }

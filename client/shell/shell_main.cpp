@@ -137,7 +137,9 @@ Output standard_output(Format format) {
 
 int run_bench(const Invocation& invocation, const ShellOptions& options, Format format) {
   if (Security::of(invocation).logs_in()) return fail_usage("bench: SASL logins are not supported");
-  if (invocation.has("--digest")) return fail_usage("bench: digest logins are not supported");
+  const auto is_digest = [](const std::string& word) { return word.starts_with("--digest"); };
+  if (invocation.has("--digest") || std::ranges::any_of(invocation.command, is_digest))
+    return fail_usage("bench: digest logins are not supported");
   const auto tls = options.connection.transport ? std::optional(options.tls) : std::nullopt;
   Output out = standard_output(format);
   const int code =

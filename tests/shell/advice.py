@@ -54,6 +54,7 @@ class FailedConnections(ShellCase):
                               (admin, ("ls", "/"), 3, "speaks HTTP, as the admin port does"),
                               (secure, ("ls", "/"), 3, "requires TLS"),
                               (secure, ("health",), 1, "requires TLS"),
+                              (secure, ("--tls", "ls", "/"), 3, "is not trusted"),
                               (server.port, ("--tls", "ls", "/"), 3, "does not use TLS"))
         self.assertEqual(self.out("-s", local(secure), "ls", "/", *ca, "--cert", str(keys.store("client"))), "[zookeeper]\n")
 
@@ -145,12 +146,12 @@ class Hints(ShellCase):
             self.assertEqual(code, 2)
             self.assertRegex(err, "restore --at WHEN PATH.*restore --from DIR")
 
-    def test_top_ranks_only_paths_that_a_node_can_have(self):
+    def test_top_ranks_only_valid_paths_of_applications(self):
         self.out("lock", "job", "--", "true")
-        self.out("-c", "create /queue", "-c", "create -s /queue/", "-c", "get --fresh /queue")
+        self.out("-c", "create /queue", "-c", "create -s /queue/", "-c", "get --fresh /queue", "-c", "config")
         paths = set(re.findall(r"(?<!\S)/\S*", self.out("top", "--once", "-n", "100")))
         self.assertLessEqual({"/queue", "/locks/job"}, paths)
-        self.assertEqual([path for path in paths if "//" in path or (path != "/" and path.endswith("/"))], [])
+        self.assertEqual([path for path in paths if "//" in path or "zookeeper" in path or (path != "/" and path.endswith("/"))], [])
 
 
 if __name__ == "__main__":

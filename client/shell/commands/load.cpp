@@ -15,6 +15,7 @@
 #include "client/shell/output/standard_output.h"
 #include "client/shell/output/text_forms.h"
 #include "client/shell/shell.h"
+#include "protocol/base/paths.h"
 #include "protocol/reports/load_ranking.h"
 
 namespace paddock::client::shell {
@@ -91,6 +92,17 @@ ExitCode ask_for_load(Shell& shell, const Arguments& arguments, std::optional<In
   return inquiry->ask("top", wanted, said);
 }
 
+// The shell and the console read the configuration and the quotas below /zookeeper themselves.
+void drop_internal_paths(Json& answer) {
+  for (const char* list : {"subtrees", "paths"}) {
+    Json kept = Json::array();
+    for (const Json& row : answer.value(list, Json::array())) {
+      if (!is_at_or_below(row.value("name", std::string()), "/zookeeper")) kept.push_back(row);
+    }
+    answer[list] = std::move(kept);
+  }
+}
+
 ExitCode run_top(Shell& shell, const Arguments& arguments) {
   const auto count = arguments.count_of("-n", 5);
   if (!count || *count < 1 || *count > static_cast<size_t>(kMostRows))
@@ -114,6 +126,7 @@ ExitCode run_top(Shell& shell, const Arguments& arguments) {
     std::vector<Json> answers;
     for (Inquiry::Said& each : said) answers.push_back(std::move(each.answer));
     const size_t servers = wanted.contains("servers") ? answers.front()["servers"].size() : answers.size();
+    if (shell.out().format() != Format::json) std::ranges::for_each(answers, drop_internal_paths);
     const Json joined = reports::joined(answers, *count);
     if (shell.out().format() == Format::json) {
       shell.out().show("", joined);
