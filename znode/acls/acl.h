@@ -3,10 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 #include "protocol/base/error_code.h"
@@ -76,15 +76,16 @@ class AclTable {
   size_t references(AclId id) const;
   // False: memory corruption has changed the list, or `id` names none.
   bool is_intact(AclId id) const;
-  size_t size() const { return by_bytes_.size(); }
+  size_t size() const;
   // Whether any list has an entry for the identity. It reads all lists.
   bool names(const Identity& identity) const;
 
  private:
   struct Entry;
+  struct Index;
   std::vector<Entry> entries_;
   std::vector<AclId> free_;
-  std::unordered_map<std::string_view, AclId> by_bytes_;
+  std::unique_ptr<Index> by_bytes_;
 
  public:
   ~AclTable();

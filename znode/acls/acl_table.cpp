@@ -5,6 +5,7 @@
 #include "protocol/jute/codec.h"
 #include "znode/acls/acl.h"
 #include "znode/digests/crc32.h"
+#include "znode/nodes/hash_index.h"
 
 namespace paddock::znode {
 namespace {
@@ -44,9 +45,15 @@ bool is_open_acl(const AclView& acl) {
 // On the heap: list() hands out references that outlive a growing table.
 struct AclTable::Entry {
   std::unique_ptr<List> list;
+  uint32_t hash = 0;  // of its bytes
+  uint32_t hash_next = kNoCell;
 };
 
-AclTable::AclTable() {
+struct AclTable::Index : HashIndex<std::vector<Entry>, &Entry::hash> {
+  using HashIndex::HashIndex;
+};
+
+AclTable::AclTable() : by_bytes_(std::make_unique<Index>(entries_)) {
   entries_.push_back(Entry{make_list(jute::encoded(AclView{{client::kPermAll, {"world", "anyone"}}}))});
 }
 
@@ -55,9 +62,11 @@ AclTable::~AclTable() = default;
 AclId AclTable::intern(const AclView& acl) {
   if (is_open_acl(acl)) return kOpenAcl;
   std::string bytes = jute::encoded(acl);
-  if (const auto found = by_bytes_.find(bytes); found != by_bytes_.end()) {
-    ++entries_[found->second].list->references;
-    return found->second;
+  const uint32_t hash = cell_hash(bytes);
+  const AclId known = by_bytes_->find(hash, [&](AclId id) { return entries_[id].list->bytes == bytes; });
+  if (known != kNoCell) {
+    ++entries_[known].list->references;
+    return known;
   }
   AclId id = static_cast<AclId>(entries_.size());
   if (free_.empty()) {
@@ -68,7 +77,8 @@ AclId AclTable::intern(const AclView& acl) {
   }
   entries_[id].list = make_list(std::move(bytes));
   entries_[id].list->references = 1;
-  by_bytes_.emplace(entries_[id].list->bytes, id);
+  entries_[id].hash = hash;
+  by_bytes_->insert(id);
   return id;
 }
 
@@ -80,11 +90,15 @@ void AclTable::release(AclId id) {
   if (id == kOpenAcl) return;
   List& list = *entries_[id].list;
   PADDOCK_CHECK(list.references > 0, "ACL list {} released too often", id);
-  // A corrupt list would not be found in by_bytes_, which would keep a view of freed memory.
+  // A corrupt list is not freed, because its pointers may be wrong too.
   if (--list.references > 0 || !is_intact(id)) return;
-  by_bytes_.erase(list.bytes);
+  by_bytes_->erase(id);
   entries_[id].list.reset();
   free_.push_back(id);
+}
+
+size_t AclTable::size() const {
+  return by_bytes_->size();
 }
 
 bool AclTable::is_intact(AclId id) const {

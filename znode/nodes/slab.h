@@ -9,7 +9,6 @@
 #include <bit>
 #include <cstdint>
 #include <memory>
-#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -19,8 +18,6 @@ namespace paddock::znode {
 
 template <class T>
 class Slab {
-  static_assert(std::is_trivially_destructible_v<T>, "cells are reused without being destroyed");
-
  public:
   // Small, because a single live cell keeps its whole chunk in memory.
   static constexpr uint32_t kCellsPerChunk = 64;
@@ -54,7 +51,8 @@ class Slab {
   }
 
   void release(uint32_t index) {
-    (*this)[index] = T{};
+    std::destroy_at(&(*this)[index]);
+    std::construct_at(&(*this)[index]);
     const uint32_t chunk = index / kCellsPerChunk;
     uint64_t& free = free_cells_[chunk];
     if (free == 0) with_free_cells_.push_back(chunk);
