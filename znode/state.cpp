@@ -201,4 +201,18 @@ std::vector<std::string> State::reapable(WallTime now, size_t limit) const {
   return paths;
 }
 
+// A position in the list of these nodes could be deleted between two calls, so a long search goes by number.
+std::vector<std::string> State::reapable(WallTime now, size_t limit, size_t slice, NodeIndex& cursor) const {
+  if (cursor == 0 && tree().reapable_kinds_count() <= slice) return reapable(now, limit);
+  std::vector<std::string> paths;
+  for (; slice > 0 && paths.size() < limit && cursor < tree().index_end(); --slice, ++cursor) {
+    if (!tree().is_live(cursor)) continue;
+    const NodeKind kind = tree().kind(cursor);
+    if ((kind == NodeKind::container || kind == NodeKind::ttl) && is_reapable(tree(), cursor, now, options()))
+      paths.push_back(tree().path(cursor));
+  }
+  if (cursor >= tree().index_end()) cursor = 0;
+  return paths;
+}
+
 }  // namespace paddock::znode

@@ -92,6 +92,9 @@ class State {
 
   // Containers and TTL nodes that may be deleted now (docs/protocol/client.md 10.5), at most `limit`.
   std::vector<std::string> reapable(WallTime now, size_t limit) const;
+  // The same, but it examines at most `slice` nodes. `cursor` is 0 before and after a complete search, and
+  // otherwise says where the next call continues.
+  std::vector<std::string> reapable(WallTime now, size_t limit, size_t slice, NodeIndex& cursor) const;
 
   // The node whose quota holds for `path`: longest registered prefix, "" if none.
   std::string quota_prefix(std::string_view path) const;

@@ -449,6 +449,9 @@ EphemeralsHeld Tree::ephemerals_held(int64_t owner) const {
 std::vector<int64_t> Tree::ephemeral_owners() const {
   return impl_->owners.ephemeral_owners();
 }
+size_t Tree::reapable_kinds_count() const {
+  return impl_->owners.reapable_kinds_count();
+}
 std::vector<NodeIndex> Tree::reapable_kinds() const {
   return impl_->owners.reapable_kinds();
 }

@@ -176,6 +176,7 @@ class Tree {
   std::vector<int64_t> ephemeral_owners() const;
   // All container and TTL nodes.
   std::vector<NodeIndex> reapable_kinds() const;
+  size_t reapable_kinds_count() const;
   // The nodes that have used three quarters of their sequence numbers, which end at 2^31.
   std::vector<NodeIndex> high_counters() const;
 

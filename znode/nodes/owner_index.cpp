@@ -70,6 +70,11 @@ std::vector<int64_t> OwnerIndex::ephemeral_owners() const {
   return owners;
 }
 
+size_t OwnerIndex::reapable_kinds_count() const {
+  const auto found = groups_.find(kContainerOwner);
+  return found == groups_.end() ? 0 : found->second.held.nodes;
+}
+
 std::vector<NodeIndex> OwnerIndex::reapable_kinds() const {
   return nodes_of(kContainerOwner);
 }

@@ -27,6 +27,7 @@ class OwnerIndex {
   EphemeralsHeld ephemerals_held(int64_t owner) const;
   std::vector<int64_t> ephemeral_owners() const;
   std::vector<NodeIndex> reapable_kinds() const;
+  size_t reapable_kinds_count() const;
   size_t ephemeral_count() const { return ephemeral_count_; }
 
  private:

@@ -41,6 +41,7 @@ void LeaderRole::start(Now now) {
   });
   expiry_.start(now.monotonic);
   reaper_.start(now.monotonic);
+  reap_cursor_ = 0;
   close_missing_sessions(now);
 }
 
@@ -78,14 +79,16 @@ void LeaderRole::tick(Now now) {
 }
 
 void LeaderRole::reap(Now now) {
+  constexpr size_t kNodesPerSearch = 50'000;
   if (!writes_.may_propose()) return;
   const size_t batch = reaper_.due(now.monotonic);
   if (batch == 0) return;
-  const std::vector<std::string> paths = state_.reapable(now.wall, batch);
+  const std::vector<std::string> paths = state_.reapable(now.wall, batch, kNodesPerSearch, reap_cursor_);
   for (const std::string& path : paths) {
     const std::string body = jute::encoded(client::PathRecord{path});
     writes_.submit({{SessionId{}, Xid{}, OpCode::delete_container, body}}, now);
   }
+  if (reap_cursor_ != 0) return reaper_.paused(now.monotonic, paths.size());
   reaper_.looked(now.monotonic, paths.size());
 }
 

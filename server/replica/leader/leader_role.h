@@ -58,6 +58,7 @@ class LeaderRole final : public Route {
   LearnerRequests learners_;
   Expiry expiry_;
   Reaper reaper_;
+  znode::NodeIndex reap_cursor_ = 0;
 };
 
 }  // namespace paddock::replica

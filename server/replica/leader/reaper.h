@@ -27,6 +27,11 @@ class Reaper {
     next_look_ = now.plus_ms(found < batch_ ? check_interval_ms_ : batch_interval_ms_);
   }
 
+  // The search has stopped before its end. It continues as soon as the pace allows.
+  void paused(Instant now, size_t found) {
+    next_look_ = now.plus_ms(batch_interval_ms_ * static_cast<int64_t>(found) / static_cast<int64_t>(batch_));
+  }
+
  private:
   int64_t check_interval_ms_;
   size_t batch_;

@@ -147,6 +147,32 @@ TEST_CASE("containers and TTL nodes are reaped when empty and used or old") {
   CHECK_FALSE(world.has("/used"));
 }
 
+TEST_CASE("a search among many reapable nodes examines one slice at a time, and misses none") {
+  World world(with_ttl());
+  Lines expected;
+  for (int i = 0; i < 100; ++i) {
+    const std::string path = "/n" + std::to_string(i);
+    world.run(OpCode::create_ttl, txn::CreateTtlTxn{path, "", open_acl(), -1, i < 30 ? 1'000'000 : 100});
+    if (i >= 30) expected.push_back(path);
+  }
+  NodeIndex cursor = 0;
+  CHECK(world.state.reapable(WallTime{500'000}, 100, 100, cursor) == expected);
+  CHECK(cursor == 0);
+
+  Lines found;
+  do {
+    const NodeIndex before = cursor;
+    const Lines slice = world.state.reapable(WallTime{500'000}, 7, 10, cursor);
+    REQUIRE(slice.size() <= 7);
+    REQUIRE(cursor <= before + 10);
+    for (const std::string& path : slice) {
+      world.remove(path);
+      found.push_back(path);
+    }
+  } while (cursor != 0);
+  CHECK(found == expected);
+}
+
 TEST_CASE("an unused container is reaped only where that is set up") {
   Options options;
   options.container_never_used_ms = 500;
