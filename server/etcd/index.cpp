@@ -60,8 +60,8 @@ bool Index::has_any(const KeyRange& range, Position at) const {
 
 std::vector<std::string_view> Index::keys_of_lease(int64_t lease, Position at) const {
   std::vector<std::string_view> names;
-  if (const auto found = leased_.find(lease); found != leased_.end()) {
-    for (const Key* key : found->second.keys) {
+  if (const LeasedKeys* found = leased_.find(lease); found != nullptr) {
+    for (const Key* key : found->keys) {
       if (key->at(at) == &key->newest()) names.push_back(key->name());
     }
   }
@@ -75,9 +75,9 @@ std::vector<std::string_view> Index::keys_of_lease(int64_t lease, Position at) c
 }
 
 bool Index::has_keys(int64_t lease) const {
-  const auto found = leased_.find(lease);
-  if (found == leased_.end()) return false;
-  const boost::unordered_flat_set<Key*>& leased = found->second.keys;
+  const LeasedKeys* found = leased_.find(lease);
+  if (found == nullptr) return false;
+  const boost::unordered_flat_set<Key*>& leased = found->keys;
   if (static_cast<int64_t>(leased.size()) <= keys_.live())
     return std::any_of(leased.begin(), leased.end(), [](const Key* key) { return key->newest().is_live(); });
   // Most of its keys may be deleted, and the tree skips those.
@@ -96,14 +96,14 @@ std::vector<const Key*> Index::leased_keys() const {
 }
 
 int64_t Index::lease_size(int64_t lease) const {
-  const auto found = leased_.find(lease);
-  return found == leased_.end() ? 0 : static_cast<int64_t>(found->second.keys.size());
+  const LeasedKeys* found = leased_.find(lease);
+  return found == nullptr ? 0 : static_cast<int64_t>(found->keys.size());
 }
 
 std::optional<std::pair<std::string_view, std::string_view>> Index::lease_bounds(int64_t lease) const {
-  const auto found = leased_.find(lease);
-  if (found == leased_.end() || !found->second.bounds) return std::nullopt;
-  return std::pair<std::string_view, std::string_view>(*found->second.bounds);
+  const LeasedKeys* found = leased_.find(lease);
+  if (found == nullptr || !found->bounds) return std::nullopt;
+  return std::pair<std::string_view, std::string_view>(*found->bounds);
 }
 
 std::vector<const Key*> Index::keys_put_from(Position at) const {
@@ -161,9 +161,9 @@ bool Index::is_empty_revision(int64_t revision) const {
 void Index::set_lease(Key& key, int64_t lease) {
   if (key.lease == lease) return;
   if (key.lease != 0) {
-    const auto left = leased_.find(key.lease);
-    left->second.keys.erase(&key);
-    if (left->second.keys.empty()) leased_.erase(left);
+    LeasedKeys& left = *leased_.find(key.lease);
+    left.keys.erase(&key);
+    if (left.keys.empty()) leased_.erase(key.lease);
   }
   key.lease = lease;
   if (lease == 0) return;
@@ -249,8 +249,8 @@ void Index::erase(Position position, const Tombstone& tombstone, std::string_vie
       keys.reserve(static_cast<size_t>(count));
     }
     keys_.for_each(tombstone.range, position, false, delete_key);
-  } else if (const auto found = leased_.find(tombstone.lease); found != leased_.end()) {
-    const boost::unordered_flat_set<Key*>& leased = found->second.keys;
+  } else if (const LeasedKeys* found = leased_.find(tombstone.lease); found != nullptr) {
+    const boost::unordered_flat_set<Key*>& leased = found->keys;
     if (revocation_units(tombstone.lease) < static_cast<int64_t>(leased.size()) * kUnitsPerSortedKey) {
       keys.reserve(std::min(leased.size(), static_cast<size_t>(keys_.live())));
       keys_.for_each({kZeroByte, kZeroByte}, position, false, delete_key);

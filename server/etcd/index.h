@@ -29,7 +29,6 @@
 // would exist again.
 #pragma once
 
-#include <boost/unordered/unordered_flat_map.hpp>
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <cstddef>
 #include <cstdint>
@@ -43,6 +42,7 @@
 #include <vector>
 
 #include "server/etcd/budget.h"
+#include "server/etcd/hash_map.h"
 #include "server/etcd/key_tree.h"
 #include "server/etcd/layout.h"
 
@@ -179,7 +179,7 @@ class Index {
   KeyTree keys_;
   Log log_;
   std::deque<std::string> planned_;  // the data of the last changes of the log
-  boost::unordered_flat_map<int64_t, LeasedKeys> leased_;
+  HashMap<int64_t, LeasedKeys> leased_;
   Position log_floor_ = 0;
   Position swept_ = 0;  // the highest end of a version that was removed or stripped
   Cursor stripped_;

@@ -19,8 +19,7 @@ void LeaseTable::advance(Instant now, bool is_running) {
 }
 
 const Lease* LeaseTable::find(int64_t id) const {
-  const auto found = leases_.find(id);
-  return found == leases_.end() ? nullptr : &found->second;
+  return leases_.find(id);
 }
 
 // One millisecond more, because now_ms() rounds down.
@@ -29,8 +28,9 @@ int64_t LeaseTable::full_deadline(const Lease& lease) const {
 }
 
 void LeaseTable::set(int64_t id, const LeaseRecord& record) {
-  const auto [entry, is_new] = leases_.try_emplace(id);
-  Lease& lease = entry->second;
+  const size_t known = leases_.size();
+  Lease& lease = leases_[id];
+  const bool is_new = leases_.size() > known;
   if (lease.is_long()) --long_count_;
   lease.record = record;
   if (lease.is_long()) ++long_count_;
@@ -39,15 +39,15 @@ void LeaseTable::set(int64_t id, const LeaseRecord& record) {
 }
 
 void LeaseTable::erase(int64_t id) {
-  const auto found = leases_.find(id);
-  if (found == leases_.end()) return;
-  if (found->second.is_long()) --long_count_;
-  leases_.erase(found);
+  const Lease* lease = leases_.find(id);
+  if (lease == nullptr) return;
+  if (lease->is_long()) --long_count_;
+  leases_.erase(id);
   if (queue_.size() > 2 * leases_.size() + 1024) rebuild_queue();
 }
 
 void LeaseTable::clear() {
-  leases_ = {};
+  leases_.clear();
   long_count_ = 0;
   stop_leading();
 }
@@ -74,8 +74,7 @@ void LeaseTable::stop_leading() {
 }
 
 void LeaseTable::renew(int64_t id) {
-  const auto found = leases_.find(id);
-  if (found != leases_.end()) found->second.deadline_ms = full_deadline(found->second);
+  if (Lease* lease = leases_.find(id)) lease->deadline_ms = full_deadline(*lease);
 }
 
 void LeaseTable::enqueue(int64_t id, Lease& lease, int64_t at_ms) {
@@ -96,12 +95,12 @@ void LeaseTable::rebuild_queue() {
 bool LeaseTable::has_overdue() {
   while (!queue_.empty() && queue_.front().first <= now_ms()) {
     const auto [at_ms, id] = queue_.front();
-    const auto found = leases_.find(id);
-    const bool is_valid = found != leases_.end() && found->second.queued_ms == at_ms;
-    if (is_valid && found->second.deadline_ms <= now_ms()) return true;
+    Lease* const lease = leases_.find(id);
+    const bool is_valid = lease != nullptr && lease->queued_ms == at_ms;
+    if (is_valid && lease->deadline_ms <= now_ms()) return true;
     std::pop_heap(queue_.begin(), queue_.end(), std::greater<>());
     queue_.pop_back();
-    if (is_valid) enqueue(id, found->second, found->second.deadline_ms);
+    if (is_valid) enqueue(id, *lease, lease->deadline_ms);
   }
   return false;
 }
@@ -111,7 +110,7 @@ std::optional<int64_t> LeaseTable::next_overdue() {
   const int64_t id = queue_.front().second;
   std::pop_heap(queue_.begin(), queue_.end(), std::greater<>());
   queue_.pop_back();
-  enqueue(id, leases_.at(id), now_ms() + kExpiryRetryMs);
+  enqueue(id, *leases_.find(id), now_ms() + kExpiryRetryMs);
   return id;
 }
 

@@ -13,7 +13,6 @@
 //    leader, and while the process is paused.
 #pragma once
 
-#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -21,6 +20,7 @@
 #include <vector>
 
 #include "protocol/base/time.h"
+#include "server/etcd/hash_map.h"
 #include "server/etcd/layout.h"
 
 namespace paddock::etcd {
@@ -35,7 +35,7 @@ struct Lease {
 
 class LeaseTable {
  public:
-  using Map = boost::unordered_flat_map<int64_t, Lease>;
+  using Map = HashMap<int64_t, Lease>;
   // A new leader lets no lease end sooner, so that clients can reconnect.
   static constexpr int64_t kTakeoverGraceMs = 3'000;
 

@@ -76,7 +76,7 @@ size_t event_size(const Event& event) {
 void WatcherSet::add(Watcher& watcher) {
   const KeyRange range = watcher.filter.range();
   const std::string_view prefix = filing_prefix(range);
-  Bucket& bucket = (range.is_single() ? singles_ : ranges_)[std::string(prefix)];
+  Bucket& bucket = (range.is_single() ? singles_ : ranges_)[prefix];
   if (!range.is_single()) {
     const bool is_first = bucket.watchers.empty();
     if (is_first) ++prefix_lengths_[prefix.size()];
@@ -93,14 +93,13 @@ void WatcherSet::remove(Watcher& watcher) {
   const KeyRange range = watcher.filter.range();
   const std::string_view prefix = filing_prefix(range);
   Buckets& buckets = range.is_single() ? singles_ : ranges_;
-  const auto found = buckets.find(prefix);
-  std::vector<Watcher*>& bucket = found->second.watchers;
+  std::vector<Watcher*>& bucket = buckets.find(prefix)->watchers;
   bucket[watcher.*slot_] = bucket.back();
   bucket.back()->*slot_ = watcher.*slot_;
   bucket.pop_back();
   --size_;
   if (!bucket.empty()) return;
-  buckets.erase(found);
+  buckets.erase(prefix);
   if (!range.is_single() && --prefix_lengths_[prefix.size()] == 0) prefix_lengths_.erase(prefix.size());
 }
 

@@ -2,7 +2,6 @@
 // when the sweep passes it. WatcherSet finds the watchers of a key.
 #pragma once
 
-#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -13,6 +12,7 @@
 
 #include "protocol/etcd/messages.h"
 #include "server/etcd/budget.h"
+#include "server/etcd/hash_map.h"
 #include "server/etcd/index.h"
 
 namespace paddock::etcd {
@@ -94,20 +94,19 @@ class WatcherSet {
   template <class Visit>
   size_t for_each_of(std::string_view key, const Visit& visit) const {
     size_t examined = 0;
-    if (const auto found = singles_.find(key); found != singles_.end()) {
-      for (Watcher* watcher : found->second.watchers) visit(*watcher);
-      examined += found->second.watchers.size();
+    if (const Bucket* found = singles_.find(key)) {
+      for (Watcher* watcher : found->watchers) visit(*watcher);
+      examined += found->watchers.size();
     }
     for (const auto& [length, count] : prefix_lengths_) {
       if (length > key.size()) break;
       ++examined;
-      const auto found = ranges_.find(key.substr(0, length));
-      if (found == ranges_.end() || !KeyRange{found->second.key, found->second.range_end}.contains(key))
-        continue;
-      for (Watcher* watcher : found->second.watchers) {
+      const Bucket* found = ranges_.find(key.substr(0, length));
+      if (found == nullptr || !KeyRange{found->key, found->range_end}.contains(key)) continue;
+      for (Watcher* watcher : found->watchers) {
         if (watcher->filter.range().contains(key)) visit(*watcher);
       }
-      examined += found->second.watchers.size();
+      examined += found->watchers.size();
     }
     return examined;
   }
@@ -122,16 +121,13 @@ class WatcherSet {
   }
 
  private:
-  struct Hash : std::hash<std::string_view> {
-    using is_transparent = void;
-  };
   struct Bucket {
     std::vector<Watcher*> watchers;
     // Of ranges: one that includes them all. It does not shrink.
     std::string key;
     std::string range_end;
   };
-  using Buckets = boost::unordered_flat_map<std::string, Bucket, Hash, std::equal_to<>>;
+  using Buckets = HashMap<std::string, Bucket>;
 
   size_t Watcher::*slot_;
   Buckets singles_;

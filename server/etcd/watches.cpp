@@ -13,6 +13,7 @@ namespace {
 constexpr size_t kMaxQueuedWatchBytes = size_t{64} << 10;  // of a stream's requests, before it is paused
 constexpr size_t kWatchRequestOverhead = 64;
 constexpr int64_t kUnitsPerWatchResponse = 10;
+constexpr int64_t kUnitsPerFreedWatcher = 10;
 constexpr int kResponsesPerTurn = 16;
 constexpr size_t kWatcherLookahead = 8;
 constexpr int64_t kWholeStream = -1;  // as a watch id
@@ -107,13 +108,24 @@ void Watches::forget(Watcher& watcher) {
 void Watches::close(CallId call) {
   const auto found = streams_.find(call);
   if (found == streams_.end()) return;
-  for (auto& [id, watcher] : found->second.watchers) forget(watcher);
-  if (found->second.state == WatchStream::State::blocked) {
+  WatchStream& stream = found->second;
+  if (stream.state == WatchStream::State::blocked) {
     std::vector<CallId>& blocked = blocked_[call.connection];
     std::erase(blocked, call);
     if (blocked.empty()) blocked_.erase(call.connection);
   }
-  streams_.erase(found);
+  stream.state = WatchStream::State::closed;
+  stream.large.reset();
+  stream.requests.clear();
+  Streams::node_type closed = streams_.extract(found);
+  if (!stream.watchers.empty()) closed_.push_back(std::move(closed));
+}
+
+void Watches::free_closed_watcher() {
+  std::map<int64_t, Watcher>& watchers = closed_.back().mapped().watchers;
+  forget(watchers.begin()->second);
+  watchers.erase(watchers.begin());
+  if (watchers.empty()) closed_.pop_back();
 }
 
 void Watches::end(WatchStream& stream, Outcome outcome) {
@@ -138,7 +150,9 @@ void Watches::enqueue(WatchStream& stream) {
 }
 
 void Watches::work(Budget& budget) {
-  if (!has_work()) return;
+  for (Budget freeing = budget; !closed_.empty() && !freeing.is_spent(); freeing.spend(kUnitsPerFreedWatcher))
+    free_closed_watcher();
+  if (!has_work() || !host_.can_serve()) return;
   if (scan_.has_work()) {
     Budget scan_budget = budget;
     scan_.work(scan_budget);
@@ -226,6 +240,8 @@ std::string Watches::why_refused(const WatchStream& stream, const WatchCreateReq
 void Watches::create(WatchStream& stream, WatchCreateRequest request) {
   if (request.key.empty()) request.key = kZeroByte;
   host_.observe(stream.call, request.key, insight::Kind::read, request.key.size() + request.range_end.size());
+  // A client that reconnects must not be refused because of its own former watchers.
+  while (!closed_.empty() && watcher_bytes_ > host_.options().max_pending_bytes) free_closed_watcher();
   if (std::string reason = why_refused(stream, request); !reason.empty()) {
     return respond(
         stream,
@@ -426,6 +442,7 @@ void Watches::add_to(ServiceStats& stats) const {
   stats.watchers_compacted = watchers_compacted_;
   stats.watch_streams = static_cast<int64_t>(streams_.size());
   stats.watchers = static_cast<int64_t>(watchers_.size());
+  for (const Streams::node_type& closed : closed_) stats.watchers -= std::ssize(closed.mapped().watchers);
   for (const auto& [call, stream] : streams_) {
     stats.slow_watchers +=
         static_cast<int64_t>(stream.behind.size() + stream.parked) + (stream.large ? 1 : 0);

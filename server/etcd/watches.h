@@ -44,7 +44,7 @@ struct LargeRevision {
 };
 
 struct WatchStream {
-  enum class State : uint8_t { idle, queued, blocked };
+  enum class State : uint8_t { idle, queued, blocked, closed };
 
   CallId call;
   State state = State::idle;
@@ -83,7 +83,9 @@ class Watches {
 
   void tick();
   void work(Budget& budget);
-  bool has_work() const { return (!queue_.empty() || scan_.has_work()) && host_.can_serve(); }
+  bool has_work() const {
+    return !closed_.empty() || ((!queue_.empty() || scan_.has_work()) && host_.can_serve());
+  }
   void add_to(ServiceStats& stats) const;
 
  private:
@@ -106,6 +108,8 @@ class Watches {
   void notify_by_overlap(Position from, Position until);
   void catch_up(Watcher& watcher, Position next);
   void forget(Watcher& watcher);
+  // Frees one watcher of a closed stream. Requires: there is such a stream.
+  void free_closed_watcher();
   // These return false if the stream has ended.
   bool serve(WatchStream& stream, Budget& budget);
   bool take_request(WatchStream& stream);
@@ -131,7 +135,10 @@ class Watches {
   void notify_progress(WatchStream& stream);
 
   StreamHost& host_;
-  std::unordered_map<CallId, WatchStream> streams_;
+  using Streams = std::unordered_map<CallId, WatchStream>;
+  Streams streams_;
+  // Closed streams whose watchers are yet to be freed. These are still in `watchers_`, but get no turn.
+  std::vector<Streams::node_type> closed_;
   WatcherSet watchers_{&Watcher::slot};
   WatchScan scan_;
   size_t watcher_bytes_ = 0;

@@ -41,6 +41,37 @@ TEST_CASE("watchers are created, refused and cancelled as in etcd") {
   CHECK(node.service().stats().watchers == 0);
 }
 
+TEST_CASE("the watchers of a closed stream are freed in slices, or when new ones need their memory") {
+  ClusterOptions options{.voters = 1};
+  options.service.slice_units = 50;
+  options.service.max_pending_bytes = 100'000;
+  Cluster cluster(options);
+  Node& node = cluster.leader();
+  Exchange& stream = node.open(Method::watch);
+  for (int i = 0; i < 400; ++i) node.send(stream, encode(WatchRequest{WatchCreateRequest{"a"}}));
+  cluster.run();
+  REQUIRE(parsed<WatchResponse>(stream.messages.back()).canceled);
+  const int64_t watchers = node.service().stats().watchers;
+  node.is_lazy = true;
+  node.cancel(stream);
+  cluster.run();
+  CHECK(node.service().stats().watchers == 0);
+
+  SECTION("by turns") {
+    int64_t turns = 0;
+    for (; node.service().front_end().has_work(); ++turns) node.work();
+    CHECK(turns == (watchers + 9) / 10);
+  }
+  SECTION("by a client that reconnects") {
+    const Exchange& again = node.watch({"a"});
+    CHECK(node.service().stats().watchers == 1);
+    node.is_lazy = false;
+    node.put("a", "1");
+    CHECK(events_of(again).size() == 1);
+    CHECK(events_of(stream).empty());
+  }
+}
+
 TEST_CASE("a slow watcher takes bounded memory and delays no other") {
   Cluster cluster({.voters = 1});
   Node& node = cluster.leader();
