@@ -191,6 +191,7 @@ HostWork Replica::take_ready(Now now) {
   } while (core.sessions.front_end().work(now) || core.restore.work(now));
   core.front_ends.work(now);
   process_sequence(work.peers, now);
+  core.sessions.watches().work();
   note_writes(work.peers, core.activity.write_times, now);
 
   if (is_draining_ && !has_outstanding_requests()) core.machine.deltas().flush();
@@ -218,7 +219,7 @@ HostWork Replica::take_ready(Now now) {
 // Without turns of its own, a delta would advance only with requests, and delay hundreds of them.
 bool Replica::wants_turn() const {
   return core_->restore.wants_turn() || core_->front_ends.has_work() || core_->state_guard.has_work() ||
-         core_->machine.state().delta_begun();
+         core_->machine.state().delta_begun() || core_->sessions.watches().has_work();
 }
 
 // --- Shutdown
@@ -239,7 +240,8 @@ void Replica::drain(Now now) {
 bool Replica::has_outstanding_requests() const {
   Core& core = *core_;
   return !core.pending.is_idle() || !core.leader.writes().idle() || !core.learner.idle() ||
-         core.engine.status().outstanding() > 0 || core.restore.busy() || !core.sessions.front_end().is_idle();
+         core.engine.status().outstanding() > 0 || core.restore.busy() || !core.sessions.front_end().is_idle() ||
+         core.sessions.watches().has_work();
 }
 
 bool Replica::idle() const {

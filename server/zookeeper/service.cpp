@@ -449,7 +449,7 @@ DumpStatus Service::dump(Now now) const {
 }
 
 size_t Service::watches(size_t first, size_t paths, WatchList& list) const {
-  return impl_->watches.for_each_data(first, paths, [&](const std::string& path, ConnectionId watcher) {
+  return impl_->watches.for_each_data(first, paths, [&](std::string_view path, ConnectionId watcher) {
     if (const ClientConnection* connection = impl_->clients.find(watcher))
       list.add(path, connection->session);
   });

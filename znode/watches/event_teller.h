@@ -3,7 +3,6 @@
 #pragma once
 
 #include <string_view>
-#include <vector>
 
 #include "protocol/base/ids.h"
 #include "znode/acls/acl.h"
@@ -21,13 +20,9 @@ class EventTeller {
   void data_changed(std::string_view path, const AclView& acl);
 
  private:
-  void trigger(WatchTable table, client::EventType event, std::string_view path, const AclView& acl);
-  void children_changed(std::string_view path, const AclView& acl);
-
   Watches& watches_;
   WatchSink& sink_;
   Zxid zxid_;
-  std::vector<ConnectionId> told_;
 };
 
 }  // namespace paddock::znode

@@ -53,6 +53,9 @@ class ClientTable {
   // Takes the pings out of the queue, and returns their number.
   int32_t remove_pings(ClientConnection& connection);
 
+  // Appends the watch events that the connection has yet to get. It must precede each response and each use
+  // of the connection's watches.
+  void catch_up(const ClientConnection& connection) { watches_.catch_up(connection.id); }
   // Where to append output; it will be in the next take_outputs().
   std::string& output(ClientConnection& connection);
   // Call it after the connection's output has grown or shrunk.

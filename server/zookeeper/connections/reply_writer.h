@@ -35,6 +35,7 @@ class ReplyWriter {
   // Outside of the pipeline (auth, sasl, refusals): not part of the latencies.
   template <class Fill>
   void reply_at_once(ClientConnection& to, Xid xid, Zxid zxid, Fill&& fill) {
+    clients_.catch_up(to);
     jute::Writer writer(clients_.output(to));
     const size_t start = begin(writer, xid, zxid);
     const size_t shared_before = to.shared.bytes;

@@ -52,6 +52,7 @@ void ReadPath::serve(ClientConnection& connection, const Asked& asked, std::stri
   if (asked.type == client::kAskPast) return parts_.past_reads.ask(connection, asked, body, identities, now);
   if (asked.type == client::kAskServer)
     return parts_.operator_questions.ask(connection, asked, body, identities, now);
+  parts_.clients.catch_up(connection);
   znode::ReadRequest request{connection.id, connection.session, asked.type, body, &identities};
   request.lists = &child_lists_;
   if (restores_watches(asked.type)) {
@@ -111,6 +112,7 @@ void ReadPath::release_withheld(ClientConnection& connection) {
   // Each new identity costs a pass over the events, so a client must not be able to go on forever.
   constexpr size_t kMaxIdentities = 32;
   if (connection.withheld.empty()) return;
+  parts_.clients.catch_up(connection);
   znode::ReadRequest request{connection.id, connection.session, OpCode::set_watches, {}};
   request.identities = connection.identities.get();
   request.withheld = &connection.withheld;

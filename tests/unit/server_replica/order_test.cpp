@@ -34,6 +34,54 @@ TEST_CASE("no reply to a write leaves before it is durable") {
   CHECK(client.heard() == Heard{"1 ok", "2 -101"});
 }
 
+TEST_CASE("events that wait for a later turn still precede every response that shows their change") {
+  constexpr size_t kWatchers = 150;
+  constexpr size_t kNodes = 200;  // more events than one turn delivers
+  Server server;
+  std::vector<Client> watchers;
+  for (size_t i = 0; i < kWatchers; ++i) watchers.push_back(server.client());
+  Heard events;
+  for (size_t i = 0; i < kNodes; ++i) {
+    const std::string path = "/n" + std::to_string(i);
+    for (Client& watcher : watchers) watcher.exists(path, true);
+    events.push_back("created " + path);
+  }
+  server.step();
+  for (Client& watcher : watchers) watcher.heard();
+  const auto events_and = [&](const std::string& response) {
+    Heard all = events;
+    all.push_back(response);
+    return all;
+  };
+  Client writer = server.client();
+  for (size_t i = 0; i < kNodes; ++i) writer.create("/n" + std::to_string(i));
+  watchers[0].create("/own");
+  server.step();
+  server.persist_some(server.asked());
+  REQUIRE(writer.heard().size() == kNodes);
+  REQUIRE(watchers[1].heard().size() < kNodes);
+  CHECK(server.replica().wants_turn());
+  CHECK(watchers[0].heard() == events_and("201 ok"));
+
+  // The methods of Client would give the server a turn after each of these.
+  const auto send = [&](const Client& from, int32_t xid, OpCode type, const std::string& record) {
+    const std::string frame = header_only(xid, static_cast<int32_t>(type)) + record;
+    REQUIRE(server.replica().client_frame(from.connection(), frame, server.now()));
+  };
+  send(watchers[2], 201, OpCode::get_data, jute::encoded(client::PathWatchRequest{"/n199", true}));
+  send(watchers[3], client::kXidPing, OpCode::ping, "");
+  server.replica().client_disconnected(watchers[4].connection(), server.now());
+  server.step();
+  CHECK(watchers[2].heard() == events_and("201 ok"));
+  CHECK(watchers[3].heard() == events_and("-2 ok"));
+  CHECK(watchers[4].heard().size() < kNodes);
+  CHECK(watchers[5].heard() == events);
+
+  writer.remove("/n199");
+  server.persist();
+  CHECK(watchers[2].heard() == Heard{"deleted /n199"});
+}
+
 TEST_CASE("a read waits for its own session's writes, and sees them") {
   Server server;
   Client client = server.client();

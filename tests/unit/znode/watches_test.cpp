@@ -1,10 +1,17 @@
 #include "znode/watches/watches.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <catch2/catch.hpp>
+#include <map>
 #include <random>
 #include <set>
 #include <tuple>
+
+#include "protocol/base/random.h"
+#include "znode/acls/acl.h"
+#include "znode/watches/watch_index.h"
 
 namespace paddock::znode::test {
 namespace {
@@ -18,19 +25,34 @@ constexpr ConnectionId kCat{3};
 
 using Watchers = std::vector<uint64_t>;
 
-Watchers trigger(Watches& watches, WatchTable table, EventType event, std::string_view path) {
-  std::vector<ConnectionId> told;
-  watches.trigger(table, event, path, told);
+// Records each connection's events.
+struct EventLog : WatchSink {
+  void deliver(ConnectionId to, EventType event, std::string_view path, int64_t zxid,
+               const AclView* readable_by) override {
+    const bool is_open = readable_by == nullptr || is_open_acl(*readable_by);
+    events[to.value].push_back(fmt::format("{} {} {} {}", static_cast<int>(event), path, zxid,
+                                           is_open ? "" : readable_by->items.front().id.id.view()));
+    ++count;
+  }
+
+  std::map<uint64_t, std::vector<std::string>> events;
+  size_t count = 0;
+};
+
+const AclView kOpenToAll{{client::kPermAll, {"world", "anyone"}}};
+
+Watchers trigger(Watches& watches, EventType event, std::string_view path) {
+  EventLog log;
+  watches.notify(event, path, Zxid{1}, kOpenToAll, log);
   Watchers values;
-  for (const ConnectionId connection : told) values.push_back(connection.value);
-  std::sort(values.begin(), values.end());
+  for (const auto& [connection, events] : log.events) values.insert(values.end(), events.size(), connection);
   return values;
 }
 Watchers data_event(Watches& watches, std::string_view path) {
-  return trigger(watches, WatchTable::data, EventType::data_changed, path);
+  return trigger(watches, EventType::data_changed, path);
 }
 Watchers child_event(Watches& watches, std::string_view path) {
-  return trigger(watches, WatchTable::child, EventType::children_changed, path);
+  return trigger(watches, EventType::children_changed, path);
 }
 
 }  // namespace
@@ -72,7 +94,7 @@ TEST_CASE("a recursive watch tells of everything below, but not of children chan
   CHECK(data_event(watches, "/ab") == Watchers{2});
   CHECK(data_event(watches, "/") == Watchers{2});
   CHECK(child_event(watches, "/a").empty());
-  CHECK(trigger(watches, WatchTable::data, EventType::children_changed, "/a") == Watchers{3});
+  CHECK(data_event(watches, "/a") == Watchers{1, 2, 3});
   CHECK(watches.contains(WatcherType::persistent_recursive, "/a", kAnn));
 }
 
@@ -85,13 +107,12 @@ TEST_CASE("a connection that matches several ways is told once") {
   CHECK(data_event(watches, "/a/b") == Watchers{1});
 }
 
-TEST_CASE("who was told already is not told again, but the watch is consumed") {
+TEST_CASE("a deletion ends a connection's data and child watches with one event") {
   Watches watches;
+  watches.add(WatchTable::data, WatchMode::standard, "/a", kAnn);
   watches.add(WatchTable::child, WatchMode::standard, "/a", kAnn);
   watches.add(WatchTable::child, WatchMode::standard, "/a", kBen);
-  std::vector<ConnectionId> told{kAnn};
-  watches.trigger(WatchTable::child, EventType::deleted, "/a", told);
-  CHECK(told == std::vector<ConnectionId>{kAnn, kBen});
+  CHECK(trigger(watches, EventType::deleted, "/a") == Watchers{1, 2});
   CHECK(watches.count() == 0);
 }
 
@@ -158,7 +179,7 @@ TEST_CASE("the data table is told and counted") {
   watches.add(WatchTable::data, WatchMode::recursive, "/a", kBen);
   watches.add(WatchTable::child, WatchMode::standard, "/b", kAnn);
   std::set<std::pair<std::string, uint64_t>> entries;
-  const auto note = [&](const std::string& path, ConnectionId watcher) {
+  const auto note = [&](std::string_view path, ConnectionId watcher) {
     entries.emplace(path, watcher.value);
   };
   CHECK(watches.for_each_data(0, 0, note) == 1);
@@ -209,7 +230,7 @@ struct WatchModel {
 TEST_CASE("random watching equals a plain set of watches") {
   std::mt19937 random(7);
   const auto pick = [&](unsigned below) { return static_cast<unsigned>(random() % below); };
-  const std::vector<std::string> paths{"/", "/a", "/a/b", "/a/b/c", "/d"};
+  const std::vector<std::string> paths{"/", "/a", "/a/b", "/a/b/c", "/longer-than-sixteen-bytes"};
   Watches watches;
   WatchModel model;
   for (int step = 0; step < 20'000; ++step) {
@@ -225,10 +246,159 @@ TEST_CASE("random watching equals a plain set of watches") {
       watches.drop_connection(connection);
       std::erase_if(model.watches, [&](const auto& watch) { return watch.connection == connection.value; });
     } else {
-      REQUIRE(trigger(watches, table, EventType::deleted, path) == model.trigger(table, path));
+      const EventType event = table == WatchTable::data ? EventType::created : EventType::children_changed;
+      REQUIRE(trigger(watches, event, path) == model.trigger(table, path));
     }
+    if (pick(10) == 0) watches.work();
     REQUIRE(watches.count() == model.count());
   }
+}
+
+TEST_CASE("a change of a descendant visits only the recursive watches of a path") {
+  WatchIndex index;
+  for (uint64_t i = 1; i <= 5000; ++i) index.add(WatchMode::standard, "/app", ConnectionId{i});
+  const auto visited = [&] { return index.take(kRecursiveWatch, "/app", [](ConnectionId) { return true; }); };
+  index.add(WatchMode::recursive, "/other", kAnn);
+  CHECK_FALSE(index.may_have_recursive("/app"));
+  CHECK(visited() == 0);
+  index.add(WatchMode::recursive, "/app", kAnn);
+  CHECK(index.may_have_recursive("/app"));
+  CHECK(visited() == 1);
+  index.remove(kRecursiveWatch, "/app", kAnn);
+  CHECK(visited() == 0);
+  CHECK(index.contains(kStandardWatch, "/app", kAnn));
+}
+
+TEST_CASE("the watches of dropped connections end at once, and are freed in slices") {
+  Watches watches(Watches::Slices{.events = 100, .freed_watches = 10});
+  const uint64_t connections = GENERATE(1U, 20U);
+  for (uint64_t i = 0; i < 100; ++i)
+    watches.add(WatchTable::data, WatchMode::persistent, fmt::format("/{}", i),
+                ConnectionId{i % connections});
+  for (uint64_t i = 0; i < connections; ++i) watches.drop_connection(ConnectionId{i});
+  CHECK(watches.count() == 0);
+  CHECK(watches.data_counts().connections == 0);
+  watches.for_each_data(0, 100, [](std::string_view, ConnectionId) { FAIL("a dropped watch is listed"); });
+
+  SECTION("by turns") {
+    for (size_t left = 100; left > 0; left -= 10) {
+      REQUIRE(watches.data_counts().paths == left);
+      REQUIRE(watches.has_work());
+      watches.work();
+    }
+  }
+  SECTION("by events, which reach nobody") {
+    for (int i = 0; i < 100; ++i) REQUIRE(data_event(watches, fmt::format("/{}", i)).empty());
+  }
+  SECTION("by new watches, so that the table does not grow") {
+    for (int i = 0; i < 100; ++i) {
+      watches.add(WatchTable::data, WatchMode::standard, fmt::format("/new{}", i), kAnn);
+      REQUIRE(watches.data_counts().paths == 100);
+    }
+  }
+  CHECK_FALSE(watches.has_work());
+  CHECK(watches.data_counts().paths == watches.count());
+}
+
+TEST_CASE("a turn delivers one slice of events, and the backlog is bounded") {
+  constexpr size_t kSlice = 100;
+  constexpr uint64_t kWatchers = 50;
+  Watches watches(Watches::Slices{.events = kSlice, .freed_watches = 10});
+  watches.work();
+  for (uint64_t i = 1; i <= kWatchers; ++i)
+    watches.add(WatchTable::data, WatchMode::recursive, "/", ConnectionId{i});
+  EventLog log;
+  const auto change = [&](size_t count) {
+    for (size_t i = 0; i < count; ++i) watches.notify(EventType::created, "/a", Zxid{1}, kOpenToAll, log);
+  };
+  change(100);
+  watches.work();
+  CHECK(log.count == kSlice);
+
+  SECTION("later turns deliver the rest, each to few connections") {
+    watches.work();
+    CHECK(std::ranges::count_if(log.events, [](const auto& entry) { return entry.second.size() > 2; }) == 2);
+    while (watches.has_work()) {
+      const size_t before = log.count;
+      watches.work();
+      REQUIRE(log.count - before < 2 * kSlice);
+    }
+    CHECK(log.count == 100 * kWatchers);
+  }
+  SECTION("a connection can get its own events first") {
+    watches.catch_up(kAnn);
+    CHECK(log.events[kAnn.value].size() == 100);
+    CHECK(log.events[kBen.value].size() == 2);
+  }
+  SECTION("further changes push older ones out") {
+    change(900);
+    CHECK(1000 * kWatchers - log.count == 128 * kSlice);
+  }
+}
+
+TEST_CASE("a backlog with few watchers for each change is not searched for every connection") {
+  Watches watches(Watches::Slices{.events = 100, .freed_watches = 10});
+  watches.work();
+  EventLog log;
+  for (uint64_t i = 1; i <= 250; ++i) {
+    watches.add(WatchTable::data, WatchMode::persistent, fmt::format("/{}", i), ConnectionId{i});
+    watches.notify(EventType::created, fmt::format("/{}", i), Zxid{1}, kOpenToAll, log);
+  }
+  CHECK(log.count == 100);
+  watches.catch_up(kAnn);
+  watches.catch_up(kBen);
+  CHECK(log.count == 250);
+}
+
+TEST_CASE("each connection gets the same events with a backlog as without") {
+  const uint64_t seed = GENERATE(1U, 2U, 3U, 4U);
+  Random random(seed);
+  const std::vector<std::string> paths{"/", "/a", "/a/b", "/a/b/c", "/d", "/a/longer-than-sixteen-bytes"};
+  Watches sliced(Watches::Slices{.events = seed * seed, .freed_watches = 1});
+  Watches immediate;  // because it gets no turns
+  sliced.work();
+  EventLog got;
+  EventLog expected;
+  size_t late_connections = 0;
+  for (int64_t step = 1; step <= 20'000; ++step) {
+    const std::string& path = paths[random.below(paths.size())];
+    const ConnectionId connection{1 + random.below(8)};
+    auto& own = got.events[connection.value];
+    auto& all = expected.events[connection.value];
+    const uint64_t action = random.below(40);
+    if (action < 16) {
+      const auto event = static_cast<EventType>(1 + random.below(4));
+      const std::string user = fmt::format("user{}", step);
+      const AclView acl = random.one_in(2) ? kOpenToAll : AclView{{client::kPermRead, {"digest", user}}};
+      sliced.notify(event, path, Zxid{step}, acl, got);
+      immediate.notify(event, path, Zxid{step}, acl, expected);
+    } else if (action < 18) {
+      sliced.work();
+    } else if (action == 18) {
+      REQUIRE(std::mismatch(own.begin(), own.end(), all.begin(), all.end()).first == own.end());
+      sliced.drop_connection(connection);
+      immediate.drop_connection(connection);
+      own.clear();
+      all.clear();
+    } else {
+      if (own.size() < all.size()) ++late_connections;
+      sliced.catch_up(connection);
+      REQUIRE(std::exchange(own, {}) == std::exchange(all, {}));
+      REQUIRE(sliced.count_of(connection) == immediate.count_of(connection));
+      if (action < 24) {
+        const auto type = static_cast<WatcherType>(1 + random.below(5));
+        REQUIRE(sliced.remove(type, path, connection) == immediate.remove(type, path, connection));
+        continue;
+      }
+      const WatchTable table = random.one_in(2) ? WatchTable::data : WatchTable::child;
+      const auto mode = static_cast<WatchMode>(random.below(table == WatchTable::data ? 3 : 2));
+      sliced.add(table, mode, path, connection);
+      immediate.add(table, mode, path, connection);
+    }
+  }
+  while (sliced.has_work()) sliced.work();
+  CHECK(got.events == expected.events);
+  CHECK(late_connections > 100);
 }
 
 }  // namespace paddock::znode::test
