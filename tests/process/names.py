@@ -10,6 +10,7 @@ import signal
 import socket
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -26,14 +27,16 @@ PATIENCE_S = 60
 
 
 def replace(path, text, directory):
-    """For whoever runs in these namespaces."""
+    """Mounts a new file over `path` in these namespaces. A lookup sees the old text or the new one, and never an empty file,
+    which would send it to the silent name server."""
     place = Path(path).resolve()  # it may be a link into /run, which is empty here
     if not place.exists():
         place.parent.mkdir(parents=True, exist_ok=True)
         place.touch()
-    own = directory / place.name
-    own.write_text(text)
-    sh(f"mount --bind {own} {place}")
+    with tempfile.NamedTemporaryFile("w", dir=directory, prefix=f"{place.name}.", delete=False) as own:
+        own.write(text)
+    os.chmod(own.name, 0o644)
+    sh(f"mount --bind {own.name} {place}")
 
 
 class Names(ServerCase):
@@ -47,6 +50,11 @@ class Names(ServerCase):
         cls.silent = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         cls.silent.bind(("127.0.0.1", 53))
         cls.addClassCleanup(cls.silent.close)
+
+    def change(self, path, text):
+        """Applies until the end of the test."""
+        replace(path, text, cases.options.directory.resolve())
+        self.addCleanup(sh, f"umount --lazy {Path(path).resolve()}")
 
     def make_ensemble(self):
         ensemble = Ensemble(self.directory, [cases.options.server] * 3)
@@ -68,15 +76,14 @@ class Names(ServerCase):
             self.assertEqual(ensemble[number].wait(PATIENCE_S), 0)
 
     def test_a_verified_member_moves_with_its_name_and_keeps_its_vote(self):
-        hosts = cases.options.directory.resolve() / "hosts"  # mounted over /etc/hosts
-        self.addCleanup(hosts.write_text, KNOWN)
         ensemble = self.make_ensemble()
         for member in ensemble:
             member.settings["paddock.verifyPeerAddresses"] = "true"
         ensemble.start()
         for moved in (1, 3):
             ensemble.kill(moved)
-            hosts.write_text(hosts.read_text().replace(f" s{moved}.good", "") + f"127.0.1.{moved} s{moved}.good\n")
+            others = Path("/etc/hosts").read_text().replace(f" s{moved}.good", "")
+            self.change("/etc/hosts", f"{others}127.0.1.{moved} s{moved}.good\n")
             ensemble.start(moved)
         ensemble.kill(2)
         ensemble.wait_leader([1, 3])
@@ -84,15 +91,11 @@ class Names(ServerCase):
 
     def fail_leader_without_dns(self, resolver):
         """The followers have never dialed each other's quorum port."""
-        directory = cases.options.directory.resolve()  # its files are mounted over those of /etc
-        self.addCleanup((directory / "hosts").write_text, KNOWN)
-        settings = directory / Path("/etc/resolv.conf").resolve().name
-        self.addCleanup(settings.write_text, RESOLVER)
         ensemble = self.make_ensemble().start()
         leader = ensemble.wait_leader()
         others = ensemble.followers()
-        settings.write_text(resolver)
-        (directory / "hosts").write_text("127.0.0.1 localhost\n")
+        self.change("/etc/resolv.conf", resolver)
+        self.change("/etc/hosts", "127.0.0.1 localhost\n")
         ensemble.kill(leader)
         ensemble.wait_leader(others)
         ensemble.wait_serving(*others)
@@ -107,8 +110,6 @@ class Names(ServerCase):
     def test_a_client_moves_to_a_server_that_it_has_never_used_while_the_name_server_hangs(self):
         if cases.options.shell is None:
             self.skipTest("without --shell")
-        hosts = cases.options.directory.resolve() / "hosts"
-        self.addCleanup(hosts.write_text, KNOWN)
         ensemble = self.make_ensemble().start()
         servers = ",".join(f"s{member.number}.good:{member.port}" for member in ensemble)
         shell = subprocess.Popen([cases.options.shell, "-s", servers], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
@@ -117,7 +118,7 @@ class Names(ServerCase):
         print("create -e /before", file=shell.stdin, flush=True)
         ensemble.wait_for("the shell's node", lambda: "/before" in ensemble[1].words("dump"))
         (used,) = [member.number for member in ensemble if "sid=" in member.words("cons")]
-        hosts.write_text("127.0.0.1 localhost\n")
+        self.change("/etc/hosts", "127.0.0.1 localhost\n")
         ensemble.kill(used)
         others = [member for member in ensemble if member.number != used]
         ensemble.wait_for("the shell's session", lambda: any("sid=" in member.words("cons") for member in others))
