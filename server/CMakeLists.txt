@@ -3,6 +3,7 @@ paddock_headers(server/store contract.h LINKS protocol/base)
 paddock_headers(server/store env.h LINKS protocol/base)
 paddock_headers(server/store little_endian.h)
 paddock_headers(server/store space_budget.h)
+paddock_headers(server/store/directory layout.h LINKS protocol/base)
 paddock_headers(server/replica/api status.h LINKS protocol/base protocol/membership)
 paddock_headers(server/replica/api audit_record.h LINKS protocol/base)
 paddock_headers(server/zookeeper/api status.h LINKS protocol/base)
@@ -17,7 +18,8 @@ paddock_room(server/history LINKS protocol/base protocol/jute protocol/client pr
   server/store/env server/store/little_endian server/store/space_budget snappy)
 paddock_room(server/replica/api LINKS protocol/base protocol/client protocol/membership protocol/txn znode server/insight
   server/history)
-paddock_room(server/replica LINKS protocol/jute protocol/quorum server/replica/api server/zab server/store/contract)
+paddock_room(server/replica LINKS protocol/jute protocol/quorum server/replica/api server/zab server/store/contract
+  server/store/directory/layout)
 paddock_room(server/zookeeper LINKS protocol/jute protocol/sasl server/replica/api server/store/space_budget)
 paddock_room(server/etcd LINKS protocol/base protocol/config protocol/etcd protocol/etcd_snapshot znode server/replica/api/front_end
   OpenSSL::Crypto crypt)

@@ -22,7 +22,7 @@ constexpr const char* kFallbackUserKey = "paddock.fallbackSaslUser";
 Result<std::string> read_settings_file(const std::string& path) {
   auto bytes = read_file(path, kMaxSettingsFile);
   if (!bytes) {
-    const bool too_large = bytes.fault().message == data_too_large(path, kMaxSettingsFile).message;
+    const bool too_large = bytes.fault().kind == FaultKind::too_large;
     return too_large ? make_fault("{} is larger than the limit of {} bytes", path, kMaxSettingsFile)
                      : bytes.fault();
   }

@@ -7,22 +7,22 @@
 #include <vector>
 
 #include "client/tools/held_history.h"
-#include "client/tools/history_files.h"
 #include "protocol/base/result.h"
+#include "server/store/directory/layout.h"
 
 namespace paddock::client::tools {
 
 struct DamagedData {
   std::string name;                  // "damaged-1"
-  std::string log_directory;         // the matching one in dataLogDir; empty if the log is with the data
+  store::StoreDirectories store;     // its directory, and the matching one in dataLogDir
   HeldHistory held;                  // its `trouble` says why no server could start on it
   bool has_corrupt_old_log = false;  // the checkpoint covers it
 };
 
-std::vector<std::string> names_damaged(const ServerPlace& place);
+std::vector<std::string> names_damaged(const store::DataDirs& place);
 // Opens the data as a server would, but changes nothing. The server may be running.
-DamagedData examine_damaged(const ServerPlace& place, const std::string& name);
+DamagedData examine_damaged(const store::DataDirs& place, const std::string& name);
 // As bring_back(). The server keeps its id and its other quarantined data. Requires: `damaged` is usable.
-Result<std::string> bring_back_damaged(const ServerPlace& place, const DamagedData& damaged);
+Result<std::string> bring_back_damaged(const store::DataDirs& place, const DamagedData& damaged);
 
 }  // namespace paddock::client::tools

@@ -4,6 +4,7 @@
 #include "client/tools/file_commands.h"
 #include "server/inspect/data_place.h"
 #include "server/inspect/overlay_env.h"
+#include "server/store/directory/survey.h"
 #include "server/store/java/java_export.h"
 #include "server/store/java/java_process.h"
 
@@ -15,11 +16,12 @@ using shell::ExitCode;
 using shell::Shell;
 
 ExitCode run_export(Shell& shell, const Arguments& arguments) {
+  const store::DataDirs dirs = store::locate_dirs(arguments.at(0), arguments.text("--log-dir"));
   store::StoreOptions source;
-  source.data_dir = arguments.at(0);
-  source.data_log_dir = arguments.text("--log-dir");
+  source.data_dir = dirs.data_dir;
+  source.data_log_dir = dirs.log_dir;
   // The data may be a backup that nobody may write to.
-  const auto kept = inspect::keep_unused(source.data_dir + "/paddock");
+  const auto kept = inspect::keep_unused(dirs.store().data);
   if (!kept.ok()) return shell.fail(ExitCode::refused, kept.fault().message);
   if (Status unused = store::expect_no_java_server(source.data_dir, source.data_log_dir); !unused.ok()) {
     return shell.fail(ExitCode::refused, unused.fault().message);
@@ -27,7 +29,7 @@ ExitCode run_export(Shell& shell, const Arguments& arguments) {
   inspect::OverlayEnv unchanged;
   const auto made = store::export_to_java(unchanged, source, {}, store::posix_env(), arguments.at(1));
   if (!made.ok()) return shell.fail(ExitCode::refused, made.fault().message);
-  const std::string target = arguments.at(1) + "/version-2";
+  const std::string target = store::DataDirs{arguments.at(1)}.java().data;
   shell.out().show(fmt::format("{}: a snapshot of {} nodes at zxid 0x{:x}, log up to 0x{:x}", target,
                                made->nodes, made->snapshot.value, made->last.value),
                    {{"path", target},

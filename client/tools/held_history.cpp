@@ -47,9 +47,9 @@ std::string bytes_of_hex(std::string_view hex) {
 Status read_into(HeldHistory& held, const std::string& data_dir, const std::string& log_dir) {
   auto tree = inspect::load_tree(data_dir);
   if (!tree.ok()) return tree.fault();
-  if (Status done = inspect::replay_log(*tree, log_dir.empty() ? data_dir : log_dir); !done.ok()) return done;
+  if (Status done = inspect::replay_log(*tree, log_dir); !done.ok()) return done;
   inspect::OverlayEnv env;
-  const auto epochs = store::read_epochs(env, tree->place.directory);
+  const auto epochs = store::stored_epochs(env, tree->place.directory);
   if (!epochs.ok()) return epochs.fault();
   const uint32_t epoch = epochs->value_or(store::Epochs{}).current;
   const auto lineage = store::read_lineage(env, tree->place.directory, epoch);
@@ -89,14 +89,14 @@ HeldHistory parse_hist(std::string_view server, std::string_view text) {
   return held;
 }
 
-HeldHistory read_held_history(const std::string& data_dir, const std::string& log_dir) {
+HeldHistory read_held_history(const store::StoreDirectories& place) {
   HeldHistory held;
-  const Status done = read_into(held, data_dir, log_dir);
+  const Status done = read_into(held, place.data, place.log);
   if (!done.ok()) {
     held = {};
     held.trouble = done.fault().message;
   }
-  held.where = data_dir;
+  held.where = place.data;
   return held;
 }
 

@@ -9,6 +9,7 @@
 
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
+#include "server/store/directory/layout.h"
 #include "server/zab/identity/log_summary.h"
 #include "znode/state.h"
 
@@ -32,8 +33,8 @@ struct HeldHistory {
 HeldHistory parse_hist(std::string_view server, std::string_view text);
 // Fills in what follows from a stored state, its current epoch and its encoded lineage.
 void describe_state(HeldHistory& held, const znode::State& state, uint32_t epoch, std::string_view lineage);
-// Of a stopped server; `log_dir`: its dataLogDir, or empty.
-HeldHistory read_held_history(const std::string& data_dir, const std::string& log_dir);
+// Of a stopped server. `place` is a store, or the directories that hold the server's own.
+HeldHistory read_held_history(const store::StoreDirectories& place);
 
 // Which of them hold one history: a number for each, from 0; -1 for who holds none, or is not known.
 std::vector<int> tell_apart(const std::vector<HeldHistory>& held);

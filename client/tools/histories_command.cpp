@@ -16,6 +16,7 @@
 #include "client/tools/held_history.h"
 #include "client/tools/history_files.h"
 #include "server/recovery/recovery_request.h"
+#include "server/store/directory/survey.h"
 
 namespace paddock::client::tools {
 namespace {
@@ -25,8 +26,8 @@ using shell::ExitCode;
 using shell::Json;
 using shell::Shell;
 
-ServerPlace place_of(const Arguments& arguments) {
-  return {arguments.at(1), arguments.text("--log-dir")};
+store::DataDirs place_of(const Arguments& arguments, size_t index = 1) {
+  return store::locate_dirs(arguments.at(index), arguments.text("--log-dir"));
 }
 
 // --- show
@@ -56,17 +57,12 @@ std::vector<HeldHistory> ask_for_histories(Shell& shell) {
 std::vector<HeldHistory> read_histories(const Arguments& arguments) {
   std::vector<HeldHistory> held;
   for (size_t i = 1; i < arguments.count(); ++i) {
-    const std::string& directory = arguments.at(i);
-    const std::string log = arguments.text("--log-dir");
-    held.push_back(read_held_history(directory, log));
-    for (const std::string& name : names_aside({directory, log})) {
-      const std::string own = "/paddock-" + name;
-      held.push_back(read_held_history(directory + own, log.empty() ? log : log + own));
-    }
-    for (const std::string& name : names_damaged({directory, log})) {
-      held.push_back(examine_damaged({directory, log}, name).held);
-      held.back().reason = fmt::format("usable; to put it back: paddock histories back {}{} {}",
-                                       log.empty() ? "" : "--log-dir " + log + " ", directory, name);
+    const store::DataDirs dirs = place_of(arguments, i);
+    held.push_back(read_held_history(dirs.roots()));
+    for (const std::string& name : names_aside(dirs)) held.push_back(read_held_history(dirs.store(name)));
+    for (const std::string& name : names_damaged(dirs)) {
+      held.push_back(examine_damaged(dirs, name).held);
+      held.back().reason = fmt::format("usable; to put it back: paddock histories back {} {}", dirs.arguments(), name);
     }
   }
   return held;
@@ -125,8 +121,8 @@ ExitCode not_agreed(Shell& shell) {
 }
 
 ExitCode aside(Shell& shell, const Arguments& arguments) {
-  const ServerPlace place = place_of(arguments);
-  const HeldHistory held = read_held_history(place.data_dir, place.log_dir);
+  const store::DataDirs place = place_of(arguments);
+  const HeldHistory held = read_held_history(place.roots());
   const std::string what = fmt::format(
       "{} holds {}. This data will be quarantined. The server will then start without data, and copy the "
       "data of its ensemble",
@@ -134,23 +130,22 @@ ExitCode aside(Shell& shell, const Arguments& arguments) {
   if (!is_agreed(shell, arguments, what)) return not_agreed(shell);
   const auto name = put_aside(place, arguments.count() > 2 ? arguments.at(2) : "");
   if (!name.ok()) return shell.fail(ExitCode::refused, name.fault().message);
-  shell.out().show(
-      fmt::format("{0}/paddock-{1}. To undo this: paddock histories back {0} {1}", place.data_dir, *name),
-      {{"name", *name}, {"path", place.data_dir + "/paddock-" + *name}});
+  const std::string path = place.store(*name).data;
+  shell.out().show(fmt::format("{}. To undo this: paddock histories back {} {}", path, place.data_dir, *name),
+                   {{"name", *name}, {"path", path}});
   return ExitCode::ok;
 }
 
 ExitCode back(Shell& shell, const Arguments& arguments) {
   if (arguments.count() < 3) return shell.wrong_usage("histories back: expected DATADIR NAME");
-  const ServerPlace place = place_of(arguments);
+  const store::DataDirs place = place_of(arguments);
   const std::string& name = arguments.at(2);
-  const std::string own = "/paddock-" + name;
   std::optional<DamagedData> damaged;
   if (std::ranges::count(names_aside(place), name) == 0 && std::ranges::count(names_damaged(place), name) > 0)
     damaged = examine_damaged(place, name);
   const HeldHistory held =
       damaged ? damaged->held
-              : read_held_history(place.data_dir + own, place.log_dir.empty() ? "" : place.log_dir + own);
+              : read_held_history(place.store(name));
   if (damaged && !held.trouble.empty())
     return shell.fail(ExitCode::refused,
                       fmt::format("{} is {}. Nothing was changed", held.where, held.trouble));
@@ -163,8 +158,8 @@ ExitCode back(Shell& shell, const Arguments& arguments) {
   if (!replaced.ok()) return shell.fail(ExitCode::refused, replaced.fault().message);
   const std::string rest =
       replaced->empty() ? ""
-                        : fmt::format("; the previous data is in {}/paddock-{}", place.data_dir, *replaced);
-  shell.out().show(fmt::format("{}/paddock{}", place.data_dir, rest), {{"aside", *replaced}});
+                        : "; the previous data is in " + place.store(*replaced).data;
+  shell.out().show(place.store().data + rest, {{"aside", *replaced}});
   return ExitCode::ok;
 }
 
@@ -190,16 +185,16 @@ ExitCode report_recovery(Shell& shell, Zxid last, int64_t revision, const std::s
 }
 
 ExitCode recover_stopped(Shell& shell, const Arguments& arguments, int64_t bump) {
-  const ServerPlace place = place_of(arguments);
+  const store::DataDirs place = place_of(arguments);
   if (Status stopped = expect_stopped(place); !stopped.ok())
     return shell.fail(ExitCode::refused, stopped.fault().message);
-  const HeldHistory held = read_held_history(place.data_dir, place.log_dir);
-  const auto voters = servers_of_history(place);
+  const HeldHistory held = read_held_history(place.roots());
+  const auto voters = last_voters(place);
   if (!voters.ok()) return shell.fail(ExitCode::refused, voters.fault().message);
   const std::string what = fmt::format("{} holds {}. {}. The ensemble will continue from this data alone",
                                        place.data_dir, account_of(held), loss_of(*voters, held));
   if (!is_agreed(shell, arguments, what)) return not_agreed(shell);
-  const auto revision = go_on_alone(place, bump);
+  const auto revision = recover_alone(place, bump);
   if (!revision.ok()) return shell.fail(ExitCode::refused, revision.fault().message);
   return report_recovery(
       shell, held.last, revision->value_or(0),
@@ -254,7 +249,7 @@ ExitCode go_on(Shell& shell, const Arguments& arguments) {
   const auto bump = shell::revision_bump_of(arguments);
   if (!bump.ok()) return shell.wrong_usage(bump.fault().message);
   if (arguments.count() < 2) return recover_local(shell, arguments, *bump);
-  const std::string& data_dir = arguments.at(1);
+  const std::string data_dir = place_of(arguments).data_dir;
   const auto is_running = recovery::is_server_running(data_dir);
   if (!is_running.ok()) return shell.fail(ExitCode::refused, is_running.fault().message);
   if (!*is_running) return recover_stopped(shell, arguments, *bump);

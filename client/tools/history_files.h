@@ -1,8 +1,8 @@
-// What an operator can do with the history that a stopped server holds: put it aside under a name, bring it
-// back, and let the server go on without those that served it. Nothing is ever deleted.
+// The changes that `paddock histories` makes to the store of a stopped server: it sets the store aside under
+// a name, puts one back, or forces recovery. Nothing is ever deleted.
 //
-//   DATADIR/paddock        the server's history, and paddock in dataLogDir with it
-//   DATADIR/paddock-NAME   one that was put aside
+// Each function checks that no server uses the directories, and all else that it needs, before any change.
+// `dirs` comes from store::locate_dirs().
 #pragma once
 
 #include <cstdint>
@@ -10,31 +10,25 @@
 #include <string>
 #include <vector>
 
-#include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 #include "protocol/membership/membership.h"
-#include "server/recovery/context.h"
+#include "server/store/directory/layout.h"
 
 namespace paddock::client::tools {
 
-using recovery::ServerPlace;
+// Fails if a Paddock or Apache ZooKeeper server uses either directory.
+Status expect_stopped(const store::DataDirs& dirs);
 
-// Fails if a Paddock or Apache ZooKeeper server uses either directory. The functions below check this again,
-// along with everything else that they need, before they change anything.
-Status expect_stopped(const ServerPlace& place);
+std::vector<std::string> names_aside(const store::DataDirs& dirs);
+// The server then starts without data. An empty `name` is the first free number. Returns the name.
+Result<std::string> put_aside(const store::DataDirs& dirs, std::string name);
+// Sets the current store aside, and returns its name, or "" if there was none. If a standalone server's data
+// replaces an etcd keyspace, its revision is raised above that one's.
+Result<std::string> bring_back(const store::DataDirs& dirs, const std::string& name);
 
-// The names of what was put aside there.
-std::vector<std::string> names_aside(const ServerPlace& place);
-// The server starts without data then. Empty `name`: the first number that is free. Returns the name.
-Result<std::string> put_aside(const ServerPlace& place, std::string name);
-// What is there meanwhile is put aside, under the name that is returned; empty: there was nothing. If a
-// standalone server's data replaces an etcd keyspace, its revision is raised above that one's.
-Result<std::string> bring_back(const ServerPlace& place, const std::string& name);
-
-// Who served it last, as far as it is known; no members: this server alone.
-Result<std::optional<zab::Membership>> servers_of_history(const ServerPlace& place);
-// From now on this server counts as the only one that served it, so it needs none of the others. Raises
-// etcd's revision first, and returns it if there is a keyspace. `extra_revisions`: --bump-revision.
-Result<std::optional<int64_t>> go_on_alone(const ServerPlace& place, int64_t extra_revisions);
+// The last voters, if they are known. No members: only this server.
+Result<std::optional<zab::Membership>> last_voters(const store::DataDirs& dirs);
+// recovery::force_recovery().
+Result<std::optional<int64_t>> recover_alone(const store::DataDirs& dirs, int64_t extra_revisions);
 
 }  // namespace paddock::client::tools

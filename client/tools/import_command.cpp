@@ -14,6 +14,7 @@
 #include "protocol/jute/codec.h"
 #include "server/recovery/restored_state.h"
 #include "server/store/directory/seeding.h"
+#include "server/store/directory/survey.h"
 #include "znode/checkpoint/snapshot_loader.h"
 
 namespace paddock::client::tools {
@@ -29,7 +30,8 @@ class TreeImport {
   TreeImport(shell::Shell& shell, const shell::Arguments& arguments)
       : shell_(shell),
         arguments_(arguments),
-        place_{arguments.text(shell::kDataDirFlag.name), arguments.text(shell::kLogDirFlag.name)} {}
+        place_(store::locate_dirs(arguments.text(shell::kDataDirFlag.name),
+                                  arguments.text(shell::kLogDirFlag.name))) {}
 
   ExitCode run() {
     if (place_.data_dir.empty()) return shell_.wrong_usage("import: give the empty dataDir with --data-dir");
@@ -37,8 +39,7 @@ class TreeImport {
       return shell_.wrong_usage("import: name the source with -s HOST:PORT");
     if (!shell::chroot_of(shell_).empty())
       return shell_.wrong_usage("import: -s has a chroot, but the import copies the whole tree");
-    if (const Status vacant = store::expect_seedable(store::posix_env(), place_.data_dir, place_.log_dir);
-        !vacant)
+    if (const Status vacant = store::expect_seedable(store::posix_env(), place_); !vacant)
       return refuse(vacant.fault());
     ExitCode code = shell_.ensure_session();
     if (code == ExitCode::ok) code = shell::log_in_with_digest(shell_, arguments_, "/");
@@ -52,7 +53,7 @@ class TreeImport {
       return refuse(prepared.fault());
     if (shell::interrupt::requested()) return shell_.interrupted();
     const Status seeded = recovery::seed_server(*context, place_, state_);
-    give_to_owner(place_);
+    give_to_owner(place_, place_.store());
     if (!seeded)
       return shell_.fail(ExitCode::refused,
                          seeded.fault().message + ". The import is incomplete, and can be repeated");
@@ -141,7 +142,7 @@ class TreeImport {
 
   shell::Shell& shell_;
   const shell::Arguments& arguments_;
-  const ServerPlace place_;
+  const store::DataDirs place_;
   SourceTree source_;
   znode::State state_{options_for_any_tree()};
   size_t nodes_ = 0;

@@ -19,6 +19,7 @@
 #include "server/recovery/restored_locks.h"
 #include "server/recovery/restored_state.h"
 #include "server/store/directory/seeding.h"
+#include "server/store/directory/survey.h"
 #include "server/store/java/java_snapshot_intake.h"
 #include "znode/last_change.h"
 
@@ -44,7 +45,8 @@ class OfflineRestore {
       : shell_(shell),
         arguments_(arguments),
         from_(arguments.text(shell::kFromFlag.name)),
-        place_{arguments.text(shell::kDataDirFlag.name), arguments.text(shell::kLogDirFlag.name)} {}
+        place_(store::locate_dirs(arguments.text(shell::kDataDirFlag.name),
+                                  arguments.text(shell::kLogDirFlag.name))) {}
 
   ExitCode run() {
     const auto extra = shell::revision_bump_of(arguments_);
@@ -53,8 +55,7 @@ class OfflineRestore {
     if (!delay_ms) return shell_.wrong_usage(delay_ms.fault().message);
     lock_delay_ms_ = delay_ms->value_or(etcd::kDefaultLockDelayMs);
     if (place_.data_dir.empty()) return shell_.wrong_usage("--data-dir: the name is empty");
-    if (const Status vacant = store::expect_seedable(store::posix_env(), place_.data_dir, place_.log_dir);
-        !vacant) {
+    if (const Status vacant = store::expect_seedable(store::posix_env(), place_); !vacant) {
       return refuse(vacant.fault());
     }
     std::error_code unknown;
@@ -177,7 +178,7 @@ class OfflineRestore {
     const auto context = context_for_seeding(place_, *state_);
     if (!context) return refuse(context.fault());
     const Status seeded = recovery::seed_server(*context, place_, *state_);
-    give_to_owner(place_);
+    give_to_owner(place_, place_.store());
     if (!seeded) {
       shell_.complain(seeded.fault().message);
       return shell_.fail(ExitCode::refused, "The restore is incomplete, and the command can be repeated");
@@ -203,7 +204,7 @@ class OfflineRestore {
   shell::Shell& shell_;
   const shell::Arguments& arguments_;
   const std::string from_;
-  const ServerPlace place_;
+  const store::DataDirs place_;
   std::unique_ptr<znode::State> state_;
   int64_t age_ms_ = 0;
   int64_t lock_delay_ms_ = 0;

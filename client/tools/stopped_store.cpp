@@ -31,7 +31,7 @@ SeedingVolume volume_for_seeding(const std::string& directory) {
   const fs::space_info space = fs::space(existing, error);
   if (error || space.capacity == 0 || space.available > uint64_t{1} << 60) return volume;
   uint64_t bytes = space.available;
-  for (fs::recursive_directory_iterator entry(fs::path(directory) / "paddock", error), end;
+  for (fs::recursive_directory_iterator entry(store::DataDirs{directory}.store().data, error), end;
        !error && entry != end; entry.increment(error)) {
     if (lstat(entry->path().c_str(), &about) == 0) bytes += static_cast<uint64_t>(about.st_blocks) * 512;
   }
@@ -49,13 +49,13 @@ Status expect_free(const std::string& directory, const SeedingVolume& volume, ui
 
 }  // namespace
 
-Result<recovery::Context> context_for_seeding(const ServerPlace& place, const znode::State& state) {
+Result<recovery::Context> context_for_seeding(const store::DataDirs& place, const znode::State& state) {
   uint64_t snapshot_bytes = 0;
   std::ignore = store::stream_state(state, quorum::SnapshotClosing::signature, [&](std::string_view piece) {
     snapshot_bytes += piece.size();
     return ok_status();
   });
-  const std::string& log_dir = place.log_dir.empty() ? place.data_dir : place.log_dir;
+  const std::string log_dir = place.roots().log;
   const SeedingVolume data = volume_for_seeding(place.data_dir);
   const SeedingVolume log = volume_for_seeding(log_dir);
   recovery::Context context = recovery::system_context();
@@ -69,16 +69,14 @@ Result<recovery::Context> context_for_seeding(const ServerPlace& place, const zn
   return context;
 }
 
-void give_to_owner(const ServerPlace& place, const std::string& name) {
+void give_to_owner(const store::DataDirs& dirs, const store::StoreDirectories& store) {
   namespace fs = std::filesystem;
   struct stat owner {};
-  if (geteuid() != 0 || stat(place.data_dir.c_str(), &owner) != 0 || owner.st_uid == 0) return;
+  if (geteuid() != 0 || stat(dirs.data_dir.c_str(), &owner) != 0 || owner.st_uid == 0) return;
   const auto give = [&](const fs::path& path) {
     std::ignore = lchown(path.c_str(), owner.st_uid, owner.st_gid);
   };
-  std::vector<fs::path> tops = {fs::path(place.data_dir) / name, fs::path(place.data_dir) / "version-2"};
-  if (!place.log_dir.empty()) tops.push_back(fs::path(place.log_dir) / name);
-  for (const fs::path& top : tops) {
+  for (const fs::path top : {store.data, store.log, dirs.java().data}) {
     std::error_code error;
     if (fs::is_symlink(top, error)) continue;
     give(top);
@@ -87,6 +85,13 @@ void give_to_owner(const ServerPlace& place, const std::string& name) {
       give(entry->path());
     }
   }
+}
+
+std::vector<std::string> entries_with_prefix(const std::string& directory, std::string_view prefix) {
+  auto names = store::posix_env().list(directory);
+  if (!names) return {};
+  std::erase_if(*names, [&](const std::string& name) { return !name.starts_with(prefix); });
+  return std::move(*names);
 }
 
 }  // namespace paddock::client::tools

@@ -2,8 +2,9 @@
 #pragma once
 
 #include <string>
+#include <string_view>
+#include <vector>
 
-#include "client/tools/history_files.h"
 #include "server/recovery/context.h"
 #include "znode/state.h"
 
@@ -13,10 +14,13 @@ using recovery::options_for_any_tree;
 
 // The context for recovery::seed_server(), with log segments that suit the volume. Fails with the missing
 // amount unless `state` fits, together with the checkpoint that the server will make of it.
-Result<recovery::Context> context_for_seeding(const ServerPlace& place, const znode::State& state);
+Result<recovery::Context> context_for_seeding(const store::DataDirs& place, const znode::State& state);
 
 // If root runs the command, gives the server's files to the owner of its dataDir, so that the server can
 // write them. Errors are ignored: the server reports a file that it cannot use.
-void give_to_owner(const ServerPlace& place, const std::string& name = "paddock");
+void give_to_owner(const store::DataDirs& dirs, const store::StoreDirectories& store);
+
+// The names in `directory` that begin with `prefix`; none if it cannot be read.
+std::vector<std::string> entries_with_prefix(const std::string& directory, std::string_view prefix);
 
 }  // namespace paddock::client::tools

@@ -62,13 +62,12 @@ Status SegmentSet::open_segments() {
   for (const std::string& name : *names) {  // sorted, and therefore in zxid order
     if (!name.ends_with(kSegmentSuffix)) continue;
     const std::string path = options_.directory + "/" + name;
-    const uint64_t failures = env_.failures();
     auto segment = open_segment(env_, path, [&](uint64_t bytes) {
       const std::string reason = fmt::format("{}: its last {} bytes are an incomplete block", path, bytes);
       on_notice_({Notice::Kind::cut, {}, {}, reason});
     });
     if (!segment.ok()) {
-      if (env_.failures() == failures && is_unfinished_segment(env_, path)) {
+      if (segment.fault().kind != FaultKind::system && is_unfinished_segment(env_, path)) {
         discard(path, "it holds no complete block");
       } else {
         quarantine(path, segment.fault().message);

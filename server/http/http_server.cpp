@@ -144,7 +144,7 @@ void HttpServer::Impl::shake_hands(uint64_t id, const Port& port) {
     if (connections.erase(id) == 0) return;
     if (accepted) return serve(id, port, std::move(accepted->stream));
     // A TCP health check connects and closes.
-    if (accepted.fault().message != "closed" && remark_pace.allows())
+    if (accepted.fault().kind != FaultKind::closed && remark_pace.allows())
       remark(fmt::format("a handshake with {} failed: {}", address, accepted.fault().message));
   };
   handshake.handle =

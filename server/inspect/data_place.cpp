@@ -12,6 +12,7 @@
 
 #include "protocol/jute/reader.h"
 #include "server/store/directory/base.h"
+#include "server/store/directory/survey.h"
 #include "server/store/java/java_directory.h"
 #include "server/store/java/java_log.h"
 #include "server/store/java/java_snapshot.h"
@@ -68,12 +69,6 @@ bool holds(const std::vector<std::string>& names, Wanted wanted) {
   return std::any_of(names.begin(), names.end(), wanted);
 }
 
-bool is_paddock_directory(const std::vector<std::string>& names) {
-  return holds(names, [](const std::string& name) {
-    return name == "FORMAT" || name == "epochs" || name == "wal" || name == "checkpoint";
-  });
-}
-
 bool is_java_directory(const std::vector<std::string>& names) {
   return holds(names, [](std::string_view name) {
     return store::zxid_in_java_name(name, "log.") || store::zxid_in_java_name(name, "snapshot.");
@@ -87,8 +82,9 @@ struct Home {
 };
 
 Result<Home> home_of(store::Env& env, const std::string& place) {
-  const std::string paddock = place + "/paddock";
-  const std::string java = place + "/version-2";
+  const store::DataDirs dirs = store::locate_dirs(place, {});
+  const std::string paddock = dirs.store().data;
+  const std::string java = dirs.java().data;
   const bool has_paddock = is_directory(paddock);
   if (has_paddock && is_java_directory(names_in(env, java))) {
     return make_fault("{} holds data of both Paddock and ZooKeeper; specify {} or {}", place, paddock, java);
@@ -96,7 +92,7 @@ Result<Home> home_of(store::Env& env, const std::string& place) {
   if (has_paddock) return Home{Home::Kind::paddock, paddock};
   if (is_directory(java)) return Home{Home::Kind::java, java};
   const auto names = names_in(env, place);
-  if (is_paddock_directory(names)) return Home{Home::Kind::paddock, place};
+  if (store::Listing{true, names}.has_data()) return Home{Home::Kind::paddock, place};
   if (is_java_directory(names)) return Home{Home::Kind::java, place};
   if (holds(names, [](const std::string& name) { return store::segment_index(name).has_value(); })) {
     return Home{Home::Kind::wal, place};
@@ -117,15 +113,17 @@ std::vector<std::string> segments_in(store::Env& env, const std::string& directo
 
 // A dataDir knows which log counts. A dataLogDir does not: there must be no choice.
 Result<std::string> wal_of(store::Env& env, const std::string& paddock, const std::string& state_directory) {
-  const bool is_told = !state_directory.empty() && is_there(state_directory + "/BASE");
+  const store::Listing entries{true, names_in(env, paddock)};
+  const bool is_told = !state_directory.empty() && is_there(store::kBaseFile.in(state_directory));
   const auto base = store::read_base(env, {is_told ? state_directory : paddock, paddock});
   if (!base.ok()) return base.fault();
   const std::string counts = store::wal_directory({paddock, paddock}, base->number);
-  const bool knows = is_told || is_there(paddock + "/BASE") || is_there(paddock + "/checkpoint");
+  const bool knows = is_told || entries.has(store::kBaseFile) || is_there(store::checkpoint_directory({paddock, paddock}, 0));
   if (knows && is_directory(counts)) return counts;
   std::vector<std::string> logs;
-  for (const std::string& name : names_in(env, paddock)) {
-    if (name == "wal" || name.starts_with("wal.")) logs.push_back(paddock + "/" + name);
+  for (const std::string& name : entries.names) {
+    if (const auto number = store::base_of(name, store::kWalPart))
+      logs.push_back(store::wal_directory({paddock, paddock}, *number));
   }
   if (knows || logs.empty())
     return make_fault("{} holds no log; if dataLogDir is set, specify that directory", paddock);
@@ -236,7 +234,7 @@ Result<TreePlace> find_tree(store::Env& env, const std::string& named) {
 }
 
 Result<bool> is_in_use(const std::string& directory) {
-  const std::string path = directory + "/LOCK";
+  const std::string path = store::kLockFile.in(directory);
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0) {
     if (errno == ENOENT) return false;
@@ -248,7 +246,7 @@ Result<bool> is_in_use(const std::string& directory) {
 }
 
 Result<KeptUnused> keep_unused(const std::string& directory) {
-  const std::string path = directory + "/LOCK";
+  const std::string path = store::kLockFile.in(directory);
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0) {
     if (errno == ENOENT) return KeptUnused();

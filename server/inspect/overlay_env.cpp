@@ -37,7 +37,7 @@ class OverlayFile final : public store::File {
 };
 
 Fault not_there(const std::string& path) {
-  return make_fault("{}: no such file", path);
+  return {fmt::format("{}: no such file", path), FaultKind::system, ENOENT};
 }
 
 // The last part of `path` if it lies in `directory` itself.
@@ -58,7 +58,9 @@ Result<bool> OverlayEnv::exists_locked(const std::string& path) const {
 Result<OverlayEnv::Image> OverlayEnv::find_locked(const std::string& path) {
   if (const auto known = files_.find(path); known != files_.end()) return known->second;
   struct stat status {};
-  if (removed_.contains(path) || ::stat(path.c_str(), &status) != 0) return Image();
+  if (removed_.contains(path)) return Image();
+  if (::stat(path.c_str(), &status) != 0)
+    return errno == ENOENT ? Result<Image>(Image()) : store::system_fault(errno, "open", path);
   if (!S_ISREG(status.st_mode)) return make_fault("{}: is not a file", path);
   auto image = std::make_shared<OverlayImage>(path, static_cast<uint64_t>(status.st_size));
   files_.emplace(path, image);
@@ -144,11 +146,6 @@ Status OverlayEnv::sync_directory(const std::string&) {
 
 Result<std::unique_ptr<store::File>> OverlayEnv::lock(const std::string&) {
   return std::unique_ptr<store::File>(std::make_unique<OverlayFile>(std::make_shared<OverlayImage>()));
-}
-
-// Only reading can fail, and says so; nobody asks for whom that is another thing than damage.
-uint64_t OverlayEnv::failures() const {
-  return 0;
 }
 
 }  // namespace paddock::inspect

@@ -34,7 +34,6 @@ class OverlayEnv final : public store::Env {
   Status sync_directory(const std::string& path) override;
   // Always succeeds: whoever wants to know whether a server is there asks is_in_use().
   Result<std::unique_ptr<store::File>> lock(const std::string& path) override;
-  uint64_t failures() const override;
 
  private:
   using Image = std::shared_ptr<OverlayImage>;

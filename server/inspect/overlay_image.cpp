@@ -5,7 +5,8 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
+
+#include "server/store/env.h"
 
 namespace paddock::inspect {
 namespace {
@@ -13,7 +14,7 @@ namespace {
 // Exactly `count` bytes, with zeros for what the file does not have any more.
 Result<std::string> read_file(const std::string& path, uint64_t offset, size_t count) {
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return make_fault("{}: cannot open: {}", path, std::strerror(errno));
+  if (fd < 0) return store::system_fault(errno, "open", path);
   std::string bytes(count, '\0');
   size_t filled = 0;
   while (filled < count) {
@@ -23,7 +24,7 @@ Result<std::string> read_file(const std::string& path, uint64_t offset, size_t c
     if (got < 0) {
       const int error = errno;
       ::close(fd);
-      return make_fault("{}: cannot read: {}", path, std::strerror(error));
+      return store::system_fault(error, "read", path);
     }
     if (got == 0) break;
     filled += static_cast<size_t>(got);

@@ -5,6 +5,7 @@
 #include "server/inspect/log_walk.h"
 #include "server/inspect/overlay_env.h"
 #include "server/store/checkpoint/checkpoint.h"
+#include "server/store/directory/survey.h"
 #include "server/store/java/java_directory.h"
 #include "server/store/java/java_snapshot.h"
 #include "server/store/snapshot/snapshot_file.h"
@@ -126,11 +127,9 @@ Result<TreeOnDisk> load_tree(const std::string& named) {
 }
 
 std::optional<std::string> state_directory_of(const std::string& place) {
-  std::error_code ignored;
-  for (const fs::path& directory : {fs::path(place) / "paddock", fs::path(place)}) {
-    for (const char* const name : {"epochs", "checkpoint", "BASE"}) {
-      if (fs::exists(directory / name, ignored)) return directory.string();
-    }
+  for (const std::string& directory : {store::locate_dirs(place, {}).store().data, place}) {
+    const auto entries = store::list_directory(store::posix_env(), directory);
+    if (entries.ok() && entries->has_state()) return directory;
   }
   return std::nullopt;
 }

@@ -11,7 +11,7 @@ DiskReserve::DiskReserve(const Settings& settings, replica::Replica& replica, st
     : settings_(settings),
       replica_(replica),
       store_(store),
-      monitor_(settings.store.data_dir + "/paddock", settings.store.data_log_dir + "/paddock") {
+      monitor_(settings.store.dirs().store().data, settings.store.dirs().store().log) {
   evaluate();
 }
 

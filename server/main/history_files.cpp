@@ -46,7 +46,8 @@ void log_notice(const history::Notice& notice) {
 std::unique_ptr<history::SegmentSet> open_history(const Settings& settings,
                                                   const store::Recovered& recovered) {
   const std::string& data_dir = settings.store.data_dir;
-  const std::string folder = data_dir + "/paddock/history";
+  const store::StoreDirectories store = settings.store.dirs().store();
+  const std::string folder = store::kChangeHistoryDirectory.in(store.data);
   if (settings.history.hours == 0) {
     std::error_code ignored;
     std::filesystem::remove_all(folder, ignored);
@@ -56,7 +57,7 @@ std::unique_ptr<history::SegmentSet> open_history(const Settings& settings,
     logging::warn("history_off", {{"reason", fault.message}});
     return nullptr;
   };
-  const auto base = store::read_base(store::posix_env(), {data_dir + "/paddock", {}});
+  const auto base = store::read_base(store::posix_env(), store);
   if (!base.ok()) return off(base.fault());
   history::SegmentSetOptions options{folder, static_cast<uint64_t>(settings.history.max_bytes), settings.history.hours,
                                      [data_dir] { return disk_left(data_dir); }, base->number};

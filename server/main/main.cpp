@@ -116,7 +116,7 @@ void audit_own(AuditLog* audit, std::string_view operation, AuditResult result) 
 // Called on the thread that met the fault. The loop may be anywhere; nothing unacknowledged is lost by ending
 // here.
 void disk_failed(const Fault& fault, AuditLog* audit) {
-  const bool full = fault.message.find("No space left") != std::string::npos;
+  const bool full = fault.error_number == ENOSPC;
   const char* const advice = full ? "free space in dataDir and dataLogDir, then start again"
                                   : "check the disk and its file system, then start again";
   logging::print_to_terminal(
@@ -159,7 +159,7 @@ std::string binding_text(const Settings& settings, const Host& host) {
 }
 
 void warn_of_container_layer(const std::string& directory) {
-  if (!runs_in_image() || MountTable().holding(directory + "/paddock").kind != Mount::Kind::layer) return;
+  if (!runs_in_image() || MountTable().holding(store::DataDirs{directory}.store().data).kind != Mount::Kind::layer) return;
   logging::warn("data_in_container",
                 {{"directory", directory},
                  {"consequence", "it is in the container's own layer, not in a volume, and is lost when the "
@@ -200,10 +200,10 @@ Status give_up_what_a_server_does_not_need() {
 int64_t stored_tree_bytes(const std::string& data_dir) {
   uintmax_t largest = 0;
   std::error_code unknown;
-  for (const auto& entry : std::filesystem::directory_iterator(data_dir + "/paddock", unknown)) {
+  for (const auto& entry : std::filesystem::directory_iterator(store::DataDirs{data_dir}.store().data, unknown)) {
     uintmax_t bytes = entry.is_regular_file(unknown) ? entry.file_size(unknown) : 0;
     const std::string name = entry.path().filename();
-    if (!name.starts_with("checkpoint") && !name.starts_with("snapshot.")) continue;
+    if (!store::base_of(name, store::kCheckpointPart) && !store::base_of(name, store::kSnapshotPart)) continue;
     for (const auto& file : std::filesystem::directory_iterator(entry, unknown))
       bytes += file.file_size(unknown);
     largest = std::max(largest, bytes);
@@ -314,7 +314,7 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
   if (auto able = check_restrictions(settings, recovered); !able) refuse(kBadInvocation, able.fault(), audit);
   if (recovered.from_zookeeper) {
     logging::info("data_taken_over", {{"from", "Apache ZooKeeper"},
-                                      {"kept_as", settings.store.data_dir + "/version-2.imported"}});
+                                      {"kept_as", settings.store.dirs().java().data + ".imported"}});
   }
   logging::info("recovered", {{"checkpoint", logging::hex(recovered.checkpoint.value)},
                               {"last_logged", logging::hex(recovered.last_logged.value)},

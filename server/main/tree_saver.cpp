@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "server/logging/logger.h"
+#include "server/store/directory/layout.h"
 #include "server/store/env.h"
 #include "server/system/clock.h"
 #include "server/system/room_left.h"
@@ -15,7 +16,6 @@ namespace {
 
 // The ids of the engine's snapshot reads are below this range, and those of backups are above it.
 constexpr uint64_t kSaverReads = uint64_t{1} << 62;
-constexpr char kUnfinishedSave[] = "/diverged.part";
 
 uint64_t snapshot_bytes_of(const znode::Tree& tree) {
   constexpr uint64_t kBytesPerNode = 76;  // two lengths, the ACL id and the stat
@@ -57,7 +57,7 @@ class TreeSaver::Output {
   }
 
  private:
-  std::string path() const { return directory_ + kUnfinishedSave; }
+  std::string path() const { return store::kUnfinishedTreeFile.in(directory_); }
 
   store::Env& env_ = store::posix_env();
   const std::string directory_;
@@ -67,7 +67,7 @@ class TreeSaver::Output {
 
 TreeSaver::TreeSaver(boost::asio::io_context& io, const std::string& data_dir, replica::Replica& replica,
                      store::Store& store, std::function<void()> step)
-    : directory_(data_dir + "/paddock"),
+    : directory_(store::DataDirs{data_dir}.store().data),
       replica_(replica),
       store_(store),
       step_(std::move(step)),
@@ -105,7 +105,8 @@ bool TreeSaver::take(const store::SnapshotPiece& piece) {
     finish(make_fault("the checkpoint cannot be read"));
     return true;
   }
-  const std::string name = piece.last ? fmt::format("diverged-{:x}.snapshot", piece.zxid.value) : "";
+  const std::string name =
+      piece.last ? fmt::format("{}{:x}.snapshot", store::kDivergedPrefix, piece.zxid.value) : "";
   run(
       [output = save_->output, bytes = save_->stream.add(piece.bytes.view(), piece.last), name] {
         const Status done = output->append(bytes);

@@ -12,6 +12,7 @@
 #include "protocol/errands/resolver.h"
 #include "server/net/address_watch.h"
 #include "server/net/peer_text.h"
+#include "server/net/port_reservation.h"
 
 namespace paddock::net {
 namespace {
@@ -76,7 +77,7 @@ Status Listener::State::open(const tcp::endpoint& endpoint, int backlog) {
     return ok_status();
   }
   close();
-  return make_fault("cannot listen on {}: {}", endpoint_text(endpoint).substr(1), error.message());
+  return listen_fault(endpoint, error);
 }
 
 void Listener::State::accept() {

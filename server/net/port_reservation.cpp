@@ -1,14 +1,19 @@
 #include "server/net/port_reservation.h"
 
 #include <boost/asio/ip/v6_only.hpp>
-#include <system_error>
+#include <cerrno>
 
 #include "server/net/peer_text.h"
 
 namespace paddock::net {
 
 bool is_foreign_address(const Fault& fault) {
-  return fault.message.ends_with(std::make_error_code(std::errc::address_not_available).message());
+  return fault.error_number == EADDRNOTAVAIL;
+}
+
+Fault listen_fault(const boost::asio::ip::tcp::endpoint& endpoint, const boost::system::error_code& error) {
+  return {fmt::format("cannot listen on {}: {}", endpoint_text(endpoint).substr(1), error.message()),
+          FaultKind::system, error.value()};
 }
 
 Status PortReservation::reserve(const boost::asio::ip::tcp::endpoint& endpoint) {
@@ -31,7 +36,7 @@ Status PortReservation::bind(const boost::asio::ip::tcp::endpoint& endpoint) {
     if (!error) socket.bind(endpoint, error);
     if (!error) socket.set_option(Acceptor::reuse_address(false), error);
   }
-  if (error) return make_fault("cannot listen on {}: {}", endpoint_text(endpoint).substr(1), error.message());
+  if (error) return listen_fault(endpoint, error);
   sockets_.push_back(std::move(socket));
   return ok_status();
 }

@@ -15,6 +15,8 @@ namespace paddock::net {
 
 // Whether a fault of reserve() or Listener::open() says that this machine does not have the address.
 bool is_foreign_address(const Fault& fault);
+// Carries the error number, which a caller must keep if it rewords the fault.
+Fault listen_fault(const boost::asio::ip::tcp::endpoint& endpoint, const boost::system::error_code& error);
 
 class PortReservation {
  public:

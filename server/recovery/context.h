@@ -3,20 +3,14 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
 
 #include "protocol/base/time.h"
+#include "server/store/directory/layout.h"
 #include "server/store/env.h"
 #include "server/store/log/wal.h"
 #include "znode/options.h"
 
 namespace paddock::recovery {
-
-// The directories of one server. An empty `log_dir` means `data_dir`.
-struct ServerPlace {
-  std::string data_dir;
-  std::string log_dir;
-};
 
 struct Context {
   store::Env& env;

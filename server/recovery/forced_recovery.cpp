@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <filesystem>
 
 #include "protocol/txn/txn.h"
 #include "server/etcd/transfer/restored_header.h"
 #include "server/recovery/lone_epoch.h"
 #include "server/store/directory/epoch_file.h"
+#include "server/store/directory/format_file.h"
 #include "server/store/directory/lineage_file.h"
 #include "server/store/directory/place_file.h"
 #include "server/store/store_opening.h"
@@ -48,20 +48,18 @@ Status commit_in_lone_epoch(const Context& context, store::OpenedStore& opened, 
 }
 
 // `is_forced`: also if there is no keyspace.
-Result<std::optional<int64_t>> begin_lone_epoch(const Context& context, const ServerPlace& place,
-                                                const std::string& name, int64_t seen, int64_t extra,
-                                                bool is_forced) {
-  const auto is_used = context.env.exists(place.data_dir + "/" + name + "/FORMAT");
+Result<std::optional<int64_t>> begin_lone_epoch(const Context& context, const store::DataDirs& place,
+                                                const store::StoreDirectories& store, int64_t seen,
+                                                int64_t extra, bool is_forced) {
+  const auto is_used = store::has_format(context.env, store.data);
   if (!is_used.ok()) return is_used.fault();
   if (!*is_used) return std::optional<int64_t>();
   store::StoreOptions options;
   options.wal = context.wal;
   options.data_dir = place.data_dir;
-  std::error_code unknown;
-  if (!std::filesystem::equivalent(place.log_dir, place.data_dir, unknown))
-    options.data_log_dir = place.log_dir;
+  options.data_log_dir = place.log_dir;
   znode::State state(options_for_any_tree());
-  auto opened = store::open_store(context.env, options, state, store::OpenFor::exporting, name);
+  auto opened = store::open_store_for_tool(context.env, options, state, store);
   if (!opened.ok()) return opened.fault();
   const auto last = apply_whole_log(opened->recovered, state);
   if (!last.ok()) return last.fault();
@@ -96,17 +94,18 @@ Status change_lineage(store::Env& env, const std::string& directory,
   return store::note_lineage(env, directory, {{}, **epochs, zab::encode_lineage(lineage)});
 }
 
-Result<std::optional<int64_t>> raise_stored_revision(const Context& context, const ServerPlace& place,
-                                                     const std::string& name, int64_t seen, int64_t extra) {
-  return begin_lone_epoch(context, place, name, seen, extra, false);
+Result<std::optional<int64_t>> raise_stored_revision(const Context& context, const store::DataDirs& place,
+                                                     const store::StoreDirectories& store, int64_t seen,
+                                                     int64_t extra) {
+  return begin_lone_epoch(context, place, store, seen, extra, false);
 }
 
-Result<std::optional<int64_t>> force_recovery(const Context& context, const ServerPlace& place,
+Result<std::optional<int64_t>> force_recovery(const Context& context, const store::DataDirs& place,
                                               int64_t extra_revisions) {
-  auto revision = begin_lone_epoch(context, place, "paddock", 0, extra_revisions, true);
+  auto revision = begin_lone_epoch(context, place, place.store(), 0, extra_revisions, true);
   if (!revision.ok()) return revision;
-  const std::string directory = place.data_dir + "/paddock";
-  const auto lock = context.env.lock(directory + "/LOCK");
+  const std::string directory = place.store().data;
+  const auto lock = context.env.lock(store::kLockFile.in(directory));
   if (!lock.ok()) return lock.fault();
   Status done = change_lineage(context.env, directory, [](zab::Lineage& lineage) {
     // The version marks the recovery as forced, and outranks the configurations in the log.

@@ -19,14 +19,15 @@ namespace paddock::recovery {
 // Commits a transaction in a much later epoch, of which this server is the only voter. Its log then outranks
 // those of the other survivors. Returns etcd's raised revision, if there is a keyspace. `extra_revisions`:
 // --bump-revision. It locks the directories itself.
-Result<std::optional<int64_t>> force_recovery(const Context& context, const ServerPlace& place,
+Result<std::optional<int64_t>> force_recovery(const Context& context, const store::DataDirs& place,
                                               int64_t extra_revisions);
 
-// Raises the revision of the data in the subdirectory `name`, as etcd::recovered_header() describes, and
+// Raises the revision of the data in `store`, as etcd::recovered_header() describes, and
 // makes its server the only one that has served it. Returns the new revision. Nothing: there is no keyspace,
 // and the data is unchanged. It locks the directories itself.
-Result<std::optional<int64_t>> raise_stored_revision(const Context& context, const ServerPlace& place,
-                                                     const std::string& name, int64_t seen, int64_t extra);
+Result<std::optional<int64_t>> raise_stored_revision(const Context& context, const store::DataDirs& place,
+                                                     const store::StoreDirectories& store, int64_t seen,
+                                                     int64_t extra);
 
 // Rewrites the lineage of the current epoch. Requires: the caller has locked `directory`.
 Status change_lineage(store::Env& env, const std::string& directory,

@@ -15,12 +15,12 @@
 #include <tuple>
 #include <utility>
 
+#include "server/store/directory/layout.h"
 #include "server/store/env.h"
 
 namespace paddock::recovery {
 namespace {
 
-constexpr char kRequestFile[] = "/paddock/recovery-request";
 constexpr char kRequestWord[] = "paddock-recovery-1";
 constexpr size_t kMaxFileBytes = 16 << 10;
 constexpr auto kTakeTimeout = std::chrono::seconds(15);
@@ -126,28 +126,27 @@ Result<Response> parse_response(const std::string& text) {
 }
 
 Result<bool> is_server_running(const std::string& data_dir) {
-  const std::string directory = data_dir + "/paddock";
+  const std::string directory = store::DataDirs{data_dir}.store().data;
   if (::access(directory.c_str(), W_OK | X_OK) != 0 && errno == EACCES) {
     return make_fault("This command needs write access to {}. Run it as the server's user, or as root",
                       directory);
   }
   store::Env& env = store::posix_env();
-  auto has_lock_file = env.exists(directory + "/LOCK");
+  auto has_lock_file = env.exists(store::kLockFile.in(directory));
   if (!has_lock_file || !*has_lock_file) return has_lock_file;
-  const uint64_t failures = env.failures();
-  const auto lock = env.lock(directory + "/LOCK");
-  if (!lock && env.failures() != failures) return lock.fault();
+  const auto lock = env.lock(store::kLockFile.in(directory));
+  if (!lock && lock.fault().kind != FaultKind::locked) return lock.fault();
   return !lock;
 }
 
 Result<Response> send_request(const std::string& data_dir, const Request& request) {
-  const std::string path = data_dir + kRequestFile;
+  const std::string path = store::kRecoveryRequestFile.in(store::DataDirs{data_dir}.store().data);
   const std::string text = fmt::format("{} {:d} {} {}\n", kRequestWord, request.is_confirmed,
                                        request.last.value, request.extra_revisions);
   std::string temporary = path + ".XXXXXX";
   const RequestFile file(::mkostemp(temporary.data(), O_CLOEXEC));
   if (file.fd() < 0) return request_fault(path);
-  if (!share_with_server(file.fd(), data_dir + "/paddock") || !file.append(text) ||
+  if (!share_with_server(file.fd(), store::DataDirs{data_dir}.store().data) || !file.append(text) ||
       ::flock(file.fd(), LOCK_SH) != 0 || std::rename(temporary.c_str(), path.c_str()) != 0) {
     const Fault fault = request_fault(path);
     ::unlink(temporary.c_str());
@@ -168,7 +167,7 @@ Result<Response> send_request(const std::string& data_dir, const Request& reques
 }
 
 std::unique_ptr<IncomingRequest> IncomingRequest::take(const std::string& data_dir) {
-  const std::string path = data_dir + kRequestFile;
+  const std::string path = store::kRecoveryRequestFile.in(store::DataDirs{data_dir}.store().data);
   const int fd = ::open(path.c_str(), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
   if (fd < 0) return nullptr;
   auto request = std::make_unique<TakenRequest>(fd);

@@ -8,6 +8,7 @@
 
 #include "server/recovery/lone_epoch.h"
 #include "server/store/directory/seeding.h"
+#include "server/store/directory/survey.h"
 #include "znode/nodes/tree_walk.h"
 
 namespace paddock::recovery {
@@ -68,8 +69,8 @@ Result<std::optional<int64_t>> prepare_restore(znode::State& state, const SeenBy
   return std::optional((*header)->revision_floor);
 }
 
-Status seed_server(const Context& context, const ServerPlace& place, const znode::State& state) {
-  return store::seed_directories(context.env, place.data_dir, place.log_dir, state,
+Status seed_server(const Context& context, const store::DataDirs& place, const znode::State& state) {
+  return store::seed_directories(context.env, store::resolve_dirs(place.data_dir, place.log_dir), state,
                                  lone_lineage({}, {state.last_applied().epoch(), context.token, Zxid{}}),
                                  context.wal);
 }

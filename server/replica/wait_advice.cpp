@@ -10,6 +10,8 @@
 #include <tuple>
 #include <vector>
 
+#include "server/store/directory/layout.h"
+
 namespace paddock::replica {
 namespace {
 
@@ -35,22 +37,9 @@ std::string clause(const std::set<ServerId>& servers, std::string_view singular,
   return fmt::format("{} {}", list_of(servers), servers.size() == 1 ? singular : plural);
 }
 
-std::string shell_word(const std::string& text) {
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 ||
-           std::string_view("/._-+:@,=").find(static_cast<char>(c)) != std::string_view::npos;
-  };
-  if (std::ranges::all_of(text, is_plain)) return text;
-  std::string word = "'";
-  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return word + "'";
-}
-
 // For a command that works on the files of a stopped server.
 std::string directory_arguments(const WaitState& state) {
-  const std::string log =
-      state.log_dir.empty() ? "" : fmt::format("--log-dir {} ", shell_word(state.log_dir));
-  return log + shell_word(state.data_dir);
+  return store::DataDirs{state.data_dir, state.log_dir}.arguments();
 }
 
 // --- The reachable servers
@@ -131,7 +120,8 @@ std::string last_resort(const WaitState& state) {
   return fmt::format(
       "force recovery, which loses any acknowledged write after zxid {:#x}. Leave server {} running, and run "
       "this there: paddock histories continue {}",
-      state.reachable.at(state.self).log.position.zxid.value, state.self.value, shell_word(state.data_dir));
+      state.reachable.at(state.self).log.position.zxid.value, state.self.value,
+      store::shell_word(state.data_dir));
 }
 
 // For a wait that lost or copied data causes.

@@ -8,19 +8,14 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <atomic>
 #include <cerrno>
 #include <cstring>
 
 namespace paddock::store {
 namespace {
 
-std::atomic<uint64_t> failures_so_far = 0;
-
 Fault errno_fault(const char* what, const std::string& path) {
-  const int error = errno;
-  if (error != ENOENT) ++failures_so_far;
-  return make_fault("{}: cannot {}: {}", path, what, std::strerror(error));
+  return system_fault(errno, what, path);
 }
 
 // Repeats a call that a signal interrupted. Never used for a sync: its second success proves nothing.
@@ -58,7 +53,7 @@ class PosixFile final : public File {
       const ssize_t written =
           uninterrupted([&] { return ::pwrite(fd, bytes.data(), bytes.size(), static_cast<off_t>(offset)); });
       if (written < 0) return errno_fault("write", path_);
-      if (written == 0) return make_fault("{}: a write at offset {} wrote nothing", path_, offset);
+      if (written == 0) return system_fault(EIO, "write", path_);
       bytes.remove_prefix(static_cast<size_t>(written));
       offset += static_cast<uint64_t>(written);
     }
@@ -237,11 +232,10 @@ class PosixEnv final : public Env {
       return std::unique_ptr<File>(std::move(file));
     }
     if (errno == EWOULDBLOCK)
-      return make_fault("{}: held by another process; is a server already running on this directory?", path);
+      return make_fault(FaultKind::locked,
+                        "{}: held by another process; is a server already running on this directory?", path);
     return errno_fault("lock", path);
   }
-
-  uint64_t failures() const override { return failures_so_far; }
 
  private:
   static Status is_directory(const std::string& path) {
@@ -254,8 +248,9 @@ class PosixEnv final : public Env {
 
 }  // namespace
 
-bool is_out_of_descriptors(const Fault& fault) {
-  return fault.message.ends_with(std::strerror(EMFILE)) || fault.message.ends_with(std::strerror(ENFILE));
+Fault system_fault(int error_number, std::string_view what, const std::string& path) {
+  return {fmt::format("{}: cannot {}: {}", path, what, std::strerror(error_number)), FaultKind::system,
+          error_number};
 }
 
 Env& posix_env() {

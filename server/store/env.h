@@ -1,9 +1,10 @@
 // Env: the few calls by which the store touches a disk, so that tests can put a faulty disk under the same
 // code. PosixEnv is the real one; tests/… has one that forgets what was not synced.
 //
-// Every call names its file in the fault it returns, with errno's text. No call retries a failed sync.
+// A fault has the kind `system` and an error number, and names the file. No call retries a failed sync.
 #pragma once
 
+#include <cerrno>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -54,15 +55,20 @@ class Env {
     return make_fault("{}: cannot link to {}: not supported", to, from);
   }
   virtual Status sync_directory(const std::string& path) = 0;
-  // An exclusive lock held while the returned object lives. A fault if another process holds it.
+  // An exclusive lock held while the returned object lives. FaultKind::locked if another process holds it.
   virtual Result<std::unique_ptr<File>> lock(const std::string& path) = 0;
-  // How many calls failed so far, of its files too, other than by something not being there: what is found
-  // wrong while this stays the same is wrong on the disk, and not with the disk.
-  virtual uint64_t failures() const = 0;
 };
 
-// Such a fault says nothing about the file.
-bool is_out_of_descriptors(const Fault& fault);
+// The fault of a failed system call. `what` completes "cannot".
+Fault system_fault(int error_number, std::string_view what, const std::string& path);
+
+// Stored data is invalid, or a file that it needs is missing. Any other fault says nothing about the data.
+inline bool is_corruption(const Fault& fault) {
+  return fault.kind == FaultKind::corrupt || fault.error_number == ENOENT;
+}
+inline bool is_out_of_descriptors(const Fault& fault) {
+  return fault.error_number == EMFILE || fault.error_number == ENFILE;
+}
 
 // The process's real file system.
 Env& posix_env();

@@ -42,8 +42,7 @@ struct Store::Impl {
                                                                          StoredPart::metadata, fault);
                                                                    })
                                  : nullptr),
-        data_lock(std::move(opened.data_lock)),
-        log_lock(std::move(opened.log_lock)),
+        locks(std::move(opened.locks)),
         fatal(std::move(events.failed)),
         spare(env, opened.directories.log, options.wal.segment_bytes),
         checkpoint(env, std::move(opened.checkpoint), opened.base,
@@ -90,8 +89,7 @@ struct Store::Impl {
   const std::vector<std::string> leftovers;
   const std::unique_ptr<ScrubLedger> ledger;
   const std::unique_ptr<MetadataFiles> metadata;  // null without StoreOptions::repairs
-  const std::unique_ptr<File> data_lock;
-  const std::unique_ptr<File> log_lock;
+  const StoreLocks locks;
   Fatal fatal;
   LogPins pins;
   SpareSegment spare;

@@ -1,11 +1,11 @@
-// Store: one server's disk behind two threads. Opens, locks and recovers; then takes work and reports what is
-// durable. The only class that main and the replica's host know of this room.
+// Store holds one server's transaction log and checkpoint. It recovers them at startup, then performs the
+// engine's disk work on its own threads and reports what is durable. directory/layout.h lists its files.
 //
-//   dataDir/paddock/     LOCK  FORMAT  epochs  checkpoint/   (staged snapshots: snapshot.*)
-//   dataLogDir/paddock/  LOCK  FORMAT  wal/
-//
-// Threads: all calls from one thread. The events come on the store's threads and must only post. A storage
-// error is told once, on whichever thread met it; the process must end.
+// Owner: main, which keeps it until the host has stopped.
+// Threads: call it from one thread, unless a function says otherwise. Events arrive on the store's threads,
+// and must only post.
+// Failure: the first failed write or sync is reported once. No later work completes, and the process must
+// exit.
 #pragma once
 
 #include <functional>
@@ -19,6 +19,7 @@
 #include "server/store/checkpoint/checkpoint.h"
 #include "server/store/contract.h"
 #include "server/store/directory/directory_lock.h"
+#include "server/store/directory/layout.h"
 #include "server/store/env.h"
 #include "server/store/log/wal.h"
 #include "znode/checkpoint/delta.h"
@@ -28,51 +29,47 @@ namespace paddock::store {
 
 struct StoreOptions {
   std::string data_dir;
-  std::string data_log_dir;
-  // Makes its directories where neither they nor ZooKeeper's version-2 are. Otherwise it does not start
-  // there: what looks new may be a disk that is not mounted.
-  bool makes_directories = true;
-  // Takes over a log of ZooKeeper that begins with a first transaction where there is no snapshot.
-  bool java_log_suffices = false;
-  // A member of an ensemble can lose its data: damage is put aside, and told in Recovered::damage (rule
-  // "forgotten promises"). Otherwise it is refused.
-  bool ensemble = false;
-  // Of a member of an ensemble: with nothing stored it was never used (empty_start.h).
-  bool trusts_empty = true;
-  LockPatience lock_patience;
-  WalOptions wal;
-  uint64_t checkpoint_tail_bytes = 256ull << 20;  // a delta is wanted when the log tail is longer
-  SpaceGauge free_log_bytes = unknown_space;  // of the log's volume
-  // A lone append is written by a caller that may wait, while a sync takes less than this; 0: never. Above
-  // what a virtual disk's flush takes (200 to 300 us): to hand it over and back costs two wake-ups more.
-  size_t inline_write_under_us = 500;
-  CheckpointOptions checkpoint;
+  std::string data_log_dir;              // empty: data_dir
+  bool autocreates_directories = true;   // datadir.autocreate
+  bool autocreates_database = true;      // db.autocreate: an empty member counts as new
+  bool trusts_missing_snapshot = false;  // snapshot.trust.empty, for an import
+  bool ensemble = false;                 // other voters can replace corrupt data (directory/plan.h)
   // The owner runs a Scrubber (scrub/scrubber.h), which repairs corrupt files. Otherwise they are fail-stop.
   bool repairs = false;
+  LockPatience lock_patience;
+  WalOptions wal;
+  CheckpointOptions checkpoint;
+  uint64_t checkpoint_tail_bytes = 256ULL << 20;  // a longer log after the checkpoint needs a delta
+  SpaceGauge free_log_bytes = unknown_space;      // of the log's volume
+  // A caller that may wait writes a single append itself while syncs are faster than this; 0: never. A
+  // handoff costs two wakeups, which is as much as a virtual disk's flush (200 to 300 us).
+  size_t inline_write_under_us = 500;
+
+  DataDirs dirs() const { return {data_dir, data_log_dir}; }
 };
 
 struct StoreStatus {
-  uint64_t log_bytes = 0;   // size of the log directory
-  uint64_t data_bytes = 0;  // size of the data directory
+  uint64_t log_bytes = 0;   // of the log directory
+  uint64_t data_bytes = 0;  // of the checkpoint directory
   uint64_t syncs = 0;
   Zxid checkpoint;
   int64_t last_sync_us = 0;
 };
 
-// What monitoring asks for besides.
+// Further figures for monitoring.
 struct StoreLoad {
-  Summary log_waits_us;                   // of a group: from its first append to the beginning of its write
-  Summary log_groups;                     // appends in each
-  size_t log_queue = 0;                   // pieces of work that wait
-  size_t checkpoint_queue = 0;            // deltas
-  uint64_t tail_bytes = 0;                // of log above the checkpoint: what a start replays
+  Summary log_waits_us;                   // from a group's first append to the start of its write
+  Summary log_groups;                     // appends per group
+  size_t log_queue = 0;                   // queued work items
+  size_t checkpoint_queue = 0;            // queued deltas
+  uint64_t tail_bytes = 0;                // the log after the checkpoint, which a start replays
   uint64_t checkpoint_written_bytes = 0;  // since the start, or since a snapshot became the base
   uint64_t checkpoint_fill_steps = 0;     // grows while a received snapshot is copied into the checkpoint
   uint64_t checkpoint_garbage_bytes = 0;  // of replaced and deleted values, after the last delta
 };
 
 struct StoreEvents {
-  std::function<void(DiskSeq)> persisted;  // an inline write tells it from within submit()
+  std::function<void(DiskSeq)> persisted;  // an inline write calls it from within submit()
   std::function<void(HistoryFetched)> history_fetched;
   std::function<void(SnapshotPiece)> snapshot_piece;
   std::function<void(const Fault&)> failed;
@@ -82,50 +79,49 @@ struct StoreParts;
 
 class Store {
  public:
-  // Recovers into `state` (the checkpoint) and `recovered` (epochs and the log above it). A fault names file,
-  // offset and zxid, and says what to do.
+  // Loads the checkpoint into `state`, and the epochs and the rest of the log into `recovered`. A fault names
+  // the file and the remedy.
   static Result<std::unique_ptr<Store>> open(Env& env, const StoreOptions& options, znode::State& state,
                                              Recovered& recovered, StoreEvents events);
-  // Finishes the work handed in, flushes the checkpoint, joins the threads.
+  // Finishes the submitted work, flushes the checkpoint and joins the threads.
   ~Store();
 
-  // One group, in order. `commit`: what is known to be committed by now. Without work only the commit point
-  // is taken, to be noted with the next group or when the log has been idle for 100 ms. `may_wait`: the
-  // caller has nothing else to do meanwhile, so it may be the one who writes.
+  // Writes `work` in order, as one group. `commit` is the current commit point. Without work, it is recorded
+  // with the next group, or after 100 ms without one. `may_wait`: the caller is idle, and may write itself.
   void submit(std::vector<LogWork> work, CommitPoint commit, bool may_wait = false);
-  // The next delta of the state; never blocks. It goes to the base in use, or, behind a SnapshotEnd, to the
-  // one that comes.
+  // Queues the next delta without blocking. After a SnapshotEnd, it applies to the new base.
   void checkpoint(znode::Delta delta);
-  // The checkpoint goes no further than `zxid` until the next call: what lies behind that is still wanted
-  // from the log at the next start. Any thread.
+  // Keeps the checkpoint at or below `zxid` until the next call, so that a start replays the rest. Any
+  // thread.
   void hold_checkpoint(Zxid zxid);
-  // The log above the checkpoint is longer than it should be, and no delta is on its way: cut one.
+  // The log after the checkpoint is too long, and no delta is queued.
   bool wants_delta() const;
-  // As StoreLoad::checkpoint_queue, without a lock.
+  // StoreLoad::checkpoint_queue, without a lock.
   size_t unwritten_deltas() const;
-  // Each is answered by one event; reads of one snapshot in order, reads of several interleaved. A snapshot
-  // is read as it was at the first read. Nothing is answered behind a SnapshotEnd that was submitted
-  // meanwhile.
+
+  // Each read gets one event, unless a SnapshotEnd is submitted first. Reads of one snapshot are answered in
+  // order, and show the state at its first read.
   void read_history(const HistoryRead& wanted);
   void read_snapshot(const SnapshotRead& wanted);
   // Decides whether the snapshot that is being received fits the disk, before its last `more_bytes` are
   // submitted. Nothing: it fits. Otherwise it must be abandoned, and the result is the missing space; 0 means
   // that the next attempt will fit. Waits for the submitted work if space is short.
   std::optional<uint64_t> admit_snapshot(uint64_t submitted_bytes, uint64_t more_bytes);
+
   // The free space on the volume of dataDir.
   FreeBytes free_bytes() const;
   uint64_t segment_bytes() const;
-  // The files and directories that open() has found obsolete, and has removed or renamed.
+  // The obsolete files and directories that open() has removed or renamed.
   const std::vector<std::string>& leftovers() const;
-  // Asks the scrubber to give back the space of deleted data and of the log before the checkpoint.
+  // Asks the scrubber to free the space of deleted data and of the log before the checkpoint.
   void reclaim_space();
   // For the scrubber. Requires: StoreOptions::repairs.
   StoreParts parts();
   StoreStatus status() const;
-  // In microseconds: of the log's syncs, and of the checkpoint's batches.
+  StoreLoad load() const;
+  // In microseconds: the log's syncs, and the checkpoint's batches.
   Summary sync_times() const;
   Summary checkpoint_times() const;
-  StoreLoad load() const;
 
  private:
   struct Impl;

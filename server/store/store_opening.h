@@ -1,11 +1,11 @@
-// A start: finds out what the directories hold, refuses what may have forgotten a promise (rule "forgotten
-// promises"), and sets up what was never used.
+// Opens a store: locks its directories, executes the plan (directory/plan.h), and loads the checkpoint and
+// the log. It blocks on the calling thread.
 //
-// Invariant: FORMAT is written last. A directory with it must hold everything; one without it holds nothing
-// that was ever promised.
+// A refusal changes no data. After a failure or a crash at any step, the next start continues.
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +13,7 @@
 #include "server/store/checkpoint/checkpoint.h"
 #include "server/store/contract.h"
 #include "server/store/directory/base.h"
+#include "server/store/directory/plan.h"
 #include "server/store/env.h"
 #include "server/store/log/wal.h"
 #include "server/store/store.h"
@@ -22,28 +23,28 @@ namespace paddock::store {
 struct OpenedStore {
   StoreDirectories directories;
   Base base;
-  std::unique_ptr<File> data_lock;
-  std::unique_ptr<File> log_lock;  // none if both directories are the same
+  StoreLocks locks;
   std::unique_ptr<Wal> wal;
-  std::unique_ptr<Checkpoint> checkpoint;  // null: to be filled from the base's snapshot
-  Zxid noted_checkpoint;                   // in the log
-  bool damaged = false;                    // Recovered::damage is told
+  std::unique_ptr<Checkpoint> checkpoint;  // null if it must still be filled from the base's snapshot
+  Zxid noted_checkpoint;                   // the checkpoint's zxid, as the log records it
+  bool damaged = false;                    // DAMAGE exists
   std::string repaired;                    // the corruption that this start has quarantined or removed
   std::vector<std::string> leftovers;      // Store::leftovers()
   Recovered recovered;
 };
 
-// An export decides nothing on the server's behalf: it refuses corrupt files instead of quarantining them,
-// leaves ZooKeeper's data where it is, and leaves a copied directory marked as a copy.
-enum class OpenFor { serving, exporting };
+// Replaces the contents of `state` with the checkpoint.
+Result<OpenedStore> open_store(Env& env, const StoreOptions& options, znode::State& state);
 
-// `name`: of the subdirectory in dataDir and dataLogDir. Quarantined data has another one.
-Result<OpenedStore> open_store(Env& env, const StoreOptions& options, znode::State& state,
-                               OpenFor purpose = OpenFor::serving, const std::string& name = "paddock");
+// The same for a tool, which decides nothing on the server's behalf: it refuses corrupt files, leaves
+// ZooKeeper's data in place, and leaves a copy marked as a copy. `store` defaults to the server's own.
+Result<OpenedStore> open_store_for_tool(Env& env, const StoreOptions& options, znode::State& state,
+                                        const std::optional<StoreDirectories>& store = {});
 
-// Predicts how a start treats ZooKeeper's files beside this server's data. Returns its fault, or a line
-// for the operator, or nothing. If there are such files, it recovers the data through `scratch`, whose
-// changes must not reach the disk.
-Result<std::string> foresee_java_data(Env& scratch, const StoreOptions& options, const znode::Options& tree);
+// Returns the next action of a start. It opens the log and the checkpoint through `scratch`, whose changes
+// must not reach the disk, but loads the tree only to compare it with ZooKeeper's data. If a server
+// `is_running` there, its files may change at any time, and are opened only for that comparison.
+StartPlan rehearse_start(Env& scratch, const StoreOptions& options, const znode::Options& tree,
+                         bool is_running);
 
 }  // namespace paddock::store

@@ -1,6 +1,6 @@
 #include "server/system/start_patience.h"
 
-#include <system_error>
+#include <cerrno>
 #include <thread>
 
 #include "server/logging/logger.h"
@@ -11,8 +11,7 @@ namespace {
 constexpr std::chrono::milliseconds kPortPause{10};
 
 bool is_taken(const Fault& fault) {
-  static const std::string taken = std::make_error_code(std::errc::address_in_use).message();
-  return fault.message.find(taken) != std::string::npos;
+  return fault.error_number == EADDRINUSE;
 }
 
 }  // namespace

@@ -124,7 +124,6 @@ struct FaultyEnv::Disk {
   bool power_cut = false;
   bool failed = false;
   bool full = false;
-  mutable uint64_t failures = 0;
 
   // Counts one operation on `path`; the fault if it is the one that fails. Requires: mutex held.
   std::optional<Fault> step(const char* what, const std::string& path) {
@@ -132,19 +131,16 @@ struct FaultyEnv::Disk {
     const bool hit = fail_at != 0 && (operations == fail_at || (power_cut && operations > fail_at));
     if (!hit) return std::nullopt;
     failed = true;
-    ++failures;
-    return make_fault("{}: cannot {}: {}", path, what, error);
+    return Fault{fmt::format("{}: cannot {}: {}", path, what, error), FaultKind::system, EIO};
   }
   std::optional<Fault> full_fault(const std::string& path) const {
     if (!full) return std::nullopt;
-    ++failures;
-    return make_fault("{}: No space left on device", path);
+    return system_fault(ENOSPC, "write", path);
   }
   bool dead() const { return power_cut && failed; }
   std::optional<Fault> dead_fault(const std::string& path) const {
     if (!dead()) return std::nullopt;
-    ++failures;
-    return make_fault("{}: no power", path);
+    return Fault{path + ": no power", FaultKind::system, EIO};
   }
   void enter(const std::string& directory,
              std::vector<std::pair<std::string, std::shared_ptr<Inode>>> entries) {
@@ -272,11 +268,11 @@ Result<std::unique_ptr<File>> FaultyEnv::open(const std::string& path, Open how)
   if (const auto fault = disk_->dead_fault(path)) return *fault;
   const auto found = disk_->now.find(path);
   if (found != disk_->now.end()) {
-    if (how == Open::create_new) return make_fault("{}: cannot open: File exists", path);
+    if (how == Open::create_new) return system_fault(EEXIST, "open", path);
     return std::unique_ptr<File>(std::make_unique<OpenFile>(disk_, found->second, path));
   }
   if (how == Open::existing || !disk_->directories.contains(parent_of(path))) {
-    return make_fault("{}: cannot open: No such file or directory", path);
+    return system_fault(ENOENT, "open", path);
   }
   if (const auto fault = disk_->step("open", path)) return *fault;
   if (const auto fault = disk_->full_fault(path)) return *fault;
@@ -298,7 +294,7 @@ Result<std::vector<std::string>> FaultyEnv::list(const std::string& directory) {
   std::lock_guard guard(disk_->mutex);
   if (const auto fault = disk_->dead_fault(directory)) return *fault;
   if (!disk_->directories.contains(directory))
-    return make_fault("{}: cannot list: No such file or directory", directory);
+    return system_fault(ENOENT, "list", directory);
   std::set<std::string> names;
   const std::string prefix = directory + "/";
   for (const auto& [path, inode] : disk_->now) {
@@ -324,7 +320,7 @@ Status FaultyEnv::rename(const std::string& from, const std::string& to) {
     return ok_status();
   }
   const auto found = disk_->now.find(from);
-  if (found == disk_->now.end()) return make_fault("{}: cannot rename: No such file or directory", from);
+  if (found == disk_->now.end()) return system_fault(ENOENT, "rename", from);
   disk_->enter(parent_of(to), {{from, nullptr}, {to, found->second}});
   return ok_status();
 }
@@ -333,7 +329,7 @@ Status FaultyEnv::remove(const std::string& path) {
   std::lock_guard guard(disk_->mutex);
   if (const auto fault = disk_->step("remove", path)) return *fault;
   if (disk_->directories.erase(path) != 0) return ok_status();
-  if (!disk_->now.contains(path)) return make_fault("{}: cannot remove: No such file or directory", path);
+  if (!disk_->now.contains(path)) return system_fault(ENOENT, "remove", path);
   disk_->enter(parent_of(path), {{path, nullptr}});
   return ok_status();
 }
@@ -342,7 +338,7 @@ Status FaultyEnv::link(const std::string& from, const std::string& to) {
   std::lock_guard guard(disk_->mutex);
   if (const auto fault = disk_->step("link", from)) return *fault;
   const auto found = disk_->now.find(from);
-  if (found == disk_->now.end()) return make_fault("{}: cannot link: No such file or directory", from);
+  if (found == disk_->now.end()) return system_fault(ENOENT, "link", from);
   disk_->enter(parent_of(to), {{to, found->second}});
   return ok_status();
 }
@@ -366,18 +362,13 @@ Status FaultyEnv::sync_directory(const std::string& path) {
 Result<std::unique_ptr<File>> FaultyEnv::lock(const std::string& path) {
   {
     std::lock_guard guard(disk_->mutex);
-    if (disk_->locks.contains(path)) return make_fault("{}: held by another process", path);
+    if (disk_->locks.contains(path)) return make_fault(FaultKind::locked, "{}: held by another process", path);
   }
   auto file = open(path, Open::create);
   if (!file.ok()) return file;
   std::lock_guard guard(disk_->mutex);
   disk_->locks.insert(path);
   return std::unique_ptr<File>(std::make_unique<OpenFile>(disk_, disk_->now.at(path), path, true));
-}
-
-uint64_t FaultyEnv::failures() const {
-  std::lock_guard guard(disk_->mutex);
-  return disk_->failures;
 }
 
 uint64_t FaultyEnv::operations() const {

@@ -216,9 +216,8 @@ Zxid Disk::pinned() const {
 // --- Files
 
 Status Disk::recover_files(znode::State& state) {
-  const uint64_t failures = files_->failures();
   Status done = adopt_files(state);
-  if (!done.ok() && rotten_ && files_->failures() == failures) {
+  if (!done.ok() && rotten_ && store::is_corruption(done.fault())) {
     done = files_->put_aside(done.fault().message);
     znode::State empty(state.options());
     state.swap(empty);
@@ -228,7 +227,7 @@ Status Disk::recover_files(znode::State& state) {
     }
   }
   if (done.ok()) return done;
-  require(files_->failures() > failures, "Z10", "a start finds damage where there is none: {}",
+  require(done.fault().kind == FaultKind::system && !store::is_corruption(done.fault()), "Z10", "a start finds damage where there is none: {}",
           done.fault().message);
   files_->kill();
   return done;
@@ -267,7 +266,7 @@ Status Disk::adopt_files(znode::State& state) {
   // As a start of the store judges.
   const Zxid applied = files_->has_checkpoint() ? durable_.checkpoint.applied : found->base.zxid;
   if (found->log.base > applied || found->log.last < applied) {
-    return make_fault("the log goes from {} to {}, and the checkpoint is at {}", text(found->log.base),
+    return make_fault(FaultKind::corrupt, "the log goes from {} to {}, and the checkpoint is at {}", text(found->log.base),
                       text(found->log.last), text(applied));
   }
   check_recovery(durable_, lost_, {found->epochs, found->log.base, found->log.records, found->log.last});

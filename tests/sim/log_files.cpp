@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/store/directory/durable_file.h"
 #include "server/store/directory/epoch_file.h"
 #include "server/store/directory/format_file.h"
 #include "server/store/directory/lineage_file.h"
@@ -58,7 +59,7 @@ Status LogFiles::open_parts(Found& found) {
   if (*epochs) {
     found.epochs = **epochs;
   } else if (!found.fresh) {
-    return make_fault("{}/epochs is missing, and this server has run", directory);
+    return make_fault(FaultKind::corrupt, "{}/epochs is missing, and this server has run", directory);
   } else if (Status done = store::write_epochs(*env_, directory, {}); !done.ok()) {
     return done;
   }
@@ -68,7 +69,7 @@ Status LogFiles::open_parts(Found& found) {
   const std::string log = store::wal_directory(kDirectories, base->number);
   const auto there = env_->exists(log);
   if (!there.ok()) return there.fault();
-  if (!found.fresh && !*there) return make_fault("{}: the log is gone, and its server has run", log);
+  if (!found.fresh && !*there) return make_fault(FaultKind::corrupt, "{}: the log is gone, and its server has run", log);
   auto wal = store::Wal::open(*env_, log, {segment_bytes_, true, random_.next() | 1}, Zxid{}, found.log);
   if (!wal.ok()) return wal.fault();
   wal_ = std::move(*wal);
@@ -77,9 +78,14 @@ Status LogFiles::open_parts(Found& found) {
   damaged_ = !why->empty();
   if (!found.fresh) return ok_status();
   if (found.log.last != Zxid{} || found.epochs != store::Epochs{} || found.base != store::Base{}) {
-    return make_fault("{}/FORMAT is missing, and this server has run", directory);
+    return make_fault(FaultKind::corrupt, "{}/FORMAT is missing, and this server has run", directory);
   }
-  return store::write_format(*env_, directory);
+  return store::write_formats(*env_, {directory, directory});
+}
+
+Result<std::string> LogFiles::damage() const {
+  const auto reason = store::read_file_if_exists(*env_, store::kDamageFile.in(kDirectories.data));
+  return reason.ok() ? Result<std::string>(reason->value_or("")) : reason.fault();
 }
 
 Status LogFiles::load_snapshot(znode::State& state) {
@@ -158,7 +164,7 @@ Status LogFiles::carry_out_one(const store::LogWork& work) {
       if (done.ok()) done = store::write_epochs(*files.env_, kDirectories.data, write.epochs);
       if (!done.ok() || !files.damaged_ || write.epochs.current == 0) return done;
       files.damaged_ = false;
-      return store::forget_damage(*files.env_, kDirectories);
+      return store::remove_file_if_there(*files.env_, kDirectories.data, store::kDamageFile.in(kDirectories.data));
     }
     Status operator()(const store::Fence&) { return ok_status(); }
     Status operator()(const store::SnapshotBegin& begin) {

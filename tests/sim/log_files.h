@@ -15,7 +15,7 @@
 #include "protocol/base/result.h"
 #include "server/store/contract.h"
 #include "server/store/directory/base.h"
-#include "server/store/directory/damage.h"
+#include "server/store/directory/quarantine.h"
 #include "server/store/log/wal.h"
 #include "server/store/snapshot/staged_base.h"
 #include "tests/disks/faulty_env.h"
@@ -67,7 +67,6 @@ class LogFiles {
   void fill(bool full) { env_->fill(full); }
   void heal();
   // Calls that failed, so far.
-  uint64_t failures() const { return env_->failures(); }
   // Everything is gone.
   void wipe();
   // A byte changes that a start is certain to miss: none of the last group, which no later one proves. False:
@@ -77,9 +76,9 @@ class LogFiles {
   // False: the end record does not cover that segment yet, so the loss could go unnoticed.
   bool shorten();
   // As the store does with damage in an ensemble.
-  Status put_aside(const std::string& why) { return store::put_damage_aside(*env_, kDirectories, why); }
+  Status put_aside(const std::string& why) { return store::quarantine_store(*env_, kDirectories, why); }
   // Why this server may have forgotten promises.
-  Result<std::string> damage() const { return store::read_damage(*env_, kDirectories); }
+  Result<std::string> damage() const;
   // A copy as a power cut now would leave it at worst.
   LogFiles forked() const;
 

@@ -24,6 +24,7 @@ Result<InputFile> open_named_file(const std::string& file) {
 
 Fault data_too_large(std::string_view what, size_t max_data) {
   return make_fault(
+      FaultKind::too_large,
       "{} is too large: the limit is {} bytes (--max-data). A server accepts no more than its "
       "jute.maxbuffer, "
       "1048575 bytes by default",

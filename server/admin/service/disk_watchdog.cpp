@@ -139,7 +139,6 @@ class WatchedEnv : public store::Env {
   }
   Result<bool> exists(const std::string& path) override { return disk_.exists(path); }
   Result<std::unique_ptr<store::File>> lock(const std::string& path) override { return disk_.lock(path); }
-  uint64_t failures() const override { return disk_.failures(); }
 
  private:
   store::Env& disk_;

@@ -118,8 +118,8 @@ reports::ServerReport LocalServer::report() const {
     report.disk_warning = disk.warning_bytes;
   }
   if (const DiskWatchdog::Wait wait = parts_.disk_watchdog.longest_wait(); wait.is_hung) {
-    const std::string log_directory = parts_.settings.store.data_log_dir + "/paddock/";
-    const bool has_log_disk = parts_.settings.store.data_log_dir != parts_.settings.store.data_dir;
+    const std::string log_directory = parts_.settings.store.dirs().store().log + "/";
+    const bool has_log_disk = parts_.settings.store.dirs().has_log_dir();
     const bool is_log_disk = has_log_disk && (wait.path + "/").starts_with(log_directory);
     report.hung_disk = {wait.ms, is_log_disk ? "dataLogDir" : "dataDir"};
   }
@@ -227,8 +227,8 @@ LocalServer::Settings LocalServer::settings() const {
   settings.version = zookeeper_version();
   settings.client_port = parts_.settings.clients.port < 0 ? -1 : parts_.clients.port();
   settings.secure_client_port = parts_.settings.clients.secure_port < 0 ? -1 : parts_.clients.secure_port();
-  settings.data_dir = parts_.settings.store.data_dir + "/paddock";
-  settings.data_log_dir = parts_.settings.store.data_log_dir + "/paddock";
+  settings.data_dir = parts_.settings.store.dirs().store().data;
+  settings.data_log_dir = parts_.settings.store.dirs().store().log;
   settings.data_dir_size = static_cast<int64_t>(disk.data_bytes);
   settings.data_log_size = static_cast<int64_t>(disk.log_bytes);
   settings.tick_ms = options.tick_ms;

@@ -84,7 +84,7 @@ class LocalServer final : public admin::ServerView {
   const Telemetry& telemetry_;
   const RestoreCounters& restores_;
   const std::string instance_;
-  LastBackup last_backup_{parts_.io.get_executor(), parts_.settings.store.data_dir + "/paddock"};
+  LastBackup last_backup_{parts_.io.get_executor(), parts_.settings.store.dirs().store().data};
   PortStatus ports_{parts_};
   ScrubService scrub_{parts_};
   // Counts failed super user logins on the admin port. A request counts once, however often it is checked.

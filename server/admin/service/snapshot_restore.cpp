@@ -154,7 +154,7 @@ bool SnapshotRestore::begin(http::Chunks upload, const Order& order, OnDone on_d
 // ZooKeeper's guide has them moved away before, for its servers go on without.
 Status SnapshotRestore::find_own_files() const {
   for (const std::string& directory : directories_) {
-    const std::string own = directory + "/paddock/FORMAT";
+    const std::string own = store::kFormatFile.in(store::DataDirs{directory}.store().data);
     if (std::error_code ignored; !std::filesystem::exists(own, ignored)) {
       return make_fault(
           "{} is missing: put back the files that were in {} when the server was started, and restore again",

@@ -205,9 +205,9 @@ bool has_others(const config::Config& config) {
 store::StoreOptions store_options(const config::Config& config, Numbers& numbers) {
   store::StoreOptions options;
   options.ensemble = has_others(config);
-  options.trusts_empty = config.flag("db.autocreate", true);
-  options.makes_directories = config.flag("datadir.autocreate", true);
-  options.java_log_suffices = config.flag("snapshot.trust.empty", false);
+  options.autocreates_database = config.flag("db.autocreate", true);
+  options.autocreates_directories = config.flag("datadir.autocreate", true);
+  options.trusts_missing_snapshot = config.flag("snapshot.trust.empty", false);
   options.lock_patience = {kStartPatience, tell_of_wait};
   options.data_dir = config.data_dir;
   options.data_log_dir = config.data_log_dir;

@@ -71,11 +71,11 @@ class CatalogServer::Impl {
     if (options_.dns_port != 0) {
       dns_.emplace(options_);
       if (const Status opened = dns_->listen(); !opened)
-        return make_fault("paddock.discovery.dnsPort: {}", opened.fault().message);
+        return reword_fault(opened.fault(), "paddock.discovery.dnsPort: {}", opened.fault().message);
     }
     if (options_.http_port != 0) {
       if (const Status opened = listen_for_http(); !opened)
-        return make_fault("paddock.discovery.httpPort: {}", opened.fault().message);
+        return reword_fault(opened.fault(), "paddock.discovery.httpPort: {}", opened.fault().message);
     }
     if (dns_) dns_->start();
     http_.start();  // its thread is the catalog thread, with or without a port

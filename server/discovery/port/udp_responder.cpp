@@ -40,8 +40,10 @@ Status UdpResponder::open(const udp::endpoint& endpoint) {
   if (error && is_wildcard && error != boost::asio::error::address_in_use)
     error = bind({udp::v4(), endpoint.port()});
   if (error) {
-    return make_fault("cannot listen on {} (UDP): {}",
-                      join_host_port(endpoint.address().to_string(), endpoint.port()), error.message());
+    return Fault{
+        fmt::format("cannot listen on {} (UDP): {}",
+                    join_host_port(endpoint.address().to_string(), endpoint.port()), error.message()),
+        FaultKind::system, error.value()};
   }
   wait();
   return ok_status();

@@ -77,7 +77,7 @@ Status Server::listen() {
     if (listeners_[i]->is_open()) continue;
     const ListenerOptions& options = options_.listeners[i];
     if (auto opened = open(*listeners_[i], options); !opened)
-      return make_fault("{}: {}", options.setting, opened.fault().message);
+      return reword_fault(opened.fault(), "{}: {}", options.setting, opened.fault().message);
   }
   return ok_status();
 }
@@ -132,7 +132,7 @@ void Server::accept(boost::asio::ip::tcp::socket socket, const ListenerOptions& 
                       return target->adopt(id, std::move(accepted->stream), std::move(caller));
                     }
                     // A TCP health check connects and closes.
-                    if (accepted.fault().message != "closed")
+                    if (accepted.fault().kind != FaultKind::closed)
                       target->remark(caller, "closed the connection",
                                      "TLS handshake failed: " + accepted.fault().message);
                     target->report_closed(id);

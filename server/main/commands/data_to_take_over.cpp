@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "server/inspect/overlay_env.h"
+#include "server/store/directory/format_file.h"
 #include "server/store/env.h"
 #include "server/store/java/java_directory.h"
 #include "server/store/store_opening.h"
@@ -43,13 +44,16 @@ uint64_t in_mib(uint64_t bytes) {
 }  // namespace
 
 Result<std::string> data_to_take_over(const store::StoreOptions& options, const znode::Options& tree) {
-  std::error_code unknown;
-  if (std::filesystem::exists(options.data_dir + "/paddock/FORMAT", unknown)) {
-    inspect::OverlayEnv scratch;
-    return store::foresee_java_data(scratch, options, tree);
+  const store::JavaDirectories from = options.dirs().java();
+  inspect::OverlayEnv scratch;
+  const auto is_complete = store::has_format(scratch, options.dirs().store().data);
+  const auto has_java_data = store::has_java_data(scratch, from);
+  if (is_complete && *is_complete && has_java_data && *has_java_data) {
+    const store::StartPlan plan = store::rehearse_start(scratch, options, tree, /*is_running=*/true);
+    if (plan.action == store::StartPlan::Action::refuse) return plan.reason;
+    if (plan.action != store::StartPlan::Action::import_later_data) return std::string();
+    return fmt::format("{}: later data of Apache ZooKeeper, which the next start imports", from.data);
   }
-  const std::string& log = options.data_log_dir.empty() ? options.data_dir : options.data_log_dir;
-  const store::JavaDirectories from{options.data_dir + "/version-2", log + "/version-2"};
   store::Env& env = store::posix_env();
   const auto snapshots = store::java_snapshots(env, from);
   if (!snapshots) return snapshots.fault().message;
@@ -59,9 +63,10 @@ Result<std::string> data_to_take_over(const store::StoreOptions& options, const 
   if (const auto placed = store::expect_files_in_place(env, from); !placed) return placed.fault();
   const uint64_t wanted = bytes_to_write(*snapshots, *logs);
   const store::FreeBytes free = disk_left(options.data_dir);
-  return fmt::format("{}: data of Apache ZooKeeper, which the first start imports; that takes up to {} MiB{}{}",
-                     from.data, in_mib(wanted), free ? fmt::format(", and {} MiB are free", *free / kMiB) : "",
-                     store::missing_bytes(free, wanted) > 0 ? ": not enough" : "");
+  return fmt::format(
+      "{}: data of Apache ZooKeeper, which the first start imports; that takes up to {} MiB{}{}", from.data,
+      in_mib(wanted), free ? fmt::format(", and {} MiB are free", *free / kMiB) : "",
+      store::missing_bytes(free, wanted) > 0 ? ": not enough" : "");
 }
 
 }  // namespace paddock

@@ -20,8 +20,8 @@
 #include "server/main/commands/etcd_restored.h"
 #include "server/main/startup/recorded_id.h"
 #include "server/main/startup/start_checks.h"
-#include "server/store/directory/empty_start.h"
 #include "server/store/directory/epoch_file.h"
+#include "server/store/directory/layout.h"
 #include "server/system/image.h"
 #include "server/system/start_patience.h"
 #include "server/system/version.h"
@@ -122,7 +122,7 @@ Status write_start_files(const std::string& data_dir, const std::string& config_
   // A start as a new member may have left the file behind, or the store's note of it.
   std::error_code absent;
   std::filesystem::remove(data_dir + "/initialize", absent);
-  std::filesystem::remove(data_dir + "/paddock/" + store::kInitializedNote, absent);
+  std::filesystem::remove(store::kInitializedFile.in(store::DataDirs{data_dir}.store().data), absent);
   return ok_status();
 }
 

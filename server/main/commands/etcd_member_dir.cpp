@@ -107,8 +107,7 @@ Status remove_durably(const std::string& path) {
 
 }  // namespace
 
-Result<EtcdMemberDir> EtcdMemberDir::open(const recovery::ServerPlace& place,
-                                          std::vector<std::string>& notices) {
+Result<EtcdMemberDir> EtcdMemberDir::open(const store::DataDirs& place, std::vector<std::string>& notices) {
   EtcdMemberDir member(place);
   Status done = member.inspect();
   if (const std::string name = first_word_in(member.path(kMoveNote)); done && !name.empty()) {

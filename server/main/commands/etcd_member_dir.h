@@ -27,9 +27,9 @@ class EtcdMemberDir {
  public:
   // Brings data back if `member` asks for that. Fails if `member` is incomplete or a copy.
   // Requires: no server uses the directories, and `place.log_dir` is not empty.
-  static Result<EtcdMemberDir> open(const recovery::ServerPlace& place, std::vector<std::string>& notices);
+  static Result<EtcdMemberDir> open(const store::DataDirs& place, std::vector<std::string>& notices);
 
-  const recovery::ServerPlace& place() const { return place_; }
+  const store::DataDirs& place() const { return place_; }
   etcd_entry::MemberAction action() const { return action_; }
   bool has_stamp() const { return !found_.member.id.empty(); }
   // Whether the last start had the data with which this one will run, as far as the stamps show.
@@ -50,7 +50,7 @@ class EtcdMemberDir {
   std::string how_to_continue() const;
 
  private:
-  explicit EtcdMemberDir(recovery::ServerPlace place) : place_(std::move(place)) {}
+  explicit EtcdMemberDir(store::DataDirs place) : place_(std::move(place)) {}
 
   std::string path(const std::string& name) const { return place_.data_dir + "/" + name; }
   Status inspect();
@@ -60,7 +60,7 @@ class EtcdMemberDir {
   Status finish_return() const;
   Status keep_restored_database() const;
 
-  recovery::ServerPlace place_;
+  store::DataDirs place_;
   etcd_entry::MemberFindings found_;
   etcd_entry::MemberAction action_ = etcd_entry::MemberAction::keep;
   std::string aside_name_;     // the directory of found_.aside

@@ -112,7 +112,7 @@ std::string obstacle_to_forcing_again(const etcd_entry::Flags& flags,
   if (!std::filesystem::equivalent(flags.text("wal-dir"), options.data_dir, unknown))
     options.data_log_dir = flags.text("wal-dir");
   znode::State state(recovery::options_for_any_tree());
-  const auto opened = store::open_store(store::posix_env(), options, state, store::OpenFor::exporting);
+  const auto opened = store::open_store_for_tool(store::posix_env(), options, state);
   if (!opened) return "the data cannot be read: " + opened.fault().message;
   for (zab::Membership& later : later_memberships(memberships.front().version, state, opened->recovered))
     memberships.push_back(std::move(later));

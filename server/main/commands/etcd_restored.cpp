@@ -22,6 +22,7 @@
 #include "server/store/directory/epoch_file.h"
 #include "server/store/directory/lineage_file.h"
 #include "server/store/directory/seeding.h"
+#include "server/store/directory/survey.h"
 #include "server/store/snapshot/state_stream.h"
 #include "server/zab/identity/lineage.h"
 
@@ -216,7 +217,9 @@ Status RestoredDirectory::adjust(etcd_entry::Flags& flags, std::vector<std::stri
 Status RestoredDirectory::convert(const EtcdMemberDir& member, const zab::Membership& members,
                                   std::vector<std::string>& notices) const {
   if (!is_pending()) return ok_status();
-  const bool is_interrupted = !store::expect_no_seeding(store::posix_env(), place_.data_dir + "/paddock");
+  const auto entries = store::list_directory(store::posix_env(), place_.store().data);
+  const bool is_interrupted =
+      !entries || (entries->has(store::kRestoringFile) && !entries->has(store::kFormatFile));
   // An earlier start has failed between the conversion and its record.
   if (recorded_.content.empty() && store_has_token() && !is_interrupted) return ok_status();
   // Seeding reuses the directories of an interrupted attempt, so that a restart loop does not fill the disk.
@@ -230,8 +233,8 @@ Status RestoredDirectory::convert(const EtcdMemberDir& member, const zab::Member
   // No other voter has agreed to this history, so it must neither replace theirs nor be replaced.
   lineage.began_alone = true;
   if (Status made = make_private_directory(entry_directory()); !made) return made;
-  return store::seed_directories(store::posix_env(), place_.data_dir, place_.log_dir, *state_,
-                                 zab::encode_lineage(lineage));
+  return store::seed_directories(store::posix_env(), store::resolve_dirs(place_.data_dir, place_.log_dir),
+                                 *state_, zab::encode_lineage(lineage));
 }
 
 Status RestoredDirectory::record() const {

@@ -64,14 +64,14 @@ class RestoredDirectory {
     friend bool operator==(const Record&, const Record&) = default;
   };
 
-  explicit RestoredDirectory(recovery::ServerPlace place) : place_(std::move(place)) {}
+  explicit RestoredDirectory(store::DataDirs place) : place_(std::move(place)) {}
 
   Status read_wal(bool has_member);
   Status read_database();
   bool store_has_token() const;
   std::string entry_directory() const { return place_.data_dir + "/etcd-entry"; }
 
-  recovery::ServerPlace place_;
+  store::DataDirs place_;
   std::optional<etcd_snapshot::WalSummary> wal_;  // nothing: there are no files of etcd
   Record recorded_;
   Record found_;

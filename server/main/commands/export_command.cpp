@@ -7,6 +7,7 @@
 #include "server/logging/logger.h"
 #include "server/main/startup/recorded_id.h"
 #include "server/main/startup/start_checks.h"
+#include "server/store/directory/survey.h"
 #include "server/store/java/java_export.h"
 #include "server/system/start_patience.h"
 
@@ -23,7 +24,7 @@ Result<Source> source_of(const std::string& argument) {
   std::error_code ignored;
   if (std::filesystem::is_directory(argument, ignored)) {
     Source source;
-    source.store.data_dir = argument;
+    source.store.data_dir = store::locate_dirs(argument, {}).data_dir;
     return source;
   }
   const auto config = config::load_config({{argument}, "", "", recorded_server_id});

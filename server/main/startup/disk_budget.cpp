@@ -19,10 +19,12 @@ store::FreeBytes space_for_budget(const std::string& directory) {
   uint64_t bytes = 0;
   std::error_code error;
   struct stat about {};
-  for (std::filesystem::recursive_directory_iterator entry(directory + "/paddock", error), end;
+  for (std::filesystem::recursive_directory_iterator entry(store::DataDirs{directory}.store().data, error),
+       end;
        !error && entry != end; entry.increment(error)) {
     const std::string name = entry->path().filename();
-    if (entry.depth() == 0 && !name.starts_with("wal") && name != "spare.log" && name != "history") {
+    if (entry.depth() == 0 && !store::base_of(name, store::kWalPart) &&
+        name != store::kSpareSegmentFile.name && name != store::kChangeHistoryDirectory.name) {
       entry.disable_recursion_pending();
     } else if (lstat(entry->path().c_str(), &about) == 0) {
       bytes += static_cast<uint64_t>(about.st_blocks) * 512;
@@ -35,7 +37,7 @@ store::FreeBytes space_for_budget(const std::string& directory) {
 
 Settings fit_to_disk(Settings settings) {
   store::StoreOptions& options = settings.store;
-  const std::string log_dir = options.data_log_dir.empty() ? options.data_dir : options.data_log_dir;
+  const std::string log_dir = options.dirs().roots().log;
   options.free_log_bytes = [log_dir] { return disk_left(log_dir); };
   options.checkpoint.free_bytes = [data_dir = options.data_dir] { return disk_left(data_dir); };
 

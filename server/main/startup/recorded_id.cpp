@@ -1,6 +1,7 @@
 #include "server/main/startup/recorded_id.h"
 
 #include "server/store/directory/epoch_file.h"
+#include "server/store/directory/layout.h"
 #include "server/store/directory/lineage_file.h"
 #include "server/store/directory/place_file.h"
 #include "server/store/directory/server_id_file.h"
@@ -22,7 +23,7 @@ std::optional<ServerId> id_in_epoch_history(store::Env& env, const std::string& 
 
 std::optional<int64_t> recorded_server_id(const std::string& data_dir) {
   store::Env& env = store::posix_env();
-  const std::string directory = data_dir + "/paddock";
+  const std::string directory = store::DataDirs{data_dir}.store().data;
   if (const auto copied = store::is_copy(env, directory); !copied || *copied) return std::nullopt;
   std::optional<ServerId> id = store::read_server_id(env, directory);
   if (!id) id = id_in_epoch_history(env, directory);
@@ -31,7 +32,7 @@ std::optional<int64_t> recorded_server_id(const std::string& data_dir) {
 
 Status record_server_id(const std::string& data_dir, int64_t id) {
   store::Env& env = store::posix_env();
-  const std::string directory = data_dir + "/paddock";
+  const std::string directory = store::DataDirs{data_dir}.store().data;
   if (store::read_server_id(env, directory) == ServerId{id}) return ok_status();
   return store::write_server_id(env, directory, ServerId{id});
 }

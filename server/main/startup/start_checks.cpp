@@ -11,6 +11,7 @@
 #include "server/logging/logger.h"
 #include "server/net/listener.h"
 #include "server/net/tls/tls_context.h"
+#include "server/store/directory/survey.h"
 #include "server/store/java/java_directory.h"
 #include "server/store/java/java_process.h"
 #include "server/system/start_patience.h"
@@ -27,9 +28,7 @@ TcpEndpoint wildcard_endpoint(int32_t port) {
 }
 
 bool is_import_pending(const store::StoreOptions& options) {
-  const std::string& log_dir = options.data_log_dir.empty() ? options.data_dir : options.data_log_dir;
-  const auto found =
-      store::has_java_data(store::posix_env(), {options.data_dir + "/version-2", log_dir + "/version-2"});
+  const auto found = store::has_java_data(store::posix_env(), options.dirs().java());
   return found && *found;
 }
 
@@ -51,7 +50,7 @@ Status try_to_reserve_peer_port(net::PortReservation& ports, const Port& port) {
   if (!endpoint) return ok_status();
   return listen_patiently([&]() -> Status {
     const Status bound = ports.reserve(*endpoint);
-    return bound ? bound : make_fault("{} port: {}", port.name, bound.fault().message);
+    return bound ? bound : reword_fault(bound.fault(), "{} port: {}", port.name, bound.fault().message);
   });
 }
 
@@ -78,13 +77,8 @@ Fault restriction_fault(const Settings& settings) {
 }  // namespace
 
 Status expect_unused_directories(const store::StoreOptions& options) {
-  for (const std::string& directory : {options.data_dir, options.data_log_dir}) {
-    std::error_code unknown;
-    if (directory.empty() || !std::filesystem::exists(directory + "/paddock/LOCK", unknown)) continue;
-    const auto lock =
-        store::lock_directory(store::posix_env(), directory + "/paddock", options.lock_patience);
-    if (!lock) return lock.fault();
-  }
+  const auto locks = store::lock_existing(store::posix_env(), options.dirs().store(), options.lock_patience);
+  if (!locks) return locks.fault();
   return store::expect_no_java_server(options.data_dir, options.data_log_dir, options.lock_patience);
 }
 
@@ -100,11 +94,14 @@ Status check_restrictions(const Settings& settings) {
   if (settings.unsupported_restrictions.empty()) return ok_status();
   const store::StoreOptions& options = settings.store;
   // A directory that this user may not read, as in --check, is not taken for a new one.
-  std::error_code unknown;
-  const bool is_unused = !std::filesystem::exists(options.data_dir + "/paddock/FORMAT", unknown) && !unknown;
-  const bool starts_ensemble = !options.ensemble ||
-                               std::filesystem::exists(options.data_dir + "/initialize", unknown) ||
-                               std::filesystem::exists(options.data_log_dir + "/initialize", unknown);
+  const auto entries = store::list_directory(store::posix_env(), options.dirs().store().data);
+  const bool is_unused = entries && !entries->has(store::kFormatFile);
+  const bool starts_ensemble =
+      !options.ensemble ||
+      std::ranges::any_of(options.dirs().roots().distinct(), [](const std::string& root) {
+        std::error_code unknown;
+        return std::filesystem::exists(store::kInitializeFile.in(root), unknown);
+      });
   if (is_import_pending(options) || (is_unused && starts_ensemble)) return restriction_fault(settings);
   return ok_status();
 }

@@ -36,7 +36,7 @@ void ElectionGreeting::on_readable() {
   error_code error;
   const size_t count = stream_.read_some(asio::buffer(space), error);
   if (error == asio::error::would_block || error == asio::error::interrupted) return arm_read();
-  if (error && received_.empty() && stream_.tls() == nullptr) return finish(make_fault("{}", kSilentCaller));
+  if (error && received_.empty() && stream_.tls() == nullptr) return finish(make_fault(FaultKind::closed, "{}", kSilentCaller));
   if (error) return finish(make_fault("it closed the connection before it identified itself"));
   received_.append(space.data(), count);
   if (stream_.tls() == nullptr && received_.front() == kFirstByteOfTls) {
@@ -53,7 +53,7 @@ void ElectionGreeting::choose_channel() {
     case quorum::Opening::election_request:
       on_learner_ = nullptr;
       received_.clear();
-      return grant_channel(stream_) ? arm_read() : finish(make_fault("{}", kSilentCaller));
+      return grant_channel(stream_) ? arm_read() : finish(make_fault(FaultKind::closed, "{}", kSilentCaller));
     case quorum::Opening::hello:
       on_learner_ = nullptr;
       return read_hello();

@@ -66,7 +66,8 @@ Status ElectionListeners::listen(Entry& entry, const tcp::endpoint& endpoint) {
   const auto on_socket = [this, is_shared](tcp::socket socket) { on_socket_(std::move(socket), is_shared); };
   const Status opened = entry.listener.open(entry.address.host, endpoint, 0, on_socket);
   if (opened) return ok_status();
-  return make_fault("{} port: {}", is_shared ? "quorum" : "election", opened.fault().message);
+  return reword_fault(opened.fault(), "{} port: {}", is_shared ? "quorum" : "election",
+                      opened.fault().message);
 }
 
 void ElectionListeners::note_failure(Entry& entry, const Fault& fault) {

@@ -290,7 +290,7 @@ void ElectionMesh::Impl::welcome(const quorum::ElectionHello& hello, Stream stre
 }
 
 void ElectionMesh::Impl::dropped(const std::string& remote, const Fault& why) {
-  if (why.message == kSilentCaller) return;
+  if (why.kind == FaultKind::closed) return;
   remark(fmt::format("dropped the connection of {}: {}", remote, why.message));
 }
 

@@ -161,7 +161,7 @@ Status LearnerLinks::Impl::listen() {
       listeners_.push_back({text_of(address), std::move(listener)});
       continue;
     }
-    result = make_fault("quorum port: {}", opened.fault().message);
+    result = reword_fault(opened.fault(), "quorum port: {}", opened.fault().message);
     awaits_own_name_ = was_listening || !endpoint || is_foreign_address(opened.fault());
     if (awaits_own_name_) continue;
     listeners_.clear();
@@ -261,7 +261,7 @@ void LearnerLinks::Impl::log_in_dialled(LinkId link, Stream stream,
 
 // Whoever reaches the port can cause one.
 void LearnerLinks::Impl::turned_away(LinkId link, const std::string& remote, const Fault& why) {
-  if (why.message == kSilentCaller) return;
+  if (why.kind == FaultKind::closed) return;
   if (pace_.allows()) handler_.on_link_remark(link, fmt::format("{}: {}", remote, why.message));
 }
 

@@ -57,7 +57,7 @@ void PeerHandshake::listen_to_first_byte() {
   error_code error;
   stream_.socket().receive(asio::buffer(&first, 1), asio::socket_base::message_peek, error);
   if (must_wait(error)) return await_first_byte();
-  if (error) return finish(make_fault("{}", kSilentCaller));
+  if (error) return finish(make_fault(FaultKind::closed, "{}", kSilentCaller));
   if (first == kFirstByteOfTls) return negotiate(TlsSession::Side::server);
   if (security_->options().accepts_plain) return finish(ok_status());
   finish(

@@ -45,13 +45,13 @@ class ThreadedHandshake : public std::enable_shared_from_this<ThreadedHandshake>
     step();
   }
 
-  void fail(std::string reason) {
+  void fail(std::string reason, FaultKind kind = FaultKind::other) {
     if (!caller_) return;
     if (stream_) {
       stream_->end_gently();  // so that the peer receives the alert
       stream_->close();
     }
-    finish(Fault{std::move(reason)});
+    finish(Fault{std::move(reason), kind});
   }
 
  private:
@@ -77,7 +77,7 @@ class ThreadedHandshake : public std::enable_shared_from_this<ThreadedHandshake>
       return stream_->wait_readable(
           [self = shared_from_this()](const error_code&) { self->look_at_first_byte(); });
     }
-    if (error) return fail("closed");
+    if (error) return fail("closed", FaultKind::closed);
     if (first != kFirstByteOfTls) {
       if (!options_.accepts_plain) return fail("it does not speak TLS");
       stream_->stay_plain();
@@ -90,7 +90,7 @@ class ThreadedHandshake : public std::enable_shared_from_this<ThreadedHandshake>
   // A client that has given up in the queue is not worth a signature.
   void begin() {
     if (!caller_) return;
-    if (stream_->is_hung_up()) return fail("closed");
+    if (stream_->is_hung_up()) return fail("closed", FaultKind::closed);
     arm_deadline();
     step();
   }
@@ -102,7 +102,8 @@ class ThreadedHandshake : public std::enable_shared_from_this<ThreadedHandshake>
     stream_->shake_hands(error);
     if (must_wait(error))
       return stream_->wait_readable([self = shared_from_this()](const error_code&) { self->step(); });
-    if (error) return fail(stream_->reason(error));
+    if (error)
+      return fail(stream_->reason(error), error == asio::error::eof ? FaultKind::closed : FaultKind::other);
     finish(stream_->detach());
   }
 
@@ -219,7 +220,7 @@ HandshakeHandle accept_tls(IoThreads& threads, const std::shared_ptr<TlsContexts
   error_code error;
   std::string address = address_text(socket.remote_endpoint(error).address());
   if (error) {
-    deliver(make_fault("closed"));
+    deliver(make_fault(FaultKind::closed, "closed"));
     return {};
   }
   DetachedStream stream = Stream(std::move(socket)).detach();

@@ -12,11 +12,6 @@
 namespace paddock::store {
 namespace {
 
-constexpr char kCheckpointAdvice[] =
-    "If this server belongs to an ensemble, move its paddock directories (in dataDir and dataLogDir) aside "
-    "and "
-    "start it. It then copies all data from the leader. Restore a standalone server from a backup";
-
 // Compression costs CPU time at every scan, including the one at startup. It is therefore used only where a
 // small state is replaced again and again, as by a queue: there the writes far exceed what a scan reads.
 TableCompression compression_for(const znode::Delta& delta, uint64_t previous_state_bytes,
@@ -60,14 +55,13 @@ struct Checkpoint::Impl {
 Status Checkpoint::Impl::recover() {
   const Status recovered = tables.recover();
   const auto bytes = recovered.ok() ? tables.read_mark() : recovered.fault();
-  if (!bytes.ok()) return make_fault("{}. {}", bytes.fault().message, kCheckpointAdvice);
+  if (!bytes.ok()) return bytes.fault();
   if (!*bytes) {
     if (tables.version().tables.empty()) return ok_status();
-    return make_fault("{}: the checkpoint has data, but no record of its zxid. {}", directory,
-                      kCheckpointAdvice);
+    return make_fault(FaultKind::corrupt, "{}: the checkpoint has data, but no record of its zxid", directory);
   }
   const auto found = decode_mark(directory, **bytes);
-  if (!found.ok()) return make_fault("{}. {}", found.fault().message, kCheckpointAdvice);
+  if (!found.ok()) return found.fault();
   mark = *found;
   return ok_status();
 }
@@ -82,12 +76,12 @@ Status Checkpoint::Impl::read_state(znode::State& state) const {
       if (key != kMarkKey) loaded = loader.load(key, value);
       return loaded.ok();
     });
-    if (!loaded.ok()) return make_fault("{}: {}", directory, loaded.fault().message);
+    if (!loaded.ok()) return make_fault(FaultKind::corrupt, "{}: {}", directory, loaded.fault().message);
   }
   loader.finish();
   if (!entries.status().ok()) return entries.status();
   loaded = state.finish_load(mark->applied, mark->checksum);
-  return loaded.ok() ? loaded : make_fault("{}: {}", directory, loaded.fault().message);
+  return loaded.ok() ? loaded : make_fault(FaultKind::corrupt, "{}: {}", directory, loaded.fault().message);
 }
 
 Status Checkpoint::Impl::add(znode::Delta delta) {
@@ -122,18 +116,27 @@ bool Checkpoint::is_broken() const {
   return impl_->tables.is_broken();
 }
 
-Result<bool> Checkpoint::load(znode::State& state, Zxid floor) {
-  Impl& impl = *impl_;
+Result<bool> Checkpoint::check(Zxid floor) const {
   if (applied() < floor) {
     return make_fault(
-        "{}: the checkpoint has lost data: it is at zxid 0x{:x}, but the log records that it had reached "
-        "0x{:x}. {}",
-        impl.directory, applied().value, floor.value, kCheckpointAdvice);
+        FaultKind::corrupt,
+        "{}: the checkpoint has lost data: it is at zxid 0x{:x}, but the log records that it had reached 0x{:x}",
+        impl_->directory, applied().value, floor.value);
   }
-  if (!impl.mark) return false;
-  if (Status done = impl.read_state(state); !done.ok()) {
-    return make_fault("{}. {}", done.fault().message, kCheckpointAdvice);
+  for (const std::shared_ptr<Table>& table : impl_->tables.version().tables) {
+    const auto file = impl_->env.open(table->path, Env::Open::existing);
+    const auto size = file.ok() ? (*file)->size() : file.fault();
+    if (!size.ok()) return size.fault();
+    if (*size < table->listed.file_bytes)
+      return make_fault(FaultKind::corrupt, "{}: the file is truncated", table->path);
   }
+  return impl_->mark.has_value();
+}
+
+Result<bool> Checkpoint::load(znode::State& state, Zxid floor) {
+  Impl& impl = *impl_;
+  if (auto has_state = check(floor); !has_state.ok() || !*has_state) return has_state;
+  if (Status done = impl.read_state(state); !done.ok()) return done.fault();
   if (Status done = impl.tables.take_over(); !done.ok()) return done.fault();
   return true;
 }

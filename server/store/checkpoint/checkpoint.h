@@ -50,6 +50,8 @@ class Checkpoint {
   // Fills `state`; true if there was a state to load. `floor` is the last checkpoint that the log has
   // recorded. An older checkpoint has lost data and is rejected.
   Result<bool> load(znode::State& state, Zxid floor);
+  // The checks of load() that read no table.
+  Result<bool> check(Zxid floor) const;
 
   // Writes the next delta atomically and durably. Waits if merges have fallen far behind.
   // Requires: load() was called, or the checkpoint was empty; deltas are consecutive.

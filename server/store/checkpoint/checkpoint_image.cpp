@@ -27,7 +27,7 @@ CheckpointImage::CheckpointImage(Env& env, std::string directory, Tables tables,
 CheckpointImage::~CheckpointImage() = default;
 
 Fault CheckpointImage::malformed(std::string_view key) const {
-  return make_fault("{}: the checkpoint's entry '{}' is malformed", directory_, key);
+  return make_fault(FaultKind::corrupt, "{}: the checkpoint's entry '{}' is malformed", directory_, key);
 }
 
 Result<Bytes> CheckpointImage::next() {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "protocol/base/check.h"
+#include "server/store/directory/durable_file.h"
 #include "server/store/snapshot/snapshot_load.h"
 
 namespace paddock::store {

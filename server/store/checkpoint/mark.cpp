@@ -46,11 +46,11 @@ std::string encode_mark(const Mark& mark) {
 Result<Mark> decode_mark(const std::string& directory, std::string_view bytes) {
   const uint32_t version = bytes.size() < 4 ? kCheckpointVersion : load<uint32_t>(bytes.data());
   if (version != kCheckpointVersion) {
-    return make_fault("{}: checkpoint format version {}; this server reads version {}", directory, version,
-                      kCheckpointVersion);
+    return make_fault(FaultKind::corrupt, "{}: checkpoint format version {}; this server reads version {}",
+                      directory, version, kCheckpointVersion);
   }
   if (bytes.size() != kMarkBytes || load<uint64_t>(bytes.data() + 44) != checksum_of(bytes.substr(0, 44))) {
-    return make_fault("{}: the record of the checkpoint's zxid is corrupt", directory);
+    return make_fault(FaultKind::corrupt, "{}: the record of the checkpoint's zxid is corrupt", directory);
   }
   Mark mark;
   mark.applied = Zxid{load<int64_t>(bytes.data() + 4)};
@@ -69,7 +69,7 @@ Status verify_tables(Env& env, const std::string& directory, const Tables& table
     if (entry->key == kMarkKey) {
       mark_bytes = entry->value;
     } else if (!add_to_checksum(*entry, sums)) {
-      return make_fault("{}: an entry is malformed", tables[entry->table]->path);
+      return make_fault(FaultKind::corrupt, "{}: an entry is malformed", tables[entry->table]->path);
     } else if (visit) {
       visit(*entry);
     }
@@ -78,7 +78,8 @@ Status verify_tables(Env& env, const std::string& directory, const Tables& table
   const auto mark = decode_mark(directory, mark_bytes);
   if (!mark.ok()) return mark.fault();
   if (sums == mark->checksum) return ok_status();
-  return make_fault("{}: the data does not match its digest at zxid 0x{:x}", directory, mark->applied.value);
+  return make_fault(FaultKind::corrupt, "{}: the data does not match its digest at zxid 0x{:x}", directory,
+                    mark->applied.value);
 }
 
 }  // namespace paddock::store

@@ -251,7 +251,7 @@ class TableCursor final : public leveldb::RandomAccessFile {
   }
   bool passed(const leveldb::Status& status) {
     if (!status.ok() && file_.status.ok())
-      file_.status = make_fault("{}: {}", table_->path, status.ToString());
+      file_.status = make_fault(FaultKind::corrupt, "{}: {}", table_->path, status.ToString());
     return file_.status.ok();
   }
 

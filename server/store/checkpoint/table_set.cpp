@@ -36,7 +36,7 @@ std::optional<uint64_t> file_number(std::string_view name, std::string_view suff
 Result<std::vector<std::string>> unlisted_tables(Env& env, const std::string& directory) {
   const auto current = read_whole_file(env, directory + "/" + kCurrentName);
   if (!current.ok()) return current.fault();
-  const Fault corrupt = make_fault("{}: the list of tables is corrupt", directory);
+  const Fault corrupt = make_fault(FaultKind::corrupt, "{}: the list of tables is corrupt", directory);
   if (!current->starts_with(kManifestPrefix) || !file_number(current->substr(kManifestPrefix.size()), "\n"))
     return corrupt;
   const auto content = read_whole_file(env, directory + "/" + current->substr(0, current->size() - 1));
@@ -77,14 +77,16 @@ Status TableSet::recover() {
   const auto current = read_whole_file(env_, current_path);
   if (!current.ok()) return current.fault();
   if (!current->starts_with(kManifestPrefix) || !file_number(current->substr(kManifestPrefix.size()), "\n")) {
-    return make_fault("{}: the file is corrupt: it does not name a manifest", current_path);
+    return make_fault(FaultKind::corrupt, "{}: the file is corrupt: it does not name a manifest",
+                      current_path);
   }
   manifest_name_ = current->substr(0, current->size() - 1);
   const auto content = read_whole_file(env_, directory_ + "/" + manifest_name_);
   if (!content.ok()) return content.fault();
   RecordsEnd end = RecordsEnd::complete;
   const std::optional<Manifest> manifest = decode_manifest(*content, end);
-  if (!manifest) return make_fault("{}/{}: the list of tables is corrupt", directory_, manifest_name_);
+  if (!manifest)
+    return make_fault(FaultKind::corrupt, "{}/{}: the list of tables is corrupt", directory_, manifest_name_);
   is_broken_ = end == RecordsEnd::invalid;
   next_file_ = manifest->next_file;
   last_sequence_ = manifest->last_sequence;
@@ -175,7 +177,7 @@ Result<std::optional<std::string>> TableSet::read_mark() const {
   const TableScan::Entry* const first = scan.next();
   if (!scan.status().ok()) return scan.status().fault();
   if (first == nullptr || first->key != kMarkKey) {
-    return make_fault("{}: the table does not match the manifest", table->path);
+    return make_fault(FaultKind::corrupt, "{}: the table does not match the manifest", table->path);
   }
   return std::optional<std::string>(first->value);
 }

@@ -7,29 +7,41 @@ namespace {
 
 constexpr std::chrono::milliseconds kLockPause{10};
 
-// That another process holds it is the only fault here that is no failure of the disk.
 Result<std::unique_ptr<File>> lock_patiently(Env& env, const std::string& path,
                                              const LockPatience& patience) {
   const auto deadline = std::chrono::steady_clock::now() + patience.limit;
-  const uint64_t failures = env.failures();
-  for (bool told = false;; told = true) {
-    auto held = env.lock(path);
-    const bool is_taken = !held.ok() && env.failures() == failures;
-    if (!is_taken || std::chrono::steady_clock::now() >= deadline) return held;
-    if (!told && patience.on_wait) patience.on_wait(held.fault().message);
+  for (bool is_first = true;; is_first = false) {
+    auto lock = env.lock(path);
+    if (lock || lock.fault().kind != FaultKind::locked || std::chrono::steady_clock::now() >= deadline)
+      return lock;
+    if (is_first && patience.on_wait) patience.on_wait(lock.fault().message);
     std::this_thread::sleep_for(kLockPause);
   }
 }
 
+Result<StoreLocks> lock_directories(Env& env, const StoreDirectories& store, const LockPatience& patience,
+                                    bool creates) {
+  StoreLocks locks;
+  for (const std::string& directory : store.distinct()) {
+    if (const Status made = creates ? env.make_directories(directory) : ok_status(); !made)
+      return made.fault();
+    auto lock = lock_patiently(env, kLockFile.in(directory), patience);
+    if (!lock && !creates && lock.fault().error_number == ENOENT) continue;
+    if (!lock) return lock.fault();
+    locks.push_back(std::move(*lock));
+    if (const Status synced = env.sync_directory(directory); !synced) return synced.fault();
+  }
+  return locks;
+}
+
 }  // namespace
 
-Result<std::unique_ptr<File>> lock_directory(Env& env, const std::string& directory,
-                                             const LockPatience& patience) {
-  if (Status done = env.make_directories(directory); !done.ok()) return done.fault();
-  auto held = lock_patiently(env, directory + "/LOCK", patience);
-  if (!held.ok()) return held;
-  if (Status done = env.sync_directory(directory); !done.ok()) return done.fault();
-  return held;
+Result<StoreLocks> lock_store(Env& env, const StoreDirectories& store, const LockPatience& patience) {
+  return lock_directories(env, store, patience, /*creates=*/true);
+}
+
+Result<StoreLocks> lock_existing(Env& env, const StoreDirectories& store, const LockPatience& patience) {
+  return lock_directories(env, store, patience, /*creates=*/false);
 }
 
 }  // namespace paddock::store

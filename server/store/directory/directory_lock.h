@@ -1,4 +1,4 @@
-// The lock of one of a server's directories: no two processes work there at a time.
+// Locks the directories of a store, so that only one process uses them at a time.
 #pragma once
 
 #include <chrono>
@@ -6,22 +6,27 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "protocol/base/result.h"
+#include "server/store/directory/layout.h"
 #include "server/store/env.h"
 
 namespace paddock::store {
 
-// How long to wait for a process that holds the lock: one that was killed has it until the system has taken
-// it apart. `on_wait` is told once what is waited for; it may be empty.
+// A killed process holds its locks until the kernel has freed its memory.
 struct LockPatience {
   std::chrono::milliseconds limit{0};
-  std::function<void(std::string_view what)> on_wait;
+  std::function<void(std::string_view what)> on_wait;  // called once, if it is set
 };
 
-// Makes the directory if it is missing. Its entries are durable when it returns: an earlier process may not
-// have lived to sync them, and what follows relies on them. The lock is held while the returned object lives.
-Result<std::unique_ptr<File>> lock_directory(Env& env, const std::string& directory,
-                                             const LockPatience& patience);
+// The locks are held while these files are open.
+using StoreLocks = std::vector<std::unique_ptr<File>>;
+
+// Creates missing directories. Their entries are durable when it returns, also those that an earlier process
+// did not sync.
+Result<StoreLocks> lock_store(Env& env, const StoreDirectories& store, const LockPatience& patience = {});
+// Locks only the directories that exist.
+Result<StoreLocks> lock_existing(Env& env, const StoreDirectories& store, const LockPatience& patience = {});
 
 }  // namespace paddock::store

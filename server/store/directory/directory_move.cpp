@@ -1,12 +1,12 @@
 #include "server/store/directory/directory_move.h"
 
 #include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <system_error>
 #include <vector>
 
-#include "server/store/directory/base.h"
+#include "server/store/directory/durable_file.h"
+#include "server/store/directory/layout.h"
 
 namespace paddock::store {
 namespace {
@@ -43,11 +43,11 @@ Status remove_tree(Env& env, const std::string& path) {
 }  // namespace
 
 bool is_in_lower_layer(const Fault& fault) {
-  return fault.message.ends_with(std::strerror(EXDEV));
+  return fault.error_number == EXDEV;
 }
 
 bool is_mount_point(const Fault& fault) {
-  return fault.message.ends_with(std::strerror(EBUSY));
+  return fault.error_number == EBUSY;
 }
 
 Status move_entry(Env& env, const std::string& from, const std::string& to) {
@@ -66,7 +66,7 @@ Status move_entry(Env& env, const std::string& from, const std::string& to) {
     return done;
   }
   done = env.sync_directory(parent);
-  if (done.ok()) done = remove_file_if_there(env, from, from + "/FORMAT");
+  if (done.ok()) done = remove_file_if_there(env, from, kFormatFile.in(from));
   return done.ok() ? remove_tree(env, from) : done;
 }
 

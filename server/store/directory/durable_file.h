@@ -1,25 +1,32 @@
-// Small files written whole: after a crash there is the old one, the new one, or none, never a part of one.
+// Reads, replaces and removes small files. Unless a function says otherwise, its change is durable when it
+// returns. After a crash, a file has its old or its new content, and never a part of either.
 #pragma once
 
-#include <initializer_list>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "protocol/base/result.h"
 #include "server/store/env.h"
 
 namespace paddock::store {
 
-// Writes `directory`/`name` through a temporary file; durable when it returns.
-Status write_whole_file(Env& env, const std::string& directory, const std::string& name,
-                        std::string_view content);
-// The same for each of `names` that is there, with the content it has. A start does so with what it relies
-// on: behind a sync that failed, what can be read need not be on the disk.
-Status write_files_anew(Env& env, const std::string& directory,
-                        std::initializer_list<std::string_view> names);
 Result<std::string> read_whole_file(Env& env, const std::string& path);
-
+Result<std::optional<std::string>> read_file_if_exists(Env& env, const std::string& path);
 // A fault if the device does not hold exactly `expected` at `path`.
 Status expect_content(Env& env, const std::string& path, std::string_view expected);
+
+Status write_whole_file(Env& env, const std::string& directory, const std::string& name,
+                        std::string_view content);
+// Rewrites those files of a store's directory that have the trait `rewritten` (layout.h).
+Status rewrite_small_files(Env& env, const std::string& directory);
+
+// `path` lies in `directory`.
+Status remove_file_if_there(Env& env, const std::string& directory, const std::string& path);
+// Removes the files of `directory` durably, and then the directory. It may be missing.
+Status remove_directory(Env& env, const std::string& directory);
+// Does not sync, so the files may return after a power cut.
+Status remove_files(Env& env, const std::vector<std::string>& paths);
 
 }  // namespace paddock::store

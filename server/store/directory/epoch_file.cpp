@@ -9,12 +9,12 @@
 #include <array>
 
 #include "server/store/directory/durable_file.h"
+#include "server/store/directory/layout.h"
 #include "server/store/little_endian.h"
 
 namespace paddock::store {
 namespace {
 
-constexpr char kEpochsName[] = "epochs";
 constexpr uint64_t kMagic = 0x48434f5045444b50;  // "PKDEPOCH"
 constexpr uint32_t kEpochsVersion = 1;
 constexpr size_t kSlotBytes = 40;
@@ -35,10 +35,6 @@ std::string encode(const Slot& slot) {
   append_to(bytes, slot.generation);
   append_to(bytes, checksum_of(bytes));
   return bytes;
-}
-
-std::string path_in(const std::string& directory) {
-  return directory + "/" + kEpochsName;
 }
 
 // Nothing for a slot that is not whole; a fault for a whole one of a later version.
@@ -79,12 +75,10 @@ Result<Stored> read_slots(File& file, const std::string& path) {
     stored.slots[i] = *slot;
   }
   if (!stored.newest()) {
-    return make_fault(
-        "{}: both copies of the epochs (offsets 0 and 4096) are damaged, so this server does not know which "
-        "leaders it has accepted. If it belongs to an ensemble whose other servers have a quorum with intact "
-        "data, move the paddock directories out of dataDir and dataLogDir and start it again. If it is "
-        "standalone, restore a backup",
-        path);
+    return make_fault(FaultKind::corrupt,
+                      "{}: both copies of the epochs (offsets 0 and 4096) are damaged, so this server does not "
+                      "know which leaders it has accepted",
+                      path);
   }
   return stored;
 }
@@ -104,11 +98,11 @@ Status create(Env& env, const std::string& directory, const Slot& slot) {
   std::string content = bytes;
   content.resize(kSlotOffsets[1], '\0');
   content += bytes;
-  return write_whole_file(env, directory, kEpochsName, content);
+  return write_whole_file(env, directory, kEpochsFile.name, content);
 }
 
 Result<std::optional<Slot>> newest_slot(Env& env, const std::string& directory) {
-  const std::string path = path_in(directory);
+  const std::string path = kEpochsFile.in(directory);
   const auto exists = env.exists(path);
   if (!exists.ok()) return exists.fault();
   if (!*exists) return std::optional<Slot>();
@@ -130,14 +124,19 @@ Result<std::optional<Epochs>> read_epochs(Env& env, const std::string& directory
   return std::optional<Epochs>((*slot)->epochs);
 }
 
-Result<uint32_t> noted_epoch(Env& env, const std::string& directory) {
+Result<std::optional<Epochs>> stored_epochs(Env& env, const std::string& directory) {
   const auto slot = newest_slot(env, directory);
   if (!slot.ok()) return slot.fault();
-  return *slot ? (*slot)->epochs.current : 0;
+  return *slot ? std::optional((*slot)->epochs) : std::nullopt;
+}
+
+Result<uint32_t> noted_epoch(Env& env, const std::string& directory) {
+  const auto epochs = stored_epochs(env, directory);
+  return epochs.ok() ? Result<uint32_t>(epochs->value_or(Epochs()).current) : epochs.fault();
 }
 
 Status write_epochs(Env& env, const std::string& directory, const Epochs& epochs) {
-  const std::string path = path_in(directory);
+  const std::string path = kEpochsFile.in(directory);
   const auto exists = env.exists(path);
   if (!exists.ok()) return exists.fault();
   if (!*exists) return create(env, directory, {epochs, 1});
@@ -156,7 +155,7 @@ Status write_epochs(Env& env, const std::string& directory, const Epochs& epochs
 
 // The slot that counts is not touched, so a torn write loses nothing.
 Status test_epoch_file(Env& env, const std::string& directory) {
-  const std::string path = path_in(directory);
+  const std::string path = kEpochsFile.in(directory);
   auto file = env.open(path, Env::Open::existing);
   if (!file.ok()) return file.fault();
   const auto stored = read_slots(**file, path);

@@ -14,6 +14,8 @@ namespace paddock::store {
 // Nothing if the file is absent; a fault if it exists and neither slot is valid. What is returned is durable:
 // the file is written anew, for it may be an earlier process's that ended before a sync, or because of one.
 Result<std::optional<Epochs>> read_epochs(Env& env, const std::string& directory);
+// The same without the rewrite.
+Result<std::optional<Epochs>> stored_epochs(Env& env, const std::string& directory);
 // The current one, as it stands there: whoever relies on it has read or written the epochs before.
 Result<uint32_t> noted_epoch(Env& env, const std::string& directory);
 // Durable when it returns. Requires: neither field is below what is stored.

@@ -1,17 +1,17 @@
-// FORMAT: the mark of a directory that is ours, with the version of what lies beside it. Written last when a
-// directory is set up, so a directory without it was never used.
+// FORMAT holds the version of a store, and marks it as complete (plan.h).
 #pragma once
 
 #include <string>
 
 #include "protocol/base/result.h"
+#include "server/store/directory/layout.h"
 #include "server/store/env.h"
 
 namespace paddock::store {
 
-// False if there is none; a fault that names the file and both versions if it is another one than ours.
+// A fault if the file is invalid or has another version.
 Result<bool> has_format(Env& env, const std::string& directory);
-// Durable when it returns.
-Status write_format(Env& env, const std::string& directory);
+// Writes the file in dataDir last. Durable when it returns.
+Status write_formats(Env& env, const StoreDirectories& store);
 
 }  // namespace paddock::store

@@ -12,12 +12,12 @@
 
 #include "server/store/directory/durable_file.h"
 #include "server/store/directory/epoch_file.h"
+#include "server/store/directory/layout.h"
 #include "server/store/little_endian.h"
 
 namespace paddock::store {
 namespace {
 
-constexpr char kHistory[] = "HISTORY";
 constexpr uint64_t kHistoryMagic = 0x31545349484b4450;  // "PDKHIST1"
 constexpr size_t kLineageSlotBytes = 64 << 10;
 constexpr size_t kLineageHeadBytes = 24;
@@ -56,7 +56,7 @@ std::optional<LineageSlot> decode_lineage_slot(std::string_view bytes) {
 // A file that cannot be read as one says nothing: what is not known makes no difference to anybody.
 Result<LineageSlots> read_lineage_slots(Env& env, const std::string& directory) {
   LineageSlots slots;
-  const std::string path = directory + "/" + kHistory;
+  const std::string path = kLineageFile.in(directory);
   const auto exists = env.exists(path);
   if (!exists.ok()) return exists.fault();
   if (!*exists) return slots;
@@ -80,13 +80,13 @@ std::optional<size_t> slot_of(const LineageSlots& slots, uint32_t epoch) {
 }
 
 Status write_lineage_slot(Env& env, const std::string& directory, size_t index, const std::string& slot) {
-  const std::string path = directory + "/" + kHistory;
+  const std::string path = kLineageFile.in(directory);
   const auto exists = env.exists(path);
   if (!exists.ok()) return exists.fault();
   if (!*exists) {
     std::string content = slot;
     content.resize(2 * kLineageSlotBytes);
-    return write_whole_file(env, directory, kHistory, content);
+    return write_whole_file(env, directory, kLineageFile.name, content);
   }
   auto file = env.open(path, Env::Open::existing);
   if (!file.ok()) return file.fault();
@@ -98,7 +98,7 @@ Status write_lineage_slot(Env& env, const std::string& directory, size_t index, 
 Status store_lineage(Env& env, const std::string& directory, uint32_t kept_epoch, uint32_t epoch,
                      const std::string& lineage) {
   if (lineage.size() > kLineageSlotBytes - kLineageHeadBytes - kLineageSumBytes)
-    return make_fault("{}/{}: the file is too large ({} bytes)", directory, kHistory, lineage.size());
+    return make_fault("{}/{}: the file is too large ({} bytes)", directory, kLineageFile.name, lineage.size());
   const auto slots = read_lineage_slots(env, directory);
   if (!slots.ok()) return slots.fault();
   const auto found = slot_of(*slots, epoch);

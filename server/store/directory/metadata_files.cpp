@@ -4,9 +4,6 @@
 
 #include "server/store/directory/durable_file.h"
 #include "server/store/directory/server_id_file.h"
-#include "server/store/java/java_export_note.h"
-#include "server/store/java/java_late_writes.h"
-#include "server/store/java/java_manifest.h"
 #include "server/store/little_endian.h"
 
 namespace paddock::store {
@@ -14,16 +11,12 @@ namespace paddock::store {
 MetadataFiles::MetadataFiles(Env& env, const StoreDirectories& directories,
                              std::function<void(const Fault&)> on_restored)
     : env_(env), on_restored_(std::move(on_restored)) {
-  const auto& [data, log] = directories;
-  copies_ = {{data, "FORMAT"},
-             {data, kServerIdName},
-             {data, "epochs", true},
-             {data, "HISTORY", true},
-             {data, "BASE", true},
-             {data, "PLACE", true, true},
-             {data, kImportRecordName, false, true},
-             {data, kExportNoteName, false, true}};
-  if (log != data) copies_.push_back({log, "FORMAT"});
+  for (const StoreFile& file : kStoreFiles) {
+    if (!file.is(StoreFile::scrubbed)) continue;
+    copies_.push_back({directories.data, file});
+    if (file.is(StoreFile::in_log_dir) && directories.log != directories.data)
+      copies_.push_back({directories.log, file});
+  }
   for (Copy& copy : copies_) remember(copy);
 }
 
@@ -52,19 +45,20 @@ Status MetadataFiles::update(const std::function<Status()>& write) {
   }
   Status written = write();
   for (Copy& copy : copies_) {
-    if (copy.is_updated) remember(copy);
+    if (copy.file.is(StoreFile::updated)) remember(copy);
   }
   return written;
 }
 
 Status MetadataFiles::check(Copy& copy) {
-  if (copy.name == kServerIdName && read_server_id(env_, copy.directory)) remember(copy);
+  if (copy.file == kServerIdFile && read_server_id(env_, copy.directory)) remember(copy);
   // A fault in memory must not reach the file.
   if (copy.content && checksum_of(*copy.content) != copy.checksum) remember(copy);
   if (!copy.content) return ok_status();
   const Status intact = expect_content(env_, copy.path(), *copy.content);
   if (intact.ok() || is_out_of_descriptors(intact.fault())) return ok_status();
-  if (const auto exists = env_.exists(copy.path()); copy.is_optional && exists.ok() && !*exists)
+  if (const auto exists = env_.exists(copy.path());
+      copy.file.is(StoreFile::optional) && exists.ok() && !*exists)
     return ok_status();
   if (Status done = restore(copy); !done.ok()) return done;
   on_restored_(intact.fault());
@@ -72,7 +66,7 @@ Status MetadataFiles::check(Copy& copy) {
 }
 
 Status MetadataFiles::restore(const Copy& copy) {
-  if (copy.name != "PLACE") return write_whole_file(env_, copy.directory, copy.name, *copy.content);
+  if (copy.file != kPlaceFile) return write_whole_file(env_, copy.directory, copy.file.name, *copy.content);
   // It holds its own creation time, so a new file would look like a copied directory.
   const auto file = env_.open(copy.path(), Env::Open::existing);
   if (!file.ok()) return file.fault();

@@ -1,5 +1,5 @@
 // MetadataFiles keeps a copy of the store's small files in memory, so that it can restore one that has become
-// corrupt: FORMAT, epochs, HISTORY, BASE, ID, PLACE and the records of an import or export.
+// corrupt. layout.h lists them.
 //
 // Threads: any.
 //
@@ -13,7 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "server/store/directory/base.h"
+#include "server/store/directory/layout.h"
+#include "server/store/env.h"
 
 namespace paddock::store {
 
@@ -30,13 +31,11 @@ class MetadataFiles {
  private:
   struct Copy {
     std::string directory;
-    std::string name;
-    bool is_updated = false;
-    bool is_optional = false;  // an operator may delete it
+    StoreFile file;
     std::optional<std::string> content = {};
     uint64_t checksum = 0;  // of the content
 
-    std::string path() const { return directory + "/" + name; }
+    std::string path() const { return file.in(directory); }
   };
 
   void remember(Copy& copy);

@@ -4,10 +4,11 @@
 
 #include <memory>
 
+#include "server/store/directory/layout.h"
+
 namespace paddock::store {
 namespace {
 
-constexpr char kPlace[] = "PLACE";
 constexpr size_t kMostPlaceBytes = 200;
 
 // Of a file with the birth `birth`.
@@ -23,7 +24,7 @@ bool is_whole(const std::string& text) {
 }  // namespace
 
 Result<bool> is_copy(Env& env, const std::string& directory) {
-  const std::string path = directory + "/" + kPlace;
+  const std::string path = kPlaceFile.in(directory);
   const auto exists = env.exists(path);
   if (!exists.ok()) return exists.fault();
   if (!*exists) return false;
@@ -37,7 +38,7 @@ Result<bool> is_copy(Env& env, const std::string& directory) {
 }
 
 Status note_place(Env& env, const std::string& directory) {
-  const auto file = env.open(directory + "/" + kPlace, Env::Open::create);
+  const auto file = env.open(kPlaceFile.in(directory), Env::Open::create);
   if (!file.ok()) return file.fault();
   const auto birth = (*file)->birth();
   if (!birth.ok()) return birth.fault();

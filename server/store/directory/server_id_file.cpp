@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "server/store/directory/durable_file.h"
+#include "server/store/directory/layout.h"
 #include "server/store/little_endian.h"
 
 namespace paddock::store {
@@ -19,7 +20,7 @@ std::string server_id_text(ServerId id) {
 }  // namespace
 
 std::optional<ServerId> read_server_id(Env& env, const std::string& directory) {
-  const auto text = read_whole_file(env, directory + "/" + kServerIdName);
+  const auto text = read_whole_file(env, kServerIdFile.in(directory));
   if (!text.ok() || !text->starts_with(kServerIdLabel)) return std::nullopt;
   ServerId id;
   std::from_chars(text->data() + kServerIdLabel.size(), text->data() + text->size(), id.value);
@@ -27,7 +28,7 @@ std::optional<ServerId> read_server_id(Env& env, const std::string& directory) {
 }
 
 Status write_server_id(Env& env, const std::string& directory, ServerId id) {
-  return write_whole_file(env, directory, kServerIdName, server_id_text(id));
+  return write_whole_file(env, directory, kServerIdFile.name, server_id_text(id));
 }
 
 }  // namespace paddock::store

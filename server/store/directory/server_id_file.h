@@ -11,8 +11,6 @@
 
 namespace paddock::store {
 
-inline constexpr char kServerIdName[] = "ID";
-
 // Nothing if the file is missing, unreadable or corrupt.
 std::optional<ServerId> read_server_id(Env& env, const std::string& directory);
 // Durable when it returns. Requires: the directory is locked.

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "server/store/checkpoint/table_set.h"
+#include "server/store/directory/durable_file.h"
 #include "server/store/log/end_record.h"
 #include "server/store/log/live_segments.h"
 #include "server/store/log/used_segments.h"

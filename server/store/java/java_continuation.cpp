@@ -4,7 +4,11 @@
 #include <utility>
 
 #include "protocol/txn/txn.h"
+#include "server/store/directory/durable_file.h"
 #include "server/store/java/java_export_note.h"
+#include "server/store/java/java_guard.h"
+#include "server/store/java/java_kept_files.h"
+#include "server/store/java/java_late_writes.h"
 
 namespace paddock::store {
 namespace {
@@ -41,8 +45,9 @@ class InitialTreeCheck final : public quorum::SnapshotVisitor {
 
 class Comparison {
  public:
-  Comparison(Env& env, const JavaDirectories& from, const StoredHistory& own, const znode::Options& options)
-      : env_(env), from_(from), own_(own), options_(options) {}
+  Comparison(Env& env, const JavaDirectories& from, const StoredHistory& own, const std::string& exported,
+             const znode::Options& options)
+      : env_(env), from_(from), own_(own), exported_(exported), options_(options) {}
 
   Result<JavaData> run() {
     const auto java_last = find_end_of_java();
@@ -60,7 +65,7 @@ class Comparison {
       return make_fault("at zxid 0x{:x} their content differs", end.value);
     if (*java_last > own_.last) return JavaData::ahead;
     // A leader may have truncated the uncommitted end of an export.
-    const bool is_known = *java_last == own_.last || is_within_export(own_.exported, *java_last);
+    const bool is_known = *java_last == own_.last || is_within_export(exported_, *java_last);
     return is_known ? JavaData::superseded : JavaData::older;
   }
 
@@ -85,10 +90,10 @@ class Comparison {
 
   // Our history may have left the place of the export far behind: then only the note knows what was there.
   Result<bool> is_unused_export(Zxid java_last) {
-    if (own_.exported.empty() || java_last > own_.last) return false;
+    if (exported_.empty() || java_last > own_.last) return false;
     const auto content = java_content_at(snapshot_);
     if (!content.ok()) return content.fault();
-    return own_.exported == export_note(snapshot_, java_last, *content);
+    return exported_ == export_note(snapshot_, java_last, *content);
   }
 
   Result<znode::StateChecksum> java_content_at(Zxid end) {
@@ -128,16 +133,47 @@ class Comparison {
   Env& env_;
   const JavaDirectories& from_;
   const StoredHistory& own_;
+  const std::string& exported_;  // the note of the last export; empty if there is none
   const znode::Options& options_;
   Zxid snapshot_;          // Java's newest
   bool is_empty_ = false;  // that snapshot
 };
 
+// Whether an import has already read these files. The kept directories may be from before a reset, so they
+// count only if this server's history is not known to differ.
+Result<bool> was_imported(Env& env, const JavaDirectories& from, const StoredHistory& own, bool is_related) {
+  const auto read = read_import_record(env, own.directory);
+  if (!read.ok()) return read.fault();
+  const std::optional<ImportRecord>& record = *read;
+  auto found = record ? is_recorded_import(env, from, *record) : Result<bool>(false);
+  if (!found.ok() || *found || !is_related) return found;
+  found = is_kept_import(env, from);
+  if (!found.ok() || *found || record || own.base.number != 1) return found;
+  // An import without a record has left only the zxid of its snapshot.
+  const auto snapshots = java_snapshots(env, from);
+  const auto is_lone = is_lone_snapshot(env, from);
+  if (!snapshots.ok() || !is_lone.ok()) return snapshots.ok() ? is_lone.fault() : snapshots.fault();
+  return !*is_lone && !snapshots->empty() && snapshots->back().zxid == own.base.zxid;
+}
+
 }  // namespace
 
-Result<JavaData> compare_java_data(Env& env, const JavaDirectories& from, const StoredHistory& own,
-                                   const znode::Options& options) {
-  return Comparison(env, from, own, options).run();
+Result<JavaComparison> compare_java_data(Env& env, const JavaDirectories& from, const StoredHistory& own,
+                                         const znode::Options& options) {
+  const auto note = read_file_if_exists(env, kExportedFile.in(own.directory));
+  const auto is_unfinished_export = note.ok() ? is_guarded_against_java(env, from.data) : note.fault();
+  if (!is_unfinished_export.ok()) return is_unfinished_export.fault();
+  const std::string exported = note->value_or("");
+  if (*is_unfinished_export) {
+    const Status done = expect_no_log_beside_guard(env, from, exported);
+    return done.ok() ? Result<JavaComparison>(JavaComparison{JavaData::superseded}) : done.fault();
+  }
+  const auto compared = Comparison(env, from, own, exported, options).run();
+  if (compared.ok() && *compared != JavaData::older) return JavaComparison{*compared};
+  const auto is_imported = was_imported(env, from, own, compared.ok());
+  if (!is_imported.ok()) return is_imported.fault();
+  if (*is_imported) return JavaComparison{JavaData::superseded};
+  return compared.ok() ? JavaComparison{*compared} : JavaComparison{JavaData::unrelated, compared.fault().message};
 }
 
 }  // namespace paddock::store

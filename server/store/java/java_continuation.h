@@ -11,6 +11,7 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 #include "server/store/contract.h"
+#include "server/store/directory/base.h"
 #include "server/store/env.h"
 #include "server/store/java/java_directory.h"
 #include "znode/options.h"
@@ -22,17 +23,24 @@ struct StoredHistory {
   std::function<Status(znode::State&)> load_checkpoint;
   const std::vector<Append>& behind;  // the log behind that
   Zxid last;
-  std::string exported;  // the note of the last export (java_export_note.h), empty if there is none
+  Base base;
+  std::string directory;  // of the store in dataDir
 };
 
 enum class JavaData {
   ahead,       // its history continues ours
   superseded,  // it equals ours, is empty, or is our export
   older,       // any other earlier state of ours, or a tree in snapshot.0: somebody may want it restored
+  unrelated,   // neither history can be shown to continue the other
 };
 
-// A fault if neither history can be shown to continue the other.
-Result<JavaData> compare_java_data(Env& env, const JavaDirectories& from, const StoredHistory& own,
-                                   const znode::Options& options);
+struct JavaComparison {
+  JavaData data = JavaData::unrelated;
+  std::string reason = {};  // why it is unrelated
+};
+
+// Files that were imported before are superseded. Changes nothing.
+Result<JavaComparison> compare_java_data(Env& env, const JavaDirectories& from, const StoredHistory& own,
+                                         const znode::Options& options);
 
 }  // namespace paddock::store

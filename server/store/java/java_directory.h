@@ -14,17 +14,12 @@
 #include "protocol/base/result.h"
 #include "protocol/quorum/snapshot_stream.h"
 #include "server/store/contract.h"
+#include "server/store/directory/layout.h"
 #include "server/store/env.h"
 #include "server/store/java/java_log.h"
 #include "znode/state.h"
 
 namespace paddock::store {
-
-// The version-2 directories of dataDir and dataLogDir; may be one, and either may be absent.
-struct JavaDirectories {
-  std::string data;
-  std::string log;
-};
 
 struct JavaFile {
   std::string path;

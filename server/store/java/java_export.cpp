@@ -137,18 +137,6 @@ Result<size_t> apply_committed(const Recovered& recovered, znode::State& state) 
   return applied;
 }
 
-Status expect_used(Env& env, const std::string& data_dir) {
-  const std::string directory = data_dir + "/paddock";
-  const auto exists = env.exists(directory);
-  if (!exists.ok()) return exists.fault();
-  if (*exists) {
-    const auto used = has_format(env, directory);
-    if (!used.ok()) return used.fault();
-    if (*used) return ok_status();
-  }
-  return make_fault("{} holds no data of this server", data_dir);
-}
-
 // By default, ZooKeeper accepts requests up to its limit, and transactions up to twice that.
 size_t oversized_record_bytes(const znode::Tree& tree, std::span<const Append> log) {
   constexpr size_t kDefaultMaxBuffer = 0xfffff;
@@ -185,7 +173,7 @@ Result<JavaExport> export_to_java(Env& env, const StoreOptions& source, const zn
 
 Result<JavaExport> export_to_java(Env& source_env, const StoreOptions& source, const znode::Options& options,
                                   Env& env, const std::string& target) {
-  const std::string final_directory = target + "/version-2";
+  const std::string final_directory = DataDirs{target}.java().data;
   const auto taken = env.exists(final_directory);
   if (!taken.ok()) return taken.fault();
   const auto guarded = is_guarded_against_java(env, final_directory);
@@ -195,10 +183,12 @@ Result<JavaExport> export_to_java(Env& source_env, const StoreOptions& source, c
   if (*taken && !in_place) {
     return make_fault("{} is the data directory of another Paddock server; choose another target", target);
   }
-  if (Status used = expect_used(source_env, source.data_dir); !used.ok()) return used.fault();
+  const auto is_complete = has_format(source_env, source.dirs().store().data);
+  if (!is_complete.ok()) return is_complete.fault();
+  if (!*is_complete) return make_fault("{} holds no data of this server", source.data_dir);
 
   znode::State state(options);
-  const auto opened = open_store(source_env, source, state, OpenFor::exporting);
+  const auto opened = open_store_for_tool(source_env, source, state);
   if (!opened.ok()) return opened.fault();
   const Recovered& recovered = opened->recovered;
   const auto applied = apply_committed(recovered, state);
@@ -212,9 +202,9 @@ Result<JavaExport> export_to_java(Env& source_env, const StoreOptions& source, c
   std::string log = directory;
   if (in_place) {
     const std::string note = export_note(state.last_applied(), last, state.checksum());
-    Status noted = write_whole_file(env, opened->directories.data, kExportNoteName, note);
+    Status noted = write_whole_file(env, opened->directories.data, kExportedFile.name, note);
     if (!noted.ok()) return noted.fault();
-    if (!source.data_log_dir.empty()) log = source.data_log_dir + "/version-2";
+    if (source.dirs().has_log_dir()) log = source.dirs().java().log;
   } else if (Status done = remove_directory(env, directory); !done.ok()) {
     return done.fault();
   }

@@ -9,8 +9,6 @@
 
 namespace paddock::store {
 
-inline constexpr char kExportNoteName[] = "EXPORTED";
-
 // Of a Java server's data with a snapshot of that content, and a log that ends at `last`.
 std::string export_note(Zxid snapshot, Zxid last, const znode::StateChecksum& content);
 // The `last` of such a note; 0 for any other text.

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string_view>
 
-#include "server/store/directory/base.h"
 #include "server/store/directory/durable_file.h"
 
 namespace paddock::store {

@@ -8,7 +8,6 @@
 #include "protocol/txn/txn.h"
 #include "server/store/directory/durable_file.h"
 #include "server/store/directory/epoch_file.h"
-#include "server/store/java/java_guard.h"
 #include "server/store/java/java_kept_files.h"
 #include "server/store/snapshot/staged_base.h"
 #include "server/store/snapshot/state_stream.h"
@@ -16,7 +15,6 @@
 namespace paddock::store {
 namespace {
 
-constexpr char kMark[] = "IMPORTING";
 constexpr char kMarkText[] =
     "Data of an Apache ZooKeeper server is being taken over from version-2. Until FORMAT is there, nothing "
     "here counts "
@@ -69,7 +67,7 @@ JavaImport::JavaImport(Env& env, JavaDirectories from, StoreDirectories to, cons
       log_suffices_(log_suffices) {}
 
 Result<bool> JavaImport::is_under_way() const {
-  return env_.exists(to_.data + "/" + kMark);
+  return env_.exists(kImportingFile.in(to_.data));
 }
 
 Status JavaImport::observe() {
@@ -112,7 +110,7 @@ Result<bool> JavaImport::can_finish() const {
 }
 
 Status JavaImport::run() {
-  if (Status done = write_whole_file(env_, to_.data, kMark, kMarkText); !done.ok()) return done;
+  if (Status done = write_whole_file(env_, to_.data, kImportingFile.name, kMarkText); !done.ok()) return done;
   if (Status done = remove_earlier_attempt(); !done.ok()) return done;
   const Status copied = copy();
   if (copied.ok()) return record();
@@ -162,10 +160,10 @@ Status JavaImport::expect_whole_log() {
 Status JavaImport::remove_earlier_attempt() {
   constexpr uint64_t kNone = UINT64_MAX;
   if (Status done = remove_other_bases(env_, to_, {kNone, true, {}}); !done.ok()) return done;
-  for (const char* name : {"/BASE", "/epochs", "/FORMAT"}) {
-    if (Status done = remove_file_if_there(env_, to_.data, to_.data + name); !done.ok()) return done;
+  for (const StoreFile& file : {kBaseFile, kEpochsFile, kFormatFile}) {
+    if (Status done = remove_file_if_there(env_, to_.data, file.in(to_.data)); !done.ok()) return done;
   }
-  return remove_file_if_there(env_, to_.log, to_.log + "/FORMAT");
+  return remove_file_if_there(env_, to_.log, kFormatFile.in(to_.log));
 }
 
 Status JavaImport::write_base(const JavaSnapshotFile& snapshot, uint64_t number, const Epochs& promised) {
@@ -206,7 +204,7 @@ Status JavaImport::finish() {
   if (done.ok() && from_.log != from_.data)
     done = record ? keep_java_files(env_, from_.log, record->log_suffix) : put_aside(from_.log);
   if (!done.ok()) return done;
-  return remove_file_if_there(env_, to_.data, to_.data + "/" + kMark);
+  return remove_file_if_there(env_, to_.data, kImportingFile.in(to_.data));
 }
 
 Result<std::optional<ImportRecord>> JavaImport::find_stale_copy() const {
@@ -231,25 +229,11 @@ Result<std::optional<ImportRecord>> JavaImport::find_stale_copy() const {
   return *is_imported ? record : none;
 }
 
-Result<bool> JavaImport::is_settled_by_record() const {
-  const auto is_over = has_guard(env_, from_.data);
-  if (!is_over.ok()) return is_over.fault();
-  if (*is_over) {
-    const auto stale = find_stale_copy();
-    if (!stale.ok()) return stale.fault();
-    return stale->has_value();
-  }
-  const auto under_way = is_under_way();
-  return under_way.ok() && *under_way ? can_finish() : under_way;
-}
-
 Status JavaImport::settle_leftovers(std::vector<std::string>& leftovers) {
-  const auto is_over = has_guard(env_, from_.data);
-  if (!is_over.ok() || !*is_over) return is_over.ok() ? ok_status() : is_over.fault();
   const auto is_marked = is_under_way();
   if (!is_marked.ok()) return is_marked.fault();
   if (*is_marked) {
-    leftovers.push_back(to_.data + "/" + kMark);
+    leftovers.push_back(kImportingFile.in(to_.data));
     if (Status done = remove_file_if_there(env_, to_.data, leftovers.back()); !done.ok()) return done;
   }
   const auto found = find_stale_copy();
@@ -266,7 +250,7 @@ Status JavaImport::settle_leftovers(std::vector<std::string>& leftovers) {
 Status JavaImport::retire() {
   if (Status unchanged = expect_unchanged(); !unchanged.ok()) return unchanged;
   if (Status done = record(); !done.ok()) return done;
-  if (Status done = write_whole_file(env_, to_.data, kMark, kMarkText); !done.ok()) return done;
+  if (Status done = write_whole_file(env_, to_.data, kImportingFile.name, kMarkText); !done.ok()) return done;
   return finish();
 }
 

@@ -38,8 +38,6 @@ class JavaImport {
   JavaImport(Env& env, JavaDirectories from, StoreDirectories to, const WalOptions& options,
              const znode::Options& tree = {}, bool log_suffices = false);
 
-  // Whether an import was begun and not finished.
-  Result<bool> is_under_way() const;
   // Records the state of the source. Call it before anything that decides on the source's content.
   Status observe();
   // Everything but FORMAT. Removes what an earlier attempt left, and after a fault what this one wrote.
@@ -52,10 +50,10 @@ class JavaImport {
 
   // A copy without deletions can bring back IMPORTING and the files of version-2 from before an import. The
   // guard files, which are written after it, give them away. This removes the mark, renames version-2 if
-  // IMPORTED covers its files, and appends the paths to `leftovers`. Requires: FORMAT is in dataDir.
+  // IMPORTED covers its files, and appends the paths to `leftovers`. Requires: FORMAT and the guard.
   Status settle_leftovers(std::vector<std::string>& leftovers);
-  // Whether settle_leftovers() or finish() would move ZooKeeper's files away. Changes nothing.
-  Result<bool> is_settled_by_record() const;
+  // The import record, if the files in version-2 are from before that import. Changes nothing.
+  Result<std::optional<ImportRecord>> find_stale_copy() const;
 
   // Beside data of ours that the Java server's continue: they become the base behind `base`, at once or not
   // at all. `promised`: what this server's epochs must not fall below. Requires: observe().
@@ -64,11 +62,10 @@ class JavaImport {
   Status retire();
 
  private:
+  Result<bool> is_under_way() const;
   Status copy();
   Status expect_unchanged() const;
   Status record();
-  // The import record, if the files in version-2 are from before that import.
-  Result<std::optional<ImportRecord>> find_stale_copy() const;
   Result<std::string> free_suffix(const std::string& directory, std::string_view reserved = {}) const;
   Status remove_earlier_attempt();
   Status expect_whole_log();

@@ -10,7 +10,7 @@ namespace paddock::store {
 namespace {
 
 std::string kept_inside(const std::string& version_2, const std::string& suffix) {
-  return fmt::format("{}/version-2{}", version_2, suffix);
+  return fmt::format("{}/{}{}", version_2, kJavaName, suffix);
 }
 
 // The snapshots go first and the newest of them last, because ZooKeeper would start on an older one. Guard
@@ -88,13 +88,12 @@ Result<bool> is_recorded_import(Env& env, const JavaDirectories& java, ImportRec
 }
 
 Result<bool> is_kept_import(Env& env, const JavaDirectories& java) {
-  constexpr std::string_view kName = "version-2";
   for (const std::string& parent : {std::filesystem::path(java.data).parent_path().string(), java.data}) {
     const auto names = env.list(parent);
     if (!names.ok()) continue;
     for (const std::string& name : *names) {
       if (!name.starts_with("version-2.imported")) continue;
-      const std::string suffix = name.substr(kName.size());
+      const std::string suffix = name.substr(kJavaName.size());
       // Operators may restrict or remove these directories at any time.
       const auto kept = read_java_manifest(env, kept_directories(env, java, {suffix, suffix, {}}));
       if (!kept.ok()) continue;

@@ -32,12 +32,11 @@ Result<LastJavaEntry> last_java_entry(Env& env, const JavaDirectories& java) {
   // The newest log has no transaction yet if ZooKeeper was killed right after it created the file.
   for (auto log = logs->rbegin(); log != logs->rend(); ++log) {
     Zxid last;
-    const uint64_t failures = env.failures();
     const Status read = visit_java_log(env, log->path, INT32_MAX, [&last](const JavaLogEntry& entry) {
       last = std::max(last, entry.zxid);
       return ok_status();
     });
-    if (!read.ok() && env.failures() != failures) return read.fault();
+    if (!read.ok() && read.fault().kind == FaultKind::system) return read.fault();
     if (last != Zxid{}) return LastJavaEntry{log->path, last};
   }
   return LastJavaEntry{};
@@ -57,7 +56,7 @@ Status expect_import_unchanged(Env& env, const JavaDirectories& java, const std:
 Status adopt_unrecorded_import(Env& env, const JavaDirectories& java, const std::string& own_directory,
                                const Base& base, const Recovered& recovered) {
   if (base.number != 1) return ok_status();
-  const auto recorded = env.exists(own_directory + "/" + kImportRecordName);
+  const auto recorded = env.exists(kImportedFile.in(own_directory));
   if (!recorded.ok()) return recorded.fault();
   if (*recorded) return ok_status();
   const JavaDirectories imported{java.data + kFirstImportSuffix, java.log + kFirstImportSuffix};

@@ -170,12 +170,12 @@ Status write_import_record(Env& env, const std::string& directory, const ImportR
   for (const auto& [name, value] : record.manifest.files) text << std::quoted(name) << ' ' << value << '\n';
   for (const auto& [name, value] : record.manifest.snapshot_ends)
     text << std::quoted(fmt::format("{}{}", kEndLabel, name)) << ' ' << value << '\n';
-  return write_whole_file(env, directory, kImportRecordName, text.str() + checksum_line(text.str()));
+  return write_whole_file(env, directory, kImportedFile.name, text.str() + checksum_line(text.str()));
 }
 
 Result<std::optional<ImportRecord>> read_import_record(Env& env, const std::string& directory) {
   const std::optional<ImportRecord> none;
-  const std::string path = directory + "/" + kImportRecordName;
+  const std::string path = kImportedFile.in(directory);
   const auto exists = env.exists(path);
   if (!exists.ok()) return exists.fault();
   if (!*exists) return none;

@@ -49,8 +49,6 @@ struct ImportRecord {
   JavaManifest manifest;
 };
 
-inline constexpr char kImportRecordName[] = "IMPORTED";
-
 // Durable when it returns.
 Status write_import_record(Env& env, const std::string& directory, const ImportRecord& record);
 // Nothing if the file is missing or corrupt.

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "server/store/directory/damage.h"
+#include "server/store/directory/durable_file.h"
 #include "server/store/directory/epoch_file.h"
 #include "server/store/directory/lineage_file.h"
 #include "server/store/directory/place_file.h"
@@ -381,7 +381,7 @@ Status LogThread::write_epoch_files(const WriteEpochs& epochs) {
     return done;
   if (!damaged_ || epochs.epochs.current == 0) return ok_status();
   damaged_ = false;
-  return forget_damage(env_, options_.directories);
+  return remove_file_if_there(env_, options_.directories.data, kDamageFile.in(options_.directories.data));
 }
 
 Status LogThread::carry_out(const Fence&) {

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "server/store/directory/base.h"
+#include "server/store/directory/durable_file.h"
+#include "server/store/directory/layout.h"
 #include "server/store/log/wal_segment.h"
 
 namespace paddock::store {
@@ -11,12 +13,11 @@ namespace {
 
 // Synced one by one: the disk is the log's in between.
 constexpr uint64_t kZeroPieceBytes = 1 << 20;
-constexpr char kSpareName[] = "/spare.log";
 
 }  // namespace
 
 SpareSegment::SpareSegment(Env& env, std::string directory, uint64_t bytes)
-    : env_(env), directory_(std::move(directory)), path_(directory_ + kSpareName), bytes_(bytes) {
+    : env_(env), directory_(std::move(directory)), path_(kSpareSegmentFile.in(directory_)), bytes_(bytes) {
   thread_ = std::thread([this] { run(); });
 }
 
@@ -32,7 +33,7 @@ SpareSegment::~SpareSegment() {
 }
 
 Status SpareSegment::discard(Env& env, const std::string& directory) {
-  return remove_file_if_there(env, directory, directory + kSpareName);
+  return remove_file_if_there(env, directory, kSpareSegmentFile.in(directory));
 }
 
 Status SpareSegment::prepare() {

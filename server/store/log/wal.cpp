@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "server/store/directory/base.h"
+#include "server/store/directory/durable_file.h"
 #include "server/store/little_endian.h"
 #include "server/store/log/end_record.h"
 #include "server/store/log/spare_segment.h"
@@ -206,13 +207,11 @@ Result<std::unique_ptr<Wal>> Wal::open(Env& env, const std::string& directory, c
                                        Zxid above, WalContents& contents) {
   if (Status done = env.make_directories(directory); !done.ok()) return done.fault();
   auto impl = std::make_unique<Impl>(env, directory, options);
-  const uint64_t failures = env.failures();
   auto log = recover_log(env, directory, above, impl->end_record);
-  if (!log.ok() && options.discards_obsolete && env.failures() == failures) {
+  if (!log.ok() && options.discards_obsolete && is_corruption(log.fault())) {
     auto rest = recover_log(env, directory, above, impl->end_record, RecoveryScope::needed);
     if (!rest.ok()) return log.fault();
-    const std::string& reason = log.fault().message;
-    rest->contents.discarded = reason.substr(0, reason.find(". Nothing was changed"));
+    rest->contents.discarded = log.fault().message;
     log = std::move(rest);
   }
   if (!log.ok()) return log.fault();

@@ -9,16 +9,11 @@
 namespace paddock::store {
 namespace {
 
-constexpr char kDamagedLogAdvice[] =
-    "Nothing was changed. If this server belongs to an ensemble whose other servers have a quorum with "
-    "intact data, move the paddock directories out of dataDir and dataLogDir and start it again: it copies "
-    "the data from the leader. If it is standalone, restore a backup";
-
 constexpr char kTruncatedSuffix[] = ".ignored";
 
 Fault damage(const Segment& segment, const LogPosition& at, std::string_view why) {
-  return make_fault("{}: offset {}: the log is damaged after zxid 0x{:x}: {}. {}", segment.path, at.offset,
-                    at.zxid.value, why, kDamagedLogAdvice);
+  return make_fault(FaultKind::corrupt, "{}: offset {}: the log is damaged after zxid 0x{:x}: {}", segment.path,
+                    at.offset, at.zxid.value, why);
 }
 
 class Recovery {
@@ -54,7 +49,7 @@ class Recovery {
     const auto recorded = read_end_record(env_, directory_);
     if (!recorded.ok()) return recorded.fault();
     if (!*recorded)
-      return make_fault("{}/{}: {}. {}", directory_, kEndRecordName, kEndRecordDamaged, kDamagedLogAdvice);
+      return make_fault(FaultKind::corrupt, "{}/{}: {}", directory_, kEndRecordName, kEndRecordDamaged);
     recorded_ = **recorded;
     return ok_status();
   }
@@ -63,7 +58,7 @@ class Recovery {
     if (log_.segments.empty()) {
       const auto lost = describe_shortfall({}, recorded_);
       if (!lost) return ok_status();
-      return make_fault("{}: the log is damaged: {}. {}", directory_, *lost, kDamagedLogAdvice);
+      return make_fault(FaultKind::corrupt, "{}: the log is damaged: {}", directory_, *lost);
     }
     const Segment& newest = log_.segments.back();
     const auto lost = describe_shortfall({newest.header.index, newest.size, newest.end.zxid, {}}, recorded_);
@@ -192,8 +187,8 @@ class Recovery {
     for (size_t i = 1; i < log_.segments.size(); ++i) {
       const uint64_t expected = log_.segments[i - 1].header.index + 1;
       if (log_.segments[i].header.index == expected) continue;
-      return make_fault("{}: this segment of the log is missing, although later ones exist. {}",
-                        segment_path(directory_, expected), kDamagedLogAdvice);
+      return make_fault(FaultKind::corrupt, "{}: this segment of the log is missing, although later ones exist",
+                        segment_path(directory_, expected));
     }
     return ok_status();
   }

@@ -76,7 +76,7 @@ Status begin_segment(Env& env, const std::string& directory, const Segment& segm
 }
 
 Fault corruption_at(const Segment& segment, const LogPosition& position) {
-  return make_fault("{}: offset {}: the log is damaged after zxid 0x{:x}", segment.path, position.offset,
+  return make_fault(FaultKind::corrupt, "{}: offset {}: the log is damaged after zxid 0x{:x}", segment.path, position.offset,
                     position.zxid.value);
 }
 
@@ -86,10 +86,10 @@ Status verify_segment(Env& env, const Segment& segment) {
   const auto size = (*file)->size();
   if (!size.ok()) return size.fault();
   if (*size < segment.size)
-    return make_fault("{}: the file has shrunk from {} to {} bytes", segment.path, segment.size, *size);
+    return make_fault(FaultKind::corrupt, "{}: the file has shrunk from {} to {} bytes", segment.path, segment.size, *size);
   const auto header = (*file)->read_at(0, kBlockBytes);
   if (!header.ok()) return header.fault();
-  if (*header != encode_header(segment.header)) return make_fault("{}: its header is damaged", segment.path);
+  if (*header != encode_header(segment.header)) return make_fault(FaultKind::corrupt, "{}: its header is damaged", segment.path);
   SegmentCursor cursor(**file, segment.header, segment.begin(), segment.end.offset);
   while (true) {
     const auto record = cursor.next();

@@ -24,7 +24,6 @@ class ScrubEnv final : public Env {
     return disk_.list(directory);
   }
   Result<bool> exists(const std::string& path) override { return disk_.exists(path); }
-  uint64_t failures() const override { return disk_.failures(); }
   Status make_directories(const std::string& /*path*/) override { return read_only(); }
   Status rename(const std::string& /*from*/, const std::string& /*to*/) override { return read_only(); }
   Status remove(const std::string& /*path*/) override { return read_only(); }

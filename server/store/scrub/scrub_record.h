@@ -10,8 +10,6 @@
 
 namespace paddock::store {
 
-inline constexpr char kScrubRecordName[] = "SCRUB";
-
 std::string encode_scrub_record(const ScrubRecord& record);
 // An empty record if the bytes are invalid.
 ScrubRecord decode_scrub_record(std::string_view bytes);

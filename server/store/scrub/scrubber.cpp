@@ -9,6 +9,7 @@
 
 #include "server/store/checkpoint/table_set.h"
 #include "server/store/directory/durable_file.h"
+#include "server/store/directory/layout.h"
 #include "server/store/scrub/scrub_record.h"
 #include "server/store/scrub/store_repair.h"
 #include "server/store/store.h"
@@ -33,7 +34,7 @@ class Scrubber::Impl {
         hooks_(std::move(hooks)),
         options_(options),
         is_requested_(options.runs_at_start) {
-    if (const auto bytes = read_whole_file(parts_.env, parts_.directory + "/" + kScrubRecordName); bytes.ok())
+    if (const auto bytes = read_whole_file(parts_.env, kScrubFile.in(parts_.directory)); bytes.ok())
       status_.record = decode_scrub_record(*bytes);
     const int64_t longest_ms = (std::chrono::seconds(options.interval_s) - kScrubStartDelay).count() * 1000;
     if (longest_ms > 0) {
@@ -207,7 +208,7 @@ void Scrubber::Impl::end_scrub() {
 
 void Scrubber::Impl::verify_before_exit(Checkpoint& checkpoint) {
   // An operator who has emptied or moved the directory does not want the files back.
-  if (const auto exists = parts_.env.exists(parts_.directory + "/LOCK"); !exists.ok() || !*exists) return;
+  if (const auto exists = parts_.env.exists(kLockFile.in(parts_.directory)); !exists.ok() || !*exists) return;
   repair_.verify_small_files(checkpoint);
   const ScrubClock::time_point end = ScrubClock::now() + search_;
   ScrubEnv reader(parts_.env, [end](size_t) { return ScrubClock::now() < end; });
@@ -230,7 +231,7 @@ void Scrubber::Impl::publish() {
       record = {record.scrubbed_ms, hooks_.clock().ms, record.repairs + 1, event.part};
     }
     if (event.kind == Kind::scrubbed || event.kind == Kind::repaired)
-      (void)write_whole_file(parts_.env, parts_.directory, kScrubRecordName, encode_scrub_record(record));
+      (void)write_whole_file(parts_.env, parts_.directory, kScrubFile.name, encode_scrub_record(record));
     lock.lock();
     status_.record = record;
     status_.corrupt = corrupt_.empty() ? std::nullopt : std::optional(*corrupt_.begin());

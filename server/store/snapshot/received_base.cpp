@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "server/store/directory/durable_file.h"
 #include "server/store/snapshot/checkpoint_patch.h"
 #include "server/store/snapshot/snapshot_file.h"
 

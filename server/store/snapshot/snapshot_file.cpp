@@ -94,7 +94,7 @@ Result<std::unique_ptr<SnapshotFileReader>> SnapshotFileReader::open(Env& env, c
 }
 
 Fault SnapshotFileReader::damaged(std::string_view what) const {
-  return make_fault("{}: offset {}: the snapshot is damaged: {}", path_, offset_, what);
+  return make_fault(FaultKind::corrupt, "{}: offset {}: the snapshot is damaged: {}", path_, offset_, what);
 }
 
 Status SnapshotFileReader::read_header() {

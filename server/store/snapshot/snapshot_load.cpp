@@ -7,6 +7,7 @@
 #include "server/store/checkpoint/read_ahead.h"
 #include "server/store/checkpoint/table_set.h"
 #include "server/store/directory/base.h"
+#include "server/store/directory/durable_file.h"
 #include "server/store/snapshot/snapshot_file.h"
 #include "znode/checkpoint/snapshot_entries.h"
 #include "znode/checkpoint/snapshot_loader.h"
@@ -75,7 +76,7 @@ Result<bool> feed_file(Env& env, const std::string& path, Zxid zxid, quorum::Sna
   auto file = SnapshotFileReader::open(env, path);
   if (!file.ok()) return file.fault();
   if ((*file)->zxid() != zxid) {
-    return make_fault("{}: the snapshot has zxid 0x{:x}, not 0x{:x}", path, (*file)->zxid().value,
+    return make_fault(FaultKind::corrupt, "{}: the snapshot has zxid 0x{:x}, not 0x{:x}", path, (*file)->zxid().value,
                       zxid.value);
   }
   quorum::SnapshotParser parser(visitor, kNoLimit);
@@ -90,11 +91,12 @@ Result<bool> feed_file(Env& env, const std::string& path, Zxid zxid, quorum::Sna
   while (const std::string* const piece = pieces.next()) {
     if (abandoned()) return false;
     const auto fed = parser.feed(*piece);
-    if (!fed.ok()) return make_fault("{}: {}", path, fed.fault().message);
-    if (*fed < piece->size()) return make_fault("{}: has extra data after the end of the snapshot", path);
+    if (!fed.ok() && fed.fault().kind == FaultKind::system) return fed.fault();  // of the visitor
+    if (!fed.ok()) return make_fault(FaultKind::corrupt, "{}: {}", path, fed.fault().message);
+    if (*fed < piece->size()) return make_fault(FaultKind::corrupt, "{}: has extra data after the end of the snapshot", path);
   }
   if (!read.ok()) return read.fault();
-  if (!parser.ended()) return make_fault("{}: the snapshot is truncated", path);
+  if (!parser.ended()) return make_fault(FaultKind::corrupt, "{}: the snapshot is truncated", path);
   return true;
 }
 
@@ -105,7 +107,7 @@ Status load_snapshot(Env& env, const std::string& path, Zxid zxid, znode::State&
   const auto fed = feed_file(env, path, zxid, filler, [] { return false; });
   if (!fed.ok()) return fed.fault();
   const Status done = filler.finish(zxid);
-  return done.ok() ? done : make_fault("{}: {}", path, done.fault().message);
+  return done.ok() ? done : make_fault(FaultKind::corrupt, "{}: {}", path, done.fault().message);
 }
 
 Result<std::unique_ptr<Checkpoint>> checkpoint_from_snapshot(Env& env, const std::string& path, Zxid zxid,

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/store/directory/durable_file.h"
 #include "server/store/log/end_record.h"
 
 namespace paddock::store {

@@ -26,12 +26,11 @@ void DirectoryFiles::write(const DiskImage& image) {
 }
 
 Status DirectoryFiles::write_files(const DiskImage& image) {
-  const std::string data = place_.data_dir + "/paddock";
-  const std::string log = place_.log_dir.empty() ? data : place_.log_dir + "/paddock";
+  const auto [data, log] = place_.store();
   for (const std::string& directory : {data, log}) {
     if (Status done = env_->make_directories(directory); !done.ok()) return done;
-    if (Status done = store::write_format(*env_, directory); !done.ok()) return done;
   }
+  if (Status done = store::write_formats(*env_, {data, log}); !done.ok()) return done;
   const Zxid applied = image.checkpoint.applied;
   const auto base = store::StagedBase::begin(*env_, {data, log}, 1, applied, kSmallLog);
   if (!base.ok()) return base.fault();

@@ -13,7 +13,7 @@ namespace paddock::sim {
 
 class DirectoryFiles {
  public:
-  using Command = std::function<Status(const recovery::Context&, const recovery::ServerPlace&)>;
+  using Command = std::function<Status(const recovery::Context&, const store::DataDirs&)>;
 
   // Empty. `random` decides whether the log has a directory of its own.
   explicit DirectoryFiles(Random random);
@@ -32,7 +32,7 @@ class DirectoryFiles {
   Status write_files(const DiskImage& image);
 
   Random random_;
-  recovery::ServerPlace place_;
+  store::DataDirs place_;
   std::unique_ptr<store::FaultyEnv> env_ = std::make_unique<store::FaultyEnv>();
 };
 

@@ -87,7 +87,7 @@ DiskImage seed_directory(Deployment& site, const Backup& backup, int64_t age_ms,
   const auto state = backup.load();
   require(recovery::prepare_restore(*state, {backup.zxid}, {age_ms}, now).ok(), "H8", "a backup is refused");
   recovery::end_all_locks(*state, etcd::kDefaultLockDelayMs, now);
-  const auto command = [&](const recovery::Context& context, const recovery::ServerPlace& place) {
+  const auto command = [&](const recovery::Context& context, const store::DataDirs& place) {
     return recovery::seed_server(context, place, *state);
   };
   DirectoryFiles files(Random(site.random.next()));
@@ -106,7 +106,7 @@ DiskImage seed_directory(Deployment& site, const Backup& backup, int64_t age_ms,
 DiskImage recover_directory(Deployment& site, const DiskImage& before, WallTime now) {
   DirectoryFiles files(Random(site.random.next()));
   files.write(before);
-  const auto command = [](const recovery::Context& context, const recovery::ServerPlace& place) -> Status {
+  const auto command = [](const recovery::Context& context, const store::DataDirs& place) -> Status {
     const auto revision = recovery::force_recovery(context, place, 0);
     return revision.ok() ? ok_status() : revision.fault();
   };

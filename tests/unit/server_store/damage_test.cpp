@@ -1,4 +1,4 @@
-#include "server/store/directory/damage.h"
+#include "server/store/directory/quarantine.h"
 
 #include <catch2/catch.hpp>
 

@@ -24,7 +24,7 @@ class FixedDirectories final : public Env {
       : disk_(disk), error_(error), fixed_(std::move(fixed)) {}
 
   Status rename(const std::string& from, const std::string& to) override {
-    if (fixed_.contains(from)) return make_fault("{}: cannot rename: {}", from, std::strerror(error_));
+    if (fixed_.contains(from)) return system_fault(error_, "rename", from);
     return disk_.rename(from, to);
   }
   Result<std::unique_ptr<File>> open(const std::string& path, Open how) override {
@@ -37,7 +37,6 @@ class FixedDirectories final : public Env {
   Status link(const std::string& from, const std::string& to) override { return disk_.link(from, to); }
   Status sync_directory(const std::string& path) override { return disk_.sync_directory(path); }
   Result<std::unique_ptr<File>> lock(const std::string& path) override { return disk_.lock(path); }
-  uint64_t failures() const override { return disk_.failures(); }
 
  private:
   Env& disk_;

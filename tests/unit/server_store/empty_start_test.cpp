@@ -1,80 +1,75 @@
-#include "server/store/directory/empty_start.h"
-
+// The start of a member without data: db.autocreate, and the operator's file `initialize`.
 #include <catch2/catch.hpp>
-#include <fstream>
 
-#include "tests/files/temporary_directory.h"
+#include "store_driver.h"
+#include "tests/disks/faulty_env.h"
 
 namespace paddock::store {
 namespace {
 
-struct Place {
-  tests::TemporaryDirectory root;
-  EmptyStart start{root.path() + "/data", root.path() + "/log", root.path() + "/data/paddock", true, false};
-  bool initialized = false;
+struct EmptyMember {
+  EmptyMember() {
+    options.data_dir = "/data";
+    options.data_log_dir = "/log";
+    options.wal = {.segment_bytes = 4096, .stamp = 5};
+    options.ensemble = true;
+    options.autocreates_database = false;
+  }
 
-  Place() {
-    for (const std::string& directory : {start.own_directory, start.data_log_dir}) {
-      REQUIRE(posix_env().make_directories(directory).ok());
-    }
+  Recovered start() {
+    StoreDriver driver(env, options);
+    expect_open(driver);
+    return driver.recovered;
   }
-  std::string doubt() {
-    const auto found = judge_empty_start(posix_env(), start);
-    REQUIRE(found.ok());
-    initialized = found->initialized;
-    return found->doubt;
+  void enter_epoch() {
+    StoreDriver driver(env, options);
+    expect_open(driver);
+    driver.submit(WriteEpochs{driver.next_seq(), {1, 1}});
+    REQUIRE(driver.wait());
   }
-  void initialize(const std::string& directory) { std::ofstream(directory + "/initialize").close(); }
-  bool has_file(const std::string& directory) { return *posix_env().exists(directory + "/initialize"); }
+  void initialize(const std::string& directory) {
+    REQUIRE(env.make_directories(directory).ok());
+    REQUIRE(env.open(directory + "/initialize", Env::Open::create).ok());
+  }
+
+  FaultyEnv env;
+  StoreOptions options;
 };
 
+TEST_CASE_METHOD(EmptyMember,
+                 "with db.autocreate=false an empty member does not vote, and names the remedy") {
+  CHECK_THAT(start().damage, Catch::Contains("/data/initialize"));
+  options.autocreates_database = true;
+  CHECK(start().damage.empty());
+  options.autocreates_database = false;
+  CHECK_FALSE(start().damage.empty());
+  enter_epoch();
+  CHECK(start().damage.empty());
+}
+
+TEST_CASE_METHOD(EmptyMember, "an initialize file declares a member new for as long as its store exists") {
+  const std::string where = GENERATE("/data", "/log");
+  options.autocreates_database = GENERATE(true, false);
+  initialize(where);
+  for (int starts = 0; starts < 2; ++starts) {
+    const Recovered recovered = start();
+    CHECK(recovered.damage.empty());
+    CHECK(recovered.initialized);
+    CHECK_FALSE(*env.exists(where + "/initialize"));
+  }
+  REQUIRE(env.remove("/data/paddock/INITIALIZED").ok());
+  CHECK_FALSE(start().initialized);
+  CHECK(start().damage.empty() == options.autocreates_database);
+}
+
+TEST_CASE_METHOD(EmptyMember,
+                 "a member with data removes an initialize file, so that it declares nothing later") {
+  enter_epoch();
+  initialize("/data");
+  CHECK_FALSE(start().initialized);
+  CHECK_FALSE(*env.exists("/data/initialize"));
+  CHECK_FALSE(*env.exists("/data/paddock/INITIALIZED"));
+}
+
 }  // namespace
-
-TEST_CASE("emptiness that is not trusted is doubted, and the operator is told what to do") {
-  Place place;
-  CHECK(place.doubt().find(place.start.data_dir + "/initialize") != std::string::npos);
-  place.start.trusted = true;
-  CHECK(place.doubt().empty());
-  place.start.trusted = false;
-  CHECK_FALSE(place.doubt().empty());
-  place.start.empty = false;
-  CHECK(place.doubt().empty());
-}
-
-TEST_CASE("an initialize file vouches once, for as long as the server's own files are there") {
-  Place place;
-  const std::string where = GENERATE(true, false) ? place.start.data_dir : place.start.data_log_dir;
-  place.initialize(where);
-  CHECK(place.doubt().empty());
-  CHECK_FALSE(place.has_file(where));
-  CHECK(place.doubt().empty());  // killed before its first epoch
-  REQUIRE(posix_env().remove(place.start.own_directory + "/INITIALIZED").ok());
-  CHECK_FALSE(place.doubt().empty());
-}
-
-TEST_CASE("an initialize file is the operator's word that a new server may begin without the others") {
-  Place place;
-  place.start.trusted = GENERATE(true, false);
-  place.initialize(place.start.data_dir);
-  CHECK(place.doubt().empty());
-  CHECK(place.initialized);
-  CHECK(place.doubt().empty());  // killed before its first epoch
-  CHECK(place.initialized);
-  REQUIRE(posix_env().remove(place.start.own_directory + "/INITIALIZED").ok());
-  place.doubt();
-  CHECK_FALSE(place.initialized);
-}
-
-TEST_CASE("an initialize file goes at any start, so that it vouches for nothing later") {
-  Place place;
-  place.initialize(place.start.data_dir);
-  place.start.trusted = GENERATE(true, false);
-  place.start.empty = false;
-  CHECK(place.doubt().empty());
-  CHECK_FALSE(place.initialized);
-  CHECK_FALSE(place.has_file(place.start.data_dir));
-  place.start = {place.start.data_dir, place.start.data_log_dir, place.start.own_directory, true, false};
-  CHECK_FALSE(place.doubt().empty());
-}
-
 }  // namespace paddock::store

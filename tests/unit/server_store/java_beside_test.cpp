@@ -3,6 +3,7 @@
 
 #include "crash_points.h"
 #include "java_data.h"
+#include "server/store/directory/durable_file.h"
 #include "server/store/directory/epoch_file.h"
 #include "server/store/directory/seeding.h"
 #include "server/store/java/java_directory.h"
@@ -124,9 +125,8 @@ void forget_snapshot_ends(FaultyEnv& env) {
 }
 
 std::string foreseen_fault(const FaultyEnv& env) {
-  const auto foreseen =
-      foresee_java_data(*env.after_crash(Fate::keep_all()), takeover_options(), java_options());
-  return foreseen.ok() ? "" : foreseen.fault().message;
+  const auto scratch = env.after_crash(Fate::keep_all());
+  return rehearse_start(*scratch, takeover_options(), java_options(), /*is_running=*/false).reason.message;
 }
 
 // The snapshot of a server with one node.
@@ -138,7 +138,7 @@ std::string snapshot_with_node(char name) {
   create.path = path;
   create.acl = {client::Acl{client::kPermAll, {"world", "anyone"}}};
   state.apply({{1, 1, 1, 0, static_cast<int32_t>(client::OpCode::create)}, create, std::nullopt});
-  REQUIRE(seed_directories(env, "/data", "/log", state, "", takeover_options().wal).ok());
+  REQUIRE(seed_directories(env, {"/data", "/log"}, state, "", takeover_options().wal).ok());
   REQUIRE(export_to_java(env, takeover_options(), java_options(), "/target").ok());
   return env.content("/target/version-2/snapshot.1");
 }
@@ -383,7 +383,7 @@ TEST_CASE("Java's files in the wrong one of two directories are refused by name,
     expected = "/log/version-2/snapshot.0: ";
   }
   StoreOptions options = takeover_options();
-  options.java_log_suffices = GENERATE(false, true);
+  options.trusts_missing_snapshot = GENERATE(false, true);
   options.ensemble = GENERATE(false, true);
   const Start start(env, options);
   CHECK(start.fault.starts_with(expected));
@@ -400,6 +400,7 @@ TEST_CASE("a dataLogDir that is set later is no damage: our log is where it was"
   const Start start(env, options);
   CHECK(has(start.fault, "/data/paddock holds this server's log, but dataLogDir now points to /log/paddock"));
   CHECK_FALSE(*env.exists("/data/paddock/DAMAGE"));
+  REQUIRE(env.make_directories("/log/paddock").ok());
   REQUIRE(env.rename("/data/paddock/wal", "/log/paddock/wal").ok());
   env.overwrite("/log/paddock/FORMAT", env.content("/data/paddock/FORMAT"));
   CHECK(Start(env, options).fault.empty());

@@ -97,7 +97,7 @@ TEST_CASE("a whole log without a snapshot, as 3.4 leaves it, is taken over where
   put_java_data(env);
   REQUIRE(env.remove("/data/version-2/snapshot.0").ok());
   StoreOptions options = takeover_options();
-  options.java_log_suffices = true;
+  options.trusts_missing_snapshot = true;
   SECTION("from its first transaction") {
     const Start start(env, options);
     CHECK(start.fault.empty());

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "java_data.h"
+#include "server/store/directory/durable_file.h"
 #include "server/store/java/java_export.h"
 #include "server/store/java/java_import.h"
 #include "server/store/java/java_manifest.h"

@@ -8,6 +8,7 @@
 #include "java_data.h"
 #include "protocol/base/random.h"
 #include "server/store/directory/base.h"
+#include "server/store/directory/durable_file.h"
 #include "server/store/directory/seeding.h"
 #include "store_driver.h"
 #include "tests/disks/faulty_env.h"
@@ -224,7 +225,7 @@ TEST_CASE(
   FaultyEnv env;
   znode::State state({});
   for (int64_t number = 1; number <= 9; ++number) apply_to(state, tree_transaction(number));
-  REQUIRE(seed_directories(env, "/data", "/log", state, "", small_options().wal).ok());
+  REQUIRE(seed_directories(env, {"/data", "/log"}, state, "", small_options().wal).ok());
   {
     StoreDriver driver(env, small_options());
     expect_open(driver);
@@ -232,7 +233,7 @@ TEST_CASE(
     REQUIRE(driver.run_to(20));
   }
   env.overwrite("/data/paddock/RESTORING", "/log/");
-  CHECK_FALSE(expect_seedable(env, "/data", "/log").ok());
+  CHECK_FALSE(expect_seedable(env, {"/data", "/log"}).ok());
   StoreDriver driver(env, small_options());
   expect_open(driver);
   CHECK(driver.state->checksum() == TreeHistory().after(20));

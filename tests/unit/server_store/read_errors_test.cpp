@@ -35,7 +35,6 @@ class UnreadableEnv final : public Env {
   Status link(const std::string& from, const std::string& to) override { return disk_.link(from, to); }
   Status sync_directory(const std::string& path) override { return disk_.sync_directory(path); }
   Result<std::unique_ptr<File>> lock(const std::string& path) override { return disk_.lock(path); }
-  uint64_t failures() const override { return disk_.failures() + (has_failed() ? 1 : 0); }
 
  private:
   class UnreadableFile final : public File {
@@ -61,7 +60,7 @@ class UnreadableEnv final : public Env {
     std::unique_ptr<File> file_;
   };
 
-  static Fault error(const std::string& path) { return make_fault("{}: {}", path, kReadError); }
+  static Fault error(const std::string& path) { return system_fault(EIO, "read", path); }
   bool fails() { return --reads_left_ == 0; }
 
   Env& disk_;

@@ -166,7 +166,7 @@ TEST_CASE("one directory may hold both") {
 TEST_CASE("a store that may make no directories starts only where its own or ZooKeeper's are") {
   FaultyEnv env;
   StoreOptions options = lone_options();
-  options.makes_directories = false;
+  options.autocreates_directories = false;
   StoreDriver store(env, options);
   CHECK_FALSE(store.open());
   CHECK(store.fault().find("data/paddock is missing, and datadir.autocreate is false") != std::string::npos);

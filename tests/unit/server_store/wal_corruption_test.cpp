@@ -86,7 +86,6 @@ TEST_CASE("an idle group proves the last records, so that damage to them is refu
   const Found found = recover(env);
   REQUIRE(found.refused);
   CHECK(found.message.find("after zxid 0x1") != std::string::npos);
-  CHECK(found.message.find("ensemble") != std::string::npos);
 }
 
 TEST_CASE("a damaged log is left as it is") {

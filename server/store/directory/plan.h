@@ -1,0 +1,69 @@
+// Decides what a start does with its directories. Pure. The first row that applies wins.
+//
+// A store is "complete" if dataDir has FORMAT, which a first start, an import and a restore write last. A
+// complete store must have all its files. Any other must hold nothing that the server has acknowledged.
+//
+//   The survey finds                                          Standalone server    Member
+//   --------------------------------------------------------  -------------------  -------------------
+//   a missing directory, with datadir.autocreate=false        refuse               refuse
+//   an invalid or later FORMAT                                refuse               refuse
+//   RESTORING in an incomplete store                          refuse               refuse
+//   writes of ZooKeeper after the import                      refuse               refuse
+//   the log in dataDir, and none in dataLogDir                refuse               refuse
+//   guard files beside IMPORTING or stale ZooKeeper files     discard_leftovers    discard_leftovers
+//   IMPORTING in a complete store, with an unchanged source   finish_import        finish_import
+//   ZooKeeper's snapshots or logs in the wrong directory      refuse               refuse
+//   ZooKeeper's data and an incomplete store that was used    refuse               refuse
+//   ZooKeeper's data and any other incomplete store           import               import
+//   no store, but imported files on the volume version-2      refuse               (next rows)
+//   an I/O error                                              refuse               refuse
+//   corruption beside RESTORING or ZooKeeper's data           refuse               refuse
+//   other corruption, which includes a missing file           refuse               quarantine
+//   ZooKeeper's data that continues the store                 import_later_data    import_later_data
+//   DAMAGE, and no epoch since                                refuse               (next rows)
+//   ZooKeeper's data that the store supersedes                open_and_retire      open_and_retire
+//   other data of ZooKeeper                                   refuse               refuse
+//   a complete store                                          open                 open
+//   anything else                                             create               create
+//
+// Checksums and the comparison with ZooKeeper's data need the loaded store. After `open` or `create`, the
+// caller therefore adds its findings to the survey and asks again. After any other action, it surveys again.
+#pragma once
+
+#include <cstdint>
+
+#include "protocol/base/result.h"
+#include "server/store/directory/survey.h"
+
+namespace paddock::store {
+
+struct StartIntent {
+  bool is_member = false;  // other voters can replace this server's data
+  bool autocreates_directories = true;
+  // A tool opens the store. It neither quarantines nor replaces data, and its faults carry no advice.
+  bool is_tool = false;
+};
+
+struct StartPlan {
+  enum class Action : uint8_t {
+    refuse,
+    create,
+    open,
+    open_and_retire,  // and rename version-2
+    import,
+    import_later_data,
+    finish_import,
+    discard_leftovers,
+    quarantine,  // and then recover from a leader
+  };
+
+  Action action = Action::refuse;
+  Fault reason = {};  // of `refuse` and `quarantine`
+};
+
+StartPlan plan_start(const Survey& survey, const StartIntent& intent);
+
+// The fault for an incomplete store that nevertheless holds `what`.
+Fault lost_format(const StoreDirectories& store, std::string_view what);
+
+}  // namespace paddock::store

@@ -1,0 +1,77 @@
+// A survey of a server's directories: the facts from which plan.h decides. It only reads names and small
+// files, and takes no lock. Beside a running server, its facts may come from different moments.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "protocol/base/result.h"
+#include "server/store/contract.h"
+#include "server/store/directory/base.h"
+#include "server/store/directory/layout.h"
+#include "server/store/env.h"
+#include "server/store/java/java_continuation.h"
+
+namespace paddock::store {
+
+// The entries of one directory of a store.
+struct Listing {
+  bool exists = false;
+  std::vector<std::string> names;  // sorted
+
+  bool has(const StoreFile& file) const;
+  // It has a checkpoint, a snapshot, or a file with the trait `state`, as dataDir does.
+  bool has_state() const;
+  // It has the log of some base, as dataLogDir does.
+  bool has_log() const;
+  // A server has stored something here, which may be incomplete. kFormatFile tells whether it was complete.
+  bool has_data() const { return has(kFormatFile) || has_state() || has_log(); }
+};
+
+// A missing directory is no fault.
+Result<Listing> list_directory(Env& env, const std::string& directory);
+
+// The absolute path without symbolic links, and with a final slash. It need not exist.
+std::string resolved_path(const std::string& path);
+// The directories that these paths name. If both are one directory, both get the spelling of `data_dir`.
+DataDirs resolve_dirs(const std::string& data_dir, const std::string& log_dir);
+// The same for the arguments of a tool.
+DataDirs locate_dirs(const std::string& data_dir, const std::string& log_dir);
+
+struct Survey {
+  DataDirs dirs;
+  StoreDirectories store;
+  Listing data;
+  Listing log;
+  Status format = ok_status();  // a FORMAT file is invalid, or of a later version
+  Result<Base> base = Base();
+  Result<std::optional<Epochs>> epochs = std::optional<Epochs>();
+  bool has_segments = false;  // the log of `base` has at least one
+  bool is_copy = false;       // place_file.h
+  std::string damage;         // the reason of a quarantine, until the server has recovered
+
+  // Apache ZooKeeper's files.
+  struct Java {
+    bool data_exists = false;  // version-2 in dataDir
+    bool log_exists = false;
+    bool has_data = false;
+    bool has_guard = false;
+    bool is_unfinished_export = false;  // the guard files are still beside its data
+    bool is_stale_copy = false;         // a copy has brought back files from before an import
+    bool can_finish_import = false;
+    std::string kept_on_volume;        // imported files inside version-2, if that is a mount point
+    std::string newest_snapshot;       // its path
+    Status placement = ok_status();    // snapshots or logs are in the wrong one of the two directories
+    Status late_writes = ok_status();  // ZooKeeper has written since the import
+  } java;
+
+  // A start adds these when it has read the log and the checkpoint.
+  Status loaded = ok_status();
+  std::optional<JavaComparison> comparison;  // of ZooKeeper's data with this server's
+};
+
+// A fault is an I/O error. Invalid contents are part of the result.
+Result<Survey> survey_store(Env& env, const DataDirs& dirs, const StoreDirectories& store);
+
+}  // namespace paddock::store
