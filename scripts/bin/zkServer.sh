@@ -24,9 +24,9 @@ tls_properties=$(defines_of "$CLIENT_JVMFLAGS $JVMFLAGS" | sed -n 's/^-D\(zookee
 unset JVMFLAGS SERVER_JVMFLAGS  # they have been read
 daemon_out=$ZOO_LOG_DIR/zookeeper-${USER:-$(id -un 2>/dev/null)}-server-${HOSTNAME:-$(uname -n)}.out
 
-# How the server would understand its configuration; empty if it would not start.
+# The effective settings; empty if the configuration is invalid. --check prints them also if the data would stop a start.
 understood=
-understand() { understood=$("$paddockd" --check "${defines[@]}" "$config" 2>/dev/null) || understood=; }
+understand() { understood=$("$paddockd" --check "${defines[@]}" "$config" 2>/dev/null) || grep -q '^dataDir=' <<<"$understood" || understood=; }
 setting() { sed -n "s/^$1=//p" <<<"$understood" | tail -n 1; }
 
 data_dir_in() {  # a zoo.cfg

@@ -238,7 +238,7 @@ Result<bool> is_in_use(const std::string& directory) {
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0) {
     if (errno == ENOENT) return false;
-    return make_fault("{}: cannot open: {}", path, std::strerror(errno));
+    return store::system_fault(errno, "open", path);
   }
   const bool held = ::flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
   ::close(fd);

@@ -29,8 +29,7 @@ class OverlayFile final : public store::File {
     return ok_status();
   }
   Result<uint64_t> size() override { return image_->size(); }
-  // It is no file of the disk.
-  Result<std::string> birth() override { return std::string(); }
+  Result<std::string> birth() override { return image_->birth(); }
 
  private:
   const std::shared_ptr<OverlayImage> image_;

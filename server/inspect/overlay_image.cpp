@@ -89,6 +89,10 @@ void OverlayImage::resize(uint64_t size) {
   }
 }
 
+Result<std::string> OverlayImage::birth() const {
+  return below_.empty() ? std::string() : store::file_birth(below_);
+}
+
 uint64_t OverlayImage::size() const {
   const std::scoped_lock guard(mutex_);
   return size_;

@@ -27,6 +27,8 @@ class OverlayImage {
   // What is new is zero.
   void resize(uint64_t size);
   uint64_t size() const;
+  // That of the file on the disk; empty if there is none.
+  Result<std::string> birth() const;
 
  private:
   static constexpr uint64_t kPageBytes = 4096;

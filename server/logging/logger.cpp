@@ -96,7 +96,6 @@ Status start(const Options& options) {
       return make_fault("paddock.log.file: cannot write {}: {}", options.file, std::strerror(errno));
     }
   }
-  if (auto known = check_level(options.level); !known) return known;
   log_started = true;
   stderr_is_the_log = options.file.empty();
   spdlog::init_thread_pool(kQueueLines, 1);

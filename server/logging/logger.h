@@ -25,6 +25,7 @@ struct Options {
 };
 
 // The error names the file or the level.
+// Requires: check_level() accepts the level.
 Status start(const Options& options);
 Status check_level(const std::string& level);
 // Requires: check_level(level) succeeds, and the log is started.

@@ -46,7 +46,6 @@ void Reload::begin() {
     if (!settings) return settings.fault();
     const auto log = log_options(*config);
     if (!log) return log.fault();
-    if (auto known = logging::check_level(log->level); !known) return known.fault();
     *wanted = {std::move(*config), std::move(*settings), *log};
     return std::optional<std::string>();
   };

@@ -124,12 +124,7 @@ class PosixFile final : public File {
     return static_cast<uint64_t>(status.st_size);
   }
 
-  Result<std::string> birth() override {
-    struct statx status = {};
-    if (::statx(fd_, "", AT_EMPTY_PATH, STATX_BTIME, &status) != 0) return errno_fault("stat", path_);
-    if ((status.stx_mask & STATX_BTIME) == 0) return std::string();
-    return fmt::format("{}.{:09}", status.stx_btime.tv_sec, status.stx_btime.tv_nsec);
-  }
+  Result<std::string> birth() override { return file_birth(path_); }
 
   int fd() const { return fd_; }
 
@@ -251,6 +246,13 @@ class PosixEnv final : public Env {
 Fault system_fault(int error_number, std::string_view what, const std::string& path) {
   return {fmt::format("{}: cannot {}: {}", path, what, std::strerror(error_number)), FaultKind::system,
           error_number};
+}
+
+Result<std::string> file_birth(const std::string& path) {
+  struct statx status = {};
+  if (::statx(AT_FDCWD, path.c_str(), 0, STATX_BTIME, &status) != 0) return errno_fault("stat", path);
+  if ((status.stx_mask & STATX_BTIME) == 0) return std::string();
+  return fmt::format("{}.{:09}", status.stx_btime.tv_sec, status.stx_btime.tv_nsec);
 }
 
 Env& posix_env() {

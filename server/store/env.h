@@ -70,6 +70,9 @@ inline bool is_out_of_descriptors(const Fault& fault) {
   return fault.error_number == EMFILE || fault.error_number == ENFILE;
 }
 
+// File::birth() of a file in the real file system.
+Result<std::string> file_birth(const std::string& path);
+
 // The process's real file system.
 Env& posix_env();
 

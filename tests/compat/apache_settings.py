@@ -150,7 +150,7 @@ class UnsupportedRestrictions(SettingsCase):
     def assert_refused(self, server, key):
         code, said = self.check(server)
         self.assertEqual(code, 2)
-        self.assertRegex(said, f"{key} .*\nno server would start")
+        self.assertRegex(said, f"{key} .*\ninvalid configuration")
         self.assertEqual(server.start(wait=False).wait(), 2)
         self.assertIn(key, server.log_tail())
         self.assertFalse((server.settings["dataDir"] / "paddock").exists())

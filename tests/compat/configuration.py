@@ -48,7 +48,7 @@ class Configuration(ServerCase):
         data = self.directory / "not-there-yet" / "data"
         advice = self.check(f"dataDir={data}\nclientPort=2181\n")[1]
         self.assertRegex(advice, "(?m)^advice: data(Log)?Dir: ")  # in a container another one
-        self.assertTrue(advice.endswith("a server that stands alone\n"), advice)
+        self.assertTrue(advice.endswith("valid; standalone\n"), advice)
         limited = subprocess.run(["prlimit", "--nofile=1024:1024", Path(cases.options.server).resolve(), "--check", self.config],
                                  capture_output=True, text=True, timeout=60, check=True)
         self.assertIn("advice: ulimit -n: 1024 file descriptors", limited.stdout)

@@ -98,7 +98,7 @@ class Trust(ServerCase):
         server = self.make_server(self.port | {"ssl.keyStore.location": self.company.store("server")},
                                   environment={"SSL_CERT_FILE": str(self.company.ca)})
         server.settings |= {"clientPort": None, "clientPortAddress": None}
-        self.assertRegex(check(server)[1], r"\(CN=Company\) are no longer trusted; .*\nno server would start")
+        self.assertRegex(check(server)[1], r"\(CN=Company\) are no longer trusted; .*\ninvalid configuration")
         server.settings |= {"clientPort": server.port, "clientPortAddress": "127.0.0.1"}
         self.assert_advice_admits_other_team(server, r"ssl.trustStore.location: .*\(CN=Company\) are no longer trusted")
 

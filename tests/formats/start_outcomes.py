@@ -4,6 +4,7 @@
   start_outcomes.py SERVER [--directory DIR] [test names]        SERVER: a paddockd with a paddock beside it
 
 start_outcomes.txt records the outcomes, and PADDOCK_REWRITE=1 records them again. A row changes only on purpose.
+Before each start, `paddockd --check` must predict its outcome and change nothing.
 """
 import collections
 import os
@@ -52,6 +53,8 @@ CHANGES = [
     "export, add DATA/IMPORTING",
     "export, remove LOG",
 ]
+# The first of these parts in an outcome selects the plan that --check must print.
+PLANS = {"quarantines": "^quarantine", "starts empty": "^start without data", "opens": "open the data|^import"}
 
 
 class Directories:
@@ -93,6 +96,16 @@ class Directories:
                 run("rm", "-r", found[-1])
         return True
 
+    def fingerprint(self):
+        return {path: (about.st_ino, about.st_size, about.st_mtime_ns) for path in self.root.rglob("*") for about in [path.stat()]}
+
+    def check(self):
+        """Returns the plan that --check prints, or "refuses" and the cause."""
+        before = self.fingerprint()
+        done = subprocess.run([cases.options.server, "--check", self.config], capture_output=True, text=True, check=False)
+        assert self.fingerprint() == before, "--check has changed a file"
+        return re.search("^plan: (.*)", done.stdout, re.MULTILINE)[1] if done.returncode == 0 else "refuses: " + done.stdout.splitlines()[-2]
+
     def start(self):
         """Returns the first event of each name, up to the point where the server listens or exits."""
         events = {}
@@ -106,8 +119,11 @@ class Directories:
         return events
 
     def cause(self, line):
-        """Returns the first sentence of an event's reason, without the numbers that differ between samples."""
-        text = re.split(r'\. |" |"$', line.split('reason="')[1])[0].strip()
+        """Returns the first sentence of an event's reason."""
+        return self.abbreviate(re.split(r'\. |" |"$', line.split('reason="')[1])[0].strip())
+
+    def abbreviate(self, text):
+        """Removes the paths and numbers that differ between runs and samples."""
         text = text.replace(str(self.data), "DATA").replace(str(self.log), "LOG").replace(f"{self.root}/", "")
         return re.sub(r"0x[0-9a-f]+|\d{3,}", "N", text)
 
@@ -141,7 +157,16 @@ class StartOutcomes(cases.ServerCase):
         for change in CHANGES:
             directories = Directories(sample, role)
             if directories.apply(change):
-                yield change, directories.describe(directories.start(), last_zxid)
+                plan = directories.check()
+                outcome = directories.describe(directories.start(), last_zxid)
+                self.assert_predicts(directories.abbreviate(plan), outcome, f"{sample.name} | {role} | {change}")
+                yield change, outcome
+
+    def assert_predicts(self, plan, outcome, row):
+        if outcome.startswith("refuses"):
+            self.assertTrue(plan.startswith(outcome.replace('\\"', '"')), f"{row}: {plan}")
+        else:
+            self.assertRegex(plan, next(pattern for part, pattern in PLANS.items() if part in outcome), row)
 
     def test_every_start_has_the_recorded_outcome(self):
         rows = collections.defaultdict(lambda: collections.defaultdict(list))

@@ -155,6 +155,48 @@ class Import(StartCase):
         self.assertTrue(exists(apache, "/kept"))
 
 
+class Check(StartCase):
+    def check(self, server, code, **settings):
+        """Checks an edited copy of the server's configuration."""
+        edited = server.directory / "edited.cfg"
+        lines = "".join(f"{key}={value}\n" for key, value in settings.items())
+        edited.write_text((server.directory / "zoo.cfg").read_text() + lines)
+        return self.run_program("paddockd", "--check", edited, code=code)
+
+    def test_beside_a_running_server_it_refuses_each_edit_that_would_stop_the_next_start(self):
+        server = self.server("server").start()
+        data, absent = server.settings["dataDir"], self.directory / "absent"
+        self.assertIn(f"plan: open the data in {data}/paddock\n", self.check(server, 0))
+        for reason, settings in {"datadir.autocreate is false": {"dataDir": absent, "datadir.autocreate": "false"},
+                                 "Not a directory": {"dataDir": server.directory / "zoo.cfg"},
+                                 "paddock.log.level": {"paddock.log.level": "WARN"},
+                                 "paddock.log.file": {"paddock.log.file": absent / "paddock.log"}}.items():
+            self.assertIn(reason, self.check(server, 2, **settings))
+        self.assertFalse(absent.exists())
+
+    def test_a_new_log_directory_is_refused_and_the_printed_command_moves_the_log_there(self):
+        server = self.server("server").start()
+        create(server, "/kept")
+        log = self.directory / "Bob's log"
+        said = self.check(server, 2, dataLogDir=log)
+        self.assertIn(f"clientPort={server.port}\n", said)  # zkServer.sh still finds the server
+        server.terminate()
+        subprocess.run(said.split("`")[1], shell=True, check=True)
+        server.settings["dataLogDir"] = log
+        self.assertTrue(exists(server.start(), "/kept"))
+
+    def test_a_log_directory_that_is_the_data_directory_under_another_name_is_the_same_one(self):
+        server = self.server("server").start()
+        create(server, "/kept")
+        server.terminate()
+        (self.directory / "link").symlink_to(server.settings["dataDir"])
+        for spelling in (f"{server.settings['dataDir']}/", self.directory / "link"):
+            self.check(server, 0, dataLogDir=spelling)
+            server.settings["dataLogDir"] = spelling
+            self.assertTrue(exists(server.start(), "/kept"))
+            server.terminate()
+
+
 class Quarantine(StartCase):
     def test_a_missing_or_wrong_log_directory_moves_nothing(self):
         own_log, other_log = self.directory / "log", self.directory / "other-log"

@@ -17,6 +17,7 @@
 #include "server/config/settings/security_checks.h"
 #include "server/config/settings/shown_settings.h"
 #include "server/config/settings/tls_settings.h"
+#include "server/store/directory/survey.h"
 #include "server/system/processors.h"
 #include "server/system/start_patience.h"
 #include "znode/writes/txn_size.h"
@@ -210,7 +211,7 @@ store::StoreOptions store_options(const config::Config& config, Numbers& numbers
   options.trusts_missing_snapshot = config.flag("snapshot.trust.empty", false);
   options.lock_patience = {kStartPatience, tell_of_wait};
   options.data_dir = config.data_dir;
-  options.data_log_dir = config.data_log_dir;
+  options.data_log_dir = store::resolve_dirs(config.data_dir, config.data_log_dir).log_dir;
   // ZooKeeper takes 0 for "no preallocation"; our segments have a least size instead.
   const int64_t kib =
       numbers.get("preAllocSize", static_cast<int64_t>(options.wal.segment_bytes >> 10), 0, kIntMax);
@@ -302,6 +303,7 @@ Result<logging::Options> log_options(const config::Config& config) {
   logging::Options options;
   options.file = config.property("paddock.log.file").value_or("");
   options.level = config.property("paddock.log.level").value_or(options.level);
+  if (auto known = logging::check_level(options.level); !known) return known.fault();
   return options;
 }
 

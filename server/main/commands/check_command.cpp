@@ -9,9 +9,9 @@
 #include "server/config/apache_reading.h"
 #include "server/config/deployment_advice.h"
 #include "server/config/settings/settings.h"
-#include "server/main/commands/data_to_take_over.h"
 #include "server/main/commands/front_end_check.h"
 #include "server/main/commands/port_check.h"
+#include "server/main/commands/start_preview.h"
 #include "server/main/startup/start_checks.h"
 #include "server/system/build_features.h"
 #include "server/system/process.h"
@@ -20,7 +20,7 @@
 namespace paddock {
 namespace {
 
-// By their numbers in statfs(2).
+// The numbers are those of statfs(2).
 config::FileSystem::Kind kind_of(uint32_t type) {
   using Kind = config::FileSystem::Kind;
   switch (type) {
@@ -40,25 +40,26 @@ config::FileSystem::Kind kind_of(uint32_t type) {
   }
 }
 
-// A first start makes the directory, on the file system of the nearest one above it.
+// A first start creates the directory on the file system of its nearest ancestor.
 config::FileSystem file_system_under(std::filesystem::path directory) {
   std::error_code unknown;
   directory = std::filesystem::absolute(directory, unknown);
   while (directory.has_relative_path() && !std::filesystem::exists(directory, unknown))
     directory = directory.parent_path();
   struct stat about {};
-  struct statfs told {};
-  if (stat(directory.c_str(), &about) != 0 || statfs(directory.c_str(), &told) != 0) return {};
-  return {about.st_dev, kind_of(static_cast<uint32_t>(told.f_type))};
+  struct statfs volume {};
+  if (stat(directory.c_str(), &about) != 0 || statfs(directory.c_str(), &volume) != 0) return {};
+  return {about.st_dev, kind_of(static_cast<uint32_t>(volume.f_type))};
 }
 
 config::Machine this_machine(const config::Config& config) {
   return {file_system_under(config.data_dir), file_system_under(config.data_log_dir), max_file_descriptors()};
 }
 
-void add_address(std::string& text, const char* key, const std::string& host, int32_t port) {
-  if (port < 0) return;
-  text += fmt::format("{}={}\n{}Address={}\n", key, port, key, host.empty() ? "0.0.0.0" : host);
+void add_address(std::string& text, const char* key, const char* address_key, const std::string& host,
+                 int32_t port) {
+  if (port >= 0)
+    text += fmt::format("{}={}\n{}={}\n", key, port, address_key, host.empty() ? "0.0.0.0" : host);
 }
 
 // The server may run in another control group than this command, as a service does.
@@ -76,21 +77,26 @@ std::string memory_advice(const Settings& settings) {
                      configured == INT64_MAX ? "not set" : "too high", group >> 20);
 }
 
-std::string understood(const config::Config& config, const Settings& settings) {
+std::string effective_settings(const config::Config& config, const Settings& settings) {
   const AdminSettings& admin = settings.admin;
   std::string text = fmt::format("dataDir={}\ndataLogDir={}\n", config.data_dir, config.data_log_dir);
-  add_address(text, "clientPort", config.client_port_address, config.client_port);
-  add_address(text, "secureClientPort", config.secure_client_port_address, config.secure_client_port);
+  add_address(text, "clientPort", "clientPortAddress", config.client_port_address, config.client_port);
+  add_address(text, "secureClientPort", "secureClientPortAddress", config.secure_client_port_address,
+              config.secure_client_port);
   text += fmt::format("tickTime={}\nmaxClientCnxns={}\n", config.tick_ms, config.max_client_connections);
   if (const int64_t limit = settings.zookeeper.limits.memory_bytes; limit > 0)
     text += fmt::format("paddock.maxMemoryMiB={}\n", limit >> 20);
-  if (admin.commands) add_address(text, "admin.serverPort", admin.commands->address, admin.commands->port);
+  if (admin.commands)
+    add_address(text, "admin.serverPort", "admin.serverAddress", admin.commands->address,
+                admin.commands->port);
   if (admin.metrics)
-    add_address(text, "metricsProvider.httpPort", admin.metrics->address, admin.metrics->port);
+    add_address(text, "metricsProvider.httpPort", "metricsProvider.httpHost", admin.metrics->address,
+                admin.metrics->port);
   if (admin.secure_metrics)
-    add_address(text, "metricsProvider.httpsPort", admin.secure_metrics->address, admin.secure_metrics->port);
+    add_address(text, "metricsProvider.httpsPort", "metricsProvider.httpHost", admin.secure_metrics->address,
+                admin.secure_metrics->port);
   text += front_end_settings(settings);
-  if (config.is_standalone()) return text + "a server that stands alone\n";
+  if (config.is_standalone()) return text + "valid; standalone\n";
   if (config.property("paddock.leaderPriority")) {
     const zab::PriorityOptions& own = settings.replica.engine.priority;
     text += fmt::format("paddock.leaderPriority={}\npaddock.leaderPriorityDelayMs={}\n", own.priority,
@@ -101,13 +107,23 @@ std::string understood(const config::Config& config, const Settings& settings) {
   return text + fmt::format("server {} of {}\n", config.server_id, config.membership.members.size());
 }
 
+// The start opens these files before anything else.
+Status check_log_files(const logging::Options& log, const std::optional<AuditOptions>& audit) {
+  if (const Status writable =
+          log.file.empty() ? ok_status() : expect_writable(log.file, /*creates_parents=*/false);
+      !writable)
+    return make_fault("paddock.log.file: {}", writable.fault().message);
+  const Status writable = audit ? expect_writable(audit->file, /*creates_parents=*/true) : ok_status();
+  return writable ? writable : make_fault("paddock.audit.file: {}", writable.fault().message);
+}
+
 }  // namespace
 
 CheckOutcome check_configuration(const config::CommandLine& command_line) {
   CheckOutcome outcome;
   outcome.text = omitted_features();
   const auto refused = [&](const Fault& fault) {
-    outcome.text += fmt::format("{}\nno server would start with it\n", fault.message);
+    outcome.text += fmt::format("{}\ninvalid configuration: no server would start with it\n", fault.message);
     return outcome;
   };
   const auto config = config::load_config(command_line);
@@ -116,8 +132,10 @@ CheckOutcome check_configuration(const config::CommandLine& command_line) {
   for (const std::string& key : config->unknown_keys) outcome.text += key + ": unknown, and without effect\n";
   for (const std::string& difference : config::differences_from_apache(*config))
     outcome.text += difference + "\n";
-  if (const auto log = log_options(*config); !log) return refused(log.fault());
-  if (const auto audit = audit_options(*config); !audit) return refused(audit.fault());
+  const auto log = log_options(*config);
+  if (!log) return refused(log.fault());
+  const auto audit = audit_options(*config);
+  if (!audit) return refused(audit.fault());
   const auto settings = settings_of(*config);
   if (!settings) return refused(settings.fault());
   for (const std::string& option : settings->ignored) outcome.text += option + ": without effect\n";
@@ -126,12 +144,18 @@ CheckOutcome check_configuration(const config::CommandLine& command_line) {
     outcome.text += "critical: " + restriction + "\n";
   const auto ports = check_ports(*settings);
   if (!ports) return refused(ports.fault());
-  const auto data = data_to_take_over(settings->store, settings->znode);
-  if (!data) return refused(data.fault());
   for (const std::string& advice : config::deployment_advice(*config, this_machine(*config)))
     outcome.text += "advice: " + advice + "\n";
-  outcome.text += memory_advice(*settings) + *ports + understood(*config, *settings);
-  if (!data->empty()) outcome.text += *data + "\n";
+  const Status logs = check_log_files(*log, *audit);
+  const auto plan = logs ? preview_start(settings->store, settings->znode) : logs.fault();
+  // zkServer.sh needs the settings to find a running server, also if the next start would fail.
+  outcome.text +=
+      memory_advice(*settings) + *ports + (plan ? *plan : "") + effective_settings(*config, *settings);
+  if (!plan) {
+    outcome.text += fmt::format("{}\nthe configuration is valid, but no server would start on these files\n",
+                                plan.fault().message);
+    return outcome;
+  }
   outcome.starts = true;
   return outcome;
 }

@@ -1,5 +1,5 @@
-// paddockd --check: whether a server would start with a configuration, what is odd about it, how it was
-// understood, and what its operators may regret. Reads all files that a start reads, and changes nothing.
+// paddockd --check: validates a configuration, and reports its oddities, deployment advice, the plan of a
+// start and the effective settings. It changes nothing. Scripts read the settings from its output.
 #pragma once
 
 #include <string>
@@ -10,7 +10,7 @@ namespace paddock {
 
 struct CheckOutcome {
   bool starts = false;
-  std::string text;  // one remark a line; no secrets
+  std::string text;  // one remark per line, without secrets
 };
 
 CheckOutcome check_configuration(const config::CommandLine& command_line);

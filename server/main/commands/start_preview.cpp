@@ -1,0 +1,124 @@
+#include "server/main/commands/start_preview.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cstdint>
+#include <filesystem>
+#include <iterator>
+#include <vector>
+
+#include "server/inspect/data_place.h"
+#include "server/inspect/overlay_env.h"
+#include "server/store/java/java_directory.h"
+#include "server/store/store_opening.h"
+#include "server/system/room_left.h"
+
+namespace paddock {
+namespace {
+
+struct ExistingPath {
+  std::filesystem::path path;
+  bool is_another_users = false;  // and not root's, so that user is probably the server's
+};
+
+// `path` itself, or its nearest ancestor that this user can see.
+ExistingPath nearest_visible(const std::string& path) {
+  std::error_code unknown;
+  std::filesystem::path nearest = std::filesystem::absolute(path, unknown);
+  struct stat about {};
+  while (::stat(nearest.c_str(), &about) != 0 && nearest.has_relative_path()) nearest = nearest.parent_path();
+  return {nearest, about.st_uid != 0 && about.st_uid != ::geteuid()};
+}
+
+Fault with_permission_advice(const Fault& fault) {
+  return make_fault("{}. Let the server's user write there, and run this check as that user", fault.message);
+}
+
+uint64_t size_of(const store::JavaFile& file) {
+  std::error_code unknown;
+  const auto size = std::filesystem::file_size(file.path, unknown);
+  return unknown ? 0 : size;
+}
+
+// An import writes the newest snapshot, and the logs that may hold later transactions.
+Result<std::string> describe_import(const store::DataDirs& dirs) {
+  const auto snapshots = store::java_snapshots(store::posix_env(), dirs.java());
+  const auto logs = snapshots ? store::java_logs(store::posix_env(), dirs.java()) : snapshots;
+  if (!logs) return logs.fault();
+  uint64_t bytes = snapshots->empty() ? 0 : store::kJavaImportNeed.bytes(size_of(snapshots->back()));
+  for (auto log = logs->begin(); log != logs->end(); ++log) {
+    const auto next = std::next(log);
+    if (next == logs->end() || snapshots->empty() || next->zxid > snapshots->back().zxid)
+      bytes += size_of(*log);
+  }
+  const store::FreeBytes free = disk_left(dirs.data_dir);
+  return fmt::format(
+      "import the data into {}\n{}: data of Apache ZooKeeper, which the first start imports; that takes up "
+      "to {} MiB{}{}",
+      dirs.store().data, dirs.java().data, (bytes + (1 << 20) - 1) >> 20,
+      free ? fmt::format(", and {} MiB are free", *free >> 20) : "",
+      store::missing_bytes(free, bytes) > 0 ? ": not enough" : "");
+}
+
+Result<std::string> describe_plan(const store::StartPlan& plan, const store::DataDirs& dirs) {
+  using Action = store::StartPlan::Action;
+  const std::string open = "open the data in " + dirs.store().data;
+  switch (plan.action) {
+    case Action::refuse:
+      break;
+    case Action::create:
+      return "start without data, and create " + dirs.store().data;
+    case Action::open:
+      return open;
+    case Action::open_and_retire:
+      return fmt::format("{}, and rename {}, which that data supersedes", open, dirs.java().data);
+    case Action::import:
+      return describe_import(dirs);
+    case Action::import_later_data:
+      return fmt::format(
+          "replace the data in {}\n{}: later data of Apache ZooKeeper, which the next start imports",
+          dirs.store().data, dirs.java().data);
+    case Action::finish_import:
+      return "finish an interrupted import, and " + open;
+    case Action::discard_leftovers:
+      return "discard the leftovers of an import, and " + open;
+    case Action::quarantine:
+      return "quarantine the data, and copy that of a leader before voting: " + plan.reason.message;
+  }
+  return plan.reason;
+}
+
+}  // namespace
+
+Result<std::string> preview_start(const store::StoreOptions& options, const znode::Options& tree) {
+  const store::DataDirs dirs = options.dirs();
+  const auto is_running = inspect::is_in_use(dirs.store().data);
+  inspect::OverlayEnv scratch;
+  const store::StartPlan plan = store::rehearse_start(scratch, options, tree, !is_running || *is_running);
+  if (plan.reason.error_number == EACCES && nearest_visible(dirs.data_dir).is_another_users)
+    return fmt::format("plan: unknown; run this check as the server's user: {}\n", plan.reason.message);
+  if (plan.reason.error_number == EACCES) return with_permission_advice(plan.reason);
+  const auto text = describe_plan(plan, dirs);
+  if (!text) return text.fault();
+  for (const std::string& directory : dirs.store().distinct()) {
+    if (const Status writable = expect_writable(directory, /*creates_parents=*/true); !writable)
+      return writable.fault();
+  }
+  return fmt::format("plan: {}\n", *text);
+}
+
+Status expect_writable(const std::string& path, bool creates_parents) {
+  std::error_code unknown;
+  const std::filesystem::path parent = std::filesystem::absolute(path, unknown).parent_path();
+  if (!creates_parents && !std::filesystem::exists(parent, unknown) && !unknown)
+    return store::system_fault(ENOENT, "write", path);
+  const ExistingPath nearest = nearest_visible(path);
+  if (::faccessat(AT_FDCWD, nearest.path.c_str(), W_OK, AT_EACCESS) == 0) return ok_status();
+  const int error = errno;
+  if (error == EACCES && nearest.is_another_users) return ok_status();
+  return with_permission_advice(store::system_fault(error, "write", nearest.path));
+}
+
+}  // namespace paddock
