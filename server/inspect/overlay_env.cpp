@@ -36,7 +36,7 @@ class OverlayFile final : public store::File {
 };
 
 Fault not_there(const std::string& path) {
-  return {fmt::format("{}: no such file", path), FaultKind::system, ENOENT};
+  return store::system_fault(ENOENT, "open", path);
 }
 
 // The last part of `path` if it lies in `directory` itself.

@@ -33,10 +33,12 @@
 #include "server/main/memory_trimmer.h"
 #include "server/main/reload.h"
 #include "server/main/startup/disk_budget.h"
+#include "server/main/startup/disk_wait.h"
 #include "server/main/startup/recorded_id.h"
 #include "server/main/startup/start_checks.h"
 #include "server/net/polling_loop.h"
 #include "server/net/threads/mailbox.h"
+#include "server/store/directory/plan.h"
 #include "server/system/build_features.h"
 #include "server/system/clock.h"
 #include "server/system/image.h"
@@ -218,6 +220,7 @@ struct Origin {
   bool is_new_etcd_member = false;
   std::optional<EtcdMemberDir> etcd_member{};
   bool is_confined = false;  // by an earlier run in this process
+  bool has_leader_offer = false;  // the last run has waited for a missing disk, and stopped for that offer
 };
 
 // Exits if the start is bound to fail. Nothing on disk has changed at that point.
@@ -260,7 +263,7 @@ struct CompletionDispatch {
   Host& host;
 };
 
-// Returns the forced recovery for which the server has stopped, or null after a shutdown.
+// Returns the forced recovery for which the server has stopped. Null: a shutdown, or `origin.has_leader_offer`.
 std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* audit, Origin& origin) {
   log_start(configured);
   boost::asio::io_context io(1);
@@ -289,21 +292,31 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
   DiskWatchdog watchdog(store::posix_env(), settings.replica.engine.hung_disk_ms());
   store::StoreOptions store_options = settings.store;
   store_options.repairs = true;
-  auto store = store::Store::open(watchdog.env(), store_options, *state, recovered, std::move(events));
+  store_options.replaces_missing_disk = std::exchange(origin.has_leader_offer, false);
+  bool is_stopping = false;
+  DiskWait disk_wait;
+  auto store = store::Store::open(watchdog.env(), store_options, *state, recovered, events);
+  const bool awaits_disk = !store && store::is_missing_disk(store.fault());
+  if (awaits_disk) {
+    store = disk_wait.open_placeholder(store.fault(), store_options, *state, recovered, events, [&] {
+      origin.has_leader_offer = !is_stopping;
+      io.stop();
+    });
+  }
   if (!store) refuse(kBadDataDirectory, store.fault(), audit);
   if (origin.config.flag("paddock.etcd.memberChanges", false)) {
     if (auto alone = expect_no_later_members(settings, *state, recovered); !alone)
       refuse(kBadDataDirectory, alone.fault(), audit);
   }
-  if (settings.quorum) {
+  if (settings.quorum && !awaits_disk) {
     const Status recorded = record_server_id(settings.store.data_dir, settings.server_id);
     if (!recorded) refuse(kBadDataDirectory, recorded.fault(), audit);
   }
-  std::optional<EtcdMemberDir>& etcd_member = origin.etcd_member;
+  EtcdMemberDir* const etcd_member = origin.etcd_member && !awaits_disk ? &*origin.etcd_member : nullptr;
   if (const Status stamped = etcd_member ? etcd_member->stamp() : ok_status(); !stamped)
     refuse(kBadDataDirectory, stamped.fault(), audit);
   log_leftovers((*store)->leftovers());
-  if (!recovered.damage.empty()) {
+  if (!recovered.damage.empty() && !awaits_disk) {
     logging::error("damaged",
                    {{"reason", recovered.damage},
                     {"consequence",
@@ -322,7 +335,7 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
 
   const StartRecord start{now().monotonic.ms() - began.ms(), static_cast<int64_t>(recovered.tail.size())};
   replica::ReplicaOptions options = settings.replica;
-  std::unique_ptr<history::SegmentSet> files = open_history(settings, recovered);
+  std::unique_ptr<history::SegmentSet> files = awaits_disk ? nullptr : open_history(settings, recovered);
   if (files) options.history = replica::HistoryOptions{files->resume_point()};
   replica::Replica replica(options, std::move(state), recovered, Random(seed()), now());
   recovered = {};
@@ -347,6 +360,7 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
   boost::asio::signal_set signals(io, SIGTERM, SIGINT);
   signals.async_wait([&](const boost::system::error_code& error, int) {
     if (error) return;
+    is_stopping = true;
     recovery_watch.close();
     loop.drain();
     signals.async_wait([&](const boost::system::error_code& again, int) {
@@ -378,7 +392,8 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
   net::run_polling(io, std::chrono::microseconds(settings.idle_poll_us));
 
   recovery_watch.close();
-  if (recovery_watch.accepted()) {
+  const bool starts_again = recovery_watch.accepted() || origin.has_leader_offer;
+  if (starts_again) {
     // Signals act as during a start. Asio would leave their default actions, which process 1 does not have.
     signals.clear();
     hangups.clear();
@@ -390,7 +405,7 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
   if (history) history->stop();  // before the checkpoint, which waits for it
   store->reset();                // finishes and flushes what was handed in
   audit_own(audit, "serverStop", AuditResult::invoked);
-  if (!recovery_watch.accepted()) logging::info("stopped");
+  if (!starts_again) logging::info("stopped");
   return recovery_watch.accepted();
 }
 
@@ -468,13 +483,20 @@ int start(const config::CommandLine& command_line, const EtcdStart& etcd = {}) {
   auto settings = settings_of(*config);
   if (!settings) refuse(kBadInvocation, settings.fault(), audit);
   Origin origin{command_line, *config, etcd.is_new_member, etcd.member};
-  while (const auto accepted = serve(*settings, audit, origin)) {
-    carry_out(*accepted);
-    settings = accepted->settings;
-    origin.config = accepted->config;
-    origin.is_new_etcd_member = false;
+  while (true) {
+    if (const auto accepted = serve(*settings, audit, origin)) {
+      carry_out(*accepted);
+      settings = accepted->settings;
+      origin.config = accepted->config;
+      origin.is_new_etcd_member = false;
+    } else if (!origin.has_leader_offer) {
+      return kFinished;
+    } else if (const auto next = config::load_config(command_line); next && settings_of(*next)) {
+      // The wait may have included a reload or a reconfiguration.
+      settings = settings_of(*next);
+      origin.config = *next;
+    }
   }
-  return kFinished;
 }
 
 int run_as_etcd(const std::vector<std::string>& arguments) {

@@ -1,5 +1,6 @@
 #include "server/store/store.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "server/store/checkpoint/checkpoint_thread.h"
@@ -43,6 +44,7 @@ struct Store::Impl {
                                                                    })
                                  : nullptr),
         locks(std::move(opened.locks)),
+        data_offered(std::move(events.data_offered)),
         fatal(std::move(events.failed)),
         spare(env, opened.directories.log, options.wal.segment_bytes),
         checkpoint(env, std::move(opened.checkpoint), opened.base,
@@ -90,6 +92,8 @@ struct Store::Impl {
   const std::unique_ptr<ScrubLedger> ledger;
   const std::unique_ptr<MetadataFiles> metadata;  // null without StoreOptions::repairs
   const StoreLocks locks;
+  const std::function<void()> data_offered;
+  bool drops_work = false;
   Fatal fatal;
   LogPins pins;
   SpareSegment spare;
@@ -120,6 +124,11 @@ Result<std::unique_ptr<Store>> Store::open(Env& env, const StoreOptions& options
 }
 
 void Store::submit(std::vector<LogWork> work, CommitPoint commit, bool may_wait) {
+  if (impl_->data_offered) {
+    const auto is_fence = [](const LogWork& piece) { return std::holds_alternative<Fence>(piece); };
+    if (!std::ranges::all_of(work, is_fence) && !std::exchange(impl_->drops_work, true)) impl_->data_offered();
+    if (impl_->drops_work) return;
+  }
   for (const LogWork& piece : work) {
     if (std::holds_alternative<SnapshotEnd>(piece)) impl_->checkpoint.expect_base();
   }
@@ -127,7 +136,7 @@ void Store::submit(std::vector<LogWork> work, CommitPoint commit, bool may_wait)
 }
 
 void Store::checkpoint(znode::Delta delta) {
-  impl_->checkpoint.add(std::move(delta));
+  if (!impl_->data_offered) impl_->checkpoint.add(std::move(delta));
 }
 
 void Store::hold_checkpoint(Zxid zxid) {

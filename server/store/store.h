@@ -34,6 +34,9 @@ struct StoreOptions {
   bool autocreates_database = true;      // db.autocreate: an empty member counts as new
   bool trusts_missing_snapshot = false;  // snapshot.trust.empty, for an import
   bool ensemble = false;                 // other voters can replace corrupt data (directory/plan.h)
+  // A leader has offered its data. Until then, a member does not open without the disk of dataDir or
+  // dataLogDir.
+  bool replaces_missing_disk = false;
   // The owner runs a Scrubber (scrub/scrubber.h), which repairs corrupt files. Otherwise they are fail-stop.
   bool repairs = false;
   LockPatience lock_patience;
@@ -73,6 +76,9 @@ struct StoreEvents {
   std::function<void(HistoryFetched)> history_fetched;
   std::function<void(SnapshotPiece)> snapshot_piece;
   std::function<void(const Fault&)> failed;
+  // If it is set, the store is a placeholder that completes only fences. The first other work calls this from
+  // within submit(), and is dropped with all later work.
+  std::function<void()> data_offered;
 };
 
 struct StoreParts;

@@ -1,6 +1,7 @@
 #include "server/store/store_opening.h"
 
 #include <algorithm>
+#include <random>
 #include <utility>
 
 #include "server/store/checkpoint/table_set.h"
@@ -30,7 +31,8 @@ class StoreOpener {
         options_(options),
         state_(state),
         store_(store),
-        intent_{options.ensemble && !is_tool, options.autocreates_directories, is_tool},
+        intent_{options.ensemble && !is_tool, options.autocreates_directories, is_tool,
+                options.replaces_missing_disk},
         import_(env, options.dirs().java(), store, options.wal, state.options(),
                 options.trusts_missing_snapshot) {
     opened_.directories = store;
@@ -42,7 +44,7 @@ class StoreOpener {
     Status done = lock();
     for (int round = 0; done; ++round) {
       StartPlan plan = survey();
-      if (round == 0 && plan.action != Action::refuse) done = prepare();
+      if (round == 0 && !stops(plan)) done = prepare();
       if (done && loads(plan)) plan = examine();
       if (done)
         done = round < kMaxRounds ? execute(plan) : make_fault("{}: the disk loses writes", store_.data);
@@ -58,6 +60,9 @@ class StoreOpener {
   }
 
  private:
+  static bool stops(const StartPlan& plan) {
+    return plan.action == Action::refuse || plan.action == Action::await_disk;
+  }
   static bool loads(const StartPlan& plan) {
     return plan.action == Action::create || plan.action == Action::open ||
            plan.action == Action::open_and_retire;
@@ -71,7 +76,7 @@ class StoreOpener {
       return found && *found;
     };
     if (!exists(store_.data) || !exists(store_.log)) {
-      if (const StartPlan plan = survey(); plan.action == Action::refuse) return plan.reason;
+      if (const StartPlan plan = survey(); stops(plan)) return plan.reason;
     }
     auto locks = lock_store(env_, store_, options_.lock_patience);
     if (!locks) return locks.fault();
@@ -120,6 +125,7 @@ class StoreOpener {
   Status execute(const StartPlan& plan) {
     switch (plan.action) {
       case Action::refuse:
+      case Action::await_disk:
         break;
       case Action::create:
       case Action::open:
@@ -150,7 +156,7 @@ class StoreOpener {
       case Action::quarantine:
         unload();
         has_imported_ = false;
-        opened_.repaired = plan.reason.message;
+        if (!options_.replaces_missing_disk) opened_.repaired = plan.reason.message;
         opened_.leftovers.clear();
         return quarantine_store(env_, store_, plan.reason.message);
     }
@@ -161,17 +167,27 @@ class StoreOpener {
 
   Status load() {
     opened_.base = *survey_.base;
+    if (is_new() && !survey_.damage.empty() && store_.log != store_.data)
+      opened_.base.number = unique_base_number();
     Status done = is_new() ? ok_status() : remove_other_bases(env_, store_, opened_.base, &opened_.leftovers);
     if (done) done = load_epochs();
     if (done) done = open_checkpoint();
     WalContents log;
     if (done) done = open_log(log);
     if (done) done = load_tree(state_, log.checkpoint_point);
-    if (done && is_new()) done = write_formats(env_, store_);
     // Earlier versions wrote no BASE for base 0. A copy over an older directory must replace the BASE there.
-    if (done && !survey_.data.has(kBaseFile)) done = write_base(env_, store_, opened_.base);
+    if (done && (is_new() || !survey_.data.has(kBaseFile))) done = write_base(env_, store_, opened_.base);
+    if (done && is_new()) done = write_formats(env_, store_);
     if (done) done = remove_files(env_, log.obsolete);
     return done ? describe(std::move(log)) : done;
+  }
+
+  // A later mount may reveal the directory that this store replaces. The names of its log or checkpoint then
+  // do not match, so the two are never paired.
+  uint64_t unique_base_number() const {
+    constexpr uint64_t kLeast = 1'000'000'000;
+    const uint64_t random = options_.wal.stamp != 0 ? options_.wal.stamp : std::random_device()();
+    return kLeast + random % kLeast;
   }
 
   Status load_epochs() {

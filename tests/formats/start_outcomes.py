@@ -54,7 +54,7 @@ CHANGES = [
     "export, remove LOG",
 ]
 # The first of these parts in an outcome selects the plan that --check must print.
-PLANS = {"quarantines": "^quarantine", "starts empty": "^start without data", "opens": "open the data|^import"}
+PLANS = {"disk_missing": "^wait without a vote", "quarantines": "^quarantine", "starts empty": "^start without data", "opens": "open the data|^import"}
 
 
 class Directories:

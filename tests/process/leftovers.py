@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Files that a server had removed come back with a copy, and quarantined data is put back.
+"""Files that a server had removed come back with a copy, quarantined data is put back, and a disk is mounted late.
 
   leftovers.py SERVER [--directory DIR] [test names]         SERVER: a paddockd
 """
@@ -119,6 +119,64 @@ class Quarantined(LeftoverCase):
         max(log.glob("damaged-2/wal*/*.log")).unlink()
         self.histories(ensemble[1], "back", "damaged-2", "--yes", code=1)
         self.histories(ensemble[1], "back", "damaged-1", "--yes")
+
+
+class Unmounted(LeftoverCase):
+    def swap_log_disk(self, member):
+        """Mounts or unmounts it: the directory that was hidden takes the place of dataLogDir."""
+        log, hidden = Path(member.settings["dataLogDir"]), member.directory / "hidden"
+        hidden.mkdir(exist_ok=True)
+        log.rename(member.directory / "swapped")
+        hidden.rename(log)
+        (member.directory / "swapped").rename(hidden)
+
+    def files_of(self, member):
+        return {path: path.stat().st_mtime_ns for directory in self.directories_of(member) for path in directory.glob("paddock/**/*")}
+
+    def test_members_wait_for_their_log_disks_and_serve_all_data_once_those_are_mounted(self):
+        ensemble = self.start(3, has_log_dir=True)
+        ensemble.stop()
+        for member in ensemble:
+            self.swap_log_disk(member)
+        before = [self.files_of(member) for member in ensemble]
+        ensemble.start(wait=False)
+        for member in ensemble:
+            member.wait_logged("event=disk_missing .*Mount the disk and restart it")
+            member.wait_logged("event=awaits_servers .*mount its disk and restart it", 60)
+        servers = ",".join(f"{host}:{port}" for host, port in ensemble.addresses)
+        self.assertIn("mount its disk", self.paddock("-s", servers, "-o", "json", "health", code=1))
+        ensemble.stop()
+        self.assertEqual([self.files_of(member) for member in ensemble], before)
+        for member in ensemble:
+            self.swap_log_disk(member)
+        self.assert_all_hold(ensemble.start(), {"first"})
+
+    def test_a_late_member_copies_the_leader_and_does_not_vote_with_the_log_that_the_mount_reveals(self):
+        ensemble = self.start(3, has_log_dir=True)
+        late = ensemble[3]
+        late.terminate()
+        self.swap_log_disk(late)
+        late.start()
+        names = ["first"]
+
+        def serves():
+            names.append(f"write-{len(names)}")
+            self.write(ensemble[1], names[-1])
+            return late.mode()
+
+        ensemble.wait_for("the late member's recovery under writes", serves)
+        self.assertRegex(late.log_path.read_text(), "(?s)event=disk_missing.*event=damaged")
+        self.assertNotIn("storage_repaired", late.log_path.read_text())
+
+        # Only server 1 and the late member acknowledge this write.
+        ensemble.kill(2)
+        self.write(ensemble[1], "acknowledged")
+        ensemble.kill(1, 3)
+        self.swap_log_disk(late)
+        ensemble.start(2, 3, wait=False)
+        ensemble[2].wait_logged("event=awaits_servers .*server 3", 60)
+        self.assertEqual([ensemble[2].mode(), late.mode()], [None, None])
+        self.assert_all_hold(ensemble.start(), {*names, "acknowledged"})
 
 
 if __name__ == "__main__":

@@ -84,6 +84,9 @@ Result<std::string> describe_plan(const store::StartPlan& plan, const store::Dat
       return "finish an interrupted import, and " + open;
     case Action::discard_leftovers:
       return "discard the leftovers of an import, and " + open;
+    case Action::await_disk:
+      return "wait without a vote until the disk is mounted or a leader offers its data: " +
+             plan.reason.message;
     case Action::quarantine:
       return "quarantine the data, and copy that of a leader before voting: " + plan.reason.message;
   }

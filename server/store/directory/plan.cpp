@@ -91,6 +91,10 @@ class StartPlanner {
                         "or lost. Check dataLogDir, and that its disk is mounted",
                         kFormatFile.in(store_.log), store_.data);
     }
+    if (survey_.has_orphaned_log) {
+      const Fault lost = lost_format(store_, "records in the log");
+      return reword_fault(lost, "{}. Check dataDir, and that its disk is mounted", lost.message);
+    }
     if (!survey_.base) return survey_.base.fault();
     if (!is_complete_ && *survey_.base != Base()) return lost_format(store_, "a BASE");
     if (is_complete_ && !survey_.has_segments) {
@@ -100,6 +104,11 @@ class StartPlanner {
     if (!survey_.epochs) return survey_.epochs.fault();
     if (!is_complete_ && survey_.epochs->value_or(Epochs()) != Epochs())
       return lost_format(store_, "epochs other than 0");
+    // The next start would take the files that are left for another base, and remove them.
+    if (!is_complete_ && !survey_.damage.empty() &&
+        (survey_.data.has_part(kCheckpointPart) || survey_.data.has_part(kSnapshotPart) ||
+         survey_.log.has_log()))
+      return lost_format(store_, "the rest of an interrupted quarantine");
     if (!is_complete_ || *survey_.epochs) return ok_status();
     return make_fault(FaultKind::corrupt,
                       "{} is missing, although this server has run before, so it does not know which leaders "
@@ -112,6 +121,10 @@ class StartPlanner {
     // An earlier version that repeated a restore removed the data before FORMAT.
     if (survey_.data.has(kRestoringFile)) return refuse(interrupted_restore());
     const bool quarantines = intent_.is_member && !java_.has_data;
+    const bool lacks_disk =
+        survey_.has_orphaned_log || (is_complete_ && survey_.base && !survey_.has_segments);
+    if (quarantines && lacks_disk && !intent_.replaces_missing_disk)
+      return {Action::await_disk, {fault.message, FaultKind::other, ENOMEDIUM}};
     StartPlan plan = quarantines ? StartPlan{Action::quarantine, fault} : refuse_loss(fault);
     // Not every file system reveals a copy. A member repairs itself, and needs no guess.
     if (intent_.is_tool || (intent_.is_member && !survey_.is_copy)) return plan;

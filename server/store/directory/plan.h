@@ -18,6 +18,8 @@
 //   no store, but imported files on the volume version-2      refuse               (next rows)
 //   an I/O error                                              refuse               refuse
 //   corruption beside RESTORING or ZooKeeper's data           refuse               refuse
+//   no log for the store, or no store for a used log          refuse               await_disk
+//     the same, once a leader has offered its data            -                    quarantine
 //   other corruption, which includes a missing file           refuse               quarantine
 //   ZooKeeper's data that continues the store                 import_later_data    import_later_data
 //   DAMAGE, and no epoch since                                refuse               (next rows)
@@ -42,6 +44,7 @@ struct StartIntent {
   bool autocreates_directories = true;
   // A tool opens the store. It neither quarantines nor replaces data, and its faults carry no advice.
   bool is_tool = false;
+  bool replaces_missing_disk = false;  // a leader has offered its data
 };
 
 struct StartPlan {
@@ -54,14 +57,20 @@ struct StartPlan {
     import_later_data,
     finish_import,
     discard_leftovers,
+    await_disk,  // it may not be mounted yet, so change nothing and do not vote
     quarantine,  // and then recover from a leader
   };
 
   Action action = Action::refuse;
-  Fault reason = {};  // of `refuse` and `quarantine`
+  Fault reason = {};  // of `refuse`, `await_disk` and `quarantine`
 };
 
 StartPlan plan_start(const Survey& survey, const StartIntent& intent);
+
+// The reason of `await_disk`, also after it has become the fault of a start.
+inline bool is_missing_disk(const Fault& fault) {
+  return fault.kind == FaultKind::other && fault.error_number == ENOMEDIUM;
+}
 
 // The fault for an incomplete store that nevertheless holds `what`.
 Fault lost_format(const StoreDirectories& store, std::string_view what);

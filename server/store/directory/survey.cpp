@@ -12,6 +12,7 @@
 #include "server/store/java/java_import.h"
 #include "server/store/java/java_kept_files.h"
 #include "server/store/java/java_late_writes.h"
+#include "server/store/log/end_record.h"
 #include "server/store/log/wal_segment.h"
 
 namespace paddock::store {
@@ -31,6 +32,14 @@ class FactReader {
  private:
   Status status_ = ok_status();
 };
+
+// The log of base 0 may be that of a server which has never had a transaction.
+bool is_log_used(Env& env, const Survey& survey, FactReader& read) {
+  const auto is_later = [](const std::string& name) { return base_of(name, kWalPart).value_or(0) > 0; };
+  if (std::ranges::any_of(survey.log.names, is_later)) return true;
+  const std::optional<LogExtent> end = read(read_end_record(env, wal_directory(survey.store, 0)));
+  return !end || end->last > Zxid{};
+}
 
 Survey::Java survey_java(Env& env, const Survey& survey, FactReader& read) {
   const JavaDirectories directories = survey.dirs.java();
@@ -60,17 +69,14 @@ bool Listing::has(const StoreFile& file) const {
   return std::ranges::count(names, file.name) > 0;
 }
 
-bool Listing::has_state() const {
-  const auto is_state_file = [this](const StoreFile& file) { return file.is(StoreFile::state) && has(file); };
-  const auto is_tree = [](const std::string& name) {
-    return base_of(name, kCheckpointPart) || base_of(name, kSnapshotPart);
-  };
-  return std::ranges::any_of(kStoreFiles, is_state_file) || std::ranges::any_of(names, is_tree);
+bool Listing::has_part(std::string_view part) const {
+  return std::ranges::any_of(names, [&](const std::string& name) { return base_of(name, part).has_value(); });
 }
 
-bool Listing::has_log() const {
-  return std::ranges::any_of(names,
-                             [](const std::string& name) { return base_of(name, kWalPart).has_value(); });
+// A snapshot does not count, because Apache ZooKeeper's can have the same name.
+bool Listing::has_state() const {
+  const auto is_here = [this](const StoreFile& file) { return file.is(StoreFile::state) && has(file); };
+  return has_part(kCheckpointPart) || std::ranges::any_of(kStoreFiles, is_here);
 }
 
 Result<Listing> list_directory(Env& env, const std::string& directory) {
@@ -114,6 +120,8 @@ Result<Survey> survey_store(Env& env, const DataDirs& dirs, const StoreDirectori
     survey.has_segments = std::ranges::any_of(
         wal.names, [](const std::string& name) { return segment_index(name).has_value(); });
   }
+  survey.has_orphaned_log =
+      !survey.data.has_data() && survey.log.has(kFormatFile) && is_log_used(env, survey, read);
   survey.is_copy = read(is_copy(env, store.data));
   survey.damage = read(read_file_if_exists(env, kDamageFile.in(store.data))).value_or("");
   survey.java = survey_java(env, survey, read);

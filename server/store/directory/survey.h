@@ -21,10 +21,11 @@ struct Listing {
   std::vector<std::string> names;  // sorted
 
   bool has(const StoreFile& file) const;
-  // It has a checkpoint, a snapshot, or a file with the trait `state`, as dataDir does.
+  bool has_part(std::string_view part) const;  // of some base
+  // It has a checkpoint, or a file with the trait `state`, as dataDir does.
   bool has_state() const;
   // It has the log of some base, as dataLogDir does.
-  bool has_log() const;
+  bool has_log() const { return has_part(kWalPart); }
   // A server has stored something here, which may be incomplete. kFormatFile tells whether it was complete.
   bool has_data() const { return has(kFormatFile) || has_state() || has_log(); }
 };
@@ -47,9 +48,10 @@ struct Survey {
   Status format = ok_status();  // a FORMAT file is invalid, or of a later version
   Result<Base> base = Base();
   Result<std::optional<Epochs>> epochs = std::optional<Epochs>();
-  bool has_segments = false;  // the log of `base` has at least one
-  bool is_copy = false;       // place_file.h
-  std::string damage;         // the reason of a quarantine, until the server has recovered
+  bool has_segments = false;      // the log of `base` has at least one
+  bool has_orphaned_log = false;  // dataDir has no data, but dataLogDir has a log that was used
+  bool is_copy = false;           // place_file.h
+  std::string damage;             // the reason of a quarantine, until the server has recovered
 
   // Apache ZooKeeper's files.
   struct Java {

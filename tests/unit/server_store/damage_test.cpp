@@ -4,6 +4,7 @@
 
 #include "crash_points.h"
 #include "store_driver.h"
+#include "server/store/store_opening.h"
 #include "tests/disks/faulty_env.h"
 #include "wal_history_script.h"
 
@@ -118,6 +119,54 @@ TEST_CASE(
   CHECK(*env.exists("/log/paddock/damaged-1"));
 }
 
+// Replaces a directory as a mount does, and keeps the hidden one.
+void swap_directories(FaultyEnv& env, const std::string& visible, const std::string& hidden) {
+  for (const std::string& directory : {visible, hidden}) REQUIRE(env.make_directories(directory).ok());
+  REQUIRE(env.rename(visible, "/swapped").ok());
+  REQUIRE(env.rename(hidden, visible).ok());
+  REQUIRE(env.rename("/swapped", hidden).ok());
+}
+
+void expect_wait_for_disk(FaultyEnv& env) {
+  znode::State state{znode::Options{}};
+  const uint64_t operations = env.operations();
+  const auto opened = open_store(env, ensemble_options(true), state);
+  REQUIRE_FALSE(opened.ok());
+  CHECK(is_missing_disk(opened.fault()));
+  CHECK(env.operations() - operations <= 2);  // at most a sync of each locked directory
+}
+
+TEST_CASE("a member changes nothing while a disk is missing, and has all its data once that is mounted") {
+  const std::string disk = GENERATE("/log", "/data");
+  FaultyEnv env;
+  make_used(env);
+  swap_directories(env, disk, "/hidden");
+  expect_wait_for_disk(env);
+  swap_directories(env, disk, "/hidden");
+  StoreDriver driver(env, ensemble_options(true));
+  expect_open(driver);
+  CHECK(driver.recovered.last_logged == Zxid{30});
+  CHECK(driver.recovered.epochs == Epochs{3, 3});
+}
+
+TEST_CASE("a disk that is mounted after a leader's data has replaced it is never paired with that data") {
+  const std::string disk = GENERATE("/log", "/data");
+  FaultyEnv env;
+  make_used(env);
+  StoreOptions offered = ensemble_options(true);
+  offered.replaces_missing_disk = true;
+  for (uint32_t epoch = 4; epoch < 7; ++epoch) {
+    swap_directories(env, disk, "/hidden");
+    expect_wait_for_disk(env);
+    offered.wal.stamp = epoch;
+    StoreDriver driver(env, offered);
+    expect_empty_and_damaged(driver, "is missing");
+    REQUIRE(driver.run_to(5));  // as after a DIFF, which keeps the base
+    driver.submit(WriteEpochs{driver.next_seq(), {epoch, epoch}});
+    REQUIRE(driver.wait());
+  }
+}
+
 TEST_CASE("a standalone server does not start on what a member of an ensemble put aside") {
   FaultyEnv env;
   make_used(env);
@@ -172,6 +221,7 @@ TEST_CASE("a power cut while damage is put aside never lets a server forget that
       StoreDriver driver(crashed, ensemble_options(true));
       expect_empty_and_damaged(driver, "/data/paddock/epochs");
       REQUIRE(driver.run_to(3));
+      CHECK_FALSE(*crashed.exists("/log/paddock/wal"));  // the next start would remove it
     });
   }
 }
