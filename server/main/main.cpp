@@ -320,9 +320,10 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
     logging::error("damaged",
                    {{"reason", recovered.damage},
                     {"consequence",
-                     "it may have lost votes or writes that it acknowledged, so it does not vote "
+                     fmt::format("it may have lost votes or writes that it acknowledged, so it does not vote "
                      "until it has synchronized with a leader. If no server has the data, `paddock "
-                     "histories show DATADIR` tells whether the quarantined files can be put back"}});
+                     "histories show {}` tells whether the quarantined files can be put back",
+                     store::DataDirs{settings.replica.data_dir, settings.replica.log_dir}.arguments())}});
   }
   if (auto able = check_restrictions(settings, recovered); !able) refuse(kBadInvocation, able.fault(), audit);
   if (recovered.from_zookeeper) {

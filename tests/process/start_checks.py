@@ -4,6 +4,7 @@
   start_checks.py SERVER [--directory DIR] [test names]         SERVER: a paddockd
 """
 import fcntl
+import shlex
 import shutil
 import socket
 import subprocess
@@ -219,6 +220,27 @@ class Quarantine(StartCase):
         self.assertEqual([path.name for path in data.glob("paddock-*")], ["paddock-old"])
         self.run_program("paddock", "histories", "back", data, "old", "--yes", "--log-dir", own_log, code=0)
         self.assertTrue(exists(server.start(), "/kept"))
+
+    def run_printed(self, text, before):
+        """Runs the command that follows `before`, as a shell would."""
+        program, *words = shlex.split(text.split(before)[1].splitlines()[0].split("`")[0])
+        return self.run_program(program, *words, "--yes", code=0)
+
+    def test_the_printed_commands_work_with_a_log_directory_and_with_blanks_in_paths(self):
+        data, log = self.directory / "the data", self.directory / "Bob's log"
+        server = self.server("server", dataDir=data, dataLogDir=log).start()
+        create(server, "/kept")
+        server.terminate()
+        refused = self.run_program("paddock", "restore", "--from", self.directory, "--data-dir", data, "--log-dir", log, code=1)
+        moved = self.run_printed(refused, "Move that data away with `")
+        self.assertFalse((log / "paddock").exists())
+        self.run_printed(moved, "To undo this: ")
+        self.assertTrue(exists(server.start(), "/kept"))
+
+        server.terminate()
+        shutil.rmtree(log)
+        self.run_printed(self.run_program("paddock", "histories", "aside", data, "--log-dir", data, "--yes", code=0), "To undo this: ")
+        self.assertTrue((data / "paddock/FORMAT").exists())
 
 
 class Members(StartCase):

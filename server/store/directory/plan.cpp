@@ -37,7 +37,7 @@ class StartPlanner {
     }
     if (!survey_.damage.empty() && !intent_.is_member && survey_.epochs->value_or(Epochs()).current == 0) {
       return refuse(make_fault("{}. {}. `paddock histories show {}` lists the quarantined data",
-                               survey_.damage, kLossAdvice, survey_.dirs.data_dir));
+                               survey_.damage, kLossAdvice, survey_.absolute_dirs.arguments()));
     }
     if (survey_.comparison) return plan_earlier_java_data(*survey_.comparison);
     return {is_complete_ ? Action::open : Action::create};
@@ -63,7 +63,8 @@ class StartPlanner {
         "previous dataLogDir, or stop the server and run this as its user: `mkdir -p {3} && mv {2}/wal* {3} "
         "&& "
         "cp {2}/FORMAT {3}`",
-        store_.data, store_.log, shell_word(store_.data), shell_word(store_.log));
+        store_.data, store_.log, shell_word(survey_.absolute_dirs.store().data),
+        shell_word(survey_.absolute_dirs.store().log));
   }
 
   std::optional<StartPlan> plan_import() const {
@@ -140,7 +141,7 @@ class StartPlanner {
     const std::string restore = fmt::format(
         "To restore a snapshot, move the files of version-2 out of dataDir, and run `paddock histories aside "
         "{}` and `paddock restore --from SNAPSHOT {}`. See docs/backup.md",
-        survey_.dirs.arguments(), survey_.dirs.arguments("--data-dir"));
+        survey_.absolute_dirs.arguments(), survey_.absolute_dirs.arguments("--data-dir"));
     if (comparison.data == JavaData::unrelated) {
       return refuse(make_fault(
           "{} holds data of an Apache ZooKeeper server and {} holds data of this one, and neither can be "
@@ -161,9 +162,10 @@ class StartPlanner {
 
   Fault interrupted_restore() const {
     return make_fault(
-        "{}: an offline restore was interrupted. Run `paddock restore --from --data-dir` again, or `paddock "
-        "import` if that began it",
-        store_.data);
+        "{0}: an offline restore was interrupted. Run `paddock restore --from BACKUP {1}` again, or `paddock "
+        "-s SOURCE "
+        "import {1}` if that began it",
+        store_.data, survey_.absolute_dirs.arguments("--data-dir"));
   }
 
   const Survey& survey_;

@@ -54,7 +54,8 @@ Status expect_vacant(Env& env, const DataDirs& dirs, const std::string& root, bo
   };
   if (is_interrupted || std::ranges::all_of(store->names, is_mark)) return ok_status();
   return make_fault(
-      "{} is not empty: it holds a server's data. Move that data away with `paddock histories aside`", root);
+      "{} is not empty: it holds a server's data. Move that data away with `paddock histories aside {}`",
+      root, dirs.arguments());
 }
 
 // A mark beside data that a server has used since is a leftover, and must not let a seeding overwrite them.

@@ -107,6 +107,11 @@ Result<Survey> survey_store(Env& env, const DataDirs& dirs, const StoreDirectori
   FactReader read;
   Survey survey;
   survey.dirs = dirs;
+  const auto absolute = [](const std::string& path) {
+    std::error_code unknown;
+    return std::filesystem::absolute(path, unknown).string();
+  };
+  survey.absolute_dirs = {absolute(dirs.data_dir), absolute(dirs.roots().log)};
   survey.store = store;
   survey.data = read(list_directory(env, store.data));
   survey.log = read(list_directory(env, store.log));

@@ -42,6 +42,7 @@ DataDirs locate_dirs(const std::string& data_dir, const std::string& log_dir);
 
 struct Survey {
   DataDirs dirs;
+  DataDirs absolute_dirs;  // for suggested commands, which may run in another working directory
   StoreDirectories store;
   Listing data;
   Listing log;
