@@ -17,9 +17,10 @@ namespace {
 
 // They take about 10 ms and 1 ms.
 constexpr Watches::Slices kWatchSlices{.events = 20'000, .freed_watches = 2'000};
-// The bounds of the backlog, in slices of events.
+// The bounds of the backlog, for each event of a slice. A connection may get an event for each change at
+// once, so the bytes stay below the default of paddock.maxEventBytes, at which it would be closed.
 constexpr size_t kBacklogEventSlices = 128;
-constexpr size_t kBacklogChangeSlices = 4;
+constexpr size_t kBacklogBytesPerEvent = 400;
 // A change has a crowd of watchers if so many such changes fill a slice.
 constexpr size_t kCrowdsPerSlice = 100;
 // Searching the backlog for a connection pays if it finds an event in so many changes.
@@ -76,6 +77,9 @@ class Recipients {
 // A change in the backlog. It must not move, because `acl` refers to `acl_bytes`.
 struct DelayedChange {
   const AclView* readable_by() const { return acl_bytes.empty() ? nullptr : &acl; }
+  size_t bytes() const {
+    return sizeof(DelayedChange) + path.size() + acl_bytes.size() + acl.items.size() * sizeof(client::Acl);
+  }
 
   client::EventType event = client::EventType::none;
   std::string path;
@@ -125,6 +129,7 @@ struct Watches::Impl {
   std::deque<DelayedChange> backlog;
   uint64_t oldest = 0;
   size_t backlog_watches = 0;
+  size_t backlog_bytes = 0;
   // The first change that a connection has not seen, if it has caught up since the backlog was last empty.
   boost::unordered_flat_map<uint64_t, uint64_t> next_change;
 
@@ -175,8 +180,9 @@ void Watches::Impl::delay(client::EventType event, std::string_view path, Zxid z
     PADDOCK_CHECK(is_valid, "the ACL of '{}' cannot be copied", path);
   }
   backlog_watches += watches;
+  backlog_bytes += change.bytes();
   while (backlog_watches > kBacklogEventSlices * slices.events ||
-         backlog.size() > kBacklogChangeSlices * slices.events)
+         backlog_bytes > kBacklogBytesPerEvent * slices.events)
     fire_oldest();
 }
 
@@ -185,6 +191,7 @@ void Watches::Impl::fire_oldest() {
   fire(change.event, change.path, change.zxid, change.readable_by(), *change.sink);
   ++visited;  // its watches may be gone
   backlog_watches -= change.watches;
+  backlog_bytes -= change.bytes();
   backlog.pop_front();
   ++oldest;
   if (backlog.empty()) next_change.clear();

@@ -336,6 +336,25 @@ TEST_CASE("a turn delivers one slice of events, and the backlog is bounded") {
   }
 }
 
+TEST_CASE("the backlog holds less than 8 MiB of long paths or ACLs") {
+  constexpr size_t kBytes = 100'000;
+  const std::string text(kBytes, 'x');
+  const bool is_in_path = GENERATE(true, false);
+  const std::string path = is_in_path ? "/" + text : "/a";
+  const AclView acl = is_in_path ? kOpenToAll : AclView{{client::kPermRead, {"digest", text}}};
+  Watches watches;
+  watches.work();
+  watches.add(WatchTable::data, WatchMode::recursive, "/", kAnn);
+  EventLog log;
+  while (!watches.has_work()) watches.notify(EventType::created, "/a", Zxid{1}, kOpenToAll, log);
+  const size_t expected = log.count + 1 + 200;
+  for (int i = 0; i < 200; ++i) watches.notify(EventType::data_changed, path, Zxid{2}, acl, log);
+  CHECK((expected - log.count) * kBytes < size_t{8} << 20);
+  CHECK(log.count < expected);
+  watches.catch_up(kAnn);
+  CHECK(log.count == expected);
+}
+
 TEST_CASE("a backlog with few watchers for each change is not searched for every connection") {
   Watches watches(Watches::Slices{.events = 100, .freed_watches = 10});
   watches.work();
