@@ -40,6 +40,7 @@ bool RequestPath::request(ClientConnection& connection, std::string_view frame, 
   if (client::keeper::is_extension(type) && connection.dialect != Dialect::keeper) kind = OpKind::refused;
   switch (kind) {
     case OpKind::connection: {
+      parts_.clients.catch_up(connection);  // a new identity must not reveal earlier changes
       const size_t identities = connection.identities->size();
       if (!parts_.authentication.request(connection, xid, type, body, now.monotonic)) return false;
       if (connection.identities->size() > identities) parts_.reads.release_withheld(connection);

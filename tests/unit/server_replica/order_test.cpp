@@ -82,6 +82,37 @@ TEST_CASE("events that wait for a later turn still precede every response that s
   CHECK(watchers[2].heard() == Heard{"deleted /n199"});
 }
 
+TEST_CASE("an event that waits for a later turn is not revealed by a login after its change") {
+  constexpr size_t kWatchers = 150;
+  constexpr size_t kNodes = 200;  // more events than one turn delivers
+  Server server;
+  std::vector<Client> watchers;
+  for (size_t i = 0; i < kWatchers; ++i) {
+    watchers.push_back(server.client());
+    watchers.back().send(OpCode::add_watch,
+                         jute::encoded(client::PathTypeRequest{
+                             "/", static_cast<int32_t>(client::AddWatchMode::persistent_recursive)}));
+  }
+  Client writer = server.client();
+  writer.auth("digest", "u:p");
+  for (size_t i = 0; i < kNodes; ++i) writer.create("/n" + std::to_string(i));
+  writer.create_with_acl("/secret", {client::Acl{client::kPermAll, {"auth", ""}}});
+  server.step();
+  server.persist_some(server.asked());
+  REQUIRE(writer.heard().back() == "201 ok");
+  REQUIRE(server.replica().wants_turn());
+
+  const std::string frame = header_only(client::kXidAuth, static_cast<int32_t>(OpCode::auth)) +
+                            jute::encoded(client::AuthPacket{0, "digest", "u:p"});
+  REQUIRE(server.replica().client_frame(watchers[0].connection(), frame, server.now()));
+  server.step();
+  const Heard heard = watchers[0].heard();
+  CHECK(Heard(heard.end() - 2, heard.end()) == Heard{"created /n199", "-4 ok"});
+  writer.remove("/secret");
+  server.persist();
+  CHECK(watchers[0].heard() == Heard{"deleted /secret"});
+}
+
 TEST_CASE("a read waits for its own session's writes, and sees them") {
   Server server;
   Client client = server.client();
