@@ -152,8 +152,7 @@ Status check_distinct_ports(const Flags& flags, const zab::Membership& membershi
   return ok_status();
 }
 
-Result<Cluster> cluster_of_flags(const Flags& flags, const Environment& environment) {
-  const std::string name = flags.text("name", "default");
+Result<Cluster> cluster_of_flags(const Flags& flags, const Environment& environment, const std::string& name) {
   const auto members = peer_urls_of(flags, name);
   if (!members) return members.fault();
   const auto ids = server_ids_of(*members, environment);
@@ -312,7 +311,9 @@ std::optional<zab::Member> Cluster::own_server() const {
 
 Result<Cluster> choose_cluster(const Flags& flags, const Environment& environment,
                                const DataDirectory& directory, std::vector<std::string>& notices) {
-  const auto wanted = cluster_of_flags(flags, environment);
+  const std::string& restored = directory.restored_name;
+  const auto wanted =
+      cluster_of_flags(flags, environment, restored.empty() ? flags.text("name", "default") : restored);
   auto cluster = directory.is_forced ? forced_cluster(flags, wanted, directory)
                                      : local_cluster(flags, wanted, directory, notices);
   if (const auto advertised = advertised_addresses(flags);
@@ -329,11 +330,6 @@ Result<Cluster> choose_cluster(const Flags& flags, const Environment& environmen
       lookup_for(flags, *cluster, wanted && !listed_members(flags).empty() ? *wanted : *cluster);
   if (!directory.reported) return cluster;
   return reported_cluster(flags, environment, std::move(*cluster), *directory.reported);
-}
-
-std::string name_notice(const Flags& flags, const std::string& name) {
-  return fmt::format("{} is ignored, because the data belongs to the member '{}'", flags.source("name"),
-                     name);
 }
 
 std::string obstacle_to_forcing(const std::vector<zab::Membership>& memberships, ServerId self) {

@@ -4,8 +4,8 @@
 // Invariants:
 // 1. All members derive the same ids and ports, in whatever order their --initial-cluster lists the names.
 // 2. As in etcd, the --initial-* flags apply only until the member has data. A restart without them must not
-//    turn one member's data into a cluster of its own. Only etcd's default name and URL give way to the
-//    flags.
+//    turn one member's data into a cluster of its own. Only etcd's default URL gives way to the flags.
+//    The name is no part of a member's identity, and always follows --name.
 // 3. Ids follow from the names only in a cluster that has never changed. Otherwise an empty member takes the
 //    id that its peers have for its peer URL.
 #pragma once
@@ -34,7 +34,6 @@ struct MemberLookup {
 struct Cluster {
   zab::Membership membership;
   int64_t self = 1;
-  std::string name;          // of this member; only for a stored cluster
   std::string member_names;  // the value of paddock.etcd.memberNames
   bool has_peer_tls = false;
   std::string lone_peer_url;                 // only for a lone member
@@ -58,13 +57,11 @@ struct DataDirectory {
   std::optional<zab::MemberDirectory> reported{};  // the answer to Cluster::lookup
   std::string peer_port_problem{};                 // why a lone member cannot open its peer port
   bool is_forced = false;                          // --force-new-cluster applies to this start
+  std::string restored_name{};                     // replaces --name in the search of --initial-cluster
 };
 
 Result<Cluster> choose_cluster(const Flags& flags, const Environment& environment,
                                const DataDirectory& directory, std::vector<std::string>& notices);
-
-// Reports that the name in the data replaces that of --name.
-std::string name_notice(const Flags& flags, const std::string& name);
 
 // Why a --force-new-cluster that may have been forgotten must not act. Empty: it cannot split the cluster.
 // `memberships`: all that may be in effect.

@@ -135,13 +135,6 @@ class Translator {
     return added;
   }
 
-  std::string own_name() {
-    std::string stored = directory_.has_data && directory_.cluster ? directory_.cluster->name : "";
-    if (stored.empty() || stored == "default") return flags_.text("name", "default");
-    if (flags_.text("name", stored) != stored) result_.notices.push_back(name_notice(flags_, stored));
-    return stored;
-  }
-
   Status add_members() {
     constexpr const char* kState = "initial-cluster-state";
     const std::string state = flags_.text(kState, "new");
@@ -162,7 +155,7 @@ class Translator {
 
     set("dataDir", data_dir_of(flags_));
     if (const std::string wal = flags_.text("wal-dir"); !wal.empty()) set("dataLogDir", wal);
-    set("paddock.etcd.name", own_name());
+    set("paddock.etcd.name", flags_.text("name", "default"));
     if (!cluster.member_names.empty()) set("paddock.etcd.memberNames", cluster.member_names);
     if (!cluster.dynamic_file.empty()) set("dynamicConfigFile", cluster.dynamic_file);
     // A lone member is an ensemble of one, so that it can grow.
@@ -575,7 +568,6 @@ Result<Cluster> cluster_in(std::string_view config_text) {
   Cluster cluster;
   zab::MembershipLines members;
   for (const config::PropertyLine& line : *lines) {
-    if (line.key == "paddock.etcd.name") cluster.name = line.value;
     if (line.key == "paddock.etcd.memberNames") cluster.member_names = line.value;
     if (line.key == "paddock.etcd.advertisePeerUrl") cluster.lone_peer_url = line.value;
     if (line.key == "sslQuorum") cluster.has_peer_tls = line.value == "true";

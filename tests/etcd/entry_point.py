@@ -198,6 +198,20 @@ class Ensemble(EntryCase):
             self.assertEqual([cluster.gateway(number).get(key) for key in ("key", "later")], ["value"] * 2)
             self.assertEqual(cluster.member_list(number), members)
 
+    def test_a_member_is_listed_under_its_new_name_and_a_later_member_can_take_the_old_one(self):
+        cluster = self.cluster("one", "two").start()
+        cluster.gateway().put("key", "value")
+        cluster.kill(1)
+        cluster[1].flags["name"] = "renamed"
+        cluster.start()
+        cluster.wait_for("the new name", lambda: all(set(cluster.member_list(number)) == {"renamed", "two"} for number in (1, 2)))
+        self.assertEqual(cluster.member_list(2)["renamed"]["ID"], "1")
+        later = cluster.add_member("later")
+        flags = cluster[later].flags
+        flags |= {"name": "one", "initial-cluster": flags["initial-cluster"].replace("later=", "one=")}
+        self.assertEqual(cluster.start(later).gateway(later).get("key"), "value")
+        self.assertEqual(cluster.member_list(later)["one"]["ID"], "3")
+
     def test_peer_tls_covers_both_peer_ports(self):
         keys = Keys(self.directory / "keys")
         keys.issue("member", "/CN=member")

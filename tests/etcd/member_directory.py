@@ -158,7 +158,7 @@ class Restores(DirectoryCase):
             member.flags["force-new-cluster"] = is_forced
             self.assertEqual(cluster.start(2).gateway(2).get("key"), "saved")
             self.assertEqual({name: (each["ID"], each["peerURLs"]) for name, each in cluster.member_list(2).items()},
-                             {"b": ("2", [cluster.peer_urls["b"]])})
+                             {"default": ("2", [cluster.peer_urls["b"]])})
             cluster.kill()
 
     def test_a_forgotten_force_flag_does_not_split_a_restored_cluster(self):

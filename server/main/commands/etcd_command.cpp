@@ -95,6 +95,7 @@ Result<etcd_entry::DataDirectory> inspect_data_dir(const EtcdMemberDir& member,
   const std::string& data_dir = member.place().data_dir;
   etcd_entry::DataDirectory directory;
   directory.has_data = restored.is_pending();
+  directory.restored_name = restored.listed_name();
   if (restored.is_pending() || member.action() == etcd_entry::MemberAction::empty) return directory;
   const auto epoch = store::noted_epoch(store::posix_env(), data_dir + "/paddock");
   directory.has_data = !epoch || *epoch != 0;
@@ -138,7 +139,7 @@ Result<ImageDirectories> directories_of(const etcd_entry::Flags& flags,
                                 !etcd_entry::variable_of(environment, "ALLOW_NONE_AUTHENTICATION").empty()});
 }
 
-// Fixes the choice in the flags, because the default depends on the name, which a restore may change.
+// Fixes the choice in the flags, from which the translation takes it.
 Status choose_data_dir(etcd_entry::Flags& flags, const etcd_entry::Environment& environment,
                        std::vector<std::string>& notices) {
   const auto found = directories_of(flags, environment);

@@ -174,6 +174,10 @@ bool RestoredDirectory::awaits_first_leader() const {
   return epoch && *epoch <= kRestoredEpoch;
 }
 
+std::string RestoredDirectory::listed_name() const {
+  return is_pending() && wal_->members.size() > 1 ? wal_->members.at(wal_->member_id).name : "";
+}
+
 Status RestoredDirectory::adjust(etcd_entry::Flags& flags, std::vector<std::string>& notices) const {
   if (!wal_) return ok_status();
   std::string source = fmt::format("the restore in {}/member", place_.data_dir);
@@ -198,11 +202,7 @@ Status RestoredDirectory::adjust(etcd_entry::Flags& flags, std::vector<std::stri
     const auto has_name = [&](const auto& entry) { return entry.second.name == name; };
     if (name != self.name && std::ranges::any_of(wal_->members, has_name))
       return flags.fault("name", fmt::format("the data directory was restored for '{}'", self.name));
-    // etcdutl is often run without a name and a URL. Its defaults do not replace the flags of a lone member.
-    if (!is_alone || self.name != "default") {
-      values["name"] = self.name;
-      if (name != self.name) notices.push_back(etcd_entry::name_notice(flags, self.name));
-    }
+    // etcdutl is often run without a URL. Its default does not replace the flag of a lone member.
     if (!is_alone || self.peer_urls != std::vector<std::string>{etcd_entry::kDefaultPeerUrl} ||
         flags.text("initial-advertise-peer-urls").empty()) {
       values["initial-advertise-peer-urls"] = fmt::format("{}", fmt::join(self.peer_urls, ","));

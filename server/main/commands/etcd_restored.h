@@ -44,7 +44,9 @@ class RestoredDirectory {
   bool is_pending() const { return state_ != nullptr; }
   // Whether there is a restore, and no leader has been elected since.
   bool awaits_first_leader() const;
-  // As in etcd, the members of a pending restore replace --name and the --initial-* flags. After the
+  // This member's name among several of a pending restore, or "".
+  std::string listed_name() const;
+  // As in etcd, the members of a pending restore replace the --initial-* flags. After the
   // conversion, a member that has lost its store must not form an empty cluster.
   Status adjust(etcd_entry::Flags& flags, std::vector<std::string>& notices) const;
 

@@ -140,7 +140,7 @@ TEST_CASE("a member with data keeps its cluster, whatever the initial flags say"
   CHECK_THAT(refusal("--name=a", {}, after_running(kThreeWithTls)), Catch::Contains("all use https"));
 }
 
-TEST_CASE("a member with data keeps its name and peer URL, unless they are etcd's defaults") {
+TEST_CASE("a member with data takes its name from the flag, and keeps a peer URL that is not etcd's default") {
   const std::string listen = " --listen-peer-urls=http://0.0.0.0:2380";
   const std::string other = "--name=other --initial-advertise-peer-urls=http://other:2380";
   const bool is_alone = GENERATE(true, false);
@@ -149,7 +149,7 @@ TEST_CASE("a member with data keeps its name and peer URL, unless they are etcd'
   directory.is_forced = GENERATE(true, false);
   for (const std::string& line : {listen, other + listen}) {
     const config::Config config = config_of(line, {}, directory);
-    CHECK(config.property("paddock.etcd.name") == "a");
+    CHECK(config.property("paddock.etcd.name") == (line == listen ? "default" : "other"));
     CHECK_THAT(config.property("paddock.ownServer").value_or(""), Catch::StartsWith("h1:2380:"));
   }
   const config::Config corrected = config_of(other + listen, {}, after_running(""));
