@@ -4,6 +4,7 @@ paddock_headers(server/store env.h LINKS protocol/base)
 paddock_headers(server/store little_endian.h)
 paddock_headers(server/store space_budget.h)
 paddock_headers(server/store/directory layout.h LINKS protocol/base)
+paddock_headers(server/etcd_entry member_layout.h LINKS server/store/directory/layout)
 paddock_headers(server/replica/api status.h LINKS protocol/base protocol/membership)
 paddock_headers(server/replica/api audit_record.h LINKS protocol/base)
 paddock_headers(server/zookeeper/api status.h LINKS protocol/base)
@@ -24,7 +25,7 @@ paddock_room(server/zookeeper LINKS protocol/jute protocol/sasl server/replica/a
 paddock_room(server/etcd LINKS protocol/base protocol/config protocol/etcd protocol/etcd_snapshot znode server/replica/api/front_end
   OpenSSL::Crypto crypt)
 paddock_room(server/store LINKS protocol/base protocol/jute protocol/client protocol/quorum protocol/txn znode
-  leveldb::leveldb ZLIB::ZLIB)
+  server/etcd_entry/member_layout leveldb::leveldb ZLIB::ZLIB)
 # In a larger unit the compiler does not inline the hash, which then takes seven times as long.
 set_source_files_properties("${CMAKE_SOURCE_DIR}/server/store/checksum.cpp" PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 paddock_room(server/inspect LINKS protocol/base protocol/jute protocol/client protocol/quorum protocol/txn znode
@@ -33,7 +34,8 @@ paddock_headers(server/replica/restore restore_options.h LINKS protocol/base zno
 paddock_room(server/recovery LINKS protocol/base protocol/client protocol/services protocol/txn znode server/etcd server/store server/zab
   server/replica/restore/restore_options)
 paddock_room(server/config LINKS protocol/base protocol/config server/zab)
-paddock_room(server/etcd_entry LINKS protocol/base protocol/config protocol/membership server/config yaml)
+paddock_room(server/etcd_entry LINKS protocol/base protocol/config protocol/membership server/config
+  server/store/directory/layout yaml)
 paddock_headers(server/http messages.h)
 paddock_room(server/admin LINKS protocol/base protocol/client protocol/reports server/insight server/replica/api/status
   server/replica/api/audit_record server/zookeeper/api/status server/http/messages server/logging nlohmann_json::nlohmann_json)

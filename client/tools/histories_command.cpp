@@ -59,7 +59,7 @@ std::vector<HeldHistory> read_histories(const Arguments& arguments) {
   for (size_t i = 1; i < arguments.count(); ++i) {
     const store::DataDirs dirs = place_of(arguments, i);
     held.push_back(read_held_history(dirs.roots()));
-    for (const std::string& name : names_aside(dirs)) held.push_back(read_held_history(dirs.store(name)));
+    for (const std::string& name : names_aside(dirs)) held.push_back(read_held_history(store_aside(dirs, name)));
     for (const std::string& name : names_damaged(dirs)) {
       held.push_back(examine_damaged(dirs, name).held);
       held.back().reason = fmt::format("usable; to put it back: paddock histories back {} {}", dirs.arguments(), name);
@@ -147,7 +147,7 @@ ExitCode back(Shell& shell, const Arguments& arguments) {
     damaged = examine_damaged(place, name);
   const HeldHistory held =
       damaged ? damaged->held
-              : read_held_history(place.store(name));
+              : read_held_history(store_aside(place, name));
   if (damaged && !held.trouble.empty())
     return shell.fail(ExitCode::refused,
                       fmt::format("{} is {}. Nothing was changed", held.where, held.trouble));

@@ -37,7 +37,7 @@ Status check_aside_name(const std::string& name) {
 }
 
 Result<store::StoreLocks> lock_stopped(const DataDirs& dirs, const std::string& name = {}) {
-  auto locks = store::lock_existing(store::posix_env(), dirs.store(name));
+  auto locks = store::lock_existing(store::posix_env(), store_aside(dirs, name));
   if (!locks) return locks;
   const Status unused = store::expect_no_java_server(dirs.data_dir, dirs.log_dir);
   return unused ? std::move(locks) : unused.fault();
@@ -63,7 +63,7 @@ Status expect_own_log(const DataDirs& dirs, const StoreDirectories& store) {
 
 // Locks the store of that name, which must exist and have its log.
 Result<store::StoreLocks> lock_complete(const DataDirs& dirs, const std::string& name = {}) {
-  const StoreDirectories store = dirs.store(name);
+  const StoreDirectories store = store_aside(dirs, name);
   if (!path_exists(store.data))
     return make_fault("{}: there is no {}history", store.data, name.empty() ? "" : "such ");
   auto locks = lock_stopped(dirs, name);
@@ -106,14 +106,24 @@ Status expect_stopped(const DataDirs& dirs) {
 }
 
 std::vector<std::string> names_aside(const DataDirs& dirs) {
-  std::vector<std::string> names = entries_with_prefix(dirs.data_dir, store::kAsidePrefix);
-  for (std::string& name : names) name.erase(0, store::kAsidePrefix.size());
+  std::vector<std::string> names;
+  for (const DataDirs& place : store::locate_asides(dirs)) {
+    for (const std::string& name : entries_with_prefix(place.data_dir, store::kAsidePrefix))
+      names.push_back(name.substr(store::kAsidePrefix.size()));
+  }
   return names;
+}
+
+StoreDirectories store_aside(const DataDirs& dirs, const std::string& name) {
+  for (const DataDirs& place : store::locate_asides(dirs)) {
+    if (!name.empty() && path_exists(place.store(name).data)) return place.store(name);
+  }
+  return dirs.store(name);
 }
 
 Result<std::string> put_aside(const DataDirs& dirs, std::string name) {
   const auto is_taken = [&](const std::string& candidate) {
-    const auto found = store::posix_env().exists(dirs.store(candidate).data);
+    const auto found = store::posix_env().exists(store_aside(dirs, candidate).data);
     return found && (*found || (dirs.has_log_dir() && path_exists(dirs.store(candidate).log)));
   };
   const auto locks = lock_complete(dirs);
@@ -122,14 +132,14 @@ Result<std::string> put_aside(const DataDirs& dirs, std::string name) {
     if (!is_taken(std::to_string(number))) name = std::to_string(number);
   }
   if (const Status valid = check_aside_name(name); !valid) return valid.fault();
-  if (is_taken(name)) return make_fault("{} already exists", dirs.store(name).data);
+  if (is_taken(name)) return make_fault("{} already exists", store_aside(dirs, name).data);
   const Status done = rename_store(dirs, dirs.store(), dirs.store(name));
   return done ? Result<std::string>(name) : done.fault();
 }
 
 Result<std::string> bring_back(const DataDirs& dirs, const std::string& name) {
   if (const Status valid = check_aside_name(name); !valid) return valid.fault();
-  const StoreDirectories wanted = dirs.store(name);
+  const StoreDirectories wanted = store_aside(dirs, name);
   if (const auto complete = lock_complete(dirs, name); !complete) return complete.fault();
   if (const Status raised = raise_above_replaced(dirs, wanted); !raised) return raised.fault();
   // The locks move with their directories, so no server starts on a half-restored pair.

@@ -34,6 +34,11 @@ find_etcd_directories() {
   data=${found[0]} log=${found[1]}
 }
 
+# Prints the path of the store in the data directory $1. It is beside `member` until a start has moved it there.
+etcd_store() {
+  if [[ -d $1/paddock && ! -d $1/member/paddock ]]; then echo "$1/paddock"; else echo "$1/member/paddock"; fi
+}
+
 use_bitnami_defaults() {
   local name
   is_yes "${ALLOW_NONE_AUTHENTICATION:-yes}" ||
@@ -86,25 +91,28 @@ use_bitnami_file() {
   done
   find_etcd_directories "$@"
   # Release 0.2.0 ignored these settings.
-  if [[ -n $previous && -n $data && -d $previous/paddock && ! -d $data/paddock ]]; then
+  if [[ -n $previous && -n $data && -d $(etcd_store "$previous") && ! -d $(etcd_store "$data") ]]; then
     fail "$source now applies, and moves the data directory to $data. The data is in $previous; name that directory, or move the data"
   fi
 }
 
 refuse_start_from_snapshot() {
   is_yes "$ETCD_START_FROM_SNAPSHOT" && [[ -n $data && ! -e $data/member/snap/db ]] || return 0
-  # Once member-id exists, the removal of `member` empties the member.
-  [[ -d $data/paddock && ! -e $data/etcd-entry/member-id ]] ||
+  # With either of these files, the removal of the database empties the member.
+  [[ -d $(etcd_store "$data") && ! -e $data/etcd-entry/member-id && ! -e $data/member/paddock/MEMBER ]] ||
     fail "ETCD_START_FROM_SNAPSHOT has no effect, and the keyspace would be empty; unset it, and run etcdctl snapshot restore into $data"
 }
 
 # etcd's own image runs as root, and so did release 0.2.0, whose keys may be closed to other users.
 runs_as_bitnami_user() {
-  [[ $EUID -eq 0 && -n $data && ! -O $data/paddock ]] && ! has_flag 'version|help|h' "$@" || return 1
+  [[ $EUID -eq 0 && -n $data && ! -O $(etcd_store "$data") ]] && ! has_flag 'version|help|h' "$@" || return 1
   [[ -n $is_bitnami || $data == /bitnami/* ]] && belongs_to_bitnami_user "$data" || return 1
   setpriv --reuid "$BITNAMI_USER" true 2>/dev/null || return 1
-  mkdir -p "$(dirname "$data")" && (umask 077 && mkdir -p "$data" ${log:+"$log"}) &&
-    hand_over_to "$BITNAMI_USER" "$ETCD_CONFIG_FILE" "$data" ${log:+"$log"}
+  local directories=("$data" ${log:+"$log"})
+  # It may be a link to another disk.
+  [[ ! -d $data/member ]] || directories+=("$data/member")
+  mkdir -p "$(dirname "$data")" && (umask 077 && mkdir -p "${directories[@]}") &&
+    hand_over_to "$BITNAMI_USER" "$ETCD_CONFIG_FILE" "${directories[@]}"
 }
 
 start_etcd() {  # etcd's arguments

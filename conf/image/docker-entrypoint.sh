@@ -2,7 +2,7 @@
 # The entry point of the image, and every script that starts a server in it. $0 is the name by which it was called: the Dockerfile
 # lists them. It decides between ZooKeeper (as-zookeeper.sh), etcd (as-etcd.sh) and any other command.
 #
-# No script chooses a data directory. They ask paddockd, which has the rule (server/system/image_directories.h).
+# No script chooses a data directory. They ask paddockd, which has the rule (server/main/commands/image_directories.h).
 set -e
 scripts=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 arguments=("$@")
@@ -49,6 +49,7 @@ run_command() {
       ;;
     # These need no zoo.cfg, or come back here under their own name.
     etcdctl | */etcdctl | /run.sh | /opt/bitnami/scripts/*/run.sh | /etc/confluent/docker/run | *zookeeper-server-start*) exec "$@" ;;
+    paddockd | */paddockd) [[ $2 != --etcd-rollback ]] || exec "$@" ;;
     */run.sh) [[ -e $1 ]] || start_default_server "${@:2}" ;;
   esac
   [[ $0 != */etcd/* ]] || exec "$@"

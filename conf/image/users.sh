@@ -6,7 +6,7 @@ BITNAMI_USER=1001
 # Whether the data directory $1 belongs to the user of Bitnami's images. Root's files say nothing: an engine creates mount points as root.
 belongs_to_bitnami_user() {
   local owner
-  owner=$(stat -L -c %u "$1"/{paddock,version-2,member,myid} "$1" "${1%/*}" "${1%/*/*}" 2>/dev/null | grep -v -x -m 1 0)
+  owner=$(stat -L -c %u "$1"/{paddock,member/paddock,version-2,member,myid} "$1" "${1%/*}" "${1%/*/*}" 2>/dev/null | grep -v -x -m 1 0)
   [[ $owner == "$BITNAMI_USER" ]]
 }
 

@@ -1,11 +1,10 @@
 #include "server/etcd_entry/auto_tls.h"
 
-#include <fmt/format.h>
-
 #include <set>
 
 #include "protocol/base/host_port.h"
 #include "protocol/config/urls.h"
+#include "server/etcd_entry/member_layout.h"
 
 namespace paddock::etcd_entry {
 
@@ -33,7 +32,7 @@ Result<AutoCertificate> auto_certificate(const Flags& flags, const std::string& 
       if (!is_wildcard_host(url.host)) hosts.insert(url.host);
     }
   }
-  return AutoCertificate{fmt::format("{}/fixtures/{}", data_dir_of(flags), is_peer ? "peer" : "client"),
+  return AutoCertificate{MemberLayout{data_dir_of(flags)}.fixtures(is_peer),
                          {hosts.begin(), hosts.end()},
                          static_cast<int>(years)};
 }

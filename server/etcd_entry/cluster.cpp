@@ -152,7 +152,8 @@ Status check_distinct_ports(const Flags& flags, const zab::Membership& membershi
   return ok_status();
 }
 
-Result<Cluster> cluster_of_flags(const Flags& flags, const Environment& environment, const std::string& name) {
+Result<Cluster> cluster_of_flags(const Flags& flags, const Environment& environment,
+                                 const std::string& name) {
   const auto members = peer_urls_of(flags, name);
   if (!members) return members.fault();
   const auto ids = server_ids_of(*members, environment);

@@ -3,7 +3,16 @@
 namespace paddock::etcd_entry {
 
 MemberAction member_action(const MemberFindings& found) {
-  using File = MemberFindings::File;
+  if (found.database == MemberFile::ours) return MemberAction::keep;
+  if (found.database == MemberFile::etcds)
+    return found.wal == MemberFile::ours ? MemberAction::refuse_incomplete : MemberAction::read_etcd_files;
+  if (found.wal == MemberFile::missing) return found.has_run ? MemberAction::empty : MemberAction::keep;
+  return found.wal == MemberFile::etcds && !found.has_store ? MemberAction::read_etcd_files
+                                                            : MemberAction::keep;
+}
+
+MemberAction earlier_member_action(const EarlierFindings& found) {
+  using File = MemberFile;
   if (found.database != File::ours) {
     if (found.wal == File::ours) return MemberAction::refuse_incomplete;
     if (found.database == File::etcds || found.wal == File::etcds) return MemberAction::read_etcd_files;

@@ -14,6 +14,7 @@
 #include "protocol/membership/membership_lines.h"
 #include "server/config/config.h"
 #include "server/etcd_entry/auto_tls.h"
+#include "server/etcd_entry/member_layout.h"
 
 namespace paddock::etcd_entry {
 namespace {
@@ -153,7 +154,7 @@ class Translator {
     result_.may_bootstrap =
         !directory_.has_data && state == "new" && !cluster.is_alone() && !cluster.is_established;
 
-    set("dataDir", data_dir_of(flags_));
+    set("dataDir", MemberLayout{data_dir_of(flags_)}.member());
     if (const std::string wal = flags_.text("wal-dir"); !wal.empty()) set("dataLogDir", wal);
     set("paddock.etcd.name", flags_.text("name", "default"));
     if (!cluster.member_names.empty()) set("paddock.etcd.memberNames", cluster.member_names);
@@ -538,7 +539,6 @@ class Translator {
 std::string Translation::config_text() const {
   std::string text =
       "# Written at each start from etcd's flags. Only the members are kept from the last start.\n";
-  text += kMemberRuleLine;
   for (const auto& [key, value] : settings) {
     text += key + "=";
     for (const char byte : value) text.append(byte == '\\' ? 2 : 1, byte);

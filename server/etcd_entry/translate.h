@@ -25,9 +25,6 @@ struct AutoCertificate {
   std::string key_file() const { return directory + "/key.pem"; }
 };
 
-// A comment in every translation. A release that ignores DATA_DIR/member drops it when it starts.
-inline constexpr std::string_view kMemberRuleLine = "# The removal of ../member empties this member.\n";
-
 struct Translation {
   std::map<std::string, std::string> settings;  // without the members
   Cluster cluster;

@@ -23,6 +23,7 @@
 #include "server/main/commands/check_command.h"
 #include "server/main/commands/directories_command.h"
 #include "server/main/commands/etcd_command.h"
+#include "server/main/commands/etcd_earlier_layout.h"
 #include "server/main/commands/etcd_files.h"
 #include "server/main/commands/etcd_membership.h"
 #include "server/main/commands/export_command.h"
@@ -62,6 +63,7 @@ usage: paddockd [-Dkey=value...] ZOO_CFG
        paddockd --probe live|ready [ZOO_CFG]
        paddockd --export ZOO_CFG|DATADIR TARGET
        paddockd --etcd [ETCD_FLAG...]
+       paddockd --etcd-rollback DATA_DIR
 
 ZOO_CFG is a ZooKeeper configuration file. -D options set properties as in ZooKeeper and take precedence over the
 file. The server also reads -D options from SERVER_JVMFLAGS and JVMFLAGS, in the environment or in java.env next
@@ -73,6 +75,8 @@ to ZOO_CFG.
              passes, and with 1 otherwise. The default is zoo.cfg in $ZOO_CONF_DIR or /conf, or else port 2181.
   --export   Write the data of a stopped server to TARGET/version-2, in Apache ZooKeeper's format.
   --etcd     Take etcd's flags, variables or configuration file, as under the name etcd. See --etcd --help.
+  --etcd-rollback
+             Move the data of a stopped member out of DATA_DIR/member, so that release 0.3.0 can start on it.
   --help     Print this text.
   --version  Print the version.
 
@@ -312,9 +316,10 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
     const Status recorded = record_server_id(settings.store.data_dir, settings.server_id);
     if (!recorded) refuse(kBadDataDirectory, recorded.fault(), audit);
   }
-  EtcdMemberDir* const etcd_member = origin.etcd_member && !awaits_disk ? &*origin.etcd_member : nullptr;
-  if (const Status stamped = etcd_member ? etcd_member->stamp() : ok_status(); !stamped)
-    refuse(kBadDataDirectory, stamped.fault(), audit);
+  if (const auto member = awaits_disk ? std::nullopt : std::exchange(origin.etcd_member, std::nullopt)) {
+    if (const Status stamped = stamp_etcd_member(*member); !stamped)
+      refuse(kBadDataDirectory, stamped.fault(), audit);
+  }
   log_leftovers((*store)->leftovers());
   if (!recovered.damage.empty() && !awaits_disk) {
     logging::error("damaged",
@@ -401,8 +406,6 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
     prepare_process();
   }
   loop.finish();
-  if (const Status stamped = etcd_member ? etcd_member->stamp_at_stop() : ok_status(); !stamped)
-    logging::error("configuration_not_written", {{"reason", stamped.fault().message}});
   if (history) history->stop();  // before the checkpoint, which waits for it
   store->reset();                // finishes and flushes what was handed in
   audit_own(audit, "serverStop", AuditResult::invoked);
@@ -432,6 +435,14 @@ int export_data(std::vector<std::string> arguments) {
   if (done) return tell(*done);
   logging::print_to_terminal(done.fault().message);
   return kBadDataDirectory;
+}
+
+int roll_back_etcd(const std::vector<std::string>& arguments) {
+  const bool is_valid = arguments.size() == 2 && !arguments[1].empty();
+  const auto done = is_valid ? roll_back_layout(arguments[1]) : make_fault("--etcd-rollback needs DATA_DIR");
+  if (done) return tell(*done);
+  logging::print_to_terminal(done.fault().message);
+  return is_valid ? kBadDataDirectory : kBadInvocation;
 }
 
 int image_directories(const std::vector<std::string>& arguments) {
@@ -509,6 +520,7 @@ int run_as_etcd(const std::vector<std::string>& arguments) {
 int run(std::string_view program, std::vector<std::string> arguments) {
   if (is_etcd_program(program)) return run_as_etcd(arguments);
   if (!arguments.empty() && arguments[0] == "--etcd") return run_as_etcd({arguments.begin() + 1, arguments.end()});
+  if (!arguments.empty() && arguments[0] == "--etcd-rollback") return roll_back_etcd(arguments);
   if (!arguments.empty() && arguments[0] == "--probe") return probe(std::move(arguments));
   if (!arguments.empty() && arguments[0] == "--export") return export_data(std::move(arguments));
   if (!arguments.empty() && arguments[0] == "--image-directories") return image_directories(arguments);

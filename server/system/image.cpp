@@ -53,6 +53,12 @@ std::string absolute_directory(const std::filesystem::path& directory) {
   return path;
 }
 
+bool is_same_directory(const std::filesystem::path& one, const std::filesystem::path& other) {
+  std::error_code unknown;
+  return absolute_directory(one) == absolute_directory(other) ||
+         std::filesystem::equivalent(one, other, unknown);
+}
+
 MountTable::MountTable() {
   constexpr size_t kSource = 3;
   constexpr size_t kPoint = 4;

@@ -20,6 +20,9 @@ inline constexpr const char* kImageLogVolume = "/datalog";
 // Absolute, without "." and "..", and without a slash at the end. Symbolic links are kept.
 std::string absolute_directory(const std::filesystem::path& directory);
 
+// Also for directories that do not exist yet.
+bool is_same_directory(const std::filesystem::path& one, const std::filesystem::path& other);
+
 struct Mount {
   // A later kind is a better place for a new server's data.
   enum class Kind : uint8_t {

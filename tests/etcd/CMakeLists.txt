@@ -29,13 +29,12 @@ paddock_etcd_test(members_faults members.py Faults)
 paddock_etcd_test(members_upgrade members.py --commit ${PADDOCK_PREVIOUS_RELEASE} Upgrade)
 set_tests_properties(etcd_members_upgrade PROPERTIES LABELS "etcd;versions" FIXTURES_REQUIRED previous_release)
 paddock_etcd_test(member_directory member_directory.py --shell $<TARGET_FILE:paddock> Scripts)
-# 0.2.0 is the last release that ignores the removal of `member`.
-set(release_0_2_0 47e5ec51)
-add_test(NAME release_0.2.0 COMMAND "${CMAKE_SOURCE_DIR}/scripts/fetch-peer" paddock ${release_0_2_0})
-set_tests_properties(release_0.2.0 PROPERTIES LABELS "etcd;setup" TIMEOUT 5400 PROCESSORS 2 SKIP_RETURN_CODE 77
-  FIXTURES_SETUP release_0.2.0)
-paddock_etcd_test(member_directory_upgrade member_directory.py --shell $<TARGET_FILE:paddock> --commit ${release_0_2_0} Upgrade)
-set_tests_properties(etcd_member_directory_upgrade PROPERTIES LABELS "etcd;versions" FIXTURES_REQUIRED release_0.2.0)
+# 0.3.0 is the last release that keeps its data beside `member`.
+set(earlier_layout --shell $<TARGET_FILE:paddock> --shim "${CMAKE_BINARY_DIR}/bin/unsynced_shim.so" --commit db3e30b7)
+paddock_etcd_test(member_directory_power_cuts earlier_layout.py ${earlier_layout} PowerCuts)
+paddock_etcd_go_test(member_directory_upgrade earlier_layout.py ${earlier_layout} Upgrades)
+set_tests_properties(etcd_member_directory_upgrade etcd_member_directory_power_cuts PROPERTIES LABELS "etcd;versions"
+  FIXTURES_REQUIRED previous_release)
 paddock_etcd_test(mixed_restore mixed_restore.py --shell $<TARGET_FILE:paddock> --commit ${PADDOCK_PREVIOUS_RELEASE})
 set_tests_properties(etcd_mixed_restore PROPERTIES LABELS "etcd;versions" FIXTURES_REQUIRED previous_release)
 paddock_etcd_test(replaced_members replaced_members.py --shell $<TARGET_FILE:paddock>)

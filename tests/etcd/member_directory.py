@@ -1,30 +1,33 @@
 #!/usr/bin/python3
-"""What scripts do to DATA_DIR/member: they test for it, delete it, move it, copy it and replace it.
+"""What scripts do to DATA_DIR/member: they test for it, delete it, move it, copy it, link it and replace it.
 
-  member_directory.py PADDOCKD --shell PADDOCK [--commit COMMIT] [--directory DIR] Scripts|Restores|Upgrade      Upgrade starts from COMMIT
+  member_directory.py PADDOCKD --shell PADDOCK [--directory DIR] Scripts|Restores
 """
+import re
 import shutil
+import socket
 import subprocess
 import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
-from harness.etcd import etcd_program, fetch, run
+from harness.etcd import etcd_program, run
 from restored_snapshots import SnapshotCase
 
-COPIED = "was copied without its data"
+FOREIGN_LOG = "does not belong to the data"
 
 
 class DirectoryCase(SnapshotCase):
-    def lone(self, command=None, has_wal_dir=False):
+    def lone(self, command=None, wal_dir=None):
         """Leaves a stopped member with the value "old"."""
         self.cluster = self.members("a")
         self.member = self.cluster[1]
         self.data = self.member.flags["data-dir"]
         self.member.command = command or self.member.command
-        if has_wal_dir:
-            self.member.flags["wal-dir"] = self.member.directory / "wal"
+        self.member.variables["PADDOCK_SETTINGS"] = "preAllocSize=1024"
+        if wal_dir:
+            self.member.flags["wal-dir"] = self.member.directory / wal_dir
         self.assertIsNone(self.exchange("old"))
 
     def exchange(self, value):
@@ -38,66 +41,169 @@ class DirectoryCase(SnapshotCase):
     def shell(self, command):
         run("sh", "-ec", command, cwd=self.member.directory)
 
+    def follow_advice(self, reason):
+        """Runs the command that the refused start suggests."""
+        self.assert_stops(self.member, reason)
+        self.shell(re.search("run `((?:mv|mkdir) [^`]*)`", self.member.log())[1])
+
+    def files(self):
+        return {path: path.is_file() and path.read_bytes() for path in self.data.rglob("*")}
+
+    def assert_checks_come_first(self):
+        """A start with a busy port or without its key changes no file."""
+        before, flags = self.files(), self.member.flags
+        with socket.create_server(self.cluster.etcd_addresses[1]):
+            self.assert_stops(self.member, "in use")
+        url = flags["listen-client-urls"].replace("http:", "https:")
+        self.member.flags = flags | {"listen-client-urls": url, "cert-file": "missing.pem", "key-file": "missing.pem"}
+        self.assert_stops(self.member, "missing.pem")
+        self.member.flags = flags
+        self.assertEqual(self.files(), before)
+
 
 class Scripts(DirectoryCase):
-    def test_each_way_to_remove_it_empties_the_member_and_keeps_the_data(self):
+    def test_it_is_the_only_entry_and_its_removal_empties_the_member(self):
         self.lone()
-        for number, command in enumerate(("rm -r data/member", "rm -r data/member/*", "rm data/member/*/*"), 1):
-            self.shell(f"test -s data/member/snap/db; test -s data/member/wal/*.wal; {command}")
+        for command in ("rm -r data/member", "rm -r data/member/*", "rm -r data/member/*/*"):
+            self.shell(f"test $(ls -A data) = member; test -s data/member/snap/db; test -s data/member/wal/*.wal; {command}")
             self.assertIsNone(self.exchange(command))
-            self.assertIn(f"its previous data is kept in {self.data}/paddock-{number}", self.member.log())
-        run(cases.options.shell, "histories", "back", "--yes", self.data, "1")
-        self.assertEqual(self.exchange("later"), "old")
-        self.shell("rm -r data/member")
-        self.assertIsNone(self.exchange("last"))
 
-    def test_moving_it_back_brings_back_its_data_and_log(self):
-        self.lone(has_wal_dir=True)
+    def test_the_removal_of_snap_and_wal_quarantines_the_data_and_that_of_one_keeps_it(self):
+        self.lone(wal_dir="wal")
+        for name in ("snap", "wal"):
+            self.shell(f"rm -r data/member/{name}")
+            self.assertEqual(self.exchange("old"), "old")
+        self.shell("rm -r data/member/snap data/member/wal")
+        self.assertIsNone(self.exchange("new"))
+        self.assertIn(f"its previous data is kept in {self.data}/member/paddock-1", self.member.log())
+        run(cases.options.shell, "histories", "back", "--yes", self.data, "1", "--log-dir", self.member.flags["wal-dir"])
+        self.assertEqual(self.exchange("later"), "old")
+
+    def test_a_copy_of_it_has_the_data_wherever_it_is_put(self):
+        self.lone()
+        self.shell("cp -r data/member copy")
+        self.assertEqual(self.exchange("new"), "old")
+        self.shell("mv data/member disk; ln -s ../disk data/member")
+        self.assertEqual(self.exchange("linked"), "new")
+        self.shell("mv disk unmounted")
+        self.assert_stops(self.member, "is a link to ../disk, which is missing")
+        self.shell("mv unmounted disk")
+        self.assertEqual(self.exchange("linked"), "linked")
+        self.shell("rm -r data; mkdir data; cp -r copy data/member")
+        self.assertEqual(self.exchange("last"), "old")
+
+    def test_a_separate_log_runs_only_with_its_own_data(self):
+        self.lone(wal_dir="wal")
         self.shell("mv data/member first")
         self.assertIsNone(self.exchange("new"))
         self.shell("mv data/member second; cp -r first data/member")
         self.assertEqual(self.exchange("older"), "old")
-        self.shell("mv data/member third; mv wal third-wal; mv second data/member; mkdir wal; mv third-wal/paddock-* wal")
+        self.shell("mv data/member third; mv first data/member")
+        self.assert_stops(self.member, FOREIGN_LOG)
+        self.shell("mv data/member first; mv second data/member; cp -r wal older-wal")
         self.assertEqual(self.exchange("newer"), "new")
-        self.shell("rm -r data/member wal; mv third data/member; mv third-wal wal")
+        self.shell("mv wal newer-wal; mv older-wal wal")
+        self.assert_stops(self.member, FOREIGN_LOG)
+        self.shell("rm -r wal; mv newer-wal wal")
+        self.assertEqual(self.exchange("newest"), "newer")
+        self.shell("rm -r data/member; mv first data/member")
+        self.follow_advice(FOREIGN_LOG)
+        self.assertIsNone(self.exchange("empty"))
+        self.shell("rm -r data/member; mv third data/member")
         self.assertEqual(self.exchange("last"), "older")
 
-    def test_a_start_completes_interrupted_renames(self):
-        self.lone(has_wal_dir=True)
-        aside = ["echo $N > data/etcd-entry/moving", "mv wal/paddock wal/$N", "mv data/paddock data/$N", "mv data/myid data/$N",
-                 "mv data/etcd-entry data/$N/etcd-entry.aside"]
-        back = ["mv data/$N data/paddock", "mv wal/$N wal/paddock", "rm data/paddock/etcd-entry.aside/moving", "mv data/paddock/myid data"]
-        for done in range(1, len(aside + back) + 1):
-            self.shell(";".join([f"N=paddock-{100 + done}", *(aside + back)[:done]]))
-            self.assertEqual(self.exchange("old"), "old", done)
-        self.shell(";".join(["N=paddock-200; mv data/member away", *aside[:2]]))
-        self.assertIsNone(self.exchange("new"))
-        self.shell("rm -r data/member; mv away data/member")
-        self.assertEqual(self.exchange("last"), "old")
+    def test_an_older_copy_beside_a_newer_log_takes_the_leaders_data(self):
+        cluster = self.members("abc")
+        self.member = cluster[3]
+        self.member.flags["wal-dir"] = self.member.directory / "wal"
+        cluster.start().kill(3)
+        self.shell("cp -a data/member copy")
+        cluster.start().gateway(3).put("key", "later")
+        cluster.kill(3)
+        self.shell("rm -r data/member; mv copy data/member")
+        self.assertEqual(cluster.start().gateway(3).get("key"), "later")
+        self.assertIn(f"is kept in {self.member.directory}/wal/paddock-1", self.member.log())
 
-    def test_a_copy_without_the_data_or_a_part_of_it_stops_the_start(self):
-        self.lone()
-        self.shell("mv data whole; mkdir data; cp -a whole/member data")
-        self.assert_stops(self.member, COPIED)
-        self.shell("rm -r data; cp -r whole data")
-        self.cluster.start()
-        self.shell("cp -a data/member backup")
-        self.assertEqual(self.member.terminate(), 0)
-        for command, reason in (("cp -a backup/. data/member", COPIED), ("rm -r data/member/wal", "is incomplete"),
-                                ("rm data/member/snap/db", "is incomplete")):
-            self.shell(command)
-            self.assert_stops(self.member, reason)
-            self.shell("rm -r data/member data/etcd-entry/member-id")
-            self.assertEqual(self.exchange("old"), "old")
-        self.shell("rm -r data/paddock")
-        self.assert_stops(self.member, "paddock is missing")
+    def test_a_log_directory_may_be_etcds_default_or_the_data_directory(self):
+        self.lone(wal_dir="data/member/wal")
+        for wal_dir in ("data", "data/member"):
+            self.assertEqual(self.exchange("new"), "old")
+            self.shell("rm -r data/member")
+            self.member.flags["wal-dir"] = wal_dir
+            self.assertIsNone(self.exchange("old"))
+        self.assertEqual(self.exchange("new"), "old")
+
+    def test_a_start_completes_interrupted_renames(self):
+        self.lone(wal_dir="wal")
+        aside = ["echo $N > etcd-entry/moving", "mv ../../wal/paddock ../../wal/$N", "mv paddock $N", "mv myid $N",
+                 "mv etcd-entry $N/etcd-entry.aside"]
+        back = ["mv $N paddock", "mv ../../wal/$N ../../wal/paddock", "rm paddock/etcd-entry.aside/moving", "mv paddock/myid ."]
+        for done in range(1, len(aside) + 1):
+            self.shell(";".join([f"cd data/member; rm -r snap wal; N=paddock-{100 + done}", *aside[:done]]))
+            self.assertIsNone(self.exchange("new"))
+            run(cases.options.shell, "histories", "back", "--yes", self.data, 100 + done, "--log-dir", self.member.flags["wal-dir"])
+            self.assertEqual(self.exchange("old"), "old", done)
+        for done in range(1, len(back) + 1):
+            self.shell(";".join(["cd data/member; N=paddock-200", *aside, *back[:done]]))
+            self.assertEqual(self.exchange("old"), "old", done)
+
+    def test_a_part_of_it_stops_the_start_with_a_command_that_works(self):
+        self.lone(wal_dir="the log's")
+        self.shell("echo other >data/member/snap/db")
+        self.follow_advice("is incomplete")
+        self.assertEqual(self.exchange("old"), "old")
+        self.shell("echo paddock-member layout-3 0 >data/member/snap/db")
+        self.assert_stops(self.member, "has layout-3")
+        self.shell("echo paddock-member layout-2 0 >data/member/snap/db; rm -r data/member/paddock data/member/wal")
+        self.follow_advice("paddock is missing")
+        self.assertIsNone(self.exchange("new"))
 
     def test_a_removal_while_the_member_runs_applies_at_the_next_start(self):
         self.lone()
         self.cluster.start()
-        self.shell("rm -r data/member")
-        self.assertEqual(self.member.terminate(), 0)
+        self.shell("mv data/member removed; rm -rf removed || true")
+        self.member.terminate()
         self.assertIsNone(self.exchange("new"))
+
+    def test_a_new_cluster_is_forced_only_after_the_checks(self):
+        self.lone()
+        self.member.flags["force-new-cluster"] = "true"
+        self.assert_checks_come_first()
+        self.assertEqual(self.exchange("new"), "old")
+        self.assertIn("this member continues alone", self.member.log())
+
+    def test_the_tools_take_the_data_directory(self):
+        self.lone()
+        shell = cases.options.shell
+        for words in (("log", "verify"), ("snapshot",), ("histories", "continue", "--yes")):
+            run(shell, *words, self.data)
+        run(cases.options.server, "--export", self.data, self.member.directory / "exported")
+        undo = re.search("To undo this: paddock (.*)", run(shell, "histories", "aside", "--yes", self.data))[1]
+        self.assertIn("paddock-1", run(shell, "histories", "show", self.data))
+        self.shell(f"{Path(shell).resolve()} {undo} --yes")
+        self.assertEqual(self.exchange("new"), "old")
+
+    def test_a_zoo_cfg_does_not_start_empty_beside_it(self):
+        self.lone()
+        (self.directory / "server").mkdir()
+        server = self.make_server({"dataDir": self.data}).start(wait=False)
+        self.assertEqual(server.wait(120), 3)
+        server.settings["dataDir"] = re.search(r"(/\S*) holds the data of a server that was started with etcd's", server.log_tail())[1]
+        server.start()
+        server.kill()
+        self.assertEqual(self.exchange("new"), "old")
+
+    def test_a_member_whose_log_disk_is_mounted_late_never_uses_the_outdated_log(self):
+        cluster = self.members("abc")
+        self.member = cluster[3]
+        self.member.flags["wal-dir"] = self.member.directory / "wal"
+        cluster.start()
+        for command in ("mv wal disk", "rm -r wal; mv disk wal"):
+            cluster.gateway(3).put("key", command)
+            cluster.kill(3)
+            self.shell(command)
+            self.assertEqual(cluster.start().gateway(3).get("key"), command)
+        self.assertIn("does not belong to", self.member.log())
 
     def test_a_removed_member_returns_once_it_is_emptied(self):
         cluster = self.members("abc").start()
@@ -139,11 +245,21 @@ class Restores(DirectoryCase):
         self.shell("rm -r data/member; mv after data/member")
         self.assertEqual(self.exchange("last"), "later")
 
+    def test_the_log_of_a_restore_without_its_database_stops_the_start_with_a_command_that_works(self):
+        self.lone(wal_dir="wal")
+        self.shell("rm -r wal")
+        self.restore(self.member, self.snapshot_with("saved"))
+        self.assert_checks_come_first()
+        self.assertEqual(self.exchange("later"), "saved")
+        self.shell("rm -r data/member")
+        self.follow_advice("holds the log of a restore")
+        self.assertIsNone(self.exchange("last"))
+
     def test_an_offline_restore_is_served_whether_or_not_it_was_removed(self):
         self.lone()
         path = self.snapshot_with("saved")
-        for command in ("true", "rm -r data/member"):
-            (self.data / "etcd-entry/removed").touch()
+        for command in ("true", "rm -r data/member/*", "rm -r data/member"):
+            (self.data / "member/etcd-entry/removed").touch()
             run(cases.options.shell, "histories", "aside", "--yes", self.data)
             self.shell(command)
             run(cases.options.shell, "restore", "--from", path, "--data-dir", self.data)
@@ -166,28 +282,12 @@ class Restores(DirectoryCase):
         cluster[1].flags["force-new-cluster"] = "true"
         cluster.start().kill()
         for member in cluster:
-            self.restore(member, path)
+            self.restore(member, path, keeps_rest=True)
         cluster.start().gateway(1).put("key", "later")
         self.assertEqual(cluster.gateway(2).get("key"), "later")
         self.assertIn("the last start had it too", cluster[1].log())
 
 
-class Upgrade(DirectoryCase):
-    def test_only_a_removal_after_a_start_of_this_release_empties_the_member(self):
-        earlier = [fetch("paddock", cases.options.commit) / "paddockd", "--etcd"]
-        current = [Path(cases.options.server).resolve(), "--etcd"]
-        self.lone(earlier)
-        value = "old"
-        for command, is_removed in ((current, False), (earlier, False), (current, False), (earlier, True), (current, False)):
-            if is_removed:
-                self.shell("rm -r data/member")
-            self.member.command = command
-            self.assertEqual(self.exchange(value + "+"), value)
-            value += "+"
-        self.shell("rm -r data/member")
-        self.assertIsNone(self.exchange("new"))
-
-
 if __name__ == "__main__":
-    cases.parse(("--shell", {"required": True}), ("--commit", {}))
+    cases.parse(("--shell", {"required": True}))
     cases.run()

@@ -11,7 +11,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
-from harness.etcd import fetch
+from harness.etcd import fetch, run
 from harness.etcd_entry import ELECTION_PORT_OFFSET, EntryCluster, entry_program
 from harness.etcd_gateway import EtcdError
 from harness.keys import Keys
@@ -137,7 +137,7 @@ class Faults(MemberCase):
         cluster = self.start("ab")
         leader = cluster.wait_leader()
         survivor, = cluster.others(leader)
-        config = cluster[survivor].flags["data-dir"] / "etcd-entry/zoo.cfg"
+        config = cluster[survivor].flags["data-dir"] / "member/etcd-entry/zoo.cfg"
         outdated = config.read_text()
         cluster.change_members("remove", leader, ID=leader)
         cluster.kill(survivor)
@@ -177,7 +177,7 @@ class Faults(MemberCase):
         cluster.kill()
         cluster.start(2, wait=False).wait_for("the reason", lambda: cluster[2].log().count("could form a quorum") == 2)
         cluster.kill()
-        (cluster[2].flags["data-dir"] / "etcd-entry/forced").unlink()
+        (cluster[2].flags["data-dir"] / "member/etcd-entry/forced").unlink()
         self.assertEqual(list(cluster.start(2).member_list(2)), ["b"])
 
     def test_a_flag_that_stays_recovers_one_of_two_voters_again_unless_the_other_runs(self):
@@ -294,7 +294,7 @@ class Faults(MemberCase):
             cluster.start()
             self.assert_refused("peer port", "add", peerURLs=[cluster.new_peer_url()])
         cluster.kill()
-        config = cluster[1].flags["data-dir"] / "etcd-entry/zoo.cfg"
+        config = cluster[1].flags["data-dir"] / "member/etcd-entry/zoo.cfg"
         outdated = config.read_text()
         cluster.start()
         self.grow("b")
@@ -357,6 +357,7 @@ class Upgrade(MemberCase):
             cluster.change_members("remove", through, ID=number)
             self.assert_exits(number, 0, REMOVED)
         cluster.kill(1)
+        run(cases.options.server, "--etcd-rollback", cluster[1].flags["data-dir"])
         cluster[1].command = self.earlier
         cluster.start(1)
         self.assert_serves(1, 2, 3)

@@ -36,14 +36,16 @@ class SnapshotCase(EtcdCase):
         source.kill()
         return path
 
-    def restore(self, member, path):
-        """Replaces only etcd's files."""
+    def restore(self, member, path, keeps_rest=False):
+        """Replaces the directory `member`, or with `keeps_rest` only snap and wal in it."""
         flags = [f"--{name}={value}" for name, value in member.flags.items() if name.startswith(("name", "initial-", "wal-"))]
         run(etcd_program("etcdutl"), "snapshot", "restore", path, "--data-dir", member.directory / "new", *flags)
         data = member.flags["data-dir"]
         data.mkdir(exist_ok=True)
-        shutil.rmtree(data / "member", ignore_errors=True)
-        (member.directory / "new/member").rename(data / "member")
+        for name in ("member/snap", "member/wal") if keeps_rest else ("member",):
+            shutil.rmtree(data / name, ignore_errors=True)
+            (member.directory / "new" / name).rename(data / name)
+        shutil.rmtree(member.directory / "new")
 
     def assert_stops(self, member, text):
         member.log_path.write_text("")
@@ -104,25 +106,27 @@ class Directories(SnapshotCase):
         database = data / "member/snap/db"
         self.assertEqual(value_after(lambda: shutil.move(shutil.copy(database, member.directory), database)), "later")
         self.assertEqual(value_after(lambda: run("cp", "-r", data.rename(member.directory / "old"), data)), "later")
-        self.assertEqual(value_after((data / "etcd-entry/restored").unlink), "later")
-        self.assertEqual(value_after(lambda: self.restore(member, path)), "saved")
-        self.assertEqual(value_after(lambda: self.restore(member, self.snapshot_with("other"))), "other")
-        self.assertEqual(sorted(kept.name for kept in data.glob("paddock-*")), ["paddock-1", "paddock-2"])
+        self.assertEqual(value_after(lambda: self.restore(member, path, True)), "saved")
+        self.assertEqual(value_after(lambda: self.restore(member, self.snapshot_with("other"), True)), "other")
+        self.assertEqual(sorted(kept.name for kept in data.glob("member/paddock-*")), ["paddock-1", "paddock-2"])
         cluster.kill()
-        shutil.rmtree(data / "paddock")
-        self.assert_stops(member, "has already been used")
-        database.unlink()
+        database.write_text("damaged")
         self.assert_stops(member, "To continue with Paddock's data")
+        command = re.search("run `(mv [^`]*)`", member.log())[1]
+        self.assertEqual(value_after(lambda: run("sh", "-ec", command)), "other")
+        cluster.kill()
+        shutil.rmtree(data / "member/paddock")
+        self.assert_stops(member, "has already been used")
 
     def test_an_interrupted_conversion_is_repeated(self):
         cluster = self.members("a")
         data = cluster[1].flags["data-dir"]
         self.restore(cluster[1], self.snapshot_with("saved"))
-        (data / "myid.tmp").mkdir()
+        (data / "member/myid.tmp").mkdir()
         self.assert_stops(cluster[1], "myid")
-        (data / "myid.tmp").rmdir()
+        (data / "member/myid.tmp").rmdir()
         self.assertEqual(cluster.start().gateway().get("key"), "saved")
-        self.assertEqual(list(data.glob("paddock-*")), [])
+        self.assertEqual(list(data.rglob("paddock-*")), [])
 
     def test_a_damaged_restore_and_one_in_which_etcd_has_run_are_refused(self):
         path, cluster = self.snapshot_with("saved"), self.members("a", is_etcd=True)

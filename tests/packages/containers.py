@@ -324,6 +324,10 @@ class Etcd(ContainerCase):
                 ({"/default.etcd": ()}, ("--wal-dir=wal",), {}, "/default.etcd", ""),
                 ({"/default.etcd": ()}, ("--wal-dir=/wal",), {}, "/default.etcd", "/wal"),
                 ({"/default.etcd": ETCD, "/var/lib/etcd": ()}, (), {}, "/default.etcd", ""),
+                ({"/default.etcd/member": ()}, (), {}, "/default.etcd", ""),
+                ({"/default.etcd/member": STATE + LOG, "/wal": ()}, ("--wal-dir=wal",), {}, "/default.etcd", ""),
+                ({"/default.etcd/member": STATE, "/wal": LOG}, ("--wal-dir=wal",), {}, "/default.etcd", "/wal"),
+                ({"/default.etcd/member": STATE + ETCD}, (), {}, "/default.etcd/member", ""),
                 ({"/default.etcd": ETCD}, ("--data-dir=/own",), {}, "/own", ""),
                 ({"/default.etcd": ETCD, "/var/lib/etcd/default.etcd": STATE}, (), {}, "/var/lib/etcd/default.etcd", ""),
                 ({"/bitnami/etcd/data": STATE, "/var/lib/etcd/default.etcd": STATE}, (), BITNAMI_ETCD, "/bitnami/etcd/data", "")):
@@ -335,6 +339,7 @@ class Etcd(ContainerCase):
     def test_a_replaced_container_has_the_keys(self):
         config = self.file("etcd.yml", "data-dir: relative\n")
         for words, options in ((("etcd",), {"volumes": {"/default.etcd": "data"}}),
+                               (("etcd", "--data-dir=/own"), {"volumes": {"/own/member": "data"}, "read_only": True}),
                                (("--name=a",), {"volumes": {"/var/lib/etcd": "data"}, "entrypoint": ["/usr/local/bin/etcd"]}),
                                (("sh", "-c", "etcd --config-file /etcd.yml"), {"volumes": {"/relative": "data", "/etcd.yml": config}}),
                                ((), {"volumes": {"/bitnami/etcd": "data"}, "user": 4711, "read_only": True, **BITNAMI_ETCD}),
@@ -346,6 +351,48 @@ class Etcd(ContainerCase):
                 first.kill()
                 self.serving(*words, replaces=None if options else first, **options)
                 self.assertEqual(Gateway(("127.0.0.1", 2379)).get("key"), "value")
+
+    def exchange(self, value, *words, **options):
+        """Runs a container for one write, and returns the value that it had."""
+        container, client = self.serving(*words, **options), Gateway(("127.0.0.1", 2379))
+        found = client.get("key")
+        client.put("key", value)
+        container.kill()
+        return found
+
+    def roll_back(self, directory, volumes):
+        """As root and without the image's entry point, like the init container of a pod."""
+        return self.output("--etcd-rollback", directory, entrypoint=["paddockd"], volumes=volumes)
+
+    def test_the_earlier_layout_is_upgraded_and_keeps_its_owner(self):
+        for at, data, owner, user in (("/bitnami/etcd", "/bitnami/etcd/data", 1001, 0), ("/bitnami/etcd", "/bitnami/etcd/data", 1001, 1001),
+                                      ("/bitnami/etcd/data/member", "/bitnami/etcd/data/member", 1001, 0),
+                                      ("/default.etcd/member", "/default.etcd/member", 0, 0)):
+            with self.alone(at, user):
+                os.chown(self.engine.volume("data"), owner, 0)
+                options = {"volumes": {at: "data"}, "user": user, **BITNAMI_ETCD}
+                self.exchange("old", ETCD_DATA_DIR=data, **options)
+                for value in ("old", "new"):
+                    self.assertIn(f"moved back to {data}/paddock", self.roll_back(data.removesuffix("/member"), options["volumes"]))
+                    self.assertEqual(self.owners("data"), {owner})
+                    self.assertEqual(self.exchange("new", **options), value)
+                    self.assertEqual(self.owners("data"), {owner})
+
+    def test_data_that_root_has_written_on_bitnamis_volume_stays_roots(self):
+        volumes = {"/bitnami/etcd": self.bitnamis_volume()}
+        self.exchange("old", "--etcd", "--data-dir=/bitnami/etcd/data", entrypoint=["paddockd"], volumes=volumes)
+        self.output("paddockd", "--etcd-rollback", "/bitnami/etcd/data", volumes=volumes)
+        for _ in range(2):
+            self.assertEqual(self.exchange("old", volumes=volumes, **BITNAMI_ETCD), "old")
+            self.assertEqual((self.engine.volume("bitnami") / "data/member/paddock").stat().st_uid, 0)
+
+    def test_a_rollback_leaves_the_data_in_a_volume_at_member(self):
+        volumes = {"/default.etcd/member": "data"}
+        self.exchange("old", "etcd", volumes=volumes)
+        flag = re.search("--data-dir=.*", self.roll_back("/default.etcd", volumes))[0]
+        self.assertTrue((self.engine.volume("data") / "paddock/FORMAT").exists())
+        self.assertEqual(self.exchange("new", "sh", "-c", f"etcd {flag}", volumes=volumes), "old")
+        self.assertEqual(self.exchange("last", "etcd", volumes=volumes), "new")
 
     def test_etcds_own_data_stops_the_start_with_advice_that_the_image_can_follow(self):
         volumes = self.holding({"/default.etcd": ETCD})
@@ -369,8 +416,9 @@ class Etcd(ContainerCase):
                 Gateway(("127.0.0.1", 12379)).put("key", "value")
                 with self.assertRaises(ConnectionRefusedError):
                     Gateway(("127.0.0.1", 2379)).put("key", "value")
-                volumes = options.get("volumes", {}) | self.holding({"/bitnami/etcd/data": STATE})
-                self.assertIn("The data is in /bitnami/etcd/data", self.output(code=1, **options | {"volumes": volumes}))
+                for at in ("/bitnami/etcd/data", "/bitnami/etcd/data/member"):
+                    volumes = options.get("volumes", {}) | self.holding({at: STATE})
+                    self.assertIn("The data is in /bitnami/etcd/data", self.output(code=1, **options | {"volumes": volumes}))
 
     def test_flags_do_not_open_a_plaintext_port_beside_a_file_that_demands_tls(self):
         for text, code in (("client-transport-security:\n  cert-file: /cert.pem\n", 1), ("listen-client-urls: https://0.0.0.0:2379\n", 1),

@@ -88,9 +88,12 @@ class EntryPoint(cases.ServerCase):
             self.assertIn(f"{data / name} holds etcd's own data", self.run_one("etcd", *words, code=1, **bitnami))
 
     def test_a_start_from_a_snapshot_is_refused_for_an_emptied_member(self):
-        data = self.directory / "data"
-        variables = {"ALLOW_NONE_AUTHENTICATION": "yes", "ETCD_DATA_DIR": str(data), "ETCD_START_FROM_SNAPSHOT": "yes"}
-        for name, code in (("paddock/FORMAT", 0), ("etcd-entry/member-id", 1), ("member/snap/other", 1), ("member/snap/db", 0)):
+        for layout, name, code in (("earlier", "paddock/FORMAT", 0), ("earlier", "etcd-entry/member-id", 1),
+                                   ("earlier", "member/snap/other", 1), ("earlier", "member/snap/db", 0),
+                                   ("current", "member/paddock/FORMAT", 0), ("current", "member/paddock/MEMBER", 1),
+                                   ("current", "member/snap/db", 0)):
+            data = self.directory / "data" / layout
+            variables = {"ALLOW_NONE_AUTHENTICATION": "yes", "ETCD_DATA_DIR": str(data), "ETCD_START_FROM_SNAPSHOT": "yes"}
             (data / name).parent.mkdir(parents=True, exist_ok=True)
             (data / name).touch()
             self.assertIn("keyspace would be empty" if code else "etcd Version", self.run_one("etcd", "--version", code=code, **variables))

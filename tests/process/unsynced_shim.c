@@ -18,6 +18,8 @@
 //
 // PADDOCK_SHIM_ENTRIES=1 makes a sync of a file also make its name durable, with those of its directories, as ext4
 // does for new ones. Apache ZooKeeper relies on that.
+//
+// PADDOCK_SHIM_KILL_AT=N kills the process before its Nth sync of any file or directory.
 #define _GNU_SOURCE
 #include <dirent.h>
 #include <dlfcn.h>
@@ -25,6 +27,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,6 +59,7 @@ static char root[PATH_MAX];
 static char shadow[PATH_MAX / 2];
 static const volatile char* control;
 static int entries_too;
+static long kill_at, syncs;
 
 #define REAL(name) ((__typeof__(&name))real(#name))
 static void* real(const char* name) {
@@ -73,6 +77,8 @@ __attribute__((constructor)) static void start(void) {
   const char* directory = getenv("PADDOCK_SHIM_ROOT");
   const char* images = getenv("PADDOCK_SHIM_SHADOW");
   const char* control_file = getenv("PADDOCK_SHIM_CONTROL");
+  const char* last_sync = getenv("PADDOCK_SHIM_KILL_AT");
+  if (last_sync != NULL) kill_at = strtol(last_sync, NULL, 10);
   if (directory == NULL || images == NULL || realpath(directory, root) == NULL) return;
   snprintf(shadow, sizeof shadow, "%s", images);
   entries_too = getenv("PADDOCK_SHIM_ENTRIES") != NULL;
@@ -226,6 +232,7 @@ static void image_directory(const char* path) {
 static int synced(int fd, int (*otherwise)(int)) {
   char path[PATH_MAX];
   struct stat status;
+  if (kill_at > 0 && __atomic_add_fetch(&syncs, 1, __ATOMIC_RELAXED) == kill_at) kill(getpid(), SIGKILL);
   if (!below_root(fd, path) || fstat(fd, &status) != 0) return otherwise(fd);
   if (mode() == 'E') {
     pthread_mutex_lock(&lock);

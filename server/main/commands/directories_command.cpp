@@ -4,7 +4,7 @@
 #include <fmt/ranges.h>
 
 #include "server/main/commands/etcd_command.h"
-#include "server/system/image_directories.h"
+#include "server/main/commands/image_directories.h"
 
 namespace paddock {
 namespace {

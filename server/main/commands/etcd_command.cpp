@@ -18,12 +18,9 @@
 #include "server/main/commands/etcd_files.h"
 #include "server/main/commands/etcd_membership.h"
 #include "server/main/commands/etcd_restored.h"
+#include "server/main/commands/etcd_stamps.h"
 #include "server/main/startup/recorded_id.h"
-#include "server/main/startup/start_checks.h"
-#include "server/store/directory/epoch_file.h"
-#include "server/store/directory/layout.h"
 #include "server/system/image.h"
-#include "server/system/start_patience.h"
 #include "server/system/version.h"
 
 namespace paddock {
@@ -66,18 +63,18 @@ Result<etcd_entry::Flags> effective_flags(etcd_entry::Flags flags, const etcd_en
   return flags;
 }
 
-Result<etcd_entry::Cluster> stored_cluster(const std::string& data_dir, const std::string& config_file) {
+Result<etcd_entry::Cluster> stored_cluster(const std::string& data_dir) {
+  const std::string config_file = etcd_entry::entry_files(data_dir).config();
   const auto text = config::read_text(config_file);
   if (!text) return text.fault();
   auto cluster = etcd_entry::cluster_in(*text);
   if (!cluster) return make_fault("{}: {}", config_file, cluster.fault().message);
-  const auto myid = config::read_text(data_dir + "/myid");
+  const auto myid = config::read_text(etcd_entry::myid_in(data_dir));
   const auto id = myid ? parse_number(trim(*myid)) : recorded_server_id(data_dir);
   if (!id && !cluster->is_alone()) return make_fault("{}/myid does not hold this member's id", data_dir);
   cluster->self = id.value_or(1);
   if (cluster->dynamic_file.empty()) return cluster;
 
-  // The volume may be mounted at another path now.
   cluster->dynamic_file = std::filesystem::path(config_file)
                               .replace_filename(std::filesystem::path(cluster->dynamic_file).filename());
   const auto lines = config::read_text(cluster->dynamic_file);
@@ -88,43 +85,45 @@ Result<etcd_entry::Cluster> stored_cluster(const std::string& data_dir, const st
   return cluster;
 }
 
-// The directory as it will be once the restore, or the removal of `member`, has been applied.
+// The directory as it will be once the restore, or the removal of etcd's files, has been applied.
 Result<etcd_entry::DataDirectory> inspect_data_dir(const EtcdMemberDir& member,
-                                                   const RestoredDirectory& restored,
-                                                   const std::string& config_file) {
-  const std::string& data_dir = member.place().data_dir;
+                                                   const RestoredDirectory& restored) {
+  const std::string data_dir = member.current().data_dir;
   etcd_entry::DataDirectory directory;
   directory.has_data = restored.is_pending();
   directory.restored_name = restored.listed_name();
   if (restored.is_pending() || member.action() == etcd_entry::MemberAction::empty) return directory;
-  const auto epoch = store::noted_epoch(store::posix_env(), data_dir + "/paddock");
-  directory.has_data = !epoch || *epoch != 0;
+  directory.has_data = has_joined_cluster(data_dir);
   if (directory.has_data) directory.server_id = recorded_server_id(data_dir);
-  if (!std::filesystem::exists(config_file) || member.action() == etcd_entry::MemberAction::forget_cluster)
+  if (!is_present(etcd_entry::entry_files(data_dir).config()) ||
+      member.action() == etcd_entry::MemberAction::forget_cluster)
     return directory;
-  auto cluster = stored_cluster(data_dir, config_file);
+  auto cluster = stored_cluster(data_dir);
   if (!cluster) return cluster.fault();
   directory.cluster = std::move(*cluster);
   return directory;
 }
 
-Status write_start_files(const std::string& data_dir, const std::string& config_file,
-                         const etcd_entry::Translation& translation) {
-  Status done = make_private_directory(data_dir);
+Status write_start_files(const std::string& data_dir, etcd_entry::Translation translation) {
+  const etcd_entry::EntryFiles entry = etcd_entry::entry_files(data_dir);
+  // The data may have moved, or its volume may be mounted at another path now.
+  if (!translation.cluster.dynamic_file.empty()) {
+    translation.settings["dynamicConfigFile"] =
+        entry.directory / std::filesystem::path(translation.cluster.dynamic_file).filename();
+  }
+  Status done = make_private_directory(entry.directory);
   for (const etcd_entry::AutoCertificate& certificate : translation.auto_certificates) {
     if (done) done = provide_certificate(certificate);
   }
-  if (done) done = make_private_directory(std::filesystem::path(config_file).parent_path());
   if (done)
-    done = config::write_atomically(data_dir + "/myid", fmt::format("{}\n", translation.cluster.self));
-  if (done) done = config::write_atomically(config_file, translation.config_text());
+    done = config::write_atomically(etcd_entry::myid_in(data_dir),
+                                    fmt::format("{}\n", translation.cluster.self));
+  if (done) done = config::write_atomically(entry.config(), translation.config_text());
   if (!done) return done;
-  if (translation.may_bootstrap) return config::write_atomically(data_dir + "/initialize", "");
+  if (translation.may_bootstrap) return config::write_atomically(store::kInitializeFile.in(data_dir), "");
   // A start as a new member may have left the file behind, or the store's note of it.
-  std::error_code absent;
-  std::filesystem::remove(data_dir + "/initialize", absent);
-  std::filesystem::remove(store::kInitializedFile.in(store::DataDirs{data_dir}.store().data), absent);
-  return ok_status();
+  done = remove_durably(store::kInitializeFile.in(data_dir));
+  return done ? remove_durably(store::kInitializedFile.in(store_path(data_dir))) : done;
 }
 
 constexpr const char* kDefaultDataDirVariable = "PADDOCK_DEFAULT_DATA_DIR";
@@ -134,9 +133,23 @@ Result<ImageDirectories> directories_of(const etcd_entry::Flags& flags,
   const std::string named =
       flags.text("data-dir", etcd_entry::variable_of(environment, kDefaultDataDirVariable));
   const std::string data = named.empty() ? etcd_entry::data_dir_of(flags) : named;
-  if (!runs_in_image()) return ImageDirectories{data, flags.text("wal-dir")};
-  return find_etcd_directories({data, flags.text("wal-dir"), named.empty(),
-                                !etcd_entry::variable_of(environment, "ALLOW_NONE_AUTHENTICATION").empty()});
+  const bool is_bitnami = !etcd_entry::variable_of(environment, "ALLOW_NONE_AUTHENTICATION").empty();
+  auto found = runs_in_image()
+                   ? find_etcd_directories({data, flags.text("wal-dir"), named.empty(), is_bitnami})
+                   : ImageDirectories{data, flags.text("wal-dir")};
+  if (!found) return found;
+  const etcd_entry::MemberLayout layout = etcd_entry::find_member_layout(found->data);
+  found->data = layout.data_dir;
+  if (found->log.empty()) return found;
+  // Earlier releases kept a log in either directory in a store of its own, or with the data.
+  if (is_same_directory(found->log, layout.member()) && is_present(layout.earlier_store())) {
+    return flags.fault("wal-dir",
+                       fmt::format("{} is needed for the data. Move it to another directory, and name that",
+                                   layout.store()));
+  }
+  if (is_same_directory(found->log, layout.data_dir) || is_same_directory(found->log, layout.member()))
+    found->log.clear();
+  return found;
 }
 
 // Fixes the choice in the flags, from which the translation takes it.
@@ -154,15 +167,13 @@ Status choose_data_dir(etcd_entry::Flags& flags, const etcd_entry::Environment& 
   return done;
 }
 
-// A `member` stands for data. If that is gone, the member may copy it from a leader, but must not start
-// empty.
+// A member whose store is gone may copy a leader's, but must not start empty.
 Status note_lost_store(const EtcdMemberDir& member, etcd_entry::Flags& flags,
                        std::vector<std::string>& notices) {
-  const std::string& data_dir = member.place().data_dir;
-  if (!member.has_stamp() || std::filesystem::exists(data_dir + "/paddock")) return ok_status();
-  const std::string source = fmt::format(
-      "{0}/member has already been used, and {0}/paddock is missing (delete `member` to start empty)",
-      data_dir);
+  if (!member.has_member_files() || member.has_store()) return ok_status();
+  const std::string source =
+      fmt::format("{} has already been used, and {} is missing (to start empty, run `{}`)",
+                  member.layout().member(), member.current().store().data, member.command_to_start_empty());
   notices.push_back(source + "; this member waits for a leader's data");
   return flags.set(*etcd_entry::find_flag("initial-cluster-state"), "existing", source);
 }
@@ -174,37 +185,38 @@ Result<EtcdStart> prepare_data_dir(const etcd_entry::Flags& given, std::vector<s
   auto flags = effective_flags(given, environment, start.notices);
   if (!flags) return flags.fault();
   if (auto chosen = choose_data_dir(*flags, environment, start.notices); !chosen) return chosen.fault();
-  store::StoreOptions store;
-  store.data_dir = etcd_entry::data_dir_of(*flags);
-  store.data_log_dir = flags->text("wal-dir", store.data_dir);
-  store.lock_patience = {kStartPatience, [](std::string_view) {}};
-  if (auto unused = expect_unused_directories(store); !unused) return unused.fault();
-  const auto member = EtcdMemberDir::open({store.data_dir, store.data_log_dir}, moves);
+  const etcd_entry::MemberLayout layout{etcd_entry::data_dir_of(*flags)};
+  const auto member = EtcdMemberDir::open(layout, flags->text("wal-dir"), moves);
   if (!member) return member.fault();
   const auto restored = RestoredDirectory::inspect(*member);
   if (!restored) return restored.fault();
-  Status done = restored->adjust(*flags, start.notices);
-  if (done) done = note_lost_store(*member, *flags, start.notices);
+  const bool is_restored = restored->is_pending();
+  Status done =
+      is_restored ? restored->adjust(*flags, start.notices) : note_lost_store(*member, *flags, start.notices);
+  if (!done) return done.fault();
+  const auto directory = inspect_data_dir(*member, *restored);
+  if (!directory) return directory.fault();
+  auto translation = resolve_membership(*flags, environment, *directory, *member, is_restored);
+  if (!translation) return translation.fault();
+
+  if (translation->may_bootstrap) done = expect_no_etcd_peer(member->current().data_dir);
+  if (done && directory->has_data && !is_restored && translation->cluster.membership.voter_count() <= 1)
+    done = member->expect_own_log();
+  if (done && (member->moves_data() || translation->is_forced)) done = check_translation(*translation);
   if (!done) return done.fault();
 
-  start.config_file = store.data_dir + "/etcd-entry/zoo.cfg";
-  const auto directory = inspect_data_dir(*member, *restored, start.config_file);
-  if (!directory) return directory.fault();
-  auto translation =
-      resolve_membership(*flags, environment, *directory, member->keeps_store() && !restored->is_pending());
-  if (!translation) return translation.fault();
-  if (translation->may_bootstrap) done = expect_no_etcd_peer(store.data_dir);
-  if (done) done = member->apply_removal(moves);
-  if (done) done = restored->convert(*member, translation->cluster.membership, moves);
-  if (done && translation->is_forced) done = force_new_cluster(*flags, *translation);
-  if (done) done = write_start_files(store.data_dir, start.config_file, *translation);
-  if (done) done = record_membership(*flags);
-  if (done) done = restored->record();
+  const etcd_entry::EntryFiles entry = etcd_entry::entry_files(layout.member());
+  done = member->apply(restored->replaces_data(), moves);
+  if (done) done = restored->convert(translation->cluster.membership, moves);
+  if (done && translation->is_forced) done = force_new_cluster(*flags, member->target(), *translation);
+  if (done) done = write_start_files(layout.member(), *translation);
+  if (done) done = record_membership(*flags, entry);
+  if (done && is_restored) done = stamp_member(layout);
   if (!done) return done.fault();
   if (translation->logs_to_stdout) dup2(STDOUT_FILENO, STDERR_FILENO);
   // A relative path that begins with "-" must not look like an option.
-  start.config_file = std::filesystem::absolute(start.config_file);
-  start.is_new_member = !directory->has_data || restored->awaits_first_leader();
+  start.config_file = std::filesystem::absolute(entry.config());
+  start.is_new_member = !directory->has_data || awaits_first_leader(layout);
   start.member = *member;
   start.ignored_flags = translation->ignored_flags;
   start.notices.insert(start.notices.end(), moves.begin(), moves.end());
@@ -249,6 +261,11 @@ Result<ImageDirectories> etcd_directories(const std::vector<std::string>& argume
   const auto flags = effective_flags(parsed->flags, environment, notices);
   if (!flags) return flags.fault();
   return directories_of(*flags, environment);
+}
+
+Status stamp_etcd_member(const EtcdMemberDir& member) {
+  const Status stamped = stamp_member(member.layout());
+  return stamped ? stamp_store(member.target()) : stamped;
 }
 
 void log_etcd_notices(const EtcdStart& start) {

@@ -1,18 +1,24 @@
 #include "server/main/commands/etcd_files.h"
 
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
 #include <filesystem>
+#include <fstream>
+#include <sstream>
 
 #include "protocol/base/text.h"
 #include "protocol/config/text_file.h"
 #include "protocol/reports/port_report.h"
 #include "server/config/atomic_file.h"
+#include "server/etcd_entry/member_layout.h"
 #include "server/net/tls/self_signed.h"
+#include "server/store/directory/directory_move.h"
 #include "server/system/image.h"
 
 namespace paddock {
 namespace {
-
-constexpr const char* kEtcdPeerNote = "/etcd-entry/found-etcd";
 
 std::string how_to_move_from_etcd() {
   return fmt::format(
@@ -28,11 +34,82 @@ const char* etcd_restore_command() {
   return runs_in_image() ? "etcdctl snapshot restore" : "etcdutl snapshot restore";
 }
 
+std::string store_path(const std::string& directory) {
+  return store::DataDirs{directory}.store().data;
+}
+
+std::vector<std::string> quarantines_in(const std::string& directory) {
+  std::vector<std::string> paths;
+  for (const std::string& name : names_in_directory(directory)) {
+    if (name.starts_with(store::kAsidePrefix)) paths.push_back(fmt::format("{}/{}", directory, name));
+  }
+  return paths;
+}
+
+store::Listing list_store(const std::string& directory) {
+  auto entries = store::list_directory(store::posix_env(), store_path(directory));
+  return entries ? std::move(*entries) : store::Listing();
+}
+
+std::optional<uint32_t> epoch_in(const std::string& server_dir) {
+  const store::DataDirs dirs{server_dir};
+  const auto survey = store::survey_store(store::posix_env(), dirs, dirs.store());
+  if (!survey || !survey->epochs) return std::nullopt;
+  return survey->epochs->value_or(store::Epochs()).current;
+}
+
+bool is_present(const std::string& path) {
+  std::error_code unknown;
+  return std::filesystem::exists(path, unknown);
+}
+
+std::vector<std::string> names_in_directory(const std::string& directory) {
+  auto names = store::posix_env().list(directory);
+  return names ? std::move(*names) : std::vector<std::string>();
+}
+
+std::string first_bytes_of(const std::string& path) {
+  std::string bytes(512, '\0');
+  std::ifstream file(path, std::ios::binary);
+  file.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
+  bytes.resize(static_cast<size_t>(file.gcount()));
+  return bytes;
+}
+
+std::string first_word_in(const std::string& path) {
+  std::string word;
+  std::istringstream(first_bytes_of(path)) >> word;
+  return word;
+}
+
+Status expect_readable(const std::string& path) {
+  std::error_code unknown;
+  if (access(path.c_str(), std::filesystem::is_directory(path, unknown) ? R_OK | X_OK : R_OK) == 0)
+    return ok_status();
+  if (errno != ENOENT) return make_fault("{} cannot be opened: {}", path, std::strerror(errno));
+  if (!std::filesystem::is_symlink(path, unknown)) return ok_status();
+  return make_fault("{} is a link to {}, which is missing. Mount its disk, or create it", path,
+                    std::filesystem::read_symlink(path, unknown).string());
+}
+
+// The new name becomes durable first, so that no crash leaves neither.
+Status rename_if_there(const std::string& from, const std::string& to) {
+  store::Env& env = store::posix_env();
+  const auto exists = env.exists(from);
+  if (!exists || !*exists) return exists ? ok_status() : exists.fault();
+  Status done = store::move_entry(env, from, to);
+  if (done) done = env.sync_directory(std::filesystem::path(to).parent_path());
+  return done ? env.sync_directory(std::filesystem::path(from).parent_path()) : done;
+}
+
+Status remove_durably(const std::string& path) {
+  if (!is_present(path)) return ok_status();
+  const Status removed = store::posix_env().remove(path);
+  return removed ? store::posix_env().sync_directory(std::filesystem::path(path).parent_path()) : removed;
+}
+
 Status make_private_directory(const std::string& path) {
-  std::error_code error;
-  if (std::filesystem::create_directories(path, error))
-    std::filesystem::permissions(path, std::filesystem::perms::owner_all, error);
-  return error ? make_fault("cannot create {}: {}", path, error.message()) : ok_status();
+  return store::posix_env().make_directories(path);
 }
 
 Status provide_certificate(const etcd_entry::AutoCertificate& wanted) {
@@ -52,21 +129,22 @@ Status provide_certificate(const etcd_entry::AutoCertificate& wanted) {
   return done ? config::write_atomically(wanted.certificate_file(), made->certificate) : done;
 }
 
-Fault note_etcd_peer(const std::string& data_dir, const std::string& address) {
-  Status noted = make_private_directory(data_dir);
-  if (noted) noted = make_private_directory(data_dir + "/etcd-entry");
-  if (noted) noted = config::write_atomically(data_dir + kEtcdPeerNote, address + "\n");
+Fault note_etcd_peer(const std::string& server_dir, const std::string& address) {
+  const etcd_entry::EntryFiles entry = etcd_entry::entry_files(server_dir);
+  Status noted = make_private_directory(entry.directory);
+  if (noted) noted = config::write_atomically(entry.etcd_peer(), address + "\n");
   return make_fault("the peer {} is a real etcd. {}{}", address, how_to_move_from_etcd(),
                     noted ? "" : "; " + noted.fault().message);
 }
 
-Status expect_no_etcd_peer(const std::string& data_dir) {
-  const auto address = config::read_text(data_dir + kEtcdPeerNote);
+Status expect_no_etcd_peer(const std::string& server_dir) {
+  const std::string note = etcd_entry::entry_files(server_dir).etcd_peer();
+  const auto address = config::read_text(note);
   if (!address) return ok_status();
   return make_fault(
       "an earlier start found a real etcd at the peer {}, and this member does not have its keys. {}. To "
-      "start with an empty keyspace, delete {}{}",
-      trim(*address), how_to_move_from_etcd(), data_dir, kEtcdPeerNote);
+      "start with an empty keyspace, delete {}",
+      trim(*address), how_to_move_from_etcd(), note);
 }
 
 }  // namespace paddock

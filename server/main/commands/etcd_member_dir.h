@@ -1,11 +1,12 @@
-// EtcdMemberDir: reads DATA_DIR/member, carries out the decision of etcd_entry::member_action(), and writes
-// the files that tie `member` to the data. docs/internals/disk.md lists them.
+// EtcdMemberDir: finds a member's data, and puts it in place for a start. It carries out the decision of
+// etcd_entry::member_action(), moves the data of earlier releases into `member`, and keeps a separate
+// --wal-dir with its own data.
 //
 // Invariants
-// 1. Data is only renamed. A start first completes the renames that a crash has interrupted.
-// 2. etcd-entry/member-id is written after `member` is durable, so no crash passes for a removal.
-// 3. etcd and etcdutl reject the files in `member`. Release 0.2.0 takes them for a restore that it has
-//    already converted, and starts.
+// 1. open() only completes renames that an earlier start has begun. Everything else waits for apply(), which
+//    the caller calls after all checks have passed.
+// 2. No data is deleted.
+// 3. After apply(), --wal-dir holds the log that last ran with the store, or none.
 //
 // Threads: the main thread. All functions block.
 #pragma once
@@ -15,56 +16,60 @@
 #include <vector>
 
 #include "protocol/base/result.h"
+#include "server/etcd_entry/member_layout.h"
 #include "server/etcd_entry/member_rule.h"
-#include "server/recovery/context.h"
+#include "server/store/directory/layout.h"
 
 namespace paddock {
 
-// The name in member/snap under which the database of a converted restore is kept.
-inline constexpr const char* kRestoredDatabase = "db.restored";
-
 class EtcdMemberDir {
  public:
-  // Brings data back if `member` asks for that. Fails if `member` is incomplete or a copy.
-  // Requires: no server uses the directories, and `place.log_dir` is not empty.
-  static Result<EtcdMemberDir> open(const store::DataDirs& place, std::vector<std::string>& notices);
+  // An empty `log_dir` keeps the log with the data. Fails if a server uses the directories, or if `member` is
+  // incomplete.
+  static Result<EtcdMemberDir> open(const etcd_entry::MemberLayout& layout, const std::string& log_dir,
+                                    std::vector<std::string>& notices);
 
-  const store::DataDirs& place() const { return place_; }
+  const etcd_entry::MemberLayout& layout() const { return layout_; }
+  // The directories of the data before apply(), and after it.
+  store::DataDirs current() const { return {is_earlier_ ? layout_.data_dir : layout_.member(), log_dir_}; }
+  store::DataDirs target() const { return {layout_.member(), log_dir_}; }
+
+  // The remaining accessors describe the state before apply().
   etcd_entry::MemberAction action() const { return action_; }
-  bool has_stamp() const { return !found_.member.id.empty(); }
+  bool has_earlier_layout() const { return is_earlier_; }
+  // Whether snap or wal has files. If they are no new restore, they show that there has been a store.
+  bool has_member_files() const;
+  bool has_store() const;
   // Whether the last start had the data with which this one will run, as far as the stamps show.
-  bool keeps_store() const;
+  bool keeps_store() const { return keeps_store_; }
+  // Whether apply() has to quarantine the log in --wal-dir, or to bring one back.
+  bool exchanges_log() const;
+  bool moves_data() const {
+    return is_earlier_ || action_ != etcd_entry::MemberAction::keep || exchanges_log();
+  }
 
-  // Sets aside what belonged to a removed `member`. Call it before the new configuration is written.
-  Status apply_removal(std::vector<std::string>& notices) const;
-  // Moves the data and its configuration to DATA_DIR/paddock-N, which `paddock histories` lists. Returns that
-  // path, or "" if there was nothing to keep.
-  Result<std::string> set_aside() const;
+  // For a member with data that cannot copy a leader's. Fails if --wal-dir holds only the log of other data.
+  Status expect_own_log() const;
+  // `is_replaced`: a restore is about to replace the data, which is therefore quarantined.
+  Status apply(bool is_replaced, std::vector<std::string>& notices) const;
 
-  // Creates or completes `member`, and stamps it. Requires: the store is open.
-  Status stamp();
-  // Stamps it again after the last write, unless it was moved or replaced while the server ran.
-  Status stamp_at_stop();
-
-  // The end of an error message: the way to start with the data that is there.
-  std::string how_to_continue() const;
+  // Shell commands for error messages. They delete nothing.
+  std::string command_to_continue() const;
+  std::string command_to_start_empty() const;
 
  private:
-  explicit EtcdMemberDir(store::DataDirs place) : place_(std::move(place)) {}
+  EtcdMemberDir(etcd_entry::MemberLayout layout, std::string log_dir)
+      : layout_(std::move(layout)), log_dir_(std::move(log_dir)) {}
 
-  std::string path(const std::string& name) const { return place_.data_dir + "/" + name; }
-  Status inspect();
-  std::string unused_name() const;
-  Status move_store(const std::string& name) const;
-  Status move_configuration(const std::string& name) const;
-  Status finish_return() const;
-  Status keep_restored_database() const;
+  Status decide(std::vector<std::string>& notices);
+  Fault refusal() const;
+  Status exchange_log(std::vector<std::string>& notices) const;
 
-  store::DataDirs place_;
-  etcd_entry::MemberFindings found_;
+  etcd_entry::MemberLayout layout_;
+  std::string log_dir_;
   etcd_entry::MemberAction action_ = etcd_entry::MemberAction::keep;
-  std::string aside_name_;     // the directory of found_.aside
-  std::string database_file_;  // the identity of the file that stamp() wrote
+  bool is_earlier_ = false;
+  bool keeps_store_ = false;
 };
 
 }  // namespace paddock

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
-#include <filesystem>
 #include <utility>
 #include <vector>
 
@@ -13,7 +12,7 @@
 #include "server/config/settings/port_list.h"
 #include "server/main/commands/etcd_files.h"
 #include "server/main/commands/member_lookup.h"
-#include "server/main/ensemble/member_watch.h"
+#include "server/main/startup/start_checks.h"
 #include "server/net/listener.h"
 #include "server/net/port_reservation.h"
 #include "server/net/tls/tls_context.h"
@@ -28,21 +27,16 @@ namespace {
 
 constexpr const char* kForceNewCluster = "force-new-cluster";
 
-std::string force_marker(const std::string& data_dir) {
-  return data_dir + "/etcd-entry/forced";
-}
-
 // The settings with which the server would start, before any file of the translation exists.
 Result<Settings> provisional_settings(etcd_entry::Translation translation) {
   for (const etcd_entry::AutoCertificate& certificate : translation.auto_certificates) {
-    Status done = make_private_directory(translation.settings.at("dataDir"));
-    if (done) done = provide_certificate(certificate);
-    if (!done) return done.fault();
+    if (Status done = provide_certificate(certificate); !done) return done.fault();
   }
   etcd_entry::Cluster& cluster = translation.cluster;
   cluster.dynamic_file.clear();
   translation.settings.erase("dynamicConfigFile");
-  auto config = config::parse_config(translation.config_text(), "etcd-entry/zoo.cfg", {});
+  auto config = config::parse_config(translation.config_text(),
+                                     etcd_entry::EntryFiles{etcd_entry::kEntryName}.config(), {});
   if (!config) return config.fault();
   config->server_id = cluster.self;
   if (!cluster.is_listed()) config->unlisted_self = cluster.own_server();
@@ -99,18 +93,17 @@ bool does_peer_respond(const etcd_entry::Flags& flags, const etcd_entry::Environ
 // Why a flag that the last start had too must not act again. Empty: it acts.
 std::string obstacle_to_forcing_again(const etcd_entry::Flags& flags,
                                       const etcd_entry::Environment& environment,
-                                      const etcd_entry::DataDirectory& directory) {
-  if (!directory.cluster) return "this member has not yet run with this data";
+                                      const etcd_entry::DataDirectory& directory,
+                                      const EtcdMemberDir& member) {
+  if (!directory.cluster || member.exchanges_log()) return "this member has not yet run with this data";
   const ServerId self{directory.cluster->self};
   std::vector<zab::Membership> memberships = {directory.cluster->membership};
   std::string obstacle = etcd_entry::obstacle_to_forcing(memberships, self);
   // The files can lag behind the log. Reading that takes long, and removes no obstacle but a lone member's.
   if (!obstacle.empty() && memberships.front().voter_count() > 1) return obstacle;
   store::StoreOptions options;
-  options.data_dir = etcd_entry::data_dir_of(flags);
-  std::error_code unknown;
-  if (!std::filesystem::equivalent(flags.text("wal-dir"), options.data_dir, unknown))
-    options.data_log_dir = flags.text("wal-dir");
+  options.data_dir = member.current().data_dir;
+  options.data_log_dir = member.current().log_dir;
   znode::State state(recovery::options_for_any_tree());
   const auto opened = store::open_store_for_tool(store::posix_env(), options, state);
   if (!opened) return "the data cannot be read: " + opened.fault().message;
@@ -126,18 +119,18 @@ std::string obstacle_to_forcing_again(const etcd_entry::Flags& flags,
 // has them. A member of an ensemble has always recorded its id.
 bool has_run_with_store(const std::string& data_dir, const etcd_entry::DataDirectory& directory) {
   return !directory.cluster || directory.cluster->is_alone() ||
-         store::read_server_id(store::posix_env(), data_dir + "/paddock").has_value();
+         store::read_server_id(store::posix_env(), store_path(data_dir)).has_value();
 }
 
 }  // namespace
 
 // The version of the new configuration outranks those that the log and the lost members hold.
-Status force_new_cluster(const etcd_entry::Flags& flags, etcd_entry::Translation& translation) {
-  const std::string data_dir = etcd_entry::data_dir_of(flags);
+Status force_new_cluster(const etcd_entry::Flags& flags, const store::DataDirs& place,
+                         etcd_entry::Translation& translation) {
   const recovery::Context context = recovery::system_context();
-  const auto revision = recovery::force_recovery(context, {data_dir, flags.text("wal-dir", data_dir)}, 0);
+  const auto revision = recovery::force_recovery(context, place, 0);
   if (!revision) return flags.fault(kForceNewCluster, revision.fault().message);
-  const auto epochs = store::read_epochs(context.env, data_dir + "/paddock");
+  const auto epochs = store::read_epochs(context.env, place.store().data);
   if (!epochs) return epochs.fault();
   translation.cluster.membership.version = Zxid::of(epochs->value_or(store::Epochs{}).accepted, 0).value;
   translation.notices.push_back(
@@ -149,28 +142,31 @@ Status force_new_cluster(const etcd_entry::Flags& flags, etcd_entry::Translation
 
 Result<etcd_entry::Translation> resolve_membership(const etcd_entry::Flags& flags,
                                                    const etcd_entry::Environment& environment,
-                                                   etcd_entry::DataDirectory directory, bool keeps_store) {
-  const std::string data_dir = etcd_entry::data_dir_of(flags);
-  const bool keeps_data = directory.has_data && keeps_store && has_run_with_store(data_dir, directory);
+                                                   etcd_entry::DataDirectory directory,
+                                                   const EtcdMemberDir& member, bool is_restored) {
+  const std::string data_dir = member.current().data_dir;
+  const etcd_entry::EntryFiles entry = etcd_entry::entry_files(data_dir);
+  const bool keeps_data =
+      directory.has_data && !is_restored && member.keeps_store() && has_run_with_store(data_dir, directory);
   std::string not_forced;
   if (flags.is_on(kForceNewCluster)) {
     if (!directory.has_data) {
       not_forced = "this member has no data";
-    } else if (std::filesystem::exists(force_marker(data_dir))) {
-      if (const std::string obstacle = obstacle_to_forcing_again(flags, environment, directory);
+    } else if (is_present(entry.forced())) {
+      if (const std::string obstacle = obstacle_to_forcing_again(flags, environment, directory, member);
           !obstacle.empty()) {
         not_forced = fmt::format(
             "the last start had it too and {}; to force a recovery, stop all members and delete {}", obstacle,
-            force_marker(data_dir));
+            etcd_entry::entry_files(member.target().data_dir).forced());
       }
     }
     directory.is_forced = not_forced.empty();
   }
-  if (keeps_data && !directory.is_forced && std::filesystem::exists(removal_marker(data_dir))) {
+  if (keeps_data && !directory.is_forced && is_present(entry.removed())) {
     return make_fault(
-        "the member has been permanently removed from the cluster; to use this machine again, delete {} and "
-        "run "
-        "`etcdctl member add`",
+        "the member has been permanently removed from the cluster; to use this machine again, move {} away "
+        "and "
+        "run `etcdctl member add`",
         data_dir);
   }
   auto translation = etcd_entry::translate(flags, environment, directory);
@@ -198,13 +194,19 @@ Result<etcd_entry::Translation> resolve_membership(const etcd_entry::Flags& flag
   return translation;
 }
 
-Status record_membership(const etcd_entry::Flags& flags) {
-  const std::string data_dir = etcd_entry::data_dir_of(flags);
-  std::error_code absent;
-  std::filesystem::remove(removal_marker(data_dir), absent);
-  if (flags.is_on(kForceNewCluster)) return config::write_atomically(force_marker(data_dir), "");
-  std::filesystem::remove(force_marker(data_dir), absent);
-  return ok_status();
+Status check_translation(const etcd_entry::Translation& translation) {
+  const auto settings = provisional_settings(translation);
+  if (!settings) return settings.fault();
+  if (Status loaded = check_tls_keys(*settings); !loaded) return loaded;
+  boost::asio::io_context io;
+  net::PortReservation ports(io);
+  return reserve_ports(*settings, ports);
+}
+
+Status record_membership(const etcd_entry::Flags& flags, const etcd_entry::EntryFiles& entry) {
+  if (Status removed = remove_durably(entry.removed()); !removed) return removed;
+  return flags.is_on(kForceNewCluster) ? config::write_atomically(entry.forced(), "")
+                                       : remove_durably(entry.forced());
 }
 
 Status expect_no_later_members(const Settings& settings, const znode::State& state,

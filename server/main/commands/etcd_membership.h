@@ -9,6 +9,7 @@
 #include "protocol/base/result.h"
 #include "server/config/settings/settings.h"
 #include "server/etcd_entry/translate.h"
+#include "server/main/commands/etcd_member_dir.h"
 #include "server/store/contract.h"
 #include "znode/state.h"
 
@@ -16,17 +17,22 @@ namespace paddock {
 
 // Like etcd_entry::translate(), but with these steps. An empty member in the state `existing` waits here
 // until a peer responds. It changes no data.
-// `keeps_store`: the last start had the same data, so its note of a removal applies.
+// `is_restored`: a restore is about to replace the data.
 Result<etcd_entry::Translation> resolve_membership(const etcd_entry::Flags& flags,
                                                    const etcd_entry::Environment& environment,
-                                                   etcd_entry::DataDirectory directory, bool keeps_store);
+                                                   etcd_entry::DataDirectory directory,
+                                                   const EtcdMemberDir& member, bool is_restored);
+
+// The server's checks of its settings, keys and ports, for a start that changes data before the server runs.
+Status check_translation(const etcd_entry::Translation& translation);
 
 // Changes the store so that this member continues alone. Requires: translation.is_forced.
-Status force_new_cluster(const etcd_entry::Flags& flags, etcd_entry::Translation& translation);
+Status force_new_cluster(const etcd_entry::Flags& flags, const store::DataDirs& place,
+                         etcd_entry::Translation& translation);
 
 // Records whether this start had --force-new-cluster. Requires: the translation has been written, so that a
 // start which is interrupted before that repeats the recovery.
-Status record_membership(const etcd_entry::Flags& flags);
+Status record_membership(const etcd_entry::Flags& flags, const etcd_entry::EntryFiles& entry);
 
 // The files of a member can lag behind its log. Fails if they make it standalone although its cluster has
 // grown.

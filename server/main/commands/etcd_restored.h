@@ -1,19 +1,17 @@
 // RestoredDirectory: starts a member from a directory that `etcdutl snapshot restore` has written. Before the
-// server opens, the snapshot is converted into Paddock's store. DATA_DIR/etcd-entry/restored records that.
+// server opens, the snapshot is converted into Paddock's store, and a stamp then replaces its database.
 //
 // Invariants
-// 1. etcd's files are only read here. Paddock's earlier data is set aside, never deleted.
+// 1. The database is kept under another name. Paddock's previous data is quarantined, never deleted.
 // 2. The cluster identity is a hash of the converted state and of etcd's cluster id. Members with the same
 //    restore therefore hold one history, and any others are different clusters (rule "one lineage").
-// 3. The record is written last, and no server starts before it. An interrupted conversion is repeated.
-// 4. A restore is converted once. Copying the whole data directory does not make it a new one.
+// 3. The stamp is written last, and no server starts before it. An interrupted conversion is repeated.
 //
 // Threads: the main thread, before the server starts. All functions block.
 #pragma once
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,17 +21,12 @@
 #include "protocol/membership/membership.h"
 #include "server/etcd_entry/flags.h"
 #include "server/main/commands/etcd_member_dir.h"
-#include "server/recovery/context.h"
 #include "znode/state.h"
 
 namespace paddock {
 
-// A directory that cannot be listed counts as holding one.
-bool has_wal_file(const std::string& directory);
-// It survives a rename, chown and touch, but no copy.
-std::string file_identity(const std::string& path);
-// Records that the present member/snap/db needs no conversion. `content` identifies it, in one word.
-Status record_as_converted(const std::string& data_dir, const std::string& content);
+// Whether the store in `member` comes from a restore, and no leader has been elected since.
+bool awaits_first_leader(const etcd_entry::MemberLayout& layout);
 
 class RestoredDirectory {
  public:
@@ -42,41 +35,26 @@ class RestoredDirectory {
 
   // Whether there is a restore that has not been converted yet.
   bool is_pending() const { return state_ != nullptr; }
-  // Whether there is a restore, and no leader has been elected since.
-  bool awaits_first_leader() const;
+  // Whether the present data has to make room for it. An interrupted attempt does not, so that a restart loop
+  // does not fill the disk.
+  bool replaces_data() const;
   // This member's name among several of a pending restore, or "".
   std::string listed_name() const;
-  // As in etcd, the members of a pending restore replace the --initial-* flags. After the
-  // conversion, a member that has lost its store must not form an empty cluster.
+  // As in etcd, the members of a pending restore replace the --initial-* flags.
   Status adjust(etcd_entry::Flags& flags, std::vector<std::string>& notices) const;
 
-  // If a restore is pending, sets the present data and configuration aside, and writes the store.
-  // Requires: no server uses the directories.
-  Status convert(const EtcdMemberDir& member, const zab::Membership& members,
-                 std::vector<std::string>& notices) const;
-  // Call it after the configuration is durable.
-  Status record() const;
+  // Writes the store of a pending restore. Requires: EtcdMemberDir::apply() has succeeded.
+  Status convert(const zab::Membership& members, std::vector<std::string>& notices) const;
 
  private:
-  struct Record {
-    std::string database;   // the identity of the directory member/snap
-    std::string modified;   // the modification time of member/snap/db
-    std::string directory;  // the identity of etcd-entry
-    std::string content;    // a hash of the snapshot's records, and etcd's cluster id
-    friend bool operator==(const Record&, const Record&) = default;
-  };
+  explicit RestoredDirectory(EtcdMemberDir member) : member_(std::move(member)) {}
 
-  explicit RestoredDirectory(store::DataDirs place) : place_(std::move(place)) {}
-
-  Status read_wal(bool has_member);
+  Status read_wal(const std::string& directory);
   Status read_database();
-  bool store_has_token() const;
-  std::string entry_directory() const { return place_.data_dir + "/etcd-entry"; }
+  bool has_token(const std::string& server_dir) const;
 
-  store::DataDirs place_;
-  std::optional<etcd_snapshot::WalSummary> wal_;  // nothing: there are no files of etcd
-  Record recorded_;
-  Record found_;
+  EtcdMemberDir member_;
+  etcd_snapshot::WalSummary wal_;
   std::unique_ptr<znode::State> state_;
   uint64_t token_ = 0;
 };

@@ -4,12 +4,13 @@
 
 #include "protocol/base/host_port.h"
 #include "server/config/atomic_file.h"
+#include "server/etcd_entry/member_layout.h"
 #include "server/logging/logger.h"
 
 namespace paddock {
 
 MemberWatch::MemberWatch(const etcd::Service& service, Peers& peers, const std::string& data_dir)
-    : service_(service), peers_(peers), marker_(removal_marker(data_dir)) {
+    : service_(service), peers_(peers), marker_(etcd_entry::entry_files(data_dir).removed()) {
   peers_.set_directory_source([this] { return zab::encode_directory(refresh()); });
 }
 

@@ -11,11 +11,6 @@
 
 namespace paddock {
 
-// The file that keeps a removed member of the etcd entry point from starting again.
-inline std::string removal_marker(const std::string& data_dir) {
-  return data_dir + "/etcd-entry/removed";
-}
-
 class MemberWatch {
  public:
   // `service` and `peers` must outlive it.

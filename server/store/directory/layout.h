@@ -57,6 +57,7 @@ inline constexpr StoreFile
     kImportingFile{"IMPORTING", StoreFile::rewritten},
     kImportedFile{"IMPORTED", StoreFile::rewritten | StoreFile::scrubbed | StoreFile::optional},
     kExportedFile{"EXPORTED", StoreFile::rewritten | StoreFile::scrubbed | StoreFile::optional},
+    kMemberStampFile{"MEMBER", StoreFile::in_log_dir},  // with etcd's flags
     kScrubFile{"SCRUB"},
     kBackupFile{"BACKUP"},
     kRecoveryRequestFile{"recovery-request"},
@@ -67,7 +68,7 @@ inline constexpr StoreFile
 inline constexpr std::array kStoreFiles = {
     kLockFile, kFormatFile, kEpochsFile, kLineageFile, kBaseFile, kPlaceFile, kServerIdFile, kDamageFile,
     kInitializedFile, kRestoringFile, kImportingFile, kImportedFile, kExportedFile, kScrubFile, kBackupFile,
-    kRecoveryRequestFile, kUnfinishedTreeFile, kChangeHistoryDirectory, kSpareSegmentFile};
+    kRecoveryRequestFile, kUnfinishedTreeFile, kChangeHistoryDirectory, kSpareSegmentFile, kMemberStampFile};
 // clang-format on
 
 // The operator creates it in dataDir or dataLogDir to declare a server new, as with Apache ZooKeeper.

@@ -54,6 +54,10 @@ class StartPlanner {
           "otherwise check that its disk is mounted",
           lacks_data_dir ? store_.data : store_.log);
     }
+    if (!survey_.etcd_member.empty()) {
+      return make_fault("{} holds the data of a server that was started with etcd's flags. Set dataDir to it",
+                        survey_.etcd_member);
+    }
     if (!survey_.format) return survey_.format;
     if (survey_.data.has(kRestoringFile) && !is_complete_) return interrupted_restore();
     if (!java_.late_writes) return java_.late_writes;

@@ -6,6 +6,7 @@
 //   The survey finds                                          Standalone server    Member
 //   --------------------------------------------------------  -------------------  -------------------
 //   a missing directory, with datadir.autocreate=false        refuse               refuse
+//   no data, except in an etcd member's directory `member`    refuse               refuse
 //   an invalid or later FORMAT                                refuse               refuse
 //   RESTORING in an incomplete store                          refuse               refuse
 //   writes of ZooKeeper after the import                      refuse               refuse

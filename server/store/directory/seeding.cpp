@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/etcd_entry/member_layout.h"
 #include "server/store/directory/base.h"
 #include "server/store/directory/directory_lock.h"
 #include "server/store/directory/durable_file.h"
@@ -22,7 +23,7 @@ constexpr uint64_t kSeededBase = 1;
 // dataDir is the home directory of the packages' user, where tools such as rclone create hidden files.
 bool is_beside_the_data(const std::string& name) {
   return name.starts_with('.') || name == "myid" || name == "lost+found" || name == "conf" ||
-         name == "zookeeper_server.pid" || name == "etcd-entry" || name == "fixtures" ||
+         name == "zookeeper_server.pid" || name == etcd_entry::kEntryName || name == "fixtures" ||
          name.starts_with("zoo.cfg") || name.starts_with("zookeeper_audit.log") ||
          name.starts_with(kAsidePrefix) || name.starts_with("version-2.imported");
 }
@@ -99,7 +100,8 @@ Status expect_seedable(Env& env, const DataDirs& dirs) {
   // The etcd entry point uses the directories of an etcd restore, whose other files stay.
   const auto entries = list_directory(env, dirs.data_dir);
   if (!entries.ok()) return entries.fault();
-  const bool is_etcds = entries->has({"member"}) && entries->has({"etcd-entry"});
+  const bool is_etcds = entries->has({etcd_entry::kEntryName}) &&
+                        (entries->has({etcd_entry::kSnapName}) || entries->has({etcd_entry::kMemberName}));
   Status vacant = expect_vacant(env, dirs, dirs.data_dir, *is_interrupted, is_etcds);
   if (!vacant.ok() || !dirs.has_log_dir()) return vacant;
   const auto marked_log = read_file_if_exists(env, kRestoringFile.in(dirs.store().data));

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "server/etcd_entry/member_layout.h"
 #include "server/store/directory/durable_file.h"
 #include "server/store/directory/epoch_file.h"
 #include "server/store/directory/format_file.h"
@@ -100,7 +101,17 @@ DataDirs resolve_dirs(const std::string& data_dir, const std::string& log_dir) {
 }
 
 DataDirs locate_dirs(const std::string& data_dir, const std::string& log_dir) {
-  return resolve_dirs(data_dir, log_dir);
+  const DataDirs named = resolve_dirs(data_dir, log_dir);
+  const std::string server_dir = etcd_entry::find_server_dir(data_dir);
+  return resolve_dirs(server_dir, !log_dir.empty() && !named.has_log_dir() ? server_dir : log_dir);
+}
+
+std::vector<DataDirs> locate_asides(const DataDirs& dirs) {
+  const std::filesystem::path server_dir = dirs.data_dir;
+  if (server_dir.filename() != etcd_entry::kMemberName) return {dirs};
+  return {dirs,
+          {server_dir.has_parent_path() ? server_dir.parent_path() : ".",
+           dirs.has_log_dir() ? dirs.log_dir : ""}};
 }
 
 Result<Survey> survey_store(Env& env, const DataDirs& dirs, const StoreDirectories& store) {
@@ -127,6 +138,10 @@ Result<Survey> survey_store(Env& env, const DataDirs& dirs, const StoreDirectori
   }
   survey.has_orphaned_log =
       !survey.data.has_data() && survey.log.has(kFormatFile) && is_log_used(env, survey, read);
+  if (const etcd_entry::MemberLayout etcd{dirs.data_dir}; !survey.data.has_data()) {
+    const auto inner = list_directory(env, etcd.store());
+    if (inner && inner->has_data()) survey.etcd_member = etcd.member();
+  }
   survey.is_copy = read(is_copy(env, store.data));
   survey.damage = read(read_file_if_exists(env, kDamageFile.in(store.data))).value_or("");
   survey.java = survey_java(env, survey, read);

@@ -37,8 +37,11 @@ Result<Listing> list_directory(Env& env, const std::string& directory);
 std::string resolved_path(const std::string& path);
 // The directories that these paths name. If both are one directory, both get the spelling of `data_dir`.
 DataDirs resolve_dirs(const std::string& data_dir, const std::string& log_dir);
-// The same for the arguments of a tool.
+// The same for the arguments of a tool, where etcd's --data-dir stands for the dataDir inside it.
 DataDirs locate_dirs(const std::string& data_dir, const std::string& log_dir);
+// The directories in which a tool finds stores that have been set aside. Those of an etcd member's earlier
+// layout are beside its dataDir.
+std::vector<DataDirs> locate_asides(const DataDirs& dirs);
 
 struct Survey {
   DataDirs dirs;
@@ -51,6 +54,7 @@ struct Survey {
   Result<std::optional<Epochs>> epochs = std::optional<Epochs>();
   bool has_segments = false;      // the log of `base` has at least one
   bool has_orphaned_log = false;  // dataDir has no data, but dataLogDir has a log that was used
+  std::string etcd_member;        // dataDir has no data, but this directory in it has
   bool is_copy = false;           // place_file.h
   std::string damage;             // the reason of a quarantine, until the server has recovered
 

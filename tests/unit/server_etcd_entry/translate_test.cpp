@@ -59,7 +59,7 @@ TEST_CASE("peers stay verified if certificate files accompany --peer-auto-tls") 
 
 TEST_CASE("without flags a lone member listens on localhost and can grow") {
   const config::Config config = config_of("");
-  CHECK(config.data_dir == "default.etcd");
+  CHECK(config.data_dir == "default.etcd/member");
   CHECK(config.has_member_changes());
   CHECK(!config.reconfig_enabled);
   CHECK(config.client_port == -1);
@@ -67,7 +67,7 @@ TEST_CASE("without flags a lone member listens on localhost and can grow") {
   CHECK(config.property("paddock.etcd.listenUrls") == "http://127.0.0.1:2379");
   CHECK(config.property("paddock.etcd.advertiseClientUrl") == "http://localhost:2379");
   CHECK(config.property("paddock.etcd.advertisePeerUrl") == "http://localhost:2380");
-  CHECK(config_of("'--data-dir=a\\b = c'").data_dir == "a\\b = c");
+  CHECK(config_of("'--data-dir=a\\b = c'").data_dir == "a\\b = c/member");
   CHECK(
       config_of("--listen-peer-urls=unix://peer:0 --peer-auto-tls --peer-cert-allowed-cn=x").is_standalone());
 }
@@ -140,7 +140,8 @@ TEST_CASE("a member with data keeps its cluster, whatever the initial flags say"
   CHECK_THAT(refusal("--name=a", {}, after_running(kThreeWithTls)), Catch::Contains("all use https"));
 }
 
-TEST_CASE("a member with data takes its name from the flag, and keeps a peer URL that is not etcd's default") {
+TEST_CASE(
+    "a member with data takes its name from the flag, and keeps a peer URL that is not etcd's default") {
   const std::string listen = " --listen-peer-urls=http://0.0.0.0:2380";
   const std::string other = "--name=other --initial-advertise-peer-urls=http://other:2380";
   const bool is_alone = GENERATE(true, false);

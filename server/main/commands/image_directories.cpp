@@ -1,4 +1,4 @@
-#include "server/system/image_directories.h"
+#include "server/main/commands/image_directories.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -9,6 +9,8 @@
 #include <string_view>
 #include <utility>
 
+#include "server/etcd_entry/member_layout.h"
+#include "server/main/commands/etcd_files.h"
 #include "server/system/image.h"
 
 namespace paddock {
@@ -16,21 +18,9 @@ namespace {
 
 using Path = std::filesystem::path;
 
-// Sorted. Empty if the directory is missing or cannot be read.
-std::vector<std::string> names_in(const Path& directory) {
-  std::vector<std::string> names;
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
-       entry.increment(error)) {
-    names.push_back(entry->path().filename());
-  }
-  std::sort(names.begin(), names.end());
-  return names;
-}
-
 // The guard files that Paddock leaves in version-2 are named snapshot.+0, and are no data.
 bool has_entry(const Path& directory, std::initializer_list<std::string_view> prefixes) {
-  for (const std::string& name : names_in(directory)) {
+  for (const std::string& name : names_in_directory(directory)) {
     for (const std::string_view prefix : prefixes) {
       if (name.starts_with(prefix) && !name.starts_with("snapshot.+")) return true;
     }
@@ -44,42 +34,45 @@ bool is_closed_to_user(const Path& directory) {
   return error == std::errc::permission_denied;
 }
 
-bool is_same_directory(const Path& one, const Path& other) {
-  std::error_code unknown;
-  return one == other || std::filesystem::equivalent(one, other, unknown);
+// A directory that cannot be read has no entries.
+store::Listing entries_of_store(const Path& path) {
+  auto entries = store::list_directory(store::posix_env(), path);
+  return entries ? std::move(*entries) : store::Listing();
 }
 
-// The name of Paddock's directory with data, or else of a quarantined one. Empty if there is none.
+// The name of the store with data, or else of one that has been set aside. Empty if there is none.
 std::string store_in(const Path& directory) {
-  for (const std::string& name : names_in(directory)) {
-    if (name.starts_with("paddock") &&
-        has_entry(directory / name, {"epochs", "checkpoint", "snapshot.", "HISTORY", "DAMAGE", "RESTORING"}))
-      return name;
+  const Path server_dir = etcd_entry::find_server_dir(directory);
+  for (const std::string& name : names_in_directory(server_dir)) {
+    if (name.starts_with(store::kStoreName) && entries_of_store(server_dir / name).has_state()) return name;
   }
   return "";
 }
 
 bool has_replaced_state(const Path& directory) {
-  return has_entry(directory / "version-2", {"snapshot.", "currentEpoch", "acceptedEpoch"}) ||
-         has_entry(directory / "member", {"snap", "wal"});
+  return has_entry(directory / store::kJavaName, {"snapshot.", "currentEpoch", "acceptedEpoch"}) ||
+         has_entry(etcd_entry::find_member_layout(directory).member(),
+                   {etcd_entry::kSnapName, etcd_entry::kEtcdWalName});
 }
 
 bool has_replaced_log(const Path& directory) {
-  const std::vector<std::string> names = names_in(directory);
-  return has_entry(directory / "version-2", {"log."}) ||
-         std::any_of(names.begin(), names.end(), [](const auto& name) { return name.ends_with(".wal"); });
+  const std::vector<std::string> names = names_in_directory(directory);
+  return has_entry(directory / store::kJavaName, {"log."}) ||
+         std::any_of(names.begin(), names.end(),
+                     [](const auto& name) { return name.ends_with(etcd_entry::kEtcdWalExtension); });
 }
 
 bool has_any_log(const Path& directory) {
-  return !directory.empty() && (has_entry(directory / "paddock", {"wal"}) || has_replaced_log(directory));
+  return !directory.empty() && (list_store(directory).has_log() || has_replaced_log(directory));
 }
 
 bool has_state(const Path& directory) {
   if (!store_in(directory).empty() || has_replaced_state(directory)) return true;
   // Only version-2 is a volume, and the imported data is gone. The store refuses to start there.
-  if (has_entry(directory / "version-2", {"version-2.imported"})) return true;
-  return is_closed_to_user(directory) || is_closed_to_user(directory / "paddock") ||
-         is_closed_to_user(directory / "version-2") || is_closed_to_user(directory / "member");
+  if (has_entry(directory / store::kJavaName, {"version-2.imported"})) return true;
+  return is_closed_to_user(directory) || is_closed_to_user(directory / store::kStoreName) ||
+         is_closed_to_user(directory / store::kJavaName) ||
+         is_closed_to_user(directory / etcd_entry::kMemberName);
 }
 
 struct DataPlace {
@@ -101,17 +94,18 @@ struct DataPlace {
 
 class DirectorySearch {
  public:
-  // `setting` names the data directory, and `subdirectory` is where the replaced server writes in it.
-  DirectorySearch(const char* setting, const char* subdirectory)
-      : setting_(setting), subdirectory_(subdirectory) {}
+  explicit DirectorySearch(bool is_etcd)
+      : is_etcd_(is_etcd), setting_(is_etcd ? "--data-dir" : "ZOO_DATA_DIR") {}
 
   // Among equals, the place that was added first wins.
   void add(DataPlace place) {
     place.data = absolute_directory(place.data);
     if (!place.log.empty()) place.log = absolute_directory(place.log);
     places_.push_back(place);
-    const std::string inner = Path(place.data) / subdirectory_;
-    if (place.use == DataPlace::Use::any && mounts_.holding(inner).point == inner) places_.push_back({inner});
+    // A volume at the directory in which Apache ZooKeeper writes can serve as the data directory.
+    const std::string inner = Path(place.data) / store::kJavaName;
+    if (!is_etcd_ && place.use == DataPlace::Use::any && mounts_.holding(inner).point == inner)
+      places_.push_back({inner});
   }
 
   Result<ImageDirectories> run(const std::string& named_data, const std::optional<std::string>& named_log,
@@ -140,7 +134,8 @@ class DirectorySearch {
 
   // A tmpfs or a read-only mount far above the directory, such as /var, was not meant for it.
   Mount::Kind kind_under(const Path& directory) const {
-    const Mount mount = mounts_.holding(directory / "paddock");
+    const Mount mount =
+        mounts_.holding((is_etcd_ ? directory / etcd_entry::kMemberName : directory) / store::kStoreName);
     const bool is_near = mount.point.size() >= directory.parent_path().native().size();
     const bool can_keep = mount.kind != Mount::Kind::memory && !mount.is_read_only;
     return is_near || can_keep ? mount.kind : Mount::Kind::layer;
@@ -222,16 +217,19 @@ class DirectorySearch {
   }
 
   Result<std::string> log_of(const DataPlace& place) const {
+    const Path server_dir = etcd_entry::find_server_dir(place.data);
     const std::string store = store_in(place.data);
     // A return from the replaced server comes first: its log must not be missed.
     if (has_replaced_state(place.data) && !place.log.empty() && has_replaced_log(place.log)) return place.log;
     if (!store.empty()) {
-      const auto holds_log = [&](const Path& directory) { return has_entry(directory / store, {"wal"}); };
-      if (holds_log(place.data)) return place.data;
+      const auto holds_log = [&](const Path& directory) {
+        return entries_of_store(directory / store).has_log();
+      };
+      if (holds_log(server_dir)) return place.data;
       auto log = existing_log(place, holds_log);
       if (!log || !log->empty()) return log;
       // The log is lost. The store then reports the directory in which it misses it.
-      if (has_entry(Path(place.data) / "paddock", {"FORMAT"})) return place.log;
+      if (list_store(server_dir).has(store::kFormatFile)) return place.log;
     }
     if (place.has_data()) {
       auto log = existing_log(place, has_replaced_log);
@@ -278,8 +276,8 @@ class DirectorySearch {
     }
   }
 
+  bool is_etcd_;
   const char* setting_;
-  const char* subdirectory_;
   MountTable mounts_;
   std::vector<DataPlace> places_;
 };
@@ -289,7 +287,7 @@ class DirectorySearch {
 Result<ImageDirectories> find_zookeeper_directories(const ZooKeeperDirectories& given) {
   using Use = DataPlace::Use;
   constexpr const char* kConfluentLog = "/var/lib/zookeeper/log";
-  DirectorySearch search("ZOO_DATA_DIR", "version-2");
+  DirectorySearch search(false);
   // A relative name is resolved against the working directory, which is part of the image.
   const bool is_relative = !given.named_data.empty() && Path(given.named_data).is_relative();
   search.add({given.previous_data, given.previous_log, is_relative ? Use::existing : Use::any, true});
@@ -299,7 +297,7 @@ Result<ImageDirectories> find_zookeeper_directories(const ZooKeeperDirectories& 
   search.add({"/bitnami/zookeeper/data"});
   search.add({"/var/lib/zookeeper/data", kConfluentLog});
   // The directory of wurstmeister's image has ZooKeeper's version in its name.
-  for (const std::string& name : names_in("/opt")) {
+  for (const std::string& name : names_in_directory("/opt")) {
     if (name.starts_with("zookeeper")) search.add({Path("/opt") / name / "data"});
   }
   for (const char* log : {kImageLogVolume, kConfluentLog}) search.add({log, "", Use::log});
@@ -320,13 +318,13 @@ Result<ImageDirectories> find_etcd_directories(const EtcdDirectories& given) {
   const std::string working = absolute_directory(".");
   const auto use_of = [&](const std::string& base) {
     // A volume at the working directory hides the image's scripts, so the mount must be the data's own.
-    const std::string data = absolute_directory(Path(base) / given.data);
+    const std::string data = absolute_directory(Path(base) / given.data / etcd_entry::kMemberName);
     return base != kImageWorkingDirectory || MountTable().holding(data).point.size() > base.size()
                ? Use::any
                : Use::existing;
   };
 
-  DirectorySearch search("--data-dir", "member");
+  DirectorySearch search(true);
   // Release 0.2.0 applied Bitnami's default only in the entry point, which leaves the working directory.
   const bool was_bitnami = given.has_bitnami_variables && working != kImageWorkingDirectory;
   if (given.is_default && was_bitnami) search.add({kBitnamiData, log_in(working), Use::any, true});
@@ -337,7 +335,7 @@ Result<ImageDirectories> find_etcd_directories(const EtcdDirectories& given) {
        {"/var/lib/etcd", "/", "/opt/bitnami/etcd", kImageWorkingDirectory, kImageDataVolume}) {
     search.add({Path(base) / given.data, log_in(base), use_of(base)});
     // A member that has got another name starts empty, as etcd does.
-    for (const std::string& name : given.is_default ? names_in(base) : std::vector<std::string>()) {
+    for (const std::string& name : given.is_default ? names_in_directory(base) : std::vector<std::string>()) {
       if (name.ends_with(".etcd")) search.add({Path(base) / name, "", Use::mention});
     }
   }

@@ -1,0 +1,436 @@
+#include "server/main/commands/etcd_earlier_layout.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <sstream>
+#include <tuple>
+
+#include "protocol/config/text_file.h"
+#include "server/config/atomic_file.h"
+#include "server/config/config.h"
+#include "server/main/commands/etcd_files.h"
+#include "server/main/commands/etcd_quarantine.h"
+#include "server/main/commands/etcd_stamps.h"
+#include "server/store/directory/directory_lock.h"
+#include "server/store/directory/place_file.h"
+#include "server/system/image.h"
+#include "server/system/start_patience.h"
+
+namespace paddock {
+namespace {
+
+namespace fs = std::filesystem;
+using etcd_entry::entry_files;
+using etcd_entry::MemberAction;
+using etcd_entry::MemberFile;
+using etcd_entry::MemberLayout;
+using etcd_entry::MemberStamp;
+
+// Release 0.3.0 writes it into each translation, and a release that ignores `member` drops it.
+constexpr const char* kMemberRuleLine = "# The removal of ../member empties this member.\n";
+// An unfinished copy, or an original whose copy is complete.
+constexpr const char* kScrapName = "/.paddock-scrap";
+
+// --- The earlier rule
+
+bool has_earlier_files(const MemberLayout& layout) {
+  return is_present(layout.earlier_store()) || is_present(entry_files(layout.data_dir).directory);
+}
+
+// `aside` receives the path of the quarantine that belongs to `member`.
+etcd_entry::EarlierFindings inspect_earlier(const MemberLayout& layout,
+                                            const etcd_entry::MemberFindings& files, std::string& aside) {
+  const etcd_entry::EntryFiles entry = entry_files(layout.data_dir);
+  etcd_entry::EarlierFindings found{files.database, files.wal, stamp_in(layout.database())};
+  found.store = stamp_of_store(layout.earlier_store());
+  found.created_id = first_word_in(entry.member_id());
+  found.has_data = has_joined_cluster(layout.data_dir);
+  const auto config = config::read_text(entry.config());
+  found.follows_earlier_release = config && config->find(kMemberRuleLine) == std::string::npos;
+  for (const std::string& quarantine : quarantines_in(layout.data_dir)) {
+    const MemberStamp stamp = stamp_of_store(quarantine);
+    if (stamp.id.empty() || stamp.id != found.member.id || stamp.serial < found.aside.serial) continue;
+    if (!is_present(fmt::format("{}/{}", quarantine, etcd_entry::kQuarantinedEntryName))) continue;
+    found.aside = stamp;
+    aside = quarantine;
+  }
+  return found;
+}
+
+// It survives a rename, chown and touch, but no copy. Inode numbers alone are reused.
+std::string file_identity(const std::string& path) {
+  struct statx status {};
+  if (statx(AT_FDCWD, path.c_str(), 0, STATX_INO | STATX_BTIME, &status) != 0) return "none";
+  if ((status.stx_mask & STATX_BTIME) == 0) status.stx_btime = {};
+  return fmt::format("{}@{}.{}", status.stx_ino, status.stx_btime.tv_sec, status.stx_btime.tv_nsec);
+}
+
+// Tools such as rsync replace a file in place, but only a restore replaces its directory.
+struct RestoreRecord {
+  explicit RestoreRecord(const MemberLayout& layout) {
+    const etcd_entry::EntryFiles entry = entry_files(layout.data_dir);
+    std::string snap_identity, modified, entry_identity;
+    std::istringstream(first_bytes_of(entry.restore_record())) >> snap_identity >> modified >>
+        entry_identity >> content;
+    std::error_code unknown;
+    has_same_snap = snap_identity == file_identity(layout.snap());
+    has_same_time =
+        modified ==
+        std::to_string(fs::last_write_time(layout.database(), unknown).time_since_epoch().count());
+    is_original = entry_identity == file_identity(entry.directory);
+  }
+
+  std::string content;  // empty: there is no record
+  bool has_same_snap = false;
+  bool has_same_time = false;
+  bool is_original = false;  // the data directory has not been copied since
+};
+
+// --- The move
+
+// The entries that a server keeps in `directory`. The store is the last.
+std::vector<std::string> server_entries(const std::string& directory) {
+  std::vector<std::string> names = names_in_directory(directory);
+  std::erase_if(names, [](const std::string& name) {
+    return name != etcd_entry::kMyIdName && !name.starts_with(store::kJavaName) &&
+           !name.starts_with("zookeeper_audit.log");
+  });
+  for (const std::string_view name : {std::string_view(etcd_entry::kEntryName), store::kStoreName}) {
+    if (is_present(fmt::format("{}/{}", directory, name))) names.emplace_back(name);
+  }
+  return names;
+}
+
+Status expect_movable(const std::string& from, const std::string& to) {
+  const std::string store = store_path(from);
+  std::error_code error;
+  const bool is_link = fs::is_symlink(store, error);
+  const bool is_fixed = is_link ? fs::read_symlink(store, error).is_relative()
+                                : MountTable().holding(store).point == fs::canonical(store, error).string();
+  if (is_fixed) {
+    return make_fault("{} is a {}, and cannot be moved. {} it at {} instead, and try again", store,
+                      is_link ? "relative symbolic link" : "mount point", is_link ? "Link" : "Mount",
+                      store_path(to));
+  }
+  for (const std::string& directory : {from, to}) {
+    if (access(directory.c_str(), W_OK) == 0 || errno == ENOENT) continue;
+    return make_fault("the data cannot be moved from {} to {}, because user {} cannot write in {}: {}", from,
+                      to, geteuid(), directory, std::strerror(errno));
+  }
+  return ok_status();
+}
+
+Status copy_content(const std::string& from, const std::string& to) {
+  constexpr size_t kPieceBytes = 1 << 20;
+  const auto source = store::posix_env().open(from, store::Env::Open::existing);
+  if (!source) return source.fault();
+  const auto target = store::posix_env().open(to, store::Env::Open::create_new);
+  if (!target) return target.fault();
+  for (uint64_t offset = 0;; offset += kPieceBytes) {
+    const auto piece = (*source)->read_at(offset, kPieceBytes);
+    if (!piece) return piece.fault();
+    if (piece->empty()) return (*target)->sync_data();
+    if (Status written = (*target)->write_at(offset, *piece); !written) return written;
+  }
+}
+
+// Keeps owners, permissions and times, where this user may set them.
+Status copy_tree(const std::string& from, const std::string& to) {
+  store::Env& env = store::posix_env();
+  struct stat about {};
+  std::error_code error;
+  if (lstat(from.c_str(), &about) != 0) return make_fault("{}: {}", from, std::strerror(errno));
+  if (S_ISLNK(about.st_mode)) {
+    fs::copy_symlink(from, to, error);
+    return error ? make_fault("cannot create {}: {}", to, error.message()) : ok_status();
+  }
+  Status done = S_ISDIR(about.st_mode) ? env.make_directories(to) : copy_content(from, to);
+  if (done && S_ISDIR(about.st_mode)) {
+    const auto names = env.list(from);
+    if (!names) return names.fault();
+    for (const std::string& name : *names) {
+      if (done) done = copy_tree(fmt::format("{}/{}", from, name), fmt::format("{}/{}", to, name));
+    }
+    if (done) done = env.sync_directory(to);
+  }
+  std::ignore = lchown(to.c_str(), about.st_uid, about.st_gid);
+  std::ignore = chmod(to.c_str(), about.st_mode & ALLPERMS);
+  fs::last_write_time(to, fs::last_write_time(from, error), error);
+  return done;
+}
+
+void remove_scrap(const MemberLayout& layout) {
+  std::error_code absent;
+  for (const std::string& directory : {layout.data_dir, layout.member()})
+    fs::remove_all(directory + kScrapName, absent);
+}
+
+// rename(2) crosses neither a mount nor a subvolume.
+bool is_one_file_system(const std::string& one, const std::string& other) {
+  struct stat first {};
+  struct stat second {};
+  const MountTable mounts;
+  return stat(one.c_str(), &first) == 0 && stat(other.c_str(), &second) == 0 &&
+         first.st_dev == second.st_dev && mounts.holding(one).point == mounts.holding(other).point;
+}
+
+// `member` may be a volume, or a link to another disk.
+Status move_server_entry(const MemberLayout& layout, const std::string& from, const std::string& to,
+                         const std::string& name) {
+  const std::string source = from + "/" + name;
+  const std::string target = to + "/" + name;
+  if (is_one_file_system(from, to)) return rename_if_there(source, target);
+  const std::string copy = to + kScrapName;
+  Status done = copy_tree(source, copy);
+  // The original goes away, so the member must not lose its vote as it would on a copy.
+  if (done && name == store::kStoreName) {
+    const auto is_copy = store::is_copy(store::posix_env(), source);
+    if (is_copy && !*is_copy) done = store::note_place(store::posix_env(), copy);
+  }
+  if (done) done = rename_if_there(copy, target);
+  if (done) done = rename_if_there(source, from + kScrapName);
+  remove_scrap(layout);
+  return done;
+}
+
+Status quarantine_duplicates(const MemberLayout& layout, std::vector<std::string>& notices) {
+  std::vector<std::string> names = server_entries(layout.data_dir);
+  std::ranges::reverse(names);
+  const std::string kept = layout.data_dir + "/" + unused_quarantine_name(layout, "");
+  for (const std::string& name : names) {
+    const std::string outer = fmt::format("{}/{}", layout.data_dir, name);
+    if (!is_present(fmt::format("{}/{}", layout.member(), name)) || rmdir(outer.c_str()) == 0) continue;
+    Status done = ok_status();
+    if (name == store::kStoreName) {
+      done = rename_if_there(outer, kept);
+    } else if (name == etcd_entry::kMyIdName && !is_present(kept)) {
+      done = remove_durably(outer);  // the image writes one for any command
+    } else {
+      done = make_private_directory(kept);
+      const std::string kept_name = name == etcd_entry::kEntryName ? etcd_entry::kQuarantinedEntryName : name;
+      if (done) done = rename_if_there(outer, fmt::format("{}/{}", kept, kept_name));
+    }
+    if (!done) return done;
+  }
+  if (is_present(kept))
+    notices.push_back(
+        fmt::format("the data in {} applies; other files beside it are kept in {}", layout.member(), kept));
+  return ok_status();
+}
+
+// The lock moves with the store, and excludes servers of every release.
+Result<store::StoreLocks> lock_store_in(const std::string& directory) {
+  if (!list_store(directory).has_data()) return store::StoreLocks();
+  return store::lock_existing(store::posix_env(), store::DataDirs{directory}.store(), {kStartPatience, {}});
+}
+
+// --- The rollback
+
+// Release 0.3.0 would use any log that it finds.
+Status expect_paired_log(const MemberLayout& layout) {
+  const auto text = config::read_text(entry_files(layout.member()).config());
+  const auto lines = config::parse_properties(text ? *text : "");
+  if (!lines) return lines.fault();
+  for (const config::PropertyLine& line : *lines) {
+    if (line.key != "dataLogDir" || !has_foreign_log({layout.member(), line.value})) continue;
+    return make_fault(
+        "the log in {} does not belong to {}. Start the member once with this release, and try again",
+        line.value, layout.member());
+  }
+  return ok_status();
+}
+
+Status move_out_of_member(const MemberLayout& layout, std::vector<std::string>& notices) {
+  std::vector<std::string> names = server_entries(layout.member());
+  std::ranges::reverse(names);
+  for (const fs::path quarantine : quarantines_in(layout.member())) {
+    if (!is_present(layout.data_dir / quarantine.filename())) names.push_back(quarantine.filename());
+  }
+  Status done = quarantine_duplicates(layout, notices);
+  if (done) done = remove_durably(store::kInitializeFile.in(layout.member()));
+  for (const std::string& name : names) {
+    if (done) done = move_server_entry(layout, layout.member(), layout.data_dir, name);
+  }
+  return done;
+}
+
+// Gives `member` the stamp with which release 0.3.0 keeps the data beside it.
+Status stamp_for_earlier_release(const MemberLayout& layout) {
+  const etcd_entry::EntryFiles entry = entry_files(layout.data_dir);
+  MemberStamp stamp = stamp_of_store(layout.earlier_store());
+  if (stamp.id.empty()) stamp.id = new_stamp_id();
+  Status done = make_private_directory(entry.directory);
+  if (done) done = config::write_atomically(entry.member_id(), stamp.id + "\n");
+  return done ? stamp_member(layout, stamp) : done;
+}
+
+// Data must not leave a volume for a directory that goes away with the container.
+bool is_only_volume(const MemberLayout& layout) {
+  const MountTable mounts;
+  const Mount outer = mounts.holding(layout.data_dir);
+  return runs_in_image() && outer.kind != Mount::Kind::lasting &&
+         mounts.holding(layout.member()).point != outer.point;
+}
+
+// The server must be able to replace the files that root has written.
+void give_to_user(const std::string& path, const struct stat& owner) {
+  struct stat about {};
+  if (stat(path.c_str(), &about) != 0) return;
+  if (about.st_uid == 0) std::ignore = lchown(path.c_str(), owner.st_uid, owner.st_gid);
+  for (const std::string& name : names_in_directory(path)) {
+    const std::string inner = fmt::format("{}/{}", path, name);
+    if (std::error_code unknown; !fs::is_symlink(inner, unknown)) give_to_user(inner, owner);
+  }
+}
+
+}  // namespace
+
+Result<bool> find_earlier_layout(const MemberLayout& layout, std::vector<std::string>& notices) {
+  const auto found = inspect_member(layout);
+  if (!found) return found.fault();
+  remove_scrap(layout);
+  const std::string id = stamp_in(layout.database()).id;
+  if (!has_earlier_files(layout) && (id.empty() || id == kLayoutId)) return false;
+  // An operator has followed the advice of expect_movable().
+  const bool is_moved_by_hand =
+      found->has_store && !list_store(layout.data_dir).has_data() &&
+      (found->database == MemberFile::missing || (!id.empty() && id == stamp_of_store(layout.store()).id));
+  if (id != kLayoutId && !is_moved_by_hand) return true;
+  Status done = expect_movable(layout.data_dir, layout.member());
+  if (done) done = stamp_member(layout);
+  if (done) done = move_into_member(layout, notices);
+  if (!done) return done.fault();
+  return false;
+}
+
+Result<EarlierOutcome> apply_earlier_rule(const MemberLayout& layout, const std::string& log_dir,
+                                          std::vector<std::string>& notices) {
+  const store::DataDirs place{layout.data_dir, log_dir};
+  const auto files = inspect_member(layout);
+  if (!files) return files.fault();
+  Status done = expect_readable(layout.earlier_store());
+  if (done) done = expect_readable(entry_files(layout.data_dir).directory);
+  if (done) done = expect_movable(layout.data_dir, layout.member());
+  if (done) done = finish_quarantine(layout, place, notices);
+  if (!done) return done.fault();
+  std::string aside;
+  etcd_entry::EarlierFindings found = inspect_earlier(layout, *files, aside);
+  if (etcd_entry::earlier_member_action(found) == MemberAction::bring_back) {
+    const auto kept = quarantine_member(layout, place);
+    if (!kept) return kept.fault();
+    notices.push_back(fmt::format("{} has returned, so this member continues with the data from {}{}",
+                                  layout.member(), aside,
+                                  kept->empty() ? "" : "; its previous data is kept in " + *kept));
+    // The log of a later `member` would keep the returning one out.
+    if (!log_dir.empty() && stamp_of_store(store_path(log_dir)).id != found.member.id) {
+      done = rename_if_there(store_path(log_dir), log_dir + "/" + unused_quarantine_name(layout, log_dir));
+    }
+    if (done) done = rename_if_there(aside, layout.earlier_store());
+    if (done) done = finish_quarantine(layout, place, notices);
+    if (!done) return done.fault();
+    found = inspect_earlier(layout, *files, aside);
+  }
+  const MemberAction action = etcd_entry::earlier_member_action(found);
+  return EarlierOutcome{action, found.created_id.empty() || found.follows_earlier_release ||
+                                    (action != MemberAction::empty && found.created_id == found.store.id)};
+}
+
+bool is_untouched_restore(const MemberLayout& layout) {
+  const RestoreRecord record(layout);
+  return !record.content.empty() && record.has_same_snap && record.has_same_time && record.is_original;
+}
+
+std::optional<bool> is_recorded_restore(const MemberLayout& layout, const std::string& content) {
+  const RestoreRecord record(layout);
+  if (record.content.empty()) return std::nullopt;
+  return record.content == content && (record.has_same_snap || !record.is_original);
+}
+
+Status move_into_member(const MemberLayout& layout, std::vector<std::string>& notices) {
+  const auto lock = lock_store_in(layout.data_dir);
+  if (!lock) return lock.fault();
+  const etcd_entry::EntryFiles entry = entry_files(layout.data_dir);
+  Status done = make_private_directory(layout.member());
+  for (const std::string& file :
+       {entry.member_id(), entry.restore_record(), store::kInitializeFile.in(layout.data_dir)}) {
+    if (done) done = remove_durably(file);
+  }
+  if (done) done = quarantine_duplicates(layout, notices);
+  const bool has_store = is_present(layout.earlier_store());
+  for (const std::string& name : server_entries(layout.data_dir)) {
+    if (done) done = move_server_entry(layout, layout.data_dir, layout.member(), name);
+  }
+  const std::string way_back =
+      fmt::format("Before you return to an earlier release, run `paddockd --etcd-rollback {}`",
+                  store::shell_word(layout.data_dir));
+  if (!done) {
+    return reword_fault(done.fault(), "the data cannot be moved into {}: {}. The next start continues. {}",
+                        layout.member(), done.fault().message, way_back);
+  }
+  if (has_store) {
+    notices.push_back(
+        fmt::format("the data has moved into {}, and deleting that directory now deletes it. {}",
+                    layout.member(), way_back));
+  }
+  return done;
+}
+
+Result<std::string> roll_back_layout(const std::string& directory) {
+  const fs::path named = absolute_directory(directory);
+  MemberLayout layout = etcd_entry::find_member_layout(named);
+  // The log reports `member` as the server's data directory.
+  if (const MemberLayout parent{named.parent_path()};
+      parent.member() == named && is_present(parent.database()))
+    layout = parent;
+  const auto found = inspect_member(layout);
+  if (!found) return found.fault();
+  const bool is_unstamped = found->database == MemberFile::missing && found->has_store &&
+                            !has_earlier_files(layout) &&
+                            etcd_entry::member_action(*found) == MemberAction::keep;
+  if (stamp_in(layout.database()).id != kLayoutId && !is_unstamped) {
+    if (!has_earlier_files(layout) && !is_present(layout.member()))
+      return make_fault("{} holds no member. Name the directory of --data-dir", directory);
+    return fmt::format("Nothing has to be moved: release 0.3.0 can start on {}.\n", layout.data_dir);
+  }
+  const auto outer_lock = lock_store_in(layout.data_dir);
+  const auto inner_lock = outer_lock ? lock_store_in(layout.member()) : outer_lock.fault();
+  if (!inner_lock) {
+    const Fault& fault = inner_lock.fault();
+    return fault.kind == FaultKind::locked ? reword_fault(fault, "{} Stop the member first", fault.message)
+                                           : fault;
+  }
+  struct stat owner {};
+  std::ignore = stat((found->has_store ? layout.store() : layout.member()).c_str(), &owner);
+
+  // The volume then becomes the data directory. Release 0.3.0 refuses the directory above it, whose `member`
+  // has a WAL but no database.
+  const bool stays = is_only_volume(layout);
+  const MemberLayout earlier = stays ? MemberLayout{layout.member()} : layout;
+  std::vector<std::string> lines;
+  remove_scrap(layout);
+  Status done = stays ? ok_status() : expect_movable(layout.member(), layout.data_dir);
+  if (done && found->has_store) done = expect_paired_log(layout);
+  if (done) done = stamp_member(layout);
+  if (done && !stays) done = move_out_of_member(layout, lines);
+  if (done) done = stamp_for_earlier_release(earlier);
+  if (done && stays) done = remove_durably(layout.database());
+  for (const std::string& path : {earlier.snap(), earlier.wal(), entry_files(earlier.data_dir).directory}) {
+    if (owner.st_uid != 0) give_to_user(path, owner);
+  }
+  if (stays) std::ignore = lchown(earlier.member().c_str(), owner.st_uid, owner.st_gid);
+  if (!done) return done.fault();
+  lines.push_back(stays ? fmt::format("The data stays in the volume. Start release 0.3.0 with --data-dir={}",
+                                      store::shell_word(earlier.data_dir))
+                        : fmt::format("The data has moved back to {}. Release 0.3.0 can start now.",
+                                      store_path(earlier.data_dir)));
+  return fmt::format("{}\n", fmt::join(lines, "\n"));
+}
+
+}  // namespace paddock
