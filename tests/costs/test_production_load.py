@@ -15,7 +15,7 @@ class ProductionLoad(cases.ServerCase):
         server = self.make_server().start()
         nodes = int(server.metrics()["znode_count"]) + len(("/clickhouse", "/clickhouse/tables")) + TABLES * bench_production.NODES_PER_TABLE
         with bench_production.load(server, program, TABLES) as loaded:
-            metrics = server.metrics()
+            metrics = loaded.wait_filled()
             self.assertEqual(int(metrics["znode_count"]), nodes)
             self.assertEqual(int(metrics["watch_count"]), TABLES * bench_production.WATCHES_PER_TABLE)
             self.assertEqual(int(metrics["global_sessions"]), TABLES * bench_production.SESSIONS_PER_TABLE)

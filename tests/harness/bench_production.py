@@ -40,16 +40,21 @@ class LoadedServer:
     def __iter__(self):
         yield self.server
 
-    def read_report(self):
+    def wait_filled(self):
+        """Returns the server's metrics."""
+        self._read_report()
+        return self.server.metrics()
+
+    def _read_report(self):
         if line := self._generator.stdout.readline():
             return json.loads(line)
         raise SystemExit(f"the load generator has failed. The server's log ends with:\n{self.server.log_tail()}")
 
     def run(self, seconds, rate=0):
         """With a rate of 0, each session keeps one request in flight."""
-        with contextlib.suppress(BrokenPipeError):  # read_report() explains it
+        with contextlib.suppress(BrokenPipeError):  # _read_report() explains it
             self._generator.stdin.write(f"{seconds} {rate}\n".encode())
-        return self.read_report()
+        return self._read_report()
 
     def warmup_rate(self, seconds):
         report = self.run(seconds)
@@ -71,12 +76,10 @@ class LoadedServer:
 
 @contextlib.contextmanager
 def load(server, program, tables):
-    """Fills an empty server, and yields a LoadedServer."""
+    """Begins to fill an empty server, and yields a LoadedServer. Call its wait_filled() first."""
     with subprocess.Popen([program, str(server.port), str(tables)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0) as generator:
         try:
-            loaded = LoadedServer(server, generator)
-            loaded.read_report()
-            yield loaded
+            yield LoadedServer(server, generator)
         finally:
             generator.kill()
 
@@ -94,14 +97,15 @@ def compare(options):
     program = compile_generator(options.directory)
     tables = max(1, round(TABLES * options.scale))
     with contextlib.ExitStack() as stack:
+        began = time.monotonic()
         targets = {}
         for subject in subjects(options):
             server, = stack.enter_context(deploy(subject, SETUPS["plain"], options)).servers
-            began = time.monotonic()
             targets[subject.title] = stack.enter_context(load(server, program, tables))
-            metrics = server.metrics()
-            print(f"{subject.title}: {metrics.get('znode_count')} znodes and {metrics.get('watch_count')} watches after "
-                  f"{time.monotonic() - began:.0f} s", flush=True)
+        for title, target in targets.items():
+            metrics = target.wait_filled()
+            print(f"{title} has {metrics.get('znode_count')} znodes and {metrics.get('watch_count')} watches after "
+                  f"{time.monotonic() - began:.0f} s.", flush=True)
         comparison = WarmComparison(targets, options.rounds, options.warmer)
         comparison.warm("production", LoadedServer.warmup_rate)
         comparison.measure({"saturated": partial(LoadedServer.measure, seconds=options.long_duration)})
