@@ -86,6 +86,7 @@ struct Service::Impl final : replica::SessionFrontEnd {
   void applied(const txn::Txn& txn, std::string_view bytes, znode::ApplyResult& result,
                std::optional<uint64_t> tag, Now now) override {
     if (failover.in_progress()) failover.applied(txn.header, tag);
+    reads.applied(result);
     commits.applied(txn.header, bytes, result, tag, now.monotonic);
   }
   void synced(uint64_t tag, std::string_view, Now now) override { commits.synced(ConnectionId{tag}, now); }

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <cstring>
 #include <iterator>
+#include <span>
 #include <utility>
 
+#include "protocol/base/paths.h"
 #include "protocol/jute/endian.h"
 
 namespace paddock::znode {
@@ -13,7 +15,7 @@ namespace {
 constexpr size_t kTreeBytesPerCachedByte = 4;
 constexpr size_t kTreeBytesPerNode = 130;  // beside its path and data
 // The List, its slot in the index, and the allocator's headers.
-constexpr size_t kListOverheadBytes = 208;
+constexpr size_t kListOverheadBytes = 248;
 // A stat and small responses may follow a list. Growing the output for them would copy the list again.
 constexpr size_t kRoomAfterList = 4096;
 
@@ -33,6 +35,10 @@ bool fits_closely(size_t size, size_t capacity) {
 
 size_t encoded_name_bytes(const char* name) {
   return sizeof(int32_t) + static_cast<size_t>(jute::load_int(name));
+}
+
+uint32_t hash_of_name(std::string_view name) {
+  return static_cast<uint32_t>(HashedPath(name).hash);
 }
 
 }  // namespace
@@ -67,6 +73,7 @@ void ChildLists::append(const Listing& listing, jute::Writer& body, SharedOutput
   lists_.splice(lists_.end(), lists_, list);
   bytes_ -= list->bytes();
   update(*list, listing);
+  list->deletions = 0;
   bytes_ += list->bytes();
 
   body.write_int(static_cast<int32_t>(count));
@@ -86,6 +93,15 @@ bool ChildLists::is_sharable(const Tree& tree, NodeIndex node) const {
   const auto found = by_parent_.find(node);
   return found != by_parent_.end() && found->second->names.size() >= kMinSharedBytes &&
          found->second->is_current(tree);
+}
+
+void ChildLists::note_deletion(const Tree& tree, std::string_view path) {
+  if (lists_.empty() || !path.starts_with('/')) return;
+  const auto found = by_parent_.find(tree.find(parent_path(path)));
+  if (found == by_parent_.end()) return;
+  List& list = *found->second;
+  if (list.deletions < kMaxHints) list.deleted_hashes[list.deletions] = hash_of_name(last_component(path));
+  ++list.deletions;
 }
 
 void ChildLists::set_limit(const Tree& tree, size_t bytes) {
@@ -144,7 +160,7 @@ void ChildLists::update(List& list, const Listing& listing) {
     }
   };
   find_added();
-  if (kept + added.size() > count) erase_deleted(list, tree, kept + added.size() - count);
+  if (kept + added.size() > count) list.erase_marked(mark_deleted(list, tree, kept + added.size() - count));
   // Transactions that are replayed over a fuzzy snapshot can create a child that is not the youngest.
   if (list.children.size() + added.size() != count) {
     list.children.clear();
@@ -154,34 +170,31 @@ void ChildLists::update(List& list, const Listing& listing) {
   append_new(list, listing, added);
 }
 
-// Stops after `count` deleted children.
-void ChildLists::erase_deleted(List& list, const Tree& tree, size_t count) {
+// Replaces up to `count` deleted children with kNoNode. Returns the position after the last of them.
+size_t ChildLists::mark_deleted(List& list, const Tree& tree, size_t count) {
   std::vector<NodeIndex>& children = list.children;
-  // A loop of its own lets the processor load many nodes at once.
-  size_t searched = 0;
-  for (; count > 0 && searched < children.size(); ++searched) {
-    if (!list.is_deleted(tree, children[searched])) continue;
-    children[searched] = kNoNode;
+  size_t end = 0;
+  const auto check = [&](size_t i) {
+    ++searched_children_;
+    if (!list.is_deleted(tree, children[i])) return;
+    children[i] = kNoNode;
+    end = std::max(end, i + 1);
     --count;
-  }
-  searched_children_ += searched;
-
-  char* const names = list.names.data();
-  size_t kept = 0;
-  size_t kept_bytes = 0;
-  size_t seen_bytes = 0;
-  for (size_t i = 0; i < searched; ++i) {
-    const size_t bytes = encoded_name_bytes(names + seen_bytes);
-    if (children[i] != kNoNode) {
-      if (kept != i) std::memmove(names + kept_bytes, names + seen_bytes, bytes);
-      kept_bytes += bytes;
-      children[kept++] = children[i];
+  };
+  if (count <= list.deletions && list.deletions <= kMaxHints) {
+    const std::span<const uint32_t> hashes(list.deleted_hashes.data(), list.deletions);
+    const char* name = list.names.data();
+    for (size_t i = 0; count > 0 && i < children.size(); ++i) {
+      const size_t bytes = encoded_name_bytes(name);
+      const uint32_t hash = hash_of_name({name + sizeof(int32_t), bytes - sizeof(int32_t)});
+      if (std::find(hashes.begin(), hashes.end(), hash) != hashes.end()) check(i);
+      name += bytes;
     }
-    seen_bytes += bytes;
   }
-  list.names.erase(kept_bytes, seen_bytes - kept_bytes);
-  children.erase(children.begin() + static_cast<std::ptrdiff_t>(kept),
-                 children.begin() + static_cast<std::ptrdiff_t>(searched));
+  for (size_t i = 0; count > 0 && i < children.size(); ++i) {
+    if (children[i] != kNoNode) check(i);
+  }
+  return end;
 }
 
 void ChildLists::append_new(List& list, const Listing& listing, const std::vector<NodeIndex>& added) {
@@ -242,6 +255,24 @@ bool ChildLists::List::is_deleted(const Tree& tree, NodeIndex child) const {
 NodeIndex ChildLists::List::first_new(const Tree& tree) const {
   const NodeIndex child = children.empty() ? tree.first_child(parent) : tree.next_sibling(children.back());
   return child != kNoNode && child == hidden ? tree.next_sibling(child) : child;
+}
+
+void ChildLists::List::erase_marked(size_t count) {
+  size_t kept = 0;
+  size_t kept_bytes = 0;
+  size_t seen_bytes = 0;
+  for (size_t i = 0; i < count; ++i) {
+    const size_t bytes = encoded_name_bytes(names.data() + seen_bytes);
+    if (children[i] != kNoNode) {
+      if (kept != i) std::memmove(names.data() + kept_bytes, names.data() + seen_bytes, bytes);
+      kept_bytes += bytes;
+      children[kept++] = children[i];
+    }
+    seen_bytes += bytes;
+  }
+  names.erase(kept_bytes, seen_bytes - kept_bytes);
+  children.erase(children.begin() + static_cast<std::ptrdiff_t>(kept),
+                 children.begin() + static_cast<std::ptrdiff_t>(count));
 }
 
 void ChildLists::List::reserve_names(size_t size) {

@@ -3,8 +3,8 @@
 //
 // A list is cached from its second request on. A later request brings it up to date: new children are always
 // the youngest, so they are appended, and the count then tells how many were deleted. The search for those
-// begins with the oldest child, because queues and logs delete that one. It reads no names from the tree, and
-// its cache misses overlap.
+// begins with the oldest child, because queues and logs delete that one. It costs a cache miss for each
+// child, unless note_deletion() has told which names to look at.
 //
 // Example. The cached list is [a b c d], and the node now has [a c d e]. With e, the list has one child too
 // many. The search finds that a is still there and b is not, and never looks at c or d.
@@ -17,11 +17,13 @@
 // Owner: ReadPath, which must call clear() when the tree is replaced. Threads: that of the tree.
 #pragma once
 
+#include <array>
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <list>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "protocol/base/ids.h"
@@ -55,16 +57,21 @@ class ChildLists {
               const OutdatedBytes* outdated = nullptr);
   // Whether a response could share the node's list as it is, and so would need no memory for it.
   bool is_sharable(const Tree& tree, NodeIndex node) const;
+  // The node at `path` was deleted. This is only a hint: a missing or wrong one costs time, not correctness.
+  void note_deletion(const Tree& tree, std::string_view path);
   // Evicts what exceeds `bytes` or the share of the tree. Call it regularly, because the tree can shrink.
   void set_limit(const Tree& tree, size_t bytes);
   void clear();
 
   size_t bytes() const { return bytes_; }
-  // The work so far: how many names were read from the tree, and how many children were searched.
+  // The work so far: how many names were read from the tree, and how many nodes for a deletion.
   uint64_t encoded_names() const { return encoded_names_; }
   uint64_t searched_children() const { return searched_children_; }
 
  private:
+  // More deletions between two requests share the cost of one search.
+  static constexpr size_t kMaxHints = 8;
+
   struct List {
     explicit List(NodeIndex node) : parent(node) {}
     ~List();
@@ -76,6 +83,8 @@ class ChildLists {
     bool is_deleted(const Tree& tree, NodeIndex child) const;
     // The child that follows those of the list in the tree. Requires: the last of them is not deleted.
     NodeIndex first_new(const Tree& tree) const;
+    // Erases those of the first `count` children that are kNoNode, with their names.
+    void erase_marked(size_t count);
     // Makes `names` private, with room for `size` bytes and little more.
     void reserve_names(size_t size);
 
@@ -83,16 +92,18 @@ class ChildLists {
     NodeIndex hidden = kNoNode;
     // Node numbers are reused. A node with a higher czxid is not the one that `children` means.
     int64_t max_czxid = 0;
-    size_t bytes_per_child = 0;       // at the first request; it predicts whether the list still fits
-    std::vector<NodeIndex> children;  // oldest first
-    std::string names;                // encoded, in the same order
-    Lender<std::string> lender;       // of `names`
+    size_t bytes_per_child = 0;  // at the first request; it predicts whether the list still fits
+    size_t deletions = 0;        // noted since the last request
+    std::array<uint32_t, kMaxHints> deleted_hashes{};  // of the names of the first ones
+    std::vector<NodeIndex> children;                   // oldest first
+    std::string names;                                 // encoded, in the same order
+    Lender<std::string> lender;                        // of `names`
   };
 
   size_t budget(const Tree& tree) const;
   void admit(const Listing& listing, jute::Writer& body);
   void update(List& list, const Listing& listing);
-  void erase_deleted(List& list, const Tree& tree, size_t count);
+  size_t mark_deleted(List& list, const Tree& tree, size_t count);
   void append_new(List& list, const Listing& listing, const std::vector<NodeIndex>& added);
   void evict(std::list<List>::iterator list);
   void evict_excess(const Tree& tree);

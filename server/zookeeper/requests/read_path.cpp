@@ -120,6 +120,15 @@ void ReadPath::release_withheld(ClientConnection& connection) {
   if (connection.identities->size() >= kMaxIdentities) connection.withheld.clear();
 }
 
+void ReadPath::applied(const znode::ApplyResult& result) {
+  const auto note = [this](const znode::OpResult& op) {
+    if (op.err == ErrorCode::ok && (op.type == OpCode::remove || op.type == OpCode::delete_container))
+      child_lists_.note_deletion(parts_.state.tree(), op.path.view());
+  };
+  note(result.op);
+  for (const znode::OpResult& part : result.parts) note(part);
+}
+
 void ReadPath::note_answer(ClientConnection& connection, const Asked& asked, std::string_view body,
                            Instant now) {
   parts_.observation.read(connection, asked, body, parts_.counters.response_size.last(), now);

@@ -113,6 +113,9 @@ TEST_CASE("a kept list follows any changes between two requests") {
     for (size_t left = round % 50 == 49 ? children.size() : random.below(20); left > 0; --left) {
       const size_t places[] = {0, children.size() - 1, random.below(children.size())};
       const auto victim = children.begin() + static_cast<std::ptrdiff_t>(places[random.below(3)]);
+      // Hints are right, missing or wrong.
+      const NodeIndex hinted = random.one_in(8) ? children[random.below(children.size())] : *victim;
+      if (!random.one_in(8)) crowds.lists.note_deletion(crowds.tree, crowds.tree.path(hinted));
       crowds.remove(*victim);
       children.erase(victim);
     }
@@ -182,6 +185,20 @@ TEST_CASE("any number of changing directories stay cached, and only new names ar
   CHECK(crowds.lists.searched_children() == (1 + 10) * nodes.size());
 }
 
+TEST_CASE("a noted deletion is found without a look at the other children") {
+  Crowds crowds;
+  const NodeIndex node = crowds.make_cached(1, 1000).front();
+  for (int round = 0; round < 20; ++round) {
+    for (const int number : {900 - round, 500 + round}) {
+      const std::string path = "/crowd0/child-" + std::to_string(number);
+      crowds.remove(crowds.tree.find(path));
+      crowds.lists.note_deletion(crowds.tree, path);
+    }
+    REQUIRE(crowds.listed(node) == crowds.encoded(node));
+  }
+  CHECK(crowds.lists.searched_children() == 40);
+}
+
 TEST_CASE("a cached list takes little more than its names while it grows and shrinks") {
   Crowds crowds;
   const NodeIndex node = crowds.make_cached(1, 500).front();
@@ -189,7 +206,7 @@ TEST_CASE("a cached list takes little more than its names while it grows and shr
     i < 400 ? void(crowds.make("/crowd0/more-" + std::to_string(i), node))
             : crowds.remove(crowds.tree.first_child(node));
     const size_t bytes = crowds.listed(node).size() + 4 * static_cast<size_t>(crowds.tree.child_count(node));
-    REQUIRE(crowds.lists.bytes() <= bytes + bytes / 8 + 400);
+    REQUIRE(crowds.lists.bytes() <= bytes + bytes / 8 + 450);
   }
 }
 
