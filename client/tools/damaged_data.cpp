@@ -9,6 +9,7 @@
 #include "client/tools/stopped_store.h"
 #include "protocol/txn/txn.h"
 #include "server/inspect/overlay_env.h"
+#include "server/recovery/accepted_copy.h"
 #include "server/store/directory/directory_move.h"
 #include "server/store/directory/server_id_file.h"
 #include "server/store/directory/survey.h"
@@ -128,6 +129,28 @@ Result<std::string> bring_back_damaged(const store::DataDirs& place, const Damag
     if (!opened.ok()) return opened.fault();
   }
   return replaced;
+}
+
+Result<store::LiveCopy> accept_copy_at(const store::DataDirs& place) {
+  store::Env& env = store::posix_env();
+  const auto entries = store::list_directory(env, place.store().data);
+  if (!entries.ok()) return entries.fault();
+  const std::vector<std::string> names = names_damaged(place);
+  const auto newest = std::ranges::max_element(
+      names, {}, [](const std::string& name) { return std::pair(name.size(), name); });
+  const bool is_quarantined = entries->has(store::kDamageFile) && newest != names.end();
+  const store::StoreDirectories store = is_quarantined ? place.store().subdirectory(*newest) : place.store();
+  auto copy = [&]() -> Result<store::LiveCopy> {
+    const auto locks = store::lock_existing(env, place.store());
+    return locks.ok() ? recovery::accept_copy(env, store) : locks.fault();
+  }();
+  give_to_owner(place, place.store());
+  if (!copy.ok() || !is_quarantined) return copy;
+  const DamagedData damaged = examine_damaged(place, *newest);
+  if (!damaged.held.trouble.empty()) return make_fault("{} is {}", damaged.held.where, damaged.held.trouble);
+  const auto replaced = bring_back_damaged(place, damaged);
+  if (!replaced.ok()) return replaced.fault();
+  return copy;
 }
 
 }  // namespace paddock::client::tools

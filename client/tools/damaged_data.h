@@ -8,6 +8,7 @@
 
 #include "client/tools/held_history.h"
 #include "protocol/base/result.h"
+#include "server/store/copy/live_copy.h"
 #include "server/store/directory/layout.h"
 
 namespace paddock::client::tools {
@@ -24,5 +25,9 @@ std::vector<std::string> names_damaged(const store::DataDirs& place);
 DamagedData examine_damaged(const store::DataDirs& place, const std::string& name);
 // As bring_back(). The server keeps its id and its other quarantined data. Requires: `damaged` is usable.
 Result<std::string> bring_back_damaged(const store::DataDirs& place, const DamagedData& damaged);
+
+// recovery::accept_copy() for the data of a stopped server. A member that has quarantined the copy, and has
+// not recovered since, gets it back.
+Result<store::LiveCopy> accept_copy_at(const store::DataDirs& place);
 
 }  // namespace paddock::client::tools

@@ -165,6 +165,16 @@ ExitCode back(Shell& shell, const Arguments& arguments) {
   return ExitCode::ok;
 }
 
+// It asks for no confirmation, because the message that suggests it has said what the copy lacks.
+ExitCode accept_copy(Shell& shell, const Arguments& arguments) {
+  const auto copy = accept_copy_at(place_of(arguments));
+  if (!copy.ok()) return shell.fail(ExitCode::refused, copy.fault().message);
+  if (!copy->doubt().empty()) shell.complain("It may lack writes from before it began: " + copy->doubt());
+  shell.out().show(fmt::format("The copy reaches zxid 0x{:x}. Start the server", copy->last().value),
+                   {{"zxid", shell::hex_text(copy->last().value)}});
+  return ExitCode::ok;
+}
+
 std::string loss_of(const std::optional<zab::Membership>& voters, const HeldHistory& held) {
   std::string others;
   if (voters) {
@@ -263,10 +273,10 @@ ExitCode run_histories(Shell& shell, const Arguments& arguments) {
   if (what != "continue" && arguments.has(shell::kBumpRevisionFlag.name))
     return shell.wrong_usage("--bump-revision belongs to histories continue");
   if (what == "show") return show_histories(shell, arguments);
-  if (what != "aside" && what != "back" && what != "continue")
+  if (what != "aside" && what != "back" && what != "continue" && what != "accept-copy")
     return shell.wrong_usage(
-        fmt::format("histories: expected show, aside, back or continue, not '{}'", what));
-  const size_t most = what == "continue" ? 2 : 3;
+        fmt::format("histories: expected show, aside, back, continue or accept-copy, not '{}'", what));
+  const size_t most = what == "aside" || what == "back" ? 3 : 2;
   if (arguments.count() > most) {
     return shell.wrong_usage(fmt::format("histories {}: unexpected argument '{}'", what, arguments.at(most)));
   }
@@ -275,6 +285,7 @@ ExitCode run_histories(Shell& shell, const Arguments& arguments) {
   if (Status stopped = expect_stopped(place_of(arguments)); !stopped.ok()) {
     return shell.fail(ExitCode::refused, stopped.fault().message);
   }
+  if (what == "accept-copy") return accept_copy(shell, arguments);
   return what == "aside" ? aside(shell, arguments) : back(shell, arguments);
 }
 
@@ -283,7 +294,7 @@ ExitCode run_histories(Shell& shell, const Arguments& arguments) {
 shell::Command histories_command() {
   return {
       .name = "histories",
-      .parameters = "[show|aside|back|continue] [DATADIR] [NAME]",
+      .parameters = "[show|aside|back|continue|accept-copy] [DATADIR] [NAME]",
       .summary = "show which cluster each server's data belongs to, quarantine data, or force recovery",
       .flags = {{"--log-dir", "DIR", "the server's dataLogDir, if it differs from DATADIR"},
                 shell::kBumpRevisionFlag,

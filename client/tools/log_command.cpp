@@ -210,7 +210,7 @@ ExitCode run_log(Shell& shell, const Arguments& arguments) {
   if (has_data_dir && !inspect::state_directory_of(arguments.at(2)))
     return shell.fail(ExitCode::refused, arguments.at(2) + " is not a dataDir of Paddock");
   inspect::OverlayEnv env;
-  const auto log = inspect::find_log(
+  const auto log = inspect::find_repaired_log(
       env, arguments.at(1), has_data_dir ? inspect::state_directory_of(arguments.at(2)).value_or("") : "");
   if (!log.ok()) return shell.fail(ExitCode::refused, log.fault().message);
   warn_if_in_use(shell, *log);

@@ -1,10 +1,15 @@
 #include "server/inspect/stored_tree.h"
 
+#include <algorithm>
 #include <filesystem>
 
 #include "server/inspect/log_walk.h"
 #include "server/inspect/overlay_env.h"
 #include "server/store/checkpoint/checkpoint.h"
+#include "server/store/checkpoint/table_set.h"
+#include "server/store/copy/live_copy.h"
+#include "server/store/directory/durable_file.h"
+#include "server/store/directory/place_file.h"
 #include "server/store/directory/survey.h"
 #include "server/store/java/java_directory.h"
 #include "server/store/java/java_snapshot.h"
@@ -34,8 +39,26 @@ uint64_t bytes_of(const std::string& path) {
   return bytes;
 }
 
+bool is_unused_copy(store::Env& env, const std::string& directory) {
+  const auto copied = directory.empty() ? false : store::is_copy(env, directory);
+  const auto used = copied.ok() && *copied ? is_in_use(directory) : true;
+  return used.ok() && !*used;
+}
+
+// The manifest in a copy of a running server may be ahead of its tables. `env` is an OverlayEnv.
+Result<std::unique_ptr<store::Checkpoint>> open_checkpoint_at(store::Env& env, const TreePlace& place) {
+  const auto names = env.list(place.path);
+  if (names.ok() && std::ranges::any_of(*names, store::is_kept_manifest) && is_unused_copy(env, place.directory)) {
+    const auto copy = store::examine_copied_checkpoint(env, place.path);
+    const Status done =
+        copy.ok() ? store::write_whole_file(env, place.path, copy->manifest_name, copy->manifest) : copy.fault();
+    if (!done.ok()) return done.fault();
+  }
+  return store::Checkpoint::open(env, place.path);
+}
+
 Status load_checkpoint(store::Env& env, TreeOnDisk& tree) {
-  const auto checkpoint = store::Checkpoint::open(env, tree.place.path);
+  const auto checkpoint = open_checkpoint_at(env, tree.place);
   if (!checkpoint.ok()) return checkpoint.fault();
   if ((*checkpoint)->is_broken()) {
     return make_fault(
@@ -142,15 +165,26 @@ Result<Zxid> verify_stored_state(const std::string& directory) {
     const auto tree = load_tree(directory);
     return tree.ok() ? Result<Zxid>(tree->zxid) : tree.fault();
   }
-  const auto checkpoint = store::Checkpoint::open(env, place->path);
+  const auto checkpoint = open_checkpoint_at(env, *place);
   if (!checkpoint.ok()) return checkpoint.fault();
   const Status verified = (*checkpoint)->verify(env);
   return verified.ok() ? Result<Zxid>((*checkpoint)->applied()) : verified.fault();
 }
 
+Result<LogPlace> find_repaired_log(OverlayEnv& env, const std::string& place,
+                                   const std::string& state_directory) {
+  auto log = find_log(env, place, state_directory);
+  if (!log.ok() || log->maker != Maker::paddock || log->directory.empty()) return log;
+  const store::StoreDirectories directories{state_directory.empty() ? log->directory : state_directory,
+                                            log->directory};
+  if (!is_unused_copy(env, directories.data)) return log;
+  const auto end = store::open_live_copy(env, directories, {});
+  return end.ok() ? find_log(env, place, state_directory) : end.fault();
+}
+
 Status replay_log(TreeOnDisk& tree, const std::string& log_place) {
   OverlayEnv env;
-  auto log = find_log(env, log_place, tree.place.directory);
+  auto log = find_repaired_log(env, log_place, tree.place.directory);
   if (!log.ok()) return log.fault();
   log->checkpoint = tree.zxid;
   // How far it is committed only the end of a log says.

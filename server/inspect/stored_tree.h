@@ -9,6 +9,7 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 #include "server/inspect/data_place.h"
+#include "server/inspect/overlay_env.h"
 #include "znode/state.h"
 
 namespace paddock::inspect {
@@ -39,6 +40,9 @@ Result<TreeOnDisk> load_tree(const std::string& place);
 Result<Zxid> verify_stored_state(const std::string& directory);
 // The paddock directory of `place`, if that is a dataDir or its paddock directory. A dataLogDir has none.
 std::optional<std::string> state_directory_of(const std::string& place);
+
+// find_log(), which shows a copy of a running server as a start would repair it.
+Result<LogPlace> find_repaired_log(OverlayEnv& env, const std::string& place, const std::string& state_directory);
 
 // Applies what `log_place` has behind the stored state, of Paddock's log up to what is known to be committed,
 // as a start does before it hears from others. A fault if the log is damaged, or does not follow.

@@ -47,6 +47,12 @@ void DiskReserve::evaluate() {
     return reserve == 0 ? 0 : reserve + store::reserve_margin(volume.bytes, reserve) + coming_bytes;
   };
   monitor_.set_warning_levels(warning_level(volumes.data, unwritten), warning_level(volumes.log, 0));
+  const auto spare_on = [&](const DiskSpace& volume, int64_t coming_bytes) -> store::FreeBytes {
+    if (!volume.known_free_bytes()) return std::nullopt;
+    return static_cast<uint64_t>(
+        std::max<int64_t>(0, volume.free_bytes - warning_level(volume, coming_bytes)));
+  };
+  store_.set_spare_bytes(spare_on(volumes.data, unwritten), spare_on(volumes.log, 0));
   free_bytes_ = volumes.data.known_free_bytes();
   if (const auto log = volumes.log.known_free_bytes())
     free_bytes_ = std::min(*log, free_bytes_.value_or(*log));

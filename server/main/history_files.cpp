@@ -66,7 +66,8 @@ std::unique_ptr<history::SegmentSet> open_history(const Settings& settings,
   options.cache_bytes = budget.history_caches;
   auto files = history::SegmentSet::open(store::posix_env(), options, log_notice);
   if (!files.ok()) return off(files.fault());
-  (*files)->reconcile({base->number, base->zxid}, recovered, settings.quorum);
+  // The changes that a copy has beyond its log may be lost on all servers.
+  (*files)->reconcile({base->number, base->zxid}, recovered, settings.quorum && !recovered.copied);
   return std::move(*files);
 }
 

@@ -39,6 +39,7 @@
 #include "server/main/startup/start_checks.h"
 #include "server/net/polling_loop.h"
 #include "server/net/threads/mailbox.h"
+#include "server/recovery/accepted_copy.h"
 #include "server/store/directory/plan.h"
 #include "server/system/build_features.h"
 #include "server/system/clock.h"
@@ -296,6 +297,8 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
   DiskWatchdog watchdog(store::posix_env(), settings.replica.engine.hung_disk_ms());
   store::StoreOptions store_options = settings.store;
   store_options.repairs = true;
+  store_options.retention_clock = [] { return std::chrono::steady_clock::now(); };
+  store_options.epoch_start = recovery::epoch_start_of;
   store_options.replaces_missing_disk = std::exchange(origin.has_leader_offer, false);
   bool is_stopping = false;
   DiskWait disk_wait;
@@ -319,6 +322,10 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
   if (const auto member = awaits_disk ? std::nullopt : std::exchange(origin.etcd_member, std::nullopt)) {
     if (const Status stamped = stamp_etcd_member(*member); !stamped)
       refuse(kBadDataDirectory, stamped.fault(), audit);
+  }
+  if (const std::optional<Zxid> end = (*store)->live_copy_end()) {
+    logging::warn("live_copy", {{"last_logged", logging::hex(end->value)},
+                                {"consequence", "this is a copy of a running server, and lacks later writes"}});
   }
   log_leftovers((*store)->leftovers());
   if (!recovered.damage.empty() && !awaits_disk) {

@@ -14,17 +14,8 @@
 namespace paddock::store {
 namespace {
 
-// Sizes are for an operator's eyes: a file that goes meanwhile counts nothing.
-uint64_t size_of_directory(Env& env, const std::string& directory) {
-  uint64_t bytes = 0;
-  const auto names = env.list(directory);
-  if (!names.ok()) return 0;
-  for (const std::string& name : *names) {
-    const auto file = env.open(directory + "/" + name, Env::Open::existing);
-    if (!file.ok()) continue;
-    if (const auto size = (*file)->size(); size.ok()) bytes += *size;
-  }
-  return bytes;
+std::shared_ptr<Retention> make_retention(const StoreOptions& options) {
+  return options.retention_clock ? std::make_shared<Retention>(options.retention_clock) : nullptr;
 }
 
 }  // namespace
@@ -36,6 +27,9 @@ struct Store::Impl {
         free_bytes(options.checkpoint.free_bytes),
         directories(opened.directories),
         leftovers(std::move(opened.leftovers)),
+        live_copy_end(opened.live_copy_end),
+        data_retention(options.checkpoint.retention),
+        log_retention(make_retention(options)),
         ledger(std::move(ledger_in)),
         metadata(options.repairs ? std::make_unique<MetadataFiles>(env, directories,
                                                                    [this](const Fault& fault) {
@@ -51,14 +45,11 @@ struct Store::Impl {
                    {opened.directories, options.checkpoint, options.checkpoint_tail_bytes},
                    {[this](const Base& base, Zxid applied) { log.checkpoint_reached(base, applied); },
                     [this](const Base& base) { log.base_filled(base); }, [this] { reads.drop_images(); },
-                    [this] { return log.tail_bytes(); },
-                    [&env, this](const Base& base) {
-                      return size_of_directory(env, checkpoint_directory(directories, base.number));
-                    }},
+                    [this] { return log.tail_bytes(); }},
                    fatal),
         log(env, std::move(opened.wal), opened.base, opened.noted_checkpoint,
             {opened.directories, options.wal, options.inline_write_under_us, opened.damaged, &spare,
-             options.free_log_bytes, metadata.get(), options.checkpoint},
+             options.free_log_bytes, metadata.get(), options.checkpoint, log_retention},
             pins,
             {std::move(events.persisted), [this](Zxid durable) { checkpoint.log_durable(durable); },
              [this](const Base& base) { checkpoint.base_installed(base); },
@@ -89,6 +80,9 @@ struct Store::Impl {
   const SpaceGauge free_bytes;
   const StoreDirectories directories;
   const std::vector<std::string> leftovers;
+  const std::optional<Zxid> live_copy_end;
+  const std::shared_ptr<Retention> data_retention;  // both are null without StoreOptions::retention_clock
+  const std::shared_ptr<Retention> log_retention;
   const std::unique_ptr<ScrubLedger> ledger;
   const std::unique_ptr<MetadataFiles> metadata;  // null without StoreOptions::repairs
   const StoreLocks locks;
@@ -110,6 +104,7 @@ Result<std::unique_ptr<Store>> Store::open(Env& env, const StoreOptions& options
                                            Recovered& recovered, StoreEvents events) {
   auto ledger = std::make_unique<ScrubLedger>();
   StoreOptions hooked = options;
+  hooked.checkpoint.retention = make_retention(options);
   if (options.repairs) {
     hooked.checkpoint.on_corruption = [&noted = *ledger](const Fault& fault) {
       noted.note_corrupt(StoredPart::checkpoint, fault);
@@ -165,6 +160,17 @@ uint64_t Store::segment_bytes() const {
 
 const std::vector<std::string>& Store::leftovers() const {
   return impl_->leftovers;
+}
+
+std::optional<Zxid> Store::live_copy_end() const {
+  return impl_->live_copy_end;
+}
+
+void Store::set_spare_bytes(FreeBytes data, FreeBytes log) {
+  if (!impl_->log_retention) return;
+  impl_->data_retention->set_spare_bytes(data);
+  impl_->log_retention->set_spare_bytes(log);
+  impl_->log.check_expiry();
 }
 
 void Store::reclaim_space() {

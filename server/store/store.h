@@ -8,10 +8,12 @@
 // exit.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "protocol/base/result.h"
@@ -39,6 +41,10 @@ struct StoreOptions {
   bool replaces_missing_disk = false;
   // The owner runs a Scrubber (scrub/scrubber.h), which repairs corrupt files. Otherwise they are fail-stop.
   bool repairs = false;
+  // If it is set, superseded files stay for copies of the running server (copy/retention.h).
+  std::function<std::chrono::steady_clock::time_point()> retention_clock;
+  // Returns the last zxid before the newest epoch of a stored lineage (copy/live_copy.h). It may be empty.
+  std::function<Zxid(std::string_view lineage)> epoch_start;
   LockPatience lock_patience;
   WalOptions wal;
   CheckpointOptions checkpoint;
@@ -52,8 +58,8 @@ struct StoreOptions {
 };
 
 struct StoreStatus {
-  uint64_t log_bytes = 0;   // of the log directory
-  uint64_t data_bytes = 0;  // of the checkpoint directory
+  uint64_t log_bytes = 0;   // of the log, without the files that are kept for copies
+  uint64_t data_bytes = 0;  // of the checkpoint, likewise
   uint64_t syncs = 0;
   Zxid checkpoint;
   int64_t last_sync_us = 0;
@@ -121,6 +127,11 @@ class Store {
   const std::vector<std::string>& leftovers() const;
   // Asks the scrubber to free the space of deleted data and of the log before the checkpoint.
   void reclaim_space();
+  // The last zxid, if open() has found a copy of a running server.
+  std::optional<Zxid> live_copy_end() const;
+  // Sets the free space of each volume above the reserve and its margin. Superseded files take a share
+  // of it. Call it regularly, because it also lets them expire while the log is idle.
+  void set_spare_bytes(FreeBytes data, FreeBytes log);
   // For the scrubber. Requires: StoreOptions::repairs.
   StoreParts parts();
   StoreStatus status() const;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "server/store/checkpoint/table_set.h"
+#include "server/store/copy/live_copy.h"
 #include "server/store/directory/durable_file.h"
 #include "server/store/directory/epoch_file.h"
 #include "server/store/directory/format_file.h"
@@ -44,6 +45,7 @@ class StoreOpener {
     Status done = lock();
     for (int round = 0; done; ++round) {
       StartPlan plan = survey();
+      if (loads(plan)) plan = repair_copy();
       if (round == 0 && !stops(plan)) done = prepare();
       if (done && loads(plan)) plan = examine();
       if (done)
@@ -54,7 +56,8 @@ class StoreOpener {
   }
 
   StartPlan rehearse(bool is_running) {
-    const StartPlan plan = survey();
+    StartPlan plan = survey();
+    if (loads(plan) && !is_running) plan = repair_copy();
     loads_tree_ = survey_.java.has_data;
     return loads(plan) && (loads_tree_ || !is_running) ? examine() : plan;
   }
@@ -91,6 +94,24 @@ class StoreOpener {
     return plan_start(survey_, intent_);
   }
 
+  // It precedes prepare(), which may remove the older files that such a copy needs.
+  StartPlan repair_copy() {
+    if (survey_.is_copy && !is_new()) {
+      const auto end = open_live_copy(env_, store_, options_.epoch_start);
+      if (end && *end) opened_.live_copy_end = *end;
+      if (!end) note_failure(end.fault());
+    }
+    return plan_start(survey_, intent_);
+  }
+
+  void note_failure(const Fault& fault) {
+    survey_.loaded = fault;
+    // A snapshot file is loaded after the log, and examine_live_copy() does not read it.
+    if (!is_corruption(fault) || is_new() || (opened_.wal && !opened_.base.has_checkpoint)) return;
+    if (const auto copy = examine_live_copy(env_, store_))
+      survey_.as_live_copy = Survey::AsLiveCopy{copy->last(), copy->doubt()};
+  }
+
   // After a disk-full exit, temporary files may hold the space that the next steps need.
   Status prepare() {
     Status done = SpareSegment::discard(env_, store_.log);
@@ -108,7 +129,7 @@ class StoreOpener {
 
   // Completes the survey with the findings that need the log and the checkpoint.
   StartPlan examine() {
-    survey_.loaded = load();
+    if (const Status loaded = load(); !loaded) note_failure(loaded.fault());
     if (survey_.loaded && survey_.java.has_data) {
       const StoredHistory own{[this](znode::State& state) { return load_tree(state, Zxid{}); },
                               opened_.recovered.tail, opened_.recovered.last_logged, opened_.base,
@@ -210,8 +231,8 @@ class StoreOpener {
     return ok_status();
   }
 
-  // A member copies the leader's data instead, unless its directory is a copy: a segment that was copied
-  // while it was written can look corrupt, and all members may have one.
+  // A member copies the leader's data instead, unless its directory is a copy: a leftover segment that was
+  // copied while it was written can look corrupt, and all members may have one.
   bool can_discard_old_segments() const {
     return options_.repairs && opened_.checkpoint && (!intent_.is_member || survey_.is_copy) &&
            opened_.checkpoint->verify(env_).ok();

@@ -30,6 +30,7 @@ struct OpenedStore {
   bool damaged = false;                    // DAMAGE exists
   std::string repaired;                    // the corruption that this start has quarantined or removed
   std::vector<std::string> leftovers;      // Store::leftovers()
+  std::optional<Zxid> live_copy_end;       // Store::live_copy_end()
   Recovered recovered;
 };
 

@@ -102,10 +102,16 @@ def write_keys(etcd, prefix):
 
 
 def write_until_merged(server):
-    """Adds small tables to the checkpoint until a merge has replaced the oldest one."""
-    oldest = min((server.settings["dataDir"] / "paddock/checkpoint").glob("*.ldb"))
+    """Adds small tables to the checkpoint until a merge has shortened their list."""
+    [manifest] = (server.settings["dataDir"] / "paddock/checkpoint").glob("MANIFEST-??????")
+    sizes = []
+
+    def has_merged():
+        sizes.append(manifest.stat().st_size)
+        return sizes[-1] < max(sizes) / 2
+
     with super_user(server) as client:
-        wait_for("a merge", lambda: client.set("/checkpointed", b"merged") and not oldest.exists())
+        wait_for("a merge", lambda: client.set("/checkpointed", b"merged") and has_merged())
 
 
 def take_backup(deployment, server):

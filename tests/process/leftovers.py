@@ -12,6 +12,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.ensemble import Ensemble
+from harness.stored_log import is_purged
 from harness.wire import Session, set_body
 from histories import HistoryCase
 
@@ -51,7 +52,7 @@ class Copied(LeftoverCase):
 
         def are_purged():
             self.assertEqual(session.call("setData", set_body("/first", VALUE))[1], 0)
-            return not any(path.exists() for path in first_segments)
+            return all(map(is_purged, first_segments))
 
         ensemble.wait_for("the purge of the first segments", are_purged, 120)
         self.write(ensemble[1], "last")

@@ -413,14 +413,6 @@ class BackupJobs(RecoveryCase):
         self.admin("snapshot")
         self.assertGreater(self.last_backup(), 0)
 
-    def test_startup_names_a_copy_of_a_running_server_as_a_cause_of_corruption(self):
-        server = self.make_server()
-        server.start()
-        server.terminate()
-        shutil.rmtree(Path(server.settings["dataDir"]) / "paddock/checkpoint")
-        self.assertEqual(server.start(wait=False).wait(120), 3)
-        self.assertIn("while the server was running (tar, rsync, cp)", server.log_tail())
-
 
 if __name__ == "__main__":
     etcd_cases.main()

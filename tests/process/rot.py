@@ -14,11 +14,10 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.cases import ServerCase
 from harness.ensemble import APACHE, FIRST_PORT, LAST_PORT, Ensemble
+from harness.stored_log import END_RECORD, is_purged
 from harness.wire import Session, create_body
 
 from history import Load
-
-END_RECORD = "END.log.new"
 
 
 def flip(path):
@@ -42,7 +41,7 @@ class Data:
         self.own = self.root / "paddock"
 
     def rot_log(self):
-        flip(biggest(self.own.glob("wal*/*.log")))
+        flip(biggest(path for path in self.own.glob("wal*/*.log") if not is_purged(path)))
 
     def newest_segment(self):
         return max(self.own.glob("wal*/*.log"))

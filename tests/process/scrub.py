@@ -331,7 +331,7 @@ class Operator(ScrubCase):
         for path in self.written:
             self.assertEqual(session.call("delete", Writer().text(path).int(-1).bytes())[1], 0)
         self.wait_for("the checkpoint shrinks", lambda: self.metric(server, "paddock_data_bytes") < 4 << 20, 60)
-        self.assertLess(sum(path.stat().st_size for path in files_of(server).glob("wal/*")), 3 << 20)
+        self.assertLess(self.metric(server, "paddock_log_bytes"), 3 << 20)
 
 
 if __name__ == "__main__":

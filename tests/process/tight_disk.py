@@ -17,6 +17,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import etcd_cases
 from harness.etcd_cases import EtcdCase
 from harness.jute import Writer
+from harness.stored_log import is_purged
 from harness.wire import Session, create_body
 from partition import enter_namespaces
 
@@ -51,7 +52,7 @@ class TightDisk(EtcdCase):
             def are_purged():
                 session.call("create", create_body("/churn", VALUE))
                 session.call("delete", Writer().text("/churn").int(-1).bytes())
-                return not any(path.exists() for path in segments)
+                return all(map(is_purged, segments))
 
             self.cluster.wait_for("the purge of the log", are_purged, 120)
         return volume

@@ -35,7 +35,7 @@ struct Checkpoint::Impl {
       : env(env_in),
         directory(directory_in),
         options(std::move(options_in)),
-        tables(env_in, directory_in, options.on_corruption),
+        tables(env_in, directory_in, options.on_corruption, options.retention),
         merger(env_in, tables, options) {}
 
   Status recover();

@@ -25,6 +25,7 @@
 
 namespace paddock::store {
 
+class Retention;
 class TableSet;
 
 struct CheckpointOptions {
@@ -35,6 +36,7 @@ struct CheckpointOptions {
   // Called on any thread when the checkpoint becomes corrupt. It still accepts deltas then. If this is not
   // set, a table that cannot be read is fail-stop.
   std::function<void(const Fault&)> on_corruption = {};
+  std::shared_ptr<Retention> retention = {};  // null: nothing is kept for copies of the running server
 };
 
 class Checkpoint {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "protocol/base/check.h"
+#include "server/store/checkpoint/table_set.h"
 #include "server/store/directory/durable_file.h"
 #include "server/store/snapshot/snapshot_load.h"
 
@@ -220,7 +221,7 @@ Summary CheckpointThread::write_times_us() const {
 }
 
 void CheckpointThread::measure() {
-  data_bytes_ = hooks_.data_bytes(base_);
+  data_bytes_ = checkpoint_->tables().file_bytes();
   live_bytes_ = checkpoint_->live_bytes();
   garbage_bytes_ = checkpoint_->garbage_bytes();
   written_bytes_ = checkpoint_->written_bytes();

@@ -35,7 +35,6 @@ class CheckpointThread {
     std::function<void(const Base&)> on_filled;         // the base does not need its snapshot any more
     std::function<void()> drop_images;                  // returns when none is left
     std::function<uint64_t()> log_tail_bytes;
-    std::function<uint64_t(const Base&)> data_bytes;  // size of the checkpoint; asked for after each batch
   };
   struct Options {
     StoreDirectories directories;

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <map>
 #include <set>
+#include <tuple>
 
 #include "server/store/checkpoint/entry_order.h"
 #include "server/store/directory/durable_file.h"
@@ -13,6 +14,7 @@ namespace {
 
 constexpr char kCurrentName[] = "CURRENT";
 constexpr std::string_view kManifestPrefix = "MANIFEST-";
+constexpr std::string_view kKeptManifestSuffix = ".manifest";
 
 // The number in "<number><suffix>".
 std::optional<uint64_t> file_number(std::string_view name, std::string_view suffix) {
@@ -21,6 +23,10 @@ std::optional<uint64_t> file_number(std::string_view name, std::string_view suff
   const auto [rest, error] = std::from_chars(name.data(), end, number);
   if (error != std::errc() || std::string_view(rest, end) != suffix) return std::nullopt;
   return number;
+}
+
+SupersededFiles::Entry file_of(const Table& table) {
+  return {table.path, table.listed.file_bytes, {}};
 }
 
 // Inlined, because gcc drops a call to a function that only prefetches.
@@ -33,13 +39,28 @@ std::optional<uint64_t> file_number(std::string_view name, std::string_view suff
 
 }  // namespace
 
+std::string table_path_in(const std::string& directory, uint64_t number) {
+  return fmt::format("{}/{:06}.ldb", directory, number);
+}
+
+Result<std::string> current_manifest_name(Env& env, const std::string& directory) {
+  const std::string path = directory + "/" + kCurrentName;
+  const auto current = read_whole_file(env, path);
+  if (!current.ok()) return current.fault();
+  if (!current->starts_with(kManifestPrefix) || !file_number(current->substr(kManifestPrefix.size()), "\n"))
+    return make_fault(FaultKind::corrupt, "{}: the file is corrupt: it does not name a manifest", path);
+  return current->substr(0, current->size() - 1);
+}
+
+bool is_kept_manifest(std::string_view name) {
+  return name.ends_with(kKeptManifestSuffix);
+}
+
 Result<std::vector<std::string>> unlisted_tables(Env& env, const std::string& directory) {
-  const auto current = read_whole_file(env, directory + "/" + kCurrentName);
+  const auto current = current_manifest_name(env, directory);
   if (!current.ok()) return current.fault();
   const Fault corrupt = make_fault(FaultKind::corrupt, "{}: the list of tables is corrupt", directory);
-  if (!current->starts_with(kManifestPrefix) || !file_number(current->substr(kManifestPrefix.size()), "\n"))
-    return corrupt;
-  const auto content = read_whole_file(env, directory + "/" + current->substr(0, current->size() - 1));
+  const auto content = read_whole_file(env, directory + "/" + *current);
   if (!content.ok()) return content.fault();
   RecordsEnd end = RecordsEnd::complete;
   const std::optional<Manifest> manifest = decode_manifest(*content, end);
@@ -65,8 +86,11 @@ std::shared_ptr<Table> TableSet::Version::marked() const {
   return newest;
 }
 
-std::string TableSet::table_path(uint64_t number) const {
-  return fmt::format("{}/{:06}.ldb", directory_, number);
+// The next start removes a file that cannot be removed here.
+TableSet::~TableSet() {
+  if (!status_.ok() || kept_manifest_.path.empty()) return;
+  superseded_.add(kept_manifest_);
+  while (const auto file = superseded_.take_expired({}, 0)) std::ignore = env_.remove(file->path);
 }
 
 Status TableSet::recover() {
@@ -74,13 +98,9 @@ Status TableSet::recover() {
   const auto exists = env_.exists(current_path);
   if (!exists.ok()) return exists.fault();
   if (!*exists) return ok_status();
-  const auto current = read_whole_file(env_, current_path);
+  const auto current = current_manifest_name(env_, directory_);
   if (!current.ok()) return current.fault();
-  if (!current->starts_with(kManifestPrefix) || !file_number(current->substr(kManifestPrefix.size()), "\n")) {
-    return make_fault(FaultKind::corrupt, "{}: the file is corrupt: it does not name a manifest",
-                      current_path);
-  }
-  manifest_name_ = current->substr(0, current->size() - 1);
+  manifest_name_ = *current;
   const auto content = read_whole_file(env_, directory_ + "/" + manifest_name_);
   if (!content.ok()) return content.fault();
   RecordsEnd end = RecordsEnd::complete;
@@ -157,9 +177,9 @@ Status TableSet::remove_unlisted() {
   for (const std::string& name : *names) {
     const auto table = file_number(name, ".ldb");
     const bool is_obsolete = (table && !listed.contains(*table)) || file_number(name, ".log") ||
-                             file_number(name, ".dbtmp") ||
+                             file_number(name, ".dbtmp") || is_kept_manifest(name) ||
                              (name.starts_with(kManifestPrefix) && name != manifest_name_);
-    if (!is_obsolete) continue;
+    if (!is_obsolete || kept_manifest_.path == fmt::format("{}/{}", directory_, name)) continue;
     if (Status done = env_.remove(directory_ + "/" + name); !done.ok()) return done;
   }
   return env_.sync_directory(directory_);
@@ -232,7 +252,7 @@ Status TableSet::replace(const Tables& inputs, std::shared_ptr<Table> output) {
     }
   }
   if (Status done = commit(std::move(next)); !done.ok()) return done;
-  for (const std::shared_ptr<Table>& table : inputs) replaced_.emplace_back(table, table->path);
+  for (const std::shared_ptr<Table>& table : inputs) replaced_.emplace_back(table, file_of(*table));
   return ok_status();
 }
 
@@ -247,9 +267,22 @@ Status TableSet::commit(Version next) {
   written_bytes_ += content.size();
   manifest_content_ = content;
   status_ = env_.sync_directory(directory_);
+  if (status_.ok() && retention_) status_ = keep_manifest(content);
   if (status_.ok()) status_ = write_whole_file(env_, directory_, manifest_name_, content);
   if (status_.ok()) version_ = std::move(next);
   return status_;
+}
+
+// It needs no sync, because it matters only while this process runs. Requires: mutex_ is held.
+Status TableSet::keep_manifest(const std::string& content) {
+  const std::string path =
+      fmt::format("{}/{:06}-{}{}", directory_, next_file_.load(), ++commits_, kKeptManifestSuffix);
+  const auto file = env_.open(path, Env::Open::create);
+  Status done = file.ok() ? (*file)->write_at(0, content) : file.fault();
+  kept_manifest_.since = retention_->now();
+  if (!kept_manifest_.path.empty()) superseded_.add(kept_manifest_);
+  kept_manifest_ = {path, std::max<uint64_t>(content.size(), File::kPageBytes), {}};
+  return done;
 }
 
 // The removals need no sync: the next start removes what a crash brings back.
@@ -258,11 +291,16 @@ Status TableSet::remove_replaced() {
   {
     const std::lock_guard lock(mutex_);
     if (!status_.ok()) return status_;
+    const Retention::Time now = retention_ ? retention_->now() : Retention::Time();
     std::erase_if(replaced_, [&](const auto& replaced) {
       if (!replaced.first.expired()) return false;
-      paths.push_back(replaced.second);
+      superseded_.add({replaced.second.path, replaced.second.bytes, now});
       return true;
     });
+    // Merges write each byte of the log up to twice, and one collection can replace all tables.
+    const uint64_t room =
+        retention_ ? std::min(retention_->room(now), 2 * (Retention::kLogBytes + version_.state_bytes)) : 0;
+    while (auto file = superseded_.take_expired(now, room)) paths.push_back(std::move(file->path));
   }
   for (const std::string& path : paths) {
     if (const auto exists = env_.exists(path); exists.ok() && !*exists) continue;
@@ -280,6 +318,18 @@ Status TableSet::note(const Status& done) {
 bool TableSet::has_replaced() const {
   const std::lock_guard lock(mutex_);
   return !replaced_.empty();
+}
+
+void TableSet::give_way() {
+  if (retention_) retention_->give_way();
+}
+
+uint64_t TableSet::file_bytes() const {
+  const std::lock_guard lock(mutex_);
+  uint64_t bytes = manifest_content_.size() + manifest_name_.size() + 1;
+  for (const std::shared_ptr<Table>& table : version_.tables) bytes += table->listed.file_bytes;
+  for (const auto& replaced : replaced_) bytes += replaced.second.bytes;
+  return bytes;
 }
 
 Status TableSet::note_corruption(const Fault& fault, uint64_t rebuilds) {
@@ -301,7 +351,7 @@ Status TableSet::finish_rebuild(const Tables& corrupt, Tables rebuilt) {
     if (std::ranges::count(corrupt, table) == 0) next.tables.push_back(table);
   }
   if (Status done = commit(std::move(next)); !done.ok()) return done;
-  for (const std::shared_ptr<Table>& table : corrupt) replaced_.emplace_back(table, table->path);
+  for (const std::shared_ptr<Table>& table : corrupt) replaced_.emplace_back(table, file_of(*table));
   is_corrupt_ = false;
   return ok_status();
 }

@@ -5,7 +5,8 @@
 // Invariants
 // 1. A change takes effect when a new manifest is renamed over the old one. Before that, the content and the
 //    name of every table that it lists are durable.
-// 2. A file is removed only if no durable manifest lists it and no scan can read it.
+// 2. A file is removed only if no durable manifest lists it and no scan can read it. With a Retention, it
+//    then stays for copies of the running server, as does each manifest (copied_checkpoint.h).
 // 3. After the first fault no manifest is written, and every change returns that fault.
 // 4. The directory is a valid LevelDB database with all tables at level 0. LevelDB looks up kMarkKey in the
 //    table with the highest number first, so only the tables of deltas contain it.
@@ -25,10 +26,16 @@
 #include "protocol/base/result.h"
 #include "server/store/checkpoint/mark.h"
 #include "server/store/checkpoint/table.h"
+#include "server/store/copy/retention.h"
 #include "server/store/env.h"
 #include "znode/checkpoint/delta.h"
 
 namespace paddock::store {
+
+std::string table_path_in(const std::string& directory, uint64_t number);
+// The file that CURRENT names.
+Result<std::string> current_manifest_name(Env& env, const std::string& directory);
+bool is_kept_manifest(std::string_view name);
 
 class TableSet {
  public:
@@ -41,8 +48,14 @@ class TableSet {
     std::shared_ptr<Table> marked() const;
   };
 
-  TableSet(Env& env, std::string directory, std::function<void(const Fault&)> on_corruption = {})
-      : env_(env), directory_(std::move(directory)), on_corruption_(std::move(on_corruption)) {}
+  TableSet(Env& env, std::string directory, std::function<void(const Fault&)> on_corruption = {},
+           std::shared_ptr<Retention> retention = {})
+      : env_(env),
+        directory_(std::move(directory)),
+        on_corruption_(std::move(on_corruption)),
+        retention_(std::move(retention)) {}
+  // Removes the files that are kept for copies.
+  ~TableSet();
 
   const std::string& directory() const { return directory_; }
 
@@ -67,7 +80,12 @@ class TableSet {
   Status replace(const Tables& inputs, std::shared_ptr<Table> output);
   // Removes the files of replaced tables that nobody reads any more.
   Status remove_replaced();
+  // Whether a reader holds such a table.
   bool has_replaced() const;
+  // Gives up the files that are kept for copies, at the next remove_replaced().
+  void give_way();
+  // Of all files except those that are kept for copies.
+  uint64_t file_bytes() const;
 
   // Records `done` if it is the first fault. Returns the first fault, if there has been one.
   Status note(const Status& done);
@@ -92,12 +110,14 @@ class TableSet {
                                              TableCompression compression = TableCompression::none);
   Status commit(Version next);
   Status remove_unlisted();
-  std::string table_path(uint64_t number) const;
+  Status keep_manifest(const std::string& content);
+  std::string table_path(uint64_t number) const { return table_path_in(directory_, number); }
 
   Env& env_;
   const std::string directory_;
   const std::function<void(const Fault&)> on_corruption_;
-  std::atomic<bool> is_corrupt_ = false;  // changed under mutex_
+  const std::shared_ptr<Retention> retention_;  // null: nothing is kept for copies
+  std::atomic<bool> is_corrupt_ = false;        // changed under mutex_
   std::atomic<uint64_t> next_file_ = 2;
   std::atomic<uint64_t> last_sequence_ = 0;
   std::atomic<uint64_t> written_bytes_ = 0;
@@ -110,7 +130,10 @@ class TableSet {
   mutable std::mutex mutex_;  // protects the fields below, and is held during a commit
   Version version_;
   std::string manifest_content_;
-  std::vector<std::pair<std::weak_ptr<Table>, std::string>> replaced_;  // with their paths
+  std::vector<std::pair<std::weak_ptr<Table>, SupersededFiles::Entry>> replaced_;
+  SupersededFiles superseded_;
+  SupersededFiles::Entry kept_manifest_;  // of the current version
+  uint64_t commits_ = 0;
   Status status_ = ok_status();
 };
 

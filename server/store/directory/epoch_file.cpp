@@ -153,6 +153,10 @@ Status write_epochs(Env& env, const std::string& directory, const Epochs& epochs
   return write_slots(**file, {epochs, old.generation + 1}, newest);
 }
 
+Status replace_epochs(Env& env, const std::string& directory, const Epochs& epochs) {
+  return create(env, directory, {epochs, 1});
+}
+
 // The slot that counts is not touched, so a torn write loses nothing.
 Status test_epoch_file(Env& env, const std::string& directory) {
   const std::string path = kEpochsFile.in(directory);

@@ -20,6 +20,8 @@ Result<std::optional<Epochs>> stored_epochs(Env& env, const std::string& directo
 Result<uint32_t> noted_epoch(Env& env, const std::string& directory);
 // Durable when it returns. Requires: neither field is below what is stored.
 Status write_epochs(Env& env, const std::string& directory, const Epochs& epochs);
+// The same for epochs that may be lower. Requires: no server has promised anything with these files.
+Status replace_epochs(Env& env, const std::string& directory, const Epochs& epochs);
 // Shows with one sync that the file can be written. The epochs stay as they are, also after a crash.
 Status test_epoch_file(Env& env, const std::string& directory);
 

@@ -2,7 +2,7 @@
 // docs/internals/disk.md describes the contents of the files.
 //
 //   dataDir/paddock/      the small files, history/, checkpoint.<n>/, snapshot.<n>, damaged-<n>/, diverged-*
-//   dataLogDir/paddock/   LOCK, FORMAT, spare.log, wal.<n>/, damaged-<n>/
+//   dataLogDir/paddock/   LOCK, FORMAT, spare.log, <zxid>.next, wal.<n>/, damaged-<n>/
 //   paddock-<name>/       in both: a store that an operator has set aside
 //   version-2/            in both: Apache ZooKeeper's files, or the guard files that stop it
 //
@@ -126,6 +126,11 @@ inline std::string snapshot_path(const StoreDirectories& directories, uint64_t b
 }
 inline std::string wal_directory(const StoreDirectories& directories, uint64_t base) {
   return part_path(directories.log, kWalPart, base);
+}
+
+// In dataLogDir, it announces the segment that begins after `zxid` (log/log_retention.h).
+inline std::string announcement_name(int64_t zxid) {
+  return fmt::format("{:016x}.next", zxid);
 }
 
 // Quotes `text` for a POSIX shell, if it needs that.

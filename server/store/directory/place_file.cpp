@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include "server/store/directory/durable_file.h"
 #include "server/store/directory/layout.h"
 
 namespace paddock::store {
@@ -35,6 +36,10 @@ Result<bool> is_copy(Env& env, const std::string& directory) {
   const auto text = (*file)->read_at(0, kMostPlaceBytes);
   if (!text.ok()) return text.fault();
   return !birth->empty() && is_whole(*text) && *text != place_text(*birth);
+}
+
+Status note_copy(Env& env, const std::string& directory) {
+  return write_whole_file(env, directory, kPlaceFile.name, place_text("elsewhere"));
 }
 
 Status note_place(Env& env, const std::string& directory) {

@@ -12,6 +12,8 @@ namespace paddock::store {
 
 // False for a directory that does not know its place, and for a file system that does not tell.
 Result<bool> is_copy(Env& env, const std::string& directory);
+// From now on it is a copy. Durable when it returns.
+Status note_copy(Env& env, const std::string& directory);
 // From now on it is no copy. Durable when it returns.
 Status note_place(Env& env, const std::string& directory);
 

@@ -131,12 +131,14 @@ class StartPlanner {
     if (quarantines && lacks_disk && !intent_.replaces_missing_disk)
       return {Action::await_disk, {fault.message, FaultKind::other, ENOMEDIUM}};
     StartPlan plan = quarantines ? StartPlan{Action::quarantine, fault} : refuse_loss(fault);
-    // Not every file system reveals a copy. A member repairs itself, and needs no guess.
-    if (intent_.is_tool || (intent_.is_member && !survey_.is_copy)) return plan;
+    if (!survey_.as_live_copy) return plan;
+    const auto& [last, doubt] = *survey_.as_live_copy;
     plan.reason.message += fmt::format(
-        ". {} while the server was running (tar, rsync, cp), that is the cause: such a copy is "
-        "inconsistent. Back up with `paddock backup` or an atomic volume snapshot",
-        survey_.is_copy ? "This directory is a copy. If it was made" : "If this directory was copied");
+        ". If this is a copy of a running server, it can be opened up to zxid 0x{:x}{}{}. To do that, run "
+        "this "
+        "while the server is stopped: `paddock histories accept-copy {}`",
+        last.value, doubt.empty() ? "" : ", but it may lack writes from before it began: ", doubt,
+        survey_.absolute_dirs.arguments());
     return plan;
   }
 

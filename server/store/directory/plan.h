@@ -31,6 +31,7 @@
 //
 // Checksums and the comparison with ZooKeeper's data need the loaded store. After `open` or `create`, the
 // caller therefore adds its findings to the survey and asks again. After any other action, it surveys again.
+// Before it loads a copy of a running server, it repairs that copy (copy/live_copy.h).
 #pragma once
 
 #include <cstdint>

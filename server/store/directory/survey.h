@@ -75,6 +75,12 @@ struct Survey {
 
   // A start adds these when it has read the log and the checkpoint.
   Status loaded = ok_status();
+  // After corruption: how far the store would reach as a copy of a running server (copy/live_copy.h).
+  struct AsLiveCopy {
+    Zxid last;
+    std::string doubt;
+  };
+  std::optional<AsLiveCopy> as_live_copy;
   std::optional<JavaComparison> comparison;  // of ZooKeeper's data with this server's
 };
 

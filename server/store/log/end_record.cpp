@@ -11,6 +11,7 @@ namespace {
 constexpr std::string_view kEndMagic = "PDKEND1\n";
 constexpr size_t kEndSlotStride = 4096;  // a torn page must not affect both slots
 constexpr size_t kEndSlotBytes = 56;
+constexpr size_t kRunningSlotBytes = 80;
 
 std::string encode_end_slot(uint64_t sequence, const LogExtent& extent) {
   std::string slot(kEndMagic);
@@ -19,6 +20,10 @@ std::string encode_end_slot(uint64_t sequence, const LogExtent& extent) {
   append_to(slot, extent.segment_bytes);
   append_to(slot, extent.last.value);
   append_to(slot, extent.commit.value);
+  append_to(slot, checksum_of(slot));
+  if (!extent.is_running) return slot;
+  append_to(slot, extent.first_segment);
+  append_to(slot, extent.floor.value);
   append_to(slot, checksum_of(slot));
   return slot;
 }
@@ -37,6 +42,13 @@ std::optional<LogExtent> decode_end_record(std::string_view content) {
     if (slot != encode_end_slot(sequence, extent) || sequence < newest_sequence) continue;
     newest = extent;
     newest_sequence = sequence;
+    const std::string_view longer = content.substr(offset, kRunningSlotBytes);
+    if (longer.size() < kRunningSlotBytes) continue;
+    LogExtent running = extent;
+    running.is_running = true;
+    running.first_segment = load<uint64_t>(&longer[56]);
+    running.floor = Zxid{load<int64_t>(&longer[64])};
+    if (longer == encode_end_slot(sequence, running)) newest = running;
   }
   return newest;
 }

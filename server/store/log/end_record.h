@@ -5,6 +5,10 @@
 //   file := slot at offset 0 | slot at offset 4096        the intact slot with the higher sequence applies
 //   slot := 8 bytes of magic | u64 sequence | u64 segment | u64 segment_bytes | i64 last | i64 commit |
 //           u64 XXH3-64 of all before                     all integers are little-endian
+//           [u64 first_segment | i64 floor | u64 XXH3-64 of all before]      only while the server runs
+//
+// Release 0.3.0 ignores the second part, and drops it when it starts. Its checksum covers the first part, so
+// it says nothing about any other state of the log.
 //
 // Owner: Wal. Threads: flush() may run on a second thread, and advance() never waits for it.
 //
@@ -40,6 +44,10 @@ struct LogExtent {
   uint64_t segment_bytes = 0;  // size of its file, including preallocated space
   Zxid last;
   Zxid commit;  // at most `last`; it outlives a truncation of the groups that noted it
+  // For copies (log_retention.h). A clean stop resets these three.
+  bool is_running = false;
+  uint64_t first_segment = 0;  // older segments have been purged
+  Zxid floor = {};
   friend bool operator==(const LogExtent&, const LogExtent&) = default;
 };
 

@@ -45,13 +45,14 @@ class SegmentSurvey {
     return candidates_.size();
   }
 
-  Result<size_t> find_begin(size_t end, std::optional<Zxid> checkpoint) {
+  Result<size_t> find_begin(size_t end, uint64_t first_segment, std::optional<Zxid> checkpoint) {
     if (end > 0 && !candidates_[end - 1].is_valid) --end;  // it may have no header yet
     if (end == 0 || !candidates_[end - 1].is_valid) return size_t{0};
     size_t begin = end - 1;
     for (; begin > 0; --begin) {
       const SegmentHeader& header = candidates_[begin].segment.header;
       if (header.begins_anew) return begin;
+      if (header.index == first_segment) break;
       const Candidate& before = candidates_[begin - 1];
       if (before.is_corrupt && before.index + 1 == header.index) return size_t{0};
       const auto is_continued = reaches(before, header);
@@ -142,7 +143,7 @@ Result<LiveSegments> find_live_segments(Env& env, const std::vector<std::string>
   }
   const auto end = survey.find_end(recorded);
   if (!end.ok()) return end.fault();
-  const auto begin = survey.find_begin(*end, checkpoint);
+  const auto begin = survey.find_begin(*end, recorded.first_segment, checkpoint);
   if (!begin.ok()) return begin.fault();
   return LiveSegments{*begin, *end};
 }

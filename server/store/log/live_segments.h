@@ -1,7 +1,8 @@
 // Tells the segments of a log from leftovers: files that the server had removed, and that a copy made without
 // deletions has brought back. Startup and the tools share these rules. Nothing is changed.
 //
-// * Old segments are leftovers if the log does not continue them and the checkpoint covers the break.
+// * Old segments are leftovers if the log does not continue them and the checkpoint covers the break. So are
+//   those that the end record calls purged, which a running server keeps for copies.
 // * Segments after the one that the end record names are leftovers of a truncation if they begin below the
 //   recorded zxid, or if that segment ends intact at another point than they continue from.
 //

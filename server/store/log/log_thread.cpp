@@ -52,6 +52,7 @@ LogThread::LogThread(Env& env, std::unique_ptr<Wal> wal, const Base& base, Zxid 
       previous_checkpoint_(noted),
       wanted_(written_) {
   if (options_.spare != nullptr) wal_->use(*options_.spare);
+  fatal_.passed(begin_retention());
   update_budget();
   publish();
   thread_ = std::thread([this] { run(); });
@@ -151,6 +152,20 @@ std::optional<uint64_t> LogThread::admit_snapshot(uint64_t submitted_bytes, uint
   return refusal ? std::optional(refusal->missing_bytes) : std::nullopt;
 }
 
+Status LogThread::begin_retention() {
+  if (!options_.retention) return ok_status();
+  const Status begun = wal_->retain(options_.retention, options_.directories.log);
+  return begun.ok() ? wal_->end_record().flush() : begun;
+}
+
+// A busy log looks after each group.
+void LogThread::check_expiry() {
+  const std::lock_guard guard(mutex_);
+  if (!sleeping_ || fatal_.met() || !wal_->has_expired()) return;
+  expiry_wanted_ = true;
+  wake_.notify_one();
+}
+
 void LogThread::drain() {
   std::unique_lock lock(mutex_);
   idle_.wait(lock, [this] { return pending_.empty() && !busy_; });
@@ -177,6 +192,7 @@ void LogThread::run() {
     const bool view = view_wanted_;
     const Task* const task = task_;
     const std::optional<Base> filled = std::exchange(filled_, std::nullopt);
+    const bool expires = std::exchange(expiry_wanted_, false);
     busy_ = true;
     lock.unlock();
     if (filled) note_filled(*filled);
@@ -187,6 +203,8 @@ void LogThread::run() {
     }
     work.clear();
     if (task != nullptr) run_task(*task, notes);
+    if (expires && !fatal_.met() && fatal_.passed(wal_->expire())) publish();
+    if (last && !fatal_.met()) fatal_.passed(wal_->stop_retaining());
     LogView seen;
     if (view) seen = {generation_, wal_->segments()};
     lock.lock();
@@ -202,7 +220,7 @@ void LogThread::run() {
 // good.
 void LogThread::wait_for_work(std::unique_lock<std::mutex>& lock) {
   const auto has_work = [this] {
-    return !pending_.empty() || view_wanted_ || task_ != nullptr || filled_ || stopping_;
+    return !pending_.empty() || view_wanted_ || task_ != nullptr || filled_ || expiry_wanted_ || stopping_;
   };
   sleeping_ = true;
   timed_ = true;
@@ -313,6 +331,7 @@ Zxid LogThread::await_checkpoint() {
 }
 
 Status LogThread::enforce_budget() {
+  if (Status done = wal_->expire(); !done.ok()) return done;
   update_budget();
   if (!budget_.is_limited()) return ok_status();
   if (const uint64_t bytes = wal_->disk_bytes(); bytes > budget_.soft_limit) {
@@ -330,8 +349,8 @@ Status LogThread::enforce_budget() {
 void LogThread::update_budget() {
   const uint64_t newest = wal_->segments().back().header.index;
   if (std::exchange(budget_segment_, newest) == newest) return;
-  const FreeBytes space = space_of(options_.free_bytes(), wal_->disk_bytes() + wal_->reusable_bytes());
-  budget_ = log_budget_for(space, options_.wal.segment_bytes);
+  const uint64_t files = wal_->disk_bytes() + wal_->reusable_bytes() + wal_->superseded_bytes();
+  budget_ = log_budget_for(space_of(options_.free_bytes(), files), options_.wal.segment_bytes);
 }
 
 bool LogThread::do_one(const LogWork& work) {
@@ -400,6 +419,8 @@ Status LogThread::carry_out(const SnapshotBegin& begin) {
 Status LogThread::make_room() {
   ++generation_;
   Status done = wal_->purge(pins_.lowest(written_.checkpoint));
+  if (options_.checkpoint.retention) options_.checkpoint.retention->give_way();
+  if (done.ok()) done = wal_->release_superseded();
   if (done.ok()) done = wal_->shrink_reusable_to(0);
   return done.ok() && options_.spare != nullptr ? options_.spare->release() : done;
 }
@@ -422,6 +443,7 @@ Status LogThread::carry_out(const SnapshotEnd& end) {
   end_record_thread_.follow(next.wal().end_record());
   wal_ = next.take_wal();
   if (options_.spare != nullptr) wal_->use(*options_.spare);
+  if (Status done = begin_retention(); !done.ok()) return done;
   staged_.reset();
   previous_checkpoint_ = base_.zxid;
   written_ = {written_.commit, base_.zxid, base_.number};

@@ -29,6 +29,7 @@
 
 #include "protocol/base/summary.h"
 #include "server/store/contract.h"
+#include "server/store/copy/retention.h"
 #include "server/store/directory/metadata_files.h"
 #include "server/store/env.h"
 #include "server/store/fatal.h"
@@ -59,6 +60,7 @@ class LogThread {
     SpaceGauge free_bytes = unknown_space;  // StoreOptions::free_log_bytes
     MetadataFiles* metadata = nullptr;          // outlives the thread; none: no copies are kept
     CheckpointOptions checkpoint = {};
+    std::shared_ptr<Retention> retention = {};  // of the log's volume; null: nothing is kept for copies
   };
   struct Hooks {
     std::function<void(DiskSeq)> on_persisted;
@@ -87,6 +89,8 @@ class LogThread {
   void maintain(const Task& task);
   // See Store::admit_snapshot(). The thread of submit().
   std::optional<uint64_t> admit_snapshot(uint64_t submitted_bytes, uint64_t more_bytes);
+  // Wakes an idle log if files that it keeps for copies have expired. Any thread.
+  void check_expiry();
   // Returns when all work handed in so far is done.
   void drain();
   // Finishes the work, notes what is to be noted, joins.
@@ -124,6 +128,7 @@ class LogThread {
   Status carry_out(const SnapshotAbandon& abandon);
   Status drop_staged();
   Status make_room();
+  Status begin_retention();
   Status update_metadata(const std::function<Status()>& write) const;
   Status write_epoch_files(const WriteEpochs& epochs);
   Status test_disk() const;
@@ -177,6 +182,7 @@ class LogThread {
   bool view_wanted_ = false;
   LogView view_;
   const Task* task_ = nullptr;
+  bool expiry_wanted_ = false;
   bool stopping_ = false;
   std::future<Status> disk_test_;  // at most one runs ahead, so a hung disk collects no threads
 

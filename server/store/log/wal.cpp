@@ -8,6 +8,7 @@
 #include "server/store/directory/durable_file.h"
 #include "server/store/little_endian.h"
 #include "server/store/log/end_record.h"
+#include "server/store/log/log_retention.h"
 #include "server/store/log/spare_segment.h"
 #include "server/store/log/used_segments.h"
 #include "server/store/log/wal_recovery.h"
@@ -44,6 +45,7 @@ struct Wal::Impl {
   // Mirrors the disk.
   UsedSegments used;
   EndRecord end_record;
+  std::optional<LogRetention> retention;
   std::vector<Segment> segments;  // oldest first; the last one is written
   std::unique_ptr<File> file;     // of the last one
   uint64_t durable_end = kBlockBytes;
@@ -65,6 +67,9 @@ struct Wal::Impl {
   Status write_zeros_ahead(uint64_t end);
   Status sync();
   void mark_durable();
+  LogExtent with_retention(LogExtent extent) const;
+  Status note_retention(const Status& changed);
+  void pad_to_page(uint64_t offset);
   Status lower_end_record(Zxid last);
   Status remove(const Segment& segment);
   Status cut(const LogPosition& end);
@@ -91,7 +96,7 @@ Status Wal::Impl::begin(Zxid base, bool anew, uint64_t room) {
   if (Status done = make_file(next); !done.ok()) return done;
   segments.push_back(std::move(next));
   mark_durable();
-  return ok_status();
+  return retention ? retention->announce(current()) : ok_status();
 }
 
 // One that was written before if there is one, or the spare, otherwise a file that is yet to be written.
@@ -151,13 +156,26 @@ Status Wal::Impl::sync() {
 void Wal::Impl::mark_durable() {
   const Segment& newest = current();
   durable_end = newest.end.offset;
-  end_record.advance({newest.header.index, newest.size, newest.end.zxid, std::min(commit, newest.end.zxid)});
+  end_record.advance(
+      with_retention({newest.header.index, newest.size, newest.end.zxid, std::min(commit, newest.end.zxid)}));
+}
+
+LogExtent Wal::Impl::with_retention(LogExtent extent) const {
+  extent.is_running = retention.has_value();
+  extent.first_segment = retention ? segments.front().header.index : 0;
+  extent.floor = retention ? retention->floor() : Zxid{};
+  return extent;
+}
+
+Status Wal::Impl::note_retention(const Status& changed) {
+  end_record.advance(with_retention(end_record.latest()));
+  return changed;
 }
 
 // Precedes every operation that removes records above `last` or shrinks a file.
 Status Wal::Impl::lower_end_record(Zxid last) {
   const LogExtent durable = end_record.latest();
-  return end_record.reset({0, 0, std::min(durable.last, last), std::min(durable.commit, last)});
+  return end_record.reset(with_retention({0, 0, std::min(durable.last, last), std::min(durable.commit, last)}));
 }
 
 Status Wal::Impl::write_zeros_ahead(uint64_t end) {
@@ -250,6 +268,51 @@ LogPosition Wal::Impl::encode_group(std::span<const Append> records, uint64_t of
   return end;
 }
 
+// A segment that was kept for minutes may have left the page cache, and Linux reads a page from the device
+// before it writes a part of it. The first write into a page of a reused segment therefore covers all of it.
+void Wal::Impl::pad_to_page(uint64_t offset) {
+  const auto page_end = [](uint64_t at) { return (at + File::kPageBytes - 1) / File::kPageBytes * File::kPageBytes; };
+  const uint64_t end = std::min(page_end(offset + buffer.size()), current().size);
+  if (retention && current().header.written_over && end > page_end(offset)) buffer.resize(end - offset, '\0');
+}
+
+Status Wal::retain(std::shared_ptr<const Retention> retention, const std::string& parent) {
+  Impl& log = *impl_;
+  LogRetention& kept = log.retention.emplace(log.env, parent, std::move(retention), log.used,
+                                             std::min(log.commit, last()));
+  Status done = ok_status();
+  for (size_t i = 0; i < log.segments.size() && done.ok(); ++i) done = kept.announce(log.segments[i]);
+  return log.note_retention(done);
+}
+
+bool Wal::has_expired() const {
+  const Impl& log = *impl_;
+  return log.retention && log.retention->is_due(std::min(log.commit, last()));
+}
+
+Status Wal::expire() {
+  Impl& log = *impl_;
+  if (!log.retention || !has_expired()) return ok_status();
+  return log.note_retention(log.retention->expire(std::min(log.commit, last())));
+}
+
+Status Wal::release_superseded() {
+  Impl& log = *impl_;
+  return log.retention ? log.note_retention(log.retention->release()) : ok_status();
+}
+
+Status Wal::stop_retaining() {
+  Impl& log = *impl_;
+  const Status closed = log.retention ? log.retention->close() : ok_status();
+  log.retention.reset();
+  return log.note_retention(closed);
+}
+
+uint64_t Wal::superseded_bytes() const {
+  const Impl& log = *impl_;
+  return log.retention ? log.retention->bytes() : 0;
+}
+
 void Wal::use(SpareSegment& spare) {
   impl_->spare = &spare;
 }
@@ -269,6 +332,7 @@ Status Wal::append_group(std::span<const Append> records, const CommitPoint& com
 
   const uint64_t offset = align_up(segment.end.offset);
   const LogPosition end = log.encode_group(records, offset);
+  log.pad_to_page(offset);
   if (Status done = log.file->write_at(offset, log.buffer); !done.ok()) return done;
   if (Status done = log.write_zeros_ahead(align_up(end.offset)); !done.ok()) return done;
   segment.end = end;
@@ -324,10 +388,14 @@ Status Wal::purge(Zxid keep_above) {
   Impl& log = *impl_;
   while (log.segments.size() > 1 && log.segments.front().end.zxid <= keep_above) {
     const Segment& oldest = log.segments.front();
-    if (Status done = log.used.retire(oldest.path, oldest.size); !done.ok()) return done;
+    if (log.retention) {
+      log.retention->supersede(oldest);
+    } else if (Status done = log.used.retire(oldest.path, oldest.size); !done.ok()) {
+      return done;
+    }
     log.segments.erase(log.segments.begin());
   }
-  return ok_status();
+  return log.note_retention(expire());
 }
 
 Status Wal::rotate() {

@@ -52,6 +52,7 @@ struct WalContents {
 
 struct Segment;
 class EndRecord;
+class Retention;
 class SpareSegment;
 
 class Wal {
@@ -64,6 +65,18 @@ class Wal {
 
   // Takes its next segments from `spare` where they fit, and has it make them. `spare` outlives the log.
   void use(SpareSegment& spare);
+
+  // From now on purged segments stay for copies of the running server (log_retention.h), and the end record
+  // says that it runs. The owner flushes that record. `parent` holds the log's directory.
+  Status retain(std::shared_ptr<const Retention> retention, const std::string& parent);
+  // The next four do nothing before retain().
+  bool has_expired() const;
+  // Gives up the purged segments that copies no longer need.
+  Status expire();
+  // Gives up all of them.
+  Status release_superseded();
+  // Ends retain() at a clean stop.
+  Status stop_retaining();
 
   // One group: the records, and the notes about the world. An empty group only carries the notes.
   Status append_group(std::span<const Append> records, const CommitPoint& commit, Zxid checkpoint);
@@ -92,6 +105,7 @@ class Wal {
   uint64_t bytes_above(Zxid zxid) const;  // of log on disk: what a restart would have to replay
   uint64_t disk_bytes() const;            // of all segments, reserved space included
   uint64_t reusable_bytes() const;        // of purged segments that are kept for reuse
+  uint64_t superseded_bytes() const;      // of purged segments that are kept for copies
   uint64_t syncs() const;                 // fdatasync calls so far
 
  private:

@@ -99,6 +99,7 @@ Status StoreRepair::rebuild(Checkpoint& checkpoint) {
   });
   const auto expect_space = [&](uint64_t bytes) -> Status {
     if (missing_bytes(parts_.free_bytes(), kRebuildNeed.bytes(bytes, segment_bytes)) == 0) return ok_status();
+    checkpoint.tables().give_way();
     return make_fault("{}: the disk has no space for a second copy of the data", parts_.directory);
   };
   Status done = state_.use([&](const znode::State& state) {

@@ -9,8 +9,7 @@ namespace paddock::store {
 namespace {
 
 CheckpointThread::Hooks hooks(std::function<uint64_t()> log_tail_bytes) {
-  return {[](const Base&, Zxid) {}, [](const Base&) {}, [] {}, std::move(log_tail_bytes),
-          [](const Base&) { return uint64_t{0}; }};
+  return {[](const Base&, Zxid) {}, [](const Base&) {}, [] {}, std::move(log_tail_bytes)};
 }
 
 TEST_CASE("nothing is checkpointed that the log does not hold durably") {

@@ -43,6 +43,8 @@ TEST_CASE("the shares add up on volumes from 256 MiB to 1 TiB") {
       CHECK(missing_bytes(filled.free, kStartNeed.bytes(0, filled.segment)) == 0);
       CHECK(missing_bytes(filled.free, kHistoryNeed.bytes(0)) == 0);
       CHECK(missing_bytes(filled.free, kRebuildNeed.bytes(tree, filled.segment)) == 0);
+      const uint64_t spare = filled.free - static_cast<uint64_t>(reserve + margin);
+      CHECK(2 * kSupersededShare.of(spare) <= spare);
       CHECK(kMergeShare.of(filled.free) + filled.segment + kDefaultDelta <= filled.free);
     }
   }
