@@ -70,6 +70,7 @@ void ChildLists::append(const Listing& listing, jute::Writer& body, SharedOutput
     evict(list);
     return admit(listing, body);
   }
+  if (list == next_checked_) ++next_checked_;
   lists_.splice(lists_.end(), lists_, list);
   bytes_ -= list->bytes();
   update(*list, listing);
@@ -106,12 +107,14 @@ void ChildLists::note_deletion(const Tree& tree, std::string_view path) {
 
 void ChildLists::set_limit(const Tree& tree, size_t bytes) {
   limit_bytes_ = bytes;
+  evict_obsolete(tree);
   evict_excess(tree);
 }
 
 void ChildLists::clear() {
   by_parent_.clear();
   lists_.clear();
+  next_checked_ = lists_.end();
   bytes_ = 0;
 }
 
@@ -225,12 +228,27 @@ void ChildLists::append_new(List& list, const Listing& listing, const std::vecto
 void ChildLists::evict(std::list<List>::iterator list) {
   bytes_ -= list->bytes();
   by_parent_.erase(list->parent);
+  if (list == next_checked_) ++next_checked_;
   lists_.erase(list);
 }
 
 void ChildLists::evict_excess(const Tree& tree) {
   const size_t max_bytes = budget(tree);
   for (size_t left = kMaxEvictions; left > 0 && bytes_ > max_bytes; --left) evict(lists_.begin());
+}
+
+// No request uses these lists again, so they would stay until the cache is full.
+void ChildLists::evict_obsolete(const Tree& tree) {
+  if (unchecked_ == 0 || next_checked_ == lists_.end()) {
+    next_checked_ = lists_.begin();
+    unchecked_ = lists_.size();
+  }
+  for (size_t left = std::min(kMaxChecks, unchecked_); left > 0 && next_checked_ != lists_.end(); --left) {
+    --unchecked_;
+    const auto list = next_checked_++;
+    if (!tree.is_live(list->parent) || static_cast<size_t>(tree.child_count(list->parent)) < kMinChildren)
+      evict(list);
+  }
 }
 
 ChildLists::List::~List() {

@@ -59,7 +59,8 @@ class ChildLists {
   bool is_sharable(const Tree& tree, NodeIndex node) const;
   // The node at `path` was deleted. This is only a hint: a missing or wrong one costs time, not correctness.
   void note_deletion(const Tree& tree, std::string_view path);
-  // Evicts what exceeds `bytes` or the share of the tree. Call it regularly, because the tree can shrink.
+  // Evicts what exceeds `bytes` or the share of the tree, and checks the next few lists for a node that was
+  // deleted or has too few children. Call it regularly.
   void set_limit(const Tree& tree, size_t bytes);
   void clear();
 
@@ -71,6 +72,8 @@ class ChildLists {
  private:
   // More deletions between two requests share the cost of one search.
   static constexpr size_t kMaxHints = 8;
+  // For each call of set_limit(). An idle server pays for these, too.
+  static constexpr size_t kMaxChecks = 128;
 
   struct List {
     explicit List(NodeIndex node) : parent(node) {}
@@ -107,10 +110,14 @@ class ChildLists {
   void append_new(List& list, const Listing& listing, const std::vector<NodeIndex>& added);
   void evict(std::list<List>::iterator list);
   void evict_excess(const Tree& tree);
+  void evict_obsolete(const Tree& tree);
 
   const size_t min_budget_bytes_;
   size_t limit_bytes_ = SIZE_MAX;
   std::list<List> lists_;  // the least recently used first
+  // The pass of evict_obsolete(). It counts, because requests keep moving lists to the end.
+  std::list<List>::iterator next_checked_ = lists_.end();
+  size_t unchecked_ = 0;
   boost::unordered_flat_map<NodeIndex, std::list<List>::iterator> by_parent_;
   size_t bytes_ = 0;
   uint64_t encoded_names_ = 0;

@@ -234,10 +234,33 @@ TEST_CASE("the cache shrinks with the tree") {
   const std::vector<NodeIndex> nodes = crowds.make_cached(20, 1000);
   REQUIRE(crowds.lists.bytes() > 256 << 10);
   for (const NodeIndex node : nodes) {
-    while (crowds.tree.child_count(node) > 0) crowds.remove(crowds.tree.first_child(node));
+    while (crowds.tree.child_count(node) > 20) crowds.remove(crowds.tree.first_child(node));
   }
   crowds.lists.set_limit(crowds.tree, SIZE_MAX);
   CHECK(crowds.lists.bytes() <= 64 << 10);
+}
+
+TEST_CASE("the lists of deleted and emptied directories leave a cache that is not full") {
+  Crowds crowds;
+  const std::vector<NodeIndex> nodes = crowds.make_cached(300, 100);
+  const size_t bytes_of_one = crowds.lists.bytes() / 300;
+  const uint64_t encoded = crowds.lists.encoded_names();
+  const bool is_busy = GENERATE(false, true);
+  const auto wait = [&] {
+    for (int call = 0; call < 6; ++call) {
+      crowds.lists.set_limit(crowds.tree, SIZE_MAX);
+      for (size_t i = 0; is_busy && i < 200; ++i)
+        REQUIRE(crowds.listed(nodes[i]) == crowds.encoded(nodes[i]));
+    }
+  };
+  wait();
+  for (size_t i = 200; i < 300; ++i) {
+    while (crowds.tree.child_count(nodes[i]) > 0) crowds.remove(crowds.tree.first_child(nodes[i]));
+    if (i % 2 == 0) crowds.remove(nodes[i]);
+  }
+  wait();
+  CHECK(crowds.lists.bytes() == 200 * bytes_of_one);
+  CHECK(crowds.lists.encoded_names() == encoded);
 }
 
 TEST_CASE("a much lower limit evicts the lists in several steps") {
