@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <optional>
 
@@ -64,13 +63,8 @@ std::vector<std::string> names_in(store::Env& env, const std::string& directory)
   return names.ok() ? std::move(*names) : std::vector<std::string>();
 }
 
-template <class Wanted>
-bool holds(const std::vector<std::string>& names, Wanted wanted) {
-  return std::any_of(names.begin(), names.end(), wanted);
-}
-
 bool is_java_directory(const std::vector<std::string>& names) {
-  return holds(names, [](std::string_view name) {
+  return std::ranges::any_of(names, [](std::string_view name) {
     return store::zxid_in_java_name(name, "log.") || store::zxid_in_java_name(name, "snapshot.");
   });
 }
@@ -94,10 +88,10 @@ Result<Home> home_of(store::Env& env, const std::string& place) {
   const auto names = names_in(env, place);
   if (store::Listing{true, names}.has_data()) return Home{Home::Kind::paddock, place};
   if (is_java_directory(names)) return Home{Home::Kind::java, place};
-  if (holds(names, [](const std::string& name) { return store::segment_index(name).has_value(); })) {
+  if (std::ranges::any_of(names, [](const std::string& name) { return store::segment_index(name).has_value(); })) {
     return Home{Home::Kind::wal, place};
   }
-  if (holds(names, [](const std::string& name) { return name == "CURRENT"; })) {
+  if (std::ranges::any_of(names, [](const std::string& name) { return name == "CURRENT"; })) {
     return Home{Home::Kind::checkpoint, place};
   }
   return make_fault("{} holds no data of Paddock or ZooKeeper", place);
@@ -234,30 +228,20 @@ Result<TreePlace> find_tree(store::Env& env, const std::string& named) {
 }
 
 Result<bool> is_in_use(const std::string& directory) {
-  const std::string path = store::kLockFile.in(directory);
-  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) {
-    if (errno == ENOENT) return false;
-    return store::system_fault(errno, "open", path);
-  }
-  const bool held = ::flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-  ::close(fd);
-  return held;
+  const auto kept = keep_unused(directory);
+  return kept.ok() || kept.fault().kind == FaultKind::locked ? Result<bool>(!kept.ok()) : kept.fault();
 }
 
 Result<KeptUnused> keep_unused(const std::string& directory) {
   const std::string path = store::kLockFile.in(directory);
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) {
-    if (errno == ENOENT) return KeptUnused();
-    return make_fault("{}: cannot open: {}", path, std::strerror(errno));
-  }
+  if (fd < 0) return errno == ENOENT ? Result<KeptUnused>(KeptUnused()) : store::system_fault(errno, "open", path);
   KeptUnused kept(new int(fd), [](const int* held) {
     ::close(*held);
     delete held;
   });
-  if (::flock(fd, LOCK_SH | LOCK_NB) == 0) return kept;
-  return make_fault("{}: a server is running on this directory; stop it first", directory);
+  if (::flock(fd, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK) return kept;
+  return make_fault(FaultKind::locked, "{}: a server is running on this directory; stop it first", directory);
 }
 
 }  // namespace paddock::inspect

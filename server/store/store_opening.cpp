@@ -172,8 +172,12 @@ class StoreOpener {
       case Action::finish_import:
         has_imported_ = true;
         return import_.finish();
-      case Action::discard_leftovers:
-        return import_.settle_leftovers(opened_.leftovers);
+      case Action::discard_leftovers: {
+        const Status done = remove_leftover(kImportingFile);
+        const std::optional<ImportRecord>& stale = survey_.java.stale_copy;
+        if (stale) opened_.leftovers.push_back(options_.dirs().java().data);
+        return done && stale ? import_.retire_stale_copy(*stale) : done;
+      }
       case Action::quarantine:
         unload();
         has_imported_ = false;

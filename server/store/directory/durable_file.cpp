@@ -32,6 +32,11 @@ Result<std::optional<std::string>> read_file_if_exists(Env& env, const std::stri
   return std::optional<std::string>();
 }
 
+Result<std::vector<std::string>> list_if_exists(Env& env, const std::string& directory) {
+  auto names = env.list(directory);
+  return names || names.fault().error_number != ENOENT ? std::move(names) : std::vector<std::string>();
+}
+
 Status expect_content(Env& env, const std::string& path, std::string_view expected) {
   auto file = env.open(path, Env::Open::existing);
   if (!file) return file.fault();

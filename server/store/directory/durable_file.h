@@ -14,6 +14,8 @@ namespace paddock::store {
 
 Result<std::string> read_whole_file(Env& env, const std::string& path);
 Result<std::optional<std::string>> read_file_if_exists(Env& env, const std::string& path);
+// A missing directory has no names.
+Result<std::vector<std::string>> list_if_exists(Env& env, const std::string& directory);
 // A fault if the device does not hold exactly `expected` at `path`.
 Status expect_content(Env& env, const std::string& path, std::string_view expected);
 

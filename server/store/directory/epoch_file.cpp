@@ -103,10 +103,8 @@ Status create(Env& env, const std::string& directory, const Slot& slot) {
 
 Result<std::optional<Slot>> newest_slot(Env& env, const std::string& directory) {
   const std::string path = kEpochsFile.in(directory);
-  const auto exists = env.exists(path);
-  if (!exists.ok()) return exists.fault();
-  if (!*exists) return std::optional<Slot>();
   auto file = env.open(path, Env::Open::existing);
+  if (!file.ok() && file.fault().error_number == ENOENT) return std::optional<Slot>();
   if (!file.ok()) return file.fault();
   const auto stored = read_slots(**file, path);
   if (!stored.ok()) return stored.fault();
@@ -137,11 +135,8 @@ Result<uint32_t> noted_epoch(Env& env, const std::string& directory) {
 
 Status write_epochs(Env& env, const std::string& directory, const Epochs& epochs) {
   const std::string path = kEpochsFile.in(directory);
-  const auto exists = env.exists(path);
-  if (!exists.ok()) return exists.fault();
-  if (!*exists) return create(env, directory, {epochs, 1});
-
   auto file = env.open(path, Env::Open::existing);
+  if (!file.ok() && file.fault().error_number == ENOENT) return create(env, directory, {epochs, 1});
   if (!file.ok()) return file.fault();
   const auto stored = read_slots(**file, path);
   if (!stored.ok()) return stored.fault();

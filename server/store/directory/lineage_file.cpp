@@ -56,12 +56,8 @@ std::optional<LineageSlot> decode_lineage_slot(std::string_view bytes) {
 // A file that cannot be read as one says nothing: what is not known makes no difference to anybody.
 Result<LineageSlots> read_lineage_slots(Env& env, const std::string& directory) {
   LineageSlots slots;
-  const std::string path = kLineageFile.in(directory);
-  const auto exists = env.exists(path);
-  if (!exists.ok()) return exists.fault();
-  if (!*exists) return slots;
-  const auto bytes = read_whole_file(env, path);
-  if (!bytes.ok()) return bytes.fault();
+  const auto bytes = read_whole_file(env, kLineageFile.in(directory));
+  if (!bytes.ok()) return bytes.fault().error_number == ENOENT ? Result<LineageSlots>(slots) : bytes.fault();
   for (size_t i = 0; i < slots.size(); ++i) {
     const size_t begin = std::min(i * kLineageSlotBytes, bytes->size());
     slots[i] = decode_lineage_slot(std::string_view(*bytes).substr(begin, kLineageSlotBytes));
@@ -80,15 +76,12 @@ std::optional<size_t> slot_of(const LineageSlots& slots, uint32_t epoch) {
 }
 
 Status write_lineage_slot(Env& env, const std::string& directory, size_t index, const std::string& slot) {
-  const std::string path = kLineageFile.in(directory);
-  const auto exists = env.exists(path);
-  if (!exists.ok()) return exists.fault();
-  if (!*exists) {
+  auto file = env.open(kLineageFile.in(directory), Env::Open::existing);
+  if (!file.ok() && file.fault().error_number == ENOENT) {
     std::string content = slot;
     content.resize(2 * kLineageSlotBytes);
     return write_whole_file(env, directory, kLineageFile.name, content);
   }
-  auto file = env.open(path, Env::Open::existing);
   if (!file.ok()) return file.fault();
   if (Status done = (*file)->write_at(index * kLineageSlotBytes, slot); !done.ok()) return done;
   return (*file)->sync_data();

@@ -25,12 +25,8 @@ bool is_whole(const std::string& text) {
 }  // namespace
 
 Result<bool> is_copy(Env& env, const std::string& directory) {
-  const std::string path = kPlaceFile.in(directory);
-  const auto exists = env.exists(path);
-  if (!exists.ok()) return exists.fault();
-  if (!*exists) return false;
-  const auto file = env.open(path, Env::Open::existing);
-  if (!file.ok()) return file.fault();
+  const auto file = env.open(kPlaceFile.in(directory), Env::Open::existing);
+  if (!file.ok()) return file.fault().error_number == ENOENT ? Result<bool>(false) : file.fault();
   const auto birth = (*file)->birth();
   if (!birth.ok()) return birth.fault();
   const auto text = (*file)->read_at(0, kMostPlaceBytes);

@@ -64,16 +64,15 @@ class StartPlanner {
     if (!is_complete_ || survey_.log.has(kFormatFile) || !survey_.data.has_log()) return ok_status();
     return make_fault(
         "{0} holds this server's log, but dataLogDir now points to {1}, which has no log. Restore the "
-        "previous dataLogDir, or stop the server and run this as its user: `mkdir -p {3} && mv {2}/wal* {3} "
-        "&& "
-        "cp {2}/FORMAT {3}`",
+        "previous dataLogDir, or stop the server and run this as its user: `mkdir -p {3} && "
+        "mv {2}/wal* {3} && cp {2}/FORMAT {3}`",
         store_.data, store_.log, shell_word(survey_.absolute_dirs.store().data),
         shell_word(survey_.absolute_dirs.store().log));
   }
 
   std::optional<StartPlan> plan_import() const {
     const bool is_importing = survey_.data.has(kImportingFile);
-    if (is_complete_ && !intent_.is_tool && java_.has_guard && (is_importing || java_.is_stale_copy))
+    if (is_complete_ && !intent_.is_tool && java_.has_guard && (is_importing || java_.stale_copy))
       return StartPlan{Action::discard_leftovers};
     if (is_complete_ && java_.can_finish_import) return StartPlan{Action::finish_import};
     if ((java_.has_data || !is_complete_) && !java_.placement) return refuse(java_.placement.fault());
@@ -168,9 +167,8 @@ class StartPlanner {
 
   Fault interrupted_restore() const {
     return make_fault(
-        "{0}: an offline restore was interrupted. Run `paddock restore --from BACKUP {1}` again, or `paddock "
-        "-s SOURCE "
-        "import {1}` if that began it",
+        "{0}: an offline restore was interrupted. Run `paddock restore --from BACKUP {1}` again, or "
+        "`paddock -s SOURCE import {1}` if that began it",
         store_.data, survey_.absolute_dirs.arguments("--data-dir"));
   }
 

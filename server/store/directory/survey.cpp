@@ -52,7 +52,7 @@ Survey::Java survey_java(Env& env, const Survey& survey, FactReader& read) {
   const JavaImport import(env, directories, survey.store, {});
   if (java.has_data) {
     java.is_unfinished_export = read(is_guarded_against_java(env, directories.data));
-    java.is_stale_copy = java.has_guard && read(import.find_stale_copy()).has_value();
+    if (java.has_guard) java.stale_copy = read(import.find_stale_copy());
     const std::vector<JavaFile> snapshots = read(java_snapshots(env, directories));
     if (!snapshots.empty()) java.newest_snapshot = snapshots.back().path;
   }

@@ -12,6 +12,7 @@
 #include "server/store/directory/layout.h"
 #include "server/store/env.h"
 #include "server/store/java/java_continuation.h"
+#include "server/store/java/java_manifest.h"
 
 namespace paddock::store {
 
@@ -64,8 +65,8 @@ struct Survey {
     bool log_exists = false;
     bool has_data = false;
     bool has_guard = false;
-    bool is_unfinished_export = false;  // the guard files are still beside its data
-    bool is_stale_copy = false;         // a copy has brought back files from before an import
+    bool is_unfinished_export = false;       // the guard files are still beside its data
+    std::optional<ImportRecord> stale_copy;  // a copy has brought back the files of this import
     bool can_finish_import = false;
     std::string kept_on_volume;        // imported files inside version-2, if that is a mount point
     std::string newest_snapshot;       // its path

@@ -25,10 +25,7 @@ constexpr size_t kJavaReadBytes = 1 << 20;
 
 Result<std::vector<JavaFile>> files_in(Env& env, const std::string& directory, std::string_view prefix) {
   std::vector<JavaFile> files;
-  const auto exists = env.exists(directory);
-  if (!exists.ok()) return exists.fault();
-  if (!*exists) return files;
-  const auto names = env.list(directory);
+  const auto names = list_if_exists(env, directory);
   if (!names.ok()) return names.fault();
   for (const std::string& name : *names) {
     if (const auto zxid = zxid_in_java_name(name, prefix)) files.push_back({directory + "/" + name, *zxid});
@@ -191,11 +188,8 @@ class HistoryImport {
 };
 
 Result<std::optional<uint32_t>> read_epoch(Env& env, const std::string& path) {
-  std::optional<uint32_t> none;
-  const auto exists = env.exists(path);
-  if (!exists.ok()) return exists.fault();
-  if (!*exists) return none;
   const auto content = read_whole_file(env, path);
+  if (!content.ok() && content.fault().error_number == ENOENT) return std::optional<uint32_t>();
   if (!content.ok()) return content.fault();
   const size_t size = content->find_last_not_of("\r\n") + 1;  // none is npos, and npos + 1 is 0
   uint32_t epoch = 0;

@@ -33,9 +33,7 @@ To begin with an empty tree, or with what an ensemble sends, remove the director
 }  // namespace
 
 Result<bool> is_guarded_against_java(Env& env, const std::string& version_2) {
-  const auto there = env.exists(version_2);
-  if (!there.ok() || !*there) return there;
-  const auto names = env.list(version_2);
+  const auto names = list_if_exists(env, version_2);
   if (!names.ok()) return names.fault();
   const auto is_guard = [](std::string_view name) { return name.starts_with(kGuardPrefix); };
   const auto is_snapshot = [](std::string_view name) { return name.starts_with("snapshot."); };

@@ -66,10 +66,6 @@ JavaImport::JavaImport(Env& env, JavaDirectories from, StoreDirectories to, cons
       tree_(tree),
       log_suffices_(log_suffices) {}
 
-Result<bool> JavaImport::is_under_way() const {
-  return env_.exists(kImportingFile.in(to_.data));
-}
-
 Status JavaImport::observe() {
   auto manifest = read_java_manifest(env_, from_);
   if (!manifest.ok()) return manifest.fault();
@@ -193,9 +189,6 @@ Status JavaImport::write_base(const JavaSnapshotFile& snapshot, uint64_t number,
 }
 
 Status JavaImport::finish() {
-  const auto under_way = is_under_way();
-  if (!under_way.ok()) return under_way.fault();
-  if (!*under_way) return ok_status();
   const auto read = read_import_record(env_, to_.data);
   if (!read.ok()) return read.fault();
   // An interrupted attempt may have moved some files to the recorded places.
@@ -209,9 +202,6 @@ Status JavaImport::finish() {
 
 Result<std::optional<ImportRecord>> JavaImport::find_stale_copy() const {
   const std::optional<ImportRecord> none;
-  const auto found = has_java_data(env_, from_);
-  if (!found.ok()) return found.fault();
-  if (!*found) return none;
   auto read = read_import_record(env_, to_.data);
   if (!read.ok()) return read;
   const std::optional<ImportRecord>& record = *read;
@@ -229,22 +219,11 @@ Result<std::optional<ImportRecord>> JavaImport::find_stale_copy() const {
   return *is_imported ? record : none;
 }
 
-Status JavaImport::settle_leftovers(std::vector<std::string>& leftovers) {
-  const auto is_marked = is_under_way();
-  if (!is_marked.ok()) return is_marked.fault();
-  if (*is_marked) {
-    leftovers.push_back(kImportingFile.in(to_.data));
-    if (Status done = remove_file_if_there(env_, to_.data, leftovers.back()); !done.ok()) return done;
-  }
-  const auto found = find_stale_copy();
-  if (!found.ok()) return found.fault();
-  const std::optional<ImportRecord>& record = *found;
-  if (!record) return ok_status();
-  leftovers.push_back(from_.data);
+Status JavaImport::retire_stale_copy(const ImportRecord& record) {
   // The directory with the guard goes last, so that a start after a crash comes to the same result.
   // Under the recorded names, which the operator may have freed, these files would pass for late writes.
-  const Status done = from_.log != from_.data ? put_aside(from_.log, record->log_suffix) : ok_status();
-  return done.ok() ? put_aside(from_.data, record->data_suffix) : done;
+  const Status done = from_.log != from_.data ? put_aside(from_.log, record.log_suffix) : ok_status();
+  return done.ok() ? put_aside(from_.data, record.data_suffix) : done;
 }
 
 Status JavaImport::retire() {

@@ -45,15 +45,13 @@ class JavaImport {
   Status run();
   // Whether finish() may complete an interrupted import. False if ZooKeeper may have written since.
   Result<bool> can_finish() const;
-  // Renames version-2. Requires: FORMAT is durable. Does nothing unless an import is under way.
+  // Renames version-2. Requires: FORMAT is durable, and IMPORTING exists.
   Status finish();
 
-  // A copy without deletions can bring back IMPORTING and the files of version-2 from before an import. The
-  // guard files, which are written after it, give them away. This removes the mark, renames version-2 if
-  // IMPORTED covers its files, and appends the paths to `leftovers`. Requires: FORMAT and the guard.
-  Status settle_leftovers(std::vector<std::string>& leftovers);
-  // The import record, if the files in version-2 are from before that import. Changes nothing.
+  // A copy without deletions can bring back the files of version-2 from before an import. Returns the import
+  // record if it covers them. Changes nothing. Requires: there are such files, beside the guard files.
   Result<std::optional<ImportRecord>> find_stale_copy() const;
+  Status retire_stale_copy(const ImportRecord& record);
 
   // Beside data of ours that the Java server's continue: they become the base behind `base`, at once or not
   // at all. `promised`: what this server's epochs must not fall below. Requires: observe().
@@ -62,7 +60,6 @@ class JavaImport {
   Status retire();
 
  private:
-  Result<bool> is_under_way() const;
   Status copy();
   Status expect_unchanged() const;
   Status record();

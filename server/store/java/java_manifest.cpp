@@ -175,14 +175,11 @@ Status write_import_record(Env& env, const std::string& directory, const ImportR
 
 Result<std::optional<ImportRecord>> read_import_record(Env& env, const std::string& directory) {
   const std::optional<ImportRecord> none;
-  const std::string path = kImportedFile.in(directory);
-  const auto exists = env.exists(path);
-  if (!exists.ok()) return exists.fault();
-  if (!*exists) return none;
-  const auto content = read_whole_file(env, path);
-  if (!content.ok()) return content.fault();
-  const std::string body = content->substr(0, content->rfind("xxh3 "));
-  if (!body.starts_with(kImportRecordHeader) || body + checksum_line(body) != *content) return none;
+  const auto read = read_file_if_exists(env, kImportedFile.in(directory));
+  if (!read.ok()) return read.fault();
+  const std::string content = read->value_or("");
+  const std::string body = content.substr(0, content.rfind("xxh3 "));
+  if (!body.starts_with(kImportRecordHeader) || body + checksum_line(body) != content) return none;
   std::istringstream text(body.substr(kImportRecordHeader.size()));
   ImportRecord record;
   text >> std::quoted(record.data_suffix) >> std::quoted(record.log_suffix) >>
