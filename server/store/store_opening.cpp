@@ -322,6 +322,9 @@ class StoreOpener {
     const JavaDirectories java = options_.dirs().java();
     Recovered& recovered = opened_.recovered;
     recovered.from_zookeeper = has_imported_ || survey_.data.has(kImportingFile);
+    // A member may look new only because both its disks are missing.
+    const bool may_hide_log = intent_.is_member && recovered.empty && store_.log != store_.data;
+    opened_.last_base_number = std::max(opened_.base.number, may_hide_log ? unique_base_number() : 0);
     recovered.copied = survey_.is_copy && intent_.is_member;
     // A quarantine resets the epochs, so a server with an epoch has recovered since.
     opened_.damaged = !survey_.damage.empty() && recovered.epochs.current == 0;

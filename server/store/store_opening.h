@@ -23,6 +23,7 @@ namespace paddock::store {
 struct OpenedStore {
   StoreDirectories directories;
   Base base;
+  uint64_t last_base_number = 0;  // the next base gets a higher one
   StoreLocks locks;
   std::unique_ptr<Wal> wal;
   std::unique_ptr<Checkpoint> checkpoint;  // null if it must still be filled from the base's snapshot

@@ -25,7 +25,8 @@ Result<std::unique_ptr<store::Store>> DiskWait::open_placeholder(
       "disk_missing",
       {{"reason", reason.message},
        {"consequence",
-        "this server does not vote, and has changed no file. Mount the disk and restart it. "
+        "this server does not vote, and has changed no file. Mount the disk and restart it, unless it is "
+        "mounted. "
         "If a leader offers its data first, this server quarantines its files and copies that data"}});
   return store;
 }

@@ -102,8 +102,12 @@ class StartPlanner {
     if (!survey_.base) return survey_.base.fault();
     if (!is_complete_ && *survey_.base != Base()) return lost_format(store_, "a BASE");
     if (is_complete_ && !survey_.has_segments) {
-      return make_fault(FaultKind::corrupt, "{}: the log is missing, although this server has run before",
-                        wal_directory(store_, survey_.base->number));
+      return make_fault(
+          FaultKind::corrupt, "{}: the log is missing, although this server has run before{}",
+          wal_directory(store_, survey_.base->number),
+          survey_.log.has_log()
+              ? ". The log beside it belongs to other data, as after a mount over a member that had recovered"
+              : "");
     }
     if (!survey_.epochs) return survey_.epochs.fault();
     if (!is_complete_ && survey_.epochs->value_or(Epochs()) != Epochs())

@@ -46,7 +46,7 @@ LogThread::LogThread(Env& env, std::unique_ptr<Wal> wal, const Base& base, Zxid 
       base_(base),
       wal_(std::move(wal)),
       end_record_thread_(wal_->end_record(), fatal),
-      last_number_(base.number),
+      last_number_(std::max(base.number, options_.last_base_number)),
       damaged_(options_.damaged),
       written_{Zxid{}, noted, base.number},
       previous_checkpoint_(noted),

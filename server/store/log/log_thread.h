@@ -61,6 +61,7 @@ class LogThread {
     MetadataFiles* metadata = nullptr;          // outlives the thread; none: no copies are kept
     CheckpointOptions checkpoint = {};
     std::shared_ptr<Retention> retention = {};  // of the log's volume; null: nothing is kept for copies
+    uint64_t last_base_number = 0;  // OpenedStore::last_base_number
   };
   struct Hooks {
     std::function<void(DiskSeq)> on_persisted;

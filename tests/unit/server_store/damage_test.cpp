@@ -167,6 +167,26 @@ TEST_CASE("a disk that is mounted after a leader's data has replaced it is never
   }
 }
 
+TEST_CASE("the snapshot that a member gets while both its disks are missing is not paired with its old log") {
+  FaultyEnv env;
+  const auto join = [&](uint32_t epoch) {
+    StoreOptions options = ensemble_options(true);
+    options.wal.stamp = epoch;
+    StoreDriver driver(env, options);
+    expect_open(driver);
+    driver.submit_snapshot(40, 45, kDamagedDataBytes);
+    REQUIRE(driver.install_snapshot(kDamagedDataBytes));
+    driver.submit(WriteEpochs{driver.next_seq(), {epoch, epoch}});
+    REQUIRE(driver.wait());
+  };
+  join(3);
+  swap_directories(env, "/log", "/hidden-log");
+  swap_directories(env, "/data", "/hidden-data");
+  join(4);
+  swap_directories(env, "/log", "/hidden-log");
+  expect_wait_for_disk(env);
+}
+
 TEST_CASE("a standalone server does not start on what a member of an ensemble put aside") {
   FaultyEnv env;
   make_used(env);
