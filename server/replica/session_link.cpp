@@ -75,6 +75,8 @@ void SessionLink::confirm_touches(Now now) {
 
 bool SessionLink::begin_read_only() {
   if (parts_.engine.status().role() != zab::Role::looking) return false;
+  // The tree of a server that has lost its data is empty, and no earlier state of the ensemble.
+  if (parts_.engine.status().log_summary().state == zab::LogSummary::State::damaged) return false;
   parts_.machine.settle_children();
   return true;
 }
