@@ -131,9 +131,7 @@ ExitCode aside(Shell& shell, const Arguments& arguments) {
   const auto name = put_aside(place, arguments.count() > 2 ? arguments.at(2) : "");
   if (!name.ok()) return shell.fail(ExitCode::refused, name.fault().message);
   const std::string path = place.store(*name).data;
-  // An explicit --log-dir with the same directory confirms that the log is lost, and `back` needs that too.
-  const std::string confirmation = place.log_dir == place.data_dir ? "--log-dir " + store::shell_word(place.log_dir) + " " : "";
-  shell.out().show(fmt::format("{}. To undo this: paddock histories back {}{} {}", path, confirmation, place.arguments(), *name),
+  shell.out().show(fmt::format("{}. To undo this: paddock histories back {} {}", path, place.arguments({}, /*is_log_lost=*/place.log_dir == place.data_dir), *name),
                    {{"name", *name}, {"path", path}});
   return ExitCode::ok;
 }

@@ -61,10 +61,10 @@ Status expect_own_log(const DataDirs& dirs, const StoreDirectories& store) {
                     store::shell_word(dirs.data_dir));
 }
 
-// Locks the store of that name, which must exist and have its log.
+// Locks the store of that name, which must exist and have its log. A log alone is a store too.
 Result<store::StoreLocks> lock_complete(const DataDirs& dirs, const std::string& name = {}) {
   const StoreDirectories store = store_aside(dirs, name);
-  if (!path_exists(store.data))
+  if (!path_exists(store.data) && !path_exists(store.log))
     return make_fault("{}: there is no {}history", store.data, name.empty() ? "" : "such ");
   auto locks = lock_stopped(dirs, name);
   const Status is_paired = locks ? expect_own_log(dirs, store) : ok_status();
@@ -80,7 +80,7 @@ Status rename_store(const DataDirs& dirs, const StoreDirectories& from, const St
   };
   const bool moves_log = dirs.has_log_dir() && path_exists(from.log);
   Status done = moves_log ? rename(from.log, to.log) : ok_status();
-  if (done) done = rename(from.data, to.data);
+  if (done && path_exists(from.data)) done = rename(from.data, to.data);
   if (!done && moves_log && !path_exists(from.log)) std::ignore = env.rename(to.log, from.log);
   if (!done && !path_exists(from.data)) std::ignore = env.rename(to.data, from.data);
   give_to_owner(dirs, done ? to : from);
@@ -146,11 +146,14 @@ Result<std::string> bring_back(const DataDirs& dirs, const std::string& name) {
   const auto locks = lock_stopped(dirs, name);
   if (!locks) return locks.fault();
   // The server may have made promises since, which this data does not contain.
-  const Status disowned = recovery::change_lineage(
-      store::posix_env(), wanted.data, [](zab::Lineage& lineage) { lineage.owner = ServerId{-1}; });
+  const auto disown = [](zab::Lineage& lineage) { lineage.owner = ServerId{-1}; };
+  const Status disowned = path_exists(wanted.data)
+                              ? recovery::change_lineage(store::posix_env(), wanted.data, disown)
+                              : ok_status();
   give_to_owner(dirs, wanted);
   if (!disowned) return disowned.fault();
-  auto replaced = path_exists(dirs.store().data) ? put_aside(dirs, "") : std::string();
+  auto replaced =
+      path_exists(dirs.store().data) || path_exists(dirs.store().log) ? put_aside(dirs, "") : std::string();
   if (!replaced) return replaced;
   const Status done = rename_store(dirs, wanted, dirs.store());
   if (!done && !replaced->empty()) std::ignore = rename_store(dirs, dirs.store(*replaced), dirs.store());

@@ -238,9 +238,14 @@ class Quarantine(StartCase):
         self.assertTrue(exists(server.start(), "/kept"))
 
         server.terminate()
-        shutil.rmtree(log)
-        self.run_printed(self.run_program("paddock", "histories", "aside", data, "--log-dir", data, "--yes", code=0), "To undo this: ")
-        self.assertTrue((data / "paddock/FORMAT").exists())
+        for lost, left in ((log, data), (data, log)):
+            (lost / "paddock").rename(self.directory / "lost")
+            refused = self.run_program("paddock", "restore", "--from", self.directory, "--data-dir", data, "--log-dir", log, code=1)
+            moved = self.run_printed(refused, "Move that data away with `")
+            self.assertFalse((left / "paddock").exists())
+            self.run_printed(moved, "To undo this: ")
+            (self.directory / "lost").rename(lost / "paddock")
+        self.assertTrue(exists(server.start(), "/kept"))
 
 
 class Members(StartCase):

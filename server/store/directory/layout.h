@@ -158,12 +158,13 @@ struct DataDirs {
   }
   JavaDirectories java() const { return roots().subdirectory(kJavaName); }
   // The arguments that name these directories in a suggested command. `data_flag` is "--data-dir" for the
-  // commands that have it.
-  std::string arguments(std::string_view data_flag = {}) const {
-    if (data_flag.empty())
-      return (has_log_dir() ? "--log-dir " + shell_word(log_dir) + " " : "") + shell_word(data_dir);
-    return fmt::format("{} {}{}", data_flag, shell_word(data_dir),
-                       has_log_dir() ? " --log-dir " + shell_word(log_dir) : "");
+  // commands that have it. With `is_log_lost`, --log-dir names dataDir, which confirms that to a tool.
+  std::string arguments(std::string_view data_flag = {}, bool is_log_lost = false) const {
+    const std::string data =
+        fmt::format("{}{}{}", data_flag, data_flag.empty() ? "" : " ", shell_word(data_dir));
+    if (!has_log_dir() && !is_log_lost) return data;
+    const std::string log = "--log-dir " + shell_word(is_log_lost ? data_dir : log_dir);
+    return data_flag.empty() ? log + " " + data : data + " " + log;
   }
 };
 

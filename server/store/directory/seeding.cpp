@@ -54,9 +54,12 @@ Status expect_vacant(Env& env, const DataDirs& dirs, const std::string& root, bo
     return name == kLockFile.name || name.starts_with(kRestoringFile.name);
   };
   if (is_interrupted || std::ranges::all_of(store->names, is_mark)) return ok_status();
+  const auto log = list_directory(env, dirs.store().log);
+  const bool is_log_lost =
+      !dirs.log_dir.empty() && log.ok() && !log->has_log() && (!log->exists || !dirs.has_log_dir());
   return make_fault(
       "{} is not empty: it holds a server's data. Move that data away with `paddock histories aside {}`",
-      root, dirs.arguments());
+      root, dirs.arguments({}, is_log_lost));
 }
 
 // A mark beside data that a server has used since is a leftover, and must not let a seeding overwrite them.
