@@ -1,6 +1,8 @@
 #include "server/inspect/overlay_env.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <optional>
@@ -58,8 +60,11 @@ Result<OverlayEnv::Image> OverlayEnv::find_locked(const std::string& path) {
   if (const auto known = files_.find(path); known != files_.end()) return known->second;
   struct stat status {};
   if (removed_.contains(path)) return Image();
-  if (::stat(path.c_str(), &status) != 0)
+  if ((as_writer_ ? ::lstat(path.c_str(), &status) : ::stat(path.c_str(), &status)) != 0)
     return errno == ENOENT ? Result<Image>(Image()) : store::system_fault(errno, "open", path);
+  if (S_ISLNK(status.st_mode)) return store::system_fault(ELOOP, "open", path);
+  if (as_writer_ && ::faccessat(AT_FDCWD, path.c_str(), R_OK | W_OK, AT_EACCESS) != 0)
+    return store::system_fault(errno, "open", path);
   if (!S_ISREG(status.st_mode)) return make_fault("{}: is not a file", path);
   auto image = std::make_shared<OverlayImage>(path, static_cast<uint64_t>(status.st_size));
   files_.emplace(path, image);

@@ -24,6 +24,9 @@ class OverlayImage;
 
 class OverlayEnv final : public store::Env {
  public:
+  // With `as_writer`, a file opens only if the real Env could open it for writing.
+  explicit OverlayEnv(bool as_writer = false) : as_writer_(as_writer) {}
+
   Result<std::unique_ptr<store::File>> open(const std::string& path, Open how) override;
   Status make_directories(const std::string& path) override;
   Result<std::vector<std::string>> list(const std::string& directory) override;
@@ -41,6 +44,7 @@ class OverlayEnv final : public store::Env {
   // Null if there is no such file.
   Result<Image> find_locked(const std::string& path);
 
+  const bool as_writer_;
   mutable std::mutex mutex_;            // protects all below
   std::map<std::string, Image> files_;  // that were opened or made
   std::set<std::string> directories_;   // that were made

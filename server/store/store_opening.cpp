@@ -82,6 +82,8 @@ class StoreOpener {
       if (const StartPlan plan = survey(); stops(plan)) return plan.reason;
     }
     auto locks = lock_store(env_, store_, options_.lock_patience);
+    if (!locks && options_.replaces_missing_disk && locks.fault().kind == FaultKind::system)
+      return reword_fault(locks.fault(), "{}. Mount the disk, and start again", locks.fault().message);
     if (!locks) return locks.fault();
     opened_.locks = std::move(*locks);
     return ok_status();

@@ -168,7 +168,13 @@ class Check(StartCase):
         server = self.server("server").start()
         data, absent = server.settings["dataDir"], self.directory / "absent"
         self.assertIn(f"plan: open the data in {data}/paddock\n", self.check(server, 0))
-        for reason, settings in {"datadir.autocreate is false": {"dataDir": absent, "datadir.autocreate": "false"},
+        (self.directory / "dangling").symlink_to(absent)
+        (self.directory / "apache/version-2").mkdir(parents=True)
+        (self.directory / "apache/version-2/log.1").touch()
+        for reason, settings in {"dangling: cannot write": {"dataDir": self.directory / "dangling"},
+                                 "snapshot.trust.empty": {"dataDir": self.directory / "apache"},
+                                 "Is a directory": {"paddock.log.file": self.directory},
+                                 "datadir.autocreate is false": {"dataDir": absent, "datadir.autocreate": "false"},
                                  "Not a directory": {"dataDir": server.directory / "zoo.cfg"},
                                  "paddock.log.level": {"paddock.log.level": "WARN"},
                                  "paddock.log.file": {"paddock.log.file": absent / "paddock.log"}}.items():

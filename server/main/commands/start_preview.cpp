@@ -12,6 +12,8 @@
 #include "server/inspect/data_place.h"
 #include "server/inspect/overlay_env.h"
 #include "server/store/java/java_directory.h"
+#include "server/store/java/java_guard.h"
+#include "server/store/java/java_import.h"
 #include "server/store/store_opening.h"
 #include "server/system/room_left.h"
 
@@ -28,7 +30,8 @@ ExistingPath nearest_visible(const std::string& path) {
   std::error_code unknown;
   std::filesystem::path nearest = std::filesystem::absolute(path, unknown);
   struct stat about {};
-  while (::stat(nearest.c_str(), &about) != 0 && nearest.has_relative_path()) nearest = nearest.parent_path();
+  while (::lstat(nearest.c_str(), &about) != 0 && nearest.has_relative_path())
+    nearest = nearest.parent_path();
   return {nearest, about.st_uid != 0 && about.st_uid != ::geteuid()};
 }
 
@@ -43,10 +46,15 @@ uint64_t size_of(const store::JavaFile& file) {
 }
 
 // An import writes the newest snapshot, and the logs that may hold later transactions.
-Result<std::string> describe_import(const store::DataDirs& dirs) {
+Result<std::string> describe_import(const store::StoreOptions& options) {
+  const store::DataDirs dirs = options.dirs();
   const auto snapshots = store::java_snapshots(store::posix_env(), dirs.java());
   const auto logs = snapshots ? store::java_logs(store::posix_env(), dirs.java()) : snapshots;
   if (!logs) return logs.fault();
+  store::JavaImport source(store::posix_env(), dirs.java(), dirs.store(), {}, {},
+                           options.trusts_missing_snapshot);
+  if (const Status whole = snapshots->empty() ? source.expect_whole_log() : ok_status(); !whole)
+    return whole.fault();
   uint64_t bytes = snapshots->empty() ? 0 : store::kJavaImportNeed.bytes(size_of(snapshots->back()));
   for (auto log = logs->begin(); log != logs->end(); ++log) {
     const auto next = std::next(log);
@@ -62,7 +70,8 @@ Result<std::string> describe_import(const store::DataDirs& dirs) {
       store::missing_bytes(free, bytes) > 0 ? ": not enough" : "");
 }
 
-Result<std::string> describe_plan(const store::StartPlan& plan, const store::DataDirs& dirs) {
+Result<std::string> describe_plan(const store::StartPlan& plan, const store::StoreOptions& options) {
+  const store::DataDirs dirs = options.dirs();
   using Action = store::StartPlan::Action;
   const std::string open = "open the data in " + dirs.store().data;
   switch (plan.action) {
@@ -75,7 +84,7 @@ Result<std::string> describe_plan(const store::StartPlan& plan, const store::Dat
     case Action::open_and_retire:
       return fmt::format("{}, and rename {}, which that data supersedes", open, dirs.java().data);
     case Action::import:
-      return describe_import(dirs);
+      return describe_import(options);
     case Action::import_later_data:
       return fmt::format(
           "replace the data in {}\n{}: later data of Apache ZooKeeper, which the next start imports",
@@ -93,23 +102,42 @@ Result<std::string> describe_plan(const store::StartPlan& plan, const store::Dat
   return plan.reason;
 }
 
+// Checks the nearest ancestor if `path` does not exist yet.
+Status check_write_access(const std::string& path) {
+  const ExistingPath nearest = nearest_visible(path);
+  if (::faccessat(AT_FDCWD, nearest.path.c_str(), W_OK, AT_EACCESS) == 0) return ok_status();
+  return store::system_fault(errno, "write", nearest.path);
+}
+
+Status check_write_access(const store::DataDirs& dirs) {
+  std::vector<std::string> paths;
+  for (const std::string& directory : dirs.store().distinct())
+    paths.insert(paths.end(), {directory, store::kLockFile.in(directory)});
+  // The start writes the guard files, and renames ZooKeeper's directory first.
+  if (const auto guarded = store::has_guard(store::posix_env(), dirs.java().data); !guarded || !*guarded)
+    paths.push_back(dirs.data_dir);
+  for (const std::string& path : paths) {
+    if (Status writable = check_write_access(path); !writable) return writable;
+  }
+  return ok_status();
+}
+
 }  // namespace
 
 Result<std::string> preview_start(const store::StoreOptions& options, const znode::Options& tree) {
   const store::DataDirs dirs = options.dirs();
   const auto is_running = inspect::is_in_use(dirs.store().data);
-  inspect::OverlayEnv scratch;
+  inspect::OverlayEnv scratch(/*as_writer=*/true);
   const store::StartPlan plan = store::rehearse_start(scratch, options, tree, !is_running || *is_running);
-  if (plan.reason.error_number == EACCES && nearest_visible(dirs.data_dir).is_another_users)
-    return fmt::format("plan: unknown; run this check as the server's user: {}\n", plan.reason.message);
-  if (plan.reason.error_number == EACCES) return with_permission_advice(plan.reason);
-  const auto text = describe_plan(plan, dirs);
-  if (!text) return text.fault();
-  for (const std::string& directory : dirs.store().distinct()) {
-    if (const Status writable = expect_writable(directory, /*creates_parents=*/true); !writable)
-      return writable.fault();
-  }
-  return fmt::format("plan: {}\n", *text);
+  const auto text = describe_plan(plan, options);
+  // An unwritable mount point protects a missing disk from being replaced.
+  const bool writes = text && plan.action != store::StartPlan::Action::await_disk;
+  const Status starts = writes ? check_write_access(dirs) : text ? ok_status() : text.fault();
+  if (starts) return fmt::format("plan: {}\n", *text);
+  if (starts.fault().error_number != EACCES) return starts.fault();
+  if (!nearest_visible(dirs.data_dir).is_another_users) return with_permission_advice(starts.fault());
+  return fmt::format("plan: unknown; run this check as the server's user: {}\n{}", starts.fault().message,
+                     text ? "if it may write: " + *text + "\n" : "");
 }
 
 Status expect_writable(const std::string& path, bool creates_parents) {
@@ -117,11 +145,10 @@ Status expect_writable(const std::string& path, bool creates_parents) {
   const std::filesystem::path parent = std::filesystem::absolute(path, unknown).parent_path();
   if (!creates_parents && !std::filesystem::exists(parent, unknown) && !unknown)
     return store::system_fault(ENOENT, "write", path);
-  const ExistingPath nearest = nearest_visible(path);
-  if (::faccessat(AT_FDCWD, nearest.path.c_str(), W_OK, AT_EACCESS) == 0) return ok_status();
-  const int error = errno;
-  if (error == EACCES && nearest.is_another_users) return ok_status();
-  return with_permission_advice(store::system_fault(error, "write", nearest.path));
+  if (std::filesystem::is_directory(path, unknown)) return store::system_fault(EISDIR, "write", path);
+  const Status writable = check_write_access(path);
+  if (writable || writable.fault().error_number != EACCES) return writable;
+  return nearest_visible(path).is_another_users ? ok_status() : with_permission_advice(writable.fault());
 }
 
 }  // namespace paddock

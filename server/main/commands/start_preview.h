@@ -14,7 +14,8 @@ namespace paddock {
 // another user, who is probably the server's, a lack of permission is no fault.
 Result<std::string> preview_start(const store::StoreOptions& options, const znode::Options& tree);
 
-// Fails unless the server could write `path`, or create it. `creates_parents`: it would create its directory.
+// Fails unless the server could write the file `path`, or create it. `creates_parents`: it would create its
+// directory.
 Status expect_writable(const std::string& path, bool creates_parents);
 
 }  // namespace paddock

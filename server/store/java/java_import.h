@@ -43,6 +43,8 @@ class JavaImport {
   // Everything but FORMAT. Removes what an earlier attempt left, and after a fault what this one wrote.
   // Requires: observe(); no FORMAT in dataDir.
   Status run();
+  // For a source without a snapshot. Changes nothing.
+  Status expect_whole_log();
   // Whether finish() may complete an interrupted import. False if ZooKeeper may have written since.
   Result<bool> can_finish() const;
   // Renames version-2. Requires: FORMAT is durable, and IMPORTING exists.
@@ -65,7 +67,6 @@ class JavaImport {
   Status record();
   Result<std::string> free_suffix(const std::string& directory, std::string_view reserved = {}) const;
   Status remove_earlier_attempt();
-  Status expect_whole_log();
   Status write_base(const JavaSnapshotFile& snapshot, uint64_t number, const Epochs& promised);
   Status put_aside(const std::string& directory, std::string_view reserved_suffix = {});
 

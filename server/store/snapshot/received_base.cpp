@@ -132,8 +132,9 @@ ReceivedBase::Refusal ReceivedBase::measure_refusal(uint64_t more_bytes) const {
 
 Result<Wal*> ReceivedBase::wal() {
   if (!patch_ || !patch_->is_discarded()) return &staged_->wal();
-  return make_fault("{}: the snapshot at zxid 0x{:x} does not fit: No space left on device",
-                    options_.directories.data, base_.zxid.value);
+  return Fault{fmt::format("{}: the snapshot at zxid 0x{:x} does not fit: No space left on device",
+                           options_.directories.data, base_.zxid.value),
+               FaultKind::system, ENOSPC};
 }
 
 Result<std::unique_ptr<StagedBase>> ReceivedBase::finish() {
