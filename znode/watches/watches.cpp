@@ -167,6 +167,7 @@ void Watches::Impl::delay(client::EventType event, std::string_view path, Zxid z
     watches += table.count_on(modes, watched);
   });
   if (watches == 0) return;
+  sink.count_change(event);
   DelayedChange& change = backlog.emplace_back();
   change.event = event;
   change.path = path;
@@ -280,7 +281,9 @@ void Watches::drop_connection(ConnectionId connection) {
 void Watches::notify(client::EventType event, std::string_view path, Zxid zxid, const AclView& readable_by,
                      WatchSink& sink) {
   if (impl_->backlog.empty() && (impl_->visited < impl_->slices.events || !impl_->has_turns)) {
+    impl_->recipients.clear();
     impl_->fire(event, path, zxid, &readable_by, sink);
+    if (!impl_->recipients.empty()) sink.count_change(event);
   } else {
     impl_->delay(event, path, zxid, readable_by, sink);
   }

@@ -14,7 +14,8 @@
 // Invariants
 // 1. A connection gets the same events in the same order as it would without the backlog, until it is
 //    dropped. This requires catch_up() before each response, and before add(), contains() and remove().
-// 2. The backlog holds at most 128 slices of events. Beyond that, each new change delivers older ones.
+// 2. The backlog holds at most 128 slices of events, and 8 MB. Beyond that, each new change delivers older
+// ones.
 #pragma once
 
 #include <cstddef>
@@ -41,6 +42,8 @@ class WatchSink {
   // `zxid`: what the notification's header carries (-1 for setWatches).
   virtual void deliver(ConnectionId to, client::EventType event, std::string_view path, int64_t zxid,
                        const jute::Vector<client::Acl>* readable_by) = 0;
+  // Called once for each change that has watchers, in whatever order its events are delivered.
+  virtual void count_change(client::EventType /*event*/) {}
 };
 
 class Watches {

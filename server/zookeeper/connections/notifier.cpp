@@ -5,8 +5,8 @@
 
 namespace paddock::zookeeper {
 
-bool Notifier::encode(client::EventType event, std::string_view path, int64_t zxid) {
-  if (!frame_.empty() && event == event_ && zxid == zxid_ && path == path_) return false;
+void Notifier::encode(client::EventType event, std::string_view path, int64_t zxid) {
+  if (!frame_.empty() && event == event_ && zxid == zxid_ && path == path_) return;
   event_ = event;
   zxid_ = zxid;
   path_ = path;
@@ -16,7 +16,10 @@ bool Notifier::encode(client::EventType event, std::string_view path, int64_t zx
   jute::encode(writer, client::ReplyHeader{client::kXidNotification, zxid, 0});
   jute::encode(writer, client::WatcherEvent{static_cast<int32_t>(event), client::kStateSyncConnected, path});
   writer.end_frame(start);
-  return true;
+}
+
+void Notifier::count_change(client::EventType event) {
+  if (const auto kind = static_cast<size_t>(event) - 1; kind < told_.size()) ++told_[kind].events;
 }
 
 void Notifier::deliver(ConnectionId to, client::EventType event, std::string_view path, int64_t zxid,
@@ -27,11 +30,9 @@ void Notifier::deliver(ConnectionId to, client::EventType event, std::string_vie
       !znode::allows(*readable_by, client::kPermRead, *connection->identities, state_.options())) {
     return;
   }
-  const bool is_new = encode(event, path, zxid);
-  if (const auto kind = static_cast<size_t>(event) - 1; kind < told_.size()) {
-    told_[kind].events += is_new;
-    ++told_[kind].watchers;
-  }
+  encode(event, path, zxid);
+  if (zxid < 0) count_change(event);  // an event of setWatches belongs to no change
+  if (const auto kind = static_cast<size_t>(event) - 1; kind < told_.size()) ++told_[kind].watchers;
   replies_.frame(*connection, frame_);
   connection->event_bytes += frame_.size();
   observation_.event(*connection, path, frame_.size());

@@ -23,6 +23,7 @@ class Notifier : public znode::WatchSink {
 
   void deliver(ConnectionId to, client::EventType event, std::string_view path, int64_t zxid,
                const jute::Vector<client::Acl>* readable_by) override;
+  void count_change(client::EventType event) override;
   // Since the start, or forget_told().
   std::vector<replica::ServerStats::Told> told() const { return {told_.begin(), told_.end()}; }
   void forget_told() {
@@ -30,8 +31,8 @@ class Notifier : public znode::WatchSink {
   }
 
  private:
-  // False: the last frame is the same.
-  bool encode(client::EventType event, std::string_view path, int64_t zxid);
+  // Keeps the last frame if it is the same.
+  void encode(client::EventType event, std::string_view path, int64_t zxid);
 
   ClientTable& clients_;
   ReplyWriter& replies_;

@@ -34,7 +34,9 @@ struct EventLog : WatchSink {
                                            is_open ? "" : readable_by->items.front().id.id.view()));
     ++count;
   }
+  void count_change(EventType /*event*/) override { ++changes; }
 
+  size_t changes = 0;
   std::map<uint64_t, std::vector<std::string>> events;
   size_t count = 0;
 };
@@ -128,6 +130,20 @@ TEST_CASE("a crowd on one path is told completely, each once") {
   CHECK(told.size() == 1000);
   CHECK(std::set(told.begin(), told.end()) == expected);
   CHECK(data_event(watches, "/a").size() == 501);
+}
+
+TEST_CASE("a change is counted once, also if its events wait in the backlog") {
+  Watches watches({.events = 100, .freed_watches = 100});
+  watches.work();
+  for (uint64_t i = 1; i <= 50; ++i) watches.add(WatchTable::data, WatchMode::persistent, "/a", ConnectionId{i});
+  EventLog log;
+  for (int64_t zxid = 1; zxid <= 20; ++zxid) {
+    for (const char* path : {"/a", "/unwatched"}) watches.notify(EventType::data_changed, path, Zxid{zxid}, kOpenToAll, log);
+  }
+  REQUIRE(watches.has_work());
+  while (watches.has_work()) watches.work();
+  CHECK(log.count == 20 * 50);
+  CHECK(log.changes == 20);
 }
 
 TEST_CASE("removal knows the types of ZooKeeper 3.9") {
