@@ -104,9 +104,13 @@ class CopiedLogSurvey {
   Result<bool> walk(Segment& segment, const Segment* next) {
     const uint64_t index = segment.header.index;
     if (next != nullptr && next->header.index != index + 1) {
-      return make_fault(FaultKind::corrupt,
-                        "{}: this segment of the log is missing, although later ones exist",
-                        segment_path(directory_, index + 1));
+      const Fault gap =
+          make_fault(FaultKind::corrupt, "{}: this segment of the log is missing, although later ones exist",
+                     segment_path(directory_, index + 1));
+      // An old copy that is restored over its original meets the original's later segments.
+      if (recorded_.segment == 0 || index < recorded_.segment) return gap;
+      doubt_ = gap.message;
+      next = nullptr;
     }
     const auto file = env_.open(segment.path, Env::Open::existing);
     if (!file.ok()) return file.fault();
@@ -138,9 +142,10 @@ class CopiedLogSurvey {
     const auto tail = scan_tail(file, segment);
     if (!tail.ok()) return tail.fault();
     if (tail->is_reused) doubt_ = fmt::format("{} was reused while it was copied", segment.path);
-    if (!tail->has_later_group || tail->has_zeros) return ok_status();
+    if (!tail->has_later_group) return ok_status();
     const Fault corruption = corruption_at(segment, segment.end);
-    if (!segment.header.written_over) return corruption;
+    if (!tail->has_zeros && !segment.header.written_over) return corruption;
+    // A value can hold zeros too, so an end within a group may be corruption.
     const auto is_in_group = SegmentCursor(file, segment.header, segment.end, segment.size).is_cut_short();
     if (!is_in_group.ok()) return is_in_group.fault();
     if (*is_in_group) doubt_ = corruption.message;
@@ -157,6 +162,8 @@ class CopiedLogSurvey {
     const auto is_later = [&](Zxid base) { return base >= newest.end.zxid && base > newest.header.base; };
     if (last < recorded_.last && std::ranges::any_of(announced_, is_later))
       doubt_ = fmt::format("it has missed the segment after {}", newest.path);
+    if (!recorded_.is_running && last < recorded_.last)
+      doubt_ = fmt::format("its server had reached zxid 0x{:x}", recorded_.last.value);
     if (last < recorded_.floor)
       doubt_ = fmt::format("it took too long, and the server had reached zxid 0x{:x}", recorded_.floor.value);
 
@@ -205,7 +212,10 @@ Status repair_copied_log(Env& env, const std::string& directory, const CopiedLog
     if (Status done = env.sync_directory(directory); !done.ok()) return done;
   }
   const std::string name = segment_path(directory, log.next.index).substr(directory.size() + 1);
-  Status done = remove_files(env, log.obsolete);
+  // The old record may give the size of a full segment for the one that is written here.
+  Status done =
+      EndRecord(env, directory).reset({.last = log.next.base, .commit = log.next.commit, .is_running = true});
+  if (done.ok()) done = remove_files(env, log.obsolete);
   if (done.ok()) done = write_whole_file(env, directory, name, encode_header(log.next));
   return done.ok() ? EndRecord(env, directory).reset({0, 0, log.next.base, log.next.commit}) : done;
 }

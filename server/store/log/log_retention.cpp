@@ -43,6 +43,7 @@ Status LogRetention::keep_announcements(size_t count) {
 }
 
 void LogRetention::supersede(const Segment& segment) {
+  reuses_ = true;
   superseded_.add({segment.path, segment.size, retention_->now(), segment.end.zxid});
 }
 
@@ -72,7 +73,7 @@ Status LogRetention::retire(Retention::Time now, uint64_t room) {
     Status done = used_.retire(file->path, file->bytes);
     // An idle log would never reuse the segments of a burst, and a full disk needs their space.
     const uint64_t reusable = std::max(superseded_.empty() ? 0 : room, 2 * file->bytes);
-    if (done.ok()) done = used_.shrink_to(reusable);
+    if (done.ok()) done = used_.shrink_to(reuses_ ? reusable : 0);
     if (!done.ok()) return done;
   }
   return ok_status();

@@ -47,6 +47,8 @@ class LogRetention {
   bool is_due(Zxid commit) const;
   // Gives up the segments that are too old or too many, and raises the floor.
   Status expire(Zxid commit);
+  // The segments that are kept now will be removed instead of reused, because an idle log frees its space.
+  void reuse_none() { reuses_ = false; }
   // Gives up all segments.
   Status release();
   // Also removes the announcements, so that the directory holds nothing of this class.
@@ -65,6 +67,7 @@ class LogRetention {
   const std::shared_ptr<const Retention> retention_;
   UsedSegments& used_;
   SupersededFiles superseded_;
+  bool reuses_ = true;
   Zxid floor_;
   std::deque<std::pair<Retention::Time, Zxid>> samples_;  // commit points that become the floor later
 };

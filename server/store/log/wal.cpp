@@ -413,6 +413,7 @@ Status Wal::discard_through(uint64_t index) {
 }
 
 Status Wal::shrink_reusable_to(uint64_t bytes) {
+  if (std::optional<LogRetention>& retention = impl_->retention; retention && bytes == 0) retention->reuse_none();
   return impl_->used.shrink_to(bytes);
 }
 

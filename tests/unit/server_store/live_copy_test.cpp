@@ -227,6 +227,36 @@ TEST_CASE("a copy of a running store is refused if its log has a gap, a short fi
   CHECK_FALSE(open_copy(copy));
 }
 
+TEST_CASE("zeros in a value do not make a flipped bit look like the end of a copy") {
+  RunningStore store;
+  store.write(1);
+  const std::string zeros(4 * kBlockBytes, '\0');
+  for (const char* name : {"first", "second", "third"}) {
+    store.driver->submit(Append{store.driver->next_seq(), Zxid{++store.last}, Bytes(name + zeros)});
+    REQUIRE(store.driver->wait());
+  }
+  FaultyEnv copy;
+  store.copy_to(copy);
+  std::string content = copy.content(segment_path(kCopiedWal, 1));
+  content[content.find("first")] ^= 1;
+  copy.overwrite(segment_path(kCopiedWal, 1), content);
+  CHECK_FALSE(open_copy(copy));
+}
+
+TEST_CASE("an old copy over the later log of its original is refused, and opens once it is accepted") {
+  RunningStore store;
+  store.write(2);
+  FaultyEnv old;
+  store.copy_to(old);
+  store.work(30);
+  store.driver->close();
+  REQUIRE_FALSE(*store.env.exists(segment_path(kCopiedWal, 2)));
+  for (const std::string& path : old.paths()) put_file(store.env, path, old.content(path));
+  CHECK_FALSE(open_copy(store.env));
+  accept_copy(store.env);
+  CHECK(open_copy(store.env) >= 2);
+}
+
 TEST_CASE("a short log is accepted only in a copy whose server was running") {
   RunningStore store;
   store.write(2);
@@ -319,6 +349,12 @@ TEST_CASE("a power cut at any operation of a copy's first start leaves a copy th
   const int64_t applied = store.last;
   FaultyEnv made;
   store.copy_while_working(made, 6);
+  if (GENERATE(false, true)) {  // the end record is read last, and names a segment that was not listed
+    const size_t segments = paths_ending(made, ".log").size();
+    while (paths_ending(store.env, ".log").size() <= segments) store.log_only(1);
+    const std::string record = std::string(kCopiedWal) + "/" + kEndRecordName;
+    made.overwrite(record, store.env.content(record));
+  }
   const auto copy = made.after_crash(Fate::keep_all());
   CheckedDisks checked;
   for (uint64_t cut = 0;; ++cut) {
@@ -378,13 +414,16 @@ TEST_CASE("superseded files stay for ten minutes, unless the disk lacks room or 
 TEST_CASE("an idle log gives up its superseded segments") {
   RunningStore store;
   store.work(12);
+  const bool reclaims = GENERATE(false, true);
+  if (reclaims)
+    store.driver->store().parts().log.maintain([](Wal& wal, Zxid) { return wal.shrink_reusable_to(0); });
   store.seconds += 3600;
   while (*store.env.exists(segment_path(kCopiedWal, 1))) {
     store.driver->store().set_spare_bytes(std::nullopt, std::nullopt);
     std::this_thread::yield();
   }
   store.flush();
-  CHECK(paths_ending(store.env, ".used").size() <= 2);
+  CHECK(paths_ending(store.env, ".used").size() <= (reclaims ? 0U : 2U));
 }
 
 TEST_CASE("a start after a crash does not depend on the segments that were kept for copies") {
