@@ -100,6 +100,15 @@ class Upgrades(LayoutCase):
         self.roll_back()
         self.assertEqual(self.exchange_with(self.earlier, "new"), "old")
 
+    def test_a_rollback_does_not_hand_over_an_incomplete_member(self):
+        self.lone()
+        self.shell("echo other >data/member/snap/db")
+        with self.assertRaisesRegex(AssertionError, "Start the member once with this release"):
+            self.roll_back()
+        self.follow_advice("is incomplete")
+        self.roll_back()
+        self.assertEqual(self.exchange_with(self.earlier, "new"), "old")
+
     def test_a_removal_under_the_earlier_release_empties_the_member_and_its_data_can_return(self):
         self.lone(self.earlier, "wal")
         self.shell("mv data/member first")

@@ -205,6 +205,31 @@ class Scripts(DirectoryCase):
             self.assertEqual(cluster.start().gateway(3).get("key"), command)
         self.assertIn("does not belong to", self.member.log())
 
+    def test_a_lone_member_whose_data_disk_is_not_mounted_does_not_start_empty(self):
+        self.lone(wal_dir="wal")
+        for mount_point in ("data", "data/member", "data/member/paddock"):
+            self.shell(f"mv {mount_point} disk; mkdir {mount_point}")
+            self.assert_stops(self.member, "mount its disk")
+            self.shell(f"rm -r {mount_point}; mv disk {mount_point}")
+            self.assertEqual(self.exchange("old"), "old")
+        self.shell("mv data disk")
+        self.follow_advice("mount its disk")
+        self.assertIsNone(self.exchange("new"))
+        self.shell("rm -r data; mv disk data")
+        self.assertEqual(self.exchange("last"), "old")
+
+    def test_a_member_whose_data_disk_is_mounted_late_does_not_vote_with_the_outdated_data(self):
+        cluster = self.members("abc")
+        self.member = cluster[3]
+        self.member.flags["wal-dir"] = self.member.directory / "wal"
+        cluster.start().gateway(3).put("key", "first")
+        for command in ("mv data disk; mkdir data", "rm -r data; mv disk data"):
+            self.assertEqual(self.member.terminate(), 0)
+            self.shell(command)
+            self.member.log_path.write_text("")
+            cluster.start().gateway(3).put("key", command)
+            self.assertIn("event=damaged", self.member.log())
+
     def test_a_removed_member_returns_once_it_is_emptied(self):
         cluster = self.members("abc").start()
         cluster.gateway().put("key", "value")

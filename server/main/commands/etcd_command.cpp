@@ -170,10 +170,12 @@ Status choose_data_dir(etcd_entry::Flags& flags, const etcd_entry::Environment& 
 // A member whose store is gone may copy a leader's, but must not start empty.
 Status note_lost_store(const EtcdMemberDir& member, etcd_entry::Flags& flags,
                        std::vector<std::string>& notices) {
-  if (!member.has_member_files() || member.has_store()) return ok_status();
+  if (!member.lacks_disk() && (!member.has_member_files() || member.has_store())) return ok_status();
+  const store::DataDirs place = member.current();
   const std::string source =
-      fmt::format("{} has already been used, and {} is missing (to start empty, run `{}`)",
-                  member.layout().member(), member.current().store().data, member.command_to_start_empty());
+      fmt::format("{} has already been used, and {} is missing (mount its disk, or to start empty, run `{}`)",
+                  member.lacks_disk() ? place.log_dir : member.layout().member(), place.store().data,
+                  member.command_to_start_empty());
   notices.push_back(source + "; this member waits for a leader's data");
   return flags.set(*etcd_entry::find_flag("initial-cluster-state"), "existing", source);
 }
@@ -265,7 +267,7 @@ Result<ImageDirectories> etcd_directories(const std::vector<std::string>& argume
 
 Status stamp_etcd_member(const EtcdMemberDir& member) {
   const Status stamped = stamp_member(member.layout());
-  return stamped ? stamp_store(member.target()) : stamped;
+  return stamped ? stamp_store(member.layout(), member.target()) : stamped;
 }
 
 void log_etcd_notices(const EtcdStart& start) {

@@ -64,14 +64,6 @@ etcd_entry::EarlierFindings inspect_earlier(const MemberLayout& layout,
   return found;
 }
 
-// It survives a rename, chown and touch, but no copy. Inode numbers alone are reused.
-std::string file_identity(const std::string& path) {
-  struct statx status {};
-  if (statx(AT_FDCWD, path.c_str(), 0, STATX_INO | STATX_BTIME, &status) != 0) return "none";
-  if ((status.stx_mask & STATX_BTIME) == 0) status.stx_btime = {};
-  return fmt::format("{}@{}.{}", status.stx_ino, status.stx_btime.tv_sec, status.stx_btime.tv_nsec);
-}
-
 // Tools such as rsync replace a file in place, but only a restore replaces its directory.
 struct RestoreRecord {
   explicit RestoreRecord(const MemberLayout& layout) {
@@ -391,9 +383,15 @@ Result<std::string> roll_back_layout(const std::string& directory) {
     layout = parent;
   const auto found = inspect_member(layout);
   if (!found) return found.fault();
-  const bool is_unstamped = found->database == MemberFile::missing && found->has_store &&
-                            !has_earlier_files(layout) &&
-                            etcd_entry::member_action(*found) == MemberAction::keep;
+  const bool holds_data = found->has_store && !has_earlier_files(layout);
+  const MemberAction action = etcd_entry::member_action(*found);
+  // Release 0.3.0 would advise deleting it.
+  if (holds_data && action == MemberAction::refuse_incomplete) {
+    return make_fault("{} is incomplete. Start the member once with this release, and try again",
+                      layout.member());
+  }
+  const bool is_unstamped =
+      holds_data && found->database == MemberFile::missing && action == MemberAction::keep;
   if (stamp_in(layout.database()).id != kLayoutId && !is_unstamped) {
     if (!has_earlier_files(layout) && !is_present(layout.member()))
       return make_fault("{} holds no member. Name the directory of --data-dir", directory);

@@ -1,5 +1,7 @@
 #include "server/main/commands/etcd_files.h"
 
+#include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -80,6 +82,13 @@ std::string first_word_in(const std::string& path) {
   std::string word;
   std::istringstream(first_bytes_of(path)) >> word;
   return word;
+}
+
+std::string file_identity(const std::string& path) {
+  struct statx status {};
+  if (statx(AT_FDCWD, path.c_str(), 0, STATX_INO | STATX_BTIME, &status) != 0) return "none";
+  if ((status.stx_mask & STATX_BTIME) == 0) status.stx_btime = {};
+  return fmt::format("{}@{}.{}", status.stx_ino, status.stx_btime.tv_sec, status.stx_btime.tv_nsec);
 }
 
 Status expect_readable(const std::string& path) {

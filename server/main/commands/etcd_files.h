@@ -36,6 +36,8 @@ std::vector<std::string> names_in_directory(const std::string& directory);
 // etcd's files can be large.
 std::string first_bytes_of(const std::string& path);
 std::string first_word_in(const std::string& path);
+// One word that survives a rename, chown and touch, but no copy. Inode numbers alone are reused.
+std::string file_identity(const std::string& path);
 Status expect_readable(const std::string& path);
 
 Status rename_if_there(const std::string& from, const std::string& to);

@@ -42,6 +42,7 @@ Result<EtcdMemberDir> EtcdMemberDir::open(const etcd_entry::MemberLayout& layout
   const MemberAction action = member.action_;
   if (action == MemberAction::refuse_incomplete || action == MemberAction::refuse_copy)
     return member.refusal();
+  member.lacks_disk_ = action == MemberAction::keep && lacks_data_disk(layout, member.current());
   return member;
 }
 
@@ -85,15 +86,14 @@ bool EtcdMemberDir::has_store() const {
 }
 
 bool EtcdMemberDir::exchanges_log() const {
-  return has_foreign_log(current()) || !returning_log(current()).empty();
+  return !lacks_disk_ && (has_foreign_log(current()) || !returning_log(current()).empty());
 }
 
 Status EtcdMemberDir::expect_own_log() const {
   if (!has_foreign_log(current()) || !returning_log(current()).empty()) return ok_status();
   return make_fault(
       "the log in {} does not belong to the data in {}: one of them is an older copy, or another member's. "
-      "Put "
-      "back the two directories that last ran together. To start empty instead, run `{}`",
+      "Put back the two directories that last ran together. To start empty instead, run `{}`",
       log_dir_, current().data_dir, command_to_start_empty());
 }
 
@@ -111,10 +111,12 @@ std::string EtcdMemberDir::command_to_start_empty() const {
     std::ranges::copy(wal_files_in(log_dir_), std::back_inserter(files));
   if (is_present(layout_.database())) files.push_back(layout_.database());
   std::vector<std::string> commands;
-  if (const std::string directory = current().data_dir; has_store()) {
+  const auto quarantine = [&](const std::string& directory) {
     commands.push_back(command_to_rename(store_path(directory),
                                          directory + "/" + unused_quarantine_name(layout_, log_dir_)));
-  }
+  };
+  if (has_store() && !lacks_disk_) quarantine(current().data_dir);
+  if (!log_dir_.empty() && list_store(log_dir_).has_data()) quarantine(log_dir_);
   for (const std::string& file : files) commands.push_back(command_to_rename(file, file + ".unused"));
   return fmt::format("{}", fmt::join(commands, " && "));
 }
@@ -142,7 +144,7 @@ Status EtcdMemberDir::apply(bool is_replaced, std::vector<std::string>& notices)
     done = stamp_member(layout_);
   if (done && is_earlier_) done = move_into_member(layout_, notices);
   if (done) done = make_private_directory(member);
-  return done ? exchange_log(notices) : done;
+  return done && !lacks_disk_ ? exchange_log(notices) : done;
 }
 
 Status EtcdMemberDir::exchange_log(std::vector<std::string>& notices) const {

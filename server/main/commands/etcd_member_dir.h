@@ -6,7 +6,8 @@
 // 1. open() only completes renames that an earlier start has begun. Everything else waits for apply(), which
 //    the caller calls after all checks have passed.
 // 2. No data is deleted.
-// 3. After apply(), --wal-dir holds the log that last ran with the store, or none.
+// 3. After apply(), --wal-dir holds the log that last ran with the store, or none. While the store's disk may
+//    be missing, the log stays, and the server decides about it (store/directory/plan.h).
 //
 // Threads: the main thread. All functions block.
 #pragma once
@@ -42,6 +43,8 @@ class EtcdMemberDir {
   bool has_store() const;
   // Whether the last start had the data with which this one will run, as far as the stamps show.
   bool keeps_store() const { return keeps_store_; }
+  // Whether --wal-dir shows that there is a store, whose disk may not be mounted yet.
+  bool lacks_disk() const { return lacks_disk_; }
   // Whether apply() has to quarantine the log in --wal-dir, or to bring one back.
   bool exchanges_log() const;
   bool moves_data() const {
@@ -70,6 +73,7 @@ class EtcdMemberDir {
   etcd_entry::MemberAction action_ = etcd_entry::MemberAction::keep;
   bool is_earlier_ = false;
   bool keeps_store_ = false;
+  bool lacks_disk_ = false;
 };
 
 }  // namespace paddock

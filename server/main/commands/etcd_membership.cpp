@@ -165,8 +165,7 @@ Result<etcd_entry::Translation> resolve_membership(const etcd_entry::Flags& flag
   if (keeps_data && !directory.is_forced && is_present(entry.removed())) {
     return make_fault(
         "the member has been permanently removed from the cluster; to use this machine again, move {} away "
-        "and "
-        "run `etcdctl member add`",
+        "and run `etcdctl member add`",
         data_dir);
   }
   auto translation = etcd_entry::translate(flags, environment, directory);

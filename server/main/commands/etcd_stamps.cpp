@@ -72,6 +72,10 @@ std::set<std::string> listed_logs(const std::string& store) {
   return {std::istream_iterator<std::string>(text), {}};
 }
 
+std::string directory_line(const std::string& directory) {
+  return fmt::format("directory {}\n", file_identity(directory));
+}
+
 }  // namespace
 
 MemberStamp stamp_in(const std::string& path) {
@@ -138,19 +142,19 @@ Status stamp_member(const MemberLayout& layout, const MemberStamp& stamp) {
   return config::write_atomically(layout.first_wal(), placeholder_wal());
 }
 
-Status stamp_store(const store::DataDirs& place) {
+Status stamp_store(const MemberLayout& layout, const store::DataDirs& place) {
   const std::string store = place.store().data;
   const std::string id = new_stamp_id();
-  const auto write = [&](const std::string& directory, const std::string& other_log) {
-    return config::write_atomically(
-        stamp_file(directory), fmt::format("{}\n{} {} {}\n", stamp_line({id}), kLogsWord, id, other_log));
+  const auto write = [&](const std::string& directory, const std::string& rest) {
+    return config::write_atomically(stamp_file(directory),
+                                    fmt::format("{}\n{} {} {}\n", stamp_line({id}), kLogsWord, id, rest));
   };
   // A log that the operator later moves to a --wal-dir has no stamp.
   if (!place.has_log_dir())
     return listed_logs(store).contains(kUnstamped) ? ok_status() : write(store, kUnstamped);
   const std::string log = place.store().log;
   Status done = write(store, id_of_log(log));
-  if (done) done = write(log, "");
+  if (done) done = write(log, "\n" + directory_line(layout.data_dir) + directory_line(layout.member()));
   return done ? write(store, "") : done;
 }
 
@@ -164,6 +168,18 @@ bool is_pair(const store::DataDirs& place) {
 
 bool has_foreign_log(const store::DataDirs& place) {
   return place.has_log_dir() && !is_pair(place) && list_store(place.log_dir).has_data();
+}
+
+bool lacks_data_disk(const MemberLayout& layout, const store::DataDirs& place) {
+  if (!place.has_log_dir()) return false;
+  const auto survey = store::survey_store(store::posix_env(), place, place.store());
+  if (!survey || survey->data.has_data() || !survey->log.has_data()) return false;
+  // After a crash, the end record may not yet show that the log was used.
+  if (!survey->has_orphaned_log && !survey->log.has(store::kMemberStampFile)) return false;
+  // A removal leaves the directory above in place. Any other directory may be a mount point.
+  const std::string above = is_present(layout.member()) ? layout.member() : layout.data_dir;
+  return is_present(place.store().data) || !is_present(above) ||
+         first_bytes_of(stamp_file(place.store().log)).find(directory_line(above)) == std::string::npos;
 }
 
 // The ids of release 0.3.0 are not unique to one log, and prove nothing here.

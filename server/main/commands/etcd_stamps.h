@@ -39,11 +39,13 @@ Status stamp_member(const etcd_entry::MemberLayout& layout,
                     const etcd_entry::MemberStamp& stamp = {kLayoutId});
 
 // Requires: the store is open.
-Status stamp_store(const store::DataDirs& place);
+Status stamp_store(const etcd_entry::MemberLayout& layout, const store::DataDirs& place);
 // Whether the log in `place.log_dir` last ran with the store in `place.data_dir`, as far as the stamps show.
 bool is_pair(const store::DataDirs& place);
 // Whether `place.log_dir` holds a log, and it is another one.
 bool has_foreign_log(const store::DataDirs& place);
+// Whether `place.log_dir` holds a used log whose store is missing, and was not visibly removed.
+bool lacks_data_disk(const etcd_entry::MemberLayout& layout, const store::DataDirs& place);
 // The path of the store's own log if it is in quarantine, or "".
 std::string returning_log(const store::DataDirs& place);
 
