@@ -139,7 +139,6 @@ class Unmounted(LeftoverCase):
         ensemble.stop()
         for member in ensemble:
             self.swap_log_disk(member)
-            member.settings["readonlymode.enabled"] = "true"
         before = [self.files_of(member) for member in ensemble]
         ensemble.start(wait=False)
         for member in ensemble:
@@ -147,8 +146,6 @@ class Unmounted(LeftoverCase):
             member.wait_logged("event=awaits_servers .*mount its disk and restart it", 60)
         servers = ",".join(f"{host}:{port}" for host, port in ensemble.addresses)
         self.assertIn("mount its disk", self.paddock("-s", servers, "-o", "json", "health", code=1))
-        # Read-only mode would have begun by now, and the empty tree would be the newest backup.
-        self.assertEqual([member.mode() for member in ensemble], [None] * 3)
         ensemble.stop()
         self.assertEqual([self.files_of(member) for member in ensemble], before)
         for member in ensemble:

@@ -103,6 +103,10 @@ class Ensemble {
   // Starts an empty server that is not in the configuration.
   Member& join(ServerId id);
   void wipe(Member& member) { member.disk_ = {}; }
+  void lose_disk(Member& member) {
+    wipe(member);
+    member.disk_.damage = "the log is missing";
+  }
   void pause(Member& member) { member.paused_ = true; }
   void resume(Member& member);
   // Its links to the leader or to its learners close. Packets in flight are lost.

@@ -75,6 +75,7 @@ store::Recovered Disk::recover() const {
   store::Recovered recovered;
   recovered.epochs = epochs;
   recovered.lineage = lineage;
+  recovered.damage = damage;
   recovered.initialized = true;
   recovered.checkpoint = base_zxid;
   recovered.commit_point = base_zxid;

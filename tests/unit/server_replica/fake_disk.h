@@ -19,6 +19,7 @@ std::string image_of(const znode::State& state);
 struct Disk {
   store::Epochs epochs;
   std::string lineage;
+  std::string damage;  // Recovered::damage
   std::optional<Bytes> base;  // a snapshot's stream; none: the state of a new server
   Zxid base_zxid;
   std::vector<store::Append> log;    // above the base

@@ -53,6 +53,15 @@ struct LeftAlone {
 
 }  // namespace
 
+TEST_CASE("a server that has lost its data serves no readers") {
+  LeftAlone world;
+  world.ensemble.stop(world.alone);
+  world.ensemble.lose_disk(world.alone);
+  world.ensemble.start(world.alone);
+  world.ensemble.pass(3 * kPatienceMs);
+  CHECK_FALSE(world.is_reading());
+}
+
 TEST_CASE("a server that is left alone serves readers, but not before an election would be over") {
   LeftAlone world;
   world.ensemble.pass(kPatienceMs - 200);
