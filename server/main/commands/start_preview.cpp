@@ -128,7 +128,9 @@ Result<std::string> preview_start(const store::StoreOptions& options, const znod
   const store::DataDirs dirs = options.dirs();
   const auto is_running = inspect::is_in_use(dirs.store().data);
   inspect::OverlayEnv scratch(/*as_writer=*/true);
-  const store::StartPlan plan = store::rehearse_start(scratch, options, tree, !is_running || *is_running);
+  store::StoreOptions as_server = options;
+  as_server.repairs = true;  // a server may discard corrupt segments that its checkpoint covers
+  const store::StartPlan plan = store::rehearse_start(scratch, as_server, tree, !is_running || *is_running);
   const auto text = describe_plan(plan, options);
   // An unwritable mount point protects a missing disk from being replaced.
   const bool writes = text && plan.action != store::StartPlan::Action::await_disk;
@@ -146,7 +148,7 @@ Status expect_writable(const std::string& path, bool creates_parents) {
   if (!creates_parents && !std::filesystem::exists(parent, unknown) && !unknown)
     return store::system_fault(ENOENT, "write", path);
   if (std::filesystem::is_directory(path, unknown)) return store::system_fault(EISDIR, "write", path);
-  const Status writable = check_write_access(path);
+  Status writable = check_write_access(path);
   if (writable || writable.fault().error_number != EACCES) return writable;
   return nearest_visible(path).is_another_users ? ok_status() : with_permission_advice(writable.fault());
 }

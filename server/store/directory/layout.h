@@ -160,8 +160,7 @@ struct DataDirs {
   // The arguments that name these directories in a suggested command. `data_flag` is "--data-dir" for the
   // commands that have it. With `is_log_lost`, --log-dir names dataDir, which confirms that to a tool.
   std::string arguments(std::string_view data_flag = {}, bool is_log_lost = false) const {
-    const std::string data =
-        fmt::format("{}{}{}", data_flag, data_flag.empty() ? "" : " ", shell_word(data_dir));
+    std::string data = fmt::format("{}{}{}", data_flag, data_flag.empty() ? "" : " ", shell_word(data_dir));
     if (!has_log_dir() && !is_log_lost) return data;
     const std::string log = "--log-dir " + shell_word(is_log_lost ? data_dir : log_dir);
     return data_flag.empty() ? log + " " + data : data + " " + log;
