@@ -1,7 +1,6 @@
 #include "client/tools/damaged_data.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <tuple>
 #include <utility>
 
@@ -64,20 +63,13 @@ std::vector<std::string> logs_for(const store::DataDirs& place, const std::strin
   return logs;
 }
 
-Status move_durably(const std::string& from, const std::string& to) {
-  store::Env& env = store::posix_env();
-  Status done = store::move_entry(env, from, to);
-  if (done.ok()) done = env.sync_directory(std::filesystem::path(to).parent_path());
-  return done.ok() ? env.sync_directory(std::filesystem::path(from).parent_path()) : done;
-}
-
 // An entry that cannot be moved stays with the replaced data.
 void carry_over_quarantine(const std::string& from, const std::string& to) {
   for (const std::string& name : entries_with_prefix(from, "")) {
     const std::string target = fmt::format("{}/{}", to, name);
     const auto is_taken = store::posix_env().exists(target);
     if (store::is_quarantined(name) && is_taken.ok() && !*is_taken)
-      std::ignore = move_durably(fmt::format("{}/{}", from, name), target);
+      std::ignore = store::move_durably(store::posix_env(), fmt::format("{}/{}", from, name), target);
   }
 }
 
@@ -113,8 +105,8 @@ Result<std::string> bring_back_damaged(const store::DataDirs& place, const Damag
   const auto id = store::read_server_id(env, own.data);
   if (done.ok() && id) done = store::write_server_id(env, damaged.store.data, *id);
   if (done.ok() && place.has_log_dir() && damaged.store.log != aside.log)
-    done = move_durably(damaged.store.log, aside.log);
-  if (done.ok()) done = move_durably(damaged.store.data, aside.data);
+    done = store::move_durably(store::posix_env(), damaged.store.log, aside.log);
+  if (done.ok()) done = store::move_durably(store::posix_env(), damaged.store.data, aside.data);
   if (!done.ok()) return done.fault();
   auto replaced = bring_back(place, damaged.name);
   if (!replaced.ok()) return replaced;

@@ -1,4 +1,4 @@
-// What the files in DATA_DIR/member mean for a start (member_layout.h). Pure.
+// Decides how a member starts, from the files in DATA_DIR/member (member_layout.h). Pure.
 //
 // Scripts for etcd delete or replace `member` as a whole, or only its directories snap and wal:
 //

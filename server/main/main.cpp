@@ -510,10 +510,12 @@ int start(const config::CommandLine& command_line, const EtcdStart& etcd = {}) {
       origin.is_new_etcd_member = false;
     } else if (!origin.has_leader_offer) {
       return kFinished;
-    } else if (const auto next = config::load_config(command_line); next && settings_of(*next)) {
+    } else if (const auto next = config::load_config(command_line); next) {
       // The wait may have included a reload or a reconfiguration.
-      settings = settings_of(*next);
-      origin.config = *next;
+      if (auto reloaded = settings_of(*next)) {
+        settings = std::move(reloaded);
+        origin.config = *next;
+      }
     }
   }
 }

@@ -36,8 +36,8 @@ inline constexpr Share kHistoryShare{1, 4};     // of the change history's space
 inline constexpr Share kMergeShare{3, 4};       // of the free space, for the output of one merge
 inline constexpr Share kMergeStepShare{1, 4};   // of the free space; a merge takes no more tables after this
 inline constexpr Share kSmallWriteShare{1, 8};  // of the free space, for writes that pass at the reserve
-// Of the free space above the reserve and its margin. The log and the checkpoint may each keep this for
-// copies.
+// The log and the checkpoint may each keep this share of the free space above the reserve and its margin
+// for copies.
 inline constexpr Share kSupersededShare{1, 3};
 
 // A power of two, so that a small change of `space` rarely makes the reusable segments useless.

@@ -106,9 +106,7 @@ Status rename_if_there(const std::string& from, const std::string& to) {
   store::Env& env = store::posix_env();
   const auto exists = env.exists(from);
   if (!exists || !*exists) return exists ? ok_status() : exists.fault();
-  Status done = store::move_entry(env, from, to);
-  if (done) done = env.sync_directory(std::filesystem::path(to).parent_path());
-  return done ? env.sync_directory(std::filesystem::path(from).parent_path()) : done;
+  return store::move_durably(env, from, to);
 }
 
 Status remove_durably(const std::string& path) {

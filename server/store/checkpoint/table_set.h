@@ -84,7 +84,7 @@ class TableSet {
   bool has_replaced() const;
   // Gives up the files that are kept for copies, at the next remove_replaced().
   void give_way();
-  // Of all files except those that are kept for copies.
+  // The size of all files except those that are kept for copies.
   uint64_t file_bytes() const;
 
   // Records `done` if it is the first fault. Returns the first fault, if there has been one.

@@ -70,4 +70,10 @@ Status move_entry(Env& env, const std::string& from, const std::string& to) {
   return done.ok() ? remove_tree(env, from) : done;
 }
 
+Status move_durably(Env& env, const std::string& from, const std::string& to) {
+  Status done = move_entry(env, from, to);
+  if (done.ok()) done = env.sync_directory(std::filesystem::path(to).parent_path());
+  return done.ok() ? env.sync_directory(std::filesystem::path(from).parent_path()) : done;
+}
+
 }  // namespace paddock::store

@@ -20,4 +20,7 @@ bool is_mount_point(const Fault& fault);
 // process's user.
 Status move_entry(Env& env, const std::string& from, const std::string& to);
 
+// Calls move_entry(), and then syncs the parent of `to` before the parent of `from`.
+Status move_durably(Env& env, const std::string& from, const std::string& to);
+
 }  // namespace paddock::store
