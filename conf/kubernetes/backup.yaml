@@ -5,7 +5,7 @@ kind: PersistentVolumeClaim
 metadata:
   name: paddock-backups
   annotations: {helm.sh/resource-policy: keep}
-  labels: {app.kubernetes.io/name: paddock-backup}
+  labels: {app.kubernetes.io/name: paddock-backup, app.kubernetes.io/component: paddock-backup}
 spec:
   accessModes: [ReadWriteOnce]
   resources:
@@ -15,7 +15,7 @@ apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: paddock-backup
-  labels: {app.kubernetes.io/name: paddock-backup}
+  labels: {app.kubernetes.io/name: paddock-backup, app.kubernetes.io/component: paddock-backup}
 spec:
   suspend: true
   schedule: "0 2 * * *"
@@ -27,7 +27,7 @@ spec:
       template:
         metadata:
           # Not the servers' label, or their Service would send clients here.
-          labels: {app.kubernetes.io/name: paddock-backup}
+          labels: {app.kubernetes.io/name: paddock-backup, app.kubernetes.io/component: paddock-backup}
         spec:
           restartPolicy: Never
           enableServiceLinks: false

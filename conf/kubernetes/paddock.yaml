@@ -76,7 +76,7 @@ spec:
     matchLabels: {app.kubernetes.io/name: paddock}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: paddock}
+      labels: {app.kubernetes.io/name: paddock, app.kubernetes.io/component: paddock}
     spec:
       enableServiceLinks: false
       securityContext:
@@ -130,6 +130,12 @@ spec:
             - {name: etcd, containerPort: 2379}
             - {name: consul, containerPort: 8500}
             - {name: dns, containerPort: 8600, protocol: UDP}
+          # The server keeps serving until all nodes have removed the pod from the Services. Otherwise its clients could
+          # reconnect to an address that no longer answers, and wait for their connect timeout.
+          lifecycle:
+            preStop:
+              exec:
+                command: [sleep, "5"]
           # Loading a large tree takes time.
           startupProbe:
             exec: &live

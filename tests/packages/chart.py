@@ -35,6 +35,7 @@ from kubernetes import (
 import yaml  # after the harness, which skips the test if this is missing
 
 CHART = REPOSITORY / "conf" / "helm" / "paddock"
+COMPONENT = "app.kubernetes.io/component"
 EVERYTHING = ("tls.clientSecret=tls,tls.peerSecret=tls,tls.allowPlaintext=false,logins.jaasSecret=logins,logins.superUserSecret=logins,"
               "etcd.enabled=true,discovery.enabled=true,backup.enabled=true,networkPolicy.enabled=true,prometheus.podMonitor=true,"
               "prometheus.rules=true,zoneSpread=required,storage.className=fast,image.pullSecrets={registry},extraConfig={maxClientCnxns=0}")
@@ -152,6 +153,24 @@ class Rendered(cases.ServerCase):
             spec = objects["StatefulSet", "zk"]["spec"]
             self.assertEqual((spec["selector"], spec["serviceName"]), ({"matchLabels": {"app.kubernetes.io/name": "zk"}}, "zk-headless"))
             self.assertEqual([claim["metadata"] for claim in spec["volumeClaimTemplates"]], [{"name": "data"}])
+
+    def test_a_release_named_like_another_program_selects_none_of_its_pods(self):
+        objects = render(EVERYTHING, release="zookeeper")
+        del objects["StatefulSet", "zookeeper"]["spec"]["selector"]  # immutable; its controller also checks a pod's name and owner
+        ours = [pod["metadata"]["labels"] for pod in pod_templates(objects).values()]
+        for selector in selectors_in(list(objects.values())):
+            self.assertTrue(any(selector.items() <= labels.items() for labels in ours), selector)
+            self.assertIn(selector.get(COMPONENT), ("paddock", "paddock-backup"))
+
+    def test_the_manifest_still_selects_the_pods_of_0_3_0(self):
+        selectors = selectors_in(list(yaml.safe_load_all((REPOSITORY / "conf/kubernetes/paddock.yaml").read_text())))
+        self.assertEqual({label for selector in selectors for label in selector.items()}, {("app.kubernetes.io/name", "paddock")})
+
+    def test_a_server_outlives_its_endpoints_and_still_has_time_to_stop(self):
+        pod = pod_templates(render("replicas=3"))["paddock"]["spec"]
+        program, seconds = pod["containers"][0]["lifecycle"]["preStop"]["exec"]["command"]
+        self.assertEqual(program, "sleep")
+        self.assertIn(int(seconds), range(5, pod["terminationGracePeriodSeconds"] - 30))
 
     def test_an_aliased_a_nested_and_a_wrapped_dependency_keep_the_name_of_chart_0_2_0(self):
         outer = self.directory / "outer"

@@ -54,18 +54,6 @@ for a release whose name contains the chart's. A chart that only wraps its depen
 {{- end }}
 {{- end }}
 
-{{- /* The labels and the selector of the servers. Kubernetes forbids a change to the selector of a StatefulSet, so only the names
-that chart 0.2.0 never gave have the second label. It keeps out other programs of that name. */}}
-{{- define "paddock.chart.labels" -}}
-{{- $name := include "paddock.chart.name" . -}}
-{app.kubernetes.io/name: {{ $name }}{{ if ne $name .Release.Name }}, app.kubernetes.io/component: paddock{{ end }}}
-{{- end }}
-
-{{- define "paddock.chart.backupLabels" -}}
-{{- $name := include "paddock.chart.name" . -}}
-{app.kubernetes.io/name: {{ $name }}-backup{{ if ne $name .Release.Name }}, app.kubernetes.io/component: paddock-backup{{ end }}}
-{{- end }}
-
 {{- /* The user and group ids of the pods, one per line. `helm upgrade --reuse-values` brings no defaults of newer values. */}}
 {{- define "paddock.chart.ids" -}}
 {{- $openshift := toString .Values.openshift }}

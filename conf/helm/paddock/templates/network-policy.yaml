@@ -1,19 +1,19 @@
 {{- if .Values.networkPolicy.enabled }}
 {{- $name := include "paddock.chart.name" . }}
-{{- $labels := include "paddock.chart.labels" . -}}
+{{- $selector := include "paddock.chart.selector" . -}}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ $name }}
-  labels: {{ $labels }}
+  labels: {{ include "paddock.chart.labels" . }}
 spec:
   podSelector:
-    matchLabels: {{ $labels }}
+    matchLabels: {{ $selector }}
   policyTypes: [Ingress]
   ingress:
     - from:
         - podSelector:
-            matchLabels: {{ $labels }}
+            matchLabels: {{ $selector }}
     - from:
         - podSelector:
             matchLabels: {{ include "paddock.chart.backupLabels" . }}

@@ -8,7 +8,7 @@ metadata:
   labels: {{ toJson $labels }}
 spec:
   selector:
-    matchLabels: {{ include "paddock.chart.labels" . }}
+    matchLabels: {{ include "paddock.chart.selector" . }}
   podMetricsEndpoints:
     - port: metrics
 {{- end }}

@@ -1,5 +1,7 @@
 {{- $name := include "paddock.chart.name" . }}
 {{- $labels := include "paddock.chart.labels" . }}
+{{- $serverLabels := include "paddock.chart.serverLabels" . }}
+{{- $selector := include "paddock.chart.selector" . }}
 {{- $secrets := dict "client-tls" .Values.tls.clientSecret "peer-tls" .Values.tls.peerSecret "jaas" .Values.logins.jaasSecret -}}
 apiVersion: v1
 kind: Service
@@ -7,7 +9,7 @@ metadata:
   name: {{ $name }}
   labels: {{ $labels }}
 spec:
-  selector: {{ $labels }}
+  selector: {{ $selector }}
   ports:
     {{- if .Values.tls.allowPlaintext }}
     - {name: client, port: 2181}
@@ -23,7 +25,7 @@ metadata:
   name: {{ $name }}-etcd
   labels: {{ $labels }}
 spec:
-  selector: {{ $labels }}
+  selector: {{ $selector }}
   ports:
     - {name: etcd, port: 2379}
 ---
@@ -35,7 +37,7 @@ metadata:
   labels: {{ $labels }}
 spec:
   publishNotReadyAddresses: true
-  selector: {{ $labels }}
+  selector: {{ $selector }}
   ports:
     - {name: consul, port: 8500}
     - {name: dns, port: 8600, protocol: UDP}
@@ -51,7 +53,7 @@ metadata:
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {{ $labels }}
+  selector: {{ $selector }}
   ports:
     - {name: client, port: 2181}
     - {name: quorum, port: 2888}
@@ -75,7 +77,7 @@ metadata:
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {{ $labels }}
+    matchLabels: {{ $selector }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -94,7 +96,7 @@ spec:
     matchLabels: {{ $labels }}
   template:
     metadata:
-      labels: {{ $labels }}
+      labels: {{ $serverLabels }}
     spec:
       {{- include "paddock.chart.pod" . | nindent 6 }}
       # Two servers on one machine are lost together.
@@ -105,14 +107,14 @@ spec:
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels: {{ $labels }}
+                  matchLabels: {{ $serverLabels }}
       {{- if ne .Values.zoneSpread "none" }}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: {{ eq .Values.zoneSpread "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
           labelSelector:
-            matchLabels: {{ $labels }}
+            matchLabels: {{ $serverLabels }}
       {{- end }}
       terminationGracePeriodSeconds: 60
       containers:
@@ -168,6 +170,12 @@ spec:
             {{- if .Values.prometheus.podMonitor }}
             - {name: metrics, containerPort: 7000}
             {{- end }}
+          # The server keeps serving until all nodes have removed the pod from the Services. Otherwise its clients could
+          # reconnect to an address that no longer answers, and wait for their connect timeout.
+          lifecycle:
+            preStop:
+              exec:
+                command: [sleep, "5"]
           # Loading a large tree takes time.
           startupProbe:
             exec: &live
