@@ -46,10 +46,10 @@ RUN groupadd --gid 1000 zookeeper && \
     useradd --uid 1000 --gid zookeeper --home-dir /tmp --no-create-home zookeeper && \
     useradd --uid 1001 --gid 0 --home-dir /tmp --no-create-home bitnami && \
     mkdir -p /conf /data /datalog /logs /bitnami/zookeeper/data /bitnami/etcd /var/lib/zookeeper/data /var/lib/zookeeper/log \
-      /var/etcd /var/lib/etcd /etc/kafka && \
+      /var/etcd /var/lib/etcd /etc/kafka /zookeeper/data /zookeeper/txns && \
     chown -R zookeeper:zookeeper /conf /data /datalog /logs /var/lib/zookeeper && \
-    chown -R bitnami /bitnami/zookeeper /bitnami/etcd && \
-    chmod -R 0777 /conf /data /datalog /logs /bitnami /var/lib/zookeeper /var/etcd /var/lib/etcd /etc/kafka
+    chown -R bitnami /bitnami/zookeeper /bitnami/etcd /zookeeper && \
+    chmod -R 0777 /conf /data /datalog /logs /bitnami /var/lib/zookeeper /var/etcd /var/lib/etcd /etc/kafka /zookeeper
 
 # One entry point under the names that start a server in other images. They are no links, because a script that a user mounts on a
 # link would replace the entry point itself.
