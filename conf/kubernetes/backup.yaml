@@ -31,6 +31,7 @@ spec:
         spec:
           restartPolicy: Never
           enableServiceLinks: false
+          automountServiceAccountToken: false
           securityContext:
             runAsNonRoot: true
             runAsUser: 1000
@@ -38,6 +39,9 @@ spec:
             fsGroup: 1000
             fsGroupChangePolicy: OnRootMismatch
             seccompProfile: {type: RuntimeDefault}
+          volumes:
+            - name: backups
+              persistentVolumeClaim: {claimName: paddock-backups}
           containers:
             - name: backup
               image: paddock
@@ -57,6 +61,3 @@ spec:
                 requests: {cpu: 100m, memory: 128Mi}
               volumeMounts:
                 - {name: backups, mountPath: /backups}
-          volumes:
-            - name: backups
-              persistentVolumeClaim: {claimName: paddock-backups}

@@ -72,6 +72,9 @@ spec:
   serviceName: paddock-headless
   # A new ensemble starts only when all of its servers run.
   podManagementPolicy: Parallel
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate: {partition: 0}
   selector:
     matchLabels: {app.kubernetes.io/name: paddock}
   template:
@@ -79,6 +82,7 @@ spec:
       labels: {app.kubernetes.io/name: paddock, app.kubernetes.io/component: paddock}
     spec:
       enableServiceLinks: false
+      automountServiceAccountToken: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000

@@ -8,6 +8,7 @@ import hashlib
 import json
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -39,6 +40,28 @@ COMPONENT = "app.kubernetes.io/component"
 EVERYTHING = ("tls.clientSecret=tls,tls.peerSecret=tls,tls.allowPlaintext=false,logins.jaasSecret=logins,logins.superUserSecret=logins,"
               "etcd.enabled=true,discovery.enabled=true,backup.enabled=true,networkPolicy.enabled=true,prometheus.podMonitor=true,"
               "prometheus.rules=true,zoneSpread=required,storage.className=fast,image.pullSecrets={registry},extraConfig={maxClientCnxns=0}")
+PRODUCTION = yaml.safe_load("""
+nodeSelector: {pool: storage}
+tolerations: [{key: dedicated, operator: Exists}]
+priorityClassName: critical
+affinity:
+  nodeAffinity:
+    requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: ssd, operator: Exists}]}]}
+podLabels: {team: "42"}
+podAnnotations: {sidecar.istio.io/inject: "false"}
+serviceAccount: {create: true, annotations: {role: storage}}
+image: {pullPolicy: Never}
+extraEnv: [{name: TZ, value: UTC}]
+extraVolumes: [{name: scratch, emptyDir: {}}]
+extraVolumeMounts: [{name: scratch, mountPath: /tmp}]
+service: {type: LoadBalancer, annotations: {internal: "true"}}
+etcd: {service: {type: NodePort}}
+updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 1}}
+metrics: {enabled: true}
+backup: {enabled: true}
+""")
+SET_PRODUCTION = f"--set-json={json.dumps(PRODUCTION)}"
+STATEFUL_SET = "/apis/apps/v1/namespaces/shop/statefulsets/zk"
 
 
 def helm_directory():
@@ -77,7 +100,7 @@ def names_of(objects, wanted="StatefulSet"):
 def pod_templates(objects):
     """By the name of the object that creates the pods."""
     specs = {name: item["spec"].get("jobTemplate", item)["spec"] for (kind, name), item in objects.items()
-             if kind in ("StatefulSet", "Deployment", "CronJob")}
+             if kind in ("StatefulSet", "Deployment", "CronJob", "Job")}
     return {name: spec["template"] for name, spec in specs.items()}
 
 
@@ -118,6 +141,9 @@ class Rendered(cases.ServerCase):
                               ("extraConfig={4lw.commands.whitelist=stat}", "must include ruok"),
                               ("leaderPriorities={1,2,3,4}", "more entries"), ("leaderPriorities={1001}", "maximum"),
                               ("fullnameOverride=Zk", "pattern"), ("podSecurityContext.runAsUser=0", "minimum"),
+                              (r"podLabels.app\.kubernetes\.io/component=db", "the Services select by it"),
+                              ("extraEnv[0].name=ZOO_CFG_EXTRA", "already set"), ("extraEnv[0].name=ZOO_DATA_DIR", "already set"),
+                              ("updateStrategy.rollingUpdate.maxUnavailable=2", "must be 1"), ("service.type=Nodeport", "one of"),
                               ("tls.allowPlaintext=false", "needs tls.clientSecret"),
                               ("etcd.enabled=true,backup.enabled=true", "needs a login")):
             with self.subTest(values), self.assertRaisesRegex(AssertionError, cause):
@@ -204,7 +230,9 @@ class Rendered(cases.ServerCase):
                            if each in (name + suffix for suffix in ("", "-etcd", "-discovery", "-headless", "-backup"))]
                     selected = {pod for selector in selectors_in(own) for pod, template in pods.items()
                                 if selector.items() <= template["metadata"]["labels"].items()}
-                    self.assertEqual(selected, {name, f"{name}-backup"})
+                    [bind] = [job for job in names_of(objects, "Job") if job.startswith(f"{name}-bind-")]
+                    self.assertLessEqual(len(bind), 63)
+                    self.assertEqual(selected, {name, f"{name}-backup", bind})
                     self.assertEqual(set(re.findall(r"([-\w]+)-headless", json.dumps(own))), {name})
 
     def test_a_parent_can_switch_off_rename_and_address_its_dependencies(self):
@@ -229,7 +257,7 @@ class Rendered(cases.ServerCase):
                            (["--set=podSecurityContext=null,openshift=null,fullnameOverride=null"], [1000] * 3)):
             with self.subTest(flags):
                 pods = pod_templates(render(EVERYTHING, *flags)).values()
-                self.assertEqual([[pod["spec"]["securityContext"].get(key) for key in keys] for pod in pods], [ids, ids])
+                self.assertEqual([[pod["spec"]["securityContext"].get(key) for key in keys] for pod in pods], [ids] * 3)
 
     def test_the_memory_limit_of_the_container_becomes_that_of_the_server(self):
         values = self.directory / "values.yaml"
@@ -248,6 +276,61 @@ class Rendered(cases.ServerCase):
                  if kind == "Service" and item["spec"].get("publishNotReadyAddresses")}
         self.assertEqual(ports, {"paddock-discovery": {8500, 8600}, "paddock-headless": {2181, 2281, 2379, 2888, 3888, 7000, 8080}})
 
+    def test_the_values_for_production_reach_the_servers_and_the_jobs(self):
+        objects = render("replicas=3", SET_PRODUCTION)
+        pods = pod_templates(objects)
+        self.assertEqual(len(pods), 3)
+        for name, pod in pods.items():
+            spec = pod["spec"]
+            for key in ("nodeSelector", "tolerations", "priorityClassName"):
+                self.assertEqual(spec[key], PRODUCTION[key])
+            self.assertEqual(spec["affinity"]["nodeAffinity"], PRODUCTION["affinity"]["nodeAffinity"])
+            self.assertEqual("podAntiAffinity" in spec["affinity"], name == "paddock")
+            self.assertEqual(set(pod["metadata"]["labels"]), {"team", "app.kubernetes.io/name", COMPONENT})
+            self.assertLessEqual(PRODUCTION["podAnnotations"].items(), pod["metadata"]["annotations"].items())
+            self.assertEqual((spec["serviceAccountName"], spec["automountServiceAccountToken"]), ("paddock", False))
+            self.assertEqual(spec["containers"][0]["imagePullPolicy"], "Never")
+        [server] = pods["paddock"]["spec"]["containers"]
+        self.assertIn(*PRODUCTION["extraEnv"], server["env"])
+        self.assertIn(*PRODUCTION["extraVolumeMounts"], server["volumeMounts"])
+        self.assertEqual(pods["paddock"]["spec"]["volumes"], PRODUCTION["extraVolumes"])
+        self.assertEqual(objects["StatefulSet", "paddock"]["spec"]["updateStrategy"], PRODUCTION["updateStrategy"])
+        for kind, key in (("Service", "service"), ("ServiceAccount", "serviceAccount")):
+            self.assertEqual(objects[kind, "paddock"]["metadata"]["annotations"], PRODUCTION[key]["annotations"])
+        self.assertEqual({name: objects["Service", name]["spec"].get("type") for name in names_of(objects, "Service")},
+                         {"paddock": "LoadBalancer", "paddock-etcd": "NodePort", "paddock-discovery": None, "paddock-headless": None})
+
+    def test_an_existing_account_and_an_own_anti_affinity_replace_those_of_the_chart(self):
+        own = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [{"topologyKey": "rack"}]}}
+        objects = render("serviceAccount.name=ours", f"--set-json=affinity={json.dumps(own)}")
+        spec = pod_templates(objects)["paddock"]["spec"]
+        self.assertEqual((spec["affinity"], spec["serviceAccountName"], names_of(objects, "ServiceAccount")), (own, "ours", []))
+
+    def test_metrics_need_no_operator(self):
+        expected = render("prometheus.podMonitor=true")
+        del expected["PodMonitor", "paddock"]
+        self.assertEqual(render("metrics.enabled=true"), expected)
+
+    def test_the_reused_values_of_chart_0_3_0_are_enough(self):
+        newer = [*PRODUCTION.keys() - {"image", "etcd", "backup"}, "global", "image.pullPolicy", "etcd.service", "discovery.service"]
+        self.assertEqual(render(EVERYTHING, *(f"--set={key}=null" for key in newer)), render(EVERYTHING))
+
+    def test_all_pods_use_the_global_registry_and_pull_secrets(self):
+        for repository, path in (("paddock", "paddock"), ("team/paddock", "team/paddock"), ("example.org/team/paddock", "team/paddock"),
+                                 ("localhost/paddock", "paddock"), ("host:5000/paddock", "paddock"), ("mirror.test/all/paddock", "paddock")):
+            objects = render(f"{EVERYTHING},image.repository={repository},image.tag=x,global.imageRegistry=mirror.test/all",
+                             '--set-json=global.imagePullSecrets=["registry", "plain", {"name": "named"}]')
+            for pod in pod_templates(objects).values():
+                self.assertEqual(pod["spec"]["containers"][0]["image"], f"mirror.test/all/{path}:x")
+                self.assertEqual([secret["name"] for secret in pod["spec"]["imagePullSecrets"]], ["registry", "plain", "named"])
+
+    def test_claims_without_a_class_use_the_global_one(self):
+        for values, classes in (("global.storageClass=a,global.defaultStorageClass=b", ["a", "a"]), ("global.storageClass=-", ["", ""]),
+                                ("global.defaultStorageClass=b,storage.className=own", ["own", "b"])):
+            objects = render(f"backup.enabled=true,{values}")
+            claims = [*objects["StatefulSet", "paddock"]["spec"]["volumeClaimTemplates"], objects["PersistentVolumeClaim", "paddock-backups"]]
+            self.assertEqual([claim["spec"]["storageClassName"] for claim in claims], classes)
+
     def test_the_rules_are_the_shipped_alerts(self):
         self.assertEqual(render(EVERYTHING)["PrometheusRule", "paddock"]["spec"],
                          yaml.safe_load((REPOSITORY / "conf/monitoring/alerts.yml").read_text()))
@@ -260,20 +343,57 @@ class Installed(Kubernetes):
                    env=os.environ | {"HOME": str(self.directory)})
 
     def upgrade(self, values):
-        self.helm("upgrade", "zk", CHART, "--reset-then-reuse-values", "--set", values)
+        return self.helm("upgrade", "zk", CHART, "--reset-then-reuse-values", "--set", values)
 
     def resize(self, replicas):
         self.upgrade(f"replicas={replicas}")
 
     def finish_rollout(self):
         """Reports what the StatefulSet controller would, and returns the number of pods."""
-        path = "/apis/apps/v1/namespaces/shop/statefulsets/zk"
-        stateful = self.api.call("GET", path)
+        stateful = self.api.call("GET", STATEFUL_SET)
         count = stateful["spec"]["replicas"]
         stateful["status"] = {"replicas": count, "readyReplicas": count, "updatedReplicas": count,
                               "observedGeneration": stateful["metadata"]["generation"]}
-        self.api.call("PUT", f"{path}/status", stateful)
+        self.api.call("PUT", f"{STATEFUL_SET}/status", stateful)
         return count
+
+    def start_namespace(self):
+        self.api = self.start_apiserver(start_cluster(self, cases.options.server, count=1))
+        self.api.create("/api/v1/namespaces", "shop")
+        self.api.create(f"{SHOP}/serviceaccounts", "default")
+
+    def install_as_0_3_0(self, values="replicas=3"):
+        """Installs the objects without the component label, the checksum and the update strategy."""
+        objects = render(values, release="zk")
+        spec = objects["StatefulSet", "zk"]["spec"]
+        del spec["updateStrategy"], spec["template"]["metadata"]["annotations"]
+        for labels in (*selectors_in(list(objects.values())), spec["template"]["metadata"]["labels"]):
+            labels.pop(COMPONENT, None)
+        chart = self.directory / "old"
+        (chart / "templates").mkdir(parents=True)
+        shutil.copy(CHART / "Chart.yaml", chart)
+        (chart / "templates/all.yaml").write_text(yaml.safe_dump_all(objects.values()))
+        self.helm("install", "zk", chart, "--set", values)
+        self.replace_pods(0, 1, 2)
+
+    def stateful_spec(self):
+        return self.api.call("GET", STATEFUL_SET)["spec"]
+
+    def replace_pods(self, *numbers, ready=True):
+        """Creates them from the current template, as the controller would. They have no node, so deletion is immediate."""
+        metadata = self.stateful_spec()["template"]["metadata"]
+        for number in numbers:
+            path = f"{SHOP}/pods/zk-{number}"
+            self.api.request("DELETE", path)
+            pod = self.api.call("POST", f"{SHOP}/pods", {
+                "metadata": metadata | {"name": f"zk-{number}"}, "spec": {"containers": [{"name": "paddock", "image": "paddock"}]}})
+            pod["status"]["conditions"] = [{"type": "Ready", "status": str(ready)}]
+            self.api.call("PUT", f"{path}/status", pod)
+
+    def refusal(self, values, cause="which the quorum needs"):
+        with self.assertRaisesRegex(AssertionError, cause) as raised:
+            self.upgrade(values)
+        return str(raised.exception).partition("UPGRADE FAILED")[2]
 
     def define_prometheus_kinds(self):
         for kind in ("PodMonitor", "PrometheusRule"):
@@ -343,6 +463,106 @@ class Installed(Kubernetes):
             self.upgrade(f"tls.peerMode={mode}")
         with self.assertRaisesRegex(AssertionError, "from connect to off in one step"):
             self.upgrade("tls.peerSecret=")
+
+    def test_selectors_narrow_only_when_all_pods_have_the_label_and_then_stay_narrow(self):
+        def upgrade(narrow):
+            notes = self.upgrade("replicas=3")
+            objects = json.loads(self.api.kubectl("get", "services,pdb,networkpolicies", "--output=json"))
+            components = {selector.get(COMPONENT) for selector in selectors_in(objects)} - {"paddock-backup"}
+            self.assertEqual((components, self.stateful_spec().get("minReadySeconds"), "Repeat this upgrade" in notes),
+                             ({"paddock"}, None, False) if narrow else ({None}, 35, True))
+        self.start_namespace()
+        self.install_as_0_3_0("networkPolicy.enabled=true")
+        upgrade(narrow=False)
+        template = self.stateful_spec()["template"]
+        self.replace_pods(2, 1)
+        upgrade(narrow=False)
+        for narrow in (False, True):
+            self.api.call("DELETE", f"{SHOP}/pods/zk-0")
+            upgrade(narrow)
+            self.replace_pods(0)
+            upgrade(narrow=True)
+        self.assertEqual(self.stateful_spec()["template"], template)
+
+    def test_the_way_out_of_a_refused_upgrade_works_from_chart_0_3_0_and_from_this_one(self):
+        self.start_namespace()
+        self.install_as_0_3_0()
+        for tag in ("first", "second"):
+            self.replace_pods(0, ready=False)
+            hold, resume, _ = re.findall(r"--set ([\w.]+=\w+)", self.refusal(f"image.tag={tag}", "would stop zk-2.*not ready: zk-0"))
+            if tag == "first":
+                advice = self.refusal(hold, "Run this first")
+                self.api.kubectl(*shlex.split(re.search("kubectl (.*')", advice)[1]))
+            self.upgrade(f"image.tag={tag},{hold}")
+            self.refusal(resume)
+            self.replace_pods(0)
+            self.upgrade(resume)
+            self.replace_pods(2, 1)
+
+    def test_only_an_upgrade_that_takes_a_live_quorum_is_refused(self):
+        self.start_namespace()
+        change = "image.tag=new"
+        partition = f"{change},updateStrategy.rollingUpdate.partition"
+        for replicas, trials in {
+                1: [([], change, False)], 2: [([], change, False)],
+                3: [([], change, False), ([0], change, True), ([1], "podLabels.a=b", True), ([2], change, False), ([0, 1], change, False),
+                    ([0], "backup.enabled=true", False), ([0], f"{partition}=2", True), ([0], f"{partition}=3", False)],
+                4: [([0], change, True)], 5: [([0], change, False), ([0, 3], change, True), ([0, 4], change, False)]}.items():
+            self.helm("install", "zk", CHART, f"--set=replicas={replicas}")
+            for down, values, refused in trials:
+                with self.subTest(replicas=replicas, down=down, values=values):
+                    self.replace_pods(*range(replicas))
+                    self.replace_pods(*down, ready=False)
+                    if refused:
+                        self.refusal(values)
+                    else:
+                        self.helm("upgrade", "zk", CHART, "--dry-run=server", f"--set=replicas={replicas},{values}")
+            self.helm("uninstall", "zk")
+
+    def test_a_bad_upgrade_can_be_undone_and_an_override_lasts_for_one_upgrade(self):
+        self.start_namespace()
+        self.helm("install", "zk", CHART, "--set=image.tag=good")
+        good = self.stateful_spec()
+        self.replace_pods(0, 1, 2)
+        self.upgrade("image.tag=bad")
+        self.replace_pods(2, ready=False)
+        self.upgrade("image.tag=good")
+        self.replace_pods(2)
+        self.api.call("DELETE", f"{SHOP}/pods/zk-0")
+        override = re.search(r"add --set (\w+=\d+)", self.refusal("image.tag=bad"))[1]
+        self.upgrade(f"image.tag=bad,{override}")
+        self.refusal("image.tag=worse")
+        self.upgrade("image.tag=good")  # the ready pods have this template
+        self.upgrade("image.tag=bad,updateStrategy.type=OnDelete")
+        self.replace_pods(2)
+        self.helm("rollback", "zk", "1")
+        self.assertEqual(self.stateful_spec(), good)
+
+    def test_an_existing_release_keeps_its_storage_classes(self):
+        def classes():
+            claims = [*self.stateful_spec()["volumeClaimTemplates"], self.api.call("GET", f"{SHOP}/persistentvolumeclaims/zk-backups")]
+            return [claim["spec"].get("storageClassName") for claim in claims]
+        self.start_namespace()
+        self.install_as_0_3_0()
+        for name in ("first", "second"):
+            self.upgrade(f"backup.enabled=true,global.storageClass={name}")
+            self.assertEqual(classes(), [None, "first"])
+        self.helm("uninstall", "zk")
+        self.helm("install", "zk", CHART, "--set=backup.enabled=true,global.storageClass=third")
+        self.upgrade("global.storageClass=")
+        self.assertEqual(classes(), ["third", "first"])
+
+    def test_a_job_mounts_the_claim_for_backups_until_it_is_bound(self):
+        def mounted():
+            return self.api.kubectl("get", "jobs", "--output=jsonpath={..claimName}").split()
+        self.start_namespace()
+        self.helm("install", "zk", CHART, SET_PRODUCTION)
+        self.assertEqual(mounted(), ["zk-backups"])
+        self.upgrade("image.tag=other")
+        self.assertEqual(mounted(), ["zk-backups"])
+        self.api.kubectl("patch", "pvc", "zk-backups", "--subresource=status", '--patch={"status": {"phase": "Bound"}}')
+        self.upgrade("image.tag=other")
+        self.assertEqual(mounted(), [])
 
 
 class Running(PodCase):

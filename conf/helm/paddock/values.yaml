@@ -13,6 +13,14 @@ image:
   tag: "0.3.0"
   # Names of Secrets for the registry.
   pullSecrets: []
+  # "Always", "IfNotPresent" or "Never". Empty means Kubernetes' default.
+  pullPolicy: ""
+
+# The chart obeys these global values:
+#   imageRegistry                        replaces the registry of image.repository, or is put before it
+#   imagePullSecrets                     are added to image.pullSecrets
+#   storageClass, defaultStorageClass    apply where className is empty; an existing release keeps its classes
+global: {}
 
 # limits.memory also sets paddock.maxMemoryMiB, unless extraConfig does. A limit from a LimitRange applies too.
 # From 85 % of it, servers refuse writes that add data; paddock.maxMemoryMiB=0 in extraConfig turns that off.
@@ -36,6 +44,37 @@ storage:
 
 # Spreads the servers over zones: "none", "preferred" or "required".
 zoneSpread: none
+
+# These apply to the servers and to the backup jobs.
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podLabels: {}
+podAnnotations: {}
+# A podAntiAffinity replaces the default one, which prefers one server per node. The backup jobs use only the nodeAffinity.
+affinity: {}
+# No pod mounts an API token. The default name is NAME with `create`, and otherwise "default".
+serviceAccount:
+  create: false
+  name: ""
+  annotations: {}
+
+# Further variables, volumes and mounts of the servers, as in a pod's spec. extraConfig can refer to a variable as $(VARIABLE).
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# "RollingUpdate" replaces one pod at a time, down to rollingUpdate.partition. With "OnDelete", you delete the pods yourself.
+updateStrategy:
+  type: RollingUpdate
+# Lets the upgrade to this revision of the release stop a pod that the quorum needs. The refusal gives the number.
+allowQuorumLossInRevision: 0
+
+# The Service NAME, for ZooKeeper's clients.
+service:
+  # "ClusterIP" (the default), "NodePort" or "LoadBalancer".
+  type: ""
+  annotations: {}
 
 # The leader priority of each pod, from 0 to 1000, starting with pod 0. Further pods have 1. With [10, 5], pod 0 leads while
 # it is healthy, and otherwise pod 1.
@@ -65,10 +104,12 @@ logins:
 # The etcd API at NAME-etcd:2379.
 etcd:
   enabled: false
+  service: {type: "", annotations: {}}
 
 # Service discovery at NAME-discovery:8500 (HTTP) and :8600 (DNS). This Service includes pods that are not ready.
 discovery:
   enabled: false
+  service: {type: "", annotations: {}}
 
 backup:
   enabled: false
@@ -85,6 +126,10 @@ networkPolicy:
     - podSelector: {}
   monitoring:
     - namespaceSelector: {}
+
+# Prometheus metrics on port 7000 of the pods and of NAME-headless. prometheus.podMonitor opens that port too.
+metrics:
+  enabled: false
 
 # These objects need the Prometheus operator.
 prometheus:

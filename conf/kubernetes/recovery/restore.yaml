@@ -24,6 +24,7 @@ spec:
     spec:
       restartPolicy: Never
       enableServiceLinks: false
+      automountServiceAccountToken: false
       securityContext:
         runAsNonRoot: true
         # The ids of the servers. Remove all three on OpenShift.

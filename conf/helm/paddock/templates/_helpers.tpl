@@ -78,18 +78,59 @@ for a release whose name contains the chart's. A chart that only wraps its depen
 {{- minf (divf $bytes 1048576) 2147483647 | floor | int64 }}
 {{- end }}
 
-{{- define "paddock.chart.image" -}}
-{{ .Values.image.repository }}{{ with .Values.image.tag }}:{{ . }}{{ end }}
+{{- define "paddock.chart.hasMetrics" -}}
+{{ if or (.Values.metrics).enabled .Values.prometheus.podMonitor }}true{{ end }}
 {{- end }}
 
+{{- /* The first part of a repository is a registry if it has a dot or a port, or is localhost. */}}
+{{- define "paddock.chart.image" -}}
+{{- $repository := .Values.image.repository }}
+{{- with (.Values.global).imageRegistry }}
+  {{- $prefix := print (trimSuffix "/" .) "/" }}
+  {{- if not (hasPrefix $prefix $repository) }}
+    {{- $repository = print $prefix (regexReplaceAll "^([^/]*[.:][^/]*|localhost)/" $repository "") }}
+  {{- end }}
+{{- end }}
+{{- $repository }}{{ with .Values.image.tag }}:{{ . }}{{ end }}
+{{- end }}
+
+{{- /* Empty for the namespace's default account. */}}
+{{- define "paddock.chart.serviceAccount" -}}
+{{- with .Values.serviceAccount }}
+  {{- if .name }}{{ .name }}{{ else if .create }}{{ include "paddock.chart.name" $ }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{- /* Takes a list: the root context, the chart's labels as YAML, and the chart's annotations as a dict. */}}
+{{- define "paddock.chart.podMetadata" -}}
+{{- $values := (first .).Values }}
+{{- $labels := index . 1 -}}
+labels: {{ with $values.podLabels }}{{ merge (fromYaml $labels) . | toJson }}{{ else }}{{ $labels }}{{ end }}
+{{- with merge (last .) ($values.podAnnotations | default dict) }}
+annotations: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{- /* What the specs of all pods share. */}}
 {{- define "paddock.chart.pod" -}}
 enableServiceLinks: false
+automountServiceAccountToken: false
+{{- with include "paddock.chart.serviceAccount" . }}
+serviceAccountName: {{ quote . }}
+{{- end }}
+{{- range $key, $value := pick .Values "nodeSelector" "tolerations" "priorityClassName" }}{{ if $value }}
+{{ $key }}: {{ toJson $value }}
+{{- end }}{{ end }}
 securityContext:
   runAsNonRoot: true
   {{- with include "paddock.chart.ids" . }}{{ trim . | nindent 2 }}{{ end }}
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
-{{- with .Values.image.pullSecrets }}
+{{- $pullSecrets := .Values.image.pullSecrets | default list }}
+{{- range (.Values.global).imagePullSecrets }}
+  {{- if kindIs "map" . }}{{ $pullSecrets = append $pullSecrets .name }}{{ else }}{{ $pullSecrets = append $pullSecrets . }}{{ end }}
+{{- end }}
+{{- with uniq $pullSecrets }}
 imagePullSecrets:
   {{- range . }}
   - name: {{ quote . }}
@@ -97,21 +138,53 @@ imagePullSecrets:
 {{- end }}
 {{- end }}
 
+{{- /* The pod template of a Job with the backups' volume, up to its containers. The servers' pod affinities would keep it from
+being scheduled. */}}
+{{- define "paddock.chart.backupPod" -}}
+metadata:
+  # Not the servers' label, or their Service would send clients here.
+  {{- include "paddock.chart.podMetadata" (list . (include "paddock.chart.backupLabels" .) dict) | nindent 2 }}
+spec:
+  restartPolicy: Never
+  {{- include "paddock.chart.pod" . | nindent 2 }}
+  {{- with (.Values.affinity).nodeAffinity }}
+  affinity: {nodeAffinity: {{ toJson . }}}
+  {{- end }}
+  volumes:
+    - name: backups
+      persistentVolumeClaim: {claimName: {{ include "paddock.chart.name" . }}-backups}
+{{- end }}
+
 {{- define "paddock.chart.container" -}}
 image: {{ include "paddock.chart.image" . }}
+{{- with .Values.image.pullPolicy }}
+imagePullPolicy: {{ . }}
+{{- end }}
 securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
   capabilities: {drop: [ALL]}
 {{- end }}
 
+{{- /* Takes a list: the root context, and the existing StatefulSet or claim, if any. Its class is immutable, so it keeps the global
+class that its annotation records. Chart 0.3.0 ignored that class, and wrote no annotation. */}}
+{{- define "paddock.chart.globalClass" -}}
+{{- $global := (first .).Values.global | default dict }}
+{{- with last . }}
+  {{- dig "metadata" "annotations" "paddock/global-storage-class" "" . }}
+{{- else }}
+  {{- or $global.storageClass $global.defaultStorageClass "" }}
+{{- end }}
+{{- end }}
+
+{{- /* Takes a list: the values with size and className, and the global class. As in other charts, "-" means no class. */}}
 {{- define "paddock.chart.claim" -}}
 accessModes: [ReadWriteOnce]
-{{- with .className }}
-storageClassName: {{ quote . }}
+{{- with (first .).className | default (last .) }}
+storageClassName: {{ eq . "-" | ternary "" . | quote }}
 {{- end }}
 resources:
-  requests: {storage: {{ .size }}}
+  requests: {storage: {{ (first .).size }}}
 {{- end }}
 
 {{- /* How far the given settings have turned on TLS between servers: 0 (off), 1 (accept), 2 (connect) or 3 (require). */}}
@@ -155,7 +228,7 @@ paddock.etcd.advertiseClientUrl=http{{ if .Values.tls.clientSecret }}s{{ end }}:
 paddock.discovery.httpPort=8500
 paddock.discovery.dnsPort=8600
 {{- end }}
-{{- if .Values.prometheus.podMonitor }}
+{{- if include "paddock.chart.hasMetrics" . }}
 metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
 {{- end }}
 {{- $memory := int64 (include "paddock.chart.memoryMiB" .) }}

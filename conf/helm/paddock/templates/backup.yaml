@@ -1,15 +1,16 @@
 {{- if .Values.backup.enabled }}
 {{- $name := include "paddock.chart.name" . }}
 {{- $backupLabels := include "paddock.chart.backupLabels" . }}
+{{- $globalClass := include "paddock.chart.globalClass" (list . (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (print $name "-backups"))) }}
 {{- $login := .Values.logins.superUserSecret -}}
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: {{ $name }}-backups
-  annotations: {helm.sh/resource-policy: keep}
+  annotations: {helm.sh/resource-policy: keep{{ with $globalClass }}, paddock/global-storage-class: {{ quote . }}{{ end }}}
   labels: {{ $backupLabels }}
 spec:
-  {{- include "paddock.chart.claim" .Values.backup | nindent 2 }}
+  {{- include "paddock.chart.claim" (list .Values.backup $globalClass) | nindent 2 }}
 ---
 apiVersion: batch/v1
 kind: CronJob
@@ -25,12 +26,7 @@ spec:
       backoffLimit: 3
       activeDeadlineSeconds: 21600
       template:
-        metadata:
-          # Not the servers' label, or their Service would send clients here.
-          labels: {{ $backupLabels }}
-        spec:
-          restartPolicy: Never
-          {{- include "paddock.chart.pod" . | nindent 10 }}
+        {{- include "paddock.chart.backupPod" . | nindent 8 }}
           containers:
             - name: backup
               {{- include "paddock.chart.container" . | nindent 14 }}
@@ -46,7 +42,4 @@ spec:
                 requests: {cpu: 100m, memory: 128Mi}
               volumeMounts:
                 - {name: backups, mountPath: /backups}
-          volumes:
-            - name: backups
-              persistentVolumeClaim: {claimName: {{ $name }}-backups}
 {{- end }}

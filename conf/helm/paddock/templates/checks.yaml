@@ -30,6 +30,16 @@
     {{- fail "4lw.commands.whitelist must include ruok, which the liveness probe sends" }}
   {{- end }}
 {{- end }}
+{{- range $key, $_ := pick (.Values.podLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/component" }}
+  {{- fail (printf "podLabels cannot have %s, because the Services select by it: use another label" $key) }}
+{{- end }}
+{{- $variables := list "ZOO_MY_ID" "ZOO_DATA_DIR" }}
+{{- range (include "paddock.chart.serverPod" . | fromYaml).containers }}{{ range .env }}
+  {{- if has .name $variables }}
+    {{- fail (printf "extraEnv cannot have %s, which is already set: remove it, and put settings into extraConfig" .name) }}
+  {{- end }}
+  {{- $variables = append $variables .name }}
+{{- end }}{{ end }}
 
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
   {{- /* The servers know their list, not spec.replicas, which is 0 during a restore. */}}
@@ -63,4 +73,17 @@
       {{- fail (printf "cannot change TLS between servers until all %d pods are updated and ready" $before) }}
     {{- end }}
   {{- end }}
+
+  {{- /* Chart 0.3.0 left rollingUpdate to the API server. */}}
+  {{- if and (eq (toString ($.Values.updateStrategy).type) "OnDelete") .spec.updateStrategy.rollingUpdate }}
+    {{- range .metadata.managedFields }}
+      {{- $fields := dig "fieldsV1" "f:spec" dict . }}
+      {{- if and (eq .operation "Apply") (hasKey $fields "f:selector") (not (hasKey $fields "f:updateStrategy")) }}
+        {{- fail (printf "server-side apply cannot change this StatefulSet to OnDelete. Run this first, which restarts nothing: kubectl -n %s patch statefulset %s -p '%s'"
+            $.Release.Namespace $name `{"spec":{"updateStrategy":{"rollingUpdate":null}}}`) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+
+  {{- include "paddock.chart.checkQuorum" (list $ . $before) }}
 {{- end }}

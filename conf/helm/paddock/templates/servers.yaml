@@ -1,14 +1,19 @@
 {{- $name := include "paddock.chart.name" . }}
 {{- $labels := include "paddock.chart.labels" . }}
 {{- $serverLabels := include "paddock.chart.serverLabels" . }}
-{{- $selector := include "paddock.chart.selector" . }}
-{{- $secrets := dict "client-tls" .Values.tls.clientSecret "peer-tls" .Values.tls.peerSecret "jaas" .Values.logins.jaasSecret -}}
+{{- $selector := include "paddock.chart.selector" . -}}
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}
   labels: {{ $labels }}
+  {{- with (.Values.service).annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
+  {{- with (.Values.service).type }}
+  type: {{ . }}
+  {{- end }}
   selector: {{ $selector }}
   ports:
     {{- if .Values.tls.allowPlaintext }}
@@ -24,7 +29,13 @@ kind: Service
 metadata:
   name: {{ $name }}-etcd
   labels: {{ $labels }}
+  {{- with (.Values.etcd.service).annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
+  {{- with (.Values.etcd.service).type }}
+  type: {{ . }}
+  {{- end }}
   selector: {{ $selector }}
   ports:
     - {name: etcd, port: 2379}
@@ -35,7 +46,13 @@ kind: Service
 metadata:
   name: {{ $name }}-discovery
   labels: {{ $labels }}
+  {{- with (.Values.discovery.service).annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
+  {{- with (.Values.discovery.service).type }}
+  type: {{ . }}
+  {{- end }}
   publishNotReadyAddresses: true
   selector: {{ $selector }}
   ports:
@@ -65,7 +82,7 @@ spec:
     {{- if .Values.etcd.enabled }}
     - {name: etcd, port: 2379}
     {{- end }}
-    {{- if .Values.prometheus.podMonitor }}
+    {{- if include "paddock.chart.hasMetrics" . }}
     - {name: metrics, port: 7000}
     {{- end }}
 ---
@@ -84,134 +101,41 @@ kind: StatefulSet
 metadata:
   name: {{ $name }}
   labels: {{ $labels }}
-  {{- with include "paddock.chart.path" . }}
-  annotations: {paddock/dependency: {{ quote . }}}
+  {{- $annotations := dict }}
+  {{- with include "paddock.chart.path" . }}{{ $_ := set $annotations "paddock/dependency" . }}{{ end }}
+  {{- $globalClass := include "paddock.chart.globalClass" (list . (lookup "apps/v1" "StatefulSet" .Release.Namespace $name)) }}
+  {{- with $globalClass }}{{ $_ := set $annotations "paddock/global-storage-class" . }}{{ end }}
+  {{- with $annotations }}
+  annotations: {{ toJson . }}
   {{- end }}
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ $name }}-headless
   # A new ensemble starts only when all of its servers run.
   podManagementPolicy: Parallel
+  {{- if include "paddock.chart.hasUnlabeledPods" . }}
+  # Servers of 0.3.0 find a replaced pod only by its name, which DNS caches for 30 s.
+  minReadySeconds: 35
+  {{- end }}
+  {{- /* The API server rejects rollingUpdate beside OnDelete. Server-side apply removes it only if it has set it. */}}
+  updateStrategy:
+    {{- if eq (toString (.Values.updateStrategy).type) "OnDelete" }}
+    type: OnDelete
+    rollingUpdate: null
+    {{- else }}
+    type: RollingUpdate
+    rollingUpdate: {partition: {{ include "paddock.chart.lowestReplaced" .Values.updateStrategy }}}
+    {{- end }}
   selector:
     matchLabels: {{ $labels }}
   template:
     metadata:
-      labels: {{ $serverLabels }}
+      {{- $checksum := dict "paddock/checksum" (include "paddock.chart.serverChecksum" .) }}
+      {{- include "paddock.chart.podMetadata" (list . $serverLabels $checksum) | nindent 6 }}
     spec:
-      {{- include "paddock.chart.pod" . | nindent 6 }}
-      # Two servers on one machine are lost together.
-      affinity:
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels: {{ $serverLabels }}
-      {{- if ne .Values.zoneSpread "none" }}
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: topology.kubernetes.io/zone
-          whenUnsatisfiable: {{ eq .Values.zoneSpread "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
-          labelSelector:
-            matchLabels: {{ $serverLabels }}
-      {{- end }}
-      terminationGracePeriodSeconds: 60
-      containers:
-        - name: paddock
-          {{- include "paddock.chart.container" . | nindent 10 }}
-          command:
-            - bash
-            - -ec
-            - |-
-              {{- if eq (int .Values.replicas) 1 }}
-              {{- /* A lone server asks no peer, and a rollback or a new installation skips checks.yaml. The file is that of the last start. */}}
-              if grep -qs '^server\.2=' "$ZOO_DATA_DIR/conf/zoo.cfg"; then
-                echo "This volume belongs to a larger ensemble and may lack writes. Set replicas to its earlier value." >&2
-                exit 1
-              fi
-              {{- end }}
-              ZOO_MY_ID=$((${HOSTNAME##*-} + 1)) exec /docker-entrypoint.sh zkServer.sh start-foreground
-          env:
-            - name: ZOO_SERVERS
-              value: >-
-                {{- range until (int .Values.replicas) }}
-                server.{{ add1 . }}={{ $name }}-{{ . }}.{{ $name }}-headless:2888:3888;2181
-                {{- end }}
-            # Otherwise a pod that ZOO_SERVERS does not list would start a cluster of its own.
-            - {name: ZOO_STANDALONE_ENABLED, value: "false"}
-            # The transaction log must be on the volume.
-            - {name: ZOO_DATA_LOG_DIR, value: ""}
-            - {name: ZOO_4LW_COMMANDS_WHITELIST, value: "srvr, ruok, mntr"}
-            {{- with .Values.logins.superUserSecret }}
-            - name: SUPER_DIGEST
-              valueFrom:
-                secretKeyRef: {name: {{ quote . }}, key: digest}
-            {{- end }}
-            {{- if .Values.etcd.enabled }}
-            - name: POD_NAME
-              valueFrom:
-                fieldRef: {fieldPath: metadata.name}
-            {{- end }}
-            # For etcd, add paddock.etcd.port=2379. For discovery, add paddock.discovery.httpPort=8500 paddock.discovery.dnsPort=8600.
-            - name: ZOO_CFG_EXTRA
-              value: >-
-                {{- include "paddock.chart.settings" . | nindent 16 }}
-          ports:
-            - {name: client, containerPort: 2181}
-            - {name: quorum, containerPort: 2888}
-            - {name: election, containerPort: 3888}
-            - {name: etcd, containerPort: 2379}
-            - {name: consul, containerPort: 8500}
-            - {name: dns, containerPort: 8600, protocol: UDP}
-            {{- if .Values.tls.clientSecret }}
-            - {name: secure-client, containerPort: 2281}
-            {{- end }}
-            {{- if .Values.prometheus.podMonitor }}
-            - {name: metrics, containerPort: 7000}
-            {{- end }}
-          # The server keeps serving until all nodes have removed the pod from the Services. Otherwise its clients could
-          # reconnect to an address that no longer answers, and wait for their connect timeout.
-          lifecycle:
-            preStop:
-              exec:
-                command: [sleep, "5"]
-          # Loading a large tree takes time.
-          startupProbe:
-            exec: &live
-              command: [bash, -c, 'exec 3<>/dev/tcp/127.0.0.1/2181 && printf ruok >&3 && [[ $(cat <&3) == imok ]]']
-            periodSeconds: 2
-            timeoutSeconds: 5
-            failureThreshold: 900
-          livenessProbe:
-            exec: *live
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          # A rolling update replaces the next pod only after this one is ready.
-          readinessProbe:
-            exec:
-              command: [/usr/share/paddock/image/pod-ready.sh]
-            periodSeconds: 5
-            timeoutSeconds: 10
-          resources:
-            {{- toYaml .Values.resources | nindent 12 }}
-          volumeMounts:
-            - {name: data, mountPath: /data}
-            {{- range $volume, $secret := $secrets }}{{ if $secret }}
-            - {name: {{ $volume }}, mountPath: /secrets/{{ $volume }}, readOnly: true}
-            {{- end }}{{ end }}
-      {{- if compact (values $secrets) }}
-      {{- /* Without fsGroup, the files of a Secret belong to root and its group. */}}
-      {{- $mode := include "paddock.chart.ids" . | contains "fsGroup" | ternary "0440" "0444" }}
-      volumes:
-        {{- range $volume, $secret := $secrets }}{{ if $secret }}
-        - name: {{ $volume }}
-          secret: {secretName: {{ quote $secret }}, defaultMode: {{ $mode }}}
-        {{- end }}{{ end }}
-      {{- end }}
+      {{- include "paddock.chart.serverPod" . | nindent 6 }}
   volumeClaimTemplates:
     - metadata:
         name: data
       spec:
-        {{- include "paddock.chart.claim" .Values.storage | nindent 8 }}
+        {{- include "paddock.chart.claim" (list .Values.storage $globalClass) | nindent 8 }}
