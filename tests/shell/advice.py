@@ -120,6 +120,10 @@ class Logins(ShellCase):
         self.environment["PADDOCK_SERVER"] = local(server.port)
         self.as_bob("--digest", "bob", "setAcl", "/", "auth::cdrwa,world:anyone:r")
         self.assertIn("log in with --digest", self.run_shell("backup", "backups")[2])
+        code, _, err = self.run_shell("backup", "--digest", "bob:outdated", "backups")
+        self.assertEqual(code, 4)
+        self.assertIn("the login as 'bob' was rejected", err)
+        self.assertNotRegex(err, "outdated|log in with")
         self.as_bob("--digest", "bob", "backup", "backups")
 
     def test_a_suggested_command_repeats_the_user_but_not_the_password(self):

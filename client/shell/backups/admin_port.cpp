@@ -16,6 +16,7 @@
 namespace paddock::client::shell {
 namespace {
 
+constexpr std::string_view kDigestAuthorization = "digest ";
 constexpr std::chrono::seconds kAnswerPatience{60};
 // A large tree takes a while, and until it is there the ensemble serves nobody: to give up would change
 // nothing.
@@ -48,7 +49,7 @@ ExitCode AdminPort::begin(const Arguments& arguments) {
                                         : Result<std::string>(shell_.options().connection.digest);
   if (!login) return shell_.wrong_usage(login.fault().message);
   if (login->empty()) return ExitCode::ok;
-  authorization_ = "digest " + *login;
+  authorization_ = std::string(kDigestAuthorization) + *login;
   if (authorization_.find_first_of("\r\n") != std::string::npos)
     return shell_.wrong_usage("--digest: the user or $PADDOCK_PASSWORD contains a line break");
   return ExitCode::ok;
@@ -180,7 +181,16 @@ ExitCode AdminPort::refused(unsigned status, const std::string& body) {
   if (status == 503) why = "it is disabled in zoo.cfg (admin.snapshot.enabled, admin.restore.enabled)";
   is_out_of_service_ = status == 200;
   const bool is_denied = status == 401 || status == 403;
-  if (is_denied) why += "; log in with --digest USER";
+  if (is_denied && authorization_.starts_with(kDigestAuthorization)) {
+    // The server cannot distinguish the two causes: a wrong password is just another identity.
+    const std::string login = authorization_.substr(kDigestAuthorization.size());
+    why = fmt::format(
+        "the login as '{}' was rejected: the password is wrong, or the user lacks permission. If superDigest "
+        "has changed, restart the servers. The server's response: {}",
+        login.substr(0, login.find(':')), why);
+  } else if (is_denied) {
+    why += "; log in with --digest USER";
+  }
   return shell_.fail(is_denied ? ExitCode::not_permitted : ExitCode::refused,
                      fmt::format("{}: {}", name_, why));
 }
