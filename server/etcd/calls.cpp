@@ -35,6 +35,10 @@ bool needs_membership(const Call& call) {
   return !is_exempt && (call.is_write || !is_local_read(call.method, call.request));
 }
 
+bool can_serve_call(const StreamHost& host, const Call& call) {
+  return call.done ? host.can_serve_extensions() : host.can_serve();
+}
+
 Outcome unavailable_store(const Store& store) {
   return {Error::stopped, "etcdserver: " + store.problem()};
 }
@@ -158,7 +162,7 @@ replica::RequestInfo Calls::info_of_call(const Call& call, std::string_view key,
 
 void Calls::start(Call& call) {
   const Store& store = host_.store();
-  if (!host_.can_serve()) {
+  if (!can_serve_call(host_, call)) {
     // Monitoring must work on a server that has never had a leader.
     if (call.method == Method::status && !store.is_ready()) return reply(call, encode(server_status(host_)));
     if (!store.problem().empty()) return end(call, unavailable_store(store));
@@ -297,7 +301,7 @@ bool Calls::answered(replica::Ticket ticket, std::optional<std::string_view> ans
   const std::vector<int64_t> numbers = decode_numbers(answer.value_or(""));
   if (!answer) {
     end(*call, unsupported_leader());
-  } else if (numbers.empty() || !host_.can_serve()) {
+  } else if (numbers.empty() || !can_serve_call(host_, *call)) {
     park(*call, Stage::parked);
   } else {
     answer_time_to_live(*call, numbers.front());
@@ -310,7 +314,7 @@ void Calls::read_round_done(uint64_t round) {
     Call* call = find(confirming_.front().second);
     confirming_.pop_front();
     if (call == nullptr) continue;
-    if (host_.can_serve()) {
+    if (can_serve_call(host_, *call)) {
       answer_read(*call);
     } else {
       park(*call, Stage::parked);

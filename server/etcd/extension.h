@@ -69,6 +69,8 @@ class ExtensionHost {
   // use Error::no_space.
   virtual bool is_short_of_memory() const = 0;
 
+  // While clients are held, their calls wait as if the store were not ready. Those of extensions continue.
+  virtual void hold_clients(bool are_held) = 0;
   // Null if the call has ended.
   virtual const Caller* caller_of(CallId call) const = 0;
   // For the messages of a stream. End a call with finish().

@@ -62,6 +62,7 @@ struct ServiceOptions {
   int64_t max_auth_failures = 0;       // per minute and address, at the start; 0: no limit
   int64_t token_ttl_ms = 300'000;
   int bcrypt_cost = 10;
+  std::string root_password{};  // if it is set, authentication is enabled before a client is served
   // Returns that many bytes from a cryptographic generator. Only authentication needs it.
   std::function<std::string(size_t)> secure_random;
 };

@@ -259,7 +259,15 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
   replica::FrontEndHost& replica() override { return *replica_; }
   RevisionHolds& holds() override { return store_.holds(); }
   Now now() const override { return now_; }
-  bool can_serve() const override { return store_.is_ready() && !housekeeping_.is_creating_root(); }
+  bool can_serve() const override { return can_serve_extensions() && !holds_clients_; }
+
+  bool can_serve_extensions() const override {
+    return store_.is_ready() && !housekeeping_.is_creating_root();
+  }
+
+  void hold_clients(bool are_held) override {
+    if (std::exchange(holds_clients_, are_held) && !are_held) calls_.wake();
+  }
 
   ResponseHeader response_header() const override {
     const replica::ServerState& server = replica_->server();
@@ -310,6 +318,7 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
   Watches watches_;
   KeepAlives keep_alives_;
   Calls calls_;
+  bool holds_clients_ = false;
   int64_t transactions_ = 0;
   uint64_t last_job_ = 0;
   std::vector<Job> jobs_;

@@ -11,8 +11,9 @@ namespace paddock::etcd {
 
 class StreamHost : public ExtensionHost {
  public:
-  // Whether requests can be answered now.
+  // Whether the requests of clients, or those of extensions, can be answered now.
   virtual bool can_serve() const = 0;
+  virtual bool can_serve_extensions() const = 0;
   // Checks the permissions for one request of the stream. Requires: can_serve().
   virtual Error authorize(CallId call, const Request& request) = 0;
   // Reports a request or a delivery to the load statistics.

@@ -125,11 +125,6 @@ class Translator {
       }
       result_.settings[key] = word.substr(key.size() + 1);
     }
-    // Bitnami's scripts enable authentication if one of these is set.
-    for (const char* variable : {"ETCD_ROOT_PASSWORD", "ETCD_ROOT_PASSWORD_FILE"}) {
-      if (variable_of(environment_, variable).empty()) continue;
-      return make_fault("{} is not supported; unset it, and enable authentication with etcdctl", variable);
-    }
     Status added = add_own_port("PADDOCK_CLIENT_ADDRESS", "clientPort", "clientPortAddress");
     if (added) added = add_own_port("PADDOCK_ADMIN_ADDRESS", "admin.serverPort", "admin.serverAddress");
     set("admin.enableServer", result_.settings.contains("admin.serverPort"));

@@ -503,6 +503,7 @@ int start(const config::CommandLine& command_line, const EtcdStart& etcd = {}) {
   if (!settings) refuse(kBadInvocation, settings.fault(), audit);
   Origin origin{command_line, *config, etcd.is_new_member, etcd.member};
   while (true) {
+    settings->etcd.service.root_password = etcd.root_password;
     if (const auto accepted = serve(*settings, audit, origin)) {
       carry_out(*accepted);
       settings = accepted->settings;

@@ -13,6 +13,7 @@
 #include "server/etcd/auth/access.h"
 #include "server/etcd/auth/auth_changes.h"
 #include "server/etcd/auth/passwords.h"
+#include "server/etcd/auth/root_setup.h"
 #include "server/etcd/auth/tokens.h"
 #include "server/insight/auth_failures.h"
 
@@ -61,7 +62,14 @@ Outcome unknown_auth_error(std::string message) {
 class AuthService final : public Authentication {
  public:
   explicit AuthService(ExtensionHost& host)
-      : host_(host), tokens_(host.options().token_ttl_ms), failures_(host.options().max_auth_failures) {}
+      : host_(host),
+        root_setup_(host, applied_,
+                    [&host](Method method, std::string body, Completion done) {
+                      host.propose(find_auth_operation(&AuthOperation::method, method)->number, {},
+                                   std::move(body), std::move(done));
+                    }),
+        tokens_(host.options().token_ttl_ms),
+        failures_(host.options().max_auth_failures) {}
 
   const LoginCounters& logins() const override { return logins_; }
 
@@ -131,16 +139,20 @@ class AuthService final : public Authentication {
     planned_.reset();
     const znode::Tree& tree = host_.replica().state().tree();
     const znode::NodeIndex directory = tree.find(host_.store().paths().auth());
-    if (directory == znode::kNoNode) return;
-    for (auto node = tree.first_child(directory); node != znode::kNoNode; node = tree.next_sibling(node))
-      applied_.apply(tree.name(node), tree.data(node).view());
+    if (directory != znode::kNoNode) {
+      for (auto node = tree.first_child(directory); node != znode::kNoNode; node = tree.next_sibling(node))
+        applied_.apply(tree.name(node), tree.data(node).view());
+    }
+    root_setup_.loaded();
   }
 
   void node_changed(std::string_view path, std::optional<std::string_view> data) override {
     applied_.apply(path.substr(path.rfind('/') + 1), data);
+    root_setup_.changed();
   }
 
   void tick() override {
+    root_setup_.tick();
     if (!host_.replica().server().is_leader) planned_.reset();
     if (host_.store().is_ready() && host_.replica().server().has_leader)
       tokens_.note_applied(host_.replica().state().last_applied(), host_.now().monotonic);
@@ -432,6 +444,7 @@ class AuthService final : public Authentication {
   ExtensionHost& host_;
   AuthStore applied_;
   std::optional<AuthStore> planned_;  // on a leader that has proposed a change
+  RootSetup root_setup_;
   Tokens tokens_;
   insight::AuthFailures failures_;
   LoginCounters logins_;

@@ -12,6 +12,7 @@
 #include "protocol/etcd/messages.h"
 #include "protocol/membership/membership_lines.h"
 #include "server/config/atomic_file.h"
+#include "server/etcd/auth/passwords.h"
 #include "server/etcd_entry/config_file.h"
 #include "server/etcd_entry/translate.h"
 #include "server/logging/logger.h"
@@ -37,6 +38,28 @@ etcd_entry::Environment process_environment() {
     if (equals != std::string_view::npos) variables.emplace(text.substr(0, equals), text.substr(equals + 1));
   }
   return variables;
+}
+
+// Removes Bitnami's two variables, which are no flags. As in its image, the file takes precedence and loses
+// its final newlines.
+Result<std::string> take_root_password(etcd_entry::Environment& environment) {
+  constexpr const char* kVariable = "ETCD_ROOT_PASSWORD";
+  constexpr const char* kFileVariable = "ETCD_ROOT_PASSWORD_FILE";
+  std::string password = etcd_entry::variable_of(environment, kVariable);
+  const std::string file = etcd_entry::variable_of(environment, kFileVariable);
+  environment.erase(kVariable);
+  environment.erase(kFileVariable);
+  if (!file.empty()) {
+    const auto bytes = config::read_file(file);
+    if (!bytes) return make_fault("{}: {}", kFileVariable, bytes.fault().message);
+    password = bytes->substr(0, bytes->find_last_not_of('\n') + 1);
+    if (password.empty()) return make_fault("{}: {} is empty; write a password into it", kFileVariable, file);
+  }
+  if (password.size() > etcd::kMaxPasswordBytes || password.find('\0') != std::string::npos) {
+    return make_fault("{}: choose a password of at most {} bytes, without a zero byte",
+                      file.empty() ? kVariable : kFileVariable, etcd::kMaxPasswordBytes);
+  }
+  return password;
 }
 
 Result<etcd_entry::Flags> flags_of_file(const std::string& file, std::vector<std::string>& notices) {
@@ -183,7 +206,15 @@ Status note_lost_store(const EtcdMemberDir& member, etcd_entry::Flags& flags,
 // `moves` receives the notices of data that has been moved, also if the start then fails.
 Result<EtcdStart> prepare_data_dir(const etcd_entry::Flags& given, std::vector<std::string>& moves) {
   EtcdStart start;
-  const etcd_entry::Environment environment = process_environment();
+  etcd_entry::Environment environment = process_environment();
+  const auto root_password = take_root_password(environment);
+  if (!root_password) return root_password.fault();
+  start.root_password = *root_password;
+  if (!root_password->empty()) {
+    start.notices.emplace_back(
+        "ETCD_ROOT_PASSWORD: clients wait until a quorum has enabled authentication. A stored password of "
+        "root stays; change it with `etcdctl user passwd root`");
+  }
   auto flags = effective_flags(given, environment, start.notices);
   if (!flags) return flags.fault();
   if (auto chosen = choose_data_dir(*flags, environment, start.notices); !chosen) return chosen.fault();

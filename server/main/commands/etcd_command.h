@@ -25,6 +25,7 @@ struct EtcdStart {
   std::vector<std::string> notices{};
   bool is_new_member = false;             // it has never served, and must stop if a peer is a real etcd
   std::optional<EtcdMemberDir> member{};  // for stamp_etcd_member()
+  std::string root_password{};            // not in `config_file`, so that it is never written to disk
 };
 
 // `program` is argv[0]. Names such as etcd-3.7 count too.

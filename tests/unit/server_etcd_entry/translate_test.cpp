@@ -91,7 +91,6 @@ TEST_CASE("Paddock's own variables open its ports and override settings") {
   CHECK(config.property("paddock.log.level") == "trace");
   CHECK_THAT(refusal("", {{"PADDOCK_CLIENT_ADDRESS", "yes"}}), Catch::Contains("PADDOCK_CLIENT_ADDRESS"));
   CHECK_THAT(refusal("", {{"PADDOCK_SETTINGS", "server.2=a:1:2"}}), Catch::Contains("only through"));
-  CHECK_THAT(refusal("", {{"ETCD_ROOT_PASSWORD", "secret"}}), Catch::Contains("enable authentication"));
 }
 
 TEST_CASE("ids and ports do not depend on the order of --initial-cluster") {
