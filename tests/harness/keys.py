@@ -8,6 +8,8 @@ from pathlib import Path
 from .java import jdk_tool
 
 PASSWORD = "changeit"
+# Health warns below 30 days. At exactly 30, its output would depend on whether a second has passed.
+DAYS = 29
 
 
 def run(*command, **more):
@@ -27,7 +29,7 @@ class Keys:
         self.directory.mkdir(parents=True, exist_ok=True)
         self.ca = self.directory / "ca.pem"
         run("openssl", "req", "-x509", *self.EC, "-keyout", self.store("ca", "key"), "-out", self.ca, "-subj",
-            f"/CN={name}", "-days", "30", "-addext", "keyUsage=keyCertSign,cRLSign,digitalSignature")  # Python 3.13 requires it
+            f"/CN={name}", "-days", DAYS, "-addext", "keyUsage=keyCertSign,cRLSign,digitalSignature")  # Python 3.13 requires it
 
     def store(self, name, kind="pem"):
         return self.directory / f"{name}.{kind}"
@@ -38,7 +40,7 @@ class Keys:
         run("openssl", "req", "-new", "-utf8", *self.EC, "-keyout", key, "-out", request, "-subj", subject)
         self.store(name, "ext").write_text(f"subjectAltName={hosts}\n{extensions}")
         run("openssl", "x509", "-req", "-in", request, "-CA", self.ca, "-CAkey", self.store("ca", "key"), "-set_serial",
-            serial or time.time_ns(), "-extfile", self.store(name, "ext"), "-out", signed, "-days", "30")
+            serial or time.time_ns(), "-extfile", self.store(name, "ext"), "-out", signed, "-days", DAYS)
         self.store(name, "new").write_text(key.read_text() + signed.read_text())
         os.replace(self.store(name, "new"), self.store(name))
 

@@ -70,7 +70,8 @@ class Data:
 
     def rot_checkpoint(self):
         for path in self.own.glob("checkpoint*/*.ldb"):
-            flip(path)
+            if any(path.read_bytes()):  # the kill can leave a new table empty
+                flip(path)
 
     def wipe(self):
         shutil.rmtree(self.root)
