@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/base/host_port.h"
 #include "protocol/base/text.h"
 #include "protocol/membership/membership_lines.h"
 
@@ -19,6 +20,10 @@ std::string comparable_host(const Address& address) {
   return host == "localhost" ? "127.0.0.1" : host;
 }
 
+bool has_wildcard_host(const Member& member) {
+  return std::ranges::any_of(member.quorum, [](const Address& each) { return is_wildcard_host(each.host); });
+}
+
 }  // namespace
 
 bool have_common_address(const std::vector<Address>& left, const std::vector<Address>& right) {
@@ -26,6 +31,25 @@ bool have_common_address(const std::vector<Address>& left, const std::vector<Add
     return a.port == b.port && comparable_host(a) == comparable_host(b);
   };
   return std::ranges::find_first_of(left, right, is_same) != left.end();
+}
+
+bool may_have_host(const Member& member, std::string_view host) {
+  const std::string wanted = comparable_host({std::string(host), 0});
+  const auto is_wanted = [&](const Address& each) { return comparable_host(each) == wanted; };
+  return has_wildcard_host(member) || std::ranges::any_of(member.quorum, is_wanted);
+}
+
+bool have_unrelated_hosts(const Membership& left, const Membership& right) {
+  bool differ = false;
+  for (const auto& one : left.members) {
+    const auto is_shared = [&](const Address& each) { return may_have_host(one.second, each.host); };
+    for (const auto& [id, other] : right.members) {
+      if (has_wildcard_host(one.second) || has_wildcard_host(other)) continue;
+      if (std::ranges::any_of(other.quorum, is_shared)) return false;
+      differ = differ || id == one.first;
+    }
+  }
+  return differ;
 }
 
 const Member* MemberDirectory::find(const std::vector<Address>& addresses) const {

@@ -27,6 +27,12 @@ struct MemberDirectory {
 // Whether the lists have an address in common. It ignores case, and treats localhost as 127.0.0.1.
 bool have_common_address(const std::vector<Address>& left, const std::vector<Address>& right);
 
+// Whether two configurations name different hosts, and none in common. A stale name or a reused address has
+// then connected two clusters. The wildcard address, which servers may use for themselves, says nothing.
+bool have_unrelated_hosts(const Membership& left, const Membership& right);
+// Whether `host` is one of the member's hosts, or the member has the wildcard address.
+bool may_have_host(const Member& member, std::string_view host);
+
 // The election address of a member that only has a peer URL. Requires: 0 < offset <= 32767.
 Address election_address_at(const Address& quorum, int32_t offset);
 

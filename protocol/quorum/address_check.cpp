@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <utility>
 
 #include "protocol/base/text.h"
 #include "protocol/jute/writer.h"
@@ -13,7 +15,7 @@ namespace {
 constexpr std::string_view kClaimTag = "|paddock/";
 // A notification begins with a state from 0 to 3, so neither is mistaken for one.
 constexpr std::string_view kIdentityTag = "PKID";
-constexpr std::string_view kRefusalTag = "PKNO";
+constexpr std::array<std::string_view, 4> kRefusalTags = {"PKNO", "PKND", "PKWT", "PKOB"};  // by kind
 constexpr std::string_view kDirectoryTag = "PKMD";
 constexpr size_t kMaxRefusalBytes = 300;
 
@@ -27,7 +29,8 @@ std::string tagged_frame(std::string_view tag, std::string_view text) {
 }  // namespace
 
 std::string claim_suffix(const MemberClaim& claim) {
-  return fmt::format("{}{}/{}", kClaimTag, claim.instance, claim.config_version);
+  return fmt::format("{}{}/{}{}", kClaimTag, claim.instance, claim.config_version,
+                     claim.knows_all_refusals ? "/1" : "");
 }
 
 std::optional<MemberClaim> claim_in(std::string_view hello_address) {
@@ -39,7 +42,7 @@ std::optional<MemberClaim> claim_in(std::string_view hello_address) {
   const auto instance = parse_number(fields[0]);
   const auto version = parse_number(fields[1]);
   if (!instance || !version) return std::nullopt;
-  return MemberClaim{*instance, *version};
+  return MemberClaim{*instance, *version, fields.size() > 2 && fields[2] == "1"};
 }
 
 std::string encode_identity(int64_t instance) {
@@ -50,16 +53,18 @@ std::optional<int64_t> decode_identity(std::string_view body) {
   return body.starts_with(kIdentityTag) ? parse_number(body.substr(kIdentityTag.size())) : std::nullopt;
 }
 
-std::string encode_refusal(std::string_view expected_address) {
-  return tagged_frame(kRefusalTag, expected_address);
+std::string encode_refusal(const Refusal& refusal) {
+  return tagged_frame(kRefusalTags.at(static_cast<size_t>(refusal.kind)), refusal.expected_address);
 }
 
-std::optional<std::string> decode_refusal(std::string_view body) {
-  if (!body.starts_with(kRefusalTag)) return std::nullopt;
-  std::string address(body.substr(kRefusalTag.size(), kMaxRefusalBytes));
+std::optional<Refusal> decode_refusal(std::string_view body) {
+  const auto* const tag =
+      std::ranges::find_if(kRefusalTags, [&](auto each) { return body.starts_with(each); });
+  if (tag == kRefusalTags.end()) return std::nullopt;
+  std::string address(body.substr(tag->size(), kMaxRefusalBytes));
   std::ranges::replace_if(
       address, [](char byte) { return byte <= ' ' || byte > '~'; }, '?');
-  return address;
+  return Refusal{static_cast<Refusal::Kind>(tag - kRefusalTags.begin()), std::move(address)};
 }
 
 std::string encode_directory_frame(std::string_view text) {

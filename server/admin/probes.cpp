@@ -18,6 +18,7 @@ std::vector<ProbeCheck> readiness(const replica::ServerStatus& status,
   if (status.quorum_size == 0) return {clients};
   const bool has_role = !status.peer_state.starts_with("looking");
   if (status.read_only) return {{"quorum", "the server is in read-only mode"}, clients};
+  if (status.is_unverified) return {{"quorum", status.outlook}, clients};
   return {{"quorum", has_role ? "" : "no leader is known"}, clients};
 }
 

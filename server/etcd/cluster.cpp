@@ -121,11 +121,12 @@ Error probe_error(ExtensionHost& host, const ProbeRequest& probe) {
   if (!probe.ignore_no_space && is_full) return Error::no_space;
   if (!probe.ignore_corrupt && header.has_alarm(AlarmType::corrupt)) return Error::corrupt;
   const MemberRole role = own_role(host);
-  if (probe.requires_vote && role != MemberRole::voter) return Error::not_supported_for_learner;
-  if (probe.serializable) return Error::ok;
   const replica::ServerState& server = host.replica().server();
+  if (probe.requires_vote && (role != MemberRole::voter || server.is_unverified))
+    return Error::not_supported_for_learner;
+  if (probe.serializable) return Error::ok;
   if (!server.has_leader) return Error::no_leader;
-  if (role == MemberRole::future_voter) return Error::not_supported_for_learner;
+  if (role == MemberRole::future_voter || server.is_unverified) return Error::not_supported_for_learner;
   if (role == MemberRole::leaving || role == MemberRole::removed) return Error::stopped;
   return server.is_drained ? Error::stopped : Error::ok;
 }

@@ -330,6 +330,9 @@ Result<Cluster> choose_cluster(const Flags& flags, const Environment& environmen
   cluster->lookup =
       lookup_for(flags, *cluster, wanted && !listed_members(flags).empty() ? *wanted : *cluster);
   if (!directory.reported) return cluster;
+  // A server that does not list the address at which it was asked may belong to another cluster.
+  if (const zab::Member* const peer = directory.reported->find(directory.reporter.quorum))
+    cluster->peer_with_data = peer->id;
   return reported_cluster(flags, environment, std::move(*cluster), *directory.reported);
 }
 

@@ -41,6 +41,7 @@ struct Cluster {
   std::optional<zab::Member> unlisted_self;  // applies while this member joins or leaves
   MemberLookup lookup;
   bool is_established = false;  // the cluster is known to have data, so this member must not bootstrap it
+  std::optional<ServerId> peer_with_data;  // the member that has answered the lookup
 
   std::optional<zab::Member> own_server() const;
   bool is_listed() const { return membership.members.contains(ServerId{self}); }
@@ -58,6 +59,7 @@ struct DataDirectory {
   std::string peer_port_problem{};                 // why a lone member cannot open its peer port
   bool is_forced = false;                          // --force-new-cluster applies to this start
   std::string restored_name{};                     // replaces --name in the search of --initial-cluster
+  zab::Member reporter{};                          // the peer of the lookup that has sent `reported`
 };
 
 Result<Cluster> choose_cluster(const Flags& flags, const Environment& environment,

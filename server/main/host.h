@@ -51,6 +51,9 @@ class Host {
   void set_etcd_peer_handler(std::function<void(const std::string&)> handler) {
     if (peers_) peers_->set_etcd_handler(std::move(handler));
   }
+  void set_empty_member_watch(EmptyMemberWatch& watch) {
+    if (peers_) peers_->set_empty_member_watch(watch);
+  }
   // No new connections and requests; ends the loop when the outstanding ones are answered.
   void drain();
   // Call it after the loop has ended, and before the store closes. It completes the repair of corrupt files.

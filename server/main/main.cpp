@@ -28,6 +28,7 @@
 #include "server/main/commands/etcd_membership.h"
 #include "server/main/commands/export_command.h"
 #include "server/main/commands/probe_command.h"
+#include "server/main/ensemble/empty_member_watch.h"
 #include "server/main/ensemble/recovery_watch.h"
 #include "server/main/history_files.h"
 #include "server/main/host.h"
@@ -224,6 +225,7 @@ struct Origin {
   config::Config config;
   bool is_new_etcd_member = false;
   std::optional<EtcdMemberDir> etcd_member{};
+  std::optional<ServerId> etcd_peer_with_data{};
   bool is_confined = false;  // by an earlier run in this process
   bool has_leader_offer = false;  // the last run has waited for a missing disk, and stopped for that offer
 };
@@ -267,6 +269,16 @@ struct CompletionDispatch {
 
   Host& host;
 };
+
+EmptyMemberWatch::Options empty_member_options(const Settings& settings, const Origin& origin, AuditLog* audit) {
+  EmptyMemberWatch::Options options{settings.store.dirs().store().data};
+  options.on_disk_failure = [audit](const Fault& fault) { disk_failed(fault, audit); };
+  // Manifests for etcd often have no probes. Only an exit then keeps a rollout from replacing the next member.
+  if (origin.is_new_etcd_member)
+    options.on_refusal = [audit](const Fault& fault) { refuse(kUnexpected, fault, audit); };
+  options.peer_with_data = origin.etcd_peer_with_data;
+  return options;
+}
 
 // Returns the forced recovery for which the server has stopped. Null: a shutdown, or `origin.has_leader_offer`.
 std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* audit, Origin& origin) {
@@ -350,6 +362,7 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
   replica::ReplicaOptions options = settings.replica;
   std::unique_ptr<history::SegmentSet> files = awaits_disk ? nullptr : open_history(settings, recovered);
   if (files) options.history = replica::HistoryOptions{files->resume_point()};
+  if (origin.etcd_peer_with_data) recovered.has_seen_data = true;
   replica::Replica replica(options, std::move(state), recovered, Random(seed()), now());
   recovered = {};
   history::HistoryStoreEvents history_events;
@@ -357,8 +370,10 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
   history_events.hold_checkpoint = [&store](Zxid zxid) { (*store)->hold_checkpoint(zxid); };
   const std::unique_ptr<history::HistoryStore> history =
       keep_history(std::move(files), settings.znode, std::move(history_events));
+  EmptyMemberWatch empty_member(replica.engine(), empty_member_options(settings, origin, audit));
   Host loop(io, settings, replica, **store, watchdog, audit, history.get(), start, Random(seed()));
   host = &loop;
+  if (!awaits_disk) loop.set_empty_member_watch(empty_member);
   if (origin.is_new_etcd_member) {
     loop.set_etcd_peer_handler([&](const std::string& address) {
       refuse(kUnexpected, note_etcd_peer(settings.store.data_dir, address), audit);
@@ -501,7 +516,7 @@ int start(const config::CommandLine& command_line, const EtcdStart& etcd = {}) {
   AuditLog* const audit = open_audit_log(*config);
   auto settings = settings_of(*config);
   if (!settings) refuse(kBadInvocation, settings.fault(), audit);
-  Origin origin{command_line, *config, etcd.is_new_member, etcd.member};
+  Origin origin{command_line, *config, etcd.is_new_member, etcd.member, etcd.peer_with_data};
   while (true) {
     settings->etcd.service.root_password = etcd.root_password;
     if (const auto accepted = serve(*settings, audit, origin)) {

@@ -186,6 +186,7 @@ void Core::take(const zab::Serving& begin, Now now) {
   machine.begin_epoch(begin.epoch_start, now.wall);
   if (leads && is_new_role) leader.start(now);
   server.has_leader = true;
+  server.is_unverified = engine.status().is_unverified();
   server.is_leader = leads;
   server.leader = leads ? server.self : engine.status().leader();
   server.epoch = std::max(server.epoch, machine.state().last_applied().epoch());

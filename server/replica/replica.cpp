@@ -64,6 +64,7 @@ void Replica::attach(FrontEndId id, FrontEnd& front_end) {
 
 void Replica::tick(Now now) {
   core_->engine.tick(now);
+  core_->server.is_unverified = core_->engine.status().is_unverified();
   core_->activity.ticked = now;
   core_->wake_guards();
   core_->activity.load.tick(now.monotonic);
@@ -269,6 +270,8 @@ ServerStatus Replica::status(Now now) const {
   status.drained = core.server.is_drained;
   status.restoring = core.server.is_restoring;
   status.outlook = !serving() ? explain_wait(core.engine, core.options) : status.restoring ? kRestoringRemark : "";
+  status.is_unverified = core.engine.status().is_unverified();
+  if (status.is_unverified) status.outlook = explain_wait(core.engine, core.options);
   if (core.server.is_state_suspect) status.outlook = kSuspectRemark;
   status.integrity = core.state_guard.status();
   core.divergence_guard.describe(status.integrity);

@@ -164,7 +164,25 @@ Sentences explain_data_elsewhere(const WaitState& state) {
       fmt::format("this server holds no data, and waits for a leader that has it; {} reported having data",
                   list_of(state.reason.servers))};
   if (with_leader(state).empty()) add_start(state, text);
+  if (state.has_seen_data) text.emplace_back(kNoBootstrapRemark);
   add_ways_to_data(state, text);
+  return text;
+}
+
+Sentences explain_data_seen(const WaitState& state) {
+  Sentences text = {fmt::format("this server holds no data and finds none, but {} that this cluster had data",
+                                clause(state.reason.servers, "has seen", "have seen"))};
+  add_start(state, text);
+  if (state.has_seen_data) text.emplace_back(kNoBootstrapRemark);
+  add_mount(state, text);
+  add_quarantined(state, text);
+  text.emplace_back("If the data is gone for good, restore a backup: see docs/backup.md");
+  text.push_back(fmt::format("Only to start an empty cluster instead, stop, wipe and start {}",
+                             list_of(state.reason.servers)));
+  if (state.has_seen_data && state.reachable.at(state.self).log.state == DataState::empty) {
+    text.push_back("Here it is enough to delete " +
+                   store::kDataSeenFile.in(store::DataDirs{state.data_dir}.store().data));
+  }
   return text;
 }
 
@@ -247,6 +265,8 @@ Sentences sentences_of(const WaitState& state) {
       return explain_first_start(state);
     case WaitKind::data_elsewhere:
       return explain_data_elsewhere(state);
+    case WaitKind::data_seen:
+      return explain_data_seen(state);
     case WaitKind::previous_voters_missing:
       return explain_previous_voters(state);
     case WaitKind::voters_empty:
@@ -273,13 +293,18 @@ Sentences sentences_of(const WaitState& state) {
       add_start(state, text);
       break;
     case WaitKind::address_rejected:
-      return {
-          fmt::format("{} refuses this server, because it does not find it at {}, the election address of "
-                      "this member",
-                      servers, wait.reason),
-          "Start this server at that address, and check DNS and firewalls",
-          "If it has moved for good, register its new address with `etcdctl member update` or `paddock "
-          "reconfig`: see docs/etcd-members.md"};
+      if (state.reachable.at(state.self).has_leader) {
+        return {fmt::format("{} has not found this server at {} yet, and does not count its vote", servers,
+                            wait.reason),
+                "This server serves clients, but is not ready until that name resolves to it",
+                "If that takes longer than DNS caches a name, check the DNS record and firewalls"};
+      }
+      return {fmt::format("{} refuses this server, because it does not find it at {}, the peer address of "
+                          "this member",
+                          servers, wait.reason),
+              "Start this server at that address, and check DNS and firewalls",
+              "If it has moved for good, register its new address with `etcdctl member update` or `paddock "
+              "reconfig`: see docs/etcd-members.md"};
     case WaitKind::lacks_commits:
       text = {
           fmt::format("{} the committed transaction {}, so this server keeps its data and refuses such a "
@@ -307,6 +332,7 @@ WaitState wait_state(const zab::Engine& engine, const ReplicaOptions& options) {
   WaitState state;
   state.reason = status.wait_reason();
   state.self = options.engine.self;
+  state.has_seen_data = status.has_seen_data();
   state.data_dir = options.data_dir;
   state.log_dir = options.log_dir == options.data_dir ? "" : options.log_dir;
   const auto add = [&](ServerId id, const zab::LogSummary& log, bool has_leader) {

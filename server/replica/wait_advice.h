@@ -16,6 +16,10 @@
 
 namespace paddock::replica {
 
+// For every message of an empty server that has heard of data.
+inline constexpr const char* kNoBootstrapRemark =
+    "This server starts no new cluster, even after a restart, until its data directory is wiped or restored";
+
 // One server's view of the ensemble at one moment.
 struct WaitState {
   struct Server {
@@ -31,6 +35,7 @@ struct WaitState {
   bool has_quorum = false;               // of reachable voters, whatever their data
   std::string data_dir;
   std::string log_dir;  // empty: data_dir
+  bool has_seen_data = false;
 };
 
 WaitState wait_state(const zab::Engine& engine, const ReplicaOptions& options);

@@ -137,6 +137,7 @@ struct Recovered {
   // Set while `checkpoint` is a received or imported snapshot that no commit point has reached: the commit
   // point as it was noted. Apache ZooKeeper's snapshots can contain transactions that were never committed.
   std::optional<Zxid> confirmed = {};
+  bool has_seen_data = false;  // while it was empty, this server heard of a voter with data
 };
 
 }  // namespace paddock::store

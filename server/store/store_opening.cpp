@@ -328,6 +328,7 @@ class StoreOpener {
     const bool may_hide_log = intent_.is_member && recovered.empty && store_.log != store_.data;
     opened_.last_base_number = std::max(opened_.base.number, may_hide_log ? unique_base_number() : 0);
     recovered.copied = survey_.is_copy && intent_.is_member;
+    recovered.has_seen_data = survey_.data.has(kDataSeenFile);
     // A quarantine resets the epochs, so a server with an epoch has recovered since.
     opened_.damaged = !survey_.damage.empty() && recovered.epochs.current == 0;
     if (opened_.damaged) recovered.damage = survey_.damage;

@@ -73,7 +73,12 @@ struct Engine::Impl {
   }
   void take(const ElectionLinkUp& event) { roles.peer_up(event.peer); }
   void take(const ElectionLinkDown& event) { roles.peer_down(event.peer); }
-  void take(const AddressRejected& event) { roles.address_rejected(event.peer, event.expected_address); }
+  void take(const AddressUnverified& event) {
+    roles.address_unverified(event.peer, event.expected_address, event.may_observe);
+  }
+  void take(const AddressRejected& event) {
+    roles.address_rejected(event.peer, event.expected_address, event.peer_has_data);
+  }
 
   void take(StateSuspect condition) { state.context.is_state_suspect = condition.is_suspect; }
   void take(quorum::Impairment impairment) { state.priority.impairment = impairment; }

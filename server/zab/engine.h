@@ -83,9 +83,16 @@ struct ElectionLinkDown {
 struct AddressRejected {
   ServerId peer;
   std::string expected_address;
+  bool peer_has_data = false;
+};
+// The peer has not found it there yet. With `may_observe`, the peer leads, and admits it without a vote.
+struct AddressUnverified {
+  ServerId peer;
+  std::string expected_address;
+  bool may_observe = false;
 };
 using NetworkEvent = std::variant<LinkUp, LinkDown, LinkError, LinkReceiving, LinkDrained, LinkSilent,
-                                  ElectionLinkUp, ElectionLinkDown, AddressRejected>;
+                                  ElectionLinkUp, ElectionLinkDown, AddressRejected, AddressUnverified>;
 
 // --- Conditions of the host. Each holds in every role until it is set again.
 // The tree may be wrong. A leader then proposes nothing and sends no snapshot.

@@ -26,6 +26,7 @@ struct EngineState {
     // The files can be newer than restored data, and the next configuration's zxid must be higher.
     const uint32_t config_epoch = Zxid{options.membership.version}.epoch();
     if (options.member_changes && config_epoch < kLastEpoch) context.skipped_epoch = config_epoch;
+    if (recovered.has_seen_data) peer_logs.note_seen_data();
   }
 
   Context context;

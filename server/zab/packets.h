@@ -36,6 +36,19 @@ inline ServerId usual_id(ServerId recovering) {
   return recovering_id(recovering);
 }
 
+// An unverified member observes under a third id, which no quorum counts (rule "one machine per vote"). The
+// function is its own inverse.
+inline constexpr int64_t kUnverifiedIds = -(int64_t{1} << 31);
+inline ServerId unverified_id(ServerId self) {
+  return ServerId{kUnverifiedIds - self.value};
+}
+inline bool is_unverified(ServerId id) {
+  return id.value <= kUnverifiedIds && id.value > kRecoveringIds;
+}
+inline bool has_unverified_id(ServerId member) {
+  return member.value >= 0 && member.value < -kUnverifiedIds;
+}
+
 // FOLLOWERINFO, or OBSERVERINFO unless the server `votes`.
 Bytes encode_learner_info(ServerId self, bool votes, uint32_t accepted_epoch, int64_t config_version,
                           int32_t protocol);

@@ -15,6 +15,8 @@ constexpr int64_t kStandBackMs = 1000;
 // a multiple of Succession::delay_ms, to open its port, or for one step towards its epoch.
 constexpr int64_t kSuccessorPortMs = 200;
 constexpr int64_t kSuccessorStepMs = 3000;
+// Twice the usual lifetime of a DNS record in Kubernetes.
+constexpr int64_t kVerificationMs = 60'000;
 
 }  // namespace
 
@@ -133,7 +135,7 @@ void RoleCycle::take_role(ServerId leader) {
       transition_for(Reason::other_elected),
       Learning::Parts{context_, configs_, log_, all.out, all.confirmation, all.link_failures, all.priority,
                       all.counters, all.peer_logs, all.commit_guard, all.stall_limit, all.masters},
-      leader);
+      leader, election_.is_unverified());
 }
 
 void RoleCycle::stop() {
@@ -169,6 +171,7 @@ void RoleCycle::consider_lone_start() {
 
 // Rule "forgotten promises". A server without a vote may have had one in a configuration that it has lost.
 bool RoleCycle::must_recover() const {
+  if (election_.is_unverified()) return false;
   if (election_.abstains() || election_.has_shorter_leader()) return true;
   return context_.options.reconfig_enabled && !context_.is_voter() && !state_.peer_logs.has_all_promises();
 }
@@ -327,10 +330,12 @@ void RoleCycle::election_message(ServerId from, const quorum::Notification& mess
   }
   if (configs_.is_voter(from)) state_.commit_guard.take_vote(from, vote, context_.now);
   if (configs_.find(from)) {
+    state_.peers[from].unverified_address.reset();
     state_.peers[from].last_vote = vote;
     state_.peers[from].last_vote_at = context_.now;
   }
   state_.peer_logs.set_own(log_.identity.summary());
+  state_.peer_logs.look_for_data(from, vote, message.config);
   if (learning()) learning()->take_notification(from, message);
   // The sender finds its leader silent, and does not know yet that there is another.
   const bool is_outdated = leading() || (learning() && learning()->leader() != message.leader);
@@ -354,11 +359,37 @@ void RoleCycle::peer_down(ServerId peer) {
   check_election_result();
 }
 
-void RoleCycle::address_rejected(ServerId peer, const std::string& expected_address) {
+void RoleCycle::address_rejected(ServerId peer, const std::string& expected_address, bool peer_has_data) {
   const ElectionRole before = state_.peer_logs.election_role();
   state_.peer_logs.take_rejection(peer, expected_address);
+  if (peer_has_data) state_.peer_logs.take_rejection_with_data(peer, expected_address);
   if (is_electing() && !is_stopping_ && state_.peer_logs.election_role() != before) start_election();
   check_election_result();
+}
+
+// Rule "one machine per vote". An empty or copied directory waits, because it could vote once it is in the
+// leader's epoch.
+void RoleCycle::address_unverified(ServerId peer, const std::string& expected_address, bool may_observe) {
+  if (!configs_.is_voter(peer)) return;
+  state_.peers[peer].unverified_address = expected_address;
+  if (!may_observe || state_.peer_logs.is_foreign(peer)) return;
+  if (learning() && election_.is_unverified() && learning()->leader() != peer)
+    learning()->end().set(Reason::left, "another server leads");
+  const bool has_own_data = log_.identity.summary().log.promises == LogSummary::Promises::kept &&
+                            state_.peer_logs.election_role() == ElectionRole::candidate;
+  if (is_electing() && !is_stopping_ && !election_.decided() && has_own_data)
+    election_.observe_unverified(peer);
+}
+
+// Each voter has its own DNS cache. One other than the leader matters only briefly, because it may have
+// failed.
+std::optional<ServerId> RoleCycle::awaited_verifier() const {
+  if (election_.is_unverified()) return election_.decided();
+  if (!started_at_ || context_.now > started_at_->plus_ms(kVerificationMs)) return std::nullopt;
+  for (const auto& [id, peer] : state_.peers) {
+    if (peer.unverified_address && configs_.is_voter(id)) return id;
+  }
+  return std::nullopt;
 }
 
 void RoleCycle::link_down(LinkId link) {

@@ -44,7 +44,8 @@ class RoleCycle {
   void election_message(ServerId from, const quorum::Notification& message);
   void peer_up(ServerId peer);
   void peer_down(ServerId peer);
-  void address_rejected(ServerId peer, const std::string& expected_address);
+  void address_rejected(ServerId peer, const std::string& expected_address, bool peer_has_data);
+  void address_unverified(ServerId peer, const std::string& expected_address, bool may_observe);
   void link_down(LinkId link);
   void release_promises();
   void stop();
@@ -71,6 +72,8 @@ class RoleCycle {
 
   std::optional<Instant> wake_at() const;
   std::optional<uint32_t> established_epoch() const;
+  // A voter that has not verified this server's address, if that must keep the server from being ready.
+  std::optional<ServerId> awaited_verifier() const;
   const Election& election() const { return election_; }
   const std::string& election_reason() const { return election_reason_; }
   StateReload& reload() { return reload_; }

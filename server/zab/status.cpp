@@ -37,12 +37,22 @@ const std::string& EngineStatus::election_reason() const {
 
 WaitReason EngineStatus::wait_reason() const {
   using Kind = WaitReason::Kind;
+  if (const auto verifier = roles_.awaited_verifier(); verifier && !roles_.looking())
+    return {Kind::address_rejected, {*verifier}, state_.peers.of(*verifier).unverified_address.value_or("")};
   const bool is_looking = roles_.looking() && !state_.context.is_standalone();
   WaitReason wait = state_.peer_logs.wait_reason();
   if (!is_looking && wait.kind != Kind::other_cluster) wait = {};
   if (is_looking && wait.kind == Kind::none) wait = state_.commit_guard.wait_reason(state_.context.now);
   if (is_looking && wait.kind == Kind::none) wait = missing_quorum();
   return wait.kind == Kind::none && phase() != Phase::broadcast ? state_.link_failures.wait_reason() : wait;
+}
+
+bool EngineStatus::is_unverified() const {
+  return !roles_.looking() && roles_.awaited_verifier().has_value();
+}
+
+bool EngineStatus::leads_without(ServerId member) const {
+  return roles_.leading() && roles_.leading()->leads_without(member);
 }
 
 // Nothing if the only cause is that too few voters run.
@@ -74,6 +84,10 @@ WaitReason EngineStatus::missing_quorum() const {
 
 const std::set<ServerId>& EngineStatus::bootstrapped_without() const {
   return state_.log.identity.bootstrapped_without();
+}
+
+bool EngineStatus::has_seen_data() const {
+  return state_.peer_logs.has_seen_data() && log_summary().state != LogSummary::State::intact;
 }
 
 // --- Proposals

@@ -86,8 +86,14 @@ class EngineStatus {
   // Why the previous role has ended, for the operator's log.
   const std::string& election_reason() const;
   WaitReason wait_reason() const;
+  // It has a leader, but a voter has not verified its address, so it must not be reported as ready.
+  bool is_unverified() const;
+  // This server leads an established epoch, and no process is connected as that member.
+  bool leads_without(ServerId member) const;
   // The voters that had not answered when this process bootstrapped a cluster alone.
   const std::set<ServerId>& bootstrapped_without() const;
+  // This server has no data, and has heard of a voter with data. The host must store that.
+  bool has_seen_data() const;
 
   // --- Proposals
   // True while this server leads an established epoch that has a free counter, unless a transfer stops it.

@@ -56,6 +56,7 @@ constexpr Transition kTransitions[] = {
   {data_rejected,        learning, looking,  "{}", rejection},
   {membership_differs,   learning, looking,  "its configuration changes the leader or the role of this server", failure},
   {recovered,            learning, looking,  "this server has recovered its data, and joins again with a vote"},
+  {verified,             learning, looking,  "the address of this server is verified, so it joins again under its own id"},
   {left,                 learning, looking,  "this server has left it because {}"},
 };
 // clang-format on

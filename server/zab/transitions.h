@@ -57,6 +57,7 @@ enum class Reason {
   data_rejected,
   membership_differs,
   recovered,
+  verified,
   left,
 };
 

@@ -15,6 +15,7 @@ struct WaitReason {
     first_start,              // no data is known, and `servers` have not reported an empty directory
     lone_start,               // the same, but this server is about to bootstrap without `servers`
     data_elsewhere,           // `servers` have the data, and too few of them are available
+    data_seen,                // no voter reports data, but the empty `servers` have heard of some
     previous_voters_missing,  // the voters have changed, and a quorum of the old ones needs `servers`
     voters_empty,             // `servers` are empty or copies, and the other reachable ones are no quorum
     copied,                   // this directory is a copy or has one, so `servers` must report first

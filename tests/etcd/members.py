@@ -110,8 +110,8 @@ class Faults(MemberCase):
         member = cluster[cluster.add_member("b")]
         wrong = cluster.peer_urls["b"]
         right = member.flags["listen-peer-urls"] = wrong.replace("127.0.0.1", "127.0.0.2")
-        cluster.start(2, wait=False).wait_for("the refusal", lambda: "refuses this server" in member.log())
-        cluster.kill(2)
+        member.start()
+        self.assert_exits(2, 1, "refuses this server")
         cluster.change_members("update", ID=2, peerURLs=[right])
         for flag in ("initial-advertise-peer-urls", "initial-cluster"):
             member.flags[flag] = member.flags[flag].replace(wrong, right)

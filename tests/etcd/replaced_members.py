@@ -90,6 +90,38 @@ class Members(cases.ServerCase):
         self.wait_logged(3, "refuses this server")
         self.wait_logged(2, "claims to be server 3")
 
+    def return_empty_behind_a_stale_name(self, number):
+        """The member keeps its peer URL, which does not lead to it until its next start."""
+        self.take_volumes(number)
+        member = self.cluster[number]
+        url = member.flags["listen-peer-urls"]
+        member.flags["listen-peer-urls"] = url.replace("127.0.0.1", "127.0.0.2")
+        member.start()
+        self.assertEqual(member.process.wait(120), 1)
+        self.assertRegex(member.log(), "which has data, refuses this server.* wiped or restored")
+        member.process, member.flags["listen-peer-urls"] = None, url
+
+    def test_an_empty_member_exits_when_it_is_refused_and_joins_at_its_next_start(self):
+        for number, state in ((3, "new"), (1, "existing")):
+            self.cluster[number].flags["initial-cluster-state"] = state
+            self.return_empty_behind_a_stale_name(number)
+            self.cluster.start(number)
+            self.assert_has_data(number)
+
+    def test_members_that_were_refused_form_no_cluster_until_they_are_wiped(self):
+        for number in (3, 2):
+            self.return_empty_behind_a_stale_name(number)
+        self.take_volumes(1)
+        self.cluster.start(wait=False)
+        for number in (1, 2, 3):
+            self.wait_logged(number, "seen that this cluster had data")
+            self.assertNotIn("event=serving", self.cluster[number].log())
+        self.cluster.kill(2, 3)
+        shutil.rmtree(self.cluster[2].flags["data-dir"] / "member")
+        for part in ("snap", "wal"):
+            shutil.rmtree(self.cluster[3].flags["data-dir"] / "member" / part)
+        self.assertIsNone(self.cluster.start().gateway().get("precious"))
+
     def test_a_replacement_at_a_new_address_is_refused_until_it_is_registered(self):
         self.take_volumes(1)
         self.move(1)

@@ -1,4 +1,5 @@
 #include "protocol/quorum/address_check.h"
+#include "protocol/quorum/locations.h"
 #include "protocol/quorum/records.h"
 #include "server/zab/identity/log_summary.h"
 #include "tests/fuzz/fuzz_target.h"
@@ -12,8 +13,12 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto refusal = quorum::decode_refusal(fuzz::text_of(data, size));
   const auto identity = quorum::decode_identity(fuzz::text_of(data, size));
   PADDOCK_CHECK(!notification.ok() || (!refusal && !identity), "a frame has two meanings");
-  PADDOCK_CHECK(!refusal || refusal->find('\n') == std::string::npos, "a refusal has several lines");
+  PADDOCK_CHECK(!refusal || refusal->expected_address.find('\n') == std::string::npos, "a refusal has several lines");
   if (!notification.ok()) return 0;
+  const auto locations = quorum::take_locations(*notification);
+  quorum::Notification relayed;
+  quorum::append_locations(relayed, locations);
+  PADDOCK_CHECK(quorum::take_locations(relayed) == locations && relayed.extension.empty(), "the locations have changed");
   if (const auto account = zab::decode_log_summary(notification->extension))
     PADDOCK_CHECK(zab::decode_log_summary(zab::encode_log_summary(*account)) == account, "the account has changed");
   const std::string encoded = quorum::encode_notification(*notification);

@@ -17,6 +17,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.cases import ServerCase
 from harness.ensemble import Ensemble
+from harness.etcd_entry import EntryCluster
+from harness.keys import Keys
 from harness.wire import Session, create_body
 from partition import enter_namespaces, sh
 
@@ -88,6 +90,24 @@ class Names(ServerCase):
         ensemble.kill(2)
         ensemble.wait_leader([1, 3])
         ensemble.wait_serving(1, 3)
+
+    def test_etcd_peers_accept_a_short_wildcard_and_a_final_dot(self):
+        self.change("/etc/hosts", "127.0.0.1 localhost a.etcd b.etcd b.etcd.\n")
+        keys = Keys(self.directory / "keys")
+        keys.issue("peer", "/CN=peer", "DNS:*.etcd")
+        cluster = EntryCluster(cases.options.server, self.directory, "ab")
+        self.addCleanup(cluster.kill)
+        urls = {name: cluster.peer_urls[name].replace("http://127.0.0.1", f"https://{host}")
+                for name, host in (("a", "a.etcd"), ("b", "b.etcd."))}
+        for member in cluster:
+            member.flags |= {
+                "listen-peer-urls": member.flags["listen-peer-urls"].replace("http:", "https:"),
+                "initial-advertise-peer-urls": urls[member.flags["name"]],
+                "initial-cluster": ",".join(f"{name}={url}" for name, url in urls.items()),
+                "peer-cert-file": keys.store("peer", "signed"), "peer-key-file": keys.store("peer", "key"),
+                "peer-trusted-ca-file": keys.ca, "peer-client-cert-auth": "true"}
+        cluster.start().gateway(1).put("key", "value")
+        self.assertEqual(cluster.gateway(2).get("key"), "value")
 
     def fail_leader_without_dns(self, resolver):
         """The followers have never dialed each other's quorum port."""

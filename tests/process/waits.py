@@ -27,6 +27,7 @@ REASONS = {
     "first_start": "a new ensemble starts only after every voter has reported",
     "lone_start": "may start a new cluster without the other voters",
     "data_elsewhere": "this server holds no data, and waits for a leader that has it",
+    "data_seen": "seen that this cluster had data",
     "previous_voters_missing": "the voters have changed",
     "voters_empty": "no quorum can confirm that this server has every acknowledged write",
     "copied": "the data directory of this server is a copy",
@@ -226,6 +227,47 @@ class Waits(WaitCase):
         self.reach(voters_empty=(1,), data_elsewhere=(2,))
         self.start_missing(2, 3)
         self.assert_serves()
+
+    def lose_all_disks_in_turn(self):
+        """Only server 2 has heard of the data, and it has restarted since."""
+        self.create()
+        self.lose_one_and_replace_one()
+        self.advice(2, "(until its data directory is wiped or restored)")
+        self.ensemble.kill(2)
+        self.ensemble.kill(1)
+        for member in (self.ensemble[1], self.ensemble[3]):
+            self.data_of(member).rename(member.directory / "original")
+        self.ensemble.initialize(2)
+        self.ensemble.start(wait=False)
+        self.reach(data_seen=(1, 2, 3))
+
+    def test_data_seen_ends_when_the_disks_are_mounted(self):
+        self.lose_all_disks_in_turn()
+        member = self.ensemble[2]
+        self.assertIn("starts no new cluster", self.run_printed(shlex.join(["paddockd", "--check", f"{member.directory}/zoo.cfg"])))
+        self.mount(1, 3)
+        self.assert_serves()
+        self.ensemble.wait_for("the removal of the record", lambda: not list(self.data_of(member).rglob("DATA_SEEN")))
+
+    def test_data_seen_ends_with_an_empty_cluster_when_the_named_server_is_wiped(self):
+        self.lose_all_disks_in_turn()
+        self.expect_advice(1, f"stop, wipe and start {SERVERS}", [2])
+        self.ensemble[2].terminate()
+        shutil.rmtree(self.data_of(self.ensemble[2]))
+        self.ensemble[2].start()
+        self.assert_serves(())
+
+    def test_data_seen_also_stops_a_standalone_start_until_the_record_is_deleted(self):
+        self.lose_all_disks_in_turn()
+        record = self.advice(2, "it is enough to delete (.*DATA_SEEN)")
+        self.ensemble.kill()
+        member = self.ensemble[2]
+        self.configure((2,), voters=())
+        member.write_config(member.directory / "zoo.cfg")
+        self.assertIn("does not start standalone", self.run_printed(shlex.join(["paddockd", f"{member.directory}/zoo.cfg"]), 3))
+        Path(record).unlink()
+        member.start()
+        self.assert_serves(())
 
     def test_voters_empty_ends_when_the_disk_is_mounted(self):
         self.create()

@@ -40,6 +40,7 @@ Result<std::optional<net::PeerSecurityOptions>> security_of(const config::Config
   if (rules != "zookeeper" && rules != "etcd" && rules != "none")
     return make_fault("paddock.peerCertificateRules: '{}' is not zookeeper, etcd or none", rules);
   options.tls.ignores_key_usage = rules == "etcd";
+  options.accepts_go_names = rules == "etcd";
   options.tls.trusts_anyone = rules == "none";
   if (options.tls.trusts_anyone &&
       (options.tls.strict || options.tls.peer_certificate != net::TlsOptions::PeerCertificate::ignored)) {

@@ -251,6 +251,7 @@ Result<EtcdStart> prepare_data_dir(const etcd_entry::Flags& given, std::vector<s
   start.config_file = std::filesystem::absolute(entry.config());
   start.is_new_member = !directory->has_data || awaits_first_leader(layout);
   start.member = *member;
+  start.peer_with_data = translation->cluster.peer_with_data;
   start.ignored_flags = translation->ignored_flags;
   start.notices.insert(start.notices.end(), moves.begin(), moves.end());
   start.notices.insert(start.notices.end(), translation->notices.begin(), translation->notices.end());

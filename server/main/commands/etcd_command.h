@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "protocol/base/ids.h"
 #include "server/main/commands/etcd_member_dir.h"
 #include "server/main/commands/image_directories.h"
 
@@ -23,9 +24,10 @@ struct EtcdStart {
   std::string config_file{};
   std::vector<std::string> ignored_flags{};
   std::vector<std::string> notices{};
-  bool is_new_member = false;             // it has never served, and must stop if a peer is a real etcd
-  std::optional<EtcdMemberDir> member{};  // for stamp_etcd_member()
-  std::string root_password{};            // not in `config_file`, so that it is never written to disk
+  bool is_new_member = false;                // it has never served, and must stop if a peer is a real etcd
+  std::optional<EtcdMemberDir> member{};     // for stamp_etcd_member()
+  std::optional<ServerId> peer_with_data{};  // that has answered this empty member
+  std::string root_password{};               // not in `config_file`, so that it is never written to disk
 };
 
 // `program` is argv[0]. Names such as etcd-3.7 count too.

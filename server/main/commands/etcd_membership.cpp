@@ -179,7 +179,10 @@ Result<etcd_entry::Translation> resolve_membership(const etcd_entry::Flags& flag
     } else if (settings) {  // otherwise the server reports the mistake
       auto reported = look_up_members(settings->peers.value_or(PeerSettings{}), cluster.lookup);
       if (!reported) return reported.fault();
-      directory.reported = std::move(*reported);
+      if (std::optional<LookupAnswer>& answer = *reported; answer) {
+        directory.reported = std::move(answer->directory);
+        directory.reporter = std::move(answer->peer);
+      }
     }
     translation = etcd_entry::translate(flags, environment, directory);
     if (!translation) return translation;

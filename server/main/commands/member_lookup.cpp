@@ -30,7 +30,7 @@ constexpr std::chrono::seconds kRequiredLookupTime{6};
 constexpr std::chrono::seconds kUnlistedGrace{2};
 
 struct LookupRound {
-  std::optional<zab::MemberDirectory> newest;
+  std::optional<LookupAnswer> newest;
   bool is_complete = true;
   bool has_unsupported_peer = false;
   std::string failures;
@@ -42,7 +42,8 @@ LookupRound summarize(const std::list<net::DirectoryQuery>& queries, const etcd_
   LookupRound round;
   auto peer = lookup.peers.begin();
   for (const net::DirectoryQuery& query : queries) {
-    const zab::Address& address = (peer++)->quorum.front();
+    const zab::Member& asked = *peer++;
+    const zab::Address& address = asked.quorum.front();
     const bool is_answered = query.outcome() == Outcome::answered;
     auto directory = is_answered ? zab::decode_directory(query.text()) : std::nullopt;
     round.is_complete = round.is_complete && query.outcome() != Outcome::pending;
@@ -51,8 +52,8 @@ LookupRound summarize(const std::list<net::DirectoryQuery>& queries, const etcd_
     } else if (!directory || directory->applied == Zxid{}) {
       round.failures += fmt::format("; {}: {}", join_host_port(address.host, address.port),
                                     directory ? "it has no data" : query.text());
-    } else if (!round.newest || rank(*directory) > rank(*round.newest)) {
-      round.newest = std::move(directory);
+    } else if (!round.newest || rank(*directory) > rank(round.newest->directory)) {
+      round.newest = LookupAnswer{std::move(*directory), asked};
     }
   }
   return round;
@@ -68,23 +69,26 @@ LookupRound ask_peers(boost::asio::io_context& io, const PeerSettings& settings,
     LookupRound round = summarize(queries, lookup);
     const bool needs_answer = lookup.is_required && !round.newest && !round.has_unsupported_peer;
     const auto deadline = began + (needs_answer ? kRequiredLookupTime : kOptionalLookupTime);
-    if (round.is_complete || (round.newest && round.newest->is_leader) || LookupClock::now() >= deadline)
+    if (round.is_complete || (round.newest && round.newest->directory.is_leader) ||
+        LookupClock::now() >= deadline)
       return round;
     io.run_one_until(deadline);
   }
 }
 
-std::optional<zab::MemberDirectory> await_directory(boost::asio::io_context& io, const PeerSettings& settings,
-                                                    const etcd_entry::MemberLookup& lookup) {
+std::optional<LookupAnswer> await_directory(boost::asio::io_context& io, const PeerSettings& settings,
+                                            const etcd_entry::MemberLookup& lookup) {
   const auto began = LookupClock::now();
   std::string printed;
   for (;; io.run_for(kLookupPause)) {
     LookupRound round = ask_peers(io, settings, lookup);
     if (!lookup.is_required || (!round.newest && round.has_unsupported_peer)) return std::move(round.newest);
     if (round.newest) {
-      const bool is_certain = round.newest->has_leader && LookupClock::now() >= began + kUnlistedGrace;
-      if (is_certain || round.newest->find(lookup.addresses) != nullptr) return std::move(round.newest);
-      if (round.newest->has_leader) continue;
+      const bool is_certain =
+          round.newest->directory.has_leader && LookupClock::now() >= began + kUnlistedGrace;
+      if (is_certain || round.newest->directory.find(lookup.addresses) != nullptr)
+        return std::move(round.newest);
+      if (round.newest->directory.has_leader) continue;
       round.failures += "; the peers that respond have no leader, and no member with this peer URL";
     }
     if (std::exchange(printed, round.failures) != round.failures)
@@ -94,8 +98,8 @@ std::optional<zab::MemberDirectory> await_directory(boost::asio::io_context& io,
 
 }  // namespace
 
-Result<std::optional<zab::MemberDirectory>> look_up_members(const PeerSettings& settings,
-                                                            const etcd_entry::MemberLookup& lookup) {
+Result<std::optional<LookupAnswer>> look_up_members(const PeerSettings& settings,
+                                                    const etcd_entry::MemberLookup& lookup) {
   boost::asio::io_context io(1);
   const auto keep_running = boost::asio::make_work_guard(io);
   PeerSettings secured = settings;

@@ -12,10 +12,15 @@
 
 namespace paddock {
 
+struct LookupAnswer {
+  zab::MemberDirectory directory;
+  zab::Member peer;  // as in MemberLookup::peers
+};
+
 // Returns the most recent directory of a peer that has data, which may not list this member. Nothing: the
 // peers cannot report one, or none has responded and the lookup is not required. Fails if a key cannot be
 // loaded.
-Result<std::optional<zab::MemberDirectory>> look_up_members(const PeerSettings& settings,
-                                                            const etcd_entry::MemberLookup& lookup);
+Result<std::optional<LookupAnswer>> look_up_members(const PeerSettings& settings,
+                                                    const etcd_entry::MemberLookup& lookup);
 
 }  // namespace paddock

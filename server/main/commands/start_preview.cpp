@@ -11,6 +11,8 @@
 
 #include "server/inspect/data_place.h"
 #include "server/inspect/overlay_env.h"
+#include "server/replica/wait_advice.h"
+#include "server/store/directory/epoch_file.h"
 #include "server/store/java/java_directory.h"
 #include "server/store/java/java_guard.h"
 #include "server/store/java/java_import.h"
@@ -70,6 +72,13 @@ Result<std::string> describe_import(const store::StoreOptions& options) {
       store::missing_bytes(free, bytes) > 0 ? ": not enough" : "");
 }
 
+bool awaits_seen_data(const std::string& store_directory) {
+  std::error_code unknown;
+  if (!std::filesystem::exists(store::kDataSeenFile.in(store_directory), unknown)) return false;
+  const auto epochs = store::stored_epochs(store::posix_env(), store_directory);
+  return epochs && epochs->value_or(store::Epochs()).current == 0;
+}
+
 Result<std::string> describe_plan(const store::StartPlan& plan, const store::StoreOptions& options) {
   const store::DataDirs dirs = options.dirs();
   using Action = store::StartPlan::Action;
@@ -80,7 +89,9 @@ Result<std::string> describe_plan(const store::StartPlan& plan, const store::Sto
     case Action::create:
       return "start without data, and create " + dirs.store().data;
     case Action::open:
-      return open;
+      if (!options.ensemble || !awaits_seen_data(dirs.store().data)) return open;
+      return fmt::format("wait for the data of a leader, because {} records that the cluster had data. {}",
+                         store::kDataSeenFile.in(dirs.store().data), replica::kNoBootstrapRemark);
     case Action::open_and_retire:
       return fmt::format("{}, and rename {}, which that data supersedes", open, dirs.java().data);
     case Action::import:

@@ -88,6 +88,7 @@ Status Peers::start() {
 }
 
 void Peers::carry_out(zab::Ready& ready) {
+  if (empty_member_ != nullptr) empty_member_->end_batch();
   const auto each = [this](const auto& piece) { carry_out(piece); };
   for (const zab::MessageOut& message : ready.messages) std::visit(each, message);
   for (const zab::LinkCommand& command : ready.links) std::visit(each, command);
@@ -136,7 +137,8 @@ void Peers::carry_out(const zab::ConnectToLeader& command) {
   const zab::Member* const member = engine_.status().configs().find(command.leader);
   const bool is_shared = shares_port_ && mesh_.shares_port(command.leader) && member != nullptr &&
                          member->quorum == command.addresses;
-  links_.connect(command.link, peer_addresses(command.addresses), is_shared);
+  links_.connect(command.link, peer_addresses(command.addresses), is_shared,
+                 mesh_.fallback_address(command.leader));
 }
 
 void Peers::fail_for_lack_of_space(LinkId link) {
@@ -173,9 +175,12 @@ void Peers::update_members() {
   mesh_.set_peers(peers, engine_.status().configs().committed().version);
   if (logins_ && logins_->hosts) logins_->hosts->set(peers);
   if (!security_) return;
-  // A server without a promise comes under a second id, and shows the same certificate.
+  // A recovering or unverified server comes under a second id, and shows the same certificate.
   auto members = peers;
-  for (const auto& [id, addresses] : peers) members[zab::recovering_id(id)] = addresses;
+  for (const auto& [id, addresses] : peers) {
+    members[zab::recovering_id(id)] = addresses;
+    if (zab::has_unverified_id(id)) members[zab::unverified_id(id)] = addresses;
+  }
   security_->set_members(members);
 }
 
@@ -251,8 +256,24 @@ void Peers::on_peer_down(ServerId peer) {
   engine_.notify(zab::ElectionLinkDown{peer}, clock_.now());
 }
 
-void Peers::on_refused(ServerId peer, const std::string& expected_address) {
-  engine_.notify(zab::AddressRejected{peer, expected_address}, clock_.now());
+void Peers::on_refused(ServerId peer, const std::string& expected_address, bool peer_has_data) {
+  const zab::AddressRejected refusal{peer, expected_address, peer_has_data};
+  engine_.notify(refusal, clock_.now());
+  if (empty_member_ != nullptr) empty_member_->refused(refusal);
+}
+
+void Peers::on_unverified(ServerId peer, const std::string& expected_address, bool may_observe) {
+  engine_.notify(zab::AddressUnverified{peer, expected_address, may_observe}, clock_.now());
+}
+
+bool Peers::has_data() const {
+  return engine_.status().last_logged() != Zxid{};
+}
+
+bool Peers::is_of_this_cluster(const quorum::Notification& message) const {
+  const auto sender = zab::decode_log_summary(message.extension);
+  return sender && sender->promises == zab::LogSummary::Promises::kept &&
+         zab::are_same_cluster(engine_.status().log_summary(), *sender);
 }
 
 void Peers::on_learner(net::Stream&& stream, std::string_view received) {

@@ -17,6 +17,7 @@
 
 #include "server/admin/service/server_parts.h"
 #include "server/config/settings/settings.h"
+#include "server/main/ensemble/empty_member_watch.h"
 #include "server/main/ensemble/snapshot_admission.h"
 #include "server/net/peers/election_mesh.h"
 #include "server/net/peers/learner_links.h"
@@ -42,6 +43,7 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   void set_etcd_handler(std::function<void(const std::string& address)> handler) {
     etcd_handler_ = std::move(handler);
   }
+  void set_empty_member_watch(EmptyMemberWatch& watch) { empty_member_ = &watch; }
   // Answers the peers that ask for their id.
   void set_directory_source(std::function<std::string()> source) { directory_source_ = std::move(source); }
   // Their addresses and certificates are verified like those of configured servers.
@@ -65,7 +67,11 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   void on_notification(ServerId from, const quorum::Notification& message) override;
   void on_peer_up(ServerId peer) override;
   void on_peer_down(ServerId peer) override;
-  void on_refused(ServerId peer, const std::string& expected_address) override;
+  void on_refused(ServerId peer, const std::string& expected_address, bool peer_has_data) override;
+  void on_unverified(ServerId peer, const std::string& expected_address, bool may_observe) override;
+  bool has_data() const override;
+  bool leads_without(ServerId member) const override { return engine_.status().leads_without(member); }
+  bool is_of_this_cluster(const quorum::Notification& message) const override;
   void on_learner(net::Stream&& stream, std::string_view received) override;
   void on_etcd_found(const net::PeerAddress& address) override;
   std::string member_directory() override { return directory_source_ ? directory_source_() : ""; }
@@ -106,6 +112,7 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   const bool shares_port_;
   std::function<void(const std::string&)> etcd_handler_;
   std::function<std::string()> directory_source_;
+  EmptyMemberWatch* empty_member_ = nullptr;
   zab::ElectionPeers configured_;
   zab::Membership joining_;
   SnapshotAdmission admission_;

@@ -12,8 +12,10 @@ namespace {
 
 constexpr size_t kMaxWaitingCallers = 4;
 constexpr int64_t kProbeAnswerMs = 2000;  // in addition to the connect timeout
+constexpr int64_t kSlowProbeMs = 500;
 // An ElectionPeer keeps the connection that it has opened to a smaller id.
 constexpr ServerId kProbedPeer{std::numeric_limits<int64_t>::min()};
+constexpr int64_t kUnknownInstance = -1;  // no process draws it
 
 }  // namespace
 
@@ -26,7 +28,7 @@ AddressVerifier::AddressVerifier(boost::asio::io_context& io, ElectionMeshOption
       deadline_(io) {}
 
 void AddressVerifier::verify(int64_t instance, Verdict verdict) {
-  if (instance == verified_) return verdict(ok_status());
+  if (instance == verified_) return verdict(Outcome::verified, "");
   if (waiting_.size() >= kMaxWaitingCallers && !waiting_.contains(instance)) return;
   waiting_[instance] = std::move(verdict);
   if (!probe_) start_probe();
@@ -37,15 +39,21 @@ void AddressVerifier::start_probe() {
   probe_ = std::make_shared<ElectionPeer>(io_, kProbedPeer, owner);
   probe_->set_addresses(addresses_);
   probe_->call_back();
-  deadline_.expires_after(std::chrono::milliseconds(options_.connect_timeout_ms + kProbeAnswerMs));
-  deadline_.async_wait([self = shared_from_this(), probe = probe_](const boost::system::error_code& stopped) {
-    if (!stopped && self->probe_ == probe) self->finish(make_fault("no response"));
+  await_answer(options_.connect_timeout_ms + kProbeAnswerMs);
+}
+
+void AddressVerifier::await_answer(int64_t left_ms) {
+  deadline_.expires_after(std::chrono::milliseconds(kSlowProbeMs));
+  deadline_.async_wait([self = shared_from_this(), probe = probe_, left_ms](const auto& stopped) {
+    if (stopped || self->probe_ != probe) return;
+    if (left_ms <= kSlowProbeMs) return self->finish(make_fault("no response"));
+    self->await_answer(left_ms - kSlowProbeMs);
+    for (const auto& [instance, verdict] : self->waiting_) verdict(Outcome::slow, "");
   });
 }
 
 void AddressVerifier::peer_message(ServerId /*peer*/, std::string_view body) {
-  if (const auto instance = quorum::decode_identity(body)) return finish_soon(*instance);
-  finish_soon(make_fault("another process answers there"));
+  finish_soon(quorum::decode_identity(body).value_or(kUnknownInstance));
 }
 
 void AddressVerifier::peer_down(ServerId /*peer*/) {
@@ -67,9 +75,10 @@ void AddressVerifier::finish(const Result<int64_t>& found) {
   const auto callers = std::exchange(waiting_, {});
   close();
   if (found) verified_ = *found;
-  const Fault refusal = found ? make_fault("another process answers there") : found.fault();
+  const Outcome failure = found ? Outcome::other_process : Outcome::no_answer;
+  const std::string reason = found ? "another process answers there" : found.fault().message;
   for (const auto& [instance, verdict] : callers)
-    verdict(instance == verified_ ? ok_status() : Status(refusal));
+    verdict(instance == verified_ ? Outcome::verified : failure, reason);
 }
 
 void AddressVerifier::close() {

@@ -3,7 +3,7 @@
 // instance that answers with the caller's, so DNS, NAT and the spelling of an address make no difference.
 //
 // Owner: the election mesh has one for each member, and replaces it when the member's addresses change.
-// Pending operations share it. Threads: the loop thread.
+// PeerLocator has one for each reported address. Pending operations share it. Threads: the loop thread.
 //
 // Invariants
 // 1. At most one instance is verified at a time. It is admitted again without a probe.
@@ -30,8 +30,14 @@ namespace paddock::net {
 
 class AddressVerifier : public std::enable_shared_from_this<AddressVerifier>, private ElectionPeerOwner {
  public:
-  // A fault says what was found at the address.
-  using Verdict = std::function<void(const Status&)>;
+  enum class Outcome : uint8_t {
+    verified,
+    slow,  // the probe continues; this is repeated until another outcome follows
+    no_answer,
+    other_process,
+  };
+  // `reason` describes a failure, for the log.
+  using Verdict = std::function<void(Outcome, const std::string& reason)>;
 
   // Requires: `addresses` is not empty.
   AddressVerifier(boost::asio::io_context& io, ElectionMeshOptions options,
@@ -51,9 +57,10 @@ class AddressVerifier : public std::enable_shared_from_this<AddressVerifier>, pr
   void peer_up(ServerId /*peer*/) override {}
   void peer_down(ServerId peer) override;
   void peer_unreachable(ServerId peer, const std::string& why) override;
-  void peer_refuses(ServerId peer, const std::string& /*expected_address*/) override { peer_down(peer); }
+  void peer_refuses(ServerId peer, const quorum::Refusal& /*refusal*/) override { peer_down(peer); }
 
   void start_probe();
+  void await_answer(int64_t left_ms);
   void finish_soon(const Result<int64_t>& found);
   void finish(const Result<int64_t>& found);
 

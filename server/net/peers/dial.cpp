@@ -15,6 +15,9 @@ using boost::system::error_code;
 
 namespace {
 
+// Well below the time that a named successor has to open its port.
+constexpr auto kFallbackDelay = std::chrono::milliseconds(50);
+
 // A port of the ephemeral range where nobody listens may be given to the very socket that dials it: TCP then
 // connects it to itself.
 bool is_own_end(const tcp::socket& socket) {
@@ -31,11 +34,13 @@ struct Dial::Way {
   tcp::socket socket;
   errands::Resolver::Endpoints endpoints;
   asio::steady_timer next_lookup;
+  bool is_fallback = false;
 };
 
 std::shared_ptr<Dial> Dial::start(asio::io_context& io, const std::vector<PeerAddress>& addresses,
-                                  int64_t timeout_ms, Done done) {
+                                  int64_t timeout_ms, Done done, FallbackAddress fallback) {
   auto dial = std::make_shared<Dial>(io, std::move(done));
+  dial->fallback_ = std::move(fallback);
   dial->begin(addresses, timeout_ms);
   return dial;
 }
@@ -57,6 +62,32 @@ void Dial::begin(const std::vector<PeerAddress>& addresses, int64_t timeout_ms) 
   for (const PeerAddress& address : addresses) {
     resolve(*ways_.emplace_back(std::make_unique<Way>(io_)), address);
   }
+  fallback_port_ = static_cast<uint16_t>(addresses.front().port);
+  poll_fallback();
+}
+
+// The address may become known only while this dial waits for one that drops all packets.
+void Dial::poll_fallback() {
+  if (!fallback_) return;
+  fallback_timer_.expires_after(kFallbackDelay);
+  fallback_timer_.async_wait([self = shared_from_this()](const error_code& stopped) {
+    if (stopped || !self->done_) return;
+    self->try_fallback();
+    self->poll_fallback();
+  });
+}
+
+void Dial::try_fallback() {
+  if (!fallback_) return;
+  error_code unknown;
+  const tcp::endpoint endpoint(asio::ip::make_address(fallback_(), unknown), fallback_port_);
+  const auto has_tried = [&](const auto& way) { return way->endpoints == std::vector{endpoint}; };
+  if (unknown || std::ranges::any_of(ways_, has_tried)) return;
+  fallback_ = nullptr;
+  ++open_ways_;
+  Way& way = *ways_.emplace_back(std::make_unique<Way>(io_));
+  way.is_fallback = true;
+  connect(way, {endpoint});
 }
 
 void Dial::resolve(Way& way, const PeerAddress& address) {
@@ -71,7 +102,8 @@ void Dial::resolve(Way& way, const PeerAddress& address) {
     }
     if (way.resolver.is_stale()) self->resolve_again(way, address);
   };
-  way.resolver.resolve(address.host, static_cast<uint16_t>(address.port), resolved);
+  way.resolver.resolve(address.pinned.empty() ? address.host : address.pinned,
+                       static_cast<uint16_t>(address.port), resolved);
 }
 
 // A replaced pod has no name for a while, and its old address drops all packets.
@@ -87,6 +119,9 @@ void Dial::connect(Way& way, const std::vector<tcp::endpoint>& endpoints) {
   asio::async_connect(way.socket, endpoints,
                       [self = shared_from_this(), &way](const error_code& error, const tcp::endpoint&) {
                         if (!self->done_) return;
+                        // A new leader is about to open its port, so the caller must try again soon.
+                        if (way.is_fallback && error == asio::error::connection_refused)
+                          return self->finish(error, tcp::socket(self->io_));
                         if (error) return self->failed(error);
                         if (is_own_end(way.socket)) return self->failed(asio::error::connection_refused);
                         self->finish({}, std::move(way.socket));
@@ -95,7 +130,8 @@ void Dial::connect(Way& way, const std::vector<tcp::endpoint>& endpoints) {
 
 void Dial::failed(const error_code& error) {
   if (!reason_ || reason_ == asio::error::connection_refused) reason_ = error;
-  if (--open_ways_ == 0) finish(reason_, tcp::socket(io_));
+  if (--open_ways_ == 0) try_fallback();
+  if (open_ways_ == 0) finish(reason_, tcp::socket(io_));
 }
 
 void Dial::finish(const error_code& error, tcp::socket socket) {
@@ -113,6 +149,7 @@ void Dial::finish(const error_code& error, tcp::socket socket) {
 void Dial::cancel() {
   done_ = nullptr;
   deadline_.cancel();
+  fallback_timer_.cancel();
   for (const auto& way : ways_) {
     error_code ignored;
     way->resolver.cancel();

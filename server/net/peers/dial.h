@@ -1,6 +1,7 @@
 // Dial: one attempt to reach a server under any of its addresses. Names are resolved anew; several addresses
 // are tried side by side, and what one name stands for in turn. The first that answers wins.
 // While it waits for a name's last good address, it repeats the lookup and also tries a new answer.
+// A fallback address is tried once the others have failed or had a short head start.
 //
 // Owner: whoever started it and the operations that are pending. Loop thread.
 #pragma once
@@ -23,7 +24,7 @@ class Dial : public std::enable_shared_from_this<Dial> {
   using Done = std::function<void(const boost::system::error_code&, boost::asio::ip::tcp::socket)>;
 
   static std::shared_ptr<Dial> start(boost::asio::io_context& io, const std::vector<PeerAddress>& addresses,
-                                     int64_t timeout_ms, Done done);
+                                     int64_t timeout_ms, Done done, FallbackAddress fallback = nullptr);
   // `done` is not called any more.
   void cancel();
 
@@ -36,6 +37,8 @@ class Dial : public std::enable_shared_from_this<Dial> {
   void resolve(Way& way, const PeerAddress& address);
   void resolve_again(Way& way, const PeerAddress& address);
   void connect(Way& way, const std::vector<boost::asio::ip::tcp::endpoint>& endpoints);
+  void poll_fallback();
+  void try_fallback();
   void failed(const boost::system::error_code& error);
   void finish(const boost::system::error_code& error, boost::asio::ip::tcp::socket socket);
 
@@ -43,6 +46,9 @@ class Dial : public std::enable_shared_from_this<Dial> {
   Done done_;
   boost::asio::steady_timer deadline_;
   std::vector<std::unique_ptr<Way>> ways_;
+  FallbackAddress fallback_;  // null once its address has been tried
+  uint16_t fallback_port_ = 0;
+  boost::asio::steady_timer fallback_timer_{io_};
   size_t open_ways_ = 0;
   boost::system::error_code reason_;
 };

@@ -42,7 +42,7 @@ class DirectoryQuery : private ElectionPeerOwner {
   void peer_up(ServerId /*peer*/) override {}
   void peer_down(ServerId /*peer*/) override { finish(Outcome::failed, "the connection was closed"); }
   void peer_unreachable(ServerId /*peer*/, const std::string& why) override { finish(Outcome::failed, why); }
-  void peer_refuses(ServerId peer, const std::string& /*expected_address*/) override { peer_down(peer); }
+  void peer_refuses(ServerId peer, const quorum::Refusal& /*refusal*/) override { peer_down(peer); }
   void peer_is_etcd(const PeerAddress& /*address*/) override { finish(Outcome::unsupported, ""); }
 
   void finish(Outcome outcome, std::string_view text);

@@ -41,11 +41,11 @@ Status ElectionListeners::open(const ElectionMeshOptions& options) {
   return ok_status();
 }
 
-uint16_t ElectionListeners::port() const {
+tcp::endpoint ElectionListeners::endpoint() const {
   for (const Entry& entry : entries_) {
-    if (entry.use != Use::fallback && entry.listener.is_open()) return entry.listener.port();
+    if (entry.use != Use::fallback && entry.listener.is_open()) return entry.listener.endpoint();
   }
-  return 0;
+  return {};
 }
 
 Status ElectionListeners::open_entry(Entry& entry) {

@@ -35,8 +35,8 @@ class ElectionListeners : public std::enable_shared_from_this<ElectionListeners>
 
   // Call it once. A fault names the address, and the object must then be destroyed.
   Status open(const ElectionMeshOptions& options);
-  // The port of the first required address that is open, or 0.
-  uint16_t port() const;
+  // The first required address that is open. Its port is 0 if there is none.
+  boost::asio::ip::tcp::endpoint endpoint() const;
 
  private:
   enum class Use : uint8_t { election, shared, fallback };

@@ -21,6 +21,7 @@
 #include "server/net/peers/election_listeners.h"
 #include "server/net/peers/election_peer.h"
 #include "server/net/peers/peer_handshake.h"
+#include "server/net/peers/peer_locator.h"
 #include "server/net/peers/peer_login.h"
 #include "server/net/peers/peer_security.h"
 #include "server/net/remark_pace.h"
@@ -49,9 +50,13 @@ std::string hello_of(const ElectionMeshOptions& options, const quorum::MemberCla
 }
 
 // The socket is new, so a short frame fits. If it is lost, the caller tries again.
-void answer_and_close(Stream stream, const std::string& frame) {
+void answer(Stream& stream, const std::string& frame) {
   error_code ignored;
-  stream.write_some(asio::buffer(frame), ignored);
+  if (!frame.empty()) stream.write_some(asio::buffer(frame), ignored);
+}
+
+void answer_and_close(Stream stream, const std::string& frame) {
+  answer(stream, frame);
   Farewell::to(std::move(stream));
 }
 
@@ -66,6 +71,12 @@ std::optional<PeerAddress> usable(std::string_view text) {
   const auto number = asio::ip::make_address(address.host, no_number);
   if (!no_number && number.is_unspecified()) return std::nullopt;
   return address;
+}
+
+bool is_among(const std::optional<PeerAddress>& address, const std::vector<PeerAddress>& configured) {
+  return address && std::ranges::any_of(configured, [&](const PeerAddress& each) {
+           return each.host == address->host && each.port == address->port;
+         });
 }
 
 // Replaces the id with one that no configuration has. That id is negative, so the address must
@@ -88,7 +99,10 @@ struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl
   void peer_up(ServerId peer) override;
   void peer_down(ServerId peer) override;
   void peer_unreachable(ServerId peer, const std::string& why) override;
-  void peer_refuses(ServerId peer, const std::string& expected_address) override;
+  void peer_refuses(ServerId peer, const quorum::Refusal& refusal) override;
+  bool reports_location() const override;
+  void peer_request(ServerId peer, std::string_view body, const std::string& source) override;
+  FallbackAddress fallback_address(ServerId peer) const override;
   void peer_is_etcd(const PeerAddress& address) override { handler_.on_etcd_found(address); }
 
   Status listen();
@@ -103,6 +117,8 @@ struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl
               std::string_view behind);
   void verify(const std::string& remote, const quorum::ElectionHello& hello, Stream stream,
               std::string_view behind);
+  std::string refusal_frames(const quorum::ElectionHello& hello, const std::string& expected,
+                             AddressVerifier::Outcome outcome) const;
   void welcome(const quorum::ElectionHello& hello, Stream stream, std::string_view behind);
   void dropped(const std::string& remote, const Fault& why);
   std::shared_ptr<ElectionPeer> peer(ServerId id);
@@ -111,6 +127,9 @@ struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl
   void update_verifiers();
   void remember_addresses(ServerId peer) const;
   void refresh_addresses();
+  void take_locations(ServerId peer, quorum::Notification& message, const std::string& source, bool is_connected);
+  void add_locations(quorum::Notification& message) const;
+  void located(const quorum::Location& location, const std::string& host);
   void remark(const std::string& text);
   void schedule_batch();
   void shut();
@@ -118,7 +137,7 @@ struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl
   asio::io_context& io_;
   ElectionMeshOptions options_;  // the own addresses move
   ElectionHandler& handler_;
-  quorum::MemberClaim claim_{draw_instance(), 0};
+  quorum::MemberClaim claim_{draw_instance(), 0, true};
   std::string hello_;
   std::shared_ptr<ElectionListeners> listeners_;
   std::list<std::shared_ptr<PeerHandshake>> handshakes_;    // the oldest first
@@ -127,6 +146,7 @@ struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl
   std::map<ServerId, std::shared_ptr<ElectionPeer>> peers_;
   std::map<ServerId, std::vector<PeerAddress>> configured_;
   std::map<ServerId, std::shared_ptr<AddressVerifier>> verifiers_;
+  PeerLocator locator_{io_, options_, [this](const auto& location, const auto& host) { located(location, host); }};
   std::map<ServerId, int64_t> last_refused_;  // the instance whose refusal was logged
   std::map<ServerId, std::string> told_;  // the last remark about a peer
   RemarkPace pace_;                       // of what strangers cause
@@ -225,9 +245,7 @@ bool ElectionMesh::Impl::awaits_call_elsewhere(const quorum::ElectionHello& hell
   const auto address = usable(hello.address);
   if (known == configured_.end() || !address || options_.self < hello.server || !has_later_config(hello))
     return false;
-  return std::ranges::none_of(known->second, [&](const PeerAddress& each) {
-    return each.host == address->host && each.port == address->port;
-  });
+  return !is_among(address, known->second);
 }
 
 void ElectionMesh::Impl::log_in(const std::string& remote, const quorum::ElectionHello& hello, Stream stream,
@@ -258,17 +276,36 @@ void ElectionMesh::Impl::verify(const std::string& remote, const quorum::Electio
   if (!claim || verifier == verifiers_.end() || claim->config_version > claim_.config_version)
     return welcome(hello, std::move(stream), behind);
   const auto held = std::make_shared<Stream>(std::move(stream));
-  const std::string expected = text_of(verifier->second->addresses().front());
+  const PeerAddress& first = verifier->second->addresses().front();
+  const std::string expected = text_of({first.host, first.shared_port != 0 ? first.shared_port : first.port});
   const int64_t instance = claim->instance;
-  verifier->second->verify(instance, [=, this, received = std::string(behind)](const Status& verdict) {
-    if (verdict) return welcome(hello, std::move(*held), received);
-    answer_and_close(std::move(*held), quorum::encode_refusal(expected));
+  verifier->second->verify(instance, [=, this, received = std::string(behind)](auto outcome, const auto& reason) {
+    if (outcome == AddressVerifier::Outcome::verified) return welcome(hello, std::move(*held), received);
+    const std::string frames = refusal_frames(hello, expected, outcome);
+    if (outcome == AddressVerifier::Outcome::slow) return answer(*held, frames);
+    answer_and_close(std::move(*held), frames);
     if (last_refused_[hello.server] == instance || !pace_.allows()) return;
     last_refused_[hello.server] = instance;
     handler_.on_election_remark(
         fmt::format("refused {}, which claims to be server {} but was not found at {}: {}", remote,
-                    hello.server.value, expected, verdict.fault().message));
+                    hello.server.value, expected, reason));
   });
+}
+
+// Only a caller with the configured name can expect DNS to catch up.
+std::string ElectionMesh::Impl::refusal_frames(const quorum::ElectionHello& hello, const std::string& expected,
+                                               AddressVerifier::Outcome outcome) const {
+  using Kind = quorum::Refusal::Kind;
+  using Outcome = AddressVerifier::Outcome;
+  const bool knows_all = quorum::claim_in(hello.address).value_or(quorum::MemberClaim{}).knows_all_refusals;
+  std::string frames;
+  if (knows_all && is_among(usable(hello.address), configured_.at(hello.server))) {
+    const bool may_observe = outcome != Outcome::other_process && handler_.leads_without(hello.server);
+    frames = quorum::encode_refusal({may_observe ? Kind::pending_at_leader : Kind::pending, expected});
+  }
+  if (outcome == Outcome::slow) return frames;
+  const bool has_data = knows_all && handler_.has_data();
+  return frames + quorum::encode_refusal({has_data ? Kind::refused_with_data : Kind::refused, expected});
 }
 
 void ElectionMesh::Impl::welcome(const quorum::ElectionHello& hello, Stream stream, std::string_view behind) {
@@ -284,7 +321,11 @@ void ElectionMesh::Impl::welcome(const quorum::ElectionHello& hello, Stream stre
   from->set_shares_port(shared_port != 0);
   // A smaller id has hung up and waits to be called, unless nobody could know where.
   const bool calls_back = id < options_.self && (from->has_addresses() || address);
-  if (!calls_back) from->adopt(std::move(stream), behind);
+  if (!calls_back) {
+    from->adopt(std::move(stream), behind);
+  } else if (locator_.tracks(id)) {
+    from->read_request(std::move(stream), behind);
+  }
   if (address && !configured_.contains(id)) from->set_addresses({*address});
   if (calls_back) from->call_back();
 }
@@ -334,7 +375,8 @@ void ElectionMesh::Impl::set_peers(const std::map<ServerId, std::vector<PeerAddr
     const auto found = configured_.find(id);
     if (found != configured_.end()) known->set_addresses(found->second);
   }
-  if (options_.verifies_addresses) update_verifiers();
+  if (options_.verifies_addresses) return update_verifiers();
+  locator_.set_members(configured_);
 }
 
 void ElectionMesh::Impl::remember_addresses(ServerId peer) const {
@@ -370,39 +412,91 @@ void ElectionMesh::Impl::update_verifiers() {
 }
 
 void ElectionMesh::Impl::peer_message(ServerId peer, std::string_view body) {
-  const auto message = quorum::decode_notification(body);
+  auto message = quorum::decode_notification(body);
   if (!message) {
     return remark(fmt::format("ignored a message from server {}: {}", peer.value, message.fault().message));
   }
+  take_locations(peer, *message, peers_.at(peer)->source(), true);
   schedule_batch();
   handler_.on_notification(peer, *message);
 }
 
 void ElectionMesh::Impl::peer_up(ServerId peer) {
   told_.erase(peer);
+  locator_.note_connected(peer);
   remember_addresses(peer);  // it may have moved
   schedule_batch();
   handler_.on_peer_up(peer);
 }
 
 void ElectionMesh::Impl::peer_down(ServerId peer) {
+  locator_.note_disconnected(peer);
   schedule_batch();
   handler_.on_peer_down(peer);
 }
 
 void ElectionMesh::Impl::peer_unreachable(ServerId peer, const std::string& why) {
+  locator_.note_disconnected(peer);
   if (std::exchange(told_[peer], why) == why) return;
   handler_.on_election_remark(fmt::format("server {} cannot be reached: {}", peer.value, why));
 }
 
-void ElectionMesh::Impl::peer_refuses(ServerId peer, const std::string& expected_address) {
+void ElectionMesh::Impl::peer_refuses(ServerId peer, const quorum::Refusal& refusal) {
+  using Kind = quorum::Refusal::Kind;
   schedule_batch();
-  handler_.on_refused(peer, expected_address);
+  if (refusal.is_pending())
+    return handler_.on_unverified(peer, refusal.expected_address, refusal.kind == Kind::pending_at_leader);
+  handler_.on_refused(peer, refusal.expected_address, refusal.kind == Kind::refused_with_data);
 }
 
 // Whoever reaches the port can cause one.
 void ElectionMesh::Impl::remark(const std::string& text) {
   if (pace_.allows()) handler_.on_election_remark(text);
+}
+
+// --- Rule "stale names"
+
+// The own line may have a number where the others' files have a name. The first votes precede set_peers().
+bool ElectionMesh::Impl::reports_location() const {
+  if (options_.verifies_addresses || options_.own.empty()) return false;
+  const bool is_wildcard = options_.own.front().host == "0.0.0.0" || options_.own.front().host == "::";
+  return is_wildcard || is_named(options_.own) ||
+         std::ranges::any_of(configured_, [](const auto& entry) { return is_named(entry.second); });
+}
+
+// The vote is ignored. It counts only on the connection that this server opens.
+void ElectionMesh::Impl::peer_request(ServerId peer, std::string_view body, const std::string& source) {
+  if (auto message = quorum::decode_notification(body)) take_locations(peer, *message, source, false);
+}
+
+void ElectionMesh::Impl::take_locations(ServerId peer, quorum::Notification& message, const std::string& source,
+                                        bool is_connected) {
+  std::vector<quorum::Location> locations = quorum::take_locations(message);
+  if (locations.empty() || locations.front().server != peer || !configured_.contains(peer)) return;
+  if (is_connected) locator_.note_connected(peer, locations.front().instance);
+  if (!handler_.is_of_this_cluster(message)) return;
+  if (locations.front().address.empty()) locations.front().address = source;
+  for (const quorum::Location& location : locations) locator_.take_report(location);
+}
+
+// Two replaced pods cannot call each other, so each server also reports its peers.
+void ElectionMesh::Impl::add_locations(quorum::Notification& message) const {
+  if (!reports_location() || !listeners_) return;
+  const asio::ip::address own = listeners_->endpoint().address();
+  std::vector<quorum::Location> locations = locator_.locations();
+  locations.insert(locations.begin(), {options_.self, claim_.instance, own.is_unspecified() ? "" : own.to_string()});
+  quorum::append_locations(message, locations);
+}
+
+void ElectionMesh::Impl::located(const quorum::Location& location, const std::string& host) {
+  handler_.on_election_remark(fmt::format("found server {} at {}, to which {} does not resolve; that address is used if the name fails",
+                     location.server.value, location.address, host));
+  peer(location.server)->retry();
+}
+
+FallbackAddress ElectionMesh::Impl::fallback_address(ServerId peer) const {
+  if (!locator_.tracks(peer)) return nullptr;
+  return [this, peer] { return locator_.address_of(peer); };
 }
 
 // --- Batches and the end
@@ -419,6 +513,7 @@ void ElectionMesh::Impl::schedule_batch() {
 void ElectionMesh::Impl::shut() {
   shut_ = true;
   refresh_timer_.cancel();
+  locator_.set_members({});
   listeners_.reset();
   for (const auto& handshake : std::exchange(handshakes_, {})) handshake->cancel();
   for (const auto& greeting : std::exchange(greetings_, {})) greeting->close();
@@ -447,12 +542,16 @@ Status ElectionMesh::move(const std::vector<PeerAddress>& own) {
 }
 
 uint16_t ElectionMesh::port() const {
-  return impl_->listeners_ ? impl_->listeners_->port() : uint16_t{0};
+  return impl_->listeners_ ? impl_->listeners_->endpoint().port() : uint16_t{0};
 }
 
 bool ElectionMesh::shares_port(ServerId peer) const {
   const auto found = impl_->peers_.find(peer);
   return found != impl_->peers_.end() && found->second->shares_port();
+}
+
+FallbackAddress ElectionMesh::fallback_address(ServerId peer) const {
+  return impl_->fallback_address(peer);
 }
 
 void ElectionMesh::set_peers(const std::map<ServerId, std::vector<PeerAddress>>& peers,
@@ -466,7 +565,10 @@ void ElectionMesh::send(ServerId to, const quorum::Notification& message) {
   PADDOCK_CHECK(to != impl_->options_.self, "a message of server {} to itself in the election mesh",
                 to.value);
   const auto peer = impl_->peer(to);
-  if (peer) peer->send(quorum::encode_notification(message));
+  if (!peer) return;
+  quorum::Notification sent = message;
+  impl_->add_locations(sent);
+  peer->send(quorum::encode_notification(sent));
 }
 
 }  // namespace paddock::net

@@ -19,6 +19,7 @@
 // 5. With `verifies_addresses`, a caller with a later configuration may have moved. If its certificate, or
 //    the address at which it awaits the call, is not the configured one, it is heard as a stranger. It then
 //    has no vote, but can report that configuration.
+// 6. Without `verifies_addresses`, a member whose name fails is also dialed where peer_locator.h finds it.
 #pragma once
 
 #include <cstdint>
@@ -71,7 +72,14 @@ class ElectionHandler {
   // Its connection broke, or it answered a dial by refusing: nobody listens there now.
   virtual void on_peer_down(ServerId peer) = 0;
   // It does not find this server at the address that it has for this id.
-  virtual void on_refused(ServerId peer, const std::string& expected_address) = 0;
+  virtual void on_refused(ServerId peer, const std::string& expected_address, bool peer_has_data) = 0;
+  // It has not found this server there yet. `may_observe`: it leads, and admits this server without a vote.
+  virtual void on_unverified(ServerId /*peer*/, const std::string& /*expected_address*/, bool /*may_observe*/) {}
+  // The answers to unverified callers depend on these two.
+  virtual bool has_data() const { return false; }
+  virtual bool leads_without(ServerId /*member*/) const { return false; }
+  // Whether the sender has its own data of this server's cluster. Only then are its addresses used.
+  virtual bool is_of_this_cluster(const quorum::Notification& /*message*/) const { return false; }
   // Only with a shared port: a connection for LearnerLinks::adopt().
   virtual void on_learner(Stream&& /*stream*/, std::string_view /*received*/) {}
   // Only with a shared port: etcd responds at a peer's address. It is called at each attempt.
@@ -102,6 +110,8 @@ class ElectionMesh {
   uint16_t port() const;
   // Whether the last connection with this peer showed that it has a shared port.
   bool shares_port(ServerId peer) const;
+  // For dialing another port of this peer. The result must not outlive the mesh.
+  FallbackAddress fallback_address(ServerId peer) const;
   // Who is configured, and where; replaces what was said before. Connections that are there stay.
   void set_peers(const std::map<ServerId, std::vector<PeerAddress>>& peers, int64_t config_version = 0);
   // Requires: not to oneself. To a peer whose address is not known it waits for one.

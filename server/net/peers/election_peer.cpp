@@ -9,6 +9,7 @@
 #include "protocol/quorum/address_check.h"
 #include "protocol/quorum/shared_port.h"
 #include "server/net/farewell.h"
+#include "server/net/peer_text.h"
 #include "server/net/peers/election_mesh.h"
 
 namespace paddock::net {
@@ -19,6 +20,7 @@ using asio::ip::tcp;
 using boost::system::error_code;
 
 constexpr int64_t kMaxRestMs = 3000;
+constexpr int64_t kUnverifiedRestMs = 500;
 constexpr int64_t kFallbackConnectMs = 500;
 constexpr auto kYoung = std::chrono::seconds(1);
 
@@ -41,6 +43,12 @@ bool is_answer(const error_code& error) {
   return error && error != asio::error::timed_out;
 }
 
+std::string source_of(Stream& stream) {
+  error_code gone;
+  const tcp::endpoint remote = stream.socket().remote_endpoint(gone);
+  return gone ? "" : unmapped(remote.address()).to_string();
+}
+
 }  // namespace
 
 ElectionPeer::ElectionPeer(asio::io_context& io, ServerId id, ElectionPeerOwner& owner)
@@ -55,6 +63,7 @@ void ElectionPeer::set_addresses(std::vector<PeerAddress> addresses) {
 void ElectionPeer::send(std::string frame) {
   if (connection_) {
     last_sent_ = frame;
+    if (!waiting_.empty()) waiting_ = frame;  // the peer has not admitted this connection yet
     return connection_->send(std::move(frame));
   }
   waiting_ = std::move(frame);
@@ -88,7 +97,7 @@ void ElectionPeer::connect(const std::vector<PeerAddress>& addresses, int64_t ti
   dial_ = Dial::start(io_, addresses, timeout_ms,
                       [self = shared_from_this()](const error_code& error, tcp::socket socket) {
                         self->dialled(error, std::move(socket));
-                      });
+                      }, owner_->fallback_address(id_));
 }
 
 void ElectionPeer::dialled(const error_code& error, tcp::socket socket) {
@@ -166,8 +175,8 @@ void ElectionPeer::log_in(Stream stream) {
 void ElectionPeer::introduced(Stream stream, std::string_view received) {
   if (id_ < owner_->options().self) return adopt(std::move(stream), received);
   // The larger id calls back, now that it knows of us.
-  if (owner_->options().verifies_addresses) {
-    await_refusal(std::move(stream), received);
+  if (owner_->options().verifies_addresses || owner_->reports_location()) {
+    request_call(std::move(stream), received);
   } else {
     Farewell::to(std::move(stream));
   }
@@ -175,10 +184,24 @@ void ElectionPeer::introduced(Stream stream, std::string_view received) {
 }
 
 // A peer that refuses this server cannot call it back, so it answers on this connection.
-void ElectionPeer::await_refusal(Stream stream, std::string_view received) {
+void ElectionPeer::request_call(Stream stream, std::string_view received) {
   if (request_) request_->close();
   const auto on_message = [self = weak_from_this()](std::string_view body) {
-    if (const auto peer = self.lock()) peer->take_refusal(body);
+    if (const auto peer = self.lock(); peer && !peer->connection_) peer->take_refusal(body);
+  };
+  request_ = std::make_shared<ElectionConnection>(
+      std::move(stream), ElectionConnection::Listener{on_message, [](const std::string&) {}});
+  if (owner_->reports_location()) request_->send(waiting_);
+  request_->start(received);
+}
+
+void ElectionPeer::read_request(Stream stream, std::string_view received) {
+  if (request_) request_->close();
+  const auto on_message = [self = weak_from_this(), source = source_of(stream)](std::string_view body) {
+    const auto peer = self.lock();
+    if (!peer) return;
+    peer->request_->close();
+    peer->owner_->peer_request(peer->id_, body, source);
   };
   request_ = std::make_shared<ElectionConnection>(
       std::move(stream), ElectionConnection::Listener{on_message, [](const std::string&) {}});
@@ -186,9 +209,13 @@ void ElectionPeer::await_refusal(Stream stream, std::string_view received) {
 }
 
 bool ElectionPeer::take_refusal(std::string_view body) {
-  const auto expected_address = quorum::decode_refusal(body);
-  if (expected_address) owner_->peer_refuses(id_, *expected_address);
-  return expected_address.has_value();
+  const auto refusal = quorum::decode_refusal(body);
+  if (!refusal) return false;
+  // An unverified server may stop looking, but must keep calling until its name resolves to it.
+  if (refusal->is_pending()) rest_ms_ = std::min(rest_ms_, kUnverifiedRestMs / 2);
+  if (waiting_.empty()) waiting_ = last_sent_;
+  owner_->peer_refuses(id_, *refusal);
+  return true;
 }
 
 // A message waits, and the next attempt with it.
@@ -218,6 +245,12 @@ void ElectionPeer::call_back() {
   dial();
 }
 
+void ElectionPeer::retry() {
+  if (connection_) return;
+  if (dial_) std::exchange(dial_, nullptr)->cancel();
+  call_back();
+}
+
 // --- The connection
 
 void ElectionPeer::adopt(Stream stream, std::string_view received) {
@@ -226,6 +259,7 @@ void ElectionPeer::adopt(Stream stream, std::string_view received) {
   resting_ = false;
   heard_ = false;
   connected_at_ = Clock::now();
+  source_ = source_of(stream);
   give_up_after(stream.socket(), owner_->options().connect_timeout_ms);
   const auto self = weak_from_this();
   connection_ = std::make_shared<ElectionConnection>(
@@ -245,6 +279,7 @@ void ElectionPeer::adopt(Stream stream, std::string_view received) {
 void ElectionPeer::heard(std::string_view body) {
   if (owner_ == nullptr || take_refusal(body)) return;
   heard_ = true;
+  waiting_.clear();
   rest_ms_ = 0;
   refusal_.clear();
   owner_->peer_message(id_, body);

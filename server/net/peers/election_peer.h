@@ -25,6 +25,7 @@
 #include <vector>
 
 #include "protocol/base/ids.h"
+#include "protocol/quorum/address_check.h"
 #include "server/net/peers/channel_request.h"
 #include "server/net/peers/dial.h"
 #include "server/net/peers/election_connection.h"
@@ -47,7 +48,11 @@ class ElectionPeerOwner {
   virtual void peer_up(ServerId peer) = 0;
   virtual void peer_down(ServerId peer) = 0;
   virtual void peer_unreachable(ServerId peer, const std::string& why) = 0;
-  virtual void peer_refuses(ServerId peer, const std::string& expected_address) = 0;
+  virtual void peer_refuses(ServerId peer, const quorum::Refusal& refusal) = 0;
+  // Rule "stale names". The message that waits is also sent with each request to be called back.
+  virtual bool reports_location() const { return false; }
+  virtual void peer_request(ServerId /*peer*/, std::string_view /*body*/, const std::string& /*source*/) {}
+  virtual FallbackAddress fallback_address(ServerId /*peer*/) const { return nullptr; }
   // etcd responds on the shared port. peer_unreachable() follows.
   virtual void peer_is_etcd(const PeerAddress& /*address*/) {}
 };
@@ -60,6 +65,8 @@ class ElectionPeer : public std::enable_shared_from_this<ElectionPeer> {
   bool has_addresses() const { return !addresses_.empty(); }
   // A stranger may be forgotten when it has no connection and none is tried.
   bool is_idle() const { return !connection_ && !is_dialling() && !resting_; }
+  // The numeric address at the other end of the last connection.
+  const std::string& source() const { return source_; }
   bool shares_port() const { return shares_port_; }
   void set_shares_port(bool shares) { shares_port_ = shares; }
 
@@ -68,6 +75,10 @@ class ElectionPeer : public std::enable_shared_from_this<ElectionPeer> {
   void adopt(Stream stream, std::string_view received);
   // It has dialled us and hung up, as the smaller id does: ours is the connection to keep.
   void call_back();
+  // Passes the message on such a caller's connection to peer_request(), if one arrives.
+  void read_request(Stream stream, std::string_view received);
+  // Its fallback address has become known. Without a connection, this starts a new attempt.
+  void retry();
   void leave();
 
  private:
@@ -95,7 +106,7 @@ class ElectionPeer : public std::enable_shared_from_this<ElectionPeer> {
   void log_in(Stream stream);
   void introduced(Stream stream, std::string_view received);
   void refused(const Fault& why);
-  void await_refusal(Stream stream, std::string_view received);
+  void request_call(Stream stream, std::string_view received);
   bool take_refusal(std::string_view body);
   void heard(std::string_view body);
   void rest();
@@ -108,7 +119,8 @@ class ElectionPeer : public std::enable_shared_from_this<ElectionPeer> {
   std::vector<PeerAddress> addresses_;
   std::shared_ptr<ElectionConnection> connection_;
   Clock::time_point connected_at_;
-  std::shared_ptr<ElectionConnection> request_;  // for a call back; open until the peer has verified us
+  std::string source_;
+  std::shared_ptr<ElectionConnection> request_;  // for a call back; the larger id closes it
   Attempt attempt_;
   bool shares_port_ = false;
   std::shared_ptr<Dial> dial_;

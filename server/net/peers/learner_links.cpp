@@ -95,7 +95,8 @@ struct LearnerLinks::Impl : LearnerLinkOwner, std::enable_shared_from_this<Impl>
   Status listen();
   Result<tcp::endpoint> own_endpoint(const PeerAddress& address);
   void accept(tcp::socket socket);
-  void connect(LinkId link, const std::vector<PeerAddress>& addresses, bool is_shared);
+  void connect(LinkId link, const std::vector<PeerAddress>& addresses, bool is_shared,
+               FallbackAddress fallback);
   void secure_accepted(LinkId link, Stream stream);
   void secure_dialled(LinkId link, Stream stream, const std::vector<PeerAddress>& addresses, bool is_shared);
   void request_channel(LinkId link, Stream stream, const std::vector<PeerAddress>& addresses, bool is_shared);
@@ -275,7 +276,8 @@ void LearnerLinks::Impl::refused(LinkId link, const std::string& why) {
   });
 }
 
-void LearnerLinks::Impl::connect(LinkId link, const std::vector<PeerAddress>& addresses, bool is_shared) {
+void LearnerLinks::Impl::connect(LinkId link, const std::vector<PeerAddress>& addresses, bool is_shared,
+                                 FallbackAddress fallback) {
   PADDOCK_CHECK(link.value < kFirstInboundLink && !links_.contains(link) && !dials_.contains(link),
                 "a connection with the link id {:#x}", link.value);
   dials_[link] = Dial::start(io_, addresses, options_.connect_timeout_ms,
@@ -287,7 +289,7 @@ void LearnerLinks::Impl::connect(LinkId link, const std::vector<PeerAddress>& ad
                                if (secures)
                                  return secure_dialled(link, std::move(stream), addresses, is_shared);
                                request_channel(link, std::move(stream), addresses, is_shared);
-                             });
+                             }, std::move(fallback));
 }
 
 void LearnerLinks::Impl::add(LinkId id, Stream stream, bool opened_here, std::string_view received) {
@@ -440,8 +442,9 @@ uint16_t LearnerLinks::port() const {
   return impl_->listeners_.empty() ? uint16_t{0} : impl_->listeners_.front().listener->port();
 }
 
-void LearnerLinks::connect(LinkId link, const std::vector<PeerAddress>& addresses, bool is_shared) {
-  impl_->connect(link, addresses, is_shared);
+void LearnerLinks::connect(LinkId link, const std::vector<PeerAddress>& addresses, bool is_shared,
+                           FallbackAddress fallback) {
+  impl_->connect(link, addresses, is_shared, std::move(fallback));
 }
 
 void LearnerLinks::send(LinkId link, const Bytes& bytes, bool is_urgent) {

@@ -101,7 +101,8 @@ class LearnerLinks {
 
   // One attempt; answered by on_link_up() or on_link_down(). Requires: top bit of `link` clear, never used
   // before. `is_shared`: the port is always open, so the link is up only when the peer grants the channel.
-  void connect(LinkId link, const std::vector<PeerAddress>& addresses, bool is_shared = false);
+  void connect(LinkId link, const std::vector<PeerAddress>& addresses, bool is_shared = false,
+               FallbackAddress fallback = nullptr);
   // Queued; leaves with flush(). Unknown links are ignored. An urgent packet overtakes queued transactions
   // and requests. Only a Paddock server that has finished its synchronization may be sent one.
   void send(LinkId link, const Bytes& bytes, bool is_urgent = false);

@@ -17,6 +17,9 @@ struct PeerProof {
   // The certificate is for that host, a name or a number, by its alternative names or, without any, its
   // common name.
   bool names(const std::string& host) const;
+  // One of its DNS names matches by Go's rule. Unlike OpenSSL, Go ignores a final dot of the host, and allows
+  // a wildcard before a single label, or with underscores. An IP address never matches.
+  bool names_as_go(const std::string& host) const;
   bool names_address() const;
   // For the log: "the certificate of CN=zk2 (from 10.0.0.2)".
   std::string text() const;

@@ -6,9 +6,11 @@
 namespace paddock::net {
 namespace {
 
-bool names_one_of(const std::vector<PeerAddress>& addresses, const PeerProof& proof) {
-  return std::any_of(addresses.begin(), addresses.end(),
-                     [&](const PeerAddress& each) { return proof.names(each.host); });
+bool names_one_of(const std::vector<PeerAddress>& addresses, const PeerProof& proof,
+                  const PeerSecurityOptions& options) {
+  return std::any_of(addresses.begin(), addresses.end(), [&](const PeerAddress& each) {
+    return proof.names(each.host) || (options.accepts_go_names && proof.names_as_go(each.host));
+  });
 }
 
 std::string hosts_of(const std::vector<PeerAddress>& addresses) {
@@ -40,9 +42,12 @@ void PeerSecurity::set_members(const std::map<ServerId, std::vector<PeerAddress>
   if (options_.checks_callers) members_->set(members);
 }
 
-// It was reached by what its hosts stand for, so its own address is one of those.
+// A certificate for the address is enough only if DNS has supplied that address.
 Status PeerSecurity::verify_dialled(const std::vector<PeerAddress>& addresses, const PeerProof& proof) const {
-  if (!options_.checks_names || names_one_of(addresses, proof) || proof.names_address()) return ok_status();
+  const bool is_resolved = std::ranges::all_of(addresses, [](const auto& each) { return each.pinned.empty(); });
+  if (!options_.checks_names || names_one_of(addresses, proof, options_) ||
+      (is_resolved && proof.names_address()))
+    return ok_status();
   return make_fault("it presented {}, which is not for {}; see ssl.quorum.hostnameVerification", proof.text(),
                     hosts_of(addresses));
 }
@@ -50,7 +55,7 @@ Status PeerSecurity::verify_dialled(const std::vector<PeerAddress>& addresses, c
 Status PeerSecurity::verify_caller(ServerId claimed, const PeerProof& proof) {
   const auto* const hosts = members_->find(claimed);
   if (!options_.checks_callers || !proof.certificate || hosts == nullptr) return ok_status();
-  if (names_one_of(*hosts, proof)) return ok_status();
+  if (names_one_of(*hosts, proof, options_)) return ok_status();
   if (proof.names_address()) {
     if (members_->have(claimed, proof.address)) return ok_status();
     members_->look_up(claimed);

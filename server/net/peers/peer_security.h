@@ -34,6 +34,7 @@ struct PeerSecurityOptions {
   bool checks_names = true;             // ssl.quorum.hostnameVerification: of whom this server dials
   bool checks_callers = true;           // ssl.quorum.clientHostnameVerification: of whoever dials it
   int64_t handshake_timeout_ms = 5000;  // ssl.quorum.handshakeDetectionTimeoutMillis
+  bool accepts_go_names = false;        // paddock.peerCertificateRules=etcd: see PeerProof::names_as_go()
 };
 
 class PeerSecurity {

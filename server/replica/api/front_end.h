@@ -58,6 +58,7 @@ struct ServerState {
   bool is_state_suspect = false;    // the tree may be wrong: serve no client
   // Refuse writes that add data, because the disk of that server and perhaps of others is nearly full.
   std::optional<ServerId> full_disk = {};
+  bool is_unverified = false;  // it serves, but is not ready (zab::EngineStatus)
   friend bool operator==(const ServerState&, const ServerState&) = default;
 };
 

@@ -148,6 +148,7 @@ struct ServerStatus {
   IntegrityStatus integrity;
   bool is_disk_low = false;          // its free space is below the reserve
   std::optional<int64_t> full_disk;  // see ServerState
+  bool is_unverified = false;        // it serves, but is not ready; `outlook` has the reason
   std::string outlook;               // why its history keeps it from serving, or empty
   bool drained = false;              // it takes no clients until an operator says so
   bool restoring = false;            // a snapshot is being restored, or a restore did not come to its end

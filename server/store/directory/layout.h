@@ -53,6 +53,7 @@ inline constexpr StoreFile
     kServerIdFile{"ID", StoreFile::scrubbed | StoreFile::not_quarantined},
     kDamageFile{"DAMAGE", StoreFile::state | StoreFile::rewritten | StoreFile::not_quarantined},
     kInitializedFile{"INITIALIZED", StoreFile::rewritten},
+    kDataSeenFile{"DATA_SEEN", StoreFile::rewritten},
     kRestoringFile{"RESTORING", StoreFile::state},
     kImportingFile{"IMPORTING", StoreFile::rewritten},
     kImportedFile{"IMPORTED", StoreFile::rewritten | StoreFile::scrubbed | StoreFile::optional},
@@ -68,7 +69,8 @@ inline constexpr StoreFile
 inline constexpr std::array kStoreFiles = {
     kLockFile, kFormatFile, kEpochsFile, kLineageFile, kBaseFile, kPlaceFile, kServerIdFile, kDamageFile,
     kInitializedFile, kRestoringFile, kImportingFile, kImportedFile, kExportedFile, kScrubFile, kBackupFile,
-    kRecoveryRequestFile, kUnfinishedTreeFile, kChangeHistoryDirectory, kSpareSegmentFile, kMemberStampFile};
+    kRecoveryRequestFile, kUnfinishedTreeFile, kChangeHistoryDirectory, kSpareSegmentFile, kMemberStampFile,
+    kDataSeenFile};
 // clang-format on
 
 // The operator creates it in dataDir or dataLogDir to declare a server new, as with Apache ZooKeeper.

@@ -39,12 +39,24 @@ class StartPlanner {
       return refuse(make_fault("{}. {}. `paddock histories show {}` lists the quarantined data",
                                survey_.damage, kLossAdvice, survey_.absolute_dirs.arguments()));
     }
+    if (!intent_.is_member && !intent_.is_tool && awaits_seen_data()) {
+      return refuse(make_fault(
+          "this server holds no data, but has seen that its ensemble has some, so it does not start "
+          "standalone. Restore its server.N lines, or a backup. To start empty, wipe its data directory, or "
+          "delete {}",
+          kDataSeenFile.in(store_.data)));
+    }
     if (survey_.comparison) return plan_earlier_java_data(*survey_.comparison);
     return {is_complete_ ? Action::open : Action::create};
   }
 
  private:
   static StartPlan refuse(Fault reason) { return {Action::refuse, std::move(reason)}; }
+
+  bool awaits_seen_data() const {
+    return survey_.data.has(kDataSeenFile) && !survey_.data.has(kImportedFile) &&
+           survey_.epochs->value_or(Epochs()).current == 0;
+  }
 
   Status check_directories() const {
     const bool lacks_data_dir = !survey_.data.exists && !java_.data_exists;

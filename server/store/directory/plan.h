@@ -24,6 +24,7 @@
 //   other corruption, which includes a missing file           refuse               quarantine
 //   ZooKeeper's data that continues the store                 import_later_data    import_later_data
 //   DAMAGE, and no epoch since                                refuse               (next rows)
+//   DATA_SEEN, and no epoch or import since                   refuse               (next rows)
 //   ZooKeeper's data that the store supersedes                open_and_retire      open_and_retire
 //   other data of ZooKeeper                                   refuse               refuse
 //   a complete store                                          open                 open

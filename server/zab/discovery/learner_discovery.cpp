@@ -6,8 +6,9 @@ namespace paddock::zab {
 
 void LearnerDiscovery::send_learner_info(bool observes) {
   const ServerId self = is_recovering_ ? recovering_id(context_.self()) : context_.self();
-  link_.send(encode_learner_info(self, !observes && !is_recovering_, log_.disk.epochs().accepted,
-                                 context_.configs.committed().version, context_.features.protocol_version()));
+  link_.send(encode_learner_info(is_unverified_ ? unverified_id(self) : self, !observes && !is_recovering_,
+                                 log_.disk.epochs().accepted, context_.configs.committed().version,
+                                 context_.features.protocol_version()));
 }
 
 void LearnerDiscovery::take_leader_info(ServerId leader, const QuorumPacket& packet) {
@@ -26,6 +27,8 @@ void LearnerDiscovery::take_leader_info(ServerId leader, const QuorumPacket& pac
       return end_.set(Reason::data_rejected,
                       "it leads another history (a different cluster) than the one that this server holds");
   }
+  if (is_unverified_ && !(summary && are_same_cluster(log_.identity.summary().log, *summary)))
+    return end_.set(Reason::data_rejected, "it shares no epoch with this unverified server");
   log_.identity.follow_epoch(epoch, summary);
   link_.read_features(packet);
   epoch_ = epoch;

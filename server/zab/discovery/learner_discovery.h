@@ -19,13 +19,15 @@ namespace paddock::zab {
 
 class LearnerDiscovery {
  public:
-  LearnerDiscovery(const Context& context, LocalLog& log, PeerLogs& peer_logs, LeaderLink& link, RoleEnd& end)
+  LearnerDiscovery(const Context& context, LocalLog& log, PeerLogs& peer_logs, LeaderLink& link, RoleEnd& end,
+                   bool is_unverified)
       : context_(context),
         log_(log),
         peer_logs_(peer_logs),
         link_(link),
         end_(end),
-        is_recovering_(log.identity.may_have_lost_promises()) {}
+        is_recovering_(log.identity.may_have_lost_promises()),
+        is_unverified_(is_unverified) {}
 
   void send_learner_info(bool observes);
   // Ends the role unless the packet is an acceptable LEADERINFO.
@@ -44,6 +46,7 @@ class LearnerDiscovery {
   LeaderLink& link_;
   RoleEnd& end_;
   const bool is_recovering_;
+  const bool is_unverified_;
   uint32_t epoch_ = 0;
   bool was_accepted_ = false;  // before this LEADERINFO
   bool may_count_ = false;     // the leader may still need this promise for its quorum

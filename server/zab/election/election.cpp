@@ -116,6 +116,7 @@ std::vector<NotificationOut> Election::take_messages() {
   const std::string config = configs_.committed().to_text();
   // Rule "pending voters take part". A version with counter 0 only numbers the first configuration.
   LogSummary log = peer_logs_.own();
+  log.has_seen_data = peer_logs_.has_seen_data();
   if ((!decided_ || awaits_epoch_) && configs_.is_pending() &&
       Zxid{configs_.proposed().version}.counter() != 0)
     log.pending_config = configs_.proposed().to_text();
@@ -180,6 +181,12 @@ void Election::appoint(ServerId leader, const Position& own) {
   was_elector_ = true;
   decide({leader, own.zxid, own.epoch, round_}, configs_.voters_except(self_));
   for (const auto& [from, ballot] : take_early_votes()) notify(from);
+}
+
+void Election::observe_unverified(ServerId leader) {
+  own_ = {0, kNoVote};
+  decide({leader, kNoVote, 0, round_}, {});
+  is_unverified_ = true;
 }
 
 void Election::note_established(uint32_t epoch) {
@@ -361,7 +368,7 @@ void Election::decide(const Vote& chosen, const std::set<ServerId>& electors) {
   decided_ = chosen.leader;
   settles_at_.reset();
   awaits_epoch_ = true;
-  is_deserted_ = false;
+  is_deserted_ = is_unverified_ = false;
   peers_.expire(&Peer::is_elector);
   for (const ServerId id : electors) peers_[id].is_elector = true;
 }
@@ -438,6 +445,7 @@ void Election::track_support(ServerId from, const Ballot& ballot) {
 }
 
 bool Election::is_deserted() const {
+  if (is_unverified_) return false;  // each refusal closes the connection, so the leader seems to be down
   return awaits_epoch_ && (is_deserted_ || (vote_.leader != self_ && peers_.of(vote_.leader).is_down));
 }
 
@@ -454,6 +462,7 @@ bool Election::is_quorum_without(ServerId candidate, std::set<ServerId> voters) 
 // It doubles with each failure, so that a connection that is only slow succeeds in the end.
 std::optional<int64_t> Election::connect_timeout_ms() const {
   constexpr int kMaxDoublings = 10;
+  if (is_unverified_) return kFirstConnectTimeoutMs;
   if (!has_alternative()) return std::nullopt;
   return kFirstConnectTimeoutMs << std::min(peers_.of(vote_.leader).exclusion_count, kMaxDoublings);
 }

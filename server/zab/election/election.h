@@ -57,6 +57,8 @@ class Election {
   void start(const Position& own, Instant now) { start_round(next_round(1), own, now); }
   // Takes the leader that the previous role has named as the result.
   void appoint(ServerId leader, const Position& own);
+  // Takes this leader as the result, and abstains (rule "one machine per vote").
+  void observe_unverified(ServerId leader);
   // The role has its epoch. Responses now carry it, so that servers that join later see equal votes.
   void note_established(uint32_t epoch);
   // The role has ended. Until the next start(), this server keeps arriving votes without responding.
@@ -81,6 +83,7 @@ class Election {
   int64_t round() const { return round_; }
   bool is_withdrawn() const { return is_withdrawn_; }
   bool abstains() const { return own_.zxid == kNoVote; }
+  bool is_unverified() const { return decided_ && is_unverified_; }
   // Nullopt while there is no result.
   std::optional<ServerId> decided() const { return decided_; }
 
@@ -155,7 +158,8 @@ class Election {
   int64_t round_ = 0;
   Vote vote_;  // the best one of this round, and then the result
   std::optional<ServerId> decided_;
-  bool was_elector_ = false;  // the result came from votes or a transfer, not from servers with a role
+  bool was_elector_ = false;    // the result came from votes or a transfer, not from servers with a role
+  bool is_unverified_ = false;  // the result came from observe_unverified()
   bool awaits_epoch_ = false;
   bool is_deserted_ = false;
   std::vector<NotificationOut> messages_;

@@ -3,6 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/base/host_port.h"
+#include "protocol/membership/member_directory.h"
+#include "protocol/membership/membership_lines.h"
+
 namespace paddock::zab {
 namespace {
 
@@ -32,6 +36,14 @@ std::optional<LogSummary> infer_summary(ServerId from, const Vote& vote) {
 bool shows_data(ServerId, const LogSummary& log) {
   if (log.state != State::damaged) return log.state == State::intact;
   return log.position != Position{} || !log.lineage.marks.empty();
+}
+
+// An epoch without a transaction may be left from an interrupted bootstrap. But an Apache server that has a
+// leader repeats its vote of the election, whatever has been written since.
+bool shows_writes(const ReceivedVote& received) {
+  if (received.log) return received.log->position.zxid != Zxid{};
+  const Vote& vote = received.ballot.vote;
+  return vote.zxid > Zxid{} || (!received.ballot.looking() && vote.peer_epoch > 0);
 }
 
 // `own` has taken part in a bootstrap without all voters, and has no transaction. Its promises there say
@@ -102,6 +114,20 @@ void PeerLogs::take_rejection(ServerId from, const std::string& expected_address
   if (configs_.is_voter(from)) peers_[from].rejected_address = expected_address;
 }
 
+void PeerLogs::look_for_data(ServerId from, const ReceivedVote& vote, const std::string& config) {
+  if (has_seen_data_ || own_.log.state == State::intact || !configs_.is_voter(from) || !shows_writes(vote))
+    return;
+  const auto theirs = parse_membership(config);
+  has_seen_data_ = !theirs || !have_unrelated_hosts(configs_.committed(), *theirs);
+}
+
+void PeerLogs::take_rejection_with_data(ServerId from, const std::string& expected_address) {
+  const Member* const self = configs_.find(self_);
+  const auto expected = split_host_port(expected_address);
+  if (configs_.is_voter(from) && self != nullptr && expected && may_have_host(*self, expected->host))
+    has_seen_data_ = true;
+}
+
 bool PeerLogs::reports(ServerId server, State state) const {
   const auto& log = peers_.of(server).log;
   return log && log->state == state;
@@ -152,10 +178,18 @@ bool PeerLogs::are_of_different_clusters(const std::set<ServerId>& servers) cons
 
 // --- Rule "first history"
 
+std::set<ServerId> PeerLogs::witnesses_of_data() const {
+  std::set<ServerId> witnesses = reporters(
+      [this](ServerId id, const LogSummary& log) { return log.has_seen_data && configs_.is_voter(id); });
+  if (has_seen_data()) witnesses.insert(self_);
+  return witnesses;
+}
+
 // All others have reported, have no transaction, and have established no epoch. Apache ZooKeeper does not
 // report the latter, so its empty log is supported like any other. That would elect nobody if it has no
 // weight. A voter that has kept its promises then stands itself.
 bool PeerLogs::nobody_has_written() const {
+  if (!witnesses_of_data().empty()) return false;
   return std::ranges::all_of(voters_not_reporting(State::empty), [this](ServerId id) {
     if (!has_data(id)) return false;
     const LogSummary& log = *peers_.of(id).log;
@@ -166,6 +200,7 @@ bool PeerLogs::nobody_has_written() const {
 
 bool PeerLogs::could_bootstrap_alone() const {
   if (own_.log.state != State::empty || !own_.knows_members || !configs_.is_voter(self_)) return false;
+  if (!witnesses_of_data().empty()) return false;
   if (std::ranges::any_of(peers_,
                           [](const auto& entry) { return entry.second.rejected_address.has_value(); }))
     return false;
@@ -281,6 +316,7 @@ WaitReason PeerLogs::wait_reason() const {
     return {are_of_different_clusters(holders) ? Kind::two_clusters : Kind::data_elsewhere, holders};
   if (const auto damaged = reporters(shows_data); own_.may_bootstrap && !damaged.empty())
     return {Kind::data_elsewhere, {*damaged.begin()}};
+  if (const auto witnesses = witnesses_of_data(); !witnesses.empty()) return {Kind::data_seen, witnesses};
   return {could_bootstrap_alone() ? Kind::lone_start : Kind::first_start, voters_not_reporting(State::empty)};
 }
 

@@ -18,6 +18,9 @@
 // 5. The original may have promised an epoch to a server that the copy does not know as a voter. The copy
 //    therefore treats the highest accepted epoch in those reports as its own promise.
 // 6. No server votes for, follows or counts a server of a different cluster (rule "one lineage").
+// 7. An empty server that has heard of a voter with data never bootstraps, and neither does one to which it
+//    reports that. Only the former remembers it, so that servers can be wiped one at a time (rule "first
+//    history"). The host stores it, and returns it in store::Recovered.
 #pragma once
 
 #include <functional>
@@ -51,6 +54,11 @@ class PeerLogs {
   void take_report(ServerId from, const LogSummary& log);
   // Rule "one machine per vote".
   void take_rejection(ServerId from, const std::string& expected_address);
+  // Rule 7. A server of another cluster must not prevent a bootstrap, so the sender's configuration, or the
+  // address at which it expects this server, must fit this cluster.
+  void look_for_data(ServerId from, const ReceivedVote& vote, const std::string& config);
+  void take_rejection_with_data(ServerId from, const std::string& expected_address);
+  void note_seen_data() { has_seen_data_ = true; }
   // Only current reports justify advice that discards data.
   void expire_report(ServerId server) { peers_[server].is_current = false; }
   void expire_reports() { peers_.expire(&Peer::is_current, &Peer::rejected_address); }
@@ -67,6 +75,8 @@ class PeerLogs {
   uint32_t possibly_promised_epoch() const;
   bool is_foreign(ServerId server) const { return peers_.of(server).is_foreign; }
   bool has_data(ServerId server) const { return reports(server, LogSummary::State::intact); }
+  // Rule 7. False once this server has data itself.
+  bool has_seen_data() const { return has_seen_data_ && own_.log.state != LogSummary::State::intact; }
   // The id under which the server's directory was last used, if that is known.
   std::optional<ServerId> owner_of(ServerId server) const;
   // If this server would bootstrap alone: the voters that have not reported an empty directory.
@@ -85,6 +95,7 @@ class PeerLogs {
   void outdate_reports();
   bool may_have_served(const LogSummary& log, ServerId holder, ServerId server) const;
   bool predates_config(const LogSummary& log) const;
+  std::set<ServerId> witnesses_of_data() const;
   bool nobody_has_written() const;
   bool could_bootstrap_alone() const;
   bool is_or_has_copy() const;
@@ -99,6 +110,7 @@ class PeerLogs {
   int64_t last_config_version_ = 0;      // of the committed configuration at the last notification
   uint32_t highest_accepted_epoch_ = 0;  // in the reports that a copy waits for
   bool has_tried_voters_ = false;
+  bool has_seen_data_ = false;
 };
 
 }  // namespace paddock::zab

@@ -70,6 +70,9 @@ struct Peer {
   // --- Its configuration gives this server a vote (RoleCycle). Only a former voter reads this.
   bool has_old_files = false;
 
+  // --- It has not found this server at this address yet (RoleCycle): until its next notification.
+  std::optional<std::string> unverified_address;
+
   // --- Its last notification, also if it is no voter (RoleCycle). Only the operator's advice depends on it.
   std::optional<ReceivedVote> last_vote;
   Instant last_vote_at;

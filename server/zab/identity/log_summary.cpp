@@ -134,6 +134,10 @@ bool are_different_clusters(const LogSummary& a, const LogSummary& b) {
          continued_without(b, a) || is_foreign_to_standalone(a, b) || is_foreign_to_standalone(b, a);
 }
 
+bool are_same_cluster(const LogSummary& a, const LogSummary& b) {
+  return share_an_epoch(a, b) && !are_different_clusters(a, b);
+}
+
 std::string encode_log_summary(const LogSummary& log) {
   std::string bytes;
   jute::Writer writer(bytes);
@@ -148,6 +152,7 @@ std::string encode_log_summary(const LogSummary& log) {
   writer.write_buffer(log.pending_config);
   writer.write_int(static_cast<int32_t>(log.accepted_epoch));
   writer.write_byte(static_cast<uint8_t>(log.promises));
+  if (log.has_seen_data) writer.write_byte(1);
   return bytes;
 }
 
@@ -166,6 +171,7 @@ std::optional<LogSummary> decode_log_summary(std::string_view bytes) {
   if (reader.ok() && reader.remaining() > 0) log.pending_config = reader.read_buffer().view();
   if (reader.ok() && reader.remaining() > 0) log.accepted_epoch = static_cast<uint32_t>(reader.read_int());
   if (reader.ok() && reader.remaining() > 0) log.promises = LogSummary::Promises{reader.read_byte()};
+  if (reader.ok() && reader.remaining() > 0) log.has_seen_data = reader.read_byte() != 0;
   return log;
 }
 

@@ -39,12 +39,15 @@ struct LogSummary {
   std::string pending_config = {};
   uint32_t accepted_epoch = 0;  // 0: it equals the current epoch, or the sender does not report it
   Promises promises = Promises::unreported;
+  bool has_seen_data = false;  // only in notifications: the sender has no data, but knows of some
   friend bool operator==(const LogSummary&, const LogSummary&) = default;
 };
 
 // True if one has a committed transaction without which the other has continued. Unknown epochs are ignored.
 // So are epochs without a commit, unless they begin a new cluster that could replace the other one.
 bool are_different_clusters(const LogSummary& a, const LogSummary& b);
+// True only with evidence: they share an epoch. An empty server therefore belongs to no cluster.
+bool are_same_cluster(const LogSummary& a, const LogSummary& b);
 // The data is intact, and a standalone server served it last.
 bool was_standalone(const LogSummary& log);
 

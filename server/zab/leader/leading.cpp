@@ -26,6 +26,15 @@ Succession Leading::leave() {
 
 // --- Discovery
 
+bool Leading::leads_without(ServerId member) const {
+  if (!broadcast_ || member == context_.self() || !has_unverified_id(member)) return false;
+  const std::set ids{member, recovering_id(member), unverified_id(member)};
+  const auto is_member = [&](const Progress& each) {
+    return each.stage() != Progress::Stage::connected && ids.contains(each.server());
+  };
+  return learners_.servers(is_member).empty();
+}
+
 bool Leading::take_learner_info(Progress& learner, const QuorumPacket& packet) {
   const auto request = learners_.read_join(learner, packet);
   if (!request) return false;
@@ -34,6 +43,7 @@ bool Leading::take_learner_info(Progress& learner, const QuorumPacket& packet) {
     return true;
   }
   const ServerId server = request->server;
+  if (is_unverified(server) && !leads_without(unverified_id(server))) return false;
   const bool is_voter = !request->is_observer && configs_.is_voter(server);
   if (request->config_version.value > configs_.committed().version) {
     // The number that a leader gave to the first configuration can be lost with the files of a quorum. A
@@ -55,6 +65,9 @@ bool Leading::take_learner_info(Progress& learner, const QuorumPacket& packet) {
   if (Progress* const older = learners_.of_server(server)) learners_.close(*older);
   // A server has one link under both of its ids. A recovering one has lost what it acknowledged on the other.
   if (Progress* const former = learners_.of_server(recovering_id(server))) close(*former);
+  if (has_unverified_id(server)) {
+    if (Progress* const unverified = learners_.of_server(unverified_id(server))) close(*unverified);
+  }
   if (end_.is_set()) return false;
   learner.join(server, request->is_observer, request->features);
   learner.update_vote(configs_);
@@ -107,6 +120,7 @@ void Leading::synchronize(Progress& learner) {
   // This voter may have committed a write as a Paddock server, and its stream would truncate that write.
   if (learner.is_voter() && !learner.features().is_paddock && follower_commit.may_have_lost_ack())
     return close(learner);
+  if (is_unverified(learner.server()) && follower_commit.may_have_lost_ack()) return close(learner);
   broadcast_->catch_up(learner);
   synchronizer_->begin(learner, follower_commit.sync_end(learner));
 }

@@ -89,6 +89,7 @@ class Leading {
   std::optional<uint32_t> established_epoch() const {
     return broadcast_ ? std::optional(discovery_.epoch()) : std::nullopt;
   }
+  bool leads_without(ServerId member) const;  // see EngineStatus
   bool may_propose() const { return is_active() && !context_.is_state_suspect; }
   Zxid last_proposed() const { return broadcast_ ? broadcast_->last_proposed() : log_.disk.last_appended(); }
   void report(EngineMetrics& metrics) const;

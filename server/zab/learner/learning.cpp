@@ -16,11 +16,12 @@ bool needs_leader(const LocalLog& log) {
 
 }  // namespace
 
-Learning::Learning(const Parts& parts, ServerId leader)
+Learning::Learning(const Parts& parts, ServerId leader, bool is_unverified)
     : parts_(parts),
       leader_(leader),
+      is_unverified_(is_unverified),
       link_({context_, parts.out, parts.link_failures, parts.masters, end_}, leader, observes_,
-            needs_leader(log_) || is_former_voter_) {
+            needs_leader(log_) || is_former_voter_ || is_unverified_) {
   // The log of a recovering server may have lost its end.
   if (discovery_.is_recovering() && log_.disk.last_appended() > Zxid{}) log_.trust.request_snapshot();
 }
@@ -32,6 +33,7 @@ Succession Learning::leave() {
   if (stage_ == Stage::awaiting_quorum && !confirming_cxid_) log_.identity.recovered();
   link_.close();
   if (sync_) sync_->abandon();
+  if (is_unverified_) succession_.leader.reset();
   return succession_;
 }
 
@@ -110,6 +112,8 @@ void Learning::link_silent(LinkId link, int64_t silent_ms) {
 }
 
 void Learning::take_notification(ServerId from, const quorum::Notification& message) {
+  if (is_unverified_ && (from == leader_ || message.state == quorum::PeerState::leading))
+    return end_.set(Reason::verified);
   detector_.take_notification(from, message);
   check_failure_detector();
 }
@@ -214,7 +218,7 @@ void Learning::begin_broadcast() {
   const std::vector<Zxid> unacknowledged = sync_->unacknowledged();
   sync_.reset();
   parts_.configs.forget_report(epoch);
-  if (!context_.configs.is_voter(leader_) || context_.is_observer() != observes_)
+  if (!context_.configs.is_voter(leader_) || (context_.is_observer() != observes_ && !is_unverified_))
     return end_.set(Reason::membership_differs);
   parts_.confirmation.reset(confirmed_at_);
   log_.memory.forbid_truncation_below(epoch_start);

@@ -11,6 +11,9 @@
 //    connected. It then leaves, and joins again under its own id (rule "forgotten promises").
 // 2. A committed reconfiguration that changes the leader, or this server's role, ends the role.
 // 3. A packet can end the role, but nothing worse (rule "bad input ends a link").
+// 4. An unverified server observes until a leader sends it a notification. It joins no named successor,
+// because
+//    only an election shows that its address is verified (rule "one machine per vote").
 #pragma once
 
 #include <optional>
@@ -40,7 +43,7 @@ class Learning {
     StallLimit& stall_limit;
     ObserverMasterSelector& masters;
   };
-  Learning(const Parts& parts, ServerId leader);
+  Learning(const Parts& parts, ServerId leader, bool is_unverified);
   // Closes all links, and abandons an unfinished synchronization.
   Succession leave();
   RoleEnd& end() { return end_; }
@@ -117,9 +120,11 @@ class Learning {
   const Context& context_ = parts_.context;
   LocalLog& log_ = parts_.log;
   const ServerId leader_;
+  const bool is_unverified_;
   const bool is_former_voter_ = context_.configs.is_former_voter(context_.self());
   // It joins as an observer. A server that no configuration lists joins like a follower.
-  const bool observes_ = context_.is_observer() && (!context_.is_voter() || is_former_voter_);
+  const bool observes_ =
+      is_unverified_ || (context_.is_observer() && (!context_.is_voter() || is_former_voter_));
   RoleEnd end_;
   Stage stage_ = Stage::connecting;
   Succession succession_;
@@ -127,7 +132,7 @@ class Learning {
   LeaderLink link_;
   LeaderFailureDetector detector_{context_, parts_.stall_limit, leader_};
   PriorityReporter priority_reporter_{context_, parts_.priority, log_.disk, link_, leader_};
-  LearnerDiscovery discovery_{context_, log_, parts_.peer_logs, link_, end_};
+  LearnerDiscovery discovery_{context_, log_, parts_.peer_logs, link_, end_, is_unverified_};
   std::optional<SyncReceiver> sync_;
   LearnerBroadcast broadcast_{context_, log_, link_, end_, observes_};
   std::optional<ObserverMaster> master_;

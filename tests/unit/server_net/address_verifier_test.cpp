@@ -63,6 +63,23 @@ TEST_CASE("The replacement of a stopped member is admitted once the configuratio
   });
 }
 
+TEST_CASE(
+    "A leader invites an unverified caller only with the configured name, and if no other process answers") {
+  TwoClaimants servers(GENERATE(1, 3));
+  const bool has_name = GENERATE(true, false);
+  const bool member_runs = GENERATE(true, false);
+  ElectionMeshOptions options = TwoClaimants::verifying();
+  options.listen_host = "127.0.0.2";
+  if (has_name) options.own = servers.member.address();
+  MeshServer moved(servers, servers.id, options);
+  TwoClaimants::set_peer(moved, 2, servers.verifier);
+  if (!member_runs) servers.member.stop();
+  servers.call(moved, 1);
+  servers.until([&] { return !moved.refusals.empty(); });
+  CHECK(moved.is_invited == (has_name && !member_runs));
+  CHECK(servers.verifier.heard.empty());
+}
+
 TEST_CASE("A caller with a later configuration is heard from an address that is not known yet") {
   TwoClaimants servers(3);
   TwoClaimants::set_peer(servers.other, 2, servers.verifier, 7);
@@ -91,7 +108,8 @@ TEST_CASE("A malformed claim is none, and a refusal is safe to print") {
   CHECK(quorum::claim_in("a:1|paddock/5/6/later") == quorum::MemberClaim{5, 6});
   for (const char* address : {"a:1", "a:1|b:2", "a:1|paddock/", "a:1|paddock/5", "a:1|paddock/x/6"})
     CHECK_FALSE(quorum::claim_in(address).has_value());
-  CHECK(quorum::decode_refusal("PKNOa\nMode: leader") == "a?Mode:?leader");
+  CHECK(quorum::decode_refusal("PKNOa\nMode: leader") ==
+        quorum::Refusal{.expected_address = "a?Mode:?leader"});
 }
 
 }  // namespace paddock::net

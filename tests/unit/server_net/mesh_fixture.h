@@ -66,9 +66,12 @@ class MeshServer : public ElectionHandler {
   }
   void on_peer_up(ServerId peer) override { events += fmt::format("up {};", peer.value); }
   void on_peer_down(ServerId peer) override { events += fmt::format("down {};", peer.value); }
-  void on_refused(ServerId peer, const std::string& expected_address) override {
+  void on_refused(ServerId peer, const std::string& expected_address, bool) override {
     refusals[peer.value] = expected_address;
   }
+  void on_unverified(ServerId, const std::string&, bool may_observe) override { is_invited = may_observe; }
+  bool leads_without(ServerId) const override { return true; }
+  bool is_of_this_cluster(const quorum::Notification& message) const override { return message.extension.empty(); }
   void on_election_remark(std::string_view text) override { remarks += fmt::format("{};", text); }
   void on_batch_end() override { ++batches; }
 
@@ -77,6 +80,7 @@ class MeshServer : public ElectionHandler {
   std::string events;
   std::string remarks;
   std::map<int64_t, std::string> refusals;
+  bool is_invited = false;
   int batches = 0;
 
  private:

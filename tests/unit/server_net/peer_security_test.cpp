@@ -41,6 +41,39 @@ TEST_CASE("PeerSecurity: an id belongs to who has a certificate for one of its h
         "for zk1.example.com, zk9.example.com; see ssl.quorum.clientHostnameVerification");
 }
 
+TEST_CASE("PeerSecurity: with etcd's rules, names also match as in Go") {
+  // The columns: the certificate's name, the host, Go's VerifyHostname(), and the default rules.
+  const auto row = GENERATE(table<std::string, std::string, bool, bool>({
+      {"*.etcd", "etcd-0.etcd", true, false},
+      {"*.ETCD", "Etcd-0.etcd.", true, false},
+      {"*.etcd.ns", "etcd-0.etcd.ns.", true, false},
+      {"*.my_net.ns", "etcd_0.my_net.ns", true, false},
+      {"a.etcd", "a.etcd.", true, false},
+      {"a.etcd.", "a.etcd.", true, true},
+      {"a.etcd.", "a.etcd", false, false},
+      {"a.etcd", "a.etcd..", false, false},
+      {"*.etcd.", "a.etcd.", false, false},
+      {"*.etcd", "etcd", false, false},
+      {"*.etcd", "a.b.etcd", false, false},
+      {"*.etcd", "a.etcd.ns", false, false},
+      {"*.etcd", "-a.etcd", false, false},
+      {"*", "etcd", false, false},
+      {"e*.etcd", "etcd-0.etcd", false, false},
+      {"*.*.etcd", "a.b.etcd", false, false},
+      {"*.0.0.9", "127.0.0.9", false, false},
+  }));
+  const std::vector<PeerAddress> hosts = {{std::get<1>(row), 1}};
+  const Issued shown = peer_keys().authority.issue({{"CN", "any"}}, "DNS:other,DNS:" + std::get<0>(row));
+  for (const bool as_go : {true, false}) {
+    CAPTURE(std::get<0>(row), std::get<1>(row), as_go);
+    Loop loop;
+    auto options = shows(peer_keys().here);
+    options.accepts_go_names = as_go;
+    CHECK(secured(loop, options)->verify_dialled(hosts, proof(shown)).ok() ==
+          (as_go ? std::get<2>(row) : std::get<3>(row)));
+  }
+}
+
 TEST_CASE("PeerSecurity: an id whose host is a number belongs to who has a certificate for the number") {
   const Called called({{"10.9.8.7", 1}});
   CHECK(called.fault(proof(peer_keys().elsewhere)) == "");

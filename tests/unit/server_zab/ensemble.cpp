@@ -364,6 +364,7 @@ void Ensemble::send(Server& from, const MessageOut& message) {
     const int64_t to = out->to.value;
     const int64_t id = from.id.value;
     if (!up(to) || cut_.count(pair(id, to)) > 0) return;
+    if (from.is_unverified || server(to).is_unverified) return;
     lanes_[lane_of(Lane::election, id, to)].push_back([this, id, to, said = out->message] {
       on(to, [&](Server& server) { server.engine->election_message(ServerId{id}, said, now()); });
     });

@@ -34,6 +34,7 @@ struct Server {
   uint64_t incarnation = 0;
   bool paused = false;
   bool is_disk_hung = false;
+  bool is_unverified = false;  // no notification reaches or leaves it
   size_t max_packet_bytes = SIZE_MAX;  // it drops a link that carries more
   int dropped_links = 0;
   int32_t listens_at = 0;  // the port; 0: nowhere

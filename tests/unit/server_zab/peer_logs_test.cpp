@@ -58,6 +58,55 @@ TEST_CASE("a history begins when every voter has said that it holds nothing") {
   }
 }
 
+TEST_CASE("an empty server that has heard of writes in its own cluster never bootstraps") {
+  Voter voter({.log = kNothing, .has_promises = false, .may_bootstrap = GENERATE(false, true), .asks_first = true});
+  Membership theirs = voters({1, 2, 3});
+  ReceivedVote vote{{{ServerId{1}, Zxid{}, 1, 1}, quorum::PeerState::looking, true}, served_by({1, 2, 3})};
+  bool counts = true;
+  SECTION("a voter that spells one address differently") {
+    theirs.members[ServerId{1}].quorum[0].host = theirs.members[ServerId{1}].election[0].host = "0.0.0.0";
+  }
+  SECTION("an Apache leader that was elected before the first write") {
+    vote.log.reset();
+    vote.ballot.state = quorum::PeerState::leading;
+  }
+  SECTION("not an interrupted bootstrap") {
+    vote.log->position.zxid = Zxid{};
+    counts = false;
+  }
+  SECTION("not a server of another ensemble") {
+    for (auto& [id, member] : theirs.members)
+      member.quorum[0].host = member.election[0].host = id == ServerId{1} ? "0.0.0.0" : "other";
+    counts = false;
+  }
+  voter.logs.look_for_data(ServerId{1}, vote, theirs.to_text());
+  voter.hear(1, kNothing);
+  voter.hear(2, kNothing);
+  voter.logs.allow_lone_start();
+  CHECK(voter.logs.election_role() == (counts ? ElectionRole::abstainer : ElectionRole::candidate));
+  CHECK(voter.logs.wait_reason() == (counts ? WaitReason{Kind::data_seen, servers({3})} : WaitReason{}));
+}
+
+TEST_CASE("a refusal shows data only if it names this server's host") {
+  Voter voter;
+  voter.logs.take_rejection_with_data(ServerId{1}, "zk3.other:3888");
+  CHECK_FALSE(voter.logs.has_seen_data());
+  voter.logs.take_rejection_with_data(ServerId{1}, "localhost:3888");
+  CHECK(voter.logs.has_seen_data());
+}
+
+TEST_CASE("a voter that has seen data stops the others' bootstrap until it is wiped") {
+  Voter voter({.log = kNothing, .has_promises = false, .may_bootstrap = GENERATE(false, true), .asks_first = true});
+  LogSummary witness = kNothing;
+  witness.has_seen_data = true;
+  voter.hear(1, *decode_log_summary(encode_log_summary(witness)));
+  voter.hear(2, kNothing);
+  voter.logs.allow_lone_start();
+  CHECK(voter.logs.wait_reason() == WaitReason{Kind::data_seen, servers({1})});
+  voter.hear(1, kNothing);
+  CHECK(voter.logs.election_role() == ElectionRole::candidate);
+}
+
 TEST_CASE("a copied directory does not vote on the notification that a new connection repeats") {
   LogSummary account = served_by({1, 2, 3});
   Voter voter({.log = account, .is_copy = true});

@@ -1,0 +1,34 @@
+// The numeric addresses that a server appends to its notifications (rule "stale names"). Pure.
+//
+//   ID/INSTANCE/ADDRESS,ID/INSTANCE/ADDRESS... LENGTH "PKAD"
+//
+// They are read from the end, so the log summary before them can grow. Apache ZooKeeper and Paddock 0.3.0
+// ignore them.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "protocol/base/ids.h"
+#include "protocol/quorum/records.h"
+
+namespace paddock::quorum {
+
+inline constexpr size_t kMaxLocationBytes = 16 << 10;
+
+// The first location of a notification is that of its sender.
+struct Location {
+  ServerId server;
+  int64_t instance = 0;  // see MemberClaim
+  std::string address;   // empty: the sender listens on all its addresses
+  friend bool operator==(const Location&, const Location&) = default;
+};
+
+// Omits those that do not fit into kMaxLocationBytes or into the message.
+void append_locations(Notification& message, const std::vector<Location>& locations);
+// Removes them from the message. The result is empty if they are malformed. It does not check the addresses.
+std::vector<Location> take_locations(Notification& message);
+
+}  // namespace paddock::quorum

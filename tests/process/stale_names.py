@@ -1,0 +1,188 @@
+#!/usr/bin/python3
+"""Servers return at new addresses, and their peers' DNS never learns those (rules "stale names", "one machine per vote").
+
+  stale_names.py PADDOCKD [--directory DIR] [test names]
+
+It runs in its own namespaces, where each server has its own /etc/hosts and there is no name server.
+"""
+import shutil
+import signal
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import cases
+from harness.ensemble import Ensemble, write
+from harness.etcd import PORTS
+from harness.etcd_entry import EntryCluster, EntryMember
+from harness.keys import Keys
+from harness.servers import free_port
+from names import replace
+from partition import enter_namespaces, sh
+
+NUMBERS = (1, 2, 3)
+# The addresses that a stale name can have.
+SILENT, REFUSING, MISSING = "10.9.0.9", "127.0.9.9", None
+
+
+class Hosts:
+    """The /etc/hosts of one server."""
+
+    def __init__(self, path):
+        self.path, self.addresses = path, {}
+        path.touch()
+        for number in NUMBERS:
+            self.set(number, f"127.0.1.{number}")
+        self.wrapper = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', str(path)]
+
+    def set(self, number, address):
+        self.addresses[number] = address
+        lines = (f"{each} s{n}.pods" if each else "" for n, each in self.addresses.items())
+        # The other lines keep their bytes, so a concurrent lookup finds them.
+        with self.path.open("r+") as file:
+            file.write("".join(f"{line:40}\n" for line in lines))
+
+
+class NamedCase(cases.ServerCase):
+    def setUp(self):
+        super().setUp()
+        self.hosts = {number: Hosts(self.directory / f"hosts{number}") for number in NUMBERS}
+
+    def move(self, number, stale):
+        """Only that server knows its new address, which is the result."""
+        for each, hosts in self.hosts.items():
+            hosts.set(number, f"127.0.2.{number}" if each == number else stale)
+        return self.hosts[number].addresses[number]
+
+    def issue_certificates(self):
+        keys = Keys(self.directory / "keys")
+        for number in NUMBERS:
+            keys.issue(f"s{number}", f"/CN=s{number}", f"DNS:s{number}.pods")
+        return keys
+
+
+class ZooKeeperStart(NamedCase):
+    def setUp(self):
+        super().setUp()
+        self.ensemble = Ensemble(self.directory, [cases.options.server] * 3,
+                                 hosts=[("127.0.0.1", hosts.wrapper) for hosts in self.hosts.values()])
+        self.addCleanup(self.ensemble.kill)
+        for member in self.ensemble:
+            for n in NUMBERS:
+                member.settings[f"server.{n}"] = member.settings[f"server.{n}"].replace("127.0.0.1", f"s{n}.pods")
+
+    def replace_two_and_stop_the_third(self, order, stale):
+        ensemble = self.ensemble.start()
+        write(ensemble[1], "/before")
+        ensemble.wait_equal()
+        first, second, third = order
+        for number, finders in ((first, (second, third)), (second, (first, third))):
+            ensemble[number].terminate()
+            address = self.move(number, stale)
+            ensemble.start(number)
+            for finder in finders:
+                ensemble[finder].wait_logged(f"found server {number} at {address}", 60)
+        ensemble[third].terminate()
+        ensemble.wait_leader([first, second])
+        ensemble.wait_serving(first, second)
+        write(ensemble[first], "/after")
+
+    def test_replaced_servers_elect_a_leader_while_their_old_addresses_are_silent(self):
+        self.replace_two_and_stop_the_third((3, 2, 1), SILENT)
+
+    def test_the_smaller_ids_are_called_back_while_their_old_addresses_refuse(self):
+        self.replace_two_and_stop_the_third((1, 2, 3), REFUSING)
+
+    def test_replaced_servers_without_names_elect_a_leader_over_tls(self):
+        keys = self.issue_certificates()
+        for member in self.ensemble:
+            member.settings |= keys.quorum_settings(f"s{member.number}") | {"sslQuorum": "true"}
+        self.replace_two_and_stop_the_third((1, 3, 2), MISSING)
+
+
+class EtcdStart(NamedCase):
+    def start(self, scheme="http"):
+        cluster = self.cluster = EntryCluster(cases.options.server, self.directory, "abc")
+        self.addCleanup(cluster.kill)
+        self.scheme, keys = scheme, self.issue_certificates()
+        urls = {name: f"{scheme}://s{number}.pods:2380" for number, name in enumerate("abc", 1)}
+        for number, member in cluster.members.items():
+            member.command = self.hosts[number].wrapper + member.command
+            member.flags |= {"initial-cluster": ",".join(map("=".join, urls.items())),
+                             "initial-advertise-peer-urls": urls[member.flags["name"]],
+                             "listen-peer-urls": f"{scheme}://127.0.1.{number}:2380"}
+            if scheme == "https":
+                member.flags |= {"peer-cert-file": keys.store(f"s{number}", "signed"), "peer-trusted-ca-file": keys.ca,
+                                 "peer-key-file": keys.store(f"s{number}", "key"), "peer-client-cert-auth": "true"}
+        cluster.start().gateway().put("kept", "value")
+        self.wait_ready(*NUMBERS)
+        return cluster
+
+    def status(self, number, path="/readyz"):
+        return self.cluster.gateway(number).http("GET", path)[0]
+
+    def wait_ready(self, *numbers):
+        self.cluster.wait_for(f"{numbers} ready", lambda: all(self.status(number) == 200 for number in numbers))
+
+    def wait_logged(self, number, text):
+        self.cluster.wait_for(f"'{text}' in the log of member {number}", lambda: text in self.cluster[number].log())
+
+    def restart_elsewhere(self, number, stale):
+        self.cluster.kill(number)
+        address = self.move(number, stale)
+        self.cluster[number].flags["listen-peer-urls"] = f"{self.scheme}://{address}:2380"
+        self.cluster.start(number)
+        return address
+
+    def serve_and_then_vote(self, number, stale):
+        cluster = self.cluster
+        address = self.restart_elsewhere(number, stale)
+        cluster.gateway(number).put("unverified", "value")
+        self.assertEqual([self.status(number, path) for path in ("/livez", "/readyz", "/health")], [200, 503, 503])
+        self.wait_logged(number, f"has not found this server at s{number}.pods:2380 yet")
+        for hosts in self.hosts.values():
+            hosts.set(number, address)
+        self.wait_ready(number)
+        cluster.kill(2)
+        cluster.wait_etcd(number)
+        self.assertEqual(cluster.gateway(number).get("unverified"), "value")
+
+    def test_a_returned_member_serves_at_once_and_is_ready_when_its_name_resolves(self):
+        self.start()
+        self.serve_and_then_vote(3, REFUSING)
+
+    def test_so_does_the_smallest_id_over_tls_while_its_old_address_is_silent(self):
+        self.start("https")
+        self.serve_and_then_vote(1, SILENT)
+
+    def test_a_clone_beside_a_cut_off_original_has_no_vote_and_gives_way_to_it(self):
+        cluster = self.start()
+        original, port = cluster[3], free_port(*PORTS)
+        original.process.send_signal(signal.SIGSTOP)
+        # The clone of a block device has the same inodes, so Paddock cannot tell it from the original. Without its
+        # PLACE file, neither can it tell this copy.
+        clone = cluster.members[4] = EntryMember(None, self.directory / "clone", original.flags | {
+            "data-dir": self.directory / "clone" / "data", "listen-peer-urls": "http://127.0.2.3:2380",
+            "listen-client-urls": f"http://127.0.0.1:{port}"})
+        shutil.copytree(original.flags["data-dir"], clone.flags["data-dir"], ignore=shutil.ignore_patterns("PLACE"))
+        clone.command, cluster.etcd_addresses[4] = original.command, ("127.0.0.1", port)
+        cluster.start(4).gateway(4).put("through the clone", "value")
+        self.assertEqual(self.status(4), 503)
+
+        leader = cluster.wait_leader([1, 2])
+        cluster.kill(3 - leader)
+        cluster.wait_for("the end of the quorum", lambda: "leader" not in cluster.gateway(leader).call("maintenance/status"))
+        original.process.send_signal(signal.SIGCONT)
+        self.wait_ready(leader, 3)
+        self.assertEqual(cluster.gateway(3).get("through the clone"), "value")
+        self.assertNotIn("leader", cluster.gateway(4).call("maintenance/status"))
+
+
+if __name__ == "__main__":
+    enter_namespaces()
+    cases.parse()
+    cases.options.directory.mkdir(parents=True, exist_ok=True)
+    replace("/etc/nsswitch.conf", "hosts: files\n", cases.options.directory.resolve())
+    sh("ip link add void arp off type veth peer name sink", "ip address add 10.9.0.1/24 dev void", "ip link set void up",
+       "ip link set sink up")
+    cases.run()

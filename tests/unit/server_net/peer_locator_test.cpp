@@ -1,0 +1,87 @@
+// Rule "stale names".
+#include <catch2/catch.hpp>
+
+#include "mesh_fixture.h"
+#include "protocol/quorum/locations.h"
+
+namespace paddock::net {
+namespace {
+
+// Server 2 knows server 1 as localhost, but that one listens on 127.0.0.2.
+struct MovedMember : Loop {
+  static ElectionMeshOptions listening_on(const std::string& address, int32_t port) {
+    ElectionMeshOptions options;
+    options.own = {{"localhost", port}};
+    options.listen_host = address;
+    return options;
+  }
+  MovedMember() {
+    if (callee.mesh) callee.mesh->set_peers({{ServerId{1}, {{"localhost", port}}}});
+  }
+  void call(MeshServer& caller, int64_t round, const std::string& cluster = "") const {
+    quorum::Notification message = vote(1, round);
+    message.extension = cluster;
+    if (!caller.mesh) return;
+    caller.mesh->set_peers({{ServerId{2}, callee.address()}});
+    caller.mesh->send(ServerId{2}, message);
+  }
+  bool was_heard(int64_t round) const { return std::ranges::count(callee.heard, Heard{1, 1, round}) > 0; }
+  std::string fallback() const { return callee.mesh ? callee.mesh->fallback_address(ServerId{1})() : ""; }
+
+  MeshServer callee{*this, 2};
+  MeshServer name_holder{*this, 1};  // only reserves the port
+  const int32_t port = name_holder.address().front().port;
+  MeshServer member{*this, 1, listening_on("127.0.0.2", port)};
+};
+
+}  // namespace
+
+TEST_CASE(
+    "A member whose name fails is called back at its reported address, which is forgotten when it stops") {
+  MovedMember servers;
+  servers.name_holder.stop();
+  servers.call(servers.member, 1);
+  servers.until([&] { return servers.was_heard(1); });
+  CHECK(servers.fallback() == "127.0.0.2");
+  servers.member.stop();
+  servers.until([&] { return servers.fallback().empty(); });
+}
+
+TEST_CASE("The address of a caller of another cluster is not used") {
+  MovedMember servers;
+  servers.name_holder.stop();
+  servers.call(servers.member, 1, "another");
+  servers.until([&] { return servers.callee.events.starts_with("down 1;down 1;down 1;"); });
+  CHECK(servers.fallback().empty());
+  CHECK(servers.callee.heard.empty());
+}
+
+TEST_CASE("A second machine with the id of a connected member does not take its place") {
+  MovedMember servers;
+  servers.name_holder.stop();
+  servers.call(servers.member, 1);
+  servers.until([&] { return servers.was_heard(1); });
+  MeshServer clone(servers, 1, MovedMember::listening_on("127.0.0.3", servers.port));
+  servers.callee.events.clear();
+  servers.call(clone, 2);
+  servers.until([&] { return !servers.callee.events.empty(); });
+  servers.until([&] {
+    servers.call(servers.member, 3);
+    return servers.was_heard(3);
+  });
+  CHECK(servers.fallback() == "127.0.0.2");
+  CHECK_FALSE(servers.was_heard(2));
+}
+
+TEST_CASE("Locations leave the rest of a notification unchanged, and never make it too large") {
+  const std::vector<quorum::Location> locations{{ServerId{1}, 7, ""}, {ServerId{2}, 8, "fd00::1"}};
+  quorum::Notification message;
+  message.extension = "summary";
+  quorum::append_locations(message, locations);
+  CHECK(quorum::take_locations(message) == locations);
+  message.config.resize(quorum::kMaxElectionMessage - 55);
+  quorum::append_locations(message, locations);
+  CHECK(message.extension == "summary");
+}
+
+}  // namespace paddock::net
