@@ -51,12 +51,14 @@ RUN groupadd --gid 1000 zookeeper && \
     chown -R bitnami /bitnami/zookeeper /bitnami/etcd /zookeeper && \
     chmod -R 0777 /conf /data /datalog /logs /bitnami /var/lib/zookeeper /var/etcd /var/lib/etcd /etc/kafka /zookeeper
 
-# One entry point under the names that start a server in other images. They are no links, because a script that a user mounts on a
+# One entry point under the names of the scripts of other images. They are no links, because a script that a user mounts on a
 # link would replace the entry point itself.
 COPY conf/image /usr/share/paddock/image
 RUN for name in /docker-entrypoint.sh /entrypoint.sh /run.sh /usr/local/bin/etcd /opt/bitnami/etcd/bin/etcd \
       /opt/bitnami/scripts/zookeeper/entrypoint.sh /opt/bitnami/scripts/zookeeper/run.sh \
       /opt/bitnami/scripts/etcd/entrypoint.sh /opt/bitnami/scripts/etcd/run.sh /etc/confluent/docker/run \
+      /opt/bitnami/scripts/etcd/healthcheck.sh /opt/bitnami/scripts/etcd/prestop.sh \
+      /opt/bitnami/scripts/etcd/preupgrade.sh /opt/bitnami/scripts/etcd/snapshot.sh \
       /usr/bin/zookeeper-server-start /usr/local/bin/zookeeper-server-start.sh; do \
       mkdir -p "$(dirname "$name")" && \
       printf '#!/bin/bash\nexec /bin/bash -c ". /usr/share/paddock/image/docker-entrypoint.sh" %s "$@"\n' "$name" >"$name" && \

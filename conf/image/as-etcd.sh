@@ -9,7 +9,7 @@ is_configured_as_etcd() {
   [[ ! -f $ZOO_CONF_DIR/zoo.cfg ]] || is_draft || return 1
   ! is_number "$ZOOKEEPER_CLIENT_PORT" || return 1
   [[ -n $ETCD_LISTEN_CLIENT_URLS$ETCD_ADVERTISE_CLIENT_URLS$ETCD_INITIAL_CLUSTER$ETCD_CONFIG_FILE ||
-    -n $ALLOW_NONE_AUTHENTICATION$ETCD_ROOT_PASSWORD || -f $bitnami_file ]]
+    -n $ALLOW_NONE_AUTHENTICATION$ETCD_ROOT_PASSWORD$ETCD_ROOT_PASSWORD_FILE || -f $bitnami_file ]]
 }
 
 has_flag() {  # a flag's name, and the command line
@@ -40,18 +40,17 @@ etcd_store() {
 }
 
 use_bitnami_defaults() {
-  local name
-  is_yes "${ALLOW_NONE_AUTHENTICATION:-yes}" ||
-    fail "ALLOW_NONE_AUTHENTICATION=$ALLOW_NONE_AUTHENTICATION is not supported; enable authentication with etcdctl"
   # A configuration file hides all ETCD_* variables, but not this one.
   export PADDOCK_DEFAULT_DATA_DIR=${ETCD_DATA_DIR:-${ETCD_VOLUME_DIR:+$ETCD_VOLUME_DIR/data}}
-  default_etcd_flag listen-client-urls http://0.0.0.0:2379 "$@"
+  # A script that starts etcd itself may enable authentication later, so it is not refused. But it has to open the port itself.
+  if [[ -n $is_default_start ]] || is_yes "${ALLOW_NONE_AUTHENTICATION:-yes}"; then
+    default_etcd_flag listen-client-urls http://0.0.0.0:2379 "$@"
+  fi
   default_etcd_flag advertise-client-urls http://127.0.0.1:2379 "$@"
-  for name in BITNAMI_DEBUG ETCD_CLUSTER_DOMAIN ETCD_DISABLE_PRESTOP ETCD_DISABLE_STORE_MEMBER_ID ETCD_DISASTER_RECOVERY \
-    ETCD_EXTRA_AUTH_FLAGS ETCD_INIT_SNAPSHOT_FILENAME ETCD_INIT_SNAPSHOTS_DIR ETCD_ON_K8S ETCD_SNAPSHOT_HISTORY_LIMIT \
-    ETCD_SNAPSHOTS_DIR ETCD_START_FROM_SNAPSHOT; do
-    [[ ${!name} =~ ^(|no|false)$ ]] || warn "$name has no effect, because the image does not have Bitnami's scripts"
-  done
+  ! is_yes "$ETCD_DISASTER_RECOVERY" || warn "ETCD_DISASTER_RECOVERY restores no snapshot; after an outage, the members continue with their own data"
+  ! is_yes "$ETCD_START_FROM_SNAPSHOT" || warn "ETCD_START_FROM_SNAPSHOT has no effect"
+  # The server would report them as unrecognized.
+  export -n ETCD_CLUSTER_DOMAIN ETCD_DISABLE_PRESTOP ETCD_DISASTER_RECOVERY ETCD_EXTRA_AUTH_FLAGS ETCD_ON_K8S ETCD_START_FROM_SNAPSHOT
   unset ETCD_VOLUME_DIR ETCD_CONF_FILE
 }
 
@@ -116,16 +115,33 @@ runs_as_bitnami_user() {
 }
 
 start_etcd() {  # etcd's arguments
-  local is_bitnami='' data log as_user
+  local is_bitnami='' data log as_user password
   # Relative paths begin in the working directory of etcd's image, unless an engine or a shell has chosen one.
   [[ $PWD != /usr/share/paddock || $0 == */etcd ]] || cd /var/lib/etcd || exit
-  if [[ -n $ALLOW_NONE_AUTHENTICATION || $0 == /opt/bitnami/scripts/* || -f $bitnami_file ]]; then
+  if [[ -n $ALLOW_NONE_AUTHENTICATION || $0 == /opt/bitnami/scripts/* || -f $bitnami_file ||
+    (-n $is_default_start && -n $ETCD_ROOT_PASSWORD$ETCD_ROOT_PASSWORD_FILE) ]]; then
     is_bitnami=yes
     use_bitnami_defaults "$@"
     use_bitnami_file "$@"
   fi
   find_etcd_directories "$@"
   [[ -z $is_bitnami ]] || refuse_start_from_snapshot
+  if [[ -n $is_default_start && -n $data && -z $ETCD_CONFIG_FILE ]] && is_yes "$ETCD_ON_K8S"; then
+    join_cluster
+    mark_pod
+  fi
   runs_as_bitnami_user "$@" || as_user=()
+  # Perhaps only root can read the file. The server reports one that is missing or empty.
+  if [[ ${#as_user[@]} -gt 0 ]] && password=$(root_password 2>/dev/null) && [[ -n $password ]]; then
+    export ETCD_ROOT_PASSWORD=$password ETCD_ROOT_PASSWORD_FILE=''
+  fi
   exec "${as_user[@]}" paddockd --etcd "$@"
+}
+
+# Without a command, or through run.sh. Only then does Bitnami's image check its variables and join a cluster.
+start_default_etcd() {
+  local is_default_start=yes
+  is_yes "${ALLOW_NONE_AUTHENTICATION:-yes}" || [[ -n $ETCD_ROOT_PASSWORD$ETCD_ROOT_PASSWORD_FILE ]] ||
+    fail "ALLOW_NONE_AUTHENTICATION=$ALLOW_NONE_AUTHENTICATION needs a password; set ETCD_ROOT_PASSWORD or ETCD_ROOT_PASSWORD_FILE"
+  start_etcd "$@"
 }

@@ -16,6 +16,10 @@ is_yes() { [[ ${1,,} == yes || ${1,,} == true || $1 == 1 ]]; }
 
 # shellcheck source=users.sh
 . "$scripts/users.sh"
+# shellcheck source=etcd-pods.sh
+. "$scripts/etcd-pods.sh"
+# shellcheck source=etcd-hooks.sh
+. "$scripts/etcd-hooks.sh"
 # shellcheck source=as-etcd.sh
 . "$scripts/as-etcd.sh"
 # shellcheck source=other-images.sh
@@ -24,7 +28,7 @@ is_yes() { [[ ${1,,} == yes || ${1,,} == true || $1 == 1 ]]; }
 . "$scripts/as-zookeeper.sh"
 
 start_default_server() {
-  if [[ $0 == */etcd/* ]] || is_configured_as_etcd; then start_etcd; fi
+  if [[ $0 == */etcd/* ]] || is_configured_as_etcd; then start_default_etcd; fi
   start_zookeeper start-foreground "$@"
 }
 
@@ -49,6 +53,7 @@ run_command() {
       ;;
     # These need no zoo.cfg, or come back here under their own name.
     etcdctl | */etcdctl | /run.sh | /opt/bitnami/scripts/*/run.sh | /etc/confluent/docker/run | *zookeeper-server-start*) exec "$@" ;;
+    /opt/bitnami/scripts/etcd/*) exec "$@" ;;
     paddockd | */paddockd) [[ $2 != --etcd-rollback ]] || exec "$@" ;;
     */run.sh) [[ -e $1 ]] || start_default_server "${@:2}" ;;
   esac
@@ -58,7 +63,12 @@ run_command() {
 
 case $0 in
   zkServer.sh) start_zookeeper "$@" ;;
-  */etcd | */etcd/run.sh) start_etcd "$@" ;;
+  */etcd) start_etcd "$@" ;;
+  */etcd/run.sh) start_default_etcd "$@" ;;
+  */etcd/healthcheck.sh) etcd_healthcheck ;;
+  */etcd/prestop.sh) etcd_prestop ;;
+  */etcd/preupgrade.sh) etcd_preupgrade ;;
+  */etcd/snapshot.sh) etcd_snapshot ;;
   /run.sh) start_default_server "$@" ;;
   */zookeeper/run.sh) start_zookeeper start-foreground "$@" ;;
   /etc/confluent/docker/run) start_zookeeper start-foreground ;;

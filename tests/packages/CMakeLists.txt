@@ -14,6 +14,8 @@ paddock_packages_test(packages_scripts_apache "${packages}/scripts.py" apache)
 paddock_packages_test(packages_entry_point "${packages}/entry_point.py" $<TARGET_FILE:paddockd>)
 paddock_quick(packages_entry_point)
 paddock_packages_test(packages_containers "${packages}/containers.py" $<TARGET_FILE:paddockd>)
+paddock_packages_test(packages_bitnami_etcd "${packages}/bitnami_etcd.py" $<TARGET_FILE:paddockd> Compose)
+paddock_packages_test(packages_bitnami_etcd_chart "${packages}/bitnami_etcd.py" $<TARGET_FILE:paddockd> Chart)
 # They make packages in the build directory: one at a time. Those that need a Debian of their own take minutes.
 paddock_packages_test(packages_debian "${packages}/debian.py" $<TARGET_FILE:paddockd> --build "${CMAKE_BINARY_DIR}" Installed)
 paddock_packages_test(packages_library "${packages}/debian.py" $<TARGET_FILE:paddockd> --build "${CMAKE_BINARY_DIR}" Library)

@@ -80,7 +80,7 @@ class EntryPoint(cases.ServerCase):
         data = self.directory / "data"
         bitnami = {"ALLOW_NONE_AUTHENTICATION": "yes", "ETCD_VOLUME_DIR": str(data)}
         self.assertIn("keyspace would be empty", self.run_one("etcd", "--version", code=1, ETCD_START_FROM_SNAPSHOT="yes", **bitnami))
-        self.assertIn("ETCD_ON_K8S has no effect", self.run_one("etcd", "--version", ETCD_ON_K8S="yes", **bitnami))
+        self.assertIn("restores no snapshot", self.run_one("etcd", "--version", ETCD_DISASTER_RECOVERY="yes", **bitnami))
         (data / "etcd.yml").write_text("name: a\n")
         for words, name in ((["--name=a"], "data"), (["--config-file", data / "etcd.yml"], "data"), (["-data-dir", data / "own"], "own")):
             (data / name / "member/snap").mkdir(parents=True, exist_ok=True)
