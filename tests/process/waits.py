@@ -249,6 +249,18 @@ class Waits(WaitCase):
         self.assert_serves()
         self.ensemble.wait_for("the removal of the record", lambda: not list(self.data_of(member).rglob("DATA_SEEN")))
 
+    def test_data_seen_ends_with_a_restore_on_another_server(self):
+        self.lose_all_disks_in_turn()
+        self.advice(2, "(restore a backup)")
+        member = self.ensemble[1]
+        member.terminate()
+        shutil.rmtree(self.data_of(member))
+        self.paddock("export", self.ensemble[2].directory / "original", self.directory / "backup")
+        (snapshot,) = self.directory.glob("backup/version-2/snapshot.*")
+        self.paddock("restore", "--from", snapshot, "--data-dir", self.data_of(member))
+        member.start()
+        self.assert_serves()
+
     def test_data_seen_ends_with_an_empty_cluster_when_the_named_server_is_wiped(self):
         self.lose_all_disks_in_turn()
         self.expect_advice(1, f"stop, wipe and start {SERVERS}", [2])

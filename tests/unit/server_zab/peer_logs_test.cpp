@@ -59,7 +59,8 @@ TEST_CASE("a history begins when every voter has said that it holds nothing") {
 }
 
 TEST_CASE("an empty server that has heard of writes in its own cluster never bootstraps") {
-  Voter voter({.log = kNothing, .has_promises = false, .may_bootstrap = GENERATE(false, true), .asks_first = true});
+  Voter voter(
+      {.log = kNothing, .has_promises = false, .may_bootstrap = GENERATE(false, true), .asks_first = true});
   Membership theirs = voters({1, 2, 3});
   ReceivedVote vote{{{ServerId{1}, Zxid{}, 1, 1}, quorum::PeerState::looking, true}, served_by({1, 2, 3})};
   bool counts = true;
@@ -96,7 +97,8 @@ TEST_CASE("a refusal shows data only if it names this server's host") {
 }
 
 TEST_CASE("a voter that has seen data stops the others' bootstrap until it is wiped") {
-  Voter voter({.log = kNothing, .has_promises = false, .may_bootstrap = GENERATE(false, true), .asks_first = true});
+  Voter voter(
+      {.log = kNothing, .has_promises = false, .may_bootstrap = GENERATE(false, true), .asks_first = true});
   LogSummary witness = kNothing;
   witness.has_seen_data = true;
   voter.hear(1, *decode_log_summary(encode_log_summary(witness)));
