@@ -28,7 +28,7 @@ AlarmResponse list_alarms(ExtensionHost& host, AlarmType type) {
 void Calls::answer_read(Call& call) {
   const Store& store = host_.store();
   if (const auto* probe = std::get_if<ProbeRequest>(&call.request)) {
-    return end(call, {call.done ? Error::ok : probe_error(host_, *probe)});
+    return end(call, call.done ? Outcome{} : probe_error(host_, *probe));
   }
   if (const Error error = check_permissions(call, call.request); error != Error::ok)
     return end(call, {error});

@@ -119,11 +119,10 @@ bool Calls::check(Call& call) {
   call.is_write = error == Error::ok && is_write(call.method, call.request);
   if (call.is_write && is_limited && call.message.size() > host_.options().max_request_bytes)
     error = Error::request_too_large;
-  if (const auto* probe = std::get_if<ProbeRequest>(&call.request); probe != nullptr && !call.done) {
-    error = probe_error(host_, *probe);
-  }
-  if (error != Error::ok) {
-    end(call, {error});
+  const auto* const probe = std::get_if<ProbeRequest>(&call.request);
+  if (Outcome outcome = probe != nullptr && !call.done ? probe_error(host_, *probe) : Outcome{error};
+      outcome.error != Error::ok) {
+    end(call, std::move(outcome));
     return false;
   }
   if (call.method == Method::range_stream) {

@@ -115,20 +115,23 @@ StatusResponse server_status(ExtensionHost& host) {
   return status;
 }
 
-Error probe_error(ExtensionHost& host, const ProbeRequest& probe) {
+Outcome probe_error(ExtensionHost& host, const ProbeRequest& probe) {
   const Header& header = host.store().header();
   const bool is_full = header.has_alarm(AlarmType::no_space) || host.replica().server().full_disk;
-  if (!probe.ignore_no_space && is_full) return Error::no_space;
-  if (!probe.ignore_corrupt && header.has_alarm(AlarmType::corrupt)) return Error::corrupt;
+  if (!probe.ignore_no_space && is_full) return {Error::no_space};
+  if (!probe.ignore_corrupt && header.has_alarm(AlarmType::corrupt)) return {Error::corrupt};
   const MemberRole role = own_role(host);
   const replica::ServerState& server = host.replica().server();
-  if (probe.requires_vote && (role != MemberRole::voter || server.is_unverified))
-    return Error::not_supported_for_learner;
-  if (probe.serializable) return Error::ok;
-  if (!server.has_leader) return Error::no_leader;
-  if (role == MemberRole::future_voter || server.is_unverified) return Error::not_supported_for_learner;
-  if (role == MemberRole::leaving || role == MemberRole::removed) return Error::stopped;
-  return server.is_drained ? Error::stopped : Error::ok;
+  if (probe.requires_vote && role != MemberRole::voter) return {Error::not_supported_for_learner};
+  if (server.is_unverified && (probe.requires_vote || !probe.serializable)) {
+    return {Error::not_supported_for_learner,
+            "a peer does not find this member at its peer URL yet; wait for DNS, or check the record"};
+  }
+  if (probe.serializable) return {Error::ok};
+  if (!server.has_leader) return {Error::no_leader};
+  if (role == MemberRole::future_voter) return {Error::not_supported_for_learner};
+  if (role == MemberRole::leaving || role == MemberRole::removed) return {Error::stopped};
+  return {server.is_drained ? Error::stopped : Error::ok};
 }
 
 std::string_view unimplemented_text(Method method) {

@@ -20,7 +20,7 @@ std::vector<AlarmMember> active_alarms(ExtensionHost& host);
 // Also while the store is not ready.
 StatusResponse server_status(ExtensionHost& host);
 // Why this server is unhealthy, as far as its own state tells.
-Error probe_error(ExtensionHost& host, const ProbeRequest& probe);
+Outcome probe_error(ExtensionHost& host, const ProbeRequest& probe);
 
 // The alternative to a method that is not implemented. Empty for the service's own methods.
 std::string_view unimplemented_text(Method method);

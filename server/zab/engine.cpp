@@ -73,6 +73,7 @@ struct Engine::Impl {
   }
   void take(const ElectionLinkUp& event) { roles.peer_up(event.peer); }
   void take(const ElectionLinkDown& event) { roles.peer_down(event.peer); }
+  void take(const PeerLocated&) { roles.notify_paddock_peers(); }
   void take(const AddressUnverified& event) {
     roles.address_unverified(event.peer, event.expected_address, event.may_observe);
   }

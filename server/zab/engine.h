@@ -91,8 +91,11 @@ struct AddressUnverified {
   std::string expected_address;
   bool may_observe = false;
 };
-using NetworkEvent = std::variant<LinkUp, LinkDown, LinkError, LinkReceiving, LinkDrained, LinkSilent,
-                                  ElectionLinkUp, ElectionLinkDown, AddressRejected, AddressUnverified>;
+// The host has learned a member's address, and needs notifications to carry it (rule "stale names").
+struct PeerLocated {};
+using NetworkEvent =
+    std::variant<LinkUp, LinkDown, LinkError, LinkReceiving, LinkDrained, LinkSilent, ElectionLinkUp,
+                 ElectionLinkDown, AddressRejected, AddressUnverified, PeerLocated>;
 
 // --- Conditions of the host. Each holds in every role until it is set again.
 // The tree may be wrong. A leader then proposes nothing and sends no snapshot.

@@ -17,6 +17,8 @@ constexpr int64_t kSuccessorPortMs = 200;
 constexpr int64_t kSuccessorStepMs = 3000;
 // Twice the usual lifetime of a DNS record in Kubernetes.
 constexpr int64_t kVerificationMs = 60'000;
+// A voter that cannot verify this server says so about once a second.
+constexpr int64_t kVerifierSilenceMs = 3000;
 
 }  // namespace
 
@@ -372,6 +374,7 @@ void RoleCycle::address_rejected(ServerId peer, const std::string& expected_addr
 void RoleCycle::address_unverified(ServerId peer, const std::string& expected_address, bool may_observe) {
   if (!configs_.is_voter(peer)) return;
   state_.peers[peer].unverified_address = expected_address;
+  state_.peers[peer].unverified_at = context_.now;
   if (!may_observe || state_.peer_logs.is_foreign(peer)) return;
   if (learning() && election_.is_unverified() && learning()->leader() != peer)
     learning()->end().set(Reason::left, "another server leads");
@@ -381,15 +384,23 @@ void RoleCycle::address_unverified(ServerId peer, const std::string& expected_ad
     election_.observe_unverified(peer);
 }
 
-// Each voter has its own DNS cache. One other than the leader matters only briefly, because it may have
-// failed.
+// Each voter has its own DNS cache. A voter that has stopped repeating its answer may be down.
 std::optional<ServerId> RoleCycle::awaited_verifier() const {
   if (election_.is_unverified()) return election_.decided();
   if (!started_at_ || context_.now > started_at_->plus_ms(kVerificationMs)) return std::nullopt;
   for (const auto& [id, peer] : state_.peers) {
-    if (peer.unverified_address && configs_.is_voter(id)) return id;
+    const bool is_recent = context_.now < peer.unverified_at.plus_ms(kVerifierSilenceMs);
+    if (peer.unverified_address && is_recent && configs_.is_voter(id)) return id;
   }
   return std::nullopt;
+}
+
+void RoleCycle::notify_paddock_peers() {
+  if (!established_epoch()) return;
+  state_.peer_logs.set_own(log_.identity.summary());
+  for (const auto& [id, peer] : state_.peers) {
+    if (configs_.find(id) && peer.last_vote && peer.last_vote->log && !peer.is_down) election_.notify(id);
+  }
 }
 
 void RoleCycle::link_down(LinkId link) {

@@ -46,6 +46,7 @@ class RoleCycle {
   void peer_down(ServerId peer);
   void address_rejected(ServerId peer, const std::string& expected_address, bool peer_has_data);
   void address_unverified(ServerId peer, const std::string& expected_address, bool may_observe);
+  void notify_paddock_peers();
   void link_down(LinkId link);
   void release_promises();
   void stop();

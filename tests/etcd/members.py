@@ -234,6 +234,8 @@ class Faults(MemberCase):
         for member in cluster:
             certify(member, "127.0.0.1")
         cluster.start().wait_members()
+        # The first change records that every member supports changes, which the leader otherwise does a moment later.
+        cluster.change_members("update", ID=absent, peerURLs=[cluster[absent].flags["listen-peer-urls"]])
         cluster.kill(absent)
         moving = cluster.others(absent)
         for number in moving:

@@ -71,10 +71,11 @@ class ZooKeeperStart(NamedCase):
             for n in NUMBERS:
                 member.settings[f"server.{n}"] = member.settings[f"server.{n}"].replace("127.0.0.1", f"s{n}.pods")
 
-    def replace_two_and_stop_the_third(self, order, stale):
+    def replace_two_and_stop_the_third(self, order, stale, is_used=True):
         ensemble = self.ensemble.start()
-        write(ensemble[1], "/before")
-        ensemble.wait_equal()
+        if is_used:
+            write(ensemble[1], "/before")
+            ensemble.wait_equal()
         first, second, third = order
         for number, finders in ((first, (second, third)), (second, (first, third))):
             ensemble[number].terminate()
@@ -82,6 +83,8 @@ class ZooKeeperStart(NamedCase):
             ensemble.start(number)
             for finder in finders:
                 ensemble[finder].wait_logged(f"found server {number} at {address}", 60)
+            write(ensemble[number], f"/{number}")
+            ensemble.wait_equal()
         ensemble[third].terminate()
         ensemble.wait_leader([first, second])
         ensemble.wait_serving(first, second)
@@ -90,8 +93,11 @@ class ZooKeeperStart(NamedCase):
     def test_replaced_servers_elect_a_leader_while_their_old_addresses_are_silent(self):
         self.replace_two_and_stop_the_third((3, 2, 1), SILENT)
 
-    def test_the_smaller_ids_are_called_back_while_their_old_addresses_refuse(self):
-        self.replace_two_and_stop_the_third((1, 2, 3), REFUSING)
+    def test_a_server_that_gets_the_identity_of_the_cluster_only_when_it_joins_is_found(self):
+        self.replace_two_and_stop_the_third((3, 2, 1), SILENT, is_used=False)
+
+    def test_a_smaller_id_is_called_back_while_its_old_address_refuses(self):
+        self.replace_two_and_stop_the_third((2, 3, 1), REFUSING)
 
     def test_replaced_servers_without_names_elect_a_leader_over_tls(self):
         keys = self.issue_certificates()
@@ -139,6 +145,7 @@ class EtcdStart(NamedCase):
         address = self.restart_elsewhere(number, stale)
         cluster.gateway(number).put("unverified", "value")
         self.assertEqual([self.status(number, path) for path in ("/livez", "/readyz", "/health")], [200, 503, 503])
+        self.assertIn(b"wait for DNS", cluster.gateway(number).http("GET", "/readyz")[1])
         self.wait_logged(number, f"has not found this server at s{number}.pods:2380 yet")
         for hosts in self.hosts.values():
             hosts.set(number, address)

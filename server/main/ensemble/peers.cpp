@@ -241,6 +241,16 @@ void Peers::tick() {
   }
 }
 
+// Rule "stale names". A server's votes may have lacked the cluster's identity, so it reports its address again
+// once it is synchronized.
+void Peers::on_batch_end() {
+  const bool serves = engine_.status().phase() == zab::Phase::broadcast;
+  const bool has_joined = !std::exchange(was_serving_, serves) && serves && mesh_.reports_location();
+  if ((engine_.status().may_propose() && mesh_.admit_locations()) || has_joined)
+    engine_.notify(zab::PeerLocated{}, clock_.now());
+  on_batch_end_();
+}
+
 // --- net::ElectionHandler
 
 void Peers::on_notification(ServerId from, const quorum::Notification& message) {

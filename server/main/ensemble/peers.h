@@ -85,7 +85,7 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   void on_drained(LinkId link) override;
   void on_link_remark(LinkId link, std::string_view text) override;
   // --- both
-  void on_batch_end() override { on_batch_end_(); }
+  void on_batch_end() override;
 
   void carry_out(const zab::PacketOut& message);
   void carry_out(const zab::SnapshotOut& message) { send(message.link, message.piece); }
@@ -123,6 +123,7 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   bool receives_snapshot_ = false;
   bool is_sync_paused_ = false;
   bool is_overrun_ = false;
+  bool was_serving_ = false;  // at the end of the last batch
   uint64_t fill_steps_ = 0;  // StoreLoad::checkpoint_fill_steps at the last batch
   bool has_logged_lone_start_ = false;
   bool wants_learners_ = false;

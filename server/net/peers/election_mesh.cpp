@@ -299,7 +299,8 @@ std::string ElectionMesh::Impl::refusal_frames(const quorum::ElectionHello& hell
   using Outcome = AddressVerifier::Outcome;
   const bool knows_all = quorum::claim_in(hello.address).value_or(quorum::MemberClaim{}).knows_all_refusals;
   std::string frames;
-  if (knows_all && is_among(usable(hello.address), configured_.at(hello.server))) {
+  const std::vector<PeerAddress>& configured = configured_.at(hello.server);
+  if (knows_all && is_named(configured) && is_among(usable(hello.address), configured)) {
     const bool may_observe = outcome != Outcome::other_process && handler_.leads_without(hello.server);
     frames = quorum::encode_refusal({may_observe ? Kind::pending_at_leader : Kind::pending, expected});
   }
@@ -476,7 +477,10 @@ void ElectionMesh::Impl::take_locations(ServerId peer, quorum::Notification& mes
   if (is_connected) locator_.note_connected(peer, locations.front().instance);
   if (!handler_.is_of_this_cluster(message)) return;
   if (locations.front().address.empty()) locations.front().address = source;
-  for (const quorum::Location& location : locations) locator_.take_report(location);
+  for (const quorum::Location& location : locations) {
+    const bool is_admitted = location.server != peer || handler_.leads_without(peer);
+    is_admitted ? locator_.take_report(location) : locator_.take_claim(location);
+  }
 }
 
 // Two replaced pods cannot call each other, so each server also reports its peers.
@@ -489,9 +493,11 @@ void ElectionMesh::Impl::add_locations(quorum::Notification& message) const {
 }
 
 void ElectionMesh::Impl::located(const quorum::Location& location, const std::string& host) {
-  handler_.on_election_remark(fmt::format("found server {} at {}, to which {} does not resolve; that address is used if the name fails",
-                     location.server.value, location.address, host));
+  handler_.on_election_remark(
+      fmt::format("found server {} at {}, to which {} does not resolve; that address is used if the name fails",
+                  location.server.value, location.address, host));
   peer(location.server)->retry();
+  schedule_batch();
 }
 
 FallbackAddress ElectionMesh::Impl::fallback_address(ServerId peer) const {
@@ -552,6 +558,16 @@ bool ElectionMesh::shares_port(ServerId peer) const {
 
 FallbackAddress ElectionMesh::fallback_address(ServerId peer) const {
   return impl_->fallback_address(peer);
+}
+
+bool ElectionMesh::reports_location() const {
+  return impl_->reports_location();
+}
+
+bool ElectionMesh::admit_locations() {
+  if (!impl_->locator_.has_news()) return false;
+  impl_->locator_.admit_claims();
+  return true;
 }
 
 void ElectionMesh::set_peers(const std::map<ServerId, std::vector<PeerAddress>>& peers,

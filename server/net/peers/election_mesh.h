@@ -75,7 +75,7 @@ class ElectionHandler {
   virtual void on_refused(ServerId peer, const std::string& expected_address, bool peer_has_data) = 0;
   // It has not found this server there yet. `may_observe`: it leads, and admits this server without a vote.
   virtual void on_unverified(ServerId /*peer*/, const std::string& /*expected_address*/, bool /*may_observe*/) {}
-  // The answers to unverified callers depend on these two.
+  // The treatment of callers that DNS does not name depends on these two.
   virtual bool has_data() const { return false; }
   virtual bool leads_without(ServerId /*member*/) const { return false; }
   // Whether the sender has its own data of this server's cluster. Only then are its addresses used.
@@ -112,6 +112,11 @@ class ElectionMesh {
   bool shares_port(ServerId peer) const;
   // For dialing another port of this peer. The result must not outlive the mesh.
   FallbackAddress fallback_address(ServerId peer) const;
+  // Call it after each batch on an established leader. Returns true if the peers need a notification, because
+  // this server has learned a member's address.
+  bool admit_locations();
+  // Whether notifications carry addresses (rule "stale names").
+  bool reports_location() const;
   // Who is configured, and where; replaces what was said before. Connections that are there stay.
   void set_peers(const std::map<ServerId, std::vector<PeerAddress>>& peers, int64_t config_version = 0);
   // Requires: not to oneself. To a peer whose address is not known it waits for one.

@@ -17,6 +17,11 @@ std::optional<boost::asio::ip::address> numeric_address(const std::string& text)
   return error ? std::nullopt : std::optional(address);
 }
 
+bool resolves_to(const std::string& host, const std::string& address) {
+  const auto number = numeric_address(address);
+  return number && std::ranges::count(errands::last_addresses(host).addresses, *number) > 0;
+}
+
 }  // namespace
 
 bool is_named(const std::vector<PeerAddress>& addresses) {
@@ -43,11 +48,14 @@ void PeerLocator::note_connected(ServerId server, std::optional<int64_t> instanc
   Member& member = members_.at(server);
   member.is_connected = true;
   member.connected_instance = instance;
+  member.claim.reset();
   if (instance && member.location && member.location->instance != *instance) member.location.reset();
 }
 
 void PeerLocator::note_disconnected(ServerId server) {
-  if (tracks(server)) members_.at(server) = Member{members_.at(server).configured};
+  if (!tracks(server)) return;
+  Member& member = members_.at(server);
+  member = Member{member.configured, member.admitted_instance};
 }
 
 bool PeerLocator::accepts(const quorum::Location& location) const {
@@ -58,14 +66,38 @@ bool PeerLocator::accepts(const quorum::Location& location) const {
 
 void PeerLocator::take_report(const quorum::Location& location) {
   const auto address = numeric_address(location.address);
-  if (!address || address->is_unspecified() || !accepts(location)) return;
+  if (!address || address->is_unspecified() || !tracks(location.server)) return;
   Member& member = members_.at(location.server);
+  if (!member.location) member.admitted_instance = location.instance;
+  if (!accepts(location)) return;
   const quorum::Location reported{location.server, location.instance, address->to_string()};
+  if (!resolves_to(member.configured.host, reported.address)) return probe(reported, member.configured);
   // Without a connection, the report may be as old as the name.
-  const bool is_resolved =
-      std::ranges::count(errands::last_addresses(member.configured.host).addresses, *address) > 0;
-  if (!is_resolved) return probe(reported, member.configured);
-  if (member.is_connected) member.location = reported;
+  if (member.is_connected) accept(reported);
+}
+
+void PeerLocator::take_claim(const quorum::Location& location) {
+  if (!accepts(location)) return;
+  Member& member = members_.at(location.server);
+  if (member.admitted_instance == location.instance || resolves_to(member.configured.host, location.address))
+    return take_report(location);
+  if (!member.is_connected) return;
+  member.claim = location;
+  has_news_ = true;
+}
+
+void PeerLocator::admit_claims() {
+  for (auto& entry : members_) {
+    if (const auto claim = std::exchange(entry.second.claim, std::nullopt)) take_report(*claim);
+  }
+  has_news_ = false;
+}
+
+void PeerLocator::accept(const quorum::Location& location) {
+  Member& member = members_.at(location.server);
+  member.location = location;
+  member.admitted_instance = location.instance;
+  has_news_ = true;
 }
 
 void PeerLocator::probe(const quorum::Location& location, PeerAddress address) {
@@ -81,9 +113,8 @@ void PeerLocator::probe(const quorum::Location& location, PeerAddress address) {
     if (outcome != AddressVerifier::Outcome::verified) return;
     end_probes([&](const Probe& each) { return each.location == location; });
     if (!accepts(location)) return;
-    Member& member = members_.at(location.server);
-    member.location = location;
-    on_found_(location, member.configured.host);
+    accept(location);
+    on_found_(location, members_.at(location.server).configured.host);
   });
 }
 

@@ -10,6 +10,8 @@
 // 2. While a member is connected, only that process can set its address.
 // 3. It forgets an address when the connection or a dial fails, because another pod may get it next.
 // 4. A bounded number of probes is in flight, and a failed one is not repeated at once.
+// 5. Only an established leader accepts a process that DNS does not name on its own word. Other servers need
+//    a third member's report. A clone could otherwise complete a second quorum beyond a partition.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -42,7 +44,14 @@ class PeerLocator {
   // `instance` is that of the connected process, once it has reported one.
   void note_connected(ServerId server, std::optional<int64_t> instance = std::nullopt);
   void note_disconnected(ServerId server);
+  // A third member has accepted this location, or this server leads and admits it.
   void take_report(const quorum::Location& location);
+  // The member's own report.
+  void take_claim(const quorum::Location& location);
+  // There are claims or locations that a leader would have to act on.
+  bool has_news() const { return has_news_; }
+  // Only on an established leader. Admits the claims of connected members, and clears has_news().
+  void admit_claims();
 
   // Empty if it is unknown.
   std::string address_of(ServerId server) const;
@@ -52,8 +61,10 @@ class PeerLocator {
   using Clock = std::chrono::steady_clock;
   struct Member {
     PeerAddress configured;
+    std::optional<int64_t> admitted_instance = {};  // outlasts its connection
     bool is_connected = false;
     std::optional<int64_t> connected_instance = {};
+    std::optional<quorum::Location> claim = {};
     std::optional<quorum::Location> location = {};
   };
   struct Probe {
@@ -63,6 +74,7 @@ class PeerLocator {
   };
 
   bool accepts(const quorum::Location& location) const;
+  void accept(const quorum::Location& location);
   void probe(const quorum::Location& location, PeerAddress address);
   void end_probes(const std::function<bool(const Probe&)>& matches);
 
@@ -70,6 +82,7 @@ class PeerLocator {
   const ElectionMeshOptions& options_;
   const OnFound on_found_;
   std::map<ServerId, Member> members_;
+  bool has_news_ = false;
   std::list<Probe> probes_;  // in flight or failed
 };
 

@@ -72,6 +72,7 @@ struct Peer {
 
   // --- It has not found this server at this address yet (RoleCycle): until its next notification.
   std::optional<std::string> unverified_address;
+  Instant unverified_at;  // when it last said so
 
   // --- Its last notification, also if it is no voter (RoleCycle). Only the operator's advice depends on it.
   std::optional<ReceivedVote> last_vote;

@@ -70,7 +70,9 @@ TEST_CASE(
   const bool member_runs = GENERATE(true, false);
   ElectionMeshOptions options = TwoClaimants::verifying();
   options.listen_host = "127.0.0.2";
-  if (has_name) options.own = servers.member.address();
+  const std::vector<PeerAddress> name{{"localhost", servers.member.address().front().port}};
+  if (servers.verifier.mesh) servers.verifier.mesh->set_peers({{ServerId{servers.id}, name}});
+  if (has_name) options.own = name;
   MeshServer moved(servers, servers.id, options);
   TwoClaimants::set_peer(moved, 2, servers.verifier);
   if (!member_runs) servers.member.stop();

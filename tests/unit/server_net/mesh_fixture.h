@@ -70,7 +70,7 @@ class MeshServer : public ElectionHandler {
     refusals[peer.value] = expected_address;
   }
   void on_unverified(ServerId, const std::string&, bool may_observe) override { is_invited = may_observe; }
-  bool leads_without(ServerId) const override { return true; }
+  bool leads_without(ServerId) const override { return leads; }
   bool is_of_this_cluster(const quorum::Notification& message) const override { return message.extension.empty(); }
   void on_election_remark(std::string_view text) override { remarks += fmt::format("{};", text); }
   void on_batch_end() override { ++batches; }
@@ -80,6 +80,7 @@ class MeshServer : public ElectionHandler {
   std::string events;
   std::string remarks;
   std::map<int64_t, std::string> refusals;
+  bool leads = true;
   bool is_invited = false;
   int batches = 0;
 

@@ -47,10 +47,11 @@ TEST_CASE(
   servers.until([&] { return servers.fallback().empty(); });
 }
 
-TEST_CASE("The address of a caller of another cluster is not used") {
+TEST_CASE("A caller's own address counts only on a leader of its cluster") {
   MovedMember servers;
   servers.name_holder.stop();
-  servers.call(servers.member, 1, "another");
+  servers.callee.leads = GENERATE(true, false);
+  servers.call(servers.member, 1, servers.callee.leads ? "another" : "");
   servers.until([&] { return servers.callee.events.starts_with("down 1;down 1;down 1;"); });
   CHECK(servers.fallback().empty());
   CHECK(servers.callee.heard.empty());

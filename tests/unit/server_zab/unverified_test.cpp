@@ -86,7 +86,8 @@ TEST_CASE("a leader admits no unverified process beside a connected one") {
   for (const int64_t id : {1, 2, 3}) CHECK_FALSE(leader.leads_without(ServerId{id}));
 }
 
-TEST_CASE("a follower that has not verified a member delays its readiness for a minute at most") {
+TEST_CASE(
+    "a follower that has not verified a member delays its readiness while it runs, for up to a minute") {
   UnverifiedMember ensemble;
   ensemble.cut(1, 2);
   ensemble.start_and_invite();
@@ -94,7 +95,12 @@ TEST_CASE("a follower that has not verified a member delays its readiness for a 
   ensemble.verify();
   CHECK(ensemble.engine(1).status().role() == Role::following);
   CHECK(ensemble.engine(1).status().is_unverified());
-  ensemble.run_for(60'000);
+  const bool follower_runs = GENERATE(true, false);
+  for (int second = 0; second < (follower_runs ? 60 : 2); ++second) {
+    if (follower_runs) ensemble.engine(1).notify(AddressUnverified{ServerId{2}, "name:1"}, ensemble.now());
+    if (second == 30) CHECK(ensemble.engine(1).status().is_unverified());
+    ensemble.run_for(1000);
+  }
   CHECK_FALSE(ensemble.engine(1).status().is_unverified());
 }
 
