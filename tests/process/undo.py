@@ -259,6 +259,7 @@ class Hindered(OneServer):
                 os.write(keyboard, b"yes\n")
             said = restore.stdout.read()
         self.assertEqual(self.ask("getAcl", "/app"), acl)
+        self.assertIn("Type yes:", said)
         self.assertIn("/app has changed meanwhile", said)
 
     def test_nodes_that_are_created_again_during_the_question_stay(self):

@@ -1,5 +1,6 @@
 #include "client/shell/input/conversation.h"
 
+#include <iostream>
 #include <unistd.h>
 
 #include <sstream>
@@ -53,7 +54,10 @@ ExitCode run_scripts(Shell& shell, const std::vector<std::string>& scripts, cons
 
 ExitCode run_command(Shell& shell, const std::vector<std::string>& words) {
   ScriptReader reader(stdin, shell.options().max_data);
-  shell.set_line_source([&reader](std::string_view, std::string& line) { return reader.next(line); });
+  shell.set_line_source([&reader](std::string_view prompt, std::string& line) {
+    if (::isatty(STDIN_FILENO) != 0) std::cerr << prompt;
+    return reader.next(line);
+  });
   std::vector<Word> command;
   for (const std::string& text : words) command.push_back({text, false});
   return shell.run_words(command);
