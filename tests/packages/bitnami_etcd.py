@@ -98,6 +98,7 @@ class Compose(BitnamiCase):
             self.assert_needs_login(LOOPBACK)
             self.assertRaisesRegex(EtcdError, "authentication failed", LOOPBACK.login, "root", PASSWORD)
             root = LOOPBACK.login("root", "stored")
+            self.assertEqual(root.call("auth/role/list")["roles"], ["root"])
             if disables:
                 root.call("auth/disable")
             self.assertEqual((LOOPBACK if disables else root).get("key"), "value")

@@ -40,6 +40,7 @@ void RootSetup::take_step() {
   }
   const ServiceOptions& options = host_.options();
   const std::string name(kRootName);
+  if (applied_.find_role(name) == nullptr) return propose(Method::role_add, encode(AuthRoleAddRequest{name}));
   if (const StoredUser* const root = applied_.find_user(name)) {
     if (has_role(*root, name)) return propose(Method::auth_enable, options.secure_random(kTokenSecretBytes));
     return propose(Method::user_grant_role, encode(AuthUserGrantRoleRequest{.user = name, .role = name}));
