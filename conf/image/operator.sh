@@ -56,8 +56,10 @@ is_listed_by_name() {  # server lines
 
 # Whether the operator wants this pod; it writes how many there are to be.
 is_wanted() {  # the server to ask
-  local size
-  size=$(paddock -s "$1" -t 5 get "/zookeeper-operator/$CLUSTER_NAME" 2>/dev/null | sed -n 's/^CLUSTER_SIZE=//p')
+  local size no_connection=3
+  size=$(paddock -s "$1" -t 5 get "/zookeeper-operator/$CLUSTER_NAME" 2>/dev/null) || (($? != no_connection)) ||
+    fail "cannot read the size of the ensemble from $1"
+  size=$(sed -n 's/^CLUSTER_SIZE=//p' <<<"$size")
   [[ -z $size ]] || ((ordinal < size))
 }
 
@@ -141,23 +143,23 @@ require_wanted() {  # server lines, the server to ask
   if [[ -e $joined ]] || ! is_wanted "$2"; then fail "server $id has been removed; to add it again, raise spec.replicas and delete this pod"; fi
 }
 
-# If all pods are gone and the first has lost its volume, it cannot tell that from a new installation. It must stay ready until the
-# others have been created.
-require_same_cluster() {
+# If all pods are gone and the first has lost its volume, it cannot tell that from a new installation. It stays ready until the
+# others serve, or they would not be created.
+is_split_by_first_pod() {  # a quorum's server lines
   local cluster address other
-  cluster=$(cluster_of 127.0.0.1) || return 0
+  [[ $(fields "$1" | wc -l) -eq 1 ]] && cluster=$(cluster_of 127.0.0.1) || return 1
   for address in $(addresses_of "$DOMAIN"); do
-    if other=$(cluster_of "$address") && [[ $other != "$cluster" ]] && is_serving "$(status_of "$address")"; then
-      fail "this server runs alone, and $address serves a different cluster. To discard this server's data and join, delete its claim and its pod"
-    fi
+    if other=$(cluster_of "$address") && [[ $other != "$cluster" ]] && is_serving "$(status_of "$address")"; then return; fi
   done
+  return 1
 }
 
 ready_while_serving() {
   local members
   members=$(members_at "$own") || fail "server $id does not return its configuration"
   require_wanted "$members" "$own"
-  [[ $(fields "$members" | cut -d ' ' -f 1) != "$id" ]] || require_same_cluster
+  ! is_split_by_first_pod "$members" ||
+    fail "other pods serve a different cluster. To discard this server's data and join them, delete its claim and its pod"
   # The operator's own image registers a new server as an observer first.
   if ! is_listed_by_name "$members" || grep -q "^server\.$id=.*:observer" <<<"$members"; then
     paddock -s "$own" -t 5 reconfig -add "$(member_line "$ordinal")"
@@ -189,7 +191,7 @@ ready_without_serving() {  # the response to srvr
   if [[ -n $(later_hosts "$members") ]] && ! peers_verify_names && ! { has_data && is_listed_by_name "$members"; }; then
     register_address "$members"
   elif has_data && [[ -n $(own_host "$stored") ]]; then
-    if [[ -n $(later_hosts "$stored"$'\n'"$members") ]] || peers_verify_names; then return; fi
+    if [[ -n $(later_hosts "$stored"$'\n'"$members") ]] || peers_verify_names || is_split_by_first_pod "$members"; then return; fi
     if [[ -z $members ]] && ! is_serving "$(status_of_ready_pods)"; then return; fi
   elif [[ -z $members ]] && waits_for_later_pod "$stored"; then
     return
@@ -216,6 +218,7 @@ all_members_serve() {
 
 # The pod that was replaced before this one may be ready only to get its name.
 teardown() {
+  members_at "$own" >/dev/null || return 0
   is_wanted "$own" || exec paddock -s "$own" -t 5 reconfig -remove "$id"
   while ((SECONDS < TEARDOWN_WAIT_S)) && is_serving "$(status_of 127.0.0.1)" && ! all_members_serve; do sleep 1; done
 }

@@ -23,7 +23,11 @@ paddock_packages_test(packages_archive "${packages}/archive.py" $<TARGET_FILE:pa
 paddock_packages_test(packages_image "${packages}/image.py" $<TARGET_FILE:paddockd> --build "${CMAKE_BINARY_DIR}")
 set_tests_properties(packages_debian packages_library packages_archive packages_image PROPERTIES
   RESOURCE_LOCK packages TIMEOUT 1800 ENVIRONMENT PADDOCK_TEST_LIMIT_S=1740)
-paddock_packages_test(packages_kubernetes "${packages}/kubernetes.py" $<TARGET_FILE:paddockd>)
+paddock_packages_test(packages_kubernetes "${packages}/kubernetes.py" $<TARGET_FILE:paddockd> Pods)
+paddock_packages_test(packages_late_names "${packages}/kubernetes.py" $<TARGET_FILE:paddockd> LateNames)
+paddock_packages_test(packages_operator_membership "${packages}/pravega.py" $<TARGET_FILE:paddockd> Membership)
+paddock_packages_test(packages_operator_outages "${packages}/pravega.py" $<TARGET_FILE:paddockd> Outages)
+paddock_packages_test(packages_operator_updates "${packages}/pravega.py" $<TARGET_FILE:paddockd> Updates)
 paddock_packages_test(packages_chart "${packages}/chart.py" $<TARGET_FILE:paddockd> Rendered)
 paddock_packages_test(packages_chart_installed "${packages}/chart.py" $<TARGET_FILE:paddockd> Installed)
 paddock_packages_test(packages_chart_running "${packages}/chart.py" $<TARGET_FILE:paddockd> Running)

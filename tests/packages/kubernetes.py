@@ -4,10 +4,11 @@
   kubernetes.py SERVER [--directory DIR] [test names]
 
 Environment, command and probes are the manifest's. `Cluster.step` does what the controller of StatefulSets does, in its order; a
-container that has ended is started anew; names are known some time after the pods have started. Runs itself in namespaces, as
+container that has ended is started anew; names and endpoints can be late (cluster_dns.py). Runs itself in namespaces, as
 tests/process/partition.py does; 77 where it may not.
 """
 import itertools
+import math
 import re
 import shlex
 import shutil
@@ -25,8 +26,9 @@ from harness.ensemble import JVM_FLAGS
 from harness.etcd_gateway import Gateway
 from harness.servers import apache_classpath
 from harness.tree import read_tree
-from harness.wire import Closed, Session, create_body, four_letter, path_body
+from harness.wire import Closed, Session, create_body, four_letter
 from names import replace
+from packages import cluster_dns
 from partition import enter_namespaces, sh
 
 # isort: split
@@ -40,26 +42,7 @@ PLACES = {"/docker-entrypoint.sh": str(ENTRY_POINT), "/usr/share/paddock/image":
 NODE_EXISTS = -110
 ASSIGNED_USER = 1000660000  # as OpenShift gives it to a pod that names none
 PATIENCE_S = 60
-OPERATORS_CONFIG = """4lw.commands.whitelist=cons, envi, conf, crst, srvr, stat, mntr, ruok
-dataDir={}
-standaloneEnabled=false
-reconfigEnabled=true
-skipACL=yes
-initLimit=10
-syncLimit=2
-tickTime=2000
-dynamicConfigFile=/data/zoo.cfg.dynamic
-"""
-OPERATORS_ENVIRONMENT = """#!/usr/bin/env bash
-
-DOMAIN=paddock-headless
-QUORUM_PORT=2888
-LEADER_PORT=3888
-CLIENT_HOST=paddock
-CLIENT_PORT=2181
-CLUSTER_NAME=paddock
-CLUSTER_SIZE=3
-"""
+DNS_CACHE_S = 10
 LOCAL = "127.0.0.1 localhost\n"
 
 
@@ -90,14 +73,17 @@ class Pod:
             "PATH": f"{cluster.programs}:/usr/sbin:/usr/bin:/sbin:/bin", "HOSTNAME": self.name, "ZOO_DATA_DIR": str(data),
             "ZOO_LOG_DIR": f"{data}/logs", "ZOO_CONF_DIR": f"{data}/conf", "ZOOCFGDIR": f"{data}/conf",
             **{variable["name"]: variable["value"].replace("$(POD_NAME)", self.name) for variable in self.container["env"]}}
-        shutil.rmtree(data / "conf", ignore_errors=True)  # it is the container's
-        (data / "conf").mkdir()
+        if self.environment["ZOO_CONF_DIR"] == f"{data}/conf":
+            shutil.rmtree(data / "conf", ignore_errors=True)  # it is the container's
+        (data / "conf").mkdir(exist_ok=True)
         sh(f"ip netns exec s{number} ip addr add {self.address}/24 dev eth0",
            f"ip netns exec s{number} ip route replace default via 10.0.{number + 1}.1")
         self.log = cluster.directory / f"{self.name}.log"
+        cluster.dns.own_names[self.address] = self.name
         self.start_container()
 
     def start_container(self):
+        self.ready, self.failures = False, 0
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(self.inside + placed(self.container["command"]), env=self.environment, stdout=log, stderr=log,
                                             stdin=subprocess.DEVNULL)
@@ -105,10 +91,15 @@ class Pod:
     def is_ready(self):
         if self.process.poll() is not None:
             self.start_container()
-        return self.passes("readinessProbe")
+        passed = self.passes("readinessProbe")
+        self.failures = 0 if passed else self.failures + 1
+        self.ready = passed or (self.ready and self.failures < 3)  # the kubelet's view, with the default failureThreshold
+        return passed
 
     def passes(self, probe):
-        done = subprocess.run(self.inside + placed(self.container[probe]["exec"]["command"]), env=self.environment, stdout=subprocess.PIPE,
+        """Runs a probe or a lifecycle hook."""
+        action = self.container.get(probe) or self.container["lifecycle"][probe]
+        done = subprocess.run(self.inside + placed(action["exec"]["command"]), env=self.environment, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True, timeout=PATIENCE_S, check=False)
         self.told = done.stdout
         return done.returncode == 0
@@ -136,14 +127,38 @@ class Cluster:
             (self.programs / f"zookeeper{name}.sh").symlink_to(ENTRY_POINT.with_name("operator.sh"))
         self.generations = [itertools.count(2) for _ in range(5)]
         self.pods = {}
+        self.dns = cluster_dns.ClusterDns()
+        self.publishes_not_ready = True  # publishNotReadyAddresses of the headless Service
 
     def create(self, number, template):
         self.pods[number] = Pod(self, number, template)
 
     def publish(self, *numbers):
-        """The names of these pods, and of no others: the file stays the same one, for it is mounted."""
-        lines = [f"{self.pods[n].address} {self.pods[n].name}.paddock-headless paddock-headless paddock\n" for n in numbers]
-        Path("/etc/hosts").write_text(LOCAL + "".join(lines))
+        """The names of these pods, and of no others."""
+        self.dns.publish({self.pods[n].name: self.pods[n].address for n in numbers})
+
+    def publish_endpoints(self):
+        self.publish(*(number for number, pod in self.pods.items() if pod.ready or self.publishes_not_ready))
+
+    def probe_all(self):
+        """One round of the kubelets' readiness probes. Returns the numbers of the ready pods."""
+        for pod in self.pods.values():
+            pod.is_ready()
+        self.publish_endpoints()
+        return {number for number, pod in self.pods.items() if pod.ready}
+
+    def begin_deletion(self, number):
+        """Everything before SIGTERM. The hook only takes time unless endpoints are late, so it runs only then."""
+        pod = self.pods.pop(number)
+        self.publish_endpoints()
+        if self.dns.endpoint_delay_s and "preStop" in pod.container.get("lifecycle", {}):
+            pod.passes("preStop")
+        return pod
+
+    def delete(self, number, wiped=False):
+        self.begin_deletion(number).end()
+        if wiped:
+            shutil.rmtree(self.directory / f"paddock-{number}")
 
     def apply(self, stateful):
         """`kubectl apply`, and the end of what follows from it."""
@@ -157,34 +172,32 @@ class Cluster:
         """One look of the controller (updateStatefulSet in pkg/controller/statefulset). True when it has nothing left to do."""
         spec = stateful["spec"]
         wanted, template, ordered = range(spec["replicas"]), spec["template"], spec["podManagementPolicy"] == "OrderedReady"
+        # Where names depend on readiness, every pod's probe matters, and not only the one that the controller waits for.
+        is_ready = (lambda number: self.pods[number].is_ready()) if self.publishes_not_ready else self.probe_all().__contains__
         for number in wanted:
             if number not in self.pods:
                 self.create(number, template)
-                self.publish(*self.pods)
+                self.publish_endpoints()
                 if ordered:
                     return False
-            elif ordered and not self.pods[number].is_ready():
+            elif ordered and not is_ready(number):
                 return False
         for number in sorted(self.pods.keys() - wanted, reverse=True):
-            self.pods.pop(number).end()
-            self.publish(*self.pods)
+            self.delete(number)
             if ordered:
                 return False
         for number in reversed(wanted):
             if self.pods[number].template != template:
-                self.renew(number, template)
+                self.renew(number, template, wiped=not spec.get("volumeClaimTemplates"))
                 return False
-            if not self.pods[number].is_ready():
+            if not is_ready(number):
                 return False
         return True
 
     def renew(self, number, template, wiped=False):
-        self.pods[number].end()
-        if wiped:
-            shutil.rmtree(self.directory / f"paddock-{number}")
-        self.publish(*(other for other in self.pods if other != number))
+        self.delete(number, wiped)
         self.create(number, template)
-        self.publish(*self.pods)
+        self.publish_endpoints()
 
     def wait_ready(self, *numbers):
         self.wait("readinessProbe", numbers or self.pods)
@@ -207,11 +220,14 @@ class Cluster:
                 time.sleep(0.1)
 
     def end(self):
+        """All pods are lost at once. Their volumes stay."""
         for pod in self.pods.values():
             pod.process.kill()
             pod.process.wait()
         for pod in self.pods.values():
             sh(f"ip netns exec s{pod.number} ip addr flush dev eth0")
+        self.pods = {}
+        self.publish()
 
 
 class Load(threading.Thread):
@@ -234,6 +250,8 @@ class Load(threading.Thread):
         last = time.monotonic()
         while not self.stopping.is_set():
             for pod in list(self.cluster.pods.values()):
+                if self.cluster.pods.get(pod.number) is not pod:  # its address is gone, and would cost a connect timeout
+                    continue
                 try:
                     session = Session((pod.address, 2181), 10000, socket_timeout=5)
                     while not self.stopping.is_set():
@@ -273,7 +291,10 @@ class PodCase(cases.ServerCase):
         directory = cases.options.directory.resolve()
         directory.mkdir(parents=True, exist_ok=True)
         replace("/etc/hosts", LOCAL, directory)
-        replace("/etc/nsswitch.conf", "hosts: files\n", directory)
+        replace("/etc/nsswitch.conf", "hosts: files dns\n", directory)
+        replace("/etc/resolv.conf", f"nameserver {cluster_dns.ADDRESS}\n", directory)
+        if Path("/run/netns/s0").exists():  # an earlier class has made the network
+            return
         for n in range(5):
             sh(f"ip netns add s{n}", f"ip link add router{n} type veth peer name eth0 netns s{n}", f"ip addr add 10.0.{n + 1}.1/24 dev router{n}",
                f"ip link set router{n} up", f"ip netns exec s{n} ip link set eth0 up", f"ip netns exec s{n} ip link set lo up")
@@ -281,8 +302,8 @@ class PodCase(cases.ServerCase):
     def setUp(self):
         super().setUp()
         self.cluster = Cluster(self.directory)
+        self.addCleanup(self.cluster.dns.close)
         self.addCleanup(self.cluster.end)
-        self.cluster.publish()
         self.stateful = stateful_set()
 
     def assert_all_hold(self, count):
@@ -444,45 +465,46 @@ class Pods(PodCase):
         for number in range(3):
             self.assertTrue((self.cluster.directory / f"paddock-{number}" / "version-2.imported").is_dir())
 
-    def operators_template(self, number):
-        """What pravega's zookeeper-operator has in its pods, as far as it matters here."""
-        conf = self.directory / f"operator-{number}"
-        conf.mkdir(exist_ok=True)
-        (conf / "zoo.cfg").write_text(OPERATORS_CONFIG.format(self.directory / f"paddock-{number}"))
-        (conf / "env.sh").write_text(OPERATORS_ENVIRONMENT)
-        template = outdated(self.stateful)["spec"]["template"]
-        [container] = template["spec"]["containers"]
-        container.update(
-            command=["zookeeperStart.sh"], readinessProbe={"exec": {"command": ["zookeeperReady.sh"]}},
-            livenessProbe={"exec": {"command": ["zookeeperLive.sh"]}}, preStop={"exec": {"command": ["zookeeperTeardown.sh"]}},
-            env=[{"name": "ZOO_CONF_DIR", "value": str(conf)}, {"name": "JOIN_PATIENCE_S", "value": "2"}])
-        return template
 
-    def members(self):
-        """As server 1 sees them: number and role."""
-        session = Session((self.cluster.pods[0].address, 2181))
-        _, _, reader = session.call("getData", path_body("/zookeeper/config"))
-        return re.findall(r"server\.(\d+)=.*:(participant|observer);", reader.buffer().decode())
+class LateNames(PodCase):
+    def roll_with_stale_names(self, order):
+        """The cache expires only while a readiness probe holds the rollout, so a write that depends on DNS never completes."""
+        cluster, template = self.cluster, self.stateful["spec"]["template"]
+        cluster.apply(self.stateful)
+        cluster.dns.expire()
+        cluster.dns.cache_s = math.inf
+        with Load(cluster) as load:
+            for number in order():
+                for pod in cluster.pods.values():
+                    cluster.dns.resolve(f"{pod.name}.paddock-headless")
+                cluster.delete(number)
+                enough = load.written + 10
+                self.wait_for(f"writes without pod {number}", lambda enough=enough: load.written > enough, PATIENCE_S)
+                cluster.create(number, template)
+                cluster.publish_endpoints()
+                expiry = time.monotonic() + DNS_CACHE_S
+                while not cluster.pods[number].is_ready():
+                    time.sleep(0.1)
+                    if time.monotonic() > expiry:
+                        cluster.dns.expire()
+                        cluster.wait_ready(number)
+        self.assert_all_hold(load.written)
+        print(f"{load.written} writes, the longest wait {load.longest_s:.1f} s", file=sys.stderr)
 
-    def test_an_operator_adds_one_pod_after_the_other_and_removes_the_last(self):
-        for number in range(3):  # OrderedReady, and only who is ready has a name
-            self.cluster.create(number, self.operators_template(number))
-            self.cluster.wait("readinessProbe", [number])
-            self.cluster.publish(*self.cluster.pods)
-        self.assertEqual(self.members(), [("1", "participant"), ("2", "participant"), ("3", "participant")])
-        self.assertIn("admin.serverAddress=0.0.0.0\n", (self.directory / "paddock-0" / "conf" / "zoo.cfg").read_text())
-        for number in (1, 2):  # the second without its disk
-            self.cluster.renew(number, self.operators_template(number), wiped=number == 2)
-            self.cluster.wait_ready()
+    def test_writes_continue_in_a_rolling_restart(self):
+        self.roll_with_stale_names(lambda: (2, 1, 0))
 
-        session = Session((self.cluster.pods[0].address, 2181))
-        for path, data in (("/zookeeper-operator", b""), ("/zookeeper-operator/paddock", b"CLUSTER_SIZE=2")):
-            self.assertEqual(session.call("create", create_body(path, data))[1], 0)
-        for number, left in ((1, 3), (2, 2)):
-            self.assertTrue(self.cluster.pods[number].passes("preStop"))
-            self.assertEqual(len(self.members()), left)
-        self.assertFalse(self.cluster.pods[2].passes("readinessProbe"))
-        self.assertEqual(len(self.members()), 2, "a probe does not bring back who was removed")
+    def test_writes_continue_when_both_followers_move_and_then_the_leader(self):
+        self.roll_with_stale_names(lambda: sorted((2, 1, 0), key=lambda number: self.cluster.pods[number].mode() == "leader"))
+
+    def test_a_server_stops_only_after_the_service_has_dropped_it(self):
+        self.cluster.apply(self.stateful)
+        self.cluster.dns.endpoint_delay_s = 3
+        pod = self.cluster.pods[2]
+        self.cluster.begin_deletion(2)
+        self.addCleanup(pod.end)
+        self.assertNotIn(pod.address, self.cluster.dns.resolve("paddock"))
+        self.assertTrue(pod.passes("livenessProbe"))
 
 
 if __name__ == "__main__":
