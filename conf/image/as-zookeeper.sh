@@ -107,7 +107,7 @@ path_for_server() {
 }
 
 # Sets `data` and `log`, which is empty if the log is with the data. Fails if several directories hold data.
-find_directories() {
+find_directories() {  # "start" or "draft"
   local answer=$PADDOCK_START_FOUND found warning
   read_directory_variables
   configured_data=$(value_in "$own_config" dataDir)
@@ -124,7 +124,10 @@ find_directories() {
   fi
   mapfile -t found <<<"$answer"
   data=${found[0]} log=${found[1]}
-  for warning in "${found[@]:2}"; do warn "warning: $warning"; done
+  for warning in "${found[@]:2}"; do
+    # A command may start etcd, or no server at all, and have its own use for a mount.
+    [[ $1 == draft && $warning == *' mounted, but '* ]] || warn "warning: $warning"
+  done
   [[ -z $configured_data || $data == "${named[0]}" ]] ||
     fail "$own_config now applies, and moves the data directory to ${named[0]}. The data is in $data; name that directory, or move the data"
   mkdir -p "$data" ${log:+"$log"} "$ZOO_LOG_DIR" 2>/dev/null || true
@@ -255,7 +258,8 @@ become() {
 # Returns if the server stays root. A shell that calls zkServer.sh stays root, as in the official image.
 drop_root() {
   local user=$ZOOKEEPER_USER as_user
-  if { [[ $data == /bitnami/* ]] || has_bitnami_variables; } && belongs_to_bitnami_user "$data"; then
+  # Debezium's user has the same id as Bitnami's.
+  if { [[ $data == /bitnami/* || $data == /zookeeper/* ]] || has_bitnami_variables; } && belongs_to_bitnami_user "$data"; then
     user=$BITNAMI_USER
   elif [[ $0 == zkServer.sh ]]; then
     return
@@ -271,7 +275,7 @@ drop_root() {
 start_zookeeper() {  # the arguments of zkServer.sh
   read_secrets
   find_own_config "$@"
-  find_directories || exit
+  find_directories start || exit
   [[ $working == "$PWD" ]] || cd "$working" || exit
   [[ $EUID -ne 0 ]] || drop_root
   write_files start
@@ -285,7 +289,7 @@ start_zookeeper() {  # the arguments of zkServer.sh
 prepare_for_command() {
   read_secrets
   find_own_config
-  if find_directories; then write_files draft; fi
+  if find_directories draft; then write_files draft; fi
   use_java_options
   become "$@"
 }

@@ -62,6 +62,21 @@ server_lines() {
   done
 }
 
+# The names of Debezium's variables are too common to apply without its volume.
+read_debezium_servers() {
+  local n host
+  is_number "$SERVER_COUNT" && ((SERVER_COUNT > 1)) || return 0
+  if [[ $data != /zookeeper/* ]]; then
+    warn "warning: SERVER_COUNT is ignored, because the data is not in /zookeeper/data. For an ensemble, set ZOO_SERVERS and ZOO_MY_ID"
+    return
+  fi
+  servers_variable=SERVER_COUNT server_id=${SERVER_ID:-1}
+  for ((n = 1; n <= SERVER_COUNT; n++)); do
+    if [[ $n == "$server_id" ]]; then host=0.0.0.0; else host=zookeeper-$n; fi
+    servers+=("server.$n=$host:2888:3888")
+  done
+}
+
 # Sets `servers` to the words of the list, `servers_variable` to its variable, and `server_id` to the id that goes with that variable.
 read_servers() {
   local confluents unused=ZOOKEEPER_SERVERS
@@ -71,6 +86,7 @@ read_servers() {
   has_confluent_variables || [[ $ZOOKEEPER_SERVERS =~ :[0-9]+:[0-9]+ ]] || confluents=()
   servers_variable=ZOO_SERVERS server_id=${ZOO_SERVER_ID:-${ZOO_MY_ID:-$ZOOKEEPER_SERVER_ID}}
   [[ $ZOO_SERVERS != *=* ]] || server_id=${ZOO_MY_ID:-$server_id}
+  [[ -n ${servers[*]}${confluents[*]} ]] || read_debezium_servers
   [[ ${#confluents[@]} -gt 0 ]] || return 0
   if [[ ${#servers[@]} -eq 0 || (${#servers[@]} -eq 1 && ${#confluents[@]} -gt 1) ]] ||
     { [[ ${#confluents[@]} -gt 1 ]] && has_confluent_variables && ! has_bitnami_variables; }; then
@@ -93,7 +109,7 @@ client_port() {
 server_settings() {
   local line client=";${port:-2181}"
   [[ -n $port ]] || ! is_number "$ZOOKEEPER_SECURE_CLIENT_PORT" || client=  # TLS alone
-  if [[ $servers_variable == ZOOKEEPER_SERVERS || $ZOO_SERVERS == *=* ]]; then
+  if [[ $servers_variable != ZOO_SERVERS || $ZOO_SERVERS == *=* ]]; then
     settings_in "${servers[@]}"
   elif [[ ${#servers[@]} -gt 1 ]]; then  # in Bitnami's form, a single server is standalone
     for line in "${servers[@]}"; do

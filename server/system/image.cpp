@@ -87,4 +87,17 @@ Mount MountTable::holding(const std::filesystem::path& path) const {
   return found;
 }
 
+std::vector<std::string> MountTable::lasting_directories() const {
+  std::vector<std::string> points;
+  for (const Mount& mount : mounts_) {
+    const std::string top = mount.point.substr(0, mount.point.find('/', 1));
+    if (top == "/proc" || top == "/sys" || top == "/dev") continue;
+    std::error_code unknown;
+    if (mount.kind == Mount::Kind::lasting && !mount.is_read_only &&
+        std::filesystem::is_directory(mount.point, unknown))
+      points.push_back(mount.point);
+  }
+  return points;
+}
+
 }  // namespace paddock

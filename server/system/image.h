@@ -45,6 +45,8 @@ class MountTable {
 
   // The mount that holds `path`, or would hold it if it were created.
   Mount holding(const std::filesystem::path& path) const;
+  // The writable directories of kind `lasting`, without those that the engine mounts for the kernel.
+  std::vector<std::string> lasting_directories() const;
 
  private:
   std::vector<Mount> mounts_;

@@ -32,6 +32,7 @@ import yaml  # after the harness, which skips the test if this is missing
 BITNAMI, CONFLUENT = {"ALLOW_ANONYMOUS_LOGIN": "yes"}, {"ZOOKEEPER_CLIENT_PORT": "2181"}
 BITNAMI_ETCD = {"ALLOW_NONE_AUTHENTICATION": "yes"}
 BITNAMI_DATA, CONFLUENT_DATA, CONFLUENT_LOG = "/bitnami/zookeeper/data", "/var/lib/zookeeper/data", "/var/lib/zookeeper/log"
+DEBEZIUM_DATA, DEBEZIUM_LOG = "/zookeeper/data", "/zookeeper/txns"
 WURSTMEISTER = "/opt/zookeeper-3.4.13"
 SMALL_LOG = {"JVMFLAGS": "-Dzookeeper.preAllocSize=1024", "PADDOCK_SETTINGS": "preAllocSize=1024"}
 # The choice looks only at the names of files.
@@ -147,6 +148,39 @@ class ZooKeeper(ContainerCase):
                            ({"/datalog": ()}, {}, "/datalog"),
                            ({"/data/version-2": ()}, {}, "/data/version-2"))
 
+    def test_debeziums_volumes_are_used_unless_the_old_place_holds_data(self):
+        apaches = {DEBEZIUM_DATA: APACHE_STATE, DEBEZIUM_LOG: APACHE_LOG}
+        self.check_choices(({DEBEZIUM_DATA: ()}, {}, DEBEZIUM_DATA),
+                           ({"/zookeeper": ()}, {}, DEBEZIUM_DATA, DEBEZIUM_LOG),
+                           (apaches, {}, DEBEZIUM_DATA, DEBEZIUM_LOG),
+                           (apaches | {"/data": STATE + LOG}, {}, "/data"),
+                           (apaches | {"/data": STATE + LOG}, CONFLUENT, "/data"),
+                           (apaches | {"/data": APACHE_STATE + APACHE_LOG}, {}, "/data"),
+                           ({DEBEZIUM_DATA: (), DEBEZIUM_LOG: (), "/data": STATE + LOG}, BITNAMI, "/data"))
+        with self.alone("any user"):
+            self.keeps_znode(volumes={DEBEZIUM_DATA: "data", DEBEZIUM_LOG: "log"}, user=4711)
+        self.keeps_znode(volumes={DEBEZIUM_DATA: self.bitnamis_volume()})
+        self.assertEqual(self.owners("bitnami"), {1001})
+
+    def test_a_member_of_debeziums_ensemble_does_not_run_standalone(self):
+        member = {"SERVER_ID": "2", "SERVER_COUNT": "3"}
+        checked = self.output("paddockd", "--check", "/conf/zoo.cfg", volumes={DEBEZIUM_DATA: "data"}, **member)
+        self.assertIn("server 2 of 3", checked)
+        self.assertEqual(re.findall(r"(?m)^server\.\d=(.*?):", checked), ["zookeeper-1", "0.0.0.0", "zookeeper-3"])
+        self.assertIn("SERVER_COUNT is ignored", self.output("true", **member))
+        self.assertNotIn("SERVER_COUNT", self.output("true", ZOO_SERVERS=THREE, ZOO_MY_ID="2", **member))
+
+    def test_data_in_an_anonymous_volume_beside_a_mounted_directory_causes_a_warning(self):
+        volumes = {"/srv/state": "state"}
+        for words in ((), ("etcd",), ("sh", "-c", "zkServer.sh start-foreground")):
+            with self.alone(words):
+                self.assertIn("/srv/state is mounted, but the data is in /data", self.serving(*words, volumes=volumes).log())
+        self.assertEqual(self.output("true", volumes=volumes), "")
+        for options in ({"volumes": volumes, "ZOO_DATA_DIR": "/srv/state"},
+                        {"volumes": {"/srv/file": self.file("file", ""), "/tmp": "tmpfs", "/srv/other": ANONYMOUS}}):
+            with self.alone(options):
+                self.assertNotIn("warning: ", self.serving(**options).log())
+
     def test_a_named_directory_is_used_as_it_is(self):
         several = {BITNAMI_DATA: STATE + LOG, CONFLUENT_DATA: APACHE_STATE}
         self.check_choices((several, {"ZOO_DATA_DIR": "/tmp/own"}, "/tmp/own"),
@@ -187,6 +221,19 @@ class ZooKeeper(ContainerCase):
         volumes = self.holding({CONFLUENT_DATA: APACHE_STATE})
         self.engine.volume(volumes[CONFLUENT_DATA]).chmod(0o700)
         self.assertIn(f"user 4711 may not write in {CONFLUENT_DATA}", self.output(code=1, user=4711, volumes=volumes | {"/data": "empty"}))
+
+    def test_kafkas_scram_module_is_skipped_only_beside_a_supported_one(self):
+        def options(modules):
+            return {"volumes": {"/jaas.conf": self.file("jaas.conf", f"Server {{ {modules} }};")},
+                    "SERVER_JVMFLAGS": "-Djava.security.auth.login.config=/jaas.conf"}
+        scram = 'org.apache.kafka.common.security.scram.ScramLoginModule required username="admin" password="other";'
+        digest = 'org.apache.zookeeper.server.auth.DigestLoginModule required user_kafka="secret";'
+        self.assertIn("ScramLoginModule is not supported", self.output(code=2, **options(scram)))
+        self.assertIn("own.Module is not supported", self.output(code=2, **options(f"{digest} own.Module required;")))
+        server = self.serving(**options(f"{scram} {digest}"))
+        self.assertRegex(server.log(), "warning event=ignored_setting .*ScramLoginModule is skipped")
+        self.assertTrue(server.execute("env", "PADDOCK_PASSWORD=secret", "paddock", "--sasl", "kafka", "whoami"))
+        self.assertFalse(server.execute("env", "PADDOCK_PASSWORD=other", "paddock", "--sasl", "admin", "whoami"))
 
     def test_a_replaced_container_has_the_data(self):
         for words, options in (((), {"volumes": {"/data": "data"}}),

@@ -13,6 +13,8 @@ namespace {
 constexpr std::string_view kDigestModule = "org.apache.zookeeper.server.auth.DigestLoginModule";
 // ZooKeeper reads the users from the options of any module, and Kafka's guides name this one.
 constexpr std::string_view kKafkaPlainModule = "org.apache.kafka.common.security.plain.PlainLoginModule";
+// Files that are shared with Kafka's brokers list it. ZooKeeper offers no SCRAM either.
+constexpr std::string_view kKafkaScramModule = "org.apache.kafka.common.security.scram.ScramLoginModule";
 constexpr std::string_view kKerberosModule = "com.sun.security.auth.module.Krb5LoginModule";
 constexpr std::string_view kUserPrefix = "user_";
 constexpr const char* kJaasFile = "java.security.auth.login.config";
@@ -118,7 +120,13 @@ Result<std::optional<Login>> login_of(const config::Config& config, const std::s
   if (found == sections->end() || found->second.empty()) return Found();
   Login login;
   login.place = fmt::format("{}: section {}", *file, section);
+  const auto is_scram = [](const config::LoginModule& module) { return module.name == kKafkaScramModule; };
   for (const config::LoginModule& module : found->second) {
+    if (is_scram(module) && !std::ranges::all_of(found->second, is_scram)) {
+      login.ignored.push_back(
+          fmt::format("{}: {} is skipped; list its users in {}", login.place, module.name, kDigestModule));
+      continue;
+    }
     remark_on_options(module, login);
     if (lists_digest_users(module)) {
       for (const auto& [name, value] : module.options) login.digest[name] = value;

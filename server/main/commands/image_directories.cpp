@@ -87,6 +87,7 @@ struct DataPlace {
   std::string log{};  // where the same image keeps the log; empty: with the data
   Use use = Use::any;
   bool is_previous = false;
+  bool yields = false;  // release 0.3.0 did not know this place, so data in any other comes first
 
   // ZooKeeper 3.4 has only a log until its first snapshot.
   bool has_data() const { return has_state(data) || (use != Use::log && has_replaced_log(data)); }
@@ -171,7 +172,9 @@ class DirectorySearch {
         // The server itself decides whether a log without its data is enough.
         [](const DataPlace& place) { return has_any_log(place.log); }};
     for (const PlaceTest& test : tests) {
-      const std::vector<DataPlace> used = places_where(test);
+      std::vector<DataPlace> used = places_where(test);
+      if (!std::ranges::all_of(used, &DataPlace::yields))
+        std::erase_if(used, std::mem_fn(&DataPlace::yields));
       if (used.size() == 1 || (!used.empty() && used.front().is_previous)) return used.front();
       if (used.empty()) continue;
       std::vector<std::string> names;
@@ -261,10 +264,11 @@ class DirectorySearch {
                       place.data, found.data, setting_));
     }
     const auto lasts = [&](const std::string& path) { return kind_under(path) == Mount::Kind::lasting; };
-    const DataPlace* mounted = best_mounted(DataPlace::Use::any);
-    if (!lasts(found.data) && mounted != nullptr && lasts(mounted->data)) {
+    if (const auto mounted = mounts_.lasting_directories(); !lasts(found.data) && !mounted.empty()) {
       found.warnings.push_back(fmt::format(
-          "{} is mounted, but the data is in {}, which is not a named volume", mounted->data, found.data));
+          "{} {} mounted, but the data is in {}, which is not a named volume. To keep the data, move it to a "
+          "named volume and set {}",
+          fmt::join(mounted, ", "), mounted.size() == 1 ? "is" : "are", found.data, setting_));
     }
     if (!found.log.empty() && lasts(found.data) != lasts(found.log)) {
       const auto& [kept, lost] =
@@ -287,6 +291,7 @@ class DirectorySearch {
 Result<ImageDirectories> find_zookeeper_directories(const ZooKeeperDirectories& given) {
   using Use = DataPlace::Use;
   constexpr const char* kConfluentLog = "/var/lib/zookeeper/log";
+  constexpr const char* kDebeziumLog = "/zookeeper/txns";
   DirectorySearch search(false);
   // A relative name is resolved against the working directory, which is part of the image.
   const bool is_relative = !given.named_data.empty() && Path(given.named_data).is_relative();
@@ -300,7 +305,8 @@ Result<ImageDirectories> find_zookeeper_directories(const ZooKeeperDirectories& 
   for (const std::string& name : names_in_directory("/opt")) {
     if (name.starts_with("zookeeper")) search.add({Path("/opt") / name / "data"});
   }
-  for (const char* log : {kImageLogVolume, kConfluentLog}) search.add({log, "", Use::log});
+  search.add({"/zookeeper/data", kDebeziumLog, Use::any, false, true});
+  for (const char* log : {kImageLogVolume, kConfluentLog, kDebeziumLog}) search.add({log, "", Use::log});
   // Confluent's zookeeper.properties names the first. The second is a volume that was mounted too high.
   for (const char* parent : {"/var/lib/zookeeper", "/bitnami/zookeeper"})
     search.add({parent, "", Use::existing});

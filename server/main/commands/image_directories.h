@@ -4,7 +4,7 @@
 // 1. An absolute directory that the user names is used as it is. The exception is a name that release 0.2.0
 //    ignored: if that release has left data elsewhere, and the named directory has none, the data stays.
 // 2. Otherwise existing data wins, Paddock's or the replaced server's. The directory that release 0.2.0 would
-//    choose comes first. If that has no data and several others have, the choice fails.
+//    choose comes first, and Debezium's last. If several of the others have data, the choice fails.
 // 3. A new server uses the directory that the user has mounted, among those of the replaced images.
 // 4. If nothing is mounted, it uses the volume that the image declares.
 //
