@@ -1,8 +1,8 @@
 #include "client/shell/input/conversation.h"
 
-#include <iostream>
 #include <unistd.h>
 
+#include <iostream>
 #include <sstream>
 
 #include "client/shell/input/interrupt.h"
