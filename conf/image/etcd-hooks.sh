@@ -9,14 +9,14 @@ etcd_healthcheck() {
   get_status_page "${url/\/0.0.0.0:/\/127.0.0.1:}/readyz"
 }
 
-# Arguments: a function that selects members by the host of their peer URL, and client URLs. A member that has never started has no name.
+# Arguments: a function that selects members by their peer host and name, and client URLs. A member that has never started has no name.
 # One refusal does not end the round, because a running member may be removable only after one that is down.
 try_to_remove_members() {
-  local url members id peer_urls result=0
+  local url members id name peer_urls result=0
   url=$(first_ready "${@:2}") || { warn "no member with a quorum responds at ${*:2}" && return 1; }
   members=$(etcdctl_at "$url" member list) || return 1
-  while IFS=, read -r id _ _ peer_urls _; do
-    if "$1" "$(host_of_url "$peer_urls")"; then etcdctl_at "$url" member remove "$id" || result=1; fi
+  while IFS=, read -r id _ name peer_urls _; do
+    if "$1" "$(host_of_url "$peer_urls")" "${name# }"; then etcdctl_at "$url" member remove "$id" || result=1; fi
   done <<<"$members"
   return "$result"
 }
@@ -31,7 +31,7 @@ remove_members() {
 }
 
 is_own_host() { [[ $1 == "$(host_of_url "$ETCD_INITIAL_ADVERTISE_PEER_URLS")" ]]; }
-is_unlisted_host() { [[ ,$ETCD_INITIAL_CLUSTER != *",${1%%.*}="* && $ETCD_INITIAL_CLUSTER != *"://$1:"* ]]; }
+is_unlisted() { [[ ,$ETCD_INITIAL_CLUSTER != *",$2="* && ,$ETCD_INITIAL_CLUSTER != *",${1%%.*}="* && $ETCD_INITIAL_CLUSTER != *"://$1:"* ]]; }
 
 # The hook's ETCD_INITIAL_CLUSTER has the pods that the upgrade keeps or adds, with their client URLs.
 etcd_preupgrade() {
@@ -39,7 +39,7 @@ etcd_preupgrade() {
   IFS=, read -r -a entries <<<"$ETCD_INITIAL_CLUSTER"
   [[ ${#entries[@]} -gt 0 ]] || return 0
   sleep "${ETCD_PREUPGRADE_START_DELAY:-0}"
-  remove_members is_unlisted_host "${entries[@]#*=}" ||
+  remove_members is_unlisted "${entries[@]#*=}" ||
     fail "cannot adjust the members to replicaCount. If the upgrade does not lower it, run it with --no-hooks"
 }
 

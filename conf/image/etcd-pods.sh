@@ -84,12 +84,18 @@ add_own_member() {  # a client URL
   esac
 }
 
+cluster_id_at() { etcdctl_at "$1" member list --write-out=fields 2>/dev/null | sed -n 's/^"ClusterID" : //p'; }
+
 # A member that was down at its removal has no record of it. The probe is a linearizable read, so the list is current.
 has_been_removed() {  # client URLs
   local url members
   [[ ! -e $data/member/etcd-entry/removed ]] || return 0
   url=$(first_ready "$@") && members=$(etcdctl_at "$url" member list 2>/dev/null) || return 1
-  [[ -n $members && $members != *", $ETCD_NAME, "* && $members != *"://$(host_of_url "$ETCD_INITIAL_ADVERTISE_PEER_URLS"):"* ]]
+  [[ -n $members && $members != *", $ETCD_NAME, "* && $members != *"://$(host_of_url "$ETCD_INITIAL_ADVERTISE_PEER_URLS"):"* ]] || return 1
+  if [[ -s $data/joined-cluster && $(cluster_id_at "$url") != "$(<"$data/joined-cluster")" ]]; then
+    warn "$url belongs to a different cluster, so this member keeps its data. Delete the claims and pods with the unwanted data"
+    return 1
+  fi
 }
 
 # Prints "empty", "stored", or nothing if the member at the client URL $1 does not tell.
@@ -103,9 +109,21 @@ state_of_member() {
   esac
 }
 
+# After `kubectl scale`, the list of the first pod has only itself. Without its volume, it would start a second cluster.
+list_running_pods() {
+  local name url
+  [[ $ETCD_INITIAL_CLUSTER == "$ETCD_NAME=$ETCD_INITIAL_ADVERTISE_PEER_URLS" && $ETCD_INITIAL_CLUSTER == *"://$ETCD_NAME."* ]] || return 0
+  for name in "${ETCD_NAME%-*}"-{1..4}; do
+    url=${ETCD_INITIAL_ADVERTISE_PEER_URLS/"://$ETCD_NAME."/"://$name."}
+    [[ $(state_of_member "$(client_url_of_host "$(host_of_url "$url")")") != stored ]] ||
+      export ETCD_INITIAL_CLUSTER+=",$name=$url" ETCD_INITIAL_CLUSTER_STATE=existing
+  done
+}
+
 # Makes an empty or removed member in `data` a member of the running cluster. Waits for one, unless the cluster is new.
 join_cluster() {
   local others url is_removed='' rounds_without_quorum=0
+  [[ -d $(etcd_store "$data") || -e $data/member/snap/db ]] || list_running_pods
   mapfile -t others < <(other_client_urls)
   [[ ${#others[@]} -gt 0 ]] || return 0
   # After `kubectl scale`, the list lacks the new pods.
@@ -129,6 +147,7 @@ join_cluster() {
       # This comes first, because the old member would look listed once the new one is added.
       [[ -z $is_removed ]] || retire_member
       is_removed=''
+      mkdir -p "$(dirname "$data")" && (umask 077 && mkdir -p "$data") && cluster_id_at "$url" >"$data/joined-cluster"
       if add_own_member "$url"; then break; fi
       continue
     fi

@@ -146,7 +146,7 @@ class Chart(BitnamiCase):
             ETCD_ADVERTISE_CLIENT_URLS=f"{self.scheme}://{name}.{DOMAIN}:2379,{self.scheme}://etcd.shop.svc.cluster.local:2379",
             ETCD_LISTEN_CLIENT_URLS=f"{self.scheme}://{address}:2379", ETCD_LISTEN_PEER_URLS=f"http://{address}:2380",
             ETCD_INITIAL_ADVERTISE_PEER_URLS=f"http://{name}.{DOMAIN}:2380", ETCD_INITIAL_CLUSTER=self.listed(replicas, "http", 2380),
-            **variables)
+        ) | variables
         return self.restart_container(number)
 
     def restart_container(self, number):
@@ -198,6 +198,7 @@ class Chart(BitnamiCase):
         self.pods[2].kill()  # so it does not learn of its removal
         self.upgrade_hook(1)
         self.assertEqual(self.pods[1].wait(), 0)
+        self.assert_cluster(1)
         for number in (1, 2):
             self.assertEqual(self.restart_container(number).wait(), 1)
             self.assertIn(f"delete the pod etcd-{number}", self.pods[number].log())
@@ -220,6 +221,27 @@ class Chart(BitnamiCase):
         self.assertEqual(pod.wait(), 1)
         self.assertIn("root's current password", pod.log())
         self.create(1, 1)
+        self.assert_cluster(2)
+
+    def test_after_kubectl_scale_an_empty_first_pod_does_not_replace_the_data(self):
+        self.install(1)
+        for number in (1, 2):
+            self.ready(self.create(number, 1))
+        self.create(0, 1, claim="new")
+        self.assert_cluster(3)
+        for pod in self.pods.values():
+            pod.kill()
+        self.ready(self.create(0, 1, claim="alone"))  # it cannot tell this from an installation
+        self.bring_up((1, 2), 1)
+        self.assertEqual(self.client(1).get("key"), "value")
+        self.assertIn("belongs to a different cluster", self.pods[1].log())
+        self.create(0, 1, claim="newer")
+        self.assert_cluster(3)
+
+    def test_the_upgrade_hook_keeps_a_listed_member_with_another_peer_url(self):
+        self.install(1)
+        self.ready(self.create(1, 1, ETCD_INITIAL_ADVERTISE_PEER_URLS="http://127.0.1.2:2380"))
+        self.upgrade_hook(2)
         self.assert_cluster(2)
 
     def test_the_members_survive_the_loss_of_a_volume_and_of_all_pods(self):
