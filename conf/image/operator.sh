@@ -19,6 +19,8 @@ data=${data%/.}  # see the Dockerfile
 # By default, the liveness probe ends a start after 30 s, and the grace period ends a stop after 30 s.
 JOIN_PATIENCE_S=${JOIN_PATIENCE_S:-20}
 TEARDOWN_WAIT_S=15
+# Until all nodes have removed the pod from the Service, clients could reconnect to it and wait for their connect timeout.
+ENDPOINT_REMOVAL_S=5
 pod=$(hostname -s)
 ordinal=${pod##*-}
 id=$((ordinal + ${OFFSET:-1}))
@@ -219,6 +221,7 @@ all_members_serve() {
 # The pod that was replaced before this one may be ready only to get its name.
 teardown() {
   members_at "$own" >/dev/null || return 0
+  sleep "$ENDPOINT_REMOVAL_S"
   is_wanted "$own" || exec paddock -s "$own" -t 5 reconfig -remove "$id"
   while ((SECONDS < TEARDOWN_WAIT_S)) && is_serving "$(status_of 127.0.0.1)" && ! all_members_serve; do sleep 1; done
 }
