@@ -178,10 +178,15 @@ register_address() {  # the quorum's server lines
 }
 
 # A failed request does not show that the quorum is lost, so a ready pod must confirm that.
-waits_for_later_pod() {  # server lines
-  local others host
+is_quorum_lost() {
+  local others
   others=$(status_of_ready_pods)
-  [[ -n $others ]] && ! is_serving "$others" || return 1
+  [[ -n $others ]] && ! is_serving "$others"
+}
+
+waits_for_later_pod() {  # server lines
+  local host
+  is_quorum_lost || return 1
   for host in $(later_hosts "$1"); do addresses_of "$host" >/dev/null || return 0; done
   return 1
 }
@@ -194,7 +199,7 @@ ready_without_serving() {  # the response to srvr
     register_address "$members"
   elif has_data && [[ -n $(own_host "$stored") ]]; then
     if [[ -n $(later_hosts "$stored"$'\n'"$members") ]] || peers_verify_names || is_split_by_first_pod "$members"; then return; fi
-    if [[ -z $members ]] && ! is_serving "$(status_of_ready_pods)"; then return; fi
+    if [[ -z $members ]] && { is_quorum_lost || ! addresses_of "$DOMAIN" >/dev/null; }; then return; fi
   elif [[ -z $members ]] && waits_for_later_pod "$stored"; then
     return
   fi

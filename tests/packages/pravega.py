@@ -238,8 +238,8 @@ class Updates(OperatorCase):
             pods = dict(self.cluster.pods)
             for _ in range(5):
                 self.cluster.step(update)
+            self.until("the reason", lambda: "has not joined a quorum" in pods[number].told)
             self.assertEqual(self.cluster.pods, pods)
-            self.assertIn("has not joined a quorum", pods[number].told)
             self.crash(number)  # an address that it has registered is now wrong
         self.converge()
 
