@@ -460,8 +460,7 @@ void ElectionMesh::Impl::remark(const std::string& text) {
 // The own line may have a number where the others' files have a name. The first votes precede set_peers().
 bool ElectionMesh::Impl::reports_location() const {
   if (options_.verifies_addresses || options_.own.empty()) return false;
-  const bool is_wildcard = options_.own.front().host == "0.0.0.0" || options_.own.front().host == "::";
-  return is_wildcard || is_named(options_.own) ||
+  return is_wildcard_host(options_.own.front().host) || is_named(options_.own) ||
          std::ranges::any_of(configured_, [](const auto& entry) { return is_named(entry.second); });
 }
 
