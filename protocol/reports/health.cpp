@@ -611,8 +611,9 @@ void check_votes(const ServerReport& report, const zab::Membership& in_force, co
     out.add(Condition::not_voting, Severity::warning, "does not vote",
             is_voter ? "runs as an observer, but the ensemble counts on its vote"
                      : "does not vote: the voters are " + voters_text(in_force),
-            "Give all servers the same server.N lines and restart them one at a time, or use `paddock "
-            "reconfig`. Stop a server that was removed.");
+            "If its /readyz says that it has not been found yet, wait for DNS, and stop no other voter. "
+            "Otherwise give all servers the same server.N lines and restart them one at a time, or use "
+            "`paddock reconfig`. Stop a server that was removed.");
   } else if (is_voter && report.membership && !have_same_quorums(*report.membership, in_force)) {
     const std::string own = voters_text(*report.membership);
     out.add(
