@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 include(scripts/cmake/PaddockCompiler.cmake)
-project(paddock VERSION 0.3.0 LANGUAGES CXX)
+project(paddock VERSION 0.4.0 LANGUAGES CXX)
 
 if(POLICY CMP0167)
   cmake_policy(SET CMP0167 NEW)  # find Boost by its own package configuration
