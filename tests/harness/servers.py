@@ -241,20 +241,23 @@ class Server:
         self.kill()
 
 
+# A test keeps its ports until it ends, so two tests that run at the same time can use up the range that they share.
+SPARE_PORTS = (22000, 24999)
 _claims = {}  # port -> the socket whose name says that it is taken
 
 
 def free_port(*ports):
     """A port of the tests' range nobody listens on. No other test has it until this process ends, and it is given once.
-    The range: first and last, or those of PADDOCK_TEST_PORTS."""
-    first, last = ports or map(int, os.environ.get("PADDOCK_TEST_PORTS", "25500-25999").split("-"))
-    span = last - first
-    start = os.getpid() * 7 % span
-    for offset in range(span):
-        port = first + (start + offset) % span
-        if port not in _claims and _claim(port):
-            return port
-    raise RuntimeError(f"no free port in {first}-{last}")
+    The range: first and last, or those of PADDOCK_TEST_PORTS. When it is used up, the port is one of SPARE_PORTS."""
+    preferred = ports or tuple(map(int, os.environ.get("PADDOCK_TEST_PORTS", "25500-25999").split("-")))
+    for first, last in (preferred, SPARE_PORTS):
+        span = last - first
+        start = os.getpid() * 7 % span
+        for offset in range(span):
+            port = first + (start + offset) % span
+            if port not in _claims and _claim(port):
+                return port
+    raise RuntimeError(f"no free port in {preferred} or {SPARE_PORTS}")
 
 
 def free_ports_in_a_row(count, first, last):

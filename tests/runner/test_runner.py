@@ -26,6 +26,7 @@ from skips import AllowedSkips, skipped_cases
 
 sys.path.append(str(TOP / "tests"))
 from harness.ensemble import Ensemble
+from harness.servers import free_port, free_port_pair
 
 TOO_LATE = """Traceback (most recent call last):
   File "tests/process/ensemble.py", line 70, in test_all
@@ -326,6 +327,13 @@ class Selection(SuiteCase):
         compiled = [{"file": str(files[0]), "command": "c++ -o CMakeFiles/test_a.dir/a.o"}]
         self.assertEqual([case for _, case in selection.unselected_catch2_cases(files, compiled, {"a"})],
                          ['"hidden", "[.slow]"', '"forgotten"'])
+
+
+class Ports(unittest.TestCase):
+    def test_a_test_gets_distinct_ports_although_its_range_is_used_up(self):
+        ports = [free_port(25000, 25004) for _ in range(10)]
+        pair = free_port_pair(2, 25000, 25004)
+        self.assertEqual(len({*ports, pair, pair + 2}), 12)
 
 
 class Promises(unittest.TestCase):
