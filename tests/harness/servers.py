@@ -242,7 +242,7 @@ class Server:
 
 
 # A test keeps its ports until it ends, so two tests that run at the same time can use up the range that they share.
-SPARE_PORTS = (22000, 24999)
+SPARE_PORTS = (23000, 24999)
 _claims = {}  # port -> the socket whose name says that it is taken
 
 
