@@ -76,11 +76,11 @@ class Deployment(contextlib.ExitStack):
         return run(self.programs / "paddock", *address, *words,
                    env={"PATH": os.environ["PATH"], "HOME": str(self.directory), "PADDOCK_PASSWORD": SUPER_PASSWORD})
 
-    def start_agent(self, server):
+    def start_agent(self, server, name="agent"):
         api = Api(8500)
         self.callback(end_process, subprocess.Popen(
             [self.programs / "paddock", "-s", f"127.0.0.1:{server.port}", "agent", "--listen", f"127.0.0.1:{api.port}",
-             "--node", "sample", "--advertise", "127.0.0.1", "--data-dir", self.directory / "agent/files"]))
+             "--node", "sample", "--advertise", "127.0.0.1", "--data-dir", self.directory / name / "files"]))
         wait_for("the agent", lambda: api.answers("session/list"))
         return api
 
@@ -181,6 +181,16 @@ def read_member(etcd):
 def add_learner(etcd):
     """Returns the id of a learner that is never started."""
     return int(etcd.call("cluster/member/add", {"peerURLs": ["http://127.0.0.1:2390"], "isLearner": True})["member"]["ID"])
+
+
+def read_dead_host(deployment):
+    """Asks a server, because an agent would remove the host once the sample is 72 hours old."""
+    api = Api(8501)
+    deployment.start("dead-host", {"paddock.discovery.httpPort": api.port})
+    wait_for("the dead host", lambda: api.answers("health/service/web") and not api.ok("GET", "health/service/web?passing"))
+    (instance,) = api.ok("GET", "health/service/web")
+    return {"node": instance["Node"]["Node"], "port": instance["Service"]["Port"], "tags": instance["Service"]["Tags"],
+            "checks": {check["CheckID"]: check["Status"] for check in instance["Checks"]}}
 
 
 def read_agent(api):

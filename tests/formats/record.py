@@ -24,6 +24,7 @@ from deployment import (
     add_learner,
     etcd_client,
     read_agent,
+    read_dead_host,
     read_etcd,
     read_keyspace,
     read_member,
@@ -39,7 +40,8 @@ from kazoo.security import make_acl, make_digest_acl
 from partition import enter_namespaces
 
 FEATURES = ["history", "backups", "etcd", "merged_tables", "backup_time", "offline_restore", "entry_point", "agent",
-            "end_record", "scrub", "changed_timeouts", "ended_leases", "members", "agent_nodes", "compressed_tables"]
+            "end_record", "scrub", "changed_timeouts", "ended_leases", "members", "agent_nodes", "compressed_tables",
+            "wal_dir", "dead_hosts"]
 DIRECTORY = Path("/run/sample")  # enter_namespaces() mounts an empty /run
 EPHEMERAL, CONTAINER, WITH_TTL = 1, 4, 5
 LONGEST_TTL_MS = 2**40 - 1  # 34 years
@@ -103,7 +105,9 @@ def write_keys(etcd, prefix):
 
 def write_until_merged(server):
     """Adds small tables to the checkpoint until a merge has shortened their list."""
-    [manifest] = (server.settings["dataDir"] / "paddock/checkpoint").glob("MANIFEST-??????")
+    checkpoint = server.settings["dataDir"] / "paddock/checkpoint"
+    wait_for("the first checkpoint", (checkpoint / "CURRENT").exists)
+    [manifest] = checkpoint.glob("MANIFEST-??????")
     sizes = []
 
     def has_merged():
@@ -187,6 +191,13 @@ def record_entry_point(deployment):
         return {"etcd": read_etcd(etcd), "members": etcd.call("cluster/member/list")["members"]}
 
 
+def record_wal_dir(deployment):
+    with deployment:
+        port = deployment.start_entry_point("wal-dir", "--wal-dir=log")
+        write_keys(etcd_client(port), "/separate")
+        return read_etcd(etcd_client(port))
+
+
 def record_members(deployment):
     """A member starts from etcdutl's restore, is forced into a new cluster, and gets a removed and a joining peer."""
     snapshot = DIRECTORY / "snapshot.db"
@@ -221,6 +232,15 @@ def record_agent(deployment):
         return read_agent(api)
 
 
+def record_dead_host(deployment):
+    with deployment:
+        api = deployment.start_agent(*deployment.start("dead-host"), "dead-host")
+        api.register("web", Port=8080, Tags=["blue"])
+        wait_for("the instance", lambda: api.instances("web"))
+    with deployment:
+        return read_dead_host(deployment)
+
+
 def record(deployment):
     expected = {name: record_servers(deployment, name) for name in SIZES} | {"features": deployment.features}
     if "compressed_tables" in deployment.features:
@@ -233,6 +253,10 @@ def record(deployment):
         expected["members"] = record_members(deployment)
     if "agent" in deployment.features:
         expected["agent"] = record_agent(deployment)
+    if "wal_dir" in deployment.features:
+        expected["wal_dir"] = record_wal_dir(deployment)
+    if "dead_hosts" in deployment.features:
+        expected["dead_host"] = record_dead_host(deployment)
     return expected | {"written_by": run(deployment.programs / "paddockd", "--version").strip()}
 
 

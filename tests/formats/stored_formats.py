@@ -15,6 +15,7 @@ from deployment import (
     add_learner,
     etcd_client,
     read_agent,
+    read_dead_host,
     read_etcd,
     read_keyspace,
     read_member,
@@ -190,6 +191,15 @@ class StoredFormats(cases.ServerCase):
         self.assert_kept({"etcd": read_etcd(etcd), "members": etcd.call("cluster/member/list")["members"]}, expected["entry_point"])
         learner = add_learner(etcd)
         self.assertIn(learner, [int(member["ID"]) for member in etcd.call("cluster/member/list")["members"]])
+
+    @for_each_sample("wal_dir")
+    def test_a_member_with_a_separate_log_keeps_its_keys(self, deployment, expected):
+        self.assert_kept(read_etcd(etcd_client(deployment.start_entry_point("wal-dir", "--wal-dir=log"))), expected["wal_dir"])
+
+    @for_each_sample("dead_hosts")
+    def test_a_dead_host_stays_listed_as_critical(self, deployment, expected):
+        self.assertEqual(expected["dead_host"]["checks"]["serfHealth"], "critical")
+        self.assertEqual(read_dead_host(deployment), expected["dead_host"])
 
     @for_each_sample("agent")
     def test_the_agent_keeps_its_keys_locks_and_services(self, deployment, expected):
