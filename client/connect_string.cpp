@@ -37,8 +37,11 @@ std::string to_string(const HostPort& address) {
 Result<ConnectString> parse_connect_string(std::string_view text) {
   ConnectString parsed;
   const size_t slash = text.find('/');
-  if (const size_t scheme = text.find("://"); scheme != std::string_view::npos && scheme + 1 == slash)
-    return make_fault("'{}' is a URL; write HOST:PORT without '{}'", text, text.substr(0, scheme + 3));
+  if (const size_t scheme = text.find("://"); scheme != std::string_view::npos && scheme + 1 == slash) {
+    const size_t begin = text.rfind(',', scheme) + 1;  // 0 without a comma
+    return make_fault("'{}' is a URL; write HOST:PORT without '{}'", text.substr(begin),
+                      text.substr(begin, scheme + 3 - begin));
+  }
   std::string_view servers = text.substr(0, slash);
   if (slash != std::string_view::npos && text.substr(slash) != "/") {
     parsed.chroot = text.substr(slash);

@@ -116,8 +116,7 @@ Status Connection::wait_for_session(bool diagnoses) {
   lock.unlock();
   std::string details = reason.empty() ? "" : "; last: " + reason;
   if (diagnoses && !interrupt::requested())
-    details =
-        connection_failure_details(servers_text_, options_.transport, options_.connect_timeout_ms, reason);
+    details = connection_failure_details(servers_text_, options_, reason);
   return make_fault("cannot connect to {} within {} s{}", servers_text_, options_.connect_timeout_ms / 1000.0,
                     details);
 }

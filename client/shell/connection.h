@@ -30,6 +30,8 @@ struct ConnectionOptions {
   MakeInitiator login = nullptr;      // null: none
   std::string digest = {};            // USER:PASSWORD for the digest scheme; empty: no such login
   bool is_operator = false;           // also a drained server is to take it in (maintenance.cpp)
+  // The TLS and login options of the command line, without passwords, for suggested commands.
+  std::vector<std::string> security_words = {};
 };
 
 class Connection {

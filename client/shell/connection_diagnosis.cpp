@@ -9,6 +9,8 @@
 #include <memory>
 #include <utility>
 
+#include "client/shell/input/words.h"
+#include "client/shell/output/errors.h"
 #include "client/shell/output/table.h"
 #include "client/tcp_transport.h"
 #include "client/tls_transport.h"
@@ -43,6 +45,7 @@ class PortProbe {
     transport_->open(server, {on_open, on_bytes, [] {}, [this](std::string_view reason) { end(reason); }});
   }
 
+  bool was_opened() const { return was_opened_; }
   bool has_ended() const { return has_ended_; }
   bool is_running() const { return transport_ && !has_ended_; }
   const std::string& response() const { return response_; }
@@ -74,8 +77,11 @@ class PortProbe {
 
 class PortDiagnosis {
  public:
-  PortDiagnosis(boost::asio::io_context& io, HostPort server, MakeTransport users_tls)
-      : io_(io), server_(std::move(server)), users_tls_(std::move(users_tls)) {
+  PortDiagnosis(boost::asio::io_context& io, HostPort server, const ConnectionOptions& options)
+      : io_(io),
+        server_(std::move(server)),
+        security_words_(options.security_words),
+        users_tls_(options.transport) {
     same_.start(open(users_tls_), server_, "srvr");
   }
 
@@ -115,20 +121,32 @@ class PortDiagnosis {
     return http_.met_http() && https_.has_ended() ? &http_ : nullptr;
   }
 
+  std::string command(const std::vector<std::string>& words) const {
+    return program_line(to_string(server_), security_words_, words);
+  }
+
   std::string state_text() const {
     const std::string& text = (details_.met_zookeeper() ? details_ : same_).response();
     const reports::ServerReport report = reports::parse_srvr("", text);
     if (report.mode == "read-only")
-      return "has no quorum, and is read-only. Start the other servers, or read from it with --read-only";
+      return "has no quorum, and is read-only. Start the other servers. Until then, commands such as get and "
+             "ls work with --read-only";
     if (report.drained)
-      return fmt::format("is drained. Use another server, or run 'paddock undrain {}'", to_string(server_));
+      return "is drained. Use another server, or run: " + command({"undrain", to_string(server_)});
     if (report.restoring) return "is restoring a backup. Try again when the restore has finished";
     if (report.is_dedicated_leader) return "is the leader, and has leaderServes=no. Use another server";
     if (!same_.met_idle_server()) return {};
     if (text.find("\nReason: ") != std::string::npos)
       return "is running, but is not part of a quorum: " + cell_text(report.error);
-    return "is running, but is not part of a quorum. Start or reconnect a majority of the servers; "
-           "'paddock health' shows their state";
+    return "is running, but is not part of a quorum. Start or reconnect a majority of the servers. "
+           "To see their state, run: " +
+           command({"health"});
+  }
+
+  std::string closing_text() const {
+    if (!same_.was_opened() || !opposite_.has_ended()) return {};
+    return "closes connections without a response. Check that this is a clientPort, and not a quorum or "
+           "election port. If it is, close other connections or raise maxClientCnxns and maxCnxns";
   }
 
   std::string protocol_text() const {
@@ -140,11 +158,20 @@ class PortDiagnosis {
       return fmt::format("speaks HTTP, as the admin port does. {}", kUseClientPort);
     }
     if (!users_tls_) {
-      if (!opposite_.met_tls() || !same_.has_ended()) return {};
+      if (!same_.has_ended()) return {};
+      if (!opposite_.met_tls()) return closing_text();
       return "requires TLS. Add --tls or --ca FILE, and --cert FILE if it requires a client certificate";
     }
     if (same_.failed_with("certificate required"))
       return fmt::format("requires a client certificate: {}. Add --cert FILE", same_.error());
+    if (same_.failed_with("alert unknown ca"))
+      return fmt::format(
+          "does not trust the client certificate: {}. Use a --cert from a CA in its ssl.trustStore",
+          same_.error());
+    // TLS 1.2 has no alert for a missing certificate.
+    if (same_.failed_with("alert handshake failure"))
+      return fmt::format("rejects the handshake: {}. Add --cert FILE, or check its ssl.ciphersuites",
+                         same_.error());
     if (same_.failed_with("self-signed") || same_.failed_with("local issuer"))
       return fmt::format("is not trusted: {}. Name its CA with --ca FILE", same_.error());
     if (same_.met_tls() || !opposite_.met_zookeeper()) return {};
@@ -153,6 +180,7 @@ class PortDiagnosis {
 
   boost::asio::io_context& io_;
   const HostPort server_;
+  const std::vector<std::string> security_words_;
   const MakeTransport users_tls_;  // null: the user chose TCP
   PortProbe same_;                 // `srvr`, as the user connects
   PortProbe details_;              // `srvr more`, which Apache ZooKeeper may not answer
@@ -161,15 +189,14 @@ class PortDiagnosis {
   PortProbe https_;
 };
 
-}  // namespace
-
+// Returns one text for each server, which is empty if the probes show no cause.
 std::vector<std::string> diagnose_servers(const std::vector<HostPort>& servers,
-                                          const MakeTransport& transport, int64_t timeout_ms) {
+                                          const ConnectionOptions& options) {
   boost::asio::io_context io;
   std::deque<PortDiagnosis> ports;
-  for (const HostPort& server : servers) ports.emplace_back(io, server, transport);
+  for (const HostPort& server : servers) ports.emplace_back(io, server, options);
   const auto began = std::chrono::steady_clock::now();
-  const std::chrono::milliseconds limit(std::min(timeout_ms, kLongestDiagnosisMs));
+  const std::chrono::milliseconds limit(std::min(options.connect_timeout_ms, kLongestDiagnosisMs));
   const auto run_until = [&](auto is_done, std::chrono::milliseconds time) {
     io.restart();
     while (!std::ranges::all_of(ports, is_done) && io.run_one_until(began + time) > 0) {
@@ -187,11 +214,20 @@ std::vector<std::string> diagnose_servers(const std::vector<HostPort>& servers,
   return causes;
 }
 
-std::string connection_failure_details(std::string_view servers, const MakeTransport& transport,
-                                       int64_t timeout_ms, std::string_view last_error) {
+}  // namespace
+
+void print_diagnoses(const std::vector<HostPort>& servers, const ConnectionOptions& options) {
+  if (servers.empty()) return;
+  for (const std::string& cause : diagnose_servers(servers, options)) {
+    if (!cause.empty()) print_notice(cause);
+  }
+}
+
+std::string connection_failure_details(std::string_view servers, const ConnectionOptions& options,
+                                       std::string_view last_error) {
   std::string lines;
   if (const auto parsed = parse_connect_string(servers)) {
-    const std::vector<std::string> causes = diagnose_servers(parsed->hosts, transport, timeout_ms);
+    const std::vector<std::string> causes = diagnose_servers(parsed->hosts, options);
     for (size_t i = 0; i < causes.size(); ++i) {
       if (causes[i].empty()) continue;
       lines += '\n' + causes[i];

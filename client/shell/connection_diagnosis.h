@@ -2,27 +2,24 @@
 // only one side all look like a closed connection, so the servers are asked once more, in other ways.
 //
 // The probes send `srvr` and an HTTP request, with and without TLS. They never carry a login.
-// Threads: the functions block the caller, for at most `timeout_ms` and at most two seconds.
+// Threads: the functions block the caller, for at most the connect timeout and at most two seconds.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "client/connect_string.h"
-#include "client/transport.h"
+#include "client/shell/connection.h"
 
 namespace paddock::client::shell {
 
-// Returns the cause and the remedy for each server, or an empty string if the probes show no cause.
-// `transport` is the one that the user chose; null means TCP.
-std::vector<std::string> diagnose_servers(const std::vector<HostPort>& servers,
-                                          const MakeTransport& transport, int64_t timeout_ms);
+// Prints the cause and the remedy for each server whose probes show one, on standard error.
+void print_diagnoses(const std::vector<HostPort>& servers, const ConnectionOptions& options);
 
 // Returns the text that follows "cannot connect to ...": the client's last error unless a diagnosis of the
 // same server replaces it, and then one line for each diagnosis. `servers` is a connect string.
-std::string connection_failure_details(std::string_view servers, const MakeTransport& transport,
-                                       int64_t timeout_ms, std::string_view last_error);
+std::string connection_failure_details(std::string_view servers, const ConnectionOptions& options,
+                                       std::string_view last_error);
 
 }  // namespace paddock::client::shell

@@ -24,6 +24,14 @@ inline constexpr std::string_view kServerLimitAdvice =
     "paddock.maxEphemeralsPerSession or a related limit; see `paddock health`, and event=limit_reached in "
     "the servers' logs";
 
+// For ErrorCode::session_closed_require_auth.
+inline constexpr std::string_view kLoginRequiredAdvice =
+    "the server requires a login (enforce.auth.enabled); use --digest, --sasl, --kerberos or --jaas";
+// For ErrorCode::no_auth. To the server, a wrong digest password is just another identity.
+inline constexpr std::string_view kAccessDeniedAdvice =
+    "an ACL denies access; log in with --digest, --sasl, --kerberos or --cert, or check the user and "
+    "password of your login";
+
 // Requires: err is not ok.
 ExitCode exit_code_of(ErrorCode err);
 

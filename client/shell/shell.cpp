@@ -1,7 +1,6 @@
 #include "client/shell/shell.h"
 
 #include <algorithm>
-#include <cctype>
 #include <cstdio>
 
 #include "client/shell/input/interrupt.h"
@@ -45,7 +44,7 @@ std::string_view setting_advice(ErrorCode err) {
       return "the request has waited longer than throttled_op_wait_time, or a server of 0.3.0 or earlier has "
              "reached paddock.maxMemoryMiB, paddock.diskReserveMiB or paddock.maxWatches";
     case ErrorCode::session_closed_require_auth:
-      return "the server requires a login (enforce.auth.enabled); use --digest, --sasl, --kerberos or --jaas";
+      return kLoginRequiredAdvice;
     default:
       return {};
   }
@@ -58,18 +57,6 @@ std::string large_response_text(std::string_view path, const Outcome<Stat>& stat
       path, is_list ? fmt::format(", which has {} children,", stat.value.num_children) : "");
 }
 
-std::string quoted_word(const std::string& word, bool for_prompt) {
-  const bool is_plain = std::all_of(word.begin(), word.end(), [](unsigned char c) {
-    return std::isalnum(c) != 0 ||
-           std::string_view("/.,:_-@=").find(static_cast<char>(c)) != std::string_view::npos;
-  });
-  if (is_plain) return word;
-  if (for_prompt && word.find('\'') != std::string::npos) return '"' + word + '"';
-  std::string text = "'";
-  for (const char c : word) text += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return text + '\'';
-}
-
 }  // namespace
 
 Status ShellOptions::set_digest(const std::string& value) {
@@ -77,6 +64,7 @@ Status ShellOptions::set_digest(const std::string& value) {
   if (!login) return login.fault();
   connection.digest = std::move(*login);
   // Suggested commands repeat these words, so the password is left out.
+  std::vector<std::string>& security_words = connection.security_words;
   const auto earlier = std::ranges::find(security_words, "--digest");
   if (security_words.end() - earlier >= 2) security_words.erase(earlier, earlier + 2);
   security_words.insert(security_words.end(), {"--digest", value.substr(0, value.find(':'))});
@@ -207,6 +195,8 @@ ExitCode Shell::connect(std::string servers) {
   if (!parsed) return wrong_usage(parsed.fault().message);
   connection_.reset();
   if (!servers.empty()) {
+    // A digest login reveals the password to the server.
+    if (servers != options_.servers) options_.connection = initial_connection_;
     options_.servers = servers;
     options_.servers_given = true;
   }
@@ -241,16 +231,8 @@ std::string Shell::resolve_new(std::string_view typed, bool sequential) const {
 }
 
 std::string Shell::command_text(const std::vector<std::string>& words) const {
-  std::vector<std::string> all;
-  if (!options_.interactive) {
-    all = {"paddock", "-s", options_.servers};
-    all.insert(all.end(), options_.security_words.begin(), options_.security_words.end());
-  }
-  all.insert(all.end(), words.begin(), words.end());
-  std::string text;
-  for (const std::string& word : all)
-    text += (text.empty() ? "" : " ") + quoted_word(word, options_.interactive);
-  return text;
+  return options_.interactive ? prompt_line(words)
+                              : program_line(options_.servers, options_.connection.security_words, words);
 }
 
 std::string Shell::prompt() const {

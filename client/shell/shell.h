@@ -31,7 +31,6 @@ struct ShellOptions {
   bool interactive = false;           // commands come from the prompt
   bool single_command = false;        // the session ends after one command
   size_t max_data = kDefaultMaxData;  // bytes of one node's data, when read from a file
-  std::vector<std::string> security_words = {};  // the TLS and login options of the command line
 
   // Takes the value of --digest. A fault changes nothing.
   Status set_digest(const std::string& value);
@@ -103,7 +102,7 @@ class Shell {
  private:
   ExitCode run(const Command& command, const Arguments& arguments);
   // Removes --digest USER from the words of a command that does not read this flag itself, and logs in for
-  // the rest of the conversation.
+  // as long as the shell stays with these servers.
   ExitCode take_digest(const Command& command, std::vector<Word>& words);
   ExitCode check_paths(const Command& command, const Arguments& arguments);
   // The results have to arrive; returns `code`, or what is worse.
@@ -116,6 +115,7 @@ class Shell {
   void tell_state(std::string_view text);
 
   ShellOptions options_;
+  const ConnectionOptions initial_connection_ = options_.connection;  // without the logins of commands
   Output& out_;
   Notices& notices_;
   std::string here_ = "/";

@@ -117,8 +117,8 @@ Result<ShellOptions> shell_options_of(const Invocation& invocation) {
       continue;
     }
     if (!given.option->security) continue;
-    options.security_words.emplace_back(given.option->name);
-    if (!given.value.empty()) options.security_words.push_back(given.value);
+    options.connection.security_words.emplace_back(given.option->name);
+    if (!given.value.empty()) options.connection.security_words.push_back(given.value);
   }
   for (const Status& status :
        {read_duration(invocation, "--connect-timeout", {.min_ms = 1}, options.connection.connect_timeout_ms),
@@ -151,11 +151,7 @@ int run_bench(const Invocation& invocation, const ShellOptions& options, Format 
     return word.starts_with("-s") || word.starts_with("--server");
   });
   if (code != static_cast<int>(ExitCode::unreachable) || !servers || names_own_servers) return code;
-  const ConnectionOptions& connection = options.connection;
-  for (const auto& cause :
-       diagnose_servers(servers->hosts, connection.transport, connection.connect_timeout_ms)) {
-    if (!cause.empty()) print_notice(cause);
-  }
+  print_diagnoses(servers->hosts, options.connection);
   return code;
 }
 

@@ -7,6 +7,8 @@
 
 #include "client/shell/backups/backup_choice.h"
 #include "client/shell/backups/flags.h"
+#include "client/shell/commands/consent.h"
+#include "client/shell/connection_diagnosis.h"
 #include "client/shell/ensemble/ensemble.h"
 #include "client/shell/ensemble/four_letter.h"
 #include "client/shell/output/json_forms.h"
@@ -40,6 +42,8 @@ std::string written_text(int64_t ms) {
 std::vector<HeldHistory> ask_for_histories(Shell& shell) {
   const std::vector<HostPort> servers = parse_connect_string(shell.options().servers).value().hosts;
   const auto answers = shell::ask_servers(servers, "hist", shell.options().connection.transport);
+  if (std::ranges::none_of(answers, [](const auto& answer) { return answer.ok(); }))
+    shell::print_diagnoses(servers, shell.options().connection);
   std::vector<HeldHistory> held;
   for (size_t i = 0; i < servers.size(); ++i) {
     const std::string name = to_string(servers[i]);
@@ -104,10 +108,8 @@ ExitCode show_histories(Shell& shell, const Arguments& arguments) {
 // --- What changes something
 
 bool is_agreed(Shell& shell, const Arguments& arguments, std::string_view what) {
-  if (arguments.has("--yes")) return true;
-  shell.complain(what);
-  std::string answer;
-  return shell.read_line("Go on? Type yes: ", answer) && answer == "yes";
+  if (!arguments.has("--yes")) shell.complain(what);
+  return shell::is_agreed(shell, arguments);
 }
 
 std::string account_of(const HeldHistory& held) {

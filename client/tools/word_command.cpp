@@ -1,4 +1,5 @@
 // word: sends a four-letter word to servers. Unlike `nc`, it uses the shell's TLS options and key stores.
+#include "client/shell/connection_diagnosis.h"
 #include "client/shell/ensemble/four_letter.h"
 #include "client/shell/shell.h"
 #include "client/tools/file_commands.h"
@@ -15,10 +16,12 @@ shell::ExitCode run_word(shell::Shell& shell, const shell::Arguments& arguments)
   if (!servers) return shell.wrong_usage(servers.fault().message);
   const auto responses = shell::ask_servers(servers->hosts, word, shell.options().connection.transport);
   shell::ExitCode code = shell::ExitCode::ok;
+  std::vector<HostPort> silent;
   for (size_t i = 0; i < responses.size(); ++i) {
     const std::string server = to_string(servers->hosts[i]);
     if (!responses[i]) {
       code = shell.fail(shell::ExitCode::refused, responses[i].fault().message);
+      silent.push_back(servers->hosts[i]);
       continue;
     }
     std::string text = responses[i]->text;
@@ -26,6 +29,7 @@ shell::ExitCode run_word(shell::Shell& shell, const shell::Arguments& arguments)
     shell.out().show(responses.size() > 1 ? fmt::format("{}:\n{}", server, text) : text,
                      {{"server", server}, {"response", responses[i]->text}});
   }
+  shell::print_diagnoses(silent, shell.options().connection);
   return code;
 }
 

@@ -1,12 +1,15 @@
 #!/usr/bin/python3
 """An error names its cause, and its advice works: advice.py SERVER --shell build/bin/paddock."""
 import re
+import shlex
 from concurrent.futures import ThreadPoolExecutor
 
 from shell_case import PORTS, Server, ShellCase, cases, free_port, main
 
 # isort: split
+from harness.ensemble import Ensemble
 from harness.keys import Keys
+from kazoo.client import KazooClient
 
 PASSWORD = {"PADDOCK_PASSWORD": "secret"}
 # The shell probes for as long as it has tried to connect, up to this many seconds.
@@ -54,9 +57,42 @@ class FailedConnections(ShellCase):
                               (admin, ("ls", "/"), 3, "speaks HTTP, as the admin port does"),
                               (secure, ("ls", "/"), 3, "requires TLS"),
                               (secure, ("health",), 1, "requires TLS"),
+                              (secure, ("word", "srvr"), 1, "requires TLS"),
+                              (secure, ("histories",), 0, "requires TLS"),
                               (secure, ("--tls", "ls", "/"), 3, "is not trusted"),
                               (server.port, ("--tls", "ls", "/"), 3, "does not use TLS"))
         self.assertEqual(self.out("-s", local(secure), "ls", "/", *ca, "--cert", str(keys.store("client"))), "[zookeeper]\n")
+        for port in (server.port, etcd):
+            self.assertIn("admin.serverPort", self.run_shell("backup", "--admin", local(port), "backups", PADDOCK_SERVER="")[2])
+
+    def test_advice_on_client_certificates_and_on_a_drained_tls_server_works(self):
+        keys, strangers, secure = Keys(self.directory), Keys(self.directory / "strangers", "Other CA"), free_port(*PORTS)
+        keys.issue("server", "/CN=server", hosts="IP:127.0.0.1")
+        for authority in (keys, strangers):
+            authority.issue("client", "/CN=client")
+        ensemble = Ensemble(self.directory / "ensemble", [cases.options.server] * 3)
+        self.addCleanup(ensemble.kill)
+        ensemble[1].settings |= {
+            "secureClientPortAddress": "127.0.0.1", "secureClientPort": secure, "ssl.enabledProtocols": "TLSv1.2",
+            "ssl.keyStore.location": keys.store("server"), "ssl.trustStore.location": keys.ca}
+        ensemble.start()
+        ensemble[1].wait_listening(("127.0.0.1", secure))
+        ca = ("--ca", str(keys.ca))
+        self.assert_diagnoses((secure, (*ca, "ls", "/"), 3, "rejects the handshake"),
+                              (secure, (*ca, "--cert", str(strangers.store("client")), "ls", "/"), 3, "does not trust the client"))
+        access = ("-s", local(secure), *ca, "--cert", str(keys.store("client")))
+        self.out(*access, "drain", local(secure))
+        self.out(*shlex.split(re.search("run: paddock (.*)", self.run_shell(*access, *TIMEOUT, "ls", "/")[2])[1]))
+        self.assertEqual(self.out(*access, "ls", "/"), "[zookeeper]\n")
+
+    def test_the_connection_limit_is_named_and_closing_a_connection_helps(self):
+        server = self.start_server("full", maxClientCnxns=1)
+        client = KazooClient(local(server.port), timeout=60)
+        self.addCleanup(client.stop)
+        client.start(60)
+        self.assert_diagnoses((server.port, ("ls", "/"), 3, "closes connections without a response"))
+        client.stop()
+        self.assertEqual(self.out("-s", local(server.port), "ls", "/"), "[zookeeper]\n")
 
     def test_a_server_without_a_quorum_says_so_to_every_kind_of_command(self):
         port = self.start_lone_voter("lone").port
@@ -65,8 +101,9 @@ class FailedConnections(ShellCase):
                               (port, ("elect", "job", "--", "true"), 125, text), (port, ("service", "list"), 3, text))
 
     def test_a_url_is_rejected_as_a_url(self):
-        code, _, err = self.run_shell("-s", f"http://{self.address}", "ls", "/")
-        self.assertEqual((code, err), (2, f"'http://{self.address}' is a URL; write HOST:PORT without 'http://'\n"))
+        for before in ("", "127.0.0.1:2181,"):
+            code, _, err = self.run_shell("-s", f"{before}http://{self.address}", "ls", "/")
+            self.assertEqual((code, err), (2, f"'http://{self.address}' is a URL; write HOST:PORT without 'http://'\n"))
 
 
 class Logins(ShellCase):
@@ -113,6 +150,19 @@ class Logins(ShellCase):
         self.assertIn("missing.pem", self.run_shell("lock", "/private", "--cert", "missing.pem", "--", "true")[2])
         self.assertEqual(self.out("lock", "job", "--", "echo", "--sasl", "--tls"), "--sasl --tls\n")
 
+    def test_every_kind_of_command_says_how_to_log_in_where_that_is_required(self):
+        server = self.start_server("strict", **{"enforce.auth.enabled": "true", "enforce.auth.schemes": "digest"})
+        for words in (("ls", "/"), ("lock", "job", "--", "true"), ("service", "list"),
+                      ("service", "register", "web", "--address", "10.0.0.7", "--port", "80", "--", "true")):
+            self.assertIn("requires a login (enforce.auth.enabled); use --digest", self.run_shell("-s", local(server.port), *words)[2])
+            self.as_bob("-s", local(server.port), "--digest", "bob", *words)
+
+    def test_the_login_of_one_command_is_not_sent_to_other_servers(self):
+        other = local(self.start_server("other").port)
+        self.assertIn("bob", self.as_bob("-c", "ls / --digest bob", "-c", "connect", "-c", "whoami"))
+        self.assertNotIn("bob", self.as_bob("-c", "ls / --digest bob", "-c", f"connect {other}", "-c", "whoami"))
+        self.assertIn("bob", self.as_bob("--digest", "bob", "-c", f"connect {other}", "-c", "whoami"))
+
     def test_a_backup_logs_in_with_a_digest_before_the_command(self):
         admin = free_port(*PORTS)
         server = self.start_server("backed-up", **{"admin.enableServer": "true", "admin.serverPort": admin})
@@ -149,6 +199,15 @@ class Hints(ShellCase):
             code, _, err = self.run_shell(*words)
             self.assertEqual(code, 2)
             self.assertRegex(err, "restore --at WHEN PATH.*restore --from DIR")
+
+    def test_a_question_that_nobody_answers_names_the_flag_for_scripts(self):
+        self.out("create", "/app")
+        self.server.kill()
+        words = ("histories", "aside", str(self.server.settings["dataDir"]))
+        code, _, err = self.run_shell(*words, text="")
+        self.assertEqual(code, 1)
+        self.assertIn("add --yes", err)
+        self.out(*words, "--yes")
 
     def test_top_ranks_only_valid_paths_of_applications(self):
         self.out("lock", "job", "--", "true")

@@ -16,6 +16,7 @@
 namespace paddock::client::shell {
 namespace {
 
+constexpr std::string_view kAdminPortAdvice = "; check that --admin names admin.serverPort, usually 8080";
 constexpr std::string_view kDigestAuthorization = "digest ";
 constexpr std::chrono::seconds kAnswerPatience{60};
 // A large tree takes a while, and until it is there the ensemble serves nobody: to give up would change
@@ -124,6 +125,7 @@ std::string AdminPort::loss_text(const Error& error, bool has_answered) const {
     why += tls_ ? "; if the server requires a certificate (admin.needClientAuth), give one with --cert FILE"
                 : fmt::format("; if the server requires TLS (admin.forceHttps), write --admin https://{}",
                               name_);
+    why += kAdminPortAdvice;
   }
   return why;
 }
@@ -175,7 +177,7 @@ ExitCode AdminPort::wait_for_rate_limit() {
 // {"command":"snapshot","error":"..."}
 ExitCode AdminPort::refused(unsigned status, const std::string& body) {
   const Json answer = Json::parse(body, nullptr, false);
-  std::string why = fmt::format("status {}", status);
+  std::string why = fmt::format("status {}{}", status, status == 404 ? kAdminPortAdvice : "");
   if (answer.is_object() && answer.contains("error") && answer["error"].is_string())
     why = answer["error"].get<std::string>();
   if (status == 503) why = "it is disabled in zoo.cfg (admin.snapshot.enabled, admin.restore.enabled)";

@@ -11,7 +11,9 @@ namespace paddock::client::shell {
 inline bool is_agreed(Shell& shell, const Arguments& arguments) {
   if (arguments.has("--yes")) return true;
   std::string answer;
-  return shell.read_line("Go on? Type yes: ", answer) && answer == "yes";
+  if (shell.read_line("Go on? Type yes: ", answer)) return answer == "yes";
+  shell.complain("The command was not confirmed. To run it without this question, add --yes");
+  return false;
 }
 
 }  // namespace paddock::client::shell

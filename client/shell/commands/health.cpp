@@ -119,10 +119,7 @@ void explain(Shell& shell, const std::vector<ServerReport>& all, const std::vect
 void diagnose_silence(Shell& shell, const std::vector<HostPort>& given,
                       const std::vector<ServerReport>& all) {
   if (std::ranges::any_of(all, &ServerReport::responded)) return;
-  const ConnectionOptions& options = shell.options().connection;
-  for (const std::string& cause : diagnose_servers(given, options.transport, options.connect_timeout_ms)) {
-    if (!cause.empty()) shell.complain(cause);
-  }
+  print_diagnoses(given, shell.options().connection);
 }
 
 ExitCode health(Shell& shell, const Arguments& arguments) {

@@ -1,6 +1,7 @@
 #include "client/shell/input/words.h"
 
 #include <algorithm>
+#include <cctype>
 
 namespace paddock::client::shell {
 namespace {
@@ -9,6 +10,18 @@ constexpr std::string_view kBlanks = " \t\r\n";
 
 bool is_quote(char c) {
   return c == '\'' || c == '"';
+}
+
+std::string quoted_word(const std::string& word, bool for_prompt) {
+  const bool is_plain = std::all_of(word.begin(), word.end(), [](unsigned char c) {
+    return std::isalnum(c) != 0 ||
+           std::string_view("/.,:_-@=").find(static_cast<char>(c)) != std::string_view::npos;
+  });
+  if (is_plain) return word;
+  if (for_prompt && word.find('\'') != std::string::npos) return '"' + word + '"';
+  std::string text = "'";
+  for (const char c : word) text += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return text + '\'';
 }
 
 }  // namespace
@@ -50,6 +63,20 @@ std::vector<std::vector<Word>> split_at_semicolons(const std::vector<Word>& word
   }
   std::erase_if(parts, [](const auto& part) { return part.empty(); });
   return parts;
+}
+
+std::string prompt_line(const std::vector<std::string>& words) {
+  std::string line;
+  for (const std::string& word : words) line += (line.empty() ? "" : " ") + quoted_word(word, true);
+  return line;
+}
+
+std::string program_line(const std::string& servers, const std::vector<std::string>& options,
+                         const std::vector<std::string>& words) {
+  std::string line = "paddock -s " + quoted_word(servers, false);
+  for (const std::string& option : options) line += ' ' + quoted_word(option, false);
+  for (const std::string& word : words) line += ' ' + quoted_word(word, false);
+  return line;
 }
 
 }  // namespace paddock::client::shell

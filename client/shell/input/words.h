@@ -33,4 +33,10 @@ LastWord last_word(std::string_view line);
 // dropped.
 std::vector<std::vector<Word>> split_at_semicolons(const std::vector<Word>& words);
 
+// Quote and join the words of a suggested command: for the prompt, or as a call of `paddock` in the system's
+// shell.
+std::string prompt_line(const std::vector<std::string>& words);
+std::string program_line(const std::string& servers, const std::vector<std::string>& options,
+                         const std::vector<std::string>& words);
+
 }  // namespace paddock::client::shell

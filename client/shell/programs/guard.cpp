@@ -36,7 +36,9 @@ Supervisor::Deadlines deadlines_after(const recipes::SessionConfirmation& confir
 std::string remedy_for(ErrorCode err) {
   switch (err) {
     case ErrorCode::no_auth:
-      return ": an ACL denies access; log in with --digest, --sasl, --kerberos or --cert";
+      return fmt::format(": {}", kAccessDeniedAdvice);
+    case ErrorCode::session_closed_require_auth:
+      return fmt::format(": {}", kLoginRequiredAdvice);
     case ErrorCode::invalid_acl:
       return ": the server rejects --acl; the scheme 'auth' requires a login";
     case ErrorCode::bad_version:
@@ -95,11 +97,10 @@ class Guard {
     const Outcome<Stat> root = co_await zk_->under(limits).async_exists("/", false, use_awaitable);
     if (root.err != ErrorCode::operation_timeout) co_return 0;
     if (interrupted_) co_return 128 + interrupted_;
-    print_error(kGuardFailed,
-                fmt::format("cannot connect to {} within {} s{}", options_.servers,
-                            static_cast<double>(options_.connect_timeout_ms) / 1000,
-                            connection_failure_details(options_.servers, options_.transport,
-                                                       options_.connect_timeout_ms, zk_->last_error())));
+    print_error(kGuardFailed, fmt::format("cannot connect to {} within {} s{}", options_.servers,
+                                          static_cast<double>(options_.connect_timeout_ms) / 1000,
+                                          connection_failure_details(options_.servers, options_.connection,
+                                                                     zk_->last_error())));
     co_return kGuardFailed;
   }
 

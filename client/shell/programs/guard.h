@@ -8,6 +8,7 @@
 
 #include "client/client.h"
 #include "client/recipes/naming.h"
+#include "client/shell/connection.h"
 
 namespace paddock::client::shell {
 
@@ -25,8 +26,8 @@ enum class StopPolicy {
 };
 
 struct GuardOptions {
-  std::string servers;      // for messages
-  MakeTransport transport;  // for the diagnosis of a failed connection
+  std::string servers;           // for messages
+  ConnectionOptions connection;  // for the diagnosis of a failed connection
   int64_t connect_timeout_ms = 0;
   std::string path;
   std::string identifier;

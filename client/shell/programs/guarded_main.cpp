@@ -178,7 +178,7 @@ int guarded_main(const std::string& servers, const ConnectionOptions& connection
     return kGuardFailed;
   }
   line.guard.servers = servers;
-  line.guard.transport = connection.transport;
+  line.guard.connection = connection;
   line.guard.is_election = line.kind == "elect";
   line.guard.connect_timeout_ms = connection.connect_timeout_ms;
   const int64_t wait_ms = line.guard.wait_ms.value_or(0);

@@ -28,7 +28,9 @@ constexpr int64_t kLaunchMs = 100;
 std::string registration_error_text(ErrorCode err) {
   switch (err) {
     case ErrorCode::no_auth:
-      return "an ACL denies access; log in with --digest, --sasl, --kerberos or --cert";
+      return std::string(kAccessDeniedAdvice);
+    case ErrorCode::session_closed_require_auth:
+      return std::string(kLoginRequiredAdvice);
     case ErrorCode::invalid_acl:
       return "the server rejects --acl; the scheme 'auth' requires a login";
     case ErrorCode::no_node:
@@ -103,10 +105,10 @@ class ServiceAgent {
     const Outcome<Nothing> registered = co_await registration_->registered(limits);
     if (stop_signal_ != 0) co_return 128 + stop_signal_;
     if (registered.timed_out()) {
-      co_return fail(fmt::format("cannot connect to {} within {} s{}", options_.servers,
-                                 static_cast<double>(options_.connect_timeout_ms) / 1000,
-                                 connection_failure_details(options_.servers, options_.transport,
-                                                            options_.connect_timeout_ms, zk_->last_error())));
+      co_return fail(
+          fmt::format("cannot connect to {} within {} s{}", options_.servers,
+                      static_cast<double>(options_.connect_timeout_ms) / 1000,
+                      connection_failure_details(options_.servers, options_.connection, zk_->last_error())));
     }
     if (zk_->ended()) co_return fail("the server has rejected the login", ErrorCode::auth_failed);
     if (!registered) co_return fail(registration_error_text(registered.err), registered.err);

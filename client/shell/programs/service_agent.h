@@ -15,12 +15,13 @@
 #include "client/client.h"
 #include "client/recipes/health_check.h"
 #include "client/recipes/service_instance.h"
+#include "client/shell/connection.h"
 
 namespace paddock::client::shell {
 
 struct ServiceAgentOptions {
-  std::string servers;      // for messages
-  MakeTransport transport;  // for the diagnosis of a failed connection
+  std::string servers;           // for messages
+  ConnectionOptions connection;  // for the diagnosis of a failed connection
   int64_t connect_timeout_ms = 0;
   std::string base;
   recipes::ServiceInstance instance;

@@ -55,6 +55,7 @@ class ServiceReader {
         {"/"},
         [](Client& zk, const std::string& path, Callback<Nothing> done) { zk.sync(path, std::move(done)); });
     if (synced.front().timed_out()) fail(ErrorCode::operation_timeout, query.base);
+    if (synced.front().err == ErrorCode::session_closed_require_auth) fail(synced.front().err, query.base);
     if (zk_->ended()) fail(ErrorCode::auth_failed, query.base);
   }
 
@@ -97,15 +98,17 @@ class ServiceReader {
     if (failed()) return;
     if (err == ErrorCode::operation_timeout) {
       code_ = ExitCode::unreachable;
-      print_error(static_cast<int>(code_),
-                  fmt::format("no response from {} within {} s{}", query_.servers,
-                              static_cast<double>(query_.connect_timeout_ms) / 1000,
-                              connection_failure_details(query_.servers, query_.transport,
-                                                         query_.connect_timeout_ms, zk_->last_error())));
+      print_error(
+          static_cast<int>(code_),
+          fmt::format("no response from {} within {} s{}", query_.servers,
+                      static_cast<double>(query_.connect_timeout_ms) / 1000,
+                      connection_failure_details(query_.servers, query_.connection, zk_->last_error())));
       return;
     }
     code_ = exit_code_of(err);
-    print_error({static_cast<int>(code_), error_text(err, path), err, path});
+    std::string message = error_text(err, path);
+    if (err == ErrorCode::session_closed_require_auth) message += fmt::format(" ({})", kLoginRequiredAdvice);
+    print_error({static_cast<int>(code_), message, err, path});
   }
 
   // False: the output is full, or nobody reads it.

@@ -7,14 +7,15 @@
 #include <string>
 
 #include "client/client.h"
+#include "client/shell/connection.h"
 #include "client/shell/exit_code.h"
 #include "client/shell/output/output.h"
 
 namespace paddock::client::shell {
 
 struct ServiceQuery {
-  std::string servers;      // for messages
-  MakeTransport transport;  // for the diagnosis of a failed connection
+  std::string servers;           // for messages
+  ConnectionOptions connection;  // for the diagnosis of a failed connection
   int64_t connect_timeout_ms = 0;
   std::string base;
   std::optional<std::string> name;  // required by show_service()
