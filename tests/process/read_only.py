@@ -27,6 +27,7 @@ class ReadOnly(ServerCase):
                                  ports=tuple(map(int, cases.options.ports.split("-"))))
         self.addCleanup(self.ensemble.kill)
         self.ensemble.start()
+        self.ensemble.wait_for("two followers", lambda: len(self.ensemble.followers()) == 2)  # read-only counts as started
         self.alone = self.ensemble[self.ensemble.followers()[0]]
         self.others = [number for number in self.ensemble.members if number != self.alone.number]
         self.writer = Session(self.alone.address, 20000)

@@ -5,6 +5,7 @@
 
 It runs in its own namespaces, where each server has its own /etc/hosts and there is no name server.
 """
+import os
 import shutil
 import signal
 import sys
@@ -166,6 +167,7 @@ class EtcdStart(NamedCase):
         cluster = self.start()
         original, port = cluster[3], free_port(*PORTS)
         original.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, original.process.pid, os.WSTOPPED | os.WNOWAIT)
         # The clone of a block device has the same inodes, so Paddock cannot tell it from the original. Without its
         # PLACE file, neither can it tell this copy.
         clone = cluster.members[4] = EntryMember(None, self.directory / "clone", original.flags | {

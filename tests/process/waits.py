@@ -72,6 +72,9 @@ class WaitCase(HistoryCase):
         self.ensemble.wait_equal()
         running = [member for member in self.ensemble if member.is_running]
         self.ensemble.wait_for("equal logs", lambda: len({member.srvr("Zxid") for member in running}) == 1)
+        # A learner applies a transaction before its own disk has it.
+        self.ensemble.wait_for("equal durable logs",
+                               lambda: len({re.search(r"Logged: (\w+)", member.words("hist"))[1] for member in running}) == 1)
 
     def configure(self, numbers, voters, observers=()):
         for number in numbers:
@@ -93,8 +96,8 @@ class WaitCase(HistoryCase):
     def lose_one_and_replace_one(self, copy=False):
         """Server 1 is intact, server 2 has another disk, and server 3 is down."""
         self.fill()
+        self.replace_disks(2, copy=copy)  # first, or it could enter an epoch that server 1 misses
         self.ensemble.kill(3)
-        self.replace_disks(2, copy=copy)
         self.ensemble.start(2, wait=False)
 
     # --- What health prints
