@@ -144,7 +144,7 @@ class PortDiagnosis {
   }
 
   std::string closing_text() const {
-    if (!same_.was_opened() || !opposite_.has_ended()) return {};
+    if (!same_.was_opened() || !same_.response().empty() || !opposite_.has_ended()) return {};
     return "closes connections without a response. Check that this is a clientPort, and not a quorum or "
            "election port. If it is, close other connections or raise maxClientCnxns and maxCnxns";
   }

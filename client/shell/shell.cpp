@@ -189,17 +189,21 @@ ExitCode Shell::ensure_session() {
   return connection_ ? ExitCode::ok : connect({});
 }
 
-ExitCode Shell::connect(std::string servers) {
+ExitCode Shell::connect(std::string servers, const std::string& digest) {
   if (const auto remark = renew_servers(servers)) complain(*remark);
   const auto parsed = parse_connect_string(servers.empty() ? options_.servers : servers);
   if (!parsed) return wrong_usage(parsed.fault().message);
-  connection_.reset();
+  ShellOptions next = options_;
   if (!servers.empty()) {
     // A digest login reveals the password to the server.
-    if (servers != options_.servers) options_.connection = initial_connection_;
-    options_.servers = servers;
-    options_.servers_given = true;
+    if (servers != options_.servers) next.connection = initial_connection_;
+    next.servers = servers;
+    next.servers_given = true;
   }
+  if (const Status set = digest.empty() ? ok_status() : next.set_digest(digest); !set)
+    return wrong_usage(set.fault().message);
+  connection_.reset();
+  options_ = std::move(next);
   closed_by_user_ = false;
   connection_ = std::make_unique<Connection>(
       *parsed, options_.connection, [this](const Event& e) { on_event(e); },

@@ -70,8 +70,8 @@ class Shell {
   const ShellOptions& options() const { return options_; }
   // Opens a session unless there is one.
   ExitCode ensure_session();
-  // Empty: the servers of before.
-  ExitCode connect(std::string servers);
+  // Empty: the servers of before. `digest` is the value of --digest for the new session, if there is one.
+  ExitCode connect(std::string servers, const std::string& digest = {});
   void close();
   // Where events go instead of to the notices, or nothing for there. Called on the connection's thread.
   void redirect_events(std::function<void(const Event&)> listener);
@@ -102,7 +102,7 @@ class Shell {
  private:
   ExitCode run(const Command& command, const Arguments& arguments);
   // Removes --digest USER from the words of a command that does not read this flag itself, and logs in for
-  // as long as the shell stays with these servers.
+  // as long as the connect string stays the same.
   ExitCode take_digest(const Command& command, std::vector<Word>& words);
   ExitCode check_paths(const Command& command, const Arguments& arguments);
   // The results have to arrive; returns `code`, or what is worse.

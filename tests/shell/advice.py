@@ -161,6 +161,7 @@ class Logins(ShellCase):
         other = local(self.start_server("other").port)
         self.assertIn("bob", self.as_bob("-c", "ls / --digest bob", "-c", "connect", "-c", "whoami"))
         self.assertNotIn("bob", self.as_bob("-c", "ls / --digest bob", "-c", f"connect {other}", "-c", "whoami"))
+        self.assertIn("bob", self.as_bob("-c", f"connect {other} --digest bob", "-c", "whoami"))
         self.assertIn("bob", self.as_bob("--digest", "bob", "-c", f"connect {other}", "-c", "whoami"))
 
     def test_a_backup_logs_in_with_a_digest_before_the_command(self):

@@ -13,7 +13,7 @@ namespace {
 constexpr size_t kHistoryShown = 11;
 
 ExitCode connect(Shell& shell, const Arguments& arguments) {
-  return shell.connect(arguments.count() ? arguments.at(0) : std::string());
+  return shell.connect(arguments.count() ? arguments.at(0) : std::string(), arguments.text(kDigestFlag.name));
 }
 
 ExitCode close(Shell& shell, const Arguments&) {
@@ -92,6 +92,7 @@ Family session_commands() {
                .name = "connect",
                .parameters = "[HOST:PORT[,HOST:PORT...][/CHROOT]]",
                .summary = "close the session and open a new one, on the given or the same servers",
+               .flags = {kDigestFlag},
                .examples = {"connect 127.0.0.1:2182"},
                .most = 1,
                .paths = 0,
