@@ -164,7 +164,7 @@ class Files(ShellCase):
             code, out, err = self.run_shell("snapshot", str(self.data))
             self.assertEqual(code, 0)
             self.assertIn("snapshot.0\n", out)
-            self.assertIn(f"Skipped, as a server would: {place}: the checksum at offset", err)
+            self.assertIn(f"Skipped, as a server would: {place}: it is damaged: its checksum does not match", err)
 
     def test_a_server_that_runs_is_not_disturbed(self):
         self.write_history()
