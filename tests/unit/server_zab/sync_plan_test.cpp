@@ -90,7 +90,7 @@ TEST_CASE("the lineage shows where to truncate a log that ends before the leader
   CHECK(told(log, o(4)) == "TRUNC 3.3, from disk after 3.3");
   CHECK(told(log, Zxid::of(4, 1)) == "TRUNC 3.3, from disk after 3.3");
   CHECK(told(log, e(2)) == "DIFF 5.8, from disk after 5.2");
-  log.marks.back().previous_zxid = GENERATE(EpochMark::kUnknown, o(0));
+  log.marks.back().previous_zxid = GENERATE(as<Zxid>{}, EpochMark::kUnknown, o(0));
   CHECK(told(log, o(4)) == "DIFF 5.8, from disk after 3.4");
 }
 
