@@ -53,7 +53,8 @@ class PortProbe {
   // A transport gives its reason only as text.
   bool failed_with(std::string_view words) const { return error_.find(words) != std::string::npos; }
   // Requires: the probe uses TLS. A server that rejects the handshake also speaks TLS.
-  bool met_tls() const { return was_opened_ || failed_with("alert") || failed_with("certificate"); }
+  bool met_tls() const { return was_opened_ || failed_in_tls(); }
+  bool failed_in_tls() const { return failed_with("alert") || failed_with("certificate"); }
   bool met_http() const { return response_.starts_with("HTTP/"); }
   bool met_zookeeper() const {
     return response_.starts_with("Zookeeper version") || response_.starts_with("ClickHouse Keeper") ||
@@ -73,6 +74,11 @@ class PortProbe {
   bool has_ended_ = false;
   std::string response_;
   std::string error_;
+};
+
+struct Diagnosis {
+  std::string text;             // empty: the probes show no cause
+  bool replaces_error = false;  // the client's own error would mislead
 };
 
 class PortDiagnosis {
@@ -105,15 +111,19 @@ class PortDiagnosis {
     return same_.has_ended() && opposite_.has_ended() && http_.has_ended() && https_.has_ended();
   }
 
-  std::string text() const {
-    const std::string cause = same_.met_zookeeper() ? state_text() : protocol_text();
-    return cause.empty() ? cause : fmt::format("{} {}", to_string(server_), cause);
+  Diagnosis result() const {
+    std::string cause = same_.met_zookeeper() ? state_text() : protocol_text();
+    const bool replaces_error = !cause.empty();
+    if (cause.empty()) cause = outage_text();
+    return {cause.empty() ? cause : fmt::format("{} {}", to_string(server_), cause), replaces_error};
   }
 
  private:
   std::shared_ptr<Transport> open(const MakeTransport& make) const {
     return make ? make(io_.get_executor()) : make_tcp_transport(io_.get_executor());
   }
+
+  const PortProbe& plaintext() const { return users_tls_ ? opposite_ : same_; }
 
   const PortProbe* http_response() const {
     if (https_.met_http()) return &https_;
@@ -143,8 +153,19 @@ class PortDiagnosis {
            command({"health"});
   }
 
+  std::string outage_text() const {
+    if (same_.failed_with("Connection refused"))
+      return "is not listening. Start the server, or name another: paddock --server HOST:PORT";
+    if (same_.failed_with("cannot resolve") || same_.failed_with(kNameLookupPending))
+      return "cannot be resolved. Check the name and your DNS servers, or use an IP address";
+    const bool was_closed = same_.failed_in_tls() || (same_.has_ended() && plaintext().was_opened());
+    if (was_closed || !same_.response().empty()) return {};
+    return "does not respond. Check that the server is running and that no firewall blocks the port";
+  }
+
   std::string closing_text() const {
-    if (!same_.was_opened() || !same_.response().empty() || !opposite_.has_ended()) return {};
+    if (!same_.has_ended() || !opposite_.has_ended() || !plaintext().was_opened()) return {};
+    if (!same_.response().empty() || !opposite_.response().empty()) return {};
     return "closes connections without a response. Check that this is a clientPort, and not a quorum or "
            "election port. If it is, close other connections or raise maxClientCnxns and maxCnxns";
   }
@@ -174,7 +195,8 @@ class PortDiagnosis {
                          same_.error());
     if (same_.failed_with("self-signed") || same_.failed_with("local issuer"))
       return fmt::format("is not trusted: {}. Name its CA with --ca FILE", same_.error());
-    if (same_.met_tls() || !opposite_.met_zookeeper()) return {};
+    if (same_.failed_in_tls()) return {};
+    if (same_.was_opened() || !opposite_.met_zookeeper()) return closing_text();
     return "does not use TLS. Connect to the server's secureClientPort, or omit --tls, --ca and --cert";
   }
 
@@ -189,9 +211,9 @@ class PortDiagnosis {
   PortProbe https_;
 };
 
-// Returns one text for each server, which is empty if the probes show no cause.
-std::vector<std::string> diagnose_servers(const std::vector<HostPort>& servers,
-                                          const ConnectionOptions& options) {
+// Returns one result for each server.
+std::vector<Diagnosis> diagnose_servers(const std::vector<HostPort>& servers,
+                                        const ConnectionOptions& options) {
   boost::asio::io_context io;
   std::deque<PortDiagnosis> ports;
   for (const HostPort& server : servers) ports.emplace_back(io, server, options);
@@ -208,9 +230,9 @@ std::vector<std::string> diagnose_servers(const std::vector<HostPort>& servers,
     for (PortDiagnosis& port : ports) port.start_further_probes(*any_tls);
   }
   run_until(&PortDiagnosis::is_complete, limit);
-  std::vector<std::string> causes;
+  std::vector<Diagnosis> causes;
   causes.reserve(ports.size());
-  for (const PortDiagnosis& port : ports) causes.push_back(port.text());
+  for (const PortDiagnosis& port : ports) causes.push_back(port.result());
   return causes;
 }
 
@@ -218,8 +240,8 @@ std::vector<std::string> diagnose_servers(const std::vector<HostPort>& servers,
 
 void print_diagnoses(const std::vector<HostPort>& servers, const ConnectionOptions& options) {
   if (servers.empty()) return;
-  for (const std::string& cause : diagnose_servers(servers, options)) {
-    if (!cause.empty()) print_notice(cause);
+  for (const Diagnosis& cause : diagnose_servers(servers, options)) {
+    if (!cause.text.empty()) print_notice(cause.text);
   }
 }
 
@@ -227,11 +249,12 @@ std::string connection_failure_details(std::string_view servers, const Connectio
                                        std::string_view last_error) {
   std::string lines;
   if (const auto parsed = parse_connect_string(servers)) {
-    const std::vector<std::string> causes = diagnose_servers(parsed->hosts, options);
+    const std::vector<Diagnosis> causes = diagnose_servers(parsed->hosts, options);
     for (size_t i = 0; i < causes.size(); ++i) {
-      if (causes[i].empty()) continue;
-      lines += '\n' + causes[i];
-      if (last_error.starts_with(to_string(parsed->hosts[i]) + ": ")) last_error = {};
+      if (causes[i].text.empty()) continue;
+      lines += '\n' + causes[i].text;
+      if (causes[i].replaces_error && last_error.starts_with(to_string(parsed->hosts[i]) + ": "))
+        last_error = {};
     }
   }
   return last_error.empty() ? lines : fmt::format("; last: {}{}", last_error, lines);

@@ -90,7 +90,8 @@ class FailedConnections(ShellCase):
         client = KazooClient(local(server.port), timeout=60)
         self.addCleanup(client.stop)
         client.start(60)
-        self.assert_diagnoses((server.port, ("ls", "/"), 3, "closes connections without a response"))
+        self.assert_diagnoses((server.port, ("ls", "/"), 3, "closes connections without a response"),
+                              (server.port, ("--tls", "ls", "/"), 3, "closes connections without a response"))
         client.stop()
         self.assertEqual(self.out("-s", local(server.port), "ls", "/"), "[zookeeper]\n")
 
@@ -99,6 +100,29 @@ class FailedConnections(ShellCase):
         text = "is running, but is not part of a quorum"
         self.assert_diagnoses((port, ("ls", "/"), 3, text), (port, ("top", local(port)), 3, text),
                               (port, ("elect", "job", "--", "true"), 125, text), (port, ("service", "list"), 3, text))
+
+    def test_a_stopped_server_is_named_and_starting_it_or_naming_another_helps(self):
+        server = self.start_server("stopped")
+        server.kill()
+        port, text = server.port, "is not listening. Start the server, or name another: paddock --server"
+        self.assert_diagnoses((port, ("ls", "/"), 3, text), (port, ("--tls", "ls", "/"), 3, text), (port, ("health",), 1, text),
+                              (port, ("lock", "job", "--", "true"), 125, text), (port, ("service", "list"), 3, text))
+        self.environment["PADDOCK_SERVER"] = local(port)
+        self.assertEqual(self.out("--server", self.address, "ls", "/"), "[zookeeper]\n")
+        server.start()
+        self.assertEqual(self.out("ls", "/"), "[zookeeper]\n")
+
+    def test_a_frozen_server_is_told_from_a_stopped_one(self):
+        port = self.server.port
+        self.server.pause()
+        self.assert_diagnoses((port, ("ls", "/"), 3, "does not respond"), (port, ("--tls", "ls", "/"), 3, "does not respond"))
+        self.server.resume()
+        self.assertEqual(self.out("ls", "/"), "[zookeeper]\n")
+
+    def test_an_unknown_host_is_named_and_its_address_helps(self):
+        unknown = f"paddock.invalid:{self.server.port}"
+        self.assertIn(f"{unknown} cannot be resolved", self.run_shell("-s", unknown, *TIMEOUT, "ls", "/")[2])
+        self.assertEqual(self.out("-s", local(self.server.port), "ls", "/"), "[zookeeper]\n")
 
     def test_a_url_is_rejected_as_a_url(self):
         for before in ("", "127.0.0.1:2181,"):
