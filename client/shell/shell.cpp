@@ -33,23 +33,6 @@ bool ask_for_help(const Command& command, const std::vector<Word>& words) {
   return false;
 }
 
-// Names the server's setting behind an error, where ZooKeeper's wording does not.
-std::string_view setting_advice(ErrorCode err) {
-  switch (err) {
-    case ErrorCode::reconfig_disabled:
-      return "set reconfigEnabled=true on every server";
-    case ErrorCode::system_error:
-      return kServerLimitAdvice;
-    case ErrorCode::throttled_op:
-      return "the request has waited longer than throttled_op_wait_time, or a server of 0.3.0 or earlier has "
-             "reached paddock.maxMemoryMiB, paddock.diskReserveMiB or paddock.maxWatches";
-    case ErrorCode::session_closed_require_auth:
-      return kLoginRequiredAdvice;
-    default:
-      return {};
-  }
-}
-
 std::string large_response_text(std::string_view path, const Outcome<Stat>& stat) {
   const bool is_list = stat && stat.value.num_children > 0;
   return fmt::format(

@@ -44,6 +44,39 @@ Json error_json(const ErrorReport& report) {
   return document;
 }
 
+std::string_view setting_advice(ErrorCode err) {
+  switch (err) {
+    case ErrorCode::reconfig_disabled:
+      return "set reconfigEnabled=true on every server";
+    case ErrorCode::system_error:
+      return "a server may have reached paddock.diskReserveMiB, paddock.maxMemoryMiB, paddock.maxWatches, "
+             "paddock.maxEphemeralsPerSession or a related limit; see `paddock health`, and "
+             "event=limit_reached in the servers' logs";
+    case ErrorCode::throttled_op:
+      return "the request has waited longer than throttled_op_wait_time, or a server of 0.3.0 or earlier has "
+             "reached paddock.maxMemoryMiB, paddock.diskReserveMiB or paddock.maxWatches";
+    case ErrorCode::session_closed_require_auth:
+      return "the server requires a login (enforce.auth.enabled); use --digest, --sasl, --kerberos or --jaas";
+    default:
+      return {};
+  }
+}
+
+std::string_view program_advice(ErrorCode err) {
+  switch (err) {
+    case ErrorCode::no_auth:
+      // To the server, a wrong digest password is just another identity.
+      return "an ACL denies access; log in with --digest, --sasl, --kerberos or --cert, or check the user "
+             "and password of your login";
+    case ErrorCode::invalid_acl:
+      return "the server rejects --acl; the scheme 'auth' requires a login";
+    case ErrorCode::no_node:
+      return "the chroot of the connect string does not exist";
+    default:
+      return setting_advice(err);
+  }
+}
+
 void set_error_format(Format format) {
   error_format = format;
 }

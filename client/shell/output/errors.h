@@ -24,6 +24,11 @@ struct ErrorReport {
 // "error" is ZooKeeper's name of the cause, or else the class of the exit code.
 Json error_json(const ErrorReport& report);
 
+// Names the server's setting behind an error, where ZooKeeper's wording does not. Empty if there is none.
+std::string_view setting_advice(ErrorCode err);
+// The same for `lock`, `elect`, `semaphore` and `service register`, which create a node and its parents.
+std::string_view program_advice(ErrorCode err);
+
 void set_error_format(Format format);
 void print_error(const ErrorReport& report);
 void print_error(int exit_code, std::string_view message);

@@ -11,7 +11,6 @@
 #include "client/recipes/semaphore.h"
 #include "client/recipes/session_heartbeat.h"
 #include "client/shell/connection_diagnosis.h"
-#include "client/shell/exit_code.h"
 #include "client/shell/output/errors.h"
 #include "client/shell/programs/event_loop.h"
 #include "client/shell/programs/signal_reader.h"
@@ -33,23 +32,11 @@ Supervisor::Deadlines deadlines_after(const recipes::SessionConfirmation& confir
   return {confirmed.stop_ms(options.kill_after_ms), confirmed.safe_ms(), confirmed.safe_ms()};
 }
 
-std::string remedy_for(ErrorCode err) {
-  switch (err) {
-    case ErrorCode::no_auth:
-      return fmt::format(": {}", kAccessDeniedAdvice);
-    case ErrorCode::session_closed_require_auth:
-      return fmt::format(": {}", kLoginRequiredAdvice);
-    case ErrorCode::invalid_acl:
-      return ": the server rejects --acl; the scheme 'auth' requires a login";
-    case ErrorCode::bad_version:
-      return ": the semaphore exists with a different number of leases";
-    case ErrorCode::system_error:
-      return fmt::format(": {}", kServerLimitAdvice);
-    case ErrorCode::no_node:
-      return ": the chroot of the connect string does not exist";
-    default:
-      return "";
-  }
+std::string acquisition_error_text(ErrorCode err) {
+  const std::string_view advice = err == ErrorCode::bad_version
+                                      ? "the semaphore exists with a different number of leases"
+                                      : program_advice(err);
+  return fmt::format("{}{}{}", name_of(err), advice.empty() ? "" : ": ", advice);
 }
 
 class Guard {
@@ -93,12 +80,15 @@ class Guard {
 
   // 0 or the exit code. An outage is waited for later; at the start it is most often a wrong address.
   Async<int> find_server() {
-    const Limits limits(Deadline::in_ms(options_.connect_timeout_ms), stop_.get_token());
+    int64_t timeout_ms = options_.connection.connect_timeout_ms;
+    if (const int64_t wait_ms = options_.wait_ms.value_or(0); wait_ms > 0)
+      timeout_ms = std::min(timeout_ms, wait_ms);
+    const Limits limits(Deadline::in_ms(timeout_ms), stop_.get_token());
     const Outcome<Stat> root = co_await zk_->under(limits).async_exists("/", false, use_awaitable);
     if (root.err != ErrorCode::operation_timeout) co_return 0;
     if (interrupted_) co_return 128 + interrupted_;
     print_error(kGuardFailed, fmt::format("cannot connect to {} within {} s{}", options_.servers,
-                                          static_cast<double>(options_.connect_timeout_ms) / 1000,
+                                          static_cast<double>(timeout_ms) / 1000,
                                           connection_failure_details(options_.servers, options_.connection,
                                                                      zk_->last_error())));
     co_return kGuardFailed;
@@ -116,14 +106,14 @@ class Guard {
     if (hold.busy()) co_return fail(kGuardTimedOut, "not acquired: it is taken");
     if (hold.timed_out() && options_.wait_ms != 0)
       co_return fail(kGuardTimedOut, "not acquired in time", hold.err);
-    co_return fail(kGuardFailed, fmt::format("{}{}", name_of(hold.err), remedy_for(hold.err)), hold.err);
+    co_return fail(kGuardFailed, acquisition_error_text(hold.err), hold.err);
   }
 
   Async<Outcome<Hold>> acquire() {
     const bool once = options_.wait_ms == 0;
     Limits limits(stop_.get_token());
     if (options_.wait_ms)
-      limits.deadline = Deadline::in_ms(once ? options_.connect_timeout_ms : *options_.wait_ms);
+      limits.deadline = Deadline::in_ms(once ? options_.connection.connect_timeout_ms : *options_.wait_ms);
     // It confirms the session during the wait. run_while() replaces it.
     const LossPolicy policy = LossPolicy::before_expiry;
     recipes::Semaphore semaphore(zk_, options_.path, options_.leases.value_or(1),

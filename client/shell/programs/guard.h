@@ -27,8 +27,7 @@ enum class StopPolicy {
 
 struct GuardOptions {
   std::string servers;           // for messages
-  ConnectionOptions connection;  // for the diagnosis of a failed connection
-  int64_t connect_timeout_ms = 0;
+  ConnectionOptions connection;  // for the connect timeout, and the diagnosis of a failed connection
   std::string path;
   std::string identifier;
   std::optional<int32_t> leases;  // of a semaphore

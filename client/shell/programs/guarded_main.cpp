@@ -180,9 +180,6 @@ int guarded_main(const std::string& servers, const ConnectionOptions& connection
   line.guard.servers = servers;
   line.guard.connection = connection;
   line.guard.is_election = line.kind == "elect";
-  line.guard.connect_timeout_ms = connection.connect_timeout_ms;
-  const int64_t wait_ms = line.guard.wait_ms.value_or(0);
-  if (wait_ms > 0) line.guard.connect_timeout_ms = std::min(connection.connect_timeout_ms, wait_ms);
   line.client.renew_sessions = true;
   line.client.session.timeout_ms = connection.session_timeout_ms;
   line.client.session.login = connection.login;

@@ -10,7 +10,6 @@
 #include "client/recipes/naming.h"
 #include "client/recipes/service_registration.h"
 #include "client/shell/connection_diagnosis.h"
-#include "client/shell/exit_code.h"
 #include "client/shell/output/errors.h"
 #include "client/shell/programs/event_loop.h"
 #include "client/shell/programs/guard.h"
@@ -26,22 +25,9 @@ constexpr int64_t kInspectEveryMs = 1000;
 constexpr int64_t kLaunchMs = 100;
 
 std::string registration_error_text(ErrorCode err) {
-  switch (err) {
-    case ErrorCode::no_auth:
-      return std::string(kAccessDeniedAdvice);
-    case ErrorCode::session_closed_require_auth:
-      return std::string(kLoginRequiredAdvice);
-    case ErrorCode::invalid_acl:
-      return "the server rejects --acl; the scheme 'auth' requires a login";
-    case ErrorCode::no_node:
-      return "the chroot of the connect string does not exist";
-    case ErrorCode::node_exists:
-      return "another client has registered the same id";
-    case ErrorCode::system_error:
-      return std::string(kServerLimitAdvice);
-    default:
-      return std::string(name_of(err));
-  }
+  if (err == ErrorCode::node_exists) return "another client has registered the same id";
+  const std::string_view advice = program_advice(err);
+  return std::string(advice.empty() ? name_of(err) : advice);
 }
 
 class ServiceAgent {
@@ -101,13 +87,13 @@ class ServiceAgent {
                             report(health.passing ? "passing" : "critical: " + health.reason);
                           });
     if (options_.starts_unregistered) co_return 0;
-    const Limits limits(Deadline::in_ms(options_.connect_timeout_ms), stop_.get_token());
+    const Limits limits(Deadline::in_ms(options_.connection.connect_timeout_ms), stop_.get_token());
     const Outcome<Nothing> registered = co_await registration_->registered(limits);
     if (stop_signal_ != 0) co_return 128 + stop_signal_;
     if (registered.timed_out()) {
       co_return fail(
           fmt::format("cannot connect to {} within {} s{}", options_.servers,
-                      static_cast<double>(options_.connect_timeout_ms) / 1000,
+                      static_cast<double>(options_.connection.connect_timeout_ms) / 1000,
                       connection_failure_details(options_.servers, options_.connection, zk_->last_error())));
     }
     if (zk_->ended()) co_return fail("the server has rejected the login", ErrorCode::auth_failed);

@@ -21,8 +21,7 @@ namespace paddock::client::shell {
 
 struct ServiceAgentOptions {
   std::string servers;           // for messages
-  ConnectionOptions connection;  // for the diagnosis of a failed connection
-  int64_t connect_timeout_ms = 0;
+  ConnectionOptions connection;  // for the connect timeout, and the diagnosis of a failed connection
   std::string base;
   recipes::ServiceInstance instance;
   std::vector<recipes::HealthCheck> checks;

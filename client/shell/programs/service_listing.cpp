@@ -101,13 +101,14 @@ class ServiceReader {
       print_error(
           static_cast<int>(code_),
           fmt::format("no response from {} within {} s{}", query_.servers,
-                      static_cast<double>(query_.connect_timeout_ms) / 1000,
+                      static_cast<double>(query_.connection.connect_timeout_ms) / 1000,
                       connection_failure_details(query_.servers, query_.connection, zk_->last_error())));
       return;
     }
     code_ = exit_code_of(err);
     std::string message = error_text(err, path);
-    if (err == ErrorCode::session_closed_require_auth) message += fmt::format(" ({})", kLoginRequiredAdvice);
+    if (const std::string_view advice = setting_advice(err); !advice.empty())
+      message += fmt::format(" ({})", advice);
     print_error({static_cast<int>(code_), message, err, path});
   }
 
@@ -140,7 +141,7 @@ class ServiceReader {
     constexpr size_t kPipelined = 500;
     std::vector<Outcome<T>> outcomes(paths.size(), Outcome<T>{ErrorCode::connection_loss, {}});
     for (size_t begin = 0; begin < paths.size() && code_ != ExitCode::unreachable; begin += kPipelined) {
-      const Limits limits(Deadline::in_ms(query_.connect_timeout_ms));
+      const Limits limits(Deadline::in_ms(query_.connection.connect_timeout_ms));
       size_t missing = std::min(kPipelined, paths.size() - begin);
       std::function<void(size_t)> send = [&](size_t i) {
         const auto take = [&, i](Outcome<T> outcome) {

@@ -15,8 +15,7 @@ namespace paddock::client::shell {
 
 struct ServiceQuery {
   std::string servers;           // for messages
-  ConnectionOptions connection;  // for the diagnosis of a failed connection
-  int64_t connect_timeout_ms = 0;
+  ConnectionOptions connection;  // for the connect timeout, and the diagnosis of a failed connection
   std::string base;
   std::optional<std::string> name;  // required by show_service()
   Format format = Format::plain;

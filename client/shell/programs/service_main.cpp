@@ -317,13 +317,11 @@ int service_main(const std::string& servers, const ConnectionOptions& connection
     if (!connection.has_own_timeout) line.client.session.timeout_ms = services::kPresenceTimeoutMs;
     line.agent.servers = servers;
     line.agent.connection = connection;
-    line.agent.connect_timeout_ms = connection.connect_timeout_ms;
     return run_service_agent(*hosts, line.client, line.agent);
   }
   line.client.session.read_only = connection.read_only;
   line.query.servers = servers;
   line.query.connection = connection;
-  line.query.connect_timeout_ms = connection.connect_timeout_ms;
   line.query.format = format;
   const auto run = line.action == "list"   ? list_services
                    : line.action == "show" ? show_service
