@@ -14,12 +14,18 @@ namespace {
 // A round is a batch of the replica. A larger one shares its log write among more requests; in a smaller one
 // the sockets are still in the processor's cache when the responses are written.
 constexpr int kSocketsPerRound = 128;
+constexpr std::chrono::steady_clock::duration kMinWriteTime = std::chrono::milliseconds(1);
+constexpr size_t kSmallWriteBytes = 64 << 10;
+constexpr size_t kDirectBytesPerRound = 2 << 20;
 
 }  // namespace
 
 // Like any other Asio object, `set_` throws if the process cannot have another descriptor.
-Poller::Poller(boost::asio::io_context& io, std::function<void()> on_round_end)
-    : io_(io), set_(io, ::epoll_create1(EPOLL_CLOEXEC)), on_round_end_(std::move(on_round_end)) {}
+Poller::Poller(boost::asio::io_context& io, std::function<void()> on_round_end, Clock clock)
+    : io_(io),
+      set_(io, ::epoll_create1(EPOLL_CLOEXEC)),
+      on_round_end_(std::move(on_round_end)),
+      clock_(std::move(clock)) {}
 
 bool Poller::add(int descriptor, Target& target) {
   epoll_event event{};
@@ -41,6 +47,19 @@ void Poller::remove(int descriptor) {
 void Poller::call_again(int descriptor) {
   again_.push_back(descriptor);
   post_round();
+}
+
+void Poller::request_write_turn(int descriptor) {
+  if (writers_.empty()) writers_waiting_since_ = clock_();
+  writers_.push_back(descriptor);
+  if (!dispatching_) post_round();
+}
+
+bool Poller::admit_direct_write(size_t bytes) {
+  if (bytes <= kSmallWriteBytes) return true;
+  if (direct_bytes_ >= kDirectBytesPerRound) return false;
+  direct_bytes_ += bytes;
+  return true;
 }
 
 void Poller::close() {
@@ -71,6 +90,7 @@ void Poller::run_round() {
   const int count = std::max(::epoll_wait(set_.native_handle(), events.data(), kSocketsPerRound, 0), 0);
   const std::span ready(events.data(), static_cast<size_t>(count));
   const std::vector<int> again = std::exchange(again_, {});
+  direct_bytes_ = 0;
   dispatching_ = true;
   for (const epoll_event& event : ready) __builtin_prefetch(target_of(event.data.fd));
   for (const epoll_event& event : ready) {
@@ -82,10 +102,24 @@ void Poller::run_round() {
   for (const int descriptor : again) {
     if (Target* const target = target_of(descriptor)) target->on_ready(0);
   }
+  if (!writers_.empty()) run_write_turns();
   dispatching_ = false;
   on_round_end_();
-  if (count == kSocketsPerRound) post_round();
+  if (count == kSocketsPerRound || !writers_.empty()) post_round();
   if (!round_posted_) wait();
+}
+
+void Poller::run_write_turns() {
+  Time now = clock_();
+  const Time deadline = now + std::max(kMinWriteTime, now - writers_waiting_since_);
+  // A target that requests another turn gets it in a later round.
+  for (size_t turns = writers_.size(); turns > 0 && now < deadline; --turns) {
+    Target* const target = target_of(writers_.front());
+    writers_.pop_front();
+    if (target != nullptr) target->on_write_turn();
+    now = clock_();
+  }
+  writers_waiting_since_ = now;
 }
 
 }  // namespace paddock::net

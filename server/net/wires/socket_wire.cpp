@@ -2,6 +2,7 @@
 
 #include <sys/epoll.h>
 
+#include <algorithm>
 #include <array>
 #include <boost/asio/error.hpp>
 #include <utility>
@@ -23,7 +24,7 @@ bool SocketWire::attach(DetachedStream stream) {
   may_have_input_ = stream_.tls() != nullptr;
   hung_up_ = false;
   called_again_ = false;
-  writes_again_ = false;
+  awaits_write_turn_ = false;
   return true;
 }
 
@@ -41,8 +42,7 @@ void SocketWire::on_ready(uint32_t events) {
   // TLS may have to write before it can read, and the other way round.
   const TlsSession* const tls = stream_.tls();
   if (tls != nullptr && tls->read_awaits() == TlsSession::Awaits::output) may_have_input_ = true;
-  const bool is_retry = events == 0 && std::exchange(writes_again_, false);
-  if (is_blocked() && (is_retry || (events & (EPOLLOUT | kEndEvents)) != 0 || tls != nullptr)) flush();
+  if ((events & (EPOLLOUT | kEndEvents)) != 0 || tls != nullptr) retry_output();
   if (may_have_input_ && std::exchange(wants_input_, false)) listener_.on_readable();
 }
 
@@ -99,7 +99,10 @@ bool SocketWire::send(std::string&& bytes, int32_t) {
 bool SocketWire::send(std::string&& bytes, SharedParts&& shared, int32_t) {
   const bool was_blocked = is_blocked();
   output_.append(std::move(bytes), std::move(shared));
-  return was_blocked || !is_blocked() || write_queued();
+  if (was_blocked || !is_blocked()) return true;
+  if (poller_.admit_direct_write(std::min(unsent(), kBytesPerWrite))) return write_queued();
+  retry_output();
+  return true;
 }
 
 bool SocketWire::write_queued() {
@@ -116,10 +119,12 @@ bool SocketWire::write_queued() {
 }
 
 void SocketWire::retry_output() {
-  if (is_blocked() && !std::exchange(writes_again_, true)) poller_.call_again(stream_.descriptor());
+  if (is_blocked() && !std::exchange(awaits_write_turn_, true))
+    poller_.request_write_turn(stream_.descriptor());
 }
 
-void SocketWire::flush() {
+void SocketWire::on_write_turn() {
+  if (!std::exchange(awaits_write_turn_, false)) return;
   const size_t before = unsent();
   if (!write_queued()) return listener_.on_lost();
   if (unsent() < before) listener_.on_written();

@@ -4,7 +4,7 @@
 // 1. A request costs one system call to read and one to answer. A read that does not fill its buffer has
 //    emptied the socket, so no further read is tried until the Poller reports new input.
 // 2. Output that the socket takes at once is not copied, and an idle wire holds no buffer.
-// 3. It writes about a mebibyte of queued output at a time, so that a fast reader does not hold its thread.
+// 3. It writes at most 1 MiB of queued output per turn (poller.h), so fast readers do not hold its thread.
 #pragma once
 
 #include <string>
@@ -50,11 +50,11 @@ class SocketWire final : public Wire, private Poller::Target {
  private:
   void prefetch() override { listener_.prefetch(); }
   void on_ready(uint32_t events) override;
+  void on_write_turn() override;
   // Removes what the socket takes from `bytes`. Returns false if the connection is broken.
   bool write_now(std::string_view& bytes);
   // Returns false if the connection is broken.
   bool write_queued();
-  void flush();
 
   Poller& poller_;
   WireListener& listener_;
@@ -63,7 +63,7 @@ class SocketWire final : public Wire, private Poller::Target {
   bool may_have_input_ = false;  // false: the poller will report any input
   bool hung_up_ = false;         // the end of the input is there, and is not reported again
   bool called_again_ = false;
-  bool writes_again_ = false;  // in the next round
+  bool awaits_write_turn_ = false;
   SendQueue output_;
 };
 
