@@ -170,19 +170,7 @@ class PortDiagnosis {
            "election port. If it is, close other connections or raise maxClientCnxns and maxCnxns";
   }
 
-  std::string protocol_text() const {
-    constexpr const char* kUseClientPort = "Connect to the server's clientPort, which is usually 2181";
-    if (https_.met_http() || http_.met_http()) {
-      const std::string& page = (https_.met_http() ? https_ : http_).response();
-      if (page.find("\"etcdserver\"") != std::string::npos)
-        return fmt::format("is a port for etcd's clients, such as etcdctl. {}", kUseClientPort);
-      return fmt::format("speaks HTTP, as the admin port does. {}", kUseClientPort);
-    }
-    if (!users_tls_) {
-      if (!same_.has_ended()) return {};
-      if (!opposite_.met_tls()) return closing_text();
-      return "requires TLS. Add --tls or --ca FILE, and --cert FILE if it requires a client certificate";
-    }
+  std::string handshake_text() const {
     if (same_.failed_with("certificate required"))
       return fmt::format("requires a client certificate: {}. Add --cert FILE", same_.error());
     if (same_.failed_with("alert unknown ca"))
@@ -195,7 +183,33 @@ class PortDiagnosis {
                          same_.error());
     if (same_.failed_with("self-signed") || same_.failed_with("local issuer"))
       return fmt::format("is not trusted: {}. Name its CA with --ca FILE", same_.error());
-    if (same_.failed_in_tls()) return {};
+    if (same_.failed_with("mismatch"))
+      return fmt::format("has another name: {}. Connect by a name in its certificate, or add --any-host",
+                         same_.error());
+    if (same_.failed_with("its certificate is refused"))
+      return fmt::format("is not trusted: {}. Renew its certificate, or check this host's clock",
+                         same_.error());
+    // Java's alerts do not tell a missing, an expired and an untrusted certificate apart.
+    if (same_.failed_with("certificate"))
+      return fmt::format("rejects this client: {}. Use an unexpired --cert from a CA in its ssl.trustStore",
+                         same_.error());
+    return fmt::format("rejects the handshake: {}. See its log", same_.error());
+  }
+
+  std::string protocol_text() const {
+    constexpr const char* kUseClientPort = "Connect to the server's clientPort, which is usually 2181";
+    if (https_.met_http() || http_.met_http()) {
+      const std::string& page = (https_.met_http() ? https_ : http_).response();
+      if (page.find("\"etcdserver\"") != std::string::npos)
+        return fmt::format("is a port for etcd's clients, such as etcdctl. {}", kUseClientPort);
+      return fmt::format("speaks HTTP, as the admin port does. {}", kUseClientPort);
+    }
+    if (!users_tls_) {
+      // Apache ZooKeeper's TLS port does not close after `srvr`: it waits for a fifth byte.
+      if (!opposite_.met_tls()) return closing_text();
+      return "requires TLS. Add --tls or --ca FILE, and --cert FILE if it requires a client certificate";
+    }
+    if (same_.failed_in_tls()) return handshake_text();
     if (same_.was_opened() || !opposite_.met_zookeeper()) return closing_text();
     return "does not use TLS. Connect to the server's secureClientPort, or omit --tls, --ca and --cert";
   }
@@ -238,11 +252,15 @@ std::vector<Diagnosis> diagnose_servers(const std::vector<HostPort>& servers,
 
 }  // namespace
 
-void print_diagnoses(const std::vector<HostPort>& servers, const ConnectionOptions& options) {
-  if (servers.empty()) return;
+size_t print_diagnoses(const std::vector<HostPort>& servers, const ConnectionOptions& options) {
+  if (servers.empty()) return 0;
+  size_t printed = 0;
   for (const Diagnosis& cause : diagnose_servers(servers, options)) {
-    if (!cause.text.empty()) print_notice(cause.text);
+    if (cause.text.empty()) continue;
+    print_notice(cause.text);
+    ++printed;
   }
+  return printed;
 }
 
 std::string connection_failure_details(std::string_view servers, const ConnectionOptions& options,

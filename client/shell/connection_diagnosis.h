@@ -14,8 +14,9 @@
 
 namespace paddock::client::shell {
 
-// Prints the cause and the remedy for each server whose probes show one, on standard error.
-void print_diagnoses(const std::vector<HostPort>& servers, const ConnectionOptions& options);
+// Prints the cause and the remedy for each server whose probes show one, on standard error. Returns the
+// number of those servers.
+size_t print_diagnoses(const std::vector<HostPort>& servers, const ConnectionOptions& options);
 
 // Returns the text that follows "cannot connect to ...": the client's last error unless a diagnosis of the
 // same server replaces it, and then one line for each diagnosis. `servers` is a connect string.

@@ -29,7 +29,9 @@ shell::ExitCode run_word(shell::Shell& shell, const shell::Arguments& arguments)
     shell.out().show(responses.size() > 1 ? fmt::format("{}:\n{}", server, text) : text,
                      {{"server", server}, {"response", responses[i]->text}});
   }
-  shell::print_diagnoses(silent, shell.options().connection);
+  // A server closes the connection after an unknown word, but answers the probes.
+  if (shell::print_diagnoses(silent, shell.options().connection) < silent.size() && word != "srvr")
+    shell.complain(fmt::format("The server may not know the word '{}'. Check it, or try srvr", word));
   return code;
 }
 

@@ -1,7 +1,11 @@
 #!/usr/bin/python3
 """An error names its cause, and its advice works: advice.py SERVER --shell build/bin/paddock."""
+import contextlib
 import re
 import shlex
+import socketserver
+import ssl
+import threading
 from concurrent.futures import ThreadPoolExecutor
 
 from shell_case import PORTS, Server, ShellCase, cases, free_port, main
@@ -85,6 +89,42 @@ class FailedConnections(ShellCase):
         self.out(*shlex.split(re.search("run: paddock (.*)", self.run_shell(*access, *TIMEOUT, "ls", "/")[2])[1]))
         self.assertEqual(self.out(*access, "ls", "/"), "[zookeeper]\n")
 
+    def test_advice_on_another_host_name_and_on_unusable_certificates_works(self):
+        keys, secure = Keys(self.directory), free_port(*PORTS)
+        keys.issue("server", "/CN=server", hosts="DNS:other.example")
+        keys.issue("client", "/CN=client")
+        keys.issue("unfit", "/CN=client", extensions="extendedKeyUsage=serverAuth")
+        server = self.start_server("renamed", **{
+            "secureClientPortAddress": "127.0.0.1", "secureClientPort": secure, "ssl.enabledProtocols": "TLSv1.2",
+            "ssl.keyStore.location": keys.store("server"), "ssl.trustStore.location": keys.ca})
+        server.wait_listening(("127.0.0.1", secure))
+        ls = ("--ca", str(keys.ca), "ls", "/", "--cert")
+        self.assert_diagnoses((secure, (*ls, str(keys.store("client"))), 3, "has another name"),
+                              (secure, ("--any-host", *ls, str(keys.store("unfit"))), 3, "rejects this client"))
+        self.assertEqual(self.out("-s", local(secure), "--any-host", *ls, str(keys.store("client"))), "[zookeeper]\n")
+
+    def test_a_tls_port_that_waits_for_a_whole_record_as_apaches_does_is_recognized(self):
+        keys, context = Keys(self.directory), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        keys.issue("server", "/CN=server")
+        context.load_cert_chain(keys.store("server"))
+
+        def handshake(connection, *_):
+            with contextlib.suppress(OSError), context.wrap_socket(connection, server_side=True) as secured:
+                secured.recv(4)
+
+        with socketserver.ThreadingTCPServer(("127.0.0.1", 0), handshake) as server:
+            threading.Thread(target=server.serve_forever).start()
+            try:
+                self.assert_diagnoses((server.server_address[1], ("ls", "/"), 3, "requires TLS"))
+            finally:
+                server.shutdown()
+
+    def test_an_unknown_word_is_suspected_only_if_the_server_answers_others(self):
+        self.assertIn("may not know the word 'abcd'", self.run_shell("word", "abcd")[2])
+        self.assertIn("Mode: standalone", self.out("word", "srvr"))
+        self.server.kill()
+        self.assertNotIn("may not know", self.run_shell("word", "abcd")[2])
+
     def test_the_connection_limit_is_named_and_closing_a_connection_helps(self):
         server = self.start_server("full", maxClientCnxns=1)
         client = KazooClient(local(server.port), timeout=60)
@@ -107,6 +147,7 @@ class FailedConnections(ShellCase):
         port, text = server.port, "is not listening. Start the server, or name another: paddock --server"
         self.assert_diagnoses((port, ("ls", "/"), 3, text), (port, ("--tls", "ls", "/"), 3, text), (port, ("health",), 1, text),
                               (port, ("lock", "job", "--", "true"), 125, text), (port, ("service", "list"), 3, text))
+        self.assertIn("Check that the server is running", self.run_shell("backup", "--admin", local(port), "backups", PADDOCK_SERVER="")[2])
         self.environment["PADDOCK_SERVER"] = local(port)
         self.assertEqual(self.out("--server", self.address, "ls", "/"), "[zookeeper]\n")
         server.start()

@@ -110,7 +110,10 @@ Status AdminPort::connect(uint64_t max_body_bytes) {
 }
 
 ExitCode AdminPort::unreachable(const Fault& fault) {
-  return shell_.fail(ExitCode::unreachable, "No admin port answers (--admin HOST:PORT): " + fault.message);
+  return shell_.fail(ExitCode::unreachable,
+                     fmt::format("No admin port answers (--admin HOST:PORT): {}. Check that the server is "
+                                 "running, and its admin.enableServer and admin.serverPort",
+                                 fault.message));
 }
 
 AdminPort::Error AdminPort::send_head(std::string_view method, std::string_view command, uint64_t bytes,
