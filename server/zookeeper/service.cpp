@@ -320,6 +320,11 @@ size_t Service::held_output_bytes(ConnectionId connection) const {
   return found != nullptr ? found->output.size() + found->promised_bytes : 0;
 }
 
+size_t Service::shared_output_bytes(ConnectionId connection) const {
+  const ClientConnection* const found = impl_->clients.find(connection);
+  return found != nullptr ? found->shared.bytes : 0;
+}
+
 size_t Service::outdated_output_bytes() const {
   return impl_->outdated->load(std::memory_order_relaxed);
 }

@@ -65,6 +65,8 @@ class Service {
   // of outdated_output_bytes().
   size_t held_output_bytes() const;
   size_t held_output_bytes(ConnectionId connection) const;
+  // The values and lists that those responses share with the tree.
+  size_t shared_output_bytes(ConnectionId connection) const;
   // The values and lists that have changed since responses began to share them.
   size_t outdated_output_bytes() const;
   // An estimate of the memory that the response to this frame would take.

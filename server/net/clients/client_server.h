@@ -87,6 +87,8 @@ class ClientHandler {
   // Asked before every frame.
   virtual size_t held_output_bytes() const { return 0; }
   virtual size_t held_output_bytes_of(ConnectionId) const { return 0; }
+  // The size of the shared parts that the handler will pass to send() at the end of the batch.
+  virtual size_t shared_output_bytes_of(ConnectionId) const { return 0; }
   // The memory that only the shared parts of responses keep alive.
   virtual size_t outdated_output_bytes() const { return 0; }
   // An estimate of the memory that on_frame() would add. Asked only while responses are near their bound.

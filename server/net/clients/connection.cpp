@@ -191,6 +191,16 @@ void Connection::deliver(jute::FrameSplitter& input, Turn& turn) {
   keep_rest(input);
   arm_read();
   owner_.handler().on_worked(id_, turn.end());
+  charge_shared_output();
+}
+
+// A shared value takes no time until the batch ends. Without a charge in advance, all connections of an
+// address could add a large write to the same batch. The output after that write takes turns (poller.h).
+void Connection::charge_shared_output() {
+  constexpr size_t kBytesPerNanosecond = 2;  // about the speed of a copy
+  const size_t bytes = std::min(owner_.handler().shared_output_bytes_of(id_), SocketWire::kBytesPerWrite);
+  if (bytes >= kChargedBytes)
+    owner_.shares().charge(*share_, std::chrono::nanoseconds(bytes / kBytesPerNanosecond));
 }
 
 // True: what follows are frames of somebody who said hello. False: not enough yet, or it was a word.

@@ -191,6 +191,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   void verified(Result<DetachedStream> stream);
   void fail_handshake(std::string_view why);
   void deliver(jute::FrameSplitter& input, Turn& turn);
+  void charge_shared_output();
   bool deliver_first(jute::FrameSplitter& input);
   bool deliver_frames(jute::FrameSplitter& input, Turn& turn);
   void park();

@@ -15,8 +15,6 @@ namespace {
 // the sockets are still in the processor's cache when the responses are written.
 constexpr int kSocketsPerRound = 128;
 constexpr std::chrono::steady_clock::duration kMinWriteTime = std::chrono::milliseconds(1);
-constexpr size_t kSmallWriteBytes = 64 << 10;
-constexpr size_t kDirectBytesPerRound = 2 << 20;
 
 }  // namespace
 
@@ -55,13 +53,6 @@ void Poller::request_write_turn(int descriptor) {
   if (!dispatching_) post_round();
 }
 
-bool Poller::admit_direct_write(size_t bytes) {
-  if (bytes <= kSmallWriteBytes) return true;
-  if (direct_bytes_ >= kDirectBytesPerRound) return false;
-  direct_bytes_ += bytes;
-  return true;
-}
-
 void Poller::close() {
   boost::system::error_code ignored;
   set_.close(ignored);
@@ -90,7 +81,6 @@ void Poller::run_round() {
   const int count = std::max(::epoll_wait(set_.native_handle(), events.data(), kSocketsPerRound, 0), 0);
   const std::span ready(events.data(), static_cast<size_t>(count));
   const std::vector<int> again = std::exchange(again_, {});
-  direct_bytes_ = 0;
   dispatching_ = true;
   for (const epoll_event& event : ready) __builtin_prefetch(target_of(event.data.fd));
   for (const epoll_event& event : ready) {

@@ -55,9 +55,6 @@ class Poller : public std::enable_shared_from_this<Poller> {
   void call_again(int descriptor);
   // Turns are given in the order of these calls.
   void request_write_turn(int descriptor);
-  // Whether new output of this size may be written without a turn. If so, it counts against the round's
-  // limit. Small output always may.
-  [[nodiscard]] bool admit_direct_write(size_t bytes);
   // Whether targets are being called, so that `on_round_end` will follow.
   bool is_dispatching() const { return dispatching_; }
   // Nothing is called afterwards.
@@ -80,7 +77,6 @@ class Poller : public std::enable_shared_from_this<Poller> {
   std::vector<int> again_;
   std::deque<int> writers_;
   Time writers_waiting_since_;
-  size_t direct_bytes_ = 0;  // since the last round began
   bool waiting_ = false;
   bool round_posted_ = false;
   bool dispatching_ = false;

@@ -2,7 +2,6 @@
 
 #include <sys/epoll.h>
 
-#include <algorithm>
 #include <array>
 #include <boost/asio/error.hpp>
 #include <utility>
@@ -12,7 +11,6 @@
 namespace paddock::net {
 namespace {
 
-constexpr size_t kBytesPerWrite = 1 << 20;
 constexpr uint32_t kEndEvents = EPOLLRDHUP | EPOLLHUP | EPOLLERR;
 
 }  // namespace
@@ -99,10 +97,7 @@ bool SocketWire::send(std::string&& bytes, int32_t) {
 bool SocketWire::send(std::string&& bytes, SharedParts&& shared, int32_t) {
   const bool was_blocked = is_blocked();
   output_.append(std::move(bytes), std::move(shared));
-  if (was_blocked || !is_blocked()) return true;
-  if (poller_.admit_direct_write(std::min(unsent(), kBytesPerWrite))) return write_queued();
-  retry_output();
-  return true;
+  return was_blocked || !is_blocked() || write_queued();
 }
 
 bool SocketWire::write_queued() {

@@ -5,6 +5,7 @@
 //    emptied the socket, so no further read is tried until the Poller reports new input.
 // 2. Output that the socket takes at once is not copied, and an idle wire holds no buffer.
 // 3. It writes at most 1 MiB of queued output per turn (poller.h), so fast readers do not hold its thread.
+// 4. Output with nothing queued before it never waits for a turn, because its `valid_ms` was just checked.
 #pragma once
 
 #include <string>
@@ -19,6 +20,8 @@ namespace paddock::net {
 
 class SocketWire final : public Wire, private Poller::Target {
  public:
+  static constexpr size_t kBytesPerWrite = 1 << 20;
+
   // The wire is closed until attach(). `poller` must outlive the time for which it is open.
   SocketWire(Poller& poller, WireListener& listener) : poller_(poller), listener_(listener) {}
   ~SocketWire() { close(Ending::abruptly); }

@@ -63,7 +63,7 @@ class Wire {
   // on their way, until confirm_output() is called.
   virtual size_t unsent() const = 0;
   virtual void confirm_output() {}
-  // Whether output waits because the client does not read it.
+  // Whether output is queued, because the client does not read it or because it needs several writes.
   virtual bool is_blocked() const = 0;
 
   // Disconnects the client so that it reads all that was sent. Refused if output is unsent, or if input is

@@ -74,6 +74,9 @@ class Port final : private net::ClientHandler {
   size_t held_output_bytes_of(ConnectionId connection) const override {
     return service_.held_output_bytes(connection);
   }
+  size_t shared_output_bytes_of(ConnectionId connection) const override {
+    return service_.shared_output_bytes(connection);
+  }
   size_t outdated_output_bytes() const override { return service_.outdated_output_bytes(); }
   size_t response_bytes(ConnectionId connection, std::string_view frame) const override {
     return service_.response_bytes(connection, frame);

@@ -17,6 +17,8 @@ struct WiredClient final : WireListener {
   WiredClient(Poller& poller, Poller::Time& clock) : now(clock), wire(poller, *this) {
     std::array<int, 2> ends{};
     REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) == 0);
+    const int buffer_bytes = 64 << 10;
+    REQUIRE(::setsockopt(ends[0], SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof buffer_bytes) == 0);
     REQUIRE(wire.attach(DetachedStream(ends[0], false, nullptr)));
     client = DetachedStream(ends[1], false, nullptr);
   }
@@ -64,15 +66,17 @@ struct LargeResponses {
 }  // namespace
 
 TEST_CASE_METHOD(LargeResponses, "large responses take turns over many rounds, and all arrive") {
-  CHECK(count_served() == 2);
+  count_served();
+  const size_t first_write = clients.front().received;
   for (size_t round = 0; round < clients.size(); ++round) REQUIRE(run_round() == 1);
-  for (const WiredClient& client : clients) CHECK(client.received > 0);
+  for (const WiredClient& client : clients) CHECK(client.received > first_write);
   while (std::ranges::any_of(clients, [](const WiredClient& client) { return client.wire.is_blocked(); }))
     REQUIRE(run_round() <= 1);
   for (const WiredClient& client : clients) CHECK(client.received == value.size());
 }
 
-TEST_CASE_METHOD(LargeResponses, "a small response does not wait for the large responses of others") {
+TEST_CASE_METHOD(LargeResponses, "a new response does not wait for the queued output of others") {
+  CHECK(count_served() == std::ssize(clients));
   WiredClient light(*poller, now);
   light.send(Bytes(std::string(16 << 10, 'v')));
   light.read_all();
@@ -81,12 +85,15 @@ TEST_CASE_METHOD(LargeResponses, "a small response does not wait for the large r
 
 TEST_CASE_METHOD(LargeResponses, "large responses get as much time as the other work of a busy thread") {
   count_served();
+  REQUIRE(run_round() == 1);  // the others now wait for their turns
   now += std::chrono::milliseconds(8);
   CHECK(run_round() == 8);
   CHECK(run_round() == 1);
 }
 
 TEST_CASE_METHOD(LargeResponses, "a connection that closes before its turn does not stop the others") {
+  count_served();
+  run_round();
   while (clients.size() > 1) clients.pop_front();
   const WiredClient& successor = clients.emplace_back(*poller, now);  // it reuses a descriptor
   while (clients.front().wire.is_blocked()) run_round();

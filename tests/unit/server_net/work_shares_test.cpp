@@ -84,6 +84,23 @@ TEST_CASE("an address that asks for much does not keep others waiting, however m
   for (auto& socket : greedy) CHECK(busy.read(socket, 20 * 9) == times(20, "heavy"));
 }
 
+TEST_CASE("one address cannot fill a batch with large shared responses") {
+  struct Sharing : Busy {
+    size_t shared_output_bytes_of(ConnectionId) const override { return 1 << 20; }
+    void on_batch_end() override {
+      largest_batch = std::max(largest_batch, outputs.size());
+      Busy::on_batch_end();
+    }
+    size_t largest_batch = 0;
+  } sharing;
+  std::vector<ServerFixture::Tcp::socket> greedy;
+  while (greedy.size() < 20) greedy.push_back(sharing.connect_from("127.0.0.2"));
+  for (auto& socket : greedy) boost::asio::write(socket, boost::asio::buffer(framed("list")));
+  for (auto& socket : greedy) CHECK(sharing.read(socket, 8) == framed("list"));
+  // A batch spans two rounds, and a quantum covers two responses.
+  CHECK(sharing.largest_batch <= 4);
+}
+
 TEST_CASE("connections of one address take turns") {
   Busy busy;
   auto first = busy.connect_from("127.0.0.2");
