@@ -156,7 +156,9 @@ class PortDiagnosis {
   std::string outage_text() const {
     if (same_.failed_with("Connection refused"))
       return "is not listening. Start the server, or name another: paddock --server HOST:PORT";
-    if (same_.failed_with("cannot resolve") || same_.failed_with(kNameLookupPending))
+    if (same_.failed_with(kNameLookupPending))
+      return "cannot be resolved quickly. Check your DNS servers, or use an IP address";
+    if (same_.failed_with("cannot resolve"))
       return "cannot be resolved. Check the name and your DNS servers, or use an IP address";
     const bool was_closed = same_.failed_in_tls() || (same_.has_ended() && plaintext().was_opened());
     if (was_closed || !same_.response().empty()) return {};
@@ -181,14 +183,16 @@ class PortDiagnosis {
     if (same_.failed_with("alert handshake failure"))
       return fmt::format("rejects the handshake: {}. Add --cert FILE, or check its ssl.ciphersuites",
                          same_.error());
-    if (same_.failed_with("self-signed") || same_.failed_with("local issuer"))
-      return fmt::format("is not trusted: {}. Name its CA with --ca FILE", same_.error());
     if (same_.failed_with("mismatch"))
       return fmt::format("has another name: {}. Connect by a name in its certificate, or add --any-host",
                          same_.error());
-    if (same_.failed_with("its certificate is refused"))
+    if (same_.failed_with("has expired") || same_.failed_with("not yet valid"))
       return fmt::format("is not trusted: {}. Renew its certificate, or check this host's clock",
                          same_.error());
+    if (same_.failed_with("purpose"))
+      return fmt::format("is not trusted: {}. Give it a certificate that allows serverAuth", same_.error());
+    if (same_.failed_with("its certificate is refused"))
+      return fmt::format("is not trusted: {}. Name its CA with --ca FILE", same_.error());
     // Java's alerts do not tell a missing, an expired and an untrusted certificate apart.
     if (same_.failed_with("certificate"))
       return fmt::format("rejects this client: {}. Use an unexpired --cert from a CA in its ssl.trustStore",

@@ -122,6 +122,8 @@ class FailedConnections(ShellCase):
     def test_an_unknown_word_is_suspected_only_if_the_server_answers_others(self):
         self.assertIn("may not know the word 'abcd'", self.run_shell("word", "abcd")[2])
         self.assertIn("Mode: standalone", self.out("word", "srvr"))
+        strict = local(self.start_server("strict", **{"4lw.commands.whitelist": "srvr"}).port)
+        self.assertEqual(self.run_shell("-s", strict, "word", "mntr")[2], f"{strict}: does not allow 'mntr' (4lw.commands.whitelist)\n")
         self.server.kill()
         self.assertNotIn("may not know", self.run_shell("word", "abcd")[2])
 
