@@ -389,8 +389,9 @@ void ClientServer::Impl::end_batch() {
   let_in();
   if (large_frames_.has_waiting()) large_frames_.tick(FrameBudget::Clock::now());
   slow_readers_.poll();
-  resume_parked();
+  // Streams go first, or parked connections could use every quantum. A piece is charged only when it is sent.
   continue_streams();
+  resume_parked();
   backlogs_.poll(parked_);
   for (const auto& connection : std::exchange(left_, {})) handler_.on_disconnect(connection->id());
   batch_scheduled_ = false;

@@ -101,6 +101,27 @@ TEST_CASE("one address cannot fill a batch with large shared responses") {
   CHECK(sharing.largest_batch <= 4);
 }
 
+TEST_CASE("a streamed response continues while other connections of its address use every quantum") {
+  struct Streaming : Busy {
+    void on_room(ConnectionId connection) override {
+      if (++pieces < 5) waiting = connection;
+    }
+    void on_batch_end() override {
+      Busy::on_batch_end();
+      if (const auto connection = std::exchange(waiting, std::nullopt)) server->await_room(*connection);
+    }
+    std::optional<ConnectionId> waiting;
+    int pieces = 0;
+  } busy;
+  const auto streamed = busy.connect_from("127.0.0.2");
+  auto greedy = busy.connect_from("127.0.0.2");
+  busy.write(greedy, times(100, "heavy"));
+  busy.until([&] { return busy.count("heavy") >= 2; });
+  busy.waiting = ConnectionId{1};
+  busy.until([&] { return busy.pieces == 5; });
+  CHECK(busy.count("heavy") < 100);
+}
+
 TEST_CASE("connections of one address take turns") {
   Busy busy;
   auto first = busy.connect_from("127.0.0.2");
