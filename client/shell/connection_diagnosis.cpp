@@ -186,7 +186,7 @@ class PortDiagnosis {
     if (same_.failed_with("mismatch"))
       return fmt::format("has another name: {}. Connect by a name in its certificate, or add --any-host",
                          same_.error());
-    if (same_.failed_with("has expired") || same_.failed_with("not yet valid"))
+    if (same_.failed_with("has expired") || same_.failed_with("not yet valid") || same_.failed_with("weak"))
       return fmt::format("is not trusted: {}. Renew its certificate, or check this host's clock",
                          same_.error());
     if (same_.failed_with("purpose"))

@@ -17,12 +17,12 @@ shell::ExitCode run_word(shell::Shell& shell, const shell::Arguments& arguments)
   const auto responses = shell::ask_servers(servers->hosts, word, shell.options().connection.transport);
   shell::ExitCode code = shell::ExitCode::ok;
   std::vector<HostPort> silent;
-  bool all_closed = true;
+  bool any_closed = false;
   for (size_t i = 0; i < responses.size(); ++i) {
     const std::string server = to_string(servers->hosts[i]);
     if (!responses[i]) {
       code = shell.fail(shell::ExitCode::refused, responses[i].fault().message);
-      all_closed = all_closed && responses[i].fault().message.ends_with("closed the connection");
+      any_closed = any_closed || responses[i].fault().message.ends_with("closed the connection");
       silent.push_back(servers->hosts[i]);
       continue;
     }
@@ -32,7 +32,8 @@ shell::ExitCode run_word(shell::Shell& shell, const shell::Arguments& arguments)
                      {{"server", server}, {"response", responses[i]->text}});
   }
   // A server closes the connection after an unknown word, but answers the probes.
-  if (shell::print_diagnoses(silent, shell.options().connection) < silent.size() && all_closed)
+  const size_t explained = shell::print_diagnoses(silent, shell.options().connection);
+  if (explained < silent.size() && any_closed && word != "srvr")
     shell.complain(fmt::format("The server may not know the word '{}'. Check it, or try srvr", word));
   return code;
 }

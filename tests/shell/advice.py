@@ -126,6 +126,7 @@ class FailedConnections(ShellCase):
         self.assertEqual(self.run_shell("-s", strict, "word", "mntr")[2], f"{strict}: does not allow 'mntr' (4lw.commands.whitelist)\n")
         self.server.kill()
         self.assertNotIn("may not know", self.run_shell("word", "abcd")[2])
+        self.assertIn("may not know", self.run_shell("-s", f"{strict},{self.address}", "word", "abcd")[2])
 
     def test_the_connection_limit_is_named_and_closing_a_connection_helps(self):
         server = self.start_server("full", maxClientCnxns=1)
