@@ -160,7 +160,7 @@ class PortDiagnosis {
       return "cannot be resolved quickly. Check your DNS servers, or use an IP address";
     if (same_.failed_with("cannot resolve"))
       return "cannot be resolved. Check the name and your DNS servers, or use an IP address";
-    const bool was_closed = same_.failed_in_tls() || (same_.has_ended() && plaintext().was_opened());
+    const bool was_closed = same_.has_ended() && plaintext().was_opened();
     if (was_closed || !same_.response().empty()) return {};
     return "does not respond. Check that the server is running and that no firewall blocks the port";
   }
