@@ -17,7 +17,6 @@ from harness.cases import ServerCase
 from harness.servers import free_port
 from harness.wire import Closed, create_body
 
-PORTS = (29500, 29599)
 PAST, FUTURE = (-60, -5), (5, 60)
 
 
@@ -28,7 +27,7 @@ class Aged(ServerCase):
         super().setUp()
         self.keys = AgedKeys(self.directory / "keys")
         self.keys.issue("server", "/CN=server", days=(-1, 20), extensions="subjectAltName=IP:127.0.0.1\n")
-        self.secure = ("127.0.0.1", free_port(*PORTS))
+        self.secure = ("127.0.0.1", free_port())
 
     def start(self, *trusted, **defines):
         settings = dict(security.NETTY, secureClientPort=self.secure[1], secureClientPortAddress="127.0.0.1")

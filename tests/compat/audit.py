@@ -19,7 +19,6 @@ from harness.jute import Writer
 from harness.servers import APACHE, Server, apache_classpath, free_port, is_apache
 from harness.wire import OPEN_ACL, OPS, Session, create_body, path_body, set_body
 
-PORTS = tuple(map(int, os.environ.get("PADDOCK_TEST_PORTS", "25500-25999").split("-")))
 AUDITED = {"audit.enable": "true"}
 FILE = "zookeeper_audit.log"
 JVM_FLAGS = ("-Xmx1g", *SHORT_RUN, WITH_LOG)
@@ -202,7 +201,7 @@ class Compared(ServerCase):
     def test_an_ensemble(self):
         """A request is told where its client is, the end of a session everywhere."""
         def run(directory, program):
-            ensemble = DynamicEnsemble(directory, [program] * 3, PORTS)
+            ensemble = DynamicEnsemble(directory, [program] * 3)
             self.addCleanup(ensemble.kill)
             for server in ensemble:
                 server.settings.update(AUDITED)

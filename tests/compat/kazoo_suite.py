@@ -21,10 +21,8 @@ HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 from harness.cases import report_skip
 from harness.missing import skip_for
-from harness.servers import APACHE, apache_classpath, free_ports_in_a_row
+from harness.servers import APACHE, apache_classpath, free_ports_at
 
-FIRST_PORT = int(os.environ.get("PADDOCK_KAZOO_PORTS", 27600))  # a range of its own: single ports of others would break its rows
-PORTS = (FIRST_PORT, FIRST_PORT + 199)
 PORTS_PER_SERVER = 10  # kazoo's harness counts them off from the first
 PASSED_AT_LEAST = 469  # all of kazoo 2.8.0 that is not excluded or skipped: a suite that skips itself must not look like success
 MODULES = {"kazoo.tests": "python3-kazoo", "pytest": "python3-pytest", "mock": "python3-mock",
@@ -38,7 +36,7 @@ SUITE_MAY_TAKE_S = int(os.environ.get("PADDOCK_KAZOO_LIMIT_S", 780))  # ctest's 
 
 
 def environment(server, servers, directory, all_tests, kazoo):
-    first_port = free_ports_in_a_row(PORTS_PER_SERVER * servers, *PORTS)
+    first_port = free_ports_at(range(PORTS_PER_SERVER * servers))
     env = dict(os.environ, ZOOKEEPER_CLASSPATH=apache_classpath(), ZOOKEEPER_CLUSTER_SIZE=str(servers),
                ZOOKEEPER_VERSION=DEBIAN_S if server == APACHE else OURS, ZOOKEEPER_PORT_OFFSET=str(first_port),
                TMPDIR=str(directory),

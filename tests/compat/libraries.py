@@ -8,7 +8,6 @@ with the tree.
 SERVER: a paddockd, or 'apache'. --jars: the release of the Java client, Debian's if nothing is said. --program: the C++ one.
 """
 import ctypes
-import os
 import shutil
 import subprocess
 import sys
@@ -28,7 +27,6 @@ from harness.proxy import Proxy
 from harness.servers import apache_classpath, free_port
 from security import DN, NETTY, SASL_PROVIDER, SUBJECT
 
-PORTS = (28600, 28799)
 SOURCES = HERE / "libraries"
 C_LIBRARY = "libzookeeper_mt.so.2"
 PATIENCE_S = 120
@@ -139,7 +137,7 @@ class Stages:
         if kind is Ensemble:
             more.setdefault("settings", {})["extendedTypesEnabled"] = "true"
             more["defines"] = {**REAPING, **more.get("defines", {})}
-        ensemble = kind(self.directory, [cases.options.server] * 3, ports=PORTS, **more)
+        ensemble = kind(self.directory, [cases.options.server] * 3, **more)
         self.addCleanup(ensemble.kill)
         return ensemble.start()
 
@@ -339,6 +337,5 @@ class Cpp(Secured, ServerCase):
 
 
 if __name__ == "__main__":
-    os.environ.setdefault("PADDOCK_TEST_PORTS", "%d-%d" % PORTS)
     cases.parse(("--jars", {"default": "apache"}), ("--program", {"type": Path}))
     cases.run()

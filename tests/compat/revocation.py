@@ -20,18 +20,16 @@ from harness.wire import Closed, create_body
 
 import security
 
-PORTS = (29400, 29499)
-
 
 class Revocation(ServerCase):
     def setUp(self):
         super().setUp()
-        port = free_port(*PORTS)
+        port = free_port()
         self.keys = RevokingKeys(self.directory / "keys", f"127.0.0.1:{port}")
         self.keys.issue("server", "/CN=server")
         self.teller = Teller(port)
         self.addCleanup(self.teller.close)
-        self.secure = ("127.0.0.1", free_port(*PORTS))
+        self.secure = ("127.0.0.1", free_port())
 
     def start(self, **revocation):
         settings = dict(security.NETTY, secureClientPort=self.secure[1], secureClientPortAddress="127.0.0.1")
@@ -155,7 +153,7 @@ class Revocation(ServerCase):
         self.keys.revoke("eve")
         crl = self.keys.list()
         self.teller.pages.update({"/list": lambda _: crl, "/ocsp": self.keys.answer})
-        ports = {key: free_port(*PORTS) for key in ("admin.serverPort", "metricsProvider.httpsPort", "paddock.etcd.port")}
+        ports = {key: free_port() for key in ("admin.serverPort", "metricsProvider.httpsPort", "paddock.etcd.port")}
         settings = ports | {"admin.enableServer": "true", "admin.forceHttps": "true", "admin.needClientAuth": "true",
                             "metricsProvider.className": "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
                             "paddock.etcd.tls": "true", f"ssl.{method}": "true", f"ssl.quorum.{method}": "true"}

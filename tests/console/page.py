@@ -44,7 +44,6 @@ try:
 except ImportError:
     webdriver = None
 
-PORTS = (27300, 27399)
 AXE = "4.10.2"
 MANY = 300_000
 PHONE, DESK = 360, 1440
@@ -142,7 +141,7 @@ class Page(AdminCase):
         self.picture("ports")
 
     def test_a_leader_dies_while_the_page_is_open(self):
-        ensemble = DynamicEnsemble(self.directory, [cases.options.server] * 3, PORTS)
+        ensemble = DynamicEnsemble(self.directory, [cases.options.server] * 3)
         self.addCleanup(ensemble.kill)
         ports = {member.number: free_port() for member in ensemble}
         for member in ensemble:
@@ -507,7 +506,7 @@ class Page(AdminCase):
         self.assertNotIn("registry", ask(self.port, "/console/etcd", headers={"X-Forwarded-For": "192.0.2.1"}).text)
 
     def test_a_finding_of_all_servers_is_shown_once(self):
-        ensemble = Ensemble(self.directory, [cases.options.server] * 3, {"paddock.etcd.quotaBytes": 700_000, **PATIENT}, ports=PORTS)
+        ensemble = Ensemble(self.directory, [cases.options.server] * 3, {"paddock.etcd.quotaBytes": 700_000, **PATIENT})
         self.addCleanup(ensemble.kill)
         for member in ensemble:
             member.settings["paddock.etcd.port"] = free_port()

@@ -20,7 +20,6 @@ from harness.http import ask
 from harness.servers import free_port
 from kazoo.security import make_digest_acl
 
-PORTS = (27200, 27299)
 PAGE = {"Accept": "text/html,application/xhtml+xml"}
 
 
@@ -53,7 +52,7 @@ class Questions(AdminCase):
         self.assertEqual(Visitor(self.port).account["error"], "Off")
 
     def test_the_picture_of_an_ensemble(self):
-        ensemble = DynamicEnsemble(self.directory, [cases.options.server] * 3, PORTS)
+        ensemble = DynamicEnsemble(self.directory, [cases.options.server] * 3)
         self.addCleanup(ensemble.kill)
         ports = {}
         for member in ensemble:

@@ -15,7 +15,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
-from harness.etcd import PORTS, run
+from harness.etcd import run
 from harness.etcd_entry import ELECTION_PORT_OFFSET, EntryCluster, entry_program
 from harness.etcd_gateway import EtcdError, Gateway
 from harness.keys import Keys
@@ -111,7 +111,7 @@ class OneMember(EntryCase):
             keys.issue(name, f"/CN={name}")
         cluster = self.cluster("solo")
         member = cluster[1]
-        secure, metrics = (("127.0.0.1", free_port(*PORTS)) for _ in range(2))
+        secure, metrics = (("127.0.0.1", free_port()) for _ in range(2))
         urls = [cluster.urls(), f"https://127.0.0.1:{secure[1]}"]
         member.flags |= {"listen-client-urls": ",".join(urls), "advertise-client-urls": ",".join(urls),
                          "listen-metrics-urls": f"http://127.0.0.1:{metrics[1]}", "trusted-ca-file": keys.ca,
@@ -142,7 +142,7 @@ class OneMember(EntryCase):
         for name in ("server", "client"):
             keys.issue(name, f"/CN={name}")
         cluster = self.cluster("solo")
-        metrics = ("127.0.0.1", free_port(*PORTS))
+        metrics = ("127.0.0.1", free_port())
         cluster[1].flags |= {"initial-cluster": "default=http://localhost:2380", "bcrypt-cost": 100,
                              "cipher-suites": "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,TLS_RSA_WITH_3DES_EDE_CBC_SHA",
                              "listen-metrics-urls": f"https://127.0.0.1:{metrics[1]}", "trusted-ca-file": keys.ca,
@@ -158,7 +158,7 @@ class OneMember(EntryCase):
 class Ensemble(EntryCase):
     def test_a_drained_member_answers_probes_and_their_open_connection_does_not_delay_its_stop(self):
         cluster = self.cluster("a", "b", "c")
-        member, shell_address, metrics_port = cluster[1], f"127.0.0.1:{free_port(*PORTS)}", free_port(*PORTS)
+        member, shell_address, metrics_port = cluster[1], f"127.0.0.1:{free_port()}", free_port()
         member.variables = {"PADDOCK_CLIENT_ADDRESS": shell_address}
         member.flags["listen-metrics-urls"] = f"http://127.0.0.1:{metrics_port}"
         cluster.start()
@@ -235,7 +235,7 @@ class Ensemble(EntryCase):
         cluster = self.cluster("a", "b", "c")
         digest = base64.b64encode(hashlib.sha1(b"super:secret").digest()).decode()
         for number, member in cluster.members.items():
-            member.variables = {"PADDOCK_CLIENT_ADDRESS": str(free_port(*PORTS)), "PADDOCK_SETTINGS":
+            member.variables = {"PADDOCK_CLIENT_ADDRESS": str(free_port()), "PADDOCK_SETTINGS":
                                 f"reconfigEnabled=true DigestAuthenticationProvider.superDigest=super:{digest}"}
             if number < 3:
                 member.flags["initial-cluster"] = ",".join(f"{name}={cluster.peer_urls[name]}" for name in "ab")

@@ -14,7 +14,6 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.etcd import (
     ETCD,
-    PORTS,
     EtcdEnsemble,
     end_process,
     etcd_program,
@@ -48,7 +47,7 @@ class ApiServer:
     """Owns its process. Secrets bypass the watch cache, so that their lists and watches reach the store."""
 
     def __init__(self, directory, keys, cluster, *flags):
-        self.directory, self.keys, self.port = directory, keys, free_port(*PORTS)
+        self.directory, self.keys, self.port = directory, keys, free_port()
         (directory / "tokens.csv").write_text(f"{TOKEN},admin,1,system:masters\n")
         self.log_path = directory / f"kube-apiserver-{self.port}.log"
         key, certificate = keys.store("apiserver", "key"), keys.store("apiserver", "signed")

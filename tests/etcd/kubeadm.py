@@ -11,7 +11,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
-from harness.etcd import PORTS, run
+from harness.etcd import run
 from harness.etcd_entry import EntryCluster
 from harness.etcd_gateway import Gateway
 from harness.keys import Keys
@@ -38,7 +38,7 @@ class Kubeadm(Kubernetes):
             member.flags |= {f"{group}cert-file": certificate, f"{group}key-file": key, f"{group}trusted-ca-file": self.authority.ca,
                              f"{group}client-cert-auth": "true"}
         member.flags |= {"listen-client-urls": f"{url},{url.replace('127.0.0.1', '127.0.0.2')}",
-                         "listen-metrics-urls": f"http://127.0.0.1:{free_port(*PORTS)}", "snapshot-count": 10000,
+                         "listen-metrics-urls": f"http://127.0.0.1:{free_port()}", "snapshot-count": 10000,
                          "feature-gates": "InitialCorruptCheck=true", "watch-progress-notify-interval": "5s"}
 
     def assert_probes_pass(self, member):

@@ -10,7 +10,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
-from harness.etcd import PORTS, fetch
+from harness.etcd import fetch
 from harness.etcd_entry import ELECTION_PORT_OFFSET, EntryCluster
 from harness.etcd_gateway import Gateway
 from harness.keys import Keys
@@ -46,7 +46,7 @@ class OnePort(PeerCase):
     def check_forwarded(self, scheme):
         cluster = self.cluster("abc", scheme)
         for member in cluster:
-            inner = ("127.0.0.2", free_port(*PORTS))  # so the election port is not at the advertised host
+            inner = ("127.0.0.2", free_port())  # so the election port is not at the advertised host
             proxy = Proxy(inner)
             self.addCleanup(proxy.close)
             member.flags |= {"listen-peer-urls": f"{scheme}://{inner[0]}:{inner[1]}",
@@ -80,7 +80,7 @@ class Certificates(PeerCase):
     def test_only_the_extended_key_usage_counts_but_not_on_zookeepers_port(self):
         cluster = self.cluster("ab", "https", "keyUsage=keyEncipherment\nextendedKeyUsage=serverAuth,clientAuth")
         self.keys.issue("usual", "/CN=usual")
-        zookeeper = ("127.0.0.1", free_port(*PORTS))
+        zookeeper = ("127.0.0.1", free_port())
         cluster[1].variables["PADDOCK_SETTINGS"] = (f"secureClientPort={zookeeper[1]} ssl.trustStore.location={self.keys.ca} "
                                                     f"ssl.keyStore.location={self.keys.store('usual')}")
         cluster.start()

@@ -12,7 +12,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
-from harness.etcd import PORTS, run
+from harness.etcd import run
 from harness.etcd_entry import ELECTION_PORT_OFFSET, EntryCluster
 from harness.servers import free_port
 
@@ -132,7 +132,7 @@ class Members(cases.ServerCase):
         self.cluster[1].process = None
 
         self.cluster.kill()
-        ports = {number: free_port(*PORTS) for number in (1, 2, 3)}
+        ports = {number: free_port() for number in (1, 2, 3)}
         for number, port in ports.items():
             self.cluster[number].variables = {"PADDOCK_CLIENT_ADDRESS": str(port), "PADDOCK_SETTINGS":
                                               f"reconfigEnabled=true DigestAuthenticationProvider.superDigest=super:{DIGEST}"}

@@ -45,7 +45,6 @@ ZOOKEEPER = (Subject("Debian's Apache ZooKeeper", APACHE) if APACHE_RELEASE == "
 PADDOCK = Subject("Paddock", PADDOCKD)
 # The harness would shorten the timeouts and turn the stall detector off.
 SETTINGS = {"tickTime": 2000, "initLimit": 10, "syncLimit": 5, "snapCount": 100000, "minSessionTimeout": 4000, STALL_KEY: 1500}
-PORTS = (25000, 25989)
 WARMUP_KEYS = 1000  # each window of a warm-up creates its keys again
 PING_S = 0.1
 
@@ -89,7 +88,7 @@ class Deployment:
 
 @contextlib.contextmanager
 def run_do_nothing(directory):
-    program, port = directory / "do_nothing_server", free_port(*PORTS)
+    program, port = directory / "do_nothing_server", free_port()
     subprocess.run(["cc", "-O2", "-o", program, DO_NOTHING.program], check=True)
     with subprocess.Popen([program, str(port)], stdout=subprocess.PIPE) as process:
         try:
@@ -114,9 +113,9 @@ def keep_awake(address, done):
 def run_servers(subject, setup, directory):
     settings = {**SETTINGS, **subject.settings}
     if setup.servers == 1:
-        servers = [Server(subject.program, directory, free_port(*PORTS), settings)]
+        servers = [Server(subject.program, directory, free_port(), settings)]
     else:
-        servers = Ensemble(directory, [subject.program] * setup.servers, settings, ports=PORTS)
+        servers = Ensemble(directory, [subject.program] * setup.servers, settings)
     if setup.make_link:
         route_quorum(servers, setup.make_link)
     if keys := RsaKeys(directory / "keys") if setup.tls else None:
@@ -127,7 +126,7 @@ def run_servers(subject, setup, directory):
             server.jvm_flags = list(subject.jvm_flags)
             if setup.tls:
                 server.settings.update({
-                    "secureClientPort": free_port(*PORTS), "secureClientPortAddress": "127.0.0.1", "ssl.clientAuth": "none",
+                    "secureClientPort": free_port(), "secureClientPortAddress": "127.0.0.1", "ssl.clientAuth": "none",
                     "serverCnxnFactory": "org.apache.zookeeper.server.NettyServerCnxnFactory",
                     "ssl.keyStore.location": keys.store("server"), "ssl.trustStore.location": keys.ca})
             server.start(wait=False)

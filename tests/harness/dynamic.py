@@ -14,9 +14,8 @@ class Dynamic(Member):
 
 
 class DynamicEnsemble(Ensemble):
-    def __init__(self, directory, kinds, ports, **more):
-        super().__init__(directory, kinds, {"reconfigEnabled": "true", **more.pop("settings", {})}, ports=ports, **more)
-        self.ports = ports
+    def __init__(self, directory, kinds, **more):
+        super().__init__(directory, kinds, {"reconfigEnabled": "true", **more.pop("settings", {})}, **more)
         self.lines = {}
         for number, member in list(self.members.items()):
             client = member.settings.pop("clientPort")
@@ -42,7 +41,7 @@ class DynamicEnsemble(Ensemble):
     def add(self, kind, role="participant", known=(1, 2, 3)):
         """A server that the others do not know yet; it knows itself and those."""
         number = max(self.members) + 1
-        client, quorum, election = [free_port(*self.ports) for _ in range(3)]
+        client, quorum, election = [free_port() for _ in range(3)]
         self.lines[number] = f"127.0.0.1:{quorum}:{election}:{role};127.0.0.1:{client}"
         self.members[number] = self.member(number, kind, client, known=[*known, number])
         self.members[number].start()

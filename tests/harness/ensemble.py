@@ -7,7 +7,6 @@ from .servers import APACHE, Server, free_port
 from .tree import digests, read_tree
 from .wire import Closed, Session, create_body
 
-FIRST_PORT, LAST_PORT = 25000, 25299
 # A server that is silent for syncLimit ticks is lost: 3 s, because the machine may be busy.
 SETTINGS = {"tickTime": 200, "initLimit": 50, "syncLimit": 15, "minSessionTimeout": 400, "maxSessionTimeout": 60000}
 STALL_KEY = "paddock.leaderStallMs"
@@ -44,15 +43,14 @@ class Member(Server):
 
 
 class Ensemble:
-    """`kinds`: the program of each server, in order. `observers`: numbers of those that do not vote. `ports`: the first and
-    the last that may be used. `hosts`: where each runs, if not all here: (address, command that runs another there)."""
+    """`kinds`: the program of each server, in order. `observers`: numbers of those that do not vote.
+    `hosts`: where each runs, if not all here: (address, command that runs another there)."""
 
-    def __init__(self, directory, kinds, settings=None, defines=None, observers=(), ports=(FIRST_PORT, LAST_PORT),
-                 hosts=None):
+    def __init__(self, directory, kinds, settings=None, defines=None, observers=(), hosts=None):
         self.directory = Path(directory)
         self.hosts = hosts or [("127.0.0.1", ())] * len(kinds)
         self.members = {}
-        given = {number: [free_port(*ports) for _ in range(3)] for number in range(1, len(kinds) + 1)}
+        given = {number: [free_port() for _ in range(3)] for number in range(1, len(kinds) + 1)}
         lines = {f"server.{n}": f"{self.hosts[n - 1][0]}:{quorum}:{election}{':observer' if n in observers else ''}"
                  for n, (_, quorum, election) in given.items()}
         for number, kind in enumerate(kinds, 1):

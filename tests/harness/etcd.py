@@ -21,7 +21,6 @@ from .servers import free_port
 TOP = Path(__file__).resolve().parents[2]
 ETCD = "etcd"  # in place of the path of a paddockd: the reference server
 ETCD_VERSION = "3.7.4"
-PORTS = (29600, 29999)
 PATIENT = {"paddock.etcd.requestTimeoutMs": 60000}  # settings for a test that must pass on a machine that stalls
 SKIPPED = 77
 
@@ -152,14 +151,14 @@ class EtcdEnsemble(_EtcdPorts, Ensemble):
     """An Ensemble whose servers have an etcd port. `with_port`: their numbers, if only some have one."""
 
     def __init__(self, directory, kinds, settings=None, with_port=None, **options):
-        super().__init__(directory, kinds, settings, **{"ports": PORTS, **options})
+        super().__init__(directory, kinds, settings, **options)
         self.etcd_addresses = {}
         for number in with_port or self.members:
             self.open_port(number)
 
     def open_port(self, number):
         """Takes effect at the next start of that server."""
-        self[number].settings["paddock.etcd.port"] = port = free_port(*PORTS)
+        self[number].settings["paddock.etcd.port"] = port = free_port()
         self.etcd_addresses[number] = (self[number].address[0], port)
 
     def use_tls(self, keys, server, client):
@@ -204,8 +203,8 @@ class EtcdCluster(_EtcdPorts):
 
     def __init__(self, directory, count=1, flags=(), hosts=None, make_link=None):
         hosts = dict(enumerate(hosts or [("127.0.0.1", ())] * count, 1))
-        self.etcd_addresses = {number: (host, free_port(*PORTS)) for number, (host, _) in hosts.items()}
-        bound = {number: (host, free_port(*PORTS)) for number, (host, _) in hosts.items()}
+        self.etcd_addresses = {number: (host, free_port()) for number, (host, _) in hosts.items()}
+        bound = {number: (host, free_port()) for number, (host, _) in hosts.items()}
         peers = {number: f"http://{host}:{make_link((host, port)).port if make_link else port}"
                  for number, (host, port) in bound.items()}
         self.members = {}

@@ -3,9 +3,9 @@ import os
 import subprocess
 from pathlib import Path
 
-from .etcd import PORTS, EtcdCluster, _EtcdMember
+from .etcd import EtcdCluster, _EtcdMember
 from .etcd_gateway import EtcdError
-from .servers import free_port, free_port_pair
+from .servers import free_port, free_ports_at
 
 ELECTION_PORT_OFFSET = 111
 UNAVAILABLE = 14
@@ -50,7 +50,7 @@ class EntryCluster(EtcdCluster):
             self._create(number, name, listed[number:] + listed[:number])
 
     def _create(self, number, name, listed):
-        self.etcd_addresses[number] = ("127.0.0.1", free_port(*PORTS))
+        self.etcd_addresses[number] = ("127.0.0.1", free_port())
         own, url = self.directory / name, self.endpoints(number, scheme=f"{self.scheme}://")
         self.members[number] = EntryMember(entry_program(self.server), own, {
             "name": name, "data-dir": own / "data", "listen-client-urls": url, "advertise-client-urls": url,
@@ -58,7 +58,7 @@ class EntryCluster(EtcdCluster):
             "initial-cluster": ",".join(listed)})
 
     def new_peer_url(self):
-        return f"{self.scheme}://127.0.0.1:{free_port_pair(ELECTION_PORT_OFFSET, *PORTS)}"
+        return f"{self.scheme}://127.0.0.1:{free_ports_at([0, ELECTION_PORT_OFFSET])}"
 
     def change_members(self, verb, through=1, **request):
         """Repeats the call while the cluster or the learner is not ready, as installers do."""

@@ -6,11 +6,11 @@ from .servers import free_port
 class MasterEnsemble(Ensemble):
     """The last `observers` of `kinds` do not vote."""
 
-    def __init__(self, directory, kinds, observers, ports, settings=None, **more):
+    def __init__(self, directory, kinds, observers, settings=None, **more):
         hosts = [(f"127.0.0.{number}", ()) for number in range(1, len(kinds) + 1)]
         numbers = range(len(kinds) - observers + 1, len(kinds) + 1)
-        super().__init__(directory, kinds, {"observerMasterPort": free_port(*ports), **(settings or {})},
-                         observers=list(numbers), ports=ports, hosts=hosts, **more)
+        super().__init__(directory, kinds, {"observerMasterPort": free_port(), **(settings or {})},
+                         observers=list(numbers), hosts=hosts, **more)
         self.observers = list(numbers)
 
     def metric(self, number, name):

@@ -6,7 +6,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from .etcd import PORTS, fetch, skip
+from .etcd import fetch, skip
 from .etcd_gateway import Gateway
 from .servers import free_port
 
@@ -27,8 +27,8 @@ class Node:
 
     def __init__(self, directory, name, store):
         """`store`: the section of the configuration that names the coordination service."""
-        self.name, self.port = name, free_port(*PORTS)
-        self.api = Gateway(("127.0.0.1", free_port(*PORTS)))
+        self.name, self.port = name, free_port()
+        self.api = Gateway(("127.0.0.1", free_port()))
         api, database = f"127.0.0.1:{self.api.address[1]}", f"127.0.0.1:{self.port}"
         configuration = directory / f"{name}.yml"
         configuration.write_text(json.dumps({

@@ -1,5 +1,6 @@
 """Servers to test: Apache ZooKeeper (the oracle: Debian's package, or a release that was fetched) and paddockd, started
 the same way."""
+import itertools
 import os
 import re
 import shutil
@@ -241,42 +242,32 @@ class Server:
         self.kill()
 
 
-# A test keeps its ports until it ends, so two tests that run at the same time can use up the range that they share.
-SPARE_PORTS = (23000, 24999)
+PORT_POOL = range(22000, 30000)  # shared by all tests, and below Linux's ephemeral range
 _claims = {}  # port -> the socket whose name says that it is taken
 
 
-def free_port(*ports):
-    """A port of the tests' range nobody listens on. No other test has it until this process ends, and it is given once.
-    The range: first and last, or those of PADDOCK_TEST_PORTS. When it is used up, the port is one of SPARE_PORTS."""
-    preferred = ports or tuple(map(int, os.environ.get("PADDOCK_TEST_PORTS", "25500-25999").split("-")))
-    for first, last in (preferred, SPARE_PORTS):
-        span = last - first
-        start = os.getpid() * 7 % span
-        for offset in range(span):
-            port = first + (start + offset) % span
-            if port not in _claims and _claim(port):
-                return port
-    raise RuntimeError(f"no free port in {preferred} or {SPARE_PORTS}")
+def free_port():
+    """Returns a port on which nobody listens. It is given once, and no other test gets it until this process exits."""
+    return free_ports_at([0])
 
 
-def free_ports_in_a_row(count, first, last):
-    """The first of `count` neighbouring ports between `first` and `last`. They are claimed as free_port claims one."""
-    for start in range(first, last - count + 2, count):
-        if all(port not in _claims and _claim(port) for port in range(start, start + count)):
-            return start
-    raise RuntimeError(f"no {count} free ports in a row in {first}-{last}")
-
-
-def free_port_pair(distance, first, last):
-    """A port that is free, as is the one `distance` above it. Both are claimed as free_port claims one."""
-    while True:
-        port = free_port(first, last - distance)
-        if port + distance not in _claims and _claim(port + distance):
-            return port
+def free_ports_at(offsets):
+    """For programs that derive ports from a base port. Claims the base plus each offset as free_port does, and returns the base."""
+    bases = PORT_POOL[:len(PORT_POOL) - max(offsets)]
+    start = os.getpid() * 997  # processes start far apart, so a port that has just been released is rarely given again at once
+    for step in range(len(bases)):
+        base = bases[(start + step) % len(bases)]
+        claimed = list(itertools.takewhile(_claim, (base + offset for offset in offsets)))
+        if len(claimed) == len(offsets):
+            return base
+        for port in claimed:
+            _claims.pop(port).close()
+    raise RuntimeError(f"too few ports from {PORT_POOL[0]} to {PORT_POOL[-1]} are free; run fewer tests at once")
 
 
 def _claim(port):
+    if port in _claims:
+        return False
     claim = socket.socket(socket.AF_UNIX)
     try:
         claim.bind(f"\0paddock-test-port-{port}")  # an abstract name goes with its process, and is of this network namespace

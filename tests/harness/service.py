@@ -8,8 +8,8 @@ PATIENCE_S = 300
 
 
 class OneServer:
-    def __init__(self, program, directory, settings, ports):
-        self.server = Server(program, directory, free_port(*ports), settings)
+    def __init__(self, program, directory, settings):
+        self.server = Server(program, directory, free_port(), settings)
         self.addresses = [self.server.address]
         self.data_directories = [directory / "data"]
 
@@ -30,10 +30,10 @@ class OneServer:
 
 
 class ThreeServers:
-    def __init__(self, program, directory, settings, ports):
+    def __init__(self, program, directory, settings):
         # What holds among servers is the ensemble's: ticks as short as its limits are made for.
         own = {key: value for key, value in settings.items() if key != "tickTime"}
-        self.ensemble = Ensemble(directory, [program] * 3, own, ports=ports)
+        self.ensemble = Ensemble(directory, [program] * 3, own)
         self.addresses = self.ensemble.addresses
         self.data_directories = [member.directory / "data" for member in self.ensemble]
 
@@ -54,8 +54,8 @@ class ThreeServers:
         self.ensemble.start(killed)
 
 
-def make_service(count, program, directory, settings, ports):
-    return {1: OneServer, 3: ThreeServers}[count](program, directory, settings, ports)
+def make_service(count, program, directory, settings):
+    return {1: OneServer, 3: ThreeServers}[count](program, directory, settings)
 
 
 class UpToDateClient(KazooClient):

@@ -13,7 +13,6 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.servers import Server, free_port
 
-PORTS = (28500, 28599)
 TOP = Path(__file__).resolve().parents[2]
 PARTS = ("CMakeLists.txt", "client", "protocol", "scripts", "LICENSE")
 # It has targets and options of names that one could think of here, takes warnings for errors, and no build type.
@@ -66,7 +65,7 @@ class Embedded(cases.ServerCase):
         self.assertNotIn("test", re.findall(r"^(\w+): phony", targets, re.MULTILINE))
         self.run_one(cases.options.cmake, "--build", build)
 
-        server = Server(cases.options.server, self.directory / "server", free_port(*PORTS), {"tickTime": 500})
+        server = Server(cases.options.server, self.directory / "server", free_port(), {"tickTime": 500})
         self.addCleanup(server.kill)
         server.start()
         self.assertRegex(self.run_one(build / "visits", f"127.0.0.1:{server.port}"), r"^visit 1 under fence \d+\n$")
@@ -96,7 +95,7 @@ class Embedded(cases.ServerCase):
         self.assertIn("libkrb5-dev", configure("-DPADDOCK_KERBEROS=ON", f"-DCMAKE_CXX_FLAGS=-I{missing}", status=1))
         self.assertIn("built without Kerberos", configure("-UPADDOCK_KERBEROS"))
         self.run_one(cases.options.cmake, "--build", build, "--parallel", 2)
-        server = Server(cases.options.server, self.directory / "server", free_port(*PORTS), {"tickTime": 500})
+        server = Server(cases.options.server, self.directory / "server", free_port(), {"tickTime": 500})
         self.addCleanup(server.kill)
         self.assertRegex(plugin.run(build, server.start()), r"lock: Ok\nkerberos: .*-DPADDOCK_KERBEROS=ON")
 

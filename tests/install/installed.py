@@ -13,7 +13,6 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases  # noqa: E402
 from harness.servers import Server, free_port  # noqa: E402
 
-PORTS = (28500, 28599)
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 EXAMPLE = DOCS / "example-client"
 RUN_SECONDS = 120  # for all recipes on a busy machine; they take two
@@ -53,7 +52,7 @@ class Installed(cases.ServerCase):
                      f"-DCMAKE_CXX_COMPILER={cases.options.compiler}", "-DCMAKE_BUILD_TYPE=Debug",
                      *([f"-DCMAKE_CXX_COMPILER_LAUNCHER={ccache}"] if ccache else []))
         self.run_one(cases.options.cmake, "--build", build)
-        server = Server(cases.options.server, self.directory / "server", free_port(*PORTS), {"tickTime": 500})
+        server = Server(cases.options.server, self.directory / "server", free_port(), {"tickTime": 500})
         self.addCleanup(server.kill)
         server.start()
         self.run_visits(build, server)
@@ -72,7 +71,7 @@ class Installed(cases.ServerCase):
     def test_the_libraries_link_into_a_shared_library(self):
         self.configure("plugin", "find_package(paddock REQUIRED)\n" + plugin.TARGET)
         self.run_one(cases.options.cmake, "--build", self.directory / "plugin/build")
-        server = Server(cases.options.server, self.directory / "server", free_port(*PORTS), {"tickTime": 500})
+        server = Server(cases.options.server, self.directory / "server", free_port(), {"tickTime": 500})
         self.addCleanup(server.kill)
         self.assertIn("lock: Ok", plugin.run(self.directory / "plugin/build", server.start()))
 

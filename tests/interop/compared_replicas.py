@@ -28,7 +28,7 @@ FIRST_DIFFERS = {1: ["replicas_differ"]}
 class ComparedReplicas(MixedCase):
     def start_from_snapshots(self, layout, words, first_nodes=NODES, first_data=b"right", admin_port=None):
         """All snapshots have the same zxid, so the leader repairs nothing. Server 1 joins as a follower."""
-        self.ensemble = Ensemble(self.directory, self.programs(layout), {**mixed.PATIENCE, WHITELIST: words}, ports=mixed.PORTS,
+        self.ensemble = Ensemble(self.directory, self.programs(layout), {**mixed.PATIENCE, WHITELIST: words},
                                  hosts=HOSTS)
         self.addCleanup(self.ensemble.kill)
         for member in self.ensemble:
@@ -87,7 +87,7 @@ class ComparedReplicas(MixedCase):
             self.assertEqual(self.health(), {})
 
     def test_another_value_is_found_by_the_admin_server_and_the_default_whitelist_is_explained(self):
-        port = free_port(*mixed.PORTS)
+        port = free_port()
         self.start_from_snapshots("aaa", "srvr", first_data=b"wrong", admin_port=port)
         for member in self.ensemble:
             host = member.address[0]

@@ -87,9 +87,9 @@ class MigratingWithTls(mixed.MixedCase):
         for group, callers, name in ("ssl.", self.clients, "application"), ("ssl.quorum.", self.peers, "peer"):
             settings |= {f"{group}keyStore.location": self.servers.store("server"), f"{group}trustStore.location": self.servers.ca,
                          f"{group}client.keyStore.location": callers.store(name), f"{group}server.trustStore.location": callers.ca}
-        self.ensemble = Ensemble(self.directory, self.programs("aaa"), settings, ports=mixed.PORTS)
+        self.ensemble = Ensemble(self.directory, self.programs("aaa"), settings)
         for old in list(self.ensemble):
-            member = TlsMember(old.number, old.program, old.directory, old.settings | {"admin.serverPort": free_port(*mixed.PORTS)})
+            member = TlsMember(old.number, old.program, old.directory, old.settings | {"admin.serverPort": free_port()})
             member.context = self.context(self.clients, "application")
             self.ensemble.members[old.number] = member
         self.addCleanup(self.ensemble.kill)

@@ -16,7 +16,6 @@ from harness.tree import digests, read_tree
 
 import java_log
 
-PORTS = (26000, 26299)
 # A JVM on a busy machine may be silent for seconds. Whoever comes with an empty disk waits that long under Apache's leader.
 PATIENCE = {"syncLimit": 30}
 SKIPPED = 77  # ctest's SKIP_RETURN_CODE
@@ -55,7 +54,7 @@ class MixedCase(ServerCase):
         return [cases.options.server if kind == "p" else cases.options.apache for kind in layout]
 
     def make_mixed(self, layout, settings=None, **more):
-        self.ensemble = Ensemble(self.directory, self.programs(layout), {**PATIENCE, **(settings or {})}, ports=PORTS, **more)
+        self.ensemble = Ensemble(self.directory, self.programs(layout), {**PATIENCE, **(settings or {})}, **more)
         self.addCleanup(self.ensemble.kill)
         return self.ensemble.start()
 

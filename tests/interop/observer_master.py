@@ -10,13 +10,12 @@ from harness.masters import MasterEnsemble
 from harness.wire import Session, create_body, path_body, set_body
 from mixed import PATIENCE, MixedCase
 
-PORTS = (29300, 29399)
 LONG_MS = 60000  # nobody pings these sessions while the ensemble is busy
 
 
 class ObserverMaster(MixedCase):
     def make(self, layout):
-        self.ensemble = MasterEnsemble(self.directory, self.programs(layout), 2, PORTS, PATIENCE, defines=DEFINES)
+        self.ensemble = MasterEnsemble(self.directory, self.programs(layout), 2, PATIENCE, defines=DEFINES)
         self.addCleanup(self.ensemble.kill)
         self.ensemble.start()
         return self.ensemble.wait_mastered()

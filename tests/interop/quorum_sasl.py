@@ -10,13 +10,12 @@ from harness.quorum_sasl import DEMANDS, ENABLED, LOGS_IN, digest_login, ticket_
 from harness.wire import Session, create_body
 from mixed import MixedCase
 
-PORTS = (29000, 29099)
 WRITES = 150  # a digest is kept every 128 transactions
 
 
 class QuorumSasl(MixedCase):
     def make(self, layout, settings):
-        self.ensemble = Ensemble(self.directory, self.programs(layout), mixed.PATIENCE, ports=PORTS)
+        self.ensemble = Ensemble(self.directory, self.programs(layout), mixed.PATIENCE)
         for member, own in zip(self.ensemble, settings):
             digest_login(member)
             member.settings.update(own)
@@ -29,7 +28,7 @@ class QuorumSasl(MixedCase):
         self.addCleanup(kdc.kill)
         kdc.add("zkquorum/localhost")
         keytab = kdc.add("learner/localhost")
-        self.ensemble = Ensemble(self.directory, self.programs(layout), {**mixed.PATIENCE, **DEMANDS}, ports=PORTS,
+        self.ensemble = Ensemble(self.directory, self.programs(layout), {**mixed.PATIENCE, **DEMANDS},
                                  hosts=[("localhost", ())] * 3)
         for member in self.ensemble:
             ticket_login(member, kdc, "learner/localhost", keytab)

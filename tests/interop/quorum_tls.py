@@ -9,7 +9,6 @@ from harness.keys import Keys
 from harness.wire import Session, create_body
 from mixed import MixedCase
 
-PORTS = (28900, 28999)
 WRITES = 150  # a digest is kept every 128 transactions
 
 
@@ -17,7 +16,7 @@ class QuorumTls(MixedCase):
     def make_secured(self, layout, kinds, settings):
         """`kinds`: of each server's stores."""
         keys = Keys(self.directory / "keys")
-        self.ensemble = Ensemble(self.directory, self.programs(layout), mixed.PATIENCE, ports=PORTS)
+        self.ensemble = Ensemble(self.directory, self.programs(layout), mixed.PATIENCE)
         for member, kind, own in zip(self.ensemble, kinds, settings):
             keys.issue(f"s{member.number}", f"/CN=s{member.number}")
             member.settings.update(keys.quorum_settings(f"s{member.number}", kind), **own)

@@ -14,7 +14,7 @@ CONFIG = "/zookeeper/config"
 
 class Reconfigured(mixed.MixedCase):
     def make(self, layout):
-        ensemble = DynamicEnsemble(self.directory, self.programs(layout), mixed.PORTS)
+        ensemble = DynamicEnsemble(self.directory, self.programs(layout))
         self.addCleanup(ensemble.kill)
         return ensemble.start()
 

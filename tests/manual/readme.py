@@ -16,13 +16,13 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
-from harness.servers import free_ports_in_a_row
+from harness.servers import free_ports_at
 from manual.pages import TOP, blocks, code_blocks
 
 README, TUTORIAL = TOP / "README.md", TOP / "docs/tutorial.md"
 FENCING, LIBRARY = TOP / "docs/fencing.md", TOP / "docs/library.md"
-# scripts/ensemble also uses the ports 707, 1707 and 5899 above these, which are outside the range of the other tests too.
-PORTS = (22100, 22199)
+# scripts/ensemble derives each server's quorum, election and admin port from its client port.
+PORT_OFFSETS = [kind + server for kind in (0, 707, 1707, 5899) for server in range(6)]
 TUTORIAL_PORT = 2191
 QUICKSTART_ADDRESS = "127.0.0.1:2181"
 END_OF_COMMAND = "--- exit code"
@@ -55,7 +55,7 @@ class ReadmeCase(cases.ServerCase):
         (self.directory / "build").mkdir()
         for name in ("bin", "cmake_install.cmake"):
             (self.directory / "build" / name).symlink_to(cases.options.build.resolve() / name)
-        self.port = free_ports_in_a_row(6, *PORTS)
+        self.port = free_ports_at(PORT_OFFSETS)
         self.environment = {name: value for name, value in os.environ.items() if not name.startswith("PADDOCK")}
         if shutil.which("ccache"):
             self.environment["CMAKE_CXX_COMPILER_LAUNCHER"] = "ccache"

@@ -16,7 +16,6 @@ from harness import cases, missing
 from harness.keys import PASSWORD, Keys
 from harness.servers import free_port
 
-PORTS = (26800, 26899)
 PATIENCE_S = 60
 SOURCES = Path(__file__).resolve().parents[2]
 ENTRY_POINT = SOURCES / "conf" / "image" / "docker-entrypoint.sh"
@@ -134,7 +133,7 @@ class EntryPoint(cases.ServerCase):
         self.assertEqual((self.directory / "data" / "myid").read_text(), "7")
 
     def test_any_user_serves_though_the_folder_of_the_configuration_is_read_only(self):
-        port = free_port(*PORTS)
+        port = free_port()
         (self.directory / "conf").chmod(0o555)
         server = self.start(ZOO_SERVERS=f"server.1=localhost:2888:3888;127.0.0.1:{port}", ZOO_4LW_COMMANDS_WHITELIST="*")
         # What charts and operators ask.
@@ -179,7 +178,7 @@ class EntryPoint(cases.ServerCase):
         self.assertEqual(made["clientPort"], "2181")
 
     def test_logins_of_bitnamis_image(self):
-        port = free_port(*PORTS)
+        port = free_port()
         self.start(ZOO_ENABLE_AUTH="yes", ZOO_SERVER_USERS="ann,bob", ZOO_SERVER_PASSWORDS='se"cret,hid\\den', ZOO_PORT_NUMBER=str(port),
                    ZOO_ENABLE_ADMIN_SERVER="no")
         for user, password in (("ann", 'se"cret'), ("bob", "hid\\den")):
@@ -249,7 +248,7 @@ class EntryPoint(cases.ServerCase):
             self.assertNotRegex(self.run_one("cat", self.directory / "conf" / "zoo.cfg", **variables), "clientPort=|2181")
 
     def test_kafkas_plain_login_module_lists_digest_users(self):
-        port, jaas = free_port(*PORTS), self.directory / "jaas.conf"
+        port, jaas = free_port(), self.directory / "jaas.conf"
         jaas.write_text('Server { org.apache.kafka.common.security.plain.PlainLoginModule required username="zk" user_kafka="secret"; };')
         self.start(ZOOKEEPER_CLIENT_PORT=str(port), ZOOKEEPER_ADMIN_ENABLE_SERVER="false", KAFKA_OPTS=f"-Djava.security.auth.login.config={jaas}")
         self.wait_until(f"paddock -s 127.0.0.1:{port} --sasl kafka whoami | grep kafka", PADDOCK_PASSWORD="secret")
@@ -265,7 +264,7 @@ class EntryPoint(cases.ServerCase):
     def test_what_waits_for_confluents_image_finds_it_ready(self):
         for name in ("cub", "zookeeper-shell"):
             (self.programs / name).symlink_to(ENTRY_POINT.with_name("confluent-tools.sh"))
-        port = free_port(*PORTS)
+        port = free_port()
         self.run_one("cub", "zk-ready", f"127.0.0.1:{port}", "1", code=1)
         self.run_one("cub", "kafka-ready", "1", "1", code=2)
         self.start(ZOOKEEPER_CLIENT_PORT=str(port), ZOOKEEPER_CLIENT_PORT_ADDRESS="127.0.0.1", ZOOKEEPER_ADMIN_ENABLE_SERVER="false",

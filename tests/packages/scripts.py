@@ -19,7 +19,6 @@ from harness.keys import PASSWORD, Keys
 from harness.servers import free_port
 from harness.wire import four_letter
 
-PORTS = (26700, 26799)
 PATIENCE_S = 120
 SCRIPTS = Path(__file__).resolve().parents[2] / "scripts" / "bin"
 DEBIANS = Path("/usr/share/zookeeper/bin")
@@ -48,7 +47,7 @@ class ScriptCase(cases.ServerCase):
             shutil.copytree(SCRIPTS, self.home / "bin")
             for name in ("paddockd", "paddock"):
                 (self.home / "bin" / name).symlink_to(Path(cases.options.server).resolve().with_name(name))
-        self.port = free_port(*PORTS)
+        self.port = free_port()
         self.data = self.directory / "data"
         self.config = self.write_config("zoo.cfg")
         self.environment = {name: os.environ[name] for name in ("PATH", "LD_LIBRARY_PATH") if name in os.environ}
@@ -128,7 +127,7 @@ class Server(ScriptCase):
 
     def test_the_port_of_a_member_stands_in_its_line(self):
         self.config.write_text(f"dataDir={self.data}\ninitLimit=10\nsyncLimit=5\nstandaloneEnabled=false\n"
-                               f"server.4=127.0.0.1:{free_port(*PORTS)}:{free_port(*PORTS)};127.0.0.1:{self.port}\n")
+                               f"server.4=127.0.0.1:{free_port()}:{free_port()};127.0.0.1:{self.port}\n")
         self.data.mkdir()
         (self.data / "myid").write_text("4\n")
         self.assertIn(f"Client port found: {self.port}. Client address: 127.0.0.1.", self.run_script("status", code=1))
@@ -196,7 +195,7 @@ class Settings(ScriptCase):
 
     def test_stop_finds_its_own_server_whatever_the_pid_file_says(self):
         other_data = self.directory / "other-data"
-        other_config = self.write_config("other.cfg", f"dataDir={other_data}", f"clientPort={free_port(*PORTS)}")
+        other_config = self.write_config("other.cfg", f"dataDir={other_data}", f"clientPort={free_port()}")
         self.addCleanup(self.run_script, "stop", other_config)
         self.run_script("start", other_config, code=0)
         other = (other_data / "zookeeper_server.pid").read_text()

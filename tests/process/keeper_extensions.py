@@ -13,7 +13,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from change_history import HistoryCase
 from harness import cases
-from harness.ensemble import FIRST_PORT, LAST_PORT, Ensemble
+from harness.ensemble import Ensemble
 from harness.jute import Reader
 from harness.keeper import (
     ALL,
@@ -285,7 +285,7 @@ class Features(Tour):
         self.tour(self.start_server({"paddock.ioThreads": 0}), "/tour")
 
     def test_every_operation_works_through_an_observer_of_a_follower(self):
-        ensemble = MasterEnsemble(self.directory, [cases.options.server] * 4, 1, (FIRST_PORT, LAST_PORT), ENABLED | PATIENT)
+        ensemble = MasterEnsemble(self.directory, [cases.options.server] * 4, 1, ENABLED | PATIENT)
         self.addCleanup(ensemble.kill)
         ensemble.start().wait_mastered()
         self.tour(self.connect(ensemble[4]), "/tour")

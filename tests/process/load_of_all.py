@@ -17,7 +17,6 @@ from harness.masters import MasterEnsemble
 from harness.servers import free_port
 from harness.wire import Session, create_body, path_body
 
-PORTS = (27400, 27499)
 ALL = "/commands/top?servers=all&by=reads"
 # The servers are given a second; the rest is for a busy machine.
 PATIENCE_S = 10
@@ -28,7 +27,7 @@ class LoadOfAll(ServerCase):
         self.addCleanup(ensemble.kill)
         self.ports = {}
         for member in ensemble:
-            self.ports[member.number] = free_port(*PORTS)
+            self.ports[member.number] = free_port()
             member.settings |= {"admin.enableServer": "true", "admin.serverPort": self.ports[member.number]}
         return ensemble.start()
 
@@ -47,7 +46,7 @@ class LoadOfAll(ServerCase):
         return answer
 
     def test_each_server_knows_the_clients_of_all_also_of_observers_behind_followers(self):
-        ensemble = MasterEnsemble(self.directory, [cases.options.server] * 5, 2, PORTS)
+        ensemble = MasterEnsemble(self.directory, [cases.options.server] * 5, 2)
         self.start(ensemble)
         masters = ensemble.wait_mastered()
         for member in ensemble:
@@ -77,7 +76,7 @@ class LoadOfAll(ServerCase):
         self.assertNotIn("unexpected quorum packet", ensemble[3].log_tail(1 << 20))
 
     def test_a_server_that_stands_alone_tells_of_itself(self):
-        port = free_port(*PORTS)
+        port = free_port()
         server = self.make_server({"admin.enableServer": "true", "admin.serverPort": port}).start()
         Session(server.address).call("exists", path_body("/zookeeper"))
         answer = ask(port, ALL).json()

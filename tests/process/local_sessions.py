@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Sessions that only the server knows that they are connected to (localSessionsEnabled), and how they become the ensemble's.
 
-  local_sessions.py SERVER [--directory DIR] [--ports FIRST-LAST] [test names]
+  local_sessions.py SERVER [--directory DIR] [test names]
 """
 import shutil
 import struct
@@ -11,7 +11,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
-from harness.ensemble import FIRST_PORT, LAST_PORT, Ensemble
+from harness.ensemble import Ensemble
 from harness.servers import is_apache
 from harness.wire import OPS, Closed, Session, Writer, create_body, path_body, set_body
 
@@ -50,8 +50,7 @@ class LocalSessionCase(unittest.TestCase):
             settings["localSessionsUpgradingEnabled"] = cls.UPGRADING
         directory = cases.options.directory.resolve() / cls.__name__
         shutil.rmtree(directory, ignore_errors=True)
-        cls.ensemble = Ensemble(directory, [cases.options.server] * 3, settings, observers=(OBSERVER,),
-                                ports=tuple(map(int, cases.options.ports.split("-"))))
+        cls.ensemble = Ensemble(directory, [cases.options.server] * 3, settings, observers=(OBSERVER,))
         cls.addClassCleanup(cls.ensemble.kill)
         cls.ensemble.start()
 
@@ -310,5 +309,5 @@ class Upgraded(LocalSessionCase):
 
 
 if __name__ == "__main__":
-    cases.parse(("--ports", {"default": f"{FIRST_PORT}-{LAST_PORT}"}))
+    cases.parse()
     cases.run()

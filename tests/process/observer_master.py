@@ -14,14 +14,13 @@ from harness.wire import Session, create_body, path_body, set_body
 
 from history import Load
 
-PORTS = (29200, 29299)
 LONG_MS = 60000  # nobody pings these sessions while the ensemble is busy
 
 
 class ObserverMaster(ServerCase):
     def setUp(self):
         super().setUp()
-        self.ensemble = MasterEnsemble(self.directory, [cases.options.server] * 5, 2, PORTS)
+        self.ensemble = MasterEnsemble(self.directory, [cases.options.server] * 5, 2)
         self.addCleanup(self.ensemble.kill)
         self.ensemble.start()
         self.masters = self.ensemble.wait_mastered()

@@ -14,15 +14,13 @@ from harness.servers import apache_classpath, is_apache
 from harness.tree import read_tree
 from harness.wire import Closed, Session, create_body, path_body
 
-PORTS = (26300, 26399)
 LONG_MS = 60000  # nobody pings these sessions while the ensemble is busy
 
 
 class OracleCase(ServerCase):
     def setUp(self):
         super().setUp()
-        self.ensemble = Ensemble(self.directory, [cases.options.server, cases.options.other or cases.options.server],
-                                 ports=PORTS)
+        self.ensemble = Ensemble(self.directory, [cases.options.server, cases.options.other or cases.options.server])
         self.addCleanup(self.ensemble.kill)
         for member in self.ensemble:
             member.settings["oraclePath"] = self.oracle_of(member.number)

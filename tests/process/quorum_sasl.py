@@ -17,12 +17,10 @@ from harness.wire import Session, create_body
 
 from history import Load
 
-PORTS = (29100, 29199)
-
 
 class QuorumSasl(ServerCase):
     def make(self, settings):
-        ensemble = Ensemble(self.directory, [cases.options.server] * 3, settings, ports=PORTS)
+        ensemble = Ensemble(self.directory, [cases.options.server] * 3, settings)
         for member in ensemble:
             digest_login(member)
         self.addCleanup(ensemble.kill)
@@ -70,7 +68,7 @@ class QuorumSasl(ServerCase):
         self.addCleanup(kdc.kill)
         kdc.add("zkquorum/localhost")
         keytabs = {name: kdc.add(name) for name in ("learner/localhost", "learner/elsewhere", "learner")}
-        ensemble = Ensemble(self.directory, [cases.options.server] * 3, DEMANDS, ports=PORTS, hosts=[("localhost", ())] * 3)
+        ensemble = Ensemble(self.directory, [cases.options.server] * 3, DEMANDS, hosts=[("localhost", ())] * 3)
         self.addCleanup(ensemble.kill)
         for member in ensemble:
             ticket_login(member, kdc, "learner/localhost", keytabs["learner/localhost"])

@@ -21,7 +21,6 @@ from harness.wire import Session, create_body
 
 from history import Load
 
-PORTS = (28800, 28899)
 # Each server has an address of its own, so that a certificate is for one of them alone.
 HOSTS = [(f"127.0.0.{number}", ()) for number in (1, 2, 3)]
 TLS = {"sslQuorum": "true"}
@@ -37,7 +36,7 @@ class QuorumTls(ServerCase):
 
     def make(self, settings=None, kinds=("pem", "pem", "pem")):
         """With the stores of each in place, whether they are asked for or not."""
-        ensemble = Ensemble(self.directory, [cases.options.server] * 3, settings, ports=PORTS, hosts=HOSTS)
+        ensemble = Ensemble(self.directory, [cases.options.server] * 3, settings, hosts=HOSTS)
         for member, kind in zip(ensemble, kinds):
             member.settings.update(self.keys.quorum_settings(f"s{member.number}", kind))
         self.addCleanup(ensemble.kill)
@@ -146,7 +145,7 @@ class Refused(QuorumTls):
 
 class Revoked(QuorumTls):
     def test_a_server_whose_certificate_is_revoked_does_not_come_back(self):
-        port = free_port(*PORTS)
+        port = free_port()
         teller = Teller(port)
         self.addCleanup(teller.close)
         self.keys = RevokingKeys(self.directory / "told", f"127.0.0.1:{port}")

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """A server that has lost its ensemble serves clients that only read (readonlymode.enabled).
 
-  read_only.py SERVER [--directory DIR] [--ports FIRST-LAST] [test names]
+  read_only.py SERVER [--directory DIR] [test names]
 """
 import subprocess
 import sys
@@ -10,7 +10,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.cases import ServerCase
-from harness.ensemble import FIRST_PORT, LAST_PORT, Ensemble
+from harness.ensemble import Ensemble
 from harness.java import SHORT_RUN
 from harness.servers import apache_classpath
 from harness.wire import Closed, Session, create_body, path_body, set_body
@@ -23,8 +23,7 @@ class ReadOnly(ServerCase):
         super().setUp()
         # Without local sessions ZooKeeper serves nobody who comes then.
         local = {"localSessionsEnabled": "true", "localSessionsUpgradingEnabled": "true"} if self.is_apache else {}
-        self.ensemble = Ensemble(self.directory, [cases.options.server] * 3, local, {"readonlymode.enabled": "true"},
-                                 ports=tuple(map(int, cases.options.ports.split("-"))))
+        self.ensemble = Ensemble(self.directory, [cases.options.server] * 3, local, {"readonlymode.enabled": "true"})
         self.addCleanup(self.ensemble.kill)
         self.ensemble.start()
         self.ensemble.wait_for("two followers", lambda: len(self.ensemble.followers()) == 2)  # read-only counts as started
@@ -87,5 +86,5 @@ class ReadOnly(ServerCase):
 
 
 if __name__ == "__main__":
-    cases.parse(("--ports", {"default": f"{FIRST_PORT}-{LAST_PORT}"}))
+    cases.parse()
     cases.run()

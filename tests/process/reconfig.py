@@ -14,13 +14,12 @@ from harness.dynamic import DynamicEnsemble
 from harness.servers import free_port
 from kazoo import exceptions
 
-PORTS = (25000, 25299)
 CONFIG = "/zookeeper/config"
 
 
 class ReconfigCase(ServerCase):
     def make_ensemble(self, count=3, **more):
-        ensemble = DynamicEnsemble(self.directory, [cases.options.server] * count, PORTS, **more)
+        ensemble = DynamicEnsemble(self.directory, [cases.options.server] * count, **more)
         self.addCleanup(ensemble.kill)
         return ensemble.start()
 
@@ -195,7 +194,7 @@ class Seen(ReconfigCase):
         moving = next(n for n in (1, 2, 3) if n != leader)
         stays = self.client_of(ensemble, moving)
         client = self.client_of(ensemble, leader)
-        port = free_port(*PORTS)
+        port = free_port()
         line = ensemble.joining(moving).rsplit(":", 1)[0]
         self.reconfig(client, joining=f"{line}:{port}")
         ensemble[moving].port, ensemble[moving].address = port, ("127.0.0.1", port)
@@ -208,7 +207,7 @@ class Seen(ReconfigCase):
         leader = ensemble.wait_leader()
         client = self.client_of(ensemble, *[n for n in (1, 2, 3) if n != leader])
         address, own = ensemble.lines[leader].split(";")
-        quorum, election = free_port(*PORTS), free_port(*PORTS)
+        quorum, election = free_port(), free_port()
         client.retry(self.reconfig, client, joining=f"server.{leader}=127.0.0.1:{quorum}:{election}:participant;{own}")
         ensemble.wait_for("another leader", lambda: any(ensemble[n].mode() == "leader" for n in (1, 2, 3) if n != leader))
         ensemble.wait_for("it follows", lambda: ensemble[leader].mode() == "follower")

@@ -2,7 +2,7 @@
 """Servers of an ensemble that lose their data: a flipped byte of the log or the checkpoint, a directory that is empty
 (rule "forgotten promises"). Such a server does not vote before it has a leader's history, and nothing acknowledged is lost.
 
-  rot.py SERVER [--directory DIR] [--ports FIRST-LAST] [test names]
+  rot.py SERVER [--directory DIR] [test names]
 """
 import os
 import shutil
@@ -13,7 +13,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.cases import ServerCase
-from harness.ensemble import APACHE, FIRST_PORT, LAST_PORT, Ensemble
+from harness.ensemble import APACHE, Ensemble
 from harness.stored_log import END_RECORD, is_purged
 from harness.wire import Session, create_body
 
@@ -88,8 +88,7 @@ LOSSES = ("rot_log", "rot_checkpoint", "rot_epochs", "wipe")
 
 class RotCase(ServerCase):
     def make_ensemble(self, kinds, **more):
-        ports = tuple(int(port) for port in cases.options.ports.split("-"))
-        ensemble = Ensemble(self.directory, kinds, ports=ports, **more)
+        ensemble = Ensemble(self.directory, kinds, **more)
         self.addCleanup(ensemble.kill)
         return ensemble.start()
 
@@ -271,5 +270,5 @@ class UnderJava(RotCase):
 
 
 if __name__ == "__main__":
-    cases.parse(("--ports", {"default": f"{FIRST_PORT}-{LAST_PORT}"}))
+    cases.parse()
     cases.run()

@@ -14,7 +14,6 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.ensemble import Ensemble, write
-from harness.etcd import PORTS
 from harness.etcd_entry import EntryCluster, EntryMember
 from harness.keys import Keys
 from harness.servers import free_port
@@ -165,7 +164,7 @@ class EtcdStart(NamedCase):
 
     def test_a_clone_beside_a_cut_off_original_has_no_vote_and_gives_way_to_it(self):
         cluster = self.start()
-        original, port = cluster[3], free_port(*PORTS)
+        original, port = cluster[3], free_port()
         original.process.send_signal(signal.SIGSTOP)
         os.waitid(os.P_PID, original.process.pid, os.WSTOPPED | os.WNOWAIT)
         # The clone of a block device has the same inodes, so Paddock cannot tell it from the original. Without its

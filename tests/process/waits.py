@@ -17,8 +17,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
 from harness.dynamic import DynamicEnsemble
-from harness.ensemble import APACHE, FIRST_PORT, LAST_PORT, Ensemble, write
-from harness.etcd import PORTS
+from harness.ensemble import APACHE, Ensemble, write
 from harness.etcd_entry import EntryCluster
 from harness.servers import free_port
 from histories import HistoryCase
@@ -543,7 +542,7 @@ class RunningRecovery(WaitCase):
         self.assert_serves()
 
     def test_the_server_continues_with_the_members_of_the_last_reconfiguration(self):
-        self.ensemble = DynamicEnsemble(self.directory, [cases.options.server] * 4, (FIRST_PORT, LAST_PORT))
+        self.ensemble = DynamicEnsemble(self.directory, [cases.options.server] * 4)
         self.paused = set()
         self.addCleanup(self.ensemble.kill)
         self.fill()
@@ -562,7 +561,7 @@ class RunningRecovery(WaitCase):
     def test_with_etcds_flags_it_raises_the_revision(self):
         cluster = EntryCluster(cases.options.server, self.directory, "abc")
         self.addCleanup(cluster.kill)
-        port = free_port(*PORTS)
+        port = free_port()
         cluster[1].variables = {"PADDOCK_CLIENT_ADDRESS": str(port), "PADDOCK_SETTINGS": "paddock.seccomp=true"}
         cluster[1].flags["wal-dir"] = cluster[1].directory / "wal"
         seen = cluster.start().gateway().put("key", "kept")

@@ -17,7 +17,6 @@ from harness.proxy import Proxy
 from harness.servers import Server, free_port
 from kazoo.client import KazooClient
 
-PORTS = (26600, 26699)
 MANY = 1000
 
 
@@ -53,7 +52,7 @@ class CountingLink(Proxy):
 class Case(cases.ServerCase):
     def setUp(self):
         super().setUp()
-        self.server = Server(cases.options.server, self.directory / "server", free_port(*PORTS), {"maxSessionTimeout": 60000},
+        self.server = Server(cases.options.server, self.directory / "server", free_port(), {"maxSessionTimeout": 60000},
                              {"znode.container.checkIntervalMs": 50})
         self.addCleanup(self.server.kill)
         self.server.start()

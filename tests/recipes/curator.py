@@ -34,8 +34,6 @@ def command():
 
 
 class Case(recipes.Case):
-    ports = (28400, 28499)
-
     def curator(self):
         curator = Agent(*command(), self.servers)
         self.addCleanup(curator.close)

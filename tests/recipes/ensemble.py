@@ -15,7 +15,6 @@ from recipes import Holders  # noqa: E402
 
 from kazoo.exceptions import KazooException  # noqa: E402
 
-PORTS = (26700, 26799)
 SESSION_MS = 20000  # outlives an election
 KILLS = 3
 
@@ -23,7 +22,7 @@ KILLS = 3
 class OnThreeServers(cases.ServerCase):
     def setUp(self):
         super().setUp()
-        self.ensemble = Ensemble(self.directory, [cases.options.server] * 3, DEFAULT_STALL_DETECTOR, ports=PORTS)
+        self.ensemble = Ensemble(self.directory, [cases.options.server] * 3, DEFAULT_STALL_DETECTOR)
         self.addCleanup(self.ensemble.kill)
         self.ensemble.start()
         self.servers = ",".join(f"{host}:{port}" for host, port in self.ensemble.addresses)

@@ -15,7 +15,6 @@ from harness.servers import Server, free_port  # noqa: E402
 from kazoo.client import KazooClient
 from kazoo.exceptions import NoAuthError
 
-PORTS = (26600, 26699)
 SHORT_SESSION = ("--timeout", "6000")
 # Prints three process IDs: its own, a child's, and that of an orphan in another session. All ignore SIGTERM.
 STUBBORN = "trap '' TERM; sleep 1000 & a=$!; b=$(setsid sleep 1000 >&- & echo $!); echo $$ $a $b; wait"
@@ -31,7 +30,7 @@ def is_running(pid):
 class Guarded(cases.ServerCase):
     def setUp(self):
         super().setUp()
-        self.server = Server(cases.options.server, self.directory / "server", free_port(*PORTS),
+        self.server = Server(cases.options.server, self.directory / "server", free_port(),
                              {"tickTime": 500, "maxSessionTimeout": 60000})
         self.addCleanup(self.server.kill)
         self.server.start()
@@ -262,7 +261,7 @@ class Guarded(cases.ServerCase):
         self.assertTrue(not stat.exists() or " Z " in stat.read_text(), "it goes on without the lock")
 
     def test_a_server_that_is_not_there_is_not_waited_for(self):
-        nobody = "127.0.0.1:%d" % free_port(*PORTS)
+        nobody = "127.0.0.1:%d" % free_port()
         process = self.start("-t", "0.5", "lock", "job", "--", "true", servers=nobody)
         self.assertEqual(process.wait(60), 125)
         self.assertIn(f"cannot connect to {nobody} within 0.5 s", process.stderr.read())

@@ -17,7 +17,6 @@ from harness.snapshot import write_snapshot  # noqa: E402
 from kazoo.client import KazooClient  # noqa: E402
 from kazoo.recipe.lock import ReadLock, Semaphore, WriteLock  # noqa: E402
 
-PORTS = (26600, 26699)
 # Sessions: one that outlives a slow machine, and one whose end a test waits for.
 PATIENT_MS = 40000
 BRIEF_MS = 6000
@@ -54,14 +53,12 @@ class Case(cases.ServerCase):
     """One server, or three, for all cases of a class; each case has a root of its own on it. With three every client is on one
     of its own choice, and catches up before it looks at what others have done."""
 
-    ports = PORTS
-
     @classmethod
     def setUpClass(cls):
         directory = cases.options.directory.resolve() / cls.__name__
         shutil.rmtree(directory, ignore_errors=True)
         cls.service = make_service(cases.options.servers, cases.options.server, directory,
-                                   {"tickTime": 500, "maxSessionTimeout": 60000}, cls.ports)
+                                   {"tickTime": 500, "maxSessionTimeout": 60000})
         for data_directory in cls.service.data_directories:
             cls.prepare(data_directory)
         cls.addClassCleanup(cls.service.kill)

@@ -16,10 +16,6 @@ from kazoo.recipe.partitioner import SetPartitioner
 HOUR_MS = 3600 * 1000
 
 
-class Case(recipes.Case):
-    ports = (28400, 28499)
-
-
 def at(ms):
     """The clock of a kazoo lease that has stopped."""
     return lambda: datetime.datetime(1970, 1, 1) + datetime.timedelta(milliseconds=ms)
@@ -28,7 +24,7 @@ def at(ms):
 NOON_MS = 1795348800000  # 2026-11-22T12:00:00 UTC
 
 
-class Leases(Case):
+class Leases(recipes.Case):
     def kazoo_lease(self, client, who, now_ms=NOON_MS, path="/lease", hours=1):
         return bool(NonBlockingLease(client, path, datetime.timedelta(hours=hours), identifier=who, utcnow=at(now_ms)))
 
@@ -152,7 +148,7 @@ class Occupancy:
             self._holders = {item: holder for item, holder in self._holders.items() if holder != who}
 
 
-class Partitions(Case):
+class Partitions(recipes.Case):
     ITEMS = ["a", "b", "c", "d", "e"]
     CALM_MS = 400
 
@@ -353,7 +349,7 @@ class Partitions(Case):
         self.divide(agent, tag, ["a", "d"], ["b", "e"], kazoos)
 
 
-class Services(Case):
+class Services(recipes.Case):
     def register(self, agent, id_="7", port=8080, *more):
         return agent.ask("register", "/services", "web", id_, port, *more)[0]
 

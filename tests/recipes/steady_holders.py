@@ -18,7 +18,6 @@ from harness.agent import Agent
 from harness.ensemble import Ensemble
 from kazoo.client import KazooClient
 
-PORTS = (26700, 26799)
 SETTINGS = {"tickTime": 2000, "initLimit": 30, "syncLimit": 10}
 HOME, VICTIMS = (1, 2), (3, 4, 5)
 KILLS = 20
@@ -28,7 +27,7 @@ class SteadyHolders(cases.ServerCase):
     def setUp(self):
         super().setUp()
         self.curator_command = curator.command()
-        self.ensemble = Ensemble(self.directory, [cases.options.server] * 5, SETTINGS, ports=PORTS)
+        self.ensemble = Ensemble(self.directory, [cases.options.server] * 5, SETTINGS)
         self.addCleanup(self.ensemble.kill)
         self.ensemble.start()
         self.servers = ",".join(f"127.0.0.1:{self.ensemble[number].port}" for number in HOME)

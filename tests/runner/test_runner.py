@@ -26,7 +26,7 @@ from skips import AllowedSkips, skipped_cases
 
 sys.path.append(str(TOP / "tests"))
 from harness.ensemble import Ensemble
-from harness.servers import free_port, free_port_pair
+from harness.servers import free_port, free_ports_at
 
 TOO_LATE = """Traceback (most recent call last):
   File "tests/process/ensemble.py", line 70, in test_all
@@ -330,10 +330,13 @@ class Selection(SuiteCase):
 
 
 class Ports(unittest.TestCase):
-    def test_a_test_gets_distinct_ports_although_its_range_is_used_up(self):
-        ports = [free_port(25000, 25004) for _ in range(10)]
-        pair = free_port_pair(2, 25000, 25004)
-        self.assertEqual(len({*ports, pair, pair + 2}), 12)
+    def test_no_port_is_given_twice_or_to_another_process(self):
+        ports = [free_port() for _ in range(400)]
+        base = free_ports_at([0, 111])
+        self.assertEqual(len({*ports, base, base + 111}), 402)
+        other = f"from harness import servers; servers.PORT_POOL = {[*ports, base, base + 111]}; servers.free_port()"
+        refused = subprocess.run([sys.executable, "-c", other], cwd=TOP / "tests", capture_output=True, text=True, check=False)
+        self.assertIn("run fewer tests at once", refused.stderr)
 
 
 class Promises(unittest.TestCase):

@@ -8,7 +8,7 @@ import ssl
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from shell_case import PORTS, Server, ShellCase, cases, free_port, main
+from shell_case import Server, ShellCase, cases, free_port, main
 
 # isort: split
 from harness.ensemble import Ensemble
@@ -35,7 +35,7 @@ class FailedConnections(ShellCase):
                 self.assertEqual(code, wanted_code)
 
     def start_lone_voter(self, name, **settings):
-        port, *peer_ports = (free_port(*PORTS) for _ in range(7))
+        port, *peer_ports = (free_port() for _ in range(7))
         members = {f"server.{n + 1}": f"127.0.0.1:{peer_ports[2 * n]}:{peer_ports[2 * n + 1]}" for n in range(3)}
         server = Server(cases.options.server, self.directory / name, port, {"initLimit": 5, "syncLimit": 2, **members, **settings})
         self.addCleanup(server.kill)
@@ -48,7 +48,7 @@ class FailedConnections(ShellCase):
         keys = Keys(self.directory)
         keys.issue("server", "/CN=server", hosts="IP:127.0.0.1")
         keys.issue("client", "/CN=client")
-        admin, secure, etcd = (free_port(*PORTS) for _ in range(3))
+        admin, secure, etcd = (free_port() for _ in range(3))
         server = self.start_server("ports", **{
             "admin.enableServer": "true", "admin.serverAddress": "127.0.0.1", "admin.serverPort": admin, "paddock.etcd.port": etcd,
             "secureClientPortAddress": "127.0.0.1", "secureClientPort": secure,
@@ -70,7 +70,7 @@ class FailedConnections(ShellCase):
             self.assertIn("admin.serverPort", self.run_shell("backup", "--admin", local(port), "backups", PADDOCK_SERVER="")[2])
 
     def test_advice_on_client_certificates_and_on_a_drained_tls_server_works(self):
-        keys, strangers, secure = Keys(self.directory), Keys(self.directory / "strangers", "Other CA"), free_port(*PORTS)
+        keys, strangers, secure = Keys(self.directory), Keys(self.directory / "strangers", "Other CA"), free_port()
         keys.issue("server", "/CN=server", hosts="IP:127.0.0.1")
         for authority in (keys, strangers):
             authority.issue("client", "/CN=client")
@@ -90,7 +90,7 @@ class FailedConnections(ShellCase):
         self.assertEqual(self.out(*access, "ls", "/"), "[zookeeper]\n")
 
     def test_advice_on_another_host_name_and_on_unusable_certificates_works(self):
-        keys, secure = Keys(self.directory), free_port(*PORTS)
+        keys, secure = Keys(self.directory), free_port()
         keys.issue("server", "/CN=server", hosts="DNS:other.example")
         keys.issue("client", "/CN=client")
         keys.issue("unfit", "/CN=client", extensions="extendedKeyUsage=serverAuth")
@@ -233,7 +233,7 @@ class Logins(ShellCase):
         self.assertIn("bob", self.as_bob("--digest", "bob", "-c", f"connect {other}", "-c", "whoami"))
 
     def test_a_backup_logs_in_with_a_digest_before_the_command(self):
-        admin = free_port(*PORTS)
+        admin = free_port()
         server = self.start_server("backed-up", **{"admin.enableServer": "true", "admin.serverPort": admin})
         server.wait_listening(("127.0.0.1", admin))
         self.environment["PADDOCK_SERVER"] = local(server.port)

@@ -20,7 +20,7 @@ class Scripts(ShellCase):
         self.assertEqual(self.run_shell("get", "/none")[0], 1)
         self.assertEqual(self.run_shell("get")[0], 2)
         self.assertEqual(self.run_shell("get", "--no-such-flag", "/a")[0], 2)
-        self.assertEqual(self.run_shell("-t", "0.2", "ls", PADDOCK_SERVER="127.0.0.1:%d" % free_port(29500, 29999))[0], 3)
+        self.assertEqual(self.run_shell("-t", "0.2", "ls", PADDOCK_SERVER="127.0.0.1:%d" % free_port())[0], 3)
         self.out("setAcl", "/a", "world:anyone:ra")
         self.assertEqual(self.run_shell("set", "/a", "y")[0], 4)
         self.out("setAcl", "/a", "world:anyone:cdrwa")
@@ -329,7 +329,7 @@ class Ensemble(ShellCase):
 
     def start_members(self, hosts, port, client=""):
         """An ensemble with a server on each of these addresses of the loopback, with the same port for clients."""
-        quorum, election = free_port(29500, 29999), free_port(29500, 29999)
+        quorum, election = free_port(), free_port()
         lines = {f"server.{i}": f"{host}:{quorum}:{election}:participant{client}" for i, host in enumerate(hosts, 1)}
         members = []
         for number, host in enumerate(hosts, 1):
@@ -347,13 +347,13 @@ class Ensemble(ShellCase):
             member.wait_ready()
 
     def test_a_server_with_two_names_is_one(self):
-        port = free_port(29500, 29999)
+        port = free_port()
         self.start_members(["127.0.0.1"], port, f";127.0.0.1:{port}")
         [row] = self.documents("-s", f"localhost:{port}", "health")
         self.assertEqual((row["mode"], row["notes"]), ("leader", []))
 
     def test_servers_without_a_port_of_clients_are_asked_at_the_usual_one(self):
-        port = free_port(29500, 29999)
+        port = free_port()
         self.start_members(["127.0.0.1", "127.0.0.2", "127.0.0.3"], port)
         self.assertEqual([row["server"] for row in self.documents("-s", f"localhost:{port}", "health")],
                          [f"localhost:{port}", f"127.0.0.2:{port}", f"127.0.0.3:{port}"])
@@ -361,7 +361,7 @@ class Ensemble(ShellCase):
     def test_health_marks_who_does_not_answer(self):
         [row] = self.documents("health")
         self.assertEqual((row["server"], row["mode"], row["notes"]), (self.address, "standalone", []))
-        dead = "127.0.0.1:%d" % free_port(29500, 29999)
+        dead = "127.0.0.1:%d" % free_port()
         code, out, _ = self.run_shell("-s", f"{self.address},{dead}", "health")
         self.assertEqual(code, 1)
         self.assertIn("Connection refused", out)

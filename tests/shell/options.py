@@ -11,7 +11,7 @@ import subprocess
 from pathlib import Path
 
 import transcripts
-from shell_case import PORTS, REPOSITORY, ShellCase, cases, free_port, main
+from shell_case import REPOSITORY, ShellCase, cases, free_port, main
 
 # isort: split
 from harness.keys import Keys
@@ -84,7 +84,7 @@ class Options(transcripts.TranscriptCase):
         for name, section, logins in (("server", "Server", f'user_ann="{PASSWORD}"'),
                                       ("client", "Client", f'username="ann" password="{PASSWORD}"')):
             (self.directory / f"{name}.jaas").write_text(f"{section} {{ {LOGIN_MODULE} required {logins}; }};\n")
-        admin, secure, etcd, spare = (free_port(*PORTS) for _ in range(4))
+        admin, secure, etcd, spare = (free_port() for _ in range(4))
         self.settings = {"admin.enableServer": "true", "admin.serverAddress": "127.0.0.1", "admin.serverPort": admin,
                          "secureClientPortAddress": "127.0.0.1", "secureClientPort": secure,
                          "paddock.etcd.address": "127.0.0.1", "paddock.etcd.port": etcd,

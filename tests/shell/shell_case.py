@@ -9,7 +9,6 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases  # noqa: E402
 from harness.servers import Server, free_port  # noqa: E402
 
-PORTS = (29500, 29999)
 PATIENCE_S = 60
 REPOSITORY = Path(__file__).resolve().parents[2]
 
@@ -26,7 +25,7 @@ class ShellCase(cases.ServerCase):
         self.environment.update(HOME=str(self.directory), PADDOCK_SERVER=self.address, LANG="C.UTF-8", TZ="UTC")
 
     def start_server(self, name, **settings):
-        server = Server(cases.options.server, self.directory / name, free_port(*PORTS),
+        server = Server(cases.options.server, self.directory / name, free_port(),
                         {"maxSessionTimeout": 60000, **settings})
         self.addCleanup(server.kill)
         return server.start()

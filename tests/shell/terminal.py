@@ -161,7 +161,7 @@ class Terminal(ShellCase):
         self.wait_for("Watching /")
         self.press("C-c")
         self.wait_for_end("(CONNECTED) 1]")
-        self.enter("connect 127.0.0.1:%d" % free_port(29500, 29999))
+        self.enter("connect 127.0.0.1:%d" % free_port())
         self.wait_for("Looking for 127.0.0.1:")
         self.press("C-c")
         self.wait_for("\nInterrupted")
@@ -266,7 +266,7 @@ class Terminal(ShellCase):
     def test_what_passes_fits_into_a_narrow_window(self):
         self.start()
         self.tmux("resize-window", "-x", "16", "-y", "20")
-        self.enter("connect 127.0.0.1:%d" % free_port(29500, 29999))
+        self.enter("connect 127.0.0.1:%d" % free_port())
         self.wait_for("\nLooking for 1")
         self.press("C-c")
         self.wait_for("Interrupted")

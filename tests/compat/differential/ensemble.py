@@ -14,7 +14,7 @@ PROVIDERS = "org.apache.zookeeper.server.auth"
 NEVER = Request("delete", {"path": "/no such node", "version": -1})
 
 
-def start(programs, directory, ledger, ports):
+def start(programs, directory, ledger):
     keys = Keys(directory / "keys")
     keys.issue("server", "/CN=server")
     for name, (subject, _) in CERTIFICATES.items():
@@ -27,7 +27,7 @@ def start(programs, directory, ledger, ports):
     login.write_text(f"Server {{\n  {PROVIDERS}.DigestLoginModule required\n  {users};\n}};\n")
     defines = {"java.security.auth.login.config": login, "zookeeper.superUser": "admin", "readonlymode.enabled": "true",
                "zookeeper.X509AuthenticationProvider.superUser": CERTIFICATES["root"][1]}
-    return start_ensembles(programs, directory, ledger, ports, keys, settings, defines)
+    return start_ensembles(programs, directory, ledger, keys, settings, defines)
 
 
 def settings(keys, server):

@@ -13,7 +13,6 @@ and beside the random corpus there are scenes (scenes.py) that bring about every
 operation was answered with which error, how often; what outcomes.py expects and has not come up is a failure.
 """
 import argparse
-import os
 import random
 import shutil
 import sys
@@ -35,7 +34,6 @@ from steps import CONNECTIONS, Run
 from words import compare_words
 
 ENOUGH = 10_000  # operations of one server: so many show all that is expected
-PORTS = tuple(map(int, os.environ.get("PADDOCK_TEST_PORTS", "25500-25999").split("-")))
 
 
 def summary(run, nodes, seconds):
@@ -64,7 +62,7 @@ def make_run(options):
     ledger, seeded = Ledger(kept_with(options.oracle)), random.Random(options.seed)
     if options.servers == 1:
         return Run(start_single(programs, directory, ledger), Corpus(seeded, CONNECTIONS), options.operations)
-    sides = start(programs, directory, ledger, PORTS)
+    sides = start(programs, directory, ledger)
     run = EnsembleRun(sides, EnsembleCorpus(seeded, CONNECTIONS), options.operations)
     run.unsent = not_for_3_9 if options.oracle != APACHE else run.unsent
     return run

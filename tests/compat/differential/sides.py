@@ -77,13 +77,13 @@ def start_single(programs, directory, ledger):
     return [Side(index, [server], ledger) for index, server in enumerate(servers)]
 
 
-def start_ensembles(programs, directory, ledger, ports, keys, settings, defines):
+def start_ensembles(programs, directory, ledger, keys, settings, defines):
     """Three servers of each. All can do TLS at a second port."""
-    ensembles = [DynamicEnsemble(directory / name, [program] * 3, ports)
+    ensembles = [DynamicEnsemble(directory / name, [program] * 3)
                  for name, program in zip(("oracle", "tested"), programs)]
     for ensemble in ensembles:
         for server in ensemble:
-            server.secure_address = ("127.0.0.1", free_port(*ports))
+            server.secure_address = ("127.0.0.1", free_port())
             server.settings.update({**SETTINGS, "extendedTypesEnabled": "true", "maxClientCnxns": 0,
                                     "secureClientPort": server.secure_address[1],
                                     "secureClientPortAddress": "127.0.0.1", **settings(keys, server)})

@@ -22,7 +22,7 @@ from certificates import Certificates
 from combinations import configurations
 from harness.servers import free_port
 from kept_differences import REVOKED, reason_for
-from sides import PORTS, Apache, Paddock, Ports
+from sides import Apache, Paddock, Ports
 from stores import Stores
 
 
@@ -45,7 +45,7 @@ class Comparison:
     def __init__(self, options, cleanup):
         self.directory = options.directory.resolve() / "run"
         shutil.rmtree(self.directory, ignore_errors=True)
-        self.certificates = Certificates(self.directory / "certificates", free_port(*PORTS))
+        self.certificates = Certificates(self.directory / "certificates", free_port())
         cleanup.callback(self.certificates.teller.close)
         self.context = functools.cache(self.certificates.client_context)
         self.apache = Apache(options.apache, self.directory / "java", self.certificates.path("system"))

@@ -10,7 +10,6 @@ from harness.java import SHORT_RUN, jdk_tool
 from harness.keys import run
 from harness.servers import Server, apache_classpath, free_port
 
-PORTS = (29400, 29499)
 TIMEOUT_S = 60
 CONNECT_REQUEST = struct.pack(">iiqiqi", 45, 0, 0, 10000, 0, 16) + bytes(17)
 # A vote of server 3 from an old round, which a server that looks for a leader responds to.
@@ -25,8 +24,8 @@ class Ports:
     """A standalone server's secure client port, or the election port of the only running server of three."""
 
     def __init__(self):
-        self.plain, self.secure = free_port(*PORTS), free_port(*PORTS)
-        self.members = {number: (free_port(*PORTS), free_port(*PORTS)) for number in (1, 2, 3)}
+        self.plain, self.secure = free_port(), free_port()
+        self.members = {number: (free_port(), free_port()) for number in (1, 2, 3)}
 
     def settings(self, kind, directory):
         """Prepares the data directory too."""
