@@ -30,11 +30,12 @@ class DirectoryCase(SnapshotCase):
             self.member.flags["wal-dir"] = self.member.directory / wal_dir
         self.assertIsNone(self.exchange("old"))
 
-    def exchange(self, value):
-        """Runs the member for one write, and returns the value that it had."""
+    def exchange(self, value, logs=""):
+        """Runs the member for one write and until its log has the text `logs`. Returns the value that it had."""
         client = self.cluster.start().gateway()
         found = client.get("key")
         client.put("key", value)
+        self.member.wait_logged(logs)
         self.cluster.kill()
         return found
 
@@ -74,8 +75,7 @@ class Scripts(DirectoryCase):
             self.shell(f"rm -r data/member/{name}")
             self.assertEqual(self.exchange("old"), "old")
         self.shell("rm -r data/member/snap data/member/wal")
-        self.assertIsNone(self.exchange("new"))
-        self.assertIn(f"its previous data is kept in {self.data}/member/paddock-1", self.member.log())
+        self.assertIsNone(self.exchange("new", logs=f"its previous data is kept in {self.data}/member/paddock-1"))
         run(cases.options.shell, "histories", "back", "--yes", self.data, "1", "--log-dir", self.member.flags["wal-dir"])
         self.assertEqual(self.exchange("later"), "old")
 
@@ -122,7 +122,7 @@ class Scripts(DirectoryCase):
         cluster.kill(3)
         self.shell("rm -r data/member; mv copy data/member")
         self.assertEqual(cluster.start().gateway(3).get("key"), "later")
-        self.assertIn(f"is kept in {self.member.directory}/wal/paddock-1", self.member.log())
+        self.member.wait_logged(f"is kept in {self.member.directory}/wal/paddock-1")
 
     def test_a_log_directory_may_be_etcds_default_or_the_data_directory(self):
         self.lone(wal_dir="data/member/wal")
@@ -169,8 +169,7 @@ class Scripts(DirectoryCase):
         self.lone()
         self.member.flags["force-new-cluster"] = "true"
         self.assert_checks_come_first()
-        self.assertEqual(self.exchange("new"), "old")
-        self.assertIn("this member continues alone", self.member.log())
+        self.assertEqual(self.exchange("new", logs="this member continues alone"), "old")
 
     def test_the_tools_take_the_data_directory(self):
         self.lone()
@@ -203,7 +202,7 @@ class Scripts(DirectoryCase):
             cluster.kill(3)
             self.shell(command)
             self.assertEqual(cluster.start().gateway(3).get("key"), command)
-        self.assertIn("does not belong to", self.member.log())
+        self.member.wait_logged("does not belong to")
 
     def test_a_lone_member_whose_data_disk_is_not_mounted_does_not_start_empty(self):
         self.lone(wal_dir="wal")
@@ -228,7 +227,7 @@ class Scripts(DirectoryCase):
             self.shell(command)
             self.member.log_path.write_text("")
             cluster.start().gateway(3).put("key", command)
-            self.assertIn("event=damaged", self.member.log())
+            self.member.wait_logged("event=damaged")
 
     def test_a_removed_member_returns_once_it_is_emptied(self):
         cluster = self.members("abc").start()
@@ -310,7 +309,7 @@ class Restores(DirectoryCase):
             self.restore(member, path, keeps_rest=True)
         cluster.start().gateway(1).put("key", "later")
         self.assertEqual(cluster.gateway(2).get("key"), "later")
-        self.assertIn("the last start had it too", cluster[1].log())
+        cluster[1].wait_logged("the last start had it too")
 
 
 if __name__ == "__main__":

@@ -188,7 +188,7 @@ class Faults(MemberCase):
         self.grow("c", through=2)
         cluster.kill(2)
         self.assertEqual(list(cluster.start(2).member_list(2)), ["b", "c"])
-        self.assertIn("the other voter is running", cluster[2].log())
+        cluster[2].wait_logged("the other voter is running")
         cluster.kill()
         self.assertEqual(list(cluster.start(2).member_list(2)), ["b"])
         self.assert_serves(2)

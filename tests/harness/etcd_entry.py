@@ -1,6 +1,7 @@
 """Members that are started through the etcd entry point, with nothing but etcd's flags."""
 import os
 import subprocess
+import time
 from pathlib import Path
 
 from .etcd import EtcdCluster, _EtcdMember
@@ -32,6 +33,14 @@ class EntryMember(_EtcdMember):
 
     def log(self):
         return self.log_path.read_text(errors="replace")
+
+    def wait_logged(self, text, seconds=120):
+        """A server responds before its log has been written, so call this before you kill it."""
+        deadline = time.monotonic() + seconds
+        while text not in self.log():
+            if time.monotonic() > deadline:
+                raise AssertionError(f"the log lacks {text!r}:\n{self.log_tail()}")
+            time.sleep(0.01)
 
     def terminate(self):
         self.process.terminate()

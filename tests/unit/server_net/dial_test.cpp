@@ -1,10 +1,10 @@
 #include "server/net/peers/dial.h"
 
 #include <catch2/catch.hpp>
-#include <chrono>
+#include <future>
+#include <memory>
 
 #include "protocol/errands/name_look_ups.h"
-#include "protocol/errands/resolver.h"
 #include "tests/names/names.h"
 
 namespace paddock::net {
@@ -24,8 +24,14 @@ TEST_CASE("a dial that waits for a silent last good address follows the name whe
   const std::string name = "replaced.moving";
   tests::set_address(name, "127.0.0.2");
   errands::remember_addresses(name);
-  boost::system::error_code error;
-  REQUIRE(errands::resolve_within(std::chrono::seconds(30), name, port, error).size() == 1);
+  // A Resolver would stop waiting for a slow lookup, and the dial would take the late result as current.
+  const auto resolved = std::make_shared<std::promise<size_t>>();
+  auto addresses = resolved->get_future();
+  errands::look_up(name, [resolved](const errands::NameAnswer& answer) {
+    resolved->set_value(answer.addresses.size());
+    return true;
+  });
+  REQUIRE(addresses.get() == 1);
   tests::set_address(name, "");
   const int asked = tests::times_asked(name);
 
