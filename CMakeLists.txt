@@ -54,5 +54,6 @@ include(PaddockQuickBuild)
 if(PADDOCK_TESTS AND (BUILD_TESTING OR NOT DEFINED BUILD_TESTING))
   add_subdirectory(tests)
 endif()
+include(PaddockInputs)       # rebuilds after an upgrade of the system
 include(PaddockInstall)      # cmake --install
 include(PaddockPackages)     # scripts/package

@@ -92,9 +92,15 @@ if(PADDOCK_CCACHE)
     CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 ${PADDOCK_CCACHE})
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     add_compile_options(-fpch-preprocess)
-  else()
-    add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
   endif()
+  if(CMAKE_GENERATOR STREQUAL "Ninja")
+    # By itself, ccache identifies a compiler by the size and time of its driver. PaddockInputs.cmake writes these checksums.
+    list(INSERT CMAKE_CXX_COMPILER_LAUNCHER 1 "CCACHE_EXTRAFILES=${CMAKE_BINARY_DIR}/inputs/compiler")
+  endif()
+endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  # An upgrade also changes the times of headers whose contents stay the same.
+  add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
 endif()
 
 find_program(PADDOCK_MOLD mold)

@@ -16,6 +16,10 @@ set_tests_properties(embedded PROPERTIES LABELS recipes)
 add_test(NAME build_scripts COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/build_scripts.py")
 set_tests_properties(build_scripts PROPERTIES LABELS "unit;quick" TIMEOUT 300)
 
+paddock_directory_test(system_upgrade "${CMAKE_CURRENT_SOURCE_DIR}/system_upgrade.py" $<TARGET_FILE:paddockd>
+  --build "${CMAKE_BINARY_DIR}" --cmake "${CMAKE_COMMAND}" --compiler "${CMAKE_CXX_COMPILER}")
+set_tests_properties(system_upgrade PROPERTIES LABELS "packages;quick")
+
 paddock_directory_test(quickstart "${CMAKE_CURRENT_SOURCE_DIR}/quickstart.py" $<TARGET_FILE:paddockd>)
 set_tests_properties(quickstart PROPERTIES LABELS "packages;quick")
 
