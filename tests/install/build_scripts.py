@@ -154,6 +154,15 @@ class InstallDependencies(ScriptCase):
         self.assertIn("catch2", self.install(MISSING="catch2")[0])
         self.assertNotIn("catch2", self.install(MISSING="catch2", PADDOCK_TESTS="OFF")[0])
 
+    def test_the_quick_tests_install_only_their_packages_and_any_selection_installs_all(self):
+        self.script.chmod(0o755)
+        self.write("scripts/python", "#!/bin/bash\n").chmod(0o755)
+        self.script = self.write("scripts/test", (TOP / "scripts/test").read_text())
+        self.assertIn("python3-kazoo", self.install(MISSING="python3-kazoo")[0])
+        self.assertNotIn("libclang-rt-dev", self.install(MISSING="libclang-rt-dev")[0])
+        for arguments in (["--all"], ["-L", "unit"], ["-R", "znode"]):
+            self.assertIn("libclang-rt-dev", self.install(*arguments, MISSING="libclang-rt-dev")[0])
+
     def test_a_user_whom_sudo_rejects_is_told_what_is_missing_and_the_build_continues(self):
         self.program("id", "echo 1000")
         self.program("sudo", "exit 1")
