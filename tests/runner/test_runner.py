@@ -263,6 +263,16 @@ class Gate(SuiteCase):
         self.assertEqual(results.failures(), {"forgotten": "did not run", "renamed": "did not run"})
         self.assert_counts(results, "2 passed, 2 failed")
 
+    def test_a_test_that_needs_a_background_build_waits_for_it(self):
+        @contextlib.contextmanager
+        def preparation():
+            yield
+            self.assertEqual(self.started(), ["plain"])
+
+        for name in ("sanitized_server", "plain"):
+            self.add(name)
+        self.assert_counts(gate.run_gate({"sanitized_server": [], "plain": []}, self.build, preparation), "2 passed, 0 failed")
+
 
 class Changes(SuiteCase):
     def choose(self, changed, budget_s, unavailable=()):
