@@ -32,3 +32,11 @@ set_tests_properties(release_number PROPERTIES LABELS "packages;quick" TIMEOUT 3
 
 add_test(NAME packages_portable COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/portable.py" "${CMAKE_BINARY_DIR}")
 set_tests_properties(packages_portable PROPERTIES LABELS packages SKIP_RETURN_CODE 77 RESOURCE_LOCK packages TIMEOUT 900)
+
+# The README promises that its two commands work on both releases. A system is kept only if they fail.
+foreach(release 12 13)
+  add_test(NAME fresh_debian_${release} COMMAND sh -c "\"$0\" --release ${release} \"$1\" && rm -rf --one-file-system \"$1\""
+    "${CMAKE_SOURCE_DIR}/scripts/chroot-check" "${CMAKE_BINARY_DIR}/black-box/fresh_debian_${release}")
+  set_tests_properties(fresh_debian_${release} PROPERTIES LABELS platforms ENVIRONMENT "PADDOCK_CHECK=quickstart test"
+    SKIP_RETURN_CODE 77 RUN_SERIAL ON TIMEOUT 14400)
+endforeach()
