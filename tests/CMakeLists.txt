@@ -88,9 +88,11 @@ if(NOT PADDOCK_SANITIZE)
   set_tests_properties(asan_use_after_return PROPERTIES PASS_REGULAR_EXPRESSION "AddressSanitizer: stack-use-after-return")
 endif()
 
-# The commit of the previous release, 0.3.0. The upgrade tests run its programs, and CI runs clang-tidy on the files that differ
+# The commit of the previous release, 0.4.0. The upgrade tests run its programs, and CI runs clang-tidy on the files that differ
 # from it. tests/runner/prepare and changes.py read this line too.
-set(PADDOCK_PREVIOUS_RELEASE db3e30b7)
+set(PADDOCK_PREVIOUS_RELEASE b9c18581)
+# The last release that keeps its data beside etcd's `member` directory, and knows no dead hosts of Consul.
+set(PADDOCK_RELEASE_0_3 db3e30b7)
 
 add_subdirectory(unit)
 foreach(part scenarios model sim recipe_sim compat admin console discovery interop process formats etcd recipes facade shell install manual packages fuzz)

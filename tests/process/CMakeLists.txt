@@ -158,9 +158,12 @@ if(TARGET paddockd)
     ${PADDOCK_PYTHON} ${rolling} build/tsan-draft/bin/paddockd --sanitized)
   set_tests_properties(server_under_tsan PROPERTIES SKIP_RETURN_CODE 77 LABELS sanitizer PROCESSORS 2 TIMEOUT 3600
     ENVIRONMENT PADDOCK_TEST_IO_THREADS=2)
-  add_test(NAME previous_release COMMAND "${CMAKE_SOURCE_DIR}/scripts/fetch-peer" paddock ${PADDOCK_PREVIOUS_RELEASE})
-  set_tests_properties(previous_release PROPERTIES LABELS "process;setup" TIMEOUT 5400 PROCESSORS 2 SKIP_RETURN_CODE 77
-    FIXTURES_SETUP previous_release)
+  foreach(release previous_release release_0_3)
+    string(TOUPPER "PADDOCK_${release}" commit)
+    add_test(NAME ${release} COMMAND "${CMAKE_SOURCE_DIR}/scripts/fetch-peer" paddock ${${commit}})
+    set_tests_properties(${release} PROPERTIES LABELS "process;setup" TIMEOUT 5400 PROCESSORS 2 SKIP_RETURN_CODE 77
+      FIXTURES_SETUP ${release})
+  endforeach()
   paddock_process_test(rolling_upgrade ${rolling} ${server} --commit ${PADDOCK_PREVIOUS_RELEASE})
   set_tests_properties(rolling_upgrade PROPERTIES LABELS "process;versions" SKIP_RETURN_CODE 77
     FIXTURES_REQUIRED previous_release)
