@@ -17,10 +17,10 @@ if(NOT PADDOCK_SANITIZE)  # a sanitizer's runtime is part of the program
   target_link_options(paddock_shared PRIVATE LINKER:-z,defs)
 endif()
 
-foreach(part bench shell tools agent main)
+foreach(part bench shell tools agent main python)
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt")
     add_subdirectory(${part})
   endif()
 endforeach()
-# `cmake --install` must work after a build of only the two programs.
-add_dependencies(paddock paddock_shared)
+# `cmake --install` and `import paddock` must work after a build of only the two programs.
+add_dependencies(paddock paddock_shared paddock_python)

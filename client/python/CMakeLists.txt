@@ -1,0 +1,19 @@
+# The private C interface of the Python package. <build>/python/paddock gets that library and links to the modules, so the
+# package can be imported from there. pip's build includes this file too, so it may rely only on the target paddock_shared.
+set(package "${CMAKE_BINARY_DIR}/python/paddock")
+set(exports "${CMAKE_CURRENT_SOURCE_DIR}/native/exports.map")
+
+file(GLOB sources CONFIGURE_DEPENDS native/*.cpp)
+add_library(paddock_python MODULE ${sources})
+target_include_directories(paddock_python PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}/../..")
+target_link_libraries(paddock_python PRIVATE paddock_shared Threads::Threads)
+target_link_options(paddock_python PRIVATE "LINKER:--version-script=${exports}" LINKER:-z,nodelete)
+set_target_properties(paddock_python PROPERTIES LIBRARY_OUTPUT_DIRECTORY "${package}" LINK_DEPENDS "${exports}"
+  UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0 CXX_EXTENSIONS OFF)
+
+file(MAKE_DIRECTORY "${package}")
+file(GLOB modules CONFIGURE_DEPENDS paddock/*.py paddock/py.typed)
+foreach(module IN LISTS modules)
+  cmake_path(GET module FILENAME name)
+  file(CREATE_LINK "${module}" "${package}/${name}" SYMBOLIC COPY_ON_ERROR)
+endforeach()

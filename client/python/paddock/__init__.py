@@ -1,0 +1,51 @@
+"""Locks, leader election, group membership and shared settings on Paddock or Apache ZooKeeper.
+
+    zk = paddock.connect("zk1,zk2,zk3")
+    with zk.lock("/locks/report", timeout=10) as held:
+        for page in pages:
+            held.check()  # raises LockLost
+            store(page, held.fence)
+
+Times are in seconds, values are bytes, and messages go to the logger "paddock". paddock.aio has the same calls for asyncio,
+and paddock.testing a server for tests. Native code is loaded, and threads are started, at the first call of a connection.
+"""
+import importlib
+from typing import TYPE_CHECKING
+
+from ._errors import (
+    AlreadyHeld,
+    AuthFailed,
+    BadArguments,
+    BadVersion,
+    Cancelled,
+    Closed,
+    Error,
+    Forked,
+    LockLost,
+    LockTimeout,
+    NoAuth,
+    NoNode,
+    NodeExists,
+    NotEmpty,
+    NotReleased,
+    Rejected,
+    Unavailable,
+    UnknownOutcome,
+)
+from ._sync import Calls, Connection, Held, Lock, Membership, Watch, connect
+from ._values import GroupState, Node, NodeState, TlsFiles, UserLogin, WriteOp
+
+__all__ = [
+    "AlreadyHeld", "AuthFailed", "BadArguments", "BadVersion", "Calls", "Cancelled", "Closed", "Connection", "Error",
+    "Forked", "GroupState", "Held", "Lock", "LockLost", "LockTimeout", "Membership", "NoAuth", "NoNode", "Node",
+    "NodeExists", "NodeState", "NotEmpty", "NotReleased", "Rejected", "TlsFiles", "Unavailable", "UnknownOutcome",
+    "UserLogin", "Watch", "WriteOp", "connect",
+]
+
+if TYPE_CHECKING:
+    from . import aio as aio
+else:
+    def __getattr__(name: str) -> object:
+        if name in ("aio", "testing"):
+            return importlib.import_module(f"{__name__}.{name}")
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

@@ -1,0 +1,512 @@
+"""The one implementation behind `paddock` and `paddock.aio`. Its calls are generators, which _waiting.py runs.
+
+The library decides when a lock is held or lost, and fences the writes. This module adds what the library cannot see: which
+thread, greenlet or task (the owner) is inside which lock.
+
+Any thread may use any object. There are no mutexes, which a signal handler, a finalizer or a forked child could find
+locked: shared state changes only by single operations on a dict or an attribute. An interrupt can arrive between any two
+statements, so each operation has its handle before it starts, and ending it twice is harmless.
+"""
+import contextlib
+import math
+import sys
+import time
+import weakref
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from typing import Generic, NoReturn, TypeVar
+
+from . import _native, _values
+from ._errors import AlreadyHeld, Cancelled, Closed, Error, Forked, LockLost, UnknownOutcome
+from ._native import ACTIVE, DONE, WAITING, library, logger
+from ._values import Data, Event, GroupState, Node, NodeState, WriteOp
+from ._waiting import Steps, Stops, Wait, forward_stops
+
+T = TypeVar("T")
+
+_OWN_HANDLE_WARNING_SECONDS = 2
+
+# Every lock that has not been released. It keeps their connections alive, so the garbage collector never ends a lock.
+_holds: "dict[Hold, None]" = {}
+
+
+def _until_done(op: int, stops: Stops = ()) -> Wait:
+    return Wait((op,), lambda: _native.state(op) == DONE, stops)
+
+
+def _until_started(op: int, stops: Stops, deadline: float = math.inf) -> Wait:
+    return Wait((op,), lambda: _native.state(op) != WAITING, stops, deadline)
+
+
+def _consists_of(error: BaseException, *kinds: type[Error]) -> bool:
+    return error.split(kinds)[1] is None if isinstance(error, BaseExceptionGroup) else isinstance(error, kinds)
+
+
+def perform(start: Callable[[int], object], stops: Stops = ()) -> Steps[list[bytes]]:
+    """Starts an operation with a new handle, and returns its result."""
+    native, op = library(), _native.new_handle()
+    try:
+        start(op)
+        yield _until_done(op, stops)
+        return _native.result(op)
+    finally:
+        native.paddock_op_free(op)
+
+
+class Session:
+    """The native connection of a Client in one process. It closes when it is collected."""
+
+    def __init__(self, fields: list[bytes]) -> None:
+        self.handle = _native.new_handle()
+        weakref.finalize(self, library().paddock_op_free, self.handle).atexit = False
+        _native.start(self.handle, 0, 0, "connect", math.inf, fields)
+
+
+class Client:
+    """What connect() creates. Each process gets its own session at its first call."""
+
+    def __init__(self, fields: list[bytes], current_owner: Callable[[], object]) -> None:
+        self._fields = fields
+        self._sessions: dict[int, Session] = {}  # by fork count
+        self.current_owner = current_owner
+        self.is_closed = False
+
+    def __reduce__(self) -> NoReturn:
+        raise TypeError("a Paddock connection or lock cannot be pickled; call connect() in the other process, "
+                        "or use a global connection")
+
+    def session(self) -> Session:
+        process = _native.fork_count()
+        session = self._sessions.get(process)
+        if session is None and not self.is_closed:
+            session = self._sessions.setdefault(process, Session(self._fields))
+        if session is None or self.is_closed:
+            raise Closed("the connection is closed; call connect() for a new one")
+        return session
+
+    def holds(self) -> "list[Hold]":
+        process = _native.fork_count()
+        return [hold for hold in _holds.copy() if hold.client is self and hold.claim.process == process]
+
+    def holds_of_caller(self) -> "list[Hold]":
+        if not _holds or (owner := self.current_owner()) is None:
+            return []
+        return [hold for hold in self.holds() if hold.owner is owner]
+
+    def close(self) -> Steps[None]:
+        self.is_closed = True
+        if not self._sessions or (session := self._sessions.get(_native.fork_count())) is None:
+            return
+        library().paddock_op_end(session.handle)
+        # The caller may be the one that will release a lock without an owner.
+        if not self.holds_of_caller() and all(hold.owner is not None for hold in self.holds()):
+            yield _until_done(session.handle)
+            _native.result(session.handle)
+
+
+@dataclass(slots=True)
+class Scope:
+    """Where a call runs: on the connection, or under a lock."""
+
+    client: Client
+    hold: "Hold | None" = None
+
+    def of_caller(self) -> "Scope":
+        """Narrows the scope to the innermost lock whose block the caller is in."""
+        inside = [hold for hold in self.client.holds_of_caller() if self.hold is None or self.hold in hold.outer]
+        return Scope(self.client, max(inside, key=lambda hold: hold.entry_number)) if inside else self
+
+    @property
+    def stops(self) -> Stops:
+        return self.hold.stops if self.hold else ()
+
+    def start(self, op: int, call: str, timeout: float, fields: Iterable[bytes]) -> None:
+        if self.hold and self.hold.has_ended():
+            raise self.hold.loss()
+        session = self.client.session()
+        forward_stops(self.stops)
+        scope, term = (self.hold.claim.op, self.hold.term) if self.hold else (session.handle, 0)
+        _native.start(op, scope, term, call, timeout, fields)
+
+    def _call(self, call: str, timeout: float | None, *fields: bytes) -> Steps[list[bytes]]:
+        seconds = _values.seconds("timeout", timeout)
+        return perform(lambda op: self.start(op, call, seconds, fields), self.stops)
+
+    def get(self, path: str, timeout: float | None) -> Steps[Node]:
+        data, version = yield from self._call("get", timeout, _values.text("path", path))
+        return Node(data, int(version))
+
+    def names(self, call: str, path: str, timeout: float | None) -> Steps[list[str]]:
+        fields = yield from self._call(call, timeout, _values.text("path", path))
+        return list(map(_native.text, fields))
+
+    def leader(self, path: str, timeout: float | None) -> Steps[str]:
+        return (yield from self.names("leader", path, timeout))[0]
+
+    def create(self, path: str, data: Data, timeout: float | None) -> Steps[None]:
+        yield from self._call("create", timeout, _values.text("path", path), _values.data(data))
+
+    def set(self, path: str, data: Data, version: int | None, timeout: float | None) -> Steps[None]:
+        yield from self._call("set", timeout, _values.text("path", path), _values.data(data), _values.version(version))
+
+    def remove(self, path: str, version: int | None, timeout: float | None) -> Steps[None]:
+        yield from self._call("remove", timeout, _values.text("path", path), _values.version(version))
+
+    def multi(self, operations: Iterable[WriteOp], timeout: float | None) -> Steps[None]:
+        yield from self._call("multi", timeout, *_values.operations(operations))
+
+
+class Resource:
+    """An operation that lasts until it is ended."""
+
+    def __init__(self, client: Client) -> None:
+        self.client = client
+        self.op = _native.new_handle()
+        self.process = _native.fork_count()
+        self.has_ended = False
+        self.exit_guard: object = None  # see _sync.py
+
+    def is_inherited(self) -> bool:
+        return self.process != _native.fork_count()
+
+    def _forget(self) -> None:
+        """Drops what Python has recorded about the operation."""
+
+    def abandon(self) -> None:
+        """Ends the operation without waiting."""
+        self.has_ended = True
+        self._forget()
+        library().paddock_op_free(self.op)
+        self.exit_guard = None
+
+    def end(self, in_flight: BaseException | None = None) -> Steps[None]:
+        """Ends the operation and waits for that, which the library bounds. Its error never replaces one in flight."""
+        if self.has_ended:
+            return
+        try:
+            self.has_ended = True
+            self._forget()
+            library().paddock_op_end(self.op)
+            if isinstance(in_flight, GeneratorExit) or sys.is_finalizing():
+                return  # a generator that is being destroyed cannot wait
+            yield from self._await_end()
+        except Error:
+            if in_flight is None:
+                raise
+        finally:
+            self.abandon()
+
+    def _await_end(self) -> Steps[None]:
+        yield _until_done(self.op)
+
+
+class LockRequest:
+    """The checked arguments of a lock or campaign. Each use makes a new Claim."""
+
+    def __init__(self, scope: Scope, call: str, path: str, timeout: float | None, stop: Event | None, permits: int = 1) -> None:
+        self.scope, self.call, self.path = scope, call, path
+        self.fields = (_values.text("path", path), _values.integer("permits", permits, 1))
+        self.timeout = _values.seconds("timeout", timeout)
+        self.stop = _values.event("shutdown" if call == "lead" else "cancel", stop)
+        self.blocks: dict[Claim, object] = {}  # the `with` blocks that have not been left, and their owners
+
+    def __str__(self) -> str:
+        return f"{self.call} {self.path}"
+
+    def block_of_caller(self) -> "Claim":
+        blocks, caller = self.blocks.copy(), self.scope.client.current_owner()
+        if own := [claim for claim, owner in blocks.items() if owner is caller]:
+            return own[-1]
+        if len(blocks) != 1:  # a fixture or a generator may leave its block on another thread or task
+            raise RuntimeError(f"{self}: the caller has not entered this lock; use acquire() to release it elsewhere")
+        return next(iter(blocks))
+
+
+class Claim(Resource):
+    """One contender. That of a lock has at most one term, and that of a campaign any number."""
+
+    def __init__(self, request: LockRequest) -> None:
+        super().__init__(request.scope.client)
+        self.request = request
+        self.scope = request.scope.of_caller()
+        self.stops = self.scope.stops if request.stop is None else (*self.scope.stops, (request.stop, self.op))
+        self.hold: Hold | None = None
+        self.caller = self.client.current_owner()
+        self._failure: Exception | None = None
+
+    def start(self) -> None:
+        request = self.request
+        if any(hold.claim.request.path == request.path and not hold.is_lost() for hold in self.client.holds_of_caller()):
+            raise AlreadyHeld(f"{request}: the caller already holds this lock, which is not reentrant; pass its handle on")
+        self.scope.start(self.op, request.call, request.timeout, request.fields)
+
+    def next_term(self, owner: object) -> "Steps[Hold | None]":
+        """Ends the current term, and waits for another. Returns None when a campaign is complete."""
+        if self.has_ended:
+            return None
+        failure, self._failure = self._failure, None
+        if self.hold:
+            self._forget()
+            forward_stops(self.stops)
+            library().paddock_op_end_term(self.op, failure is not None)
+        yield _until_started(self.op, self.stops)
+        if failure is not None and isinstance(_native.outcome(self.op), LockLost):
+            raise failure
+        fields = _native.result(self.op)
+        if _native.state(self.op) != ACTIVE:
+            return None
+        self.hold = hold = Hold(self, int(fields[0]), owner)
+        _holds[hold] = None
+        self.client.session()  # raises Closed, because a close() before the line above may be waiting for this term
+        if self.request.stop is not None and self.request.stop.is_set():
+            return None
+        return hold
+
+    def absorb(self, error: Exception) -> bool:
+        """Takes an exception from a leader's work if it may report only the end of the term.
+
+        A write can fail before the loss is known. So the library decides, and next_term() raises it if the term survived.
+        """
+        if self.hold is None:
+            return False
+        if (self.hold.is_shutting_down() or self.client.is_closed) and _consists_of(error, LockLost, Cancelled):
+            return True
+        self._failure = error if _consists_of(error, LockLost, UnknownOutcome) else None
+        return self._failure is not None
+
+    def _warn_of_own_handle(self) -> Steps[None]:
+        """This is no error, because the caller may have passed its handle on."""
+        own = [hold for hold in self.client.holds()
+               if hold.claim.caller is self.caller and hold.claim.request.path == self.request.path]
+        if own and self.request.call != "semaphore":
+            yield _until_started(self.op, self.stops, time.monotonic() + _OWN_HANDLE_WARNING_SECONDS)
+            if _native.state(self.op) == WAITING and not own[0].has_ended():
+                logger.warning("%s: waiting for the caller's own earlier acquire(); locks are not reentrant, so release "
+                               "that handle", self.request)
+
+    def acquire(self, for_block: bool) -> "Steps[Hold]":
+        owner = self.caller if for_block else None
+        try:
+            self.start()
+            yield from self._warn_of_own_handle()
+            hold = yield from self.next_term(owner)
+            if hold is None:
+                raise Cancelled(f"{self.request}: cancelled")
+            hold.check()  # the interpreter may have been blocked since the library got the lock
+            if for_block:
+                self.request.blocks[self] = owner
+            return hold
+        except BaseException as error:
+            yield from self.end(error)
+            raise
+
+    def leave_block(self, in_flight: BaseException | None) -> Steps[None]:
+        self.request.blocks.pop(self, None)
+        return self.end(in_flight)
+
+    def _forget(self) -> None:
+        if self.hold:
+            _holds.pop(self.hold, None)
+            self.hold = None
+
+    def _await_end(self) -> Steps[None]:
+        if self.is_inherited():
+            raise self.inherited_loss()
+        yield _until_done(self.op)
+        with contextlib.suppress(Forked):  # another thread has released the lock at the same time, and freed the handle
+            _native.result(self.op)
+
+    def inherited_loss(self) -> LockLost:
+        return LockLost(f"{self.request}: the lock belongs to the parent process; a forked child must take its own")
+
+
+class Hold:
+    """One term of a Claim. The calls of its owner run under it. A lock from acquire() has no owner."""
+
+    def __init__(self, claim: Claim, fence: int, owner: object) -> None:
+        self.claim, self.client, self.fence, self.owner = claim, claim.client, fence, owner
+        self.term = _native.serial(claim.op)
+        self.entry_number = _native.new_handle()
+        parent = claim.scope.hold
+        self.outer: tuple[Hold, ...] = (parent, *parent.outer) if parent else ()
+        # `cancel` ends only the wait for a lock, but `shutdown` also ends the work.
+        self.stops: Stops = claim.stops if claim.request.call == "lead" else claim.scope.stops
+        self.owner_saw_shutdown = False
+
+    def __str__(self) -> str:
+        return f"{self.claim.request}, fence {self.fence}{', lost' if self.is_lost() else ''}"
+
+    def enter(self) -> None:
+        if self.owner is not None:
+            raise AlreadyHeld(f"{self.claim.request}: this handle is already in use by a block or by lead()")
+        if self.is_lost():
+            error = self.loss()
+            self.claim.abandon()
+            raise error
+        self.entry_number, self.owner = _native.new_handle(), self.client.current_owner()
+
+    def has_ended(self) -> bool:
+        return self.claim.hold is not self or self.claim.is_inherited()
+
+    def is_lost(self) -> bool:
+        forward_stops(self.stops)
+        return bool(library().paddock_op_is_lost(self.claim.op, self.term)) or self.client.is_closed
+
+    def is_shutting_down(self) -> bool:
+        return any(event.is_set() for event, _ in self.stops)
+
+    def report_is_lost(self) -> bool:
+        """is_lost() for the program."""
+        _native.forward_log()
+        if not self.is_lost():
+            return False
+        for hold in (self, *self.outer):
+            if hold.is_shutting_down() and hold.owner is self.client.current_owner():
+                hold.owner_saw_shutdown = True
+        return True
+
+    def loss(self) -> LockLost:
+        if self.claim.is_inherited():
+            return self.claim.inherited_loss()
+        if self.has_ended():
+            cause = "the lock has been released"
+        elif self.client.is_closed:
+            cause = "the connection is closing"
+        else:
+            cause = "the leader is shutting down" if self.is_shutting_down() else "the lock was lost"
+        return LockLost(f"{self.claim.request}: {cause}")
+
+    def check(self) -> None:
+        if self.report_is_lost():
+            raise self.loss()
+
+    def until_lost(self, deadline: float = math.inf) -> Wait:
+        return Wait((self.claim.op,), self.is_lost, self.stops, deadline)
+
+    def sleep(self, seconds: float | None) -> Steps[None]:
+        yield self.until_lost(time.monotonic() + _values.seconds("seconds", seconds))
+        self.check()
+
+    def release(self) -> Steps[None]:
+        if self.claim.hold is self:  # the handle of an earlier term must not end the current one
+            yield from self.claim.end()
+
+
+class HeldBase:
+    """The calls of a held lock that never wait, and are therefore the same for threads and for asyncio."""
+
+    _hold: Hold
+
+    @property
+    def fence(self) -> int:
+        """The fencing token. Each holder of an exclusive lock and each leader gets a larger one than all before it.
+
+        Send it with each write to the protected resource, which must reject a token below the largest that it has seen.
+        """
+        return self._hold.fence
+
+    def is_lost(self) -> bool:
+        """Returns whether the work must stop. It reads the clock, so it is correct right after a pause of the process.
+
+        It is also true after the release, at close(), at a leader's shutdown, and in a forked child.
+        """
+        return self._hold.report_is_lost()
+
+    def check(self) -> None:
+        """Raises LockLost if is_lost() is true."""
+        self._hold.check()
+
+    def __repr__(self) -> str:
+        return f"<Held {self._hold}>"
+
+
+def _end_collected(op: int, session: Session, warning: str) -> None:
+    is_active = _native.state(op) == _native.state(session.handle) == ACTIVE
+    library().paddock_op_free(op)
+    if warning and is_active:
+        logger.warning("%s", warning)
+
+
+class Registration(Resource):
+    """A membership or a watch. It also ends when it is collected."""
+
+    def __init__(self, scope: Scope, call: str, timeout: float | None, fields: list[bytes], warning: str = "") -> None:
+        super().__init__(scope.client)
+        self._scope, self._call, self._fields = scope, call, fields
+        self._timeout = _values.seconds("timeout", timeout)
+        self._session = self.client.session()
+        self._finalizer = weakref.finalize(self, _end_collected, self.op, self._session, warning)
+        self._finalizer.atexit = False
+
+    def open(self) -> Steps[None]:
+        try:
+            self._scope.start(self.op, self._call, self._timeout, self._fields)
+            yield _until_started(self.op, self._scope.stops)
+            if _native.state(self.op) == DONE:
+                _native.result(self.op)
+        except BaseException as error:
+            yield from self.end(error)
+            raise
+
+    def abandon(self) -> None:
+        super().abandon()
+        self._finalizer.detach()
+
+    def _wait(self, condition: Callable[[], bool], deadline: float = math.inf) -> "Steps[Hold | None]":
+        """Also stops waiting if the caller loses the lock that it is in. Returns that lock."""
+        ops = (self.op, self._session.handle)
+        if hold := Scope(self.client).of_caller().hold:
+            yield Wait((*ops, hold.claim.op), lambda: condition() or hold.is_lost(), hold.stops, deadline)
+        else:
+            yield Wait(ops, condition, (), deadline)
+        return hold
+
+    def _await_end(self) -> Steps[None]:
+        yield from self._wait(lambda: _native.state(self.op) == DONE)
+
+
+def membership(scope: Scope, group: str, member: str, timeout: float | None) -> Registration:
+    return Registration(scope, "join", timeout, [_values.text("group", group), _values.text("member", member)],
+                        f"join {group}: {member} has left, because its Membership was discarded; keep it, or use `with`")
+
+
+def node_state(found: list[bytes] | Error) -> NodeState:
+    return NodeState(error=found) if isinstance(found, Error) else NodeState(found[0], int(found[1]))
+
+
+def group_state(found: list[bytes] | Error) -> GroupState:
+    return GroupState(error=found) if isinstance(found, Error) else GroupState(list(map(_native.text, found)))
+
+
+class Subscription(Registration, Generic[T]):
+    """A watch. The library keeps only its latest state."""
+
+    def __init__(self, scope: Scope, call: str, path: str, convert: Callable[[list[bytes] | Error], T]) -> None:
+        super().__init__(scope, call, None, [_values.text("path", path)])
+        self._name, self._convert = f"{call} {path}", convert
+        self._serial = 0
+        self._previous: object = None
+
+    def _is_closed(self) -> bool:
+        return self.has_ended or self.client.is_closed or self.is_inherited()
+
+    def _has_news(self) -> bool:
+        return self._is_closed() or _native.serial(self.op) != self._serial
+
+    def next(self, timeout: float | None) -> Steps[T]:
+        deadline = time.monotonic() + _values.seconds("timeout", timeout)
+        while True:
+            if hold := (yield from self._wait(self._has_news, deadline)):
+                hold.check()
+            serial, found = _native.serial(self.op), _native.outcome(self.op)
+            if self.is_inherited():
+                raise Forked(f"{self._name}: the watch belongs to the parent process; start another after fork()")
+            if self._is_closed():
+                raise Closed(f"{self._name}: the watch or its connection is closed")
+            if serial != self._serial:
+                current = type(found) if isinstance(found, Error) else found
+                self._serial, previous, self._previous = serial, self._previous, current
+                if current != previous:
+                    return self._convert(found)
+            if time.monotonic() >= deadline:
+                raise TimeoutError(f"{self._name}: no change within {timeout} seconds")

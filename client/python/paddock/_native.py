@@ -1,0 +1,121 @@
+"""Loads the C interface at its first use, and converts its fields. client/python/native/interface.h has the contract.
+
+Any thread may call any function. None of them waits, so they keep the GIL, which is faster than handing it over.
+"""
+import atexit
+import ctypes
+import functools
+import itertools
+import logging
+import os
+import struct
+from collections.abc import Callable, Iterable
+from ctypes import c_bool, c_char_p, c_double, c_int, c_size_t, c_uint64
+from typing import Any
+
+from ._errors import Error, Forked, error_of, in_python_terms
+
+PATH = os.path.join(os.path.dirname(os.path.abspath(__file__)), "libpaddock_python.so")
+WAITING, ACTIVE, DONE = range(3)
+
+logger = logging.getLogger("paddock")
+new_handle = itertools.count(1).__next__
+
+_LENGTH = struct.Struct("=Q")
+_SIGNATURES: dict[str, tuple[Any, ...]] = {  # the result, then the arguments
+    "op_start": (None, c_uint64, c_uint64, c_uint64, c_char_p, c_double, c_char_p, c_size_t),
+    "op_status": (c_uint64, c_uint64),
+    "op_result": (c_size_t, c_uint64, c_char_p, c_size_t),
+    "op_is_lost": (c_bool, c_uint64, c_uint64),
+    "op_stop": (None, c_uint64),
+    "op_end_term": (None, c_uint64, c_bool),
+    "op_end": (None, c_uint64),
+    "op_free": (None, c_uint64),
+    "queue_open": (c_int, c_uint64),
+    "queue_subscribe": (None, c_uint64, c_uint64),
+    "queue_next": (c_uint64, c_uint64),
+    "queue_free": (None, c_uint64),
+    "log_take": (c_size_t, c_char_p, c_size_t),
+    "fork_count": (c_uint64,),
+}
+
+
+@functools.cache
+def library() -> ctypes.PyDLL:
+    try:
+        loaded = ctypes.PyDLL(PATH)
+    except OSError as error:
+        remedy = ("It needs libstdc++ and OpenSSL 3 (Debian: apt-get install libstdc++6 libssl3)." if os.path.exists(PATH) else
+                  "Run `pip install ./client/python` in Paddock's checkout, and start Python outside client/python.")
+        raise ImportError(f"cannot load Paddock's native library: {error}. {remedy}") from None
+    for name, (result_type, *argument_types) in _SIGNATURES.items():
+        function = getattr(loaded, f"paddock_{name}")
+        function.restype, function.argtypes = result_type, argument_types
+    atexit.register(forward_log)
+    # Py_AtExit() runs after all Python code. So the program's own exit handlers can still use their connections, and
+    # daemon threads get no errors.
+    ctypes.pythonapi.Py_AtExit(loaded.paddock_at_exit)
+    return loaded
+
+
+def start(op: int, scope: int, term: int, call: str, timeout: float, fields: Iterable[bytes]) -> None:
+    encoded = b"".join([_LENGTH.pack(len(field)) + field for field in fields])
+    library().paddock_op_start(op, scope, term, call.encode(), timeout, encoded, len(encoded))
+
+
+def state(op: int) -> int:
+    return int(library().paddock_op_status(op) % 4)
+
+
+def serial(op: int) -> int:
+    return int(library().paddock_op_status(op) // 4)
+
+
+def fork_count() -> int:
+    return int(library().paddock_fork_count())
+
+
+def text(field: bytes) -> str:
+    """Other clients can store any bytes as the name of a member or leader."""
+    return field.decode(errors="backslashreplace")
+
+
+def _read_fields(copy: Callable[..., int], *arguments: int) -> list[bytes]:
+    buffer = ctypes.create_string_buffer(256)
+    while (size := copy(*arguments, buffer, len(buffer))) > len(buffer):
+        buffer = ctypes.create_string_buffer(1 << size.bit_length())  # ctypes creates a class for each size
+    encoded, fields, end = buffer.raw, [], 0
+    while end < size:
+        begin = end + _LENGTH.size
+        end = begin + _LENGTH.unpack_from(encoded, end)[0]
+        fields.append(encoded[begin:end])
+    return fields
+
+
+def outcome(op: int) -> list[bytes] | Error:
+    fields = _read_fields(library().paddock_op_result, op)
+    if not fields:
+        return Forked("the call was started before fork() and belongs to the parent process; repeat it in the child")
+    return fields[1:] if fields[0] == b"0" else error_of(int(fields[0]), text(fields[1]))
+
+
+def result(op: int) -> list[bytes]:
+    found = outcome(op)
+    if isinstance(found, list):
+        return found
+    try:
+        raise found
+    finally:
+        del found  # a cycle through the traceback would keep the caller's watches and connections alive
+
+
+def forward_log() -> None:
+    """Passes the library's pending messages to `logging`."""
+    take = library().paddock_log_take
+    if not take(None, 0):
+        return
+    fields = _read_fields(take)
+    for level, message in zip(fields[::2], map(text, fields[1::2]), strict=True):
+        # The library warns of a lock that it did not get, because C++ can ignore the result. Python gets an exception.
+        is_raised = message.startswith("with_") and "still trying" not in message and "was lost" not in message
+        logger.log(logging.INFO if level == b"0" or is_raised else logging.WARNING, "%s", in_python_terms(message))

@@ -1,0 +1,317 @@
+"""The API for threads and greenlets. Each call blocks its caller, and _core.py implements it."""
+import functools
+import inspect
+import sys
+import threading
+import weakref
+from collections.abc import Callable, Iterable
+from typing import Any, Generic, Self, TypeVar, cast
+
+from . import _core, _values
+from ._errors import Closed
+from ._values import DEFAULT_TIMEOUT, Data, Event, GroupState, Layout, Node, NodeState, TlsFiles, UserLogin, WriteOp
+from ._waiting import run
+
+T = TypeVar("T")
+_this_thread = threading.local()
+
+
+def _current_owner() -> object:
+    # A thread's main greenlet counts as the thread, so importing greenlet does not change the owner of a held lock.
+    current_greenlet = getattr(sys.modules.get("greenlet"), "getcurrent", None)
+    if current_greenlet and current_greenlet().parent is not None:
+        return current_greenlet()
+    return vars(_this_thread).setdefault("owner", object())  # a thread's ident can be used again
+
+
+class _GuardedExit:
+    """Makes an __exit__ method safe against Ctrl-C.
+
+    Python can raise KeyboardInterrupt before the first statement of __exit__, which would leave a lock held for as long as
+    the process lives. A `with` statement looks up __exit__ before it calls __enter__, and drops the result when the block
+    is over, whatever happens. So each lookup returns a new object, and _end_with_block() ties the resource to its lifetime.
+    """
+
+    def __init__(self, method: Any) -> None:
+        self._method = method
+
+    def __get__(self, manager: object, _: object = None) -> Any:
+        if manager is None:
+            return self._method
+        bound = functools.partial(self._method, manager)
+        _this_thread.exit = weakref.ref(bound)
+        return bound
+
+
+def _guarded(method: T) -> T:
+    return cast(T, _GuardedExit(method))
+
+
+def _end_with_block(manager: object, resource: _core.Resource, **exit_arguments: object) -> None:
+    """For __enter__. Has no effect if that was not called by a `with` statement."""
+    reference = vars(_this_thread).pop("exit", None)
+    if reference and (bound := reference()) and bound.args[0] is manager:
+        bound.keywords.update(exit_arguments)
+        is_finalizing = sys.is_finalizing  # the interpreter may then drop the frames of a daemon thread that still works
+        resource.exit_guard = weakref.ref(bound, lambda _: None if is_finalizing() else resource.abandon())
+
+
+def _raise_replaced_exit(error: BaseException, already_handled: BaseException | None) -> None:
+    """A write in the work's clean-up can replace KeyboardInterrupt or SystemExit by a LockLost, which lead() would catch."""
+    while (earlier := error.__context__) is not None and earlier is not already_handled:
+        if isinstance(earlier, KeyboardInterrupt | SystemExit):
+            raise earlier
+        error = earlier
+
+
+class Lock:
+    """A lock that has not been taken yet. Use it in a `with` statement, or call acquire().
+
+    Each use contends separately, so threads may share the object. Inside the block, the calls that the same thread or
+    greenlet makes on the connection belong to the lock, as those of Held do. Leaving the block releases the lock, and
+    raises LockLost if it was lost, unless another exception is in flight.
+    """
+
+    def __init__(self, request: _core.LockRequest) -> None:
+        self._request = request
+
+    def acquire(self) -> "Held":
+        """Waits for the lock, and returns a handle that any thread may release.
+
+        The lock belongs to no thread: only the handle's own calls are fenced, and a second acquire() waits for the first.
+        """
+        return self._take(_core.Claim(self._request), for_block=False)
+
+    def _take(self, claim: _core.Claim, for_block: bool) -> "Held":
+        try:
+            return Held(run(claim.acquire(for_block)))
+        except BaseException:
+            claim.abandon()
+            raise
+
+    def __enter__(self) -> "Held":
+        claim = _core.Claim(self._request)
+        _end_with_block(self, claim, claim=claim)
+        return self._take(claim, for_block=True)
+
+    @_guarded
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object, claim: _core.Claim | None = None) -> None:
+        run((claim or self._request.block_of_caller()).leave_block(error))
+
+
+class _Registered:
+    def __init__(self, registration: _core.Registration) -> None:
+        self._registration = registration
+        run(registration.open())
+
+    def close(self) -> None:
+        """Ends it. Any thread may call this, and more than once."""
+        run(self._registration.end())
+
+    def __enter__(self) -> Self:
+        _end_with_block(self, self._registration)
+        return self
+
+    @_guarded
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        run(self._registration.end(error))
+
+
+class Membership(_Registered):
+    """Keeps a member in its group, also through new sessions, until it is closed or garbage collected."""
+
+
+class Watch(_Registered, Generic[T]):
+    """An iterator over the current state and each later one. It ends when it or its connection is closed.
+
+    A slow reader misses intermediate states, but never the latest. Inside a lock's block, it raises LockLost at a loss.
+    """
+
+    def __init__(self, subscription: _core.Subscription[T]) -> None:
+        self._subscription = subscription
+        super().__init__(subscription)
+
+    def next(self, timeout: float | None = None) -> T:
+        """Returns the next state. Raises TimeoutError if there is none in time, and Closed after the end."""
+        return run(self._subscription.next(timeout))
+
+    def __iter__(self) -> Self:
+        return self
+
+    def __next__(self) -> T:
+        try:
+            return self.next()
+        except Closed:
+            raise StopIteration from None
+
+
+class Calls:
+    """The calls that a Connection and a Held lock have in common. Timeouts are in seconds, and None waits without limit.
+
+    Reads see every write that was complete when they began. A write is never applied twice.
+    """
+
+    _scope: _core.Scope
+
+    def lock(self, path: str, timeout: float | None = None, *, cancel: Event | None = None) -> Lock:
+        """Returns an exclusive lock, which serves its contenders in order of arrival and is not reentrant.
+
+        The wait for it raises LockTimeout after `timeout` (0 tries once), and Cancelled when `cancel` is set.
+        """
+        return Lock(_core.LockRequest(self._scope, "lock", path, timeout, cancel))
+
+    def read_lock(self, path: str, timeout: float | None = None, *, cancel: Event | None = None) -> Lock:
+        """Like lock(), but admits any number of readers while there is no writer."""
+        return Lock(_core.LockRequest(self._scope, "read_lock", path, timeout, cancel))
+
+    def write_lock(self, path: str, timeout: float | None = None, *, cancel: Event | None = None) -> Lock:
+        """Like lock(), and excludes the holders of read_lock()."""
+        return Lock(_core.LockRequest(self._scope, "write_lock", path, timeout, cancel))
+
+    def semaphore(self, path: str, permits: int, timeout: float | None = None, *, cancel: Event | None = None) -> Lock:
+        """Like lock(), but admits `permits` holders. All of them must give the same number."""
+        return Lock(_core.LockRequest(self._scope, "semaphore", path, timeout, cancel, permits))
+
+    def lead(self, path: str, work: "Callable[[Held], object]", *, shutdown: Event | None = None) -> None:
+        """Waits to be elected and calls work(held). After each loss, it campaigns again and calls it again.
+
+        Returns when `work` returns without a loss, or after `shutdown` is set, which a signal handler may do. That makes
+        is_lost() true, but the leader can still read and write to save its state. An exception from `work` ends the
+        campaign and passes on, unless it reports only the loss of the leadership.
+        """
+        wrong_work = "lead() needs a plain function; use paddock.aio for `async def`, and no generator"
+        is_lazy = inspect.iscoroutinefunction(work) or inspect.isgeneratorfunction(work) or inspect.isasyncgenfunction(work)
+        if is_lazy or not callable(work):
+            raise TypeError(wrong_work)
+        claim = _core.Claim(_core.LockRequest(self._scope, "lead", path, None, shutdown))
+        already_handled = sys.exception()
+        try:
+            claim.start()
+            while hold := run(claim.next_term(_current_owner())):
+                try:
+                    hold.check()
+                    result = work(Held(hold))
+                except Exception as error:
+                    if not claim.absorb(error):
+                        raise
+                    _raise_replaced_exit(error, already_handled)
+                else:
+                    if inspect.isawaitable(result) or inspect.isgenerator(result) or inspect.isasyncgen(result):
+                        if inspect.iscoroutine(result):
+                            result.close()
+                        raise TypeError(wrong_work)
+            run(claim.end())
+        except BaseException as error:
+            run(claim.end(error))
+            raise
+        finally:
+            claim.abandon()
+
+    def leader(self, path: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> str:
+        """Returns the `id` of the leader, or of an exclusive lock's holder. Raises NoNode if there is none."""
+        return run(self._scope.of_caller().leader(path, timeout))
+
+    def join(self, group: str, member: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> Membership:
+        """Adds `member` to the group until the result is closed. A crashed process stays until its session expires."""
+        return Membership(_core.membership(self._scope.of_caller(), group, member, timeout))
+
+    def members(self, group: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> list[str]:
+        """Returns the sorted members. A group that nobody has joined is empty."""
+        return run(self._scope.of_caller().names("members", group, timeout))
+
+    def get(self, path: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> Node:
+        """Returns the node's data and version, or raises NoNode."""
+        return run(self._scope.of_caller().get(path, timeout))
+
+    def children(self, path: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> list[str]:
+        """Returns the sorted names of the node's children, or raises NoNode."""
+        return run(self._scope.of_caller().names("children", path, timeout))
+
+    def create(self, path: str, data: Data = b"", *, timeout: float | None = DEFAULT_TIMEOUT) -> None:
+        """Creates the node and its missing parents, or raises NodeExists."""
+        run(self._scope.of_caller().create(path, data, timeout))
+
+    def set(self, path: str, data: Data, version: int | None = None, *, timeout: float | None = DEFAULT_TIMEOUT) -> None:
+        """Writes the node, and creates it and its parents if needed. With `version`, it must exist and have that version."""
+        run(self._scope.of_caller().set(path, data, version, timeout))
+
+    def remove(self, path: str, version: int | None = None, *, timeout: float | None = DEFAULT_TIMEOUT) -> None:
+        """Deletes a node that has no children. With `version`, it must have that version."""
+        run(self._scope.of_caller().remove(path, version, timeout))
+
+    def multi(self, operations: Iterable[WriteOp], *, timeout: float | None = DEFAULT_TIMEOUT) -> None:
+        """Applies all operations or none. Raises the error of the first one that failed."""
+        run(self._scope.of_caller().multi(operations, timeout))
+
+    def watch(self, path: str) -> Watch[NodeState]:
+        """Follows a node. A missing node and 5 s without a connection are states with an `error`, and the watch continues."""
+        return Watch(_core.Subscription(self._scope, "watch", path, _core.node_state))
+
+    def watch_members(self, group: str) -> Watch[GroupState]:
+        """Follows members(), as watch() follows a node."""
+        return Watch(_core.Subscription(self._scope, "watch_members", group, _core.group_state))
+
+
+class Held(Calls, _core.HeldBase):
+    """A held lock or leadership, which any thread may use.
+
+    The servers apply its writes only while the lock is held. At a loss its calls raise LockLost, or UnknownOutcome for a
+    write that was already sent. A lock that is taken through it is lost with it. Watches and memberships outlast it.
+    """
+
+    def __init__(self, hold: _core.Hold) -> None:
+        self._hold = hold
+        self._scope = _core.Scope(hold.client, hold)
+
+    def sleep(self, seconds: float | None) -> None:
+        """Sleeps, but raises LockLost as soon as is_lost() is true. None sleeps until then."""
+        run(self._hold.sleep(seconds))
+
+    def release(self) -> None:
+        """Releases the lock, and raises LockLost if it was not held throughout. A second call does nothing."""
+        run(self._hold.release())
+
+    def __enter__(self) -> Self:
+        """Uses the result of acquire() for a block, as if the caller had entered the Lock."""
+        self._hold.enter()
+        _end_with_block(self, self._hold.claim)
+        return self
+
+    @_guarded
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        run(self._hold.claim.end(error))
+
+
+class Connection(Calls):
+    """The result of connect(). Threads may share it, and a forked child gets its own session at its first call."""
+
+    def __init__(self, client: _core.Client) -> None:
+        self._client = client
+        self._scope = _core.Scope(client)
+
+    def close(self) -> None:
+        """Ends all waits and watches, and makes every is_lost() true. The session ends when all locks are released.
+
+        It waits for that, unless the caller is inside a lock's block or a handle from acquire() has not been released.
+        """
+        run(self._client.close())
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, kind: object, error: object, traceback: object) -> None:
+        self.close()
+
+
+def connect(servers: str, *, session_timeout: float = 30, layout: Layout = "kazoo", id: str = "", tls: TlsFiles | None = None,
+            login: UserLogin | None = None, private_nodes: bool = False) -> Connection:
+    """Returns a connection at once. It connects at its first call, and reconnects and starts new sessions by itself.
+
+    servers: such as "zk1,zk2:2182,[fd00::3]". A path at the end must exist, and becomes the root of all paths.
+    session_timeout: for how many seconds the locks of a crashed process stay taken.
+    layout: the library with which locks, elections and groups are shared. "both" has no semaphores.
+    id: what others see as the holder or leader. The default is "host:pid".
+    private_nodes: only clients with the same login or certificate may use the nodes that this one creates.
+    """
+    fields = _values.connection(servers, session_timeout, layout, id, tls, login, private_nodes)
+    return Connection(_core.Client(fields, _current_owner))

@@ -1,0 +1,323 @@
+"""Paddock for asyncio: the calls of `paddock`, awaited. Exceptions and values are those of `paddock`.
+
+    async with paddock.aio.connect("zk1,zk2,zk3") as zk:
+        async with zk.lock("/locks/report") as held:
+            await upload(held.fence)  # a loss cancels this, and the block raises LockLost
+
+Cancellation cannot stop code that blocks the loop or runs in a thread, so call held.check() and use held.fence there too.
+Any task of any event loop may use a connection. Cancelling a wait removes its node. A cancelled write may still happen.
+"""
+import asyncio
+import inspect
+from collections.abc import Awaitable, Callable, Coroutine, Generator, Iterable
+from typing import Any, Generic, Self, TypeVar
+
+from . import _core, _values
+from ._errors import Closed
+from ._values import DEFAULT_TIMEOUT, Data, Event, GroupState, Layout, Node, NodeState, TlsFiles, UserLogin, WriteOp
+from ._waiting import Monitor, run_async
+
+__all__ = ["Calls", "Connection", "Held", "Lock", "Membership", "Watch", "connect"]
+
+T = TypeVar("T")
+R = TypeVar("R", bound="_Registered")
+_Call = Coroutine[Any, Any, T]
+
+
+def _current_owner() -> object:
+    try:
+        return asyncio.current_task()
+    except RuntimeError:  # this thread runs no loop
+        return None
+
+
+class _CancelAtLoss:
+    """Cancels the current task once when its lock is lost. Like asyncio.timeout(), it converts only its own cancellation."""
+
+    def __init__(self, hold: _core.Hold) -> None:
+        try:
+            task = asyncio.current_task()
+            if task is None:
+                raise RuntimeError("a lock of paddock.aio must be entered in a task")
+            self._hold, self._task = hold, task
+            self._earlier_cancellations = task.cancelling()
+            self._has_cancelled = False
+            self._monitor = Monitor(task.get_loop(), hold.until_lost(), self._cancel)
+        except BaseException:
+            hold.claim.abandon()
+            raise
+
+    def _cancel(self) -> None:
+        # A leader that has noticed the shutdown may be saving its state.
+        if not self._hold.has_ended() and not self._hold.owner_saw_shutdown:
+            self._has_cancelled = self._task.cancel()
+
+    def is_task_cancelled(self) -> bool:
+        return self._task.cancelling() > self._earlier_cancellations
+
+    def __enter__(self) -> None:
+        pass
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        self._monitor.cancel()
+        if self._has_cancelled:
+            self._task.uncancel()
+            if isinstance(error, asyncio.CancelledError) and not self.is_task_cancelled():
+                raise self._hold.loss() from error
+
+    async def leave_block(self, error: BaseException | None) -> None:
+        try:
+            self.__exit__(None, error, None)
+        finally:
+            await run_async(self._hold.claim.leave_block(error))
+
+
+class Lock:
+    """A lock that has not been taken yet. Use it in `async with`, or await acquire().
+
+    Each use contends separately, so tasks may share the object. Inside the block, the calls that the same task makes on
+    the connection belong to the lock, as those of Held do. A loss cancels the block, which then raises LockLost.
+    """
+
+    def __init__(self, request: _core.LockRequest) -> None:
+        self._request = request
+        self._blocks: dict[_core.Claim, _CancelAtLoss] = {}
+
+    async def acquire(self) -> "Held":
+        """Waits for the lock, and returns a handle that any task may release.
+
+        The lock belongs to no task: a loss cancels nothing, only the handle's own calls are fenced, and a second acquire()
+        waits for the first.
+        """
+        return Held(await run_async(_core.Claim(self._request).acquire(for_block=False)))
+
+    async def __aenter__(self) -> "Held":
+        hold = await run_async(_core.Claim(self._request).acquire(for_block=True))
+        self._blocks[hold.claim] = _CancelAtLoss(hold)
+        return Held(hold)
+
+    async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        await self._blocks.pop(self._request.block_of_caller()).leave_block(error)
+
+
+class _Registered:
+    def __init__(self, registration: _core.Registration) -> None:
+        self._registration = registration
+
+    async def _open(self) -> Self:
+        await run_async(self._registration.open())
+        return self
+
+    async def close(self) -> None:
+        """Ends it. Any task may call this, and more than once."""
+        await run_async(self._registration.end())
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        await run_async(self._registration.end(error))
+
+
+class _Opening(Coroutine[Any, Any, R]):
+    """A coroutine that opens a membership or watch, and that `async with` also accepts."""
+
+    def __init__(self, registered: R) -> None:
+        self._registered = registered
+        self._coroutine = registered._open()
+
+    def send(self, value: Any) -> Any:
+        return self._coroutine.send(value)
+
+    def throw(self, *error: Any) -> Any:
+        return self._coroutine.throw(*error)
+
+    def close(self) -> None:
+        self._coroutine.close()
+
+    def __await__(self) -> Generator[Any, None, R]:
+        return self._coroutine.__await__()
+
+    async def __aenter__(self) -> R:
+        return await self._coroutine
+
+    async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        await self._registered.__aexit__(kind, error, traceback)
+
+
+class Membership(_Registered):
+    """Keeps a member in its group, also through new sessions, until it is closed or garbage collected."""
+
+
+class Watch(_Registered, Generic[T]):
+    """An asynchronous iterator over the current state and each later one. See paddock.Watch."""
+
+    def __init__(self, subscription: _core.Subscription[T]) -> None:
+        super().__init__(subscription)
+        self._subscription = subscription
+
+    async def next(self, timeout: float | None = None) -> T:
+        """Returns the next state. Raises TimeoutError if there is none in time, and Closed after the end."""
+        return await run_async(self._subscription.next(timeout))
+
+    def __aiter__(self) -> Self:
+        return self
+
+    async def __anext__(self) -> T:
+        try:
+            return await self.next()
+        except Closed:
+            raise StopAsyncIteration from None
+
+
+class Calls:
+    """The calls that a Connection and a Held lock have in common. paddock.Calls has the details of each.
+
+    A read or write belongs to the lock of the task that makes the call, even if gather() or wait_for() awaits it in another
+    task. That is why these methods return a coroutine without being `async def`.
+    """
+
+    _scope: _core.Scope
+
+    def lock(self, path: str, timeout: float | None = None, *, cancel: Event | None = None) -> Lock:
+        """Returns an exclusive lock. The wait for it raises LockTimeout after `timeout` seconds; 0 tries once."""
+        return Lock(_core.LockRequest(self._scope, "lock", path, timeout, cancel))
+
+    def read_lock(self, path: str, timeout: float | None = None, *, cancel: Event | None = None) -> Lock:
+        """Like lock(), but admits any number of readers while there is no writer."""
+        return Lock(_core.LockRequest(self._scope, "read_lock", path, timeout, cancel))
+
+    def write_lock(self, path: str, timeout: float | None = None, *, cancel: Event | None = None) -> Lock:
+        """Like lock(), and excludes the holders of read_lock()."""
+        return Lock(_core.LockRequest(self._scope, "write_lock", path, timeout, cancel))
+
+    def semaphore(self, path: str, permits: int, timeout: float | None = None, *, cancel: Event | None = None) -> Lock:
+        """Like lock(), but admits `permits` holders. All of them must give the same number."""
+        return Lock(_core.LockRequest(self._scope, "semaphore", path, timeout, cancel, permits))
+
+    async def lead(self, path: str, work: "Callable[[Held], Awaitable[object]]", *, shutdown: Event | None = None) -> None:
+        """Waits to be elected and awaits work(held). A loss cancels the work, and the campaign starts again.
+
+        To end it, cancel the task or set `shutdown`. That cancels the work too, unless it has already seen is_lost() become
+        true. In both cases the work can still write, for example in a `finally` clause.
+        """
+        wrong_work = "paddock.aio's lead() needs an `async def` function"
+        if not callable(work):
+            raise TypeError(wrong_work)
+        claim = _core.Claim(_core.LockRequest(self._scope, "lead", path, None, shutdown))
+        try:
+            claim.start()
+            while hold := await run_async(claim.next_term(_current_owner())):
+                guard = _CancelAtLoss(hold)
+                try:
+                    with guard:
+                        hold.check()
+                        if not inspect.isawaitable(started := work(Held(hold))):
+                            raise TypeError(wrong_work)
+                        await started
+                except Exception as error:
+                    if not claim.absorb(error):
+                        raise
+                    if guard.is_task_cancelled():  # a failed write in the work's clean-up has replaced the cancellation
+                        raise asyncio.CancelledError from error
+            await run_async(claim.end())
+        except BaseException as error:
+            await run_async(claim.end(error))
+            raise
+
+    def leader(self, path: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> _Call[str]:
+        """Returns the `id` of the leader, or of an exclusive lock's holder. Raises NoNode if there is none."""
+        return run_async(self._scope.of_caller().leader(path, timeout))
+
+    def join(self, group: str, member: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> _Opening[Membership]:
+        """Adds `member` to the group. Use `async with`, or await it and keep the result."""
+        return _Opening(Membership(_core.membership(self._scope.of_caller(), group, member, timeout)))
+
+    def members(self, group: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> _Call[list[str]]:
+        """Returns the sorted members. A group that nobody has joined is empty."""
+        return run_async(self._scope.of_caller().names("members", group, timeout))
+
+    def get(self, path: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> _Call[Node]:
+        """Returns the node's data and version, or raises NoNode."""
+        return run_async(self._scope.of_caller().get(path, timeout))
+
+    def children(self, path: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> _Call[list[str]]:
+        """Returns the sorted names of the node's children, or raises NoNode."""
+        return run_async(self._scope.of_caller().names("children", path, timeout))
+
+    def create(self, path: str, data: Data = b"", *, timeout: float | None = DEFAULT_TIMEOUT) -> _Call[None]:
+        """Creates the node and its missing parents, or raises NodeExists."""
+        return run_async(self._scope.of_caller().create(path, data, timeout))
+
+    def set(self, path: str, data: Data, version: int | None = None, *, timeout: float | None = DEFAULT_TIMEOUT) -> _Call[None]:
+        """Writes the node, and creates it and its parents if needed. With `version`, it must exist and have that version."""
+        return run_async(self._scope.of_caller().set(path, data, version, timeout))
+
+    def remove(self, path: str, version: int | None = None, *, timeout: float | None = DEFAULT_TIMEOUT) -> _Call[None]:
+        """Deletes a node that has no children. With `version`, it must have that version."""
+        return run_async(self._scope.of_caller().remove(path, version, timeout))
+
+    def multi(self, operations: Iterable[WriteOp], *, timeout: float | None = DEFAULT_TIMEOUT) -> _Call[None]:
+        """Applies all operations or none. Raises the error of the first one that failed."""
+        return run_async(self._scope.of_caller().multi(operations, timeout))
+
+    def watch(self, path: str) -> _Opening[Watch[NodeState]]:
+        """Follows a node. Use `async with` or `await`, and then `async for`."""
+        return _Opening(Watch(_core.Subscription(self._scope, "watch", path, _core.node_state)))
+
+    def watch_members(self, group: str) -> _Opening[Watch[GroupState]]:
+        """Follows members(), as watch() follows a node."""
+        return _Opening(Watch(_core.Subscription(self._scope, "watch_members", group, _core.group_state)))
+
+
+class Held(Calls, _core.HeldBase):
+    """A held lock or leadership; see paddock.Held. check() and is_lost() are not awaited, and work on any thread."""
+
+    def __init__(self, hold: _core.Hold) -> None:
+        self._hold = hold
+        self._scope = _core.Scope(hold.client, hold)
+
+    async def sleep(self, seconds: float | None) -> None:
+        """Sleeps, but raises LockLost as soon as is_lost() is true. None sleeps until then."""
+        await run_async(self._hold.sleep(seconds))
+
+    async def release(self) -> None:
+        """Releases the lock, and raises LockLost if it was not held throughout. A second call does nothing."""
+        await run_async(self._hold.release())
+
+    async def __aenter__(self) -> Self:
+        """Uses the result of acquire() for a block, as if the caller had entered the Lock."""
+        self._hold.enter()
+        self._block = _CancelAtLoss(self._hold)
+        return self
+
+    async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        await self._block.leave_block(error)
+
+
+class Connection(Calls):
+    """The result of connect(). Tasks and loops may share it, and a forked child gets its own session at its first call."""
+
+    def __init__(self, client: _core.Client) -> None:
+        self._client = client
+        self._scope = _core.Scope(client)
+
+    async def close(self) -> None:
+        """Ends all waits and watches, and cancels the blocks of all locks. See paddock.Connection.close()."""
+        await run_async(self._client.close())
+
+    def __await__(self) -> Generator[Any, None, Self]:
+        return self.__aenter__().__await__()
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, kind: object, error: object, traceback: object) -> None:
+        await self.close()
+
+
+def connect(servers: str, *, session_timeout: float = 30, layout: Layout = "kazoo", id: str = "", tls: TlsFiles | None = None,
+            login: UserLogin | None = None, private_nodes: bool = False) -> Connection:
+    """Returns a connection at once, so it needs no running loop and `await` is optional. See paddock.connect()."""
+    fields = _values.connection(servers, session_timeout, layout, id, tls, login, private_nodes)
+    return Connection(_core.Client(fields, _current_owner))
