@@ -124,9 +124,20 @@ Async<bool> is_for_later(ClientPtr zk, ErrorCode err) {
   co_return later;
 }
 
+void RemovalEvidence::add(ErrorCode result) {
+  if (may_have_deleted_) return;
+  if (result == ErrorCode::no_node || result == ErrorCode::session_expired) was_missing_ = true;
+  may_have_deleted_ = result == ErrorCode::ok || result == ErrorCode::connection_loss;
+}
+
 Async<ErrorCode> remove_surely(ClientPtr zk, std::string path) {
+  return remove_with_evidence(std::move(zk), std::move(path), nullptr);
+}
+
+Async<ErrorCode> remove_with_evidence(ClientPtr zk, std::string path, RemovalEvidence* evidence) {
   for (;;) {
     const Outcome<Nothing> removed = co_await zk->async_remove(path, -1, use_awaitable);
+    if (evidence != nullptr) evidence->add(removed.err);
     if (removed || removed.err == ErrorCode::no_node) co_return ErrorCode::ok;
     const bool later = co_await is_for_later(zk, removed.err);
     if (later) continue;

@@ -43,6 +43,20 @@ Async<ErrorCode> remove_surely(ClientPtr zk, std::string path);
 // The same, without waiting for it.
 void remove_later(ClientPtr zk, const std::string& path);
 
+// Tells from the results of the attempts to delete an ephemeral node whether something else removed it first.
+class RemovalEvidence {
+ public:
+  void add(ErrorCode result);
+  // False if an attempt may have deleted the node, even one that got no response.
+  bool was_missing() const { return was_missing_; }
+
+ private:
+  bool may_have_deleted_ = false;
+  bool was_missing_ = false;
+};
+// remove_surely(), which also adds each result to `evidence`. That may be null, and must outlive the call.
+Async<ErrorCode> remove_with_evidence(ClientPtr zk, std::string path, RemovalEvidence* evidence);
+
 // Creates the node, and first what is missing above it. node_exists: there is one, as it was; so it is also
 // when the reply to our own creation was lost.
 Async<ErrorCode> create_with_parents(ClientPtr zk, std::string path, std::string data, CreateOptions options,

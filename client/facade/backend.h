@@ -20,6 +20,7 @@
 
 #include "client/blocking_client.h"
 #include "client/facade/callback_pool.h"
+#include "client/facade/departures.h"
 #include "client/facade/leftovers.h"
 #include "client/facade/log_queue.h"
 #include "client/recipes/group.h"
@@ -39,6 +40,7 @@ class Backend {
   bool is_forked() const { return ::getpid() != process_; }
   // Runs code of the program soon, on a thread where it may block.
   void run_callback(std::function<void()> callback);
+  Departures& departures() { return departures_; }
 
   // These two belong on the client's thread.
   Leftovers& leftovers() { return *leftovers_; }
@@ -66,6 +68,7 @@ class Backend {
   bool is_closing_ = false;
   std::unique_ptr<LogQueue> log_;  // null after close() has waited for it
   client::BlockingClient zk_;
+  Departures departures_;
   CallbackPool pool_;
   client::CallbackScope spare_thread_;
   // These belong to the client's thread, where `subscription_` also destroys them.

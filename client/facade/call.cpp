@@ -120,7 +120,6 @@ std::optional<Error> admit(const Core* core, const CallRequest& request) {
 Call::Call(const Core& core, CallRequest request)
     : backend_(core.backend()),
       request_(std::move(request)),
-      path_(request_.path),
       held_locks_(HeldLock::around_call(*backend_, core.lock())),
       thread_stop_(stop_of_this_thread != nullptr ? *stop_of_this_thread : std::stop_token()),
       limits_(request_.timeout.duration, stop_.get_token()) {
@@ -161,8 +160,13 @@ ErrorCode Call::await_connection() const {
   return zk().wait_connected(limits_).err;
 }
 
+std::optional<Error> Call::await_departures(std::string_view path) const {
+  if (backend_->departures().await(path, limits_)) return std::nullopt;
+  return error(ErrorCode::operation_timeout);
+}
+
 std::optional<Error> Call::catch_up() const {
-  const ErrorCode err = read([this] { return zk().fresh().exists(path_, limits_); }).err;
+  const ErrorCode err = read([this] { return zk().fresh().exists(path(), limits_); }).err;
   if (err == ErrorCode::ok || err == ErrorCode::no_node) return std::nullopt;
   return error(err);
 }

@@ -16,11 +16,18 @@
 
 namespace paddock::facade {
 
+// How long the end of a lock or membership waits for the deletion of its node.
+inline constexpr std::chrono::seconds kReleaseTimeout(2);
+
+// Copies the caller's arguments, which a work or a callback may change or destroy.
 struct CallRequest {
-  std::string_view function;
-  std::string_view path;
+  CallRequest(std::string_view name, std::string_view node, Timeout limit, bool for_a_lock = false)
+      : function(name), path(node), timeout(std::move(limit)), is_for_a_lock(for_a_lock) {}
+
+  std::string_view function;  // a literal
+  std::string path;
   Timeout timeout;
-  bool is_for_a_lock = false;
+  bool is_for_a_lock;
 };
 
 Error call_error(const CallRequest& request, Errc code, const std::string& detail = {});
@@ -46,7 +53,7 @@ class Call {
 
   const std::shared_ptr<Backend>& backend() const { return backend_; }
   client::BlockingClient& zk() const { return backend_->zk(); }
-  const std::string& path() const { return path_; }
+  const std::string& path() const { return request_.path; }
   // Reached by the timeout, by its stop token, by close(), and when one of held_locks() is gone. For a
   // lock, it is enough that one of them is stopping.
   const client::Limits& limits() const { return limits_; }
@@ -57,6 +64,8 @@ class Call {
 
   // Waits for a connection, and logs a warning if that takes long.
   ErrorCode await_connection() const;
+  // Makes the next requests for `path` see the end of every Registration that has ended by now.
+  std::optional<Error> await_departures(std::string_view path) const;
   // Makes the next reads see every write that is complete now.
   std::optional<Error> catch_up() const;
   // True if a request that failed with `err` was not applied and may succeed now. May pause first.
@@ -78,7 +87,6 @@ class Call {
  private:
   const std::shared_ptr<Backend> backend_;
   const CallRequest request_;
-  const std::string path_;
   const HeldLocks held_locks_;
   const std::stop_token thread_stop_;
   std::stop_source stop_;
@@ -95,6 +103,7 @@ Expected<T> perform(const std::shared_ptr<Core>& core, const CallRequest& reques
   if (const auto error = admit(core.get(), request)) return *error;
   const Call call(*core, request);
   if (call.has_lost_a_lock()) return call.error(Errc::lost);
+  if (const auto error = call.await_departures(call.path())) return *error;
   return body(call);
 }
 

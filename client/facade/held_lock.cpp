@@ -103,6 +103,7 @@ void HeldLock::end() {
   is_lost_on_its_way_ = true;
   mark_gone();
   lost_->fire();
+  has_ended_ = true;
 }
 
 void HeldLock::ProgramToken::fire() {

@@ -73,6 +73,7 @@ class HeldLock {
   void mark_gone();
   // Ends the scope, and waits for the callbacks of lost().
   void end();
+  bool has_ended() const { return has_ended_; }
 
  private:
   struct ProgramToken {
@@ -94,6 +95,7 @@ class HeldLock {
   const std::stop_token closing_;
   const std::shared_ptr<ProgramToken> lost_ = std::make_shared<ProgramToken>();
   std::atomic<bool> is_gone_ = false;
+  std::atomic<bool> has_ended_ = false;
   std::atomic<bool> is_lost_on_its_way_ = false;
   std::stop_source stopping_;
   std::stop_source gone_;

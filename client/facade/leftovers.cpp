@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "client/recipes/cleanup.h"
+#include "client/recipes/kept_path.h"
 #include "client/recipes/own_node.h"
 #include "client/recipes/watch_end.h"
 #include "protocol/base/paths.h"
@@ -29,7 +30,8 @@ struct Leftovers::Nodes {
           return stat.ephemeral_owner == owner.value;
         };
         if (owner == self->zk->session_id()) {
-          const ErrorCode err = co_await recipes::drop_node(self->zk, node, is_ours);
+          const auto path = recipes::KeptPath::of(self->zk, node);  // the member may have joined again
+          const ErrorCode err = co_await path->drop_unless_kept(is_ours);
           if (err != ErrorCode::ok) co_return Outcome<Nothing>{err, {}};
         }
         self->by_directory[directory].erase(node);

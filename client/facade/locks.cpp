@@ -17,8 +17,6 @@ using client::Outcome;
 using recipes::Claim;
 using recipes::Hold;
 
-constexpr std::chrono::seconds kReleaseTimeout(2);
-
 struct LockKind {
   Claim claim = Claim::lock;
   int permits = 1;
@@ -28,6 +26,7 @@ struct LockKind {
 // What an attempt has found. The recipe may still write it after the caller has given up.
 struct Obstacles {
   std::atomic<bool> other_holder = false;
+  std::atomic<bool> other_contender = false;  // for a semaphore
   bool leftover = false;
 };
 
@@ -54,7 +53,8 @@ Async<Outcome<Hold>> take_lock(const Call& call, const LockKind& kind, std::shar
   options.naming = counted.naming = backend.naming();
   options.identifier = counted.identifier = backend.id();
   options.lost_when = counted.lost_when = recipes::LossPolicy::before_expiry;
-  options.on_blocked = counted.on_blocked = [found] { found->other_holder = true; };
+  options.on_blocked = counted.on_full = [found] { found->other_holder = true; };
+  counted.on_blocked = [found] { found->other_contender = true; };
   recipes::Lock exclusive(zk, call.path(), options);
   recipes::Election election(zk, call.path(), options);
   recipes::ReadWriteLock shared(zk, call.path(), options);
@@ -85,15 +85,29 @@ Error acquisition_error(const Call& call, const Outcome<Hold>& hold, const Obsta
                       "an earlier node of this client cannot be deleted; " + std::string(kLeftoverRemedy));
   }
   Error error = call.error(hold.err);
-  const bool is_taken = found.other_holder && hold.timed_out() && error.code() == Errc::unavailable &&
-                        call.zk().connection_state() == client::ConnectionState::connected;
-  return is_taken ? call.error(Errc::timeout) : error;
+  const bool was_waiting = hold.timed_out() && error.code() == Errc::unavailable &&
+                           call.zk().connection_state() == client::ConnectionState::connected;
+  if (was_waiting && found.other_holder) return call.error(Errc::timeout);
+  if (!was_waiting || !found.other_contender) return error;
+  return {Errc::unavailable,
+          "with_semaphore " + call.path() +
+              ": an earlier contender has not taken its permit yet; retry or use a longer "
+              "timeout (one that has crashed blocks the others until its session expires)"};
 }
 
 Async<Outcome<recipes::Leader>> read_leader(const Call& call) {
   recipes::Election election(call.zk().client(), call.path());
   Outcome<recipes::Leader> leader = co_await election.leader(call.limits());
   co_return leader;
+}
+
+// no_node: the lock was lost, and the news was still on its way. The deletion is itself the check. A read
+// before it would cost a round trip, and one beside it can be answered after it (Client::freshly).
+Async<Outcome<client::Nothing>> release_checked(Hold hold, client::Limits limits) {
+  const std::shared_ptr<recipes::Holding> holding = hold.holding();
+  Outcome<client::Nothing> released = co_await hold.release(limits);
+  if (holding->was_missing()) released.err = ErrorCode::no_node;
+  co_return released;
 }
 
 // One run of a work. It owns the lock's node, which the destructor releases if the work throws.
@@ -123,19 +137,25 @@ class Term {
 
   bool may_start() const { return !lock_->is_stopping(); }
 
-  Expected<> run(const ScopedWork& work) {
-    {
+  Expected<> run(const ScopedWork& work, Claim claim) {
+    try {
       const HeldLock::OnThisThread current(lock_);
       work(Core::scope(call_.backend(), lock_));
+    } catch (const Error& thrown) {
+      if (claim != Claim::leader || !reports_own_loss(thrown)) throw;
+      return call_.error(Errc::lost, std::string("the work threw: ") + thrown.what());
     }
     if (call_.backend()->is_forked()) return call_.error(Errc::forked);
     const bool is_gone = lock_->is_gone();
     end_scope();
-    if (is_gone || is_node_missing()) return call_.error(Errc::lost);
-    if (call_.backend()->closing().stop_requested()) return call_.error(Errc::closed);
+    if (is_gone) return call_.error(Errc::lost);
+    const bool is_closing = call_.backend()->closing().stop_requested();
     const ErrorCode err = release();
-    if (err == ErrorCode::ok || err == ErrorCode::operation_timeout || call_.zk().client()->ended())
-      return {};
+    const bool is_refused = err != ErrorCode::ok && err != ErrorCode::no_node &&
+                            err != ErrorCode::operation_timeout && !call_.zk().client()->ended();
+    if (err == ErrorCode::no_node || (is_refused && is_node_missing())) return call_.error(Errc::lost);
+    if (is_closing) return call_.error(Errc::closed);
+    if (!is_refused) return {};
     return call_.error(Errc::not_released, std::string(name_of(err)) + "; " + std::string(kLeftoverRemedy));
   }
 
@@ -149,7 +169,15 @@ class Term {
     lock_->end();
   }
 
-  // The news of a deletion or of an expiry may still be on its way.
+  bool reports_own_loss(const Error& thrown) const {
+    if (call_.backend()->is_forked()) return false;
+    if (thrown.code() != Errc::lost && thrown.code() != Errc::unknown_outcome) return false;
+    // A partition or an expiry breaks the connection, and so fails a write, before it loses the lock.
+    if (!lock_->refresh()) call_.zk().wait_connected(lock_->stopping());
+    return lock_->is_gone();
+  }
+
+  // A server checks the ACL first, so a refused deletion does not show that the node exists.
   bool is_node_missing() const {
     if (!is_connected()) return false;
     const ErrorCode err = call_.zk().fresh().exists(lock_->node(), limits()).err;
@@ -159,7 +187,7 @@ class Term {
   // After operation_timeout, the client deletes the node when it can.
   ErrorCode release() {
     if (!hold_ || !is_connected()) return ErrorCode::operation_timeout;
-    return call_.zk().run([this] { return hold_.release(limits()); }).err;
+    return call_.zk().run([this] { return release_checked(std::move(hold_), limits()); }).err;
   }
 
   const Call& call_;
@@ -194,7 +222,7 @@ Expected<> run_term(const Call& call, const LockKind& kind, const std::stop_toke
     if (!hold) return acquisition_error(call, hold, *found);
     // The work may fork, and the child may return through this frame.
     const auto term = make_process_local<Term>(call, std::move(hold.value), shutdown);
-    if (term->may_start() && !call.is_cancelled()) return term->run(work);
+    if (term->may_start() && !call.is_cancelled()) return term->run(work, kind.claim);
   }
 }
 
@@ -304,7 +332,7 @@ Expected<> Connection::lead(std::string_view path, const std::stop_token& shutdo
   const auto call = facade::make_process_local<facade::Call>(*core, request);
   for (;;) {
     Expected<> result =
-        facade::logged(core, facade::run_term(*call, {recipes::Claim::leader}, shutdown, work));
+        facade::logged(core, facade::run_term(*call, {recipes::Claim::leader}, request.timeout.stop, work));
     if (result.code() == Errc::cancelled) return {};
     if (result.code() != Errc::lost || call->has_lost_a_lock()) return result;
   }

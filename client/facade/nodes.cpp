@@ -36,6 +36,7 @@ Expected<> commit_fenced(const Call& call, const std::vector<WriteOp>& operation
   for (const WriteOp& operation : operations) {
     if (!is_valid_path(operation.path))
       return call.error(Errc::bad_arguments, "malformed path " + operation.path);
+    if (const auto error = call.await_departures(operation.path)) return *error;
     add_operation(transaction, operation);
   }
   for (;;) {
@@ -61,13 +62,19 @@ Expected<> commit_fenced(const Call& call, const std::vector<WriteOp>& operation
 
 // Errc::no_node: the chroot of the connect string is missing.
 Expected<> create_with_parents(const Call& call, const std::string& path, const std::string& data) {
-  for (;;) {
-    Expected<> created = commit_fenced(call, {WriteOp::create(path, data)});
-    const std::string parent(parent_path(path));
-    if (created.code() != Errc::no_node || parent == "/" || path == "/") return created;
+  // A loop, because a path can have more levels than the stack has room for.
+  for (std::string_view level = path;;) {
+    const bool is_last = level.size() == path.size();
+    Expected<> created = commit_fenced(call, {WriteOp::create(std::string(level), is_last ? data : "")});
+    if (created.code() == Errc::no_node && level != "/" && parent_path(level) != "/") {
+      level = parent_path(level);
+      continue;
+    }
     // If the outcome for a parent is unknown, the next attempt shows it.
-    Expected<> above = create_with_parents(call, parent, {});
-    if (!above && above.code() != Errc::node_exists && above.code() != Errc::unknown_outcome) return above;
+    const bool may_exist =
+        created || created.code() == Errc::node_exists || created.code() == Errc::unknown_outcome;
+    if (is_last || !may_exist) return created;
+    level = std::string_view(path).substr(0, path.find('/', level.size() + 1));
   }
 }
 

@@ -1,6 +1,7 @@
 // The watches and groups of a Connection.
 #include <paddock/paddock.h>
 
+#include <algorithm>
 #include <exception>
 
 #include "client/facade/call.h"
@@ -236,22 +237,64 @@ Expected<MemberNames> read_members(const Call& call) {
   return std::move(names.value);
 }
 
+// The state of a member's Registration.
+class Membership {
+ public:
+  Membership(const Call& call, const std::string& name)
+      : backend_(call.backend()), group_(call.path()), joined_under_(call.held_locks()) {
+    recipe_ = call.zk().loop()->subscribe([&](const client::CallbackScope&) {
+      auto member =
+          std::make_shared<recipes::Member>(call.zk().client(), group_, name, backend_->group_layout(),
+                                            recipes::Parents::by_layout, recipes::IfTaken::replace);
+      member_ = member.get();
+      cleaned_up_ = member->cleaned_up();
+      return member;
+    });
+  }
+  ~Membership() {
+    recipe_.cancel();
+    if (backend_->enter() != Errc::ok) return;
+    const Call call(Core(backend_, running_scope()), {"join", group_, kReleaseTimeout});
+    // A join() that has failed must not outlast its timeout.
+    if (has_joined_ && call.zk().connection_state() == client::ConnectionState::connected) {
+      backend_->departures().add(group_, cleaned_up_, call.limits());
+    } else {
+      backend_->departures().add(group_, cleaned_up_);
+    }
+  }
+  Membership(const Membership&) = delete;
+  Membership& operator=(const Membership&) = delete;
+
+  ErrorCode await_node(const Call& call) {
+    const ErrorCode err = call.zk().run([&] { return member_->until_present(call.limits()); }).err;
+    has_joined_ = err == ErrorCode::ok;
+    return err;
+  }
+
+ private:
+  // The work that has joined may be waiting for the thread that leaves.
+  std::shared_ptr<HeldLock> running_scope() const {
+    const auto found = std::find_if(joined_under_.begin(), joined_under_.end(),
+                                    [](const auto& lock) { return !lock->has_ended(); });
+    return found == joined_under_.end() ? nullptr : *found;
+  }
+
+  const std::shared_ptr<Backend> backend_;
+  const std::string group_;
+  const HeldLocks joined_under_;
+  recipes::Member* member_ = nullptr;  // owned by `recipe_`
+  std::stop_token cleaned_up_;
+  client::Subscription recipe_;
+  bool has_joined_ = false;
+};
+
 Expected<std::shared_ptr<void>> join_group(const Call& call, const std::string& name) {
   const recipes::GroupLayout layout = call.backend()->group_layout();
   if (layout == recipes::GroupLayout::curator && (name.empty() || name.find('/') != std::string::npos)) {
     return call.error(Errc::bad_arguments, "in Curator's layout, a member is the name of a node");
   }
-  recipes::Member* member = nullptr;
-  const auto membership =
-      make_process_local<client::Subscription>(call.zk().loop()->subscribe([&](const client::CallbackScope&) {
-        auto created =
-            std::make_shared<recipes::Member>(call.zk().client(), call.path(), name, layout,
-                                              recipes::Parents::by_layout, recipes::IfTaken::replace);
-        member = created.get();
-        return created;
-      }));
-  const auto joined = call.zk().run([&] { return member->until_present(call.limits()); });
-  if (!joined) return call.error(joined.err);
+  const auto membership = make_process_local<Membership>(call, name);
+  if (const ErrorCode err = membership->await_node(call); err != ErrorCode::ok) return call.error(err);
   call.zk().call([&] { call.backend()->check_directory_of(recipes::child_path(call.path(), "member")); });
   return std::shared_ptr<void>(membership);
 }

@@ -24,6 +24,8 @@ class Member {
   bool is_present() const { return node_.is_present(); }
   // As PersistentNode::until_present.
   Async<Outcome<Nothing>> until_present(Limits limits = {}) { return node_.until_present(std::move(limits)); }
+  // As PersistentNode::cleaned_up.
+  std::stop_token cleaned_up() const { return node_.cleaned_up(); }
 
  private:
   PersistentNode node_;

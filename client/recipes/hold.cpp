@@ -105,16 +105,19 @@ void Holding::looked(const Outcome<client::NodeData>& node) {
   if (node && on_data_) on_data_(node.value.data);
 }
 
-Async<bool> Holding::remove_with_markers() {
+Async<bool> Holding::remove_together(bool with_markers) {
   std::vector<std::string> paths = also_;
   paths.insert(paths.begin(), node_.path);
   client::Transaction all;
-  for (const std::string& path : paths) {
-    all.create(release_marker(path), "", client::CreateMode::ephemeral);
-    all.remove(release_marker(path));
+  if (with_markers) {
+    for (const std::string& path : paths) {
+      all.create(release_marker(path), "", client::CreateMode::ephemeral);
+      all.remove(release_marker(path));
+    }
   }
   for (const std::string& path : paths) all.remove(path);
   const Outcome<client::TransactionResults> done = co_await zk_->async_commit(all, use_awaitable);
+  removal_.add(done.err);
   co_return done.err == ErrorCode::ok;
 }
 
@@ -125,9 +128,10 @@ Async<ErrorCode> Holding::end() {
   heartbeat_.reset();
   states_.cancel();
   events_.clear();
-  if (std::exchange(announces_release_, false)) {
+  const bool with_markers = std::exchange(announces_release_, false);
+  if (with_markers || (node_.unique && !also_.empty())) {
     // A quota or a full disk can reject the markers. Without them, the next contender lists the directory.
-    const bool removed = co_await remove_with_markers();
+    const bool removed = co_await remove_together(with_markers);
     if (removed) co_return ErrorCode::ok;
   }
   // The path may belong to a later holder by now, even to one in this session.
@@ -135,8 +139,8 @@ Async<ErrorCode> Holding::end() {
     return node.czxid == self->node_.fence.value && node.ephemeral_owner == self->node_.owner.value &&
            self->zk_->session_id() == self->node_.owner;
   };
-  Async<ErrorCode> removal =
-      node_.unique ? client::remove_surely(zk_, node_.path) : drop_node(zk_, node_.path, is_ours);
+  Async<ErrorCode> removal = node_.unique ? client::remove_with_evidence(zk_, node_.path, &removal_)
+                                          : drop_node(zk_, node_.path, is_ours);
   ErrorCode err = co_await std::move(removal);
   report_cleanup(zk_, node_.path, err);
   for (const std::string& path : also_) {

@@ -34,6 +34,7 @@
 #include <vector>
 
 #include "client/coroutine.h"
+#include "client/helpers.h"
 
 namespace paddock::recipes {
 
@@ -90,6 +91,8 @@ class Holding : public std::enable_shared_from_this<Holding> {
   void announce_release() { announces_release_ = true; }
   // Deletes the nodes, and retries after a lost connection. May be called more than once.
   Async<ErrorCode> end();
+  // True if end() has found that a unique node or its session was already gone. Only on the executor.
+  bool was_missing() const { return removal_.was_missing(); }
   // See Hold::set_data. `holding` may be null.
   static Async<Outcome<Nothing>> set_data(std::shared_ptr<Holding> holding, std::string data, Limits limits);
   const Node& node() const { return node_; }
@@ -106,7 +109,7 @@ class Holding : public std::enable_shared_from_this<Holding> {
   const ClientPtr& client() const { return zk_; }
 
  private:
-  Async<bool> remove_with_markers();
+  Async<bool> remove_together(bool with_markers);
   void watch_session();
   void watch(const std::string& path);
   void on_state(client::ConnectionState state);
@@ -119,6 +122,7 @@ class Holding : public std::enable_shared_from_this<Holding> {
   const OnData on_data_;
   std::vector<std::string> also_;
   bool announces_release_ = false;
+  client::RemovalEvidence removal_;
   std::stop_source lost_;
   std::stop_source released_;
   std::atomic<bool> kept_ = false;

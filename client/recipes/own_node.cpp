@@ -42,10 +42,19 @@ Async<ErrorCode> replace(ClientPtr zk, OwnNode wanted, int64_t czxid) {
   if (found) {
     client::Transaction both;
     both.remove(wanted.path);
-    both.create(wanted.path, wanted.data, client::CreateOptions(wanted.mode));
+    constexpr uint32_t kVersions = 8;  // each costs a write, so they repeat
+    const uint32_t version =
+        wanted.changes_version ? (static_cast<uint32_t>(found.value.version) + 1) % kVersions : 0;
+    const std::string empty;
+    both.create(wanted.path, version == 0 ? wanted.data : empty, client::CreateOptions(wanted.mode));
+    for (uint32_t next = 1; next <= version; ++next)
+      both.set(wanted.path, next == version ? wanted.data : empty);
     const Outcome<client::TransactionResults> done = co_await zk->async_commit(both, use_awaitable);
     err = done.err;
   }
+  // The new node's ACL may deny writes.
+  if (err == ErrorCode::no_auth && std::exchange(wanted.changes_version, false))
+    co_return co_await replace(zk, wanted, czxid);
   // The server checks a quota as if the old node stayed.
   if (err == ErrorCode::quota_exceeded) co_return co_await drop_node(zk, wanted.path, is_same);
   if (err == ErrorCode::ok || err == ErrorCode::no_node) co_return ErrorCode::ok;
@@ -98,7 +107,8 @@ Async<ErrorCode> drop_node(ClientPtr zk, std::string path, IsMeant is_meant) {
     if (found && !is_meant(found.value)) co_return ErrorCode::ok;
     ErrorCode err = found.err;
     if (found) {
-      const Outcome<Nothing> removed = co_await zk->async_remove(path, -1, use_awaitable);
+      const Outcome<Nothing> removed = co_await zk->async_remove(path, found.value.version, use_awaitable);
+      if (removed.err == ErrorCode::bad_version) continue;
       err = removed.err;
     }
     if (err == ErrorCode::ok || err == ErrorCode::no_node) co_return ErrorCode::ok;

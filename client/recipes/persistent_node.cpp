@@ -1,6 +1,6 @@
 #include "client/recipes/persistent_node.h"
 
-#include "client/recipes/cleanup.h"
+#include "client/recipes/kept_path.h"
 #include "client/recipes/own_node.h"
 #include "client/recipes/watch_end.h"
 
@@ -40,7 +40,9 @@ Async<void> PersistentNode::keep(ClientPtr zk, std::string path, Parents parents
     if (now == client::ConnectionState::lost) state->present = false;
     state->wake.notify();
   });
-  const OurSessions ours(zk);
+  const std::shared_ptr<KeptPath> kept = KeptPath::of(zk, path);
+  co_await kept->enter();
+  const OurSessions& ours = kept->sessions();
   bool was_present = false;
   while (!stop.stop_requested() && !zk->ended()) {
     OwnNode node;
@@ -51,7 +53,7 @@ Async<void> PersistentNode::keep(ClientPtr zk, std::string path, Parents parents
     node.stop = stop;
     // Only at the start, or two live owners would replace each other for ever.
     const bool takes_over = if_taken == IfTaken::replace && !was_present;
-    node.replaces_atomically = takes_over;
+    node.replaces_atomically = node.changes_version = takes_over;
     node.may_replace = [&ours, takes_over](int64_t owner) {
       return ours.contains(owner) || (takes_over && owner != 0);
     };
@@ -65,11 +67,9 @@ Async<void> PersistentNode::keep(ClientPtr zk, std::string path, Parents parents
   }
   state->over = true;
   state->tried.ring();
-  const IsMeant is_ours = [&ours](const client::Stat& node) { return ours.contains(node.ephemeral_owner); };
   // After an error the node may exist, too.
-  if (state->err == ErrorCode::node_exists) co_return;
-  const ErrorCode dropped = co_await drop_node(zk, path, is_ours);
-  if (was_present) report_cleanup(zk, path, dropped);
+  co_await kept->leave(state->err != ErrorCode::node_exists, was_present);
+  state->cleaned_up.request_stop();
 }
 
 }  // namespace paddock::recipes

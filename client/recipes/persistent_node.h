@@ -29,8 +29,10 @@ class PersistentNode {
  public:
   PersistentNode(ClientPtr zk, std::string path, std::string data, Parents parents = Parents::persistent,
                  IfTaken if_taken = IfTaken::wait);
-  // Deletes the node, without waiting for that.
+  // Deletes the node, without waiting for that, unless another PersistentNode of the client has its path.
   ~PersistentNode() = default;
+  // Triggered after the destructor, when the deletion has succeeded, was refused or is not needed.
+  std::stop_token cleaned_up() const { return state_->cleaned_up.get_token(); }
 
   // From now on.
   void set_data(std::string data);
@@ -57,6 +59,7 @@ class PersistentNode {
     std::string data;
     bool present = false;
     bool over = false;
+    std::stop_source cleaned_up;
     ErrorCode err = ErrorCode::ok;  // of the latest attempt
   };
   static Async<void> keep(ClientPtr zk, std::string path, Parents parents, IfTaken if_taken,

@@ -1,7 +1,10 @@
 #include "client/recipes/semaphore.h"
 
+#include <algorithm>
+
 #include "client/helpers.h"
 #include "client/pipelined_reads.h"
+#include "client/recipes/background.h"
 #include "client/recipes/line.h"
 #include "client/recipes/session_heartbeat.h"
 #include "client/recipes/watch_end.h"
@@ -24,6 +27,7 @@ struct Request {
   LossPolicy lost_when;
   bool patient;
   std::function<void()> on_blocked;
+  std::function<void()> on_full;
 
   // Curator's two directories are below the semaphore's path.
   size_t own_levels() const { return naming == Naming::curator ? 2 : 1; }
@@ -107,6 +111,7 @@ Async<Outcome<Hold>> lease_under_guard(ClientPtr zk, Request request, Hold guard
       co_return Outcome<Hold>{ErrorCode::ok, std::move(hold)};
     }
     if (request.on_blocked) request.on_blocked();
+    if (request.on_full) request.on_full();
     if (!request.patient) co_return Outcome<Hold>{ErrorCode::operation_timeout, {}, Cause::busy};
     const bool notified = co_await wake.wait(limits);
     if (!notified) co_return Outcome<Hold>{ErrorCode::operation_timeout, {}};
@@ -114,19 +119,82 @@ Async<Outcome<Hold>> lease_under_guard(ClientPtr zk, Request request, Hold guard
   co_return Outcome<Hold>{ErrorCode::session_expired, {}};
 }
 
-// A contender that has the guard while a lease is free is about to take the lease and give up the guard.
-Async<bool> has_free_lease(ClientPtr zk, Request request, Limits limits) {
+// False also after an error, which the request meets again under the guard.
+Async<bool> are_all_leases_taken(ClientPtr zk, Request request, Limits limits) {
   const auto exists = [zk, request, limits] {
     return zk->under(limits).async_exists(request.leases, false, use_awaitable);
   };
   const Outcome<client::Stat> leases = co_await client::retried(exists);
-  if (!leases) co_return leases.err == ErrorCode::no_node;
-  co_return static_cast<size_t>(leases.value.num_children) < request.most;
+  const bool is_full = leases && static_cast<size_t>(leases.value.num_children) >= request.most;
+  if (is_full && request.on_full && !limits.reached()) request.on_full();
+  co_return is_full;
+}
+
+// Shared by a wait for the guard and its observer.
+struct GuardWait {
+  explicit GuardWait(const ClientPtr& zk) : blocked(zk->executor()) {}
+  void give_up(Cause why) {
+    if (!stop.stop_requested()) cause = why;
+    stop.request_stop();
+  }
+
+  client::Wakeup blocked;
+  std::stop_source stop;
+  Cause cause = Cause::cancelled;
+};
+
+// Runs until all leases are taken. That ends the wait of a request that is not patient, and so does a guard
+// that stays with one contender. It polls, because a watch would wake every contender for every lease.
+Async<void> observe_guard(ClientPtr zk, Request request, std::shared_ptr<GuardWait> wait, Limits limits) {
+  constexpr int64_t kFirstPauseMs = 10;
+  constexpr int64_t kLongestPauseMs = 200;
+  // Only the pauses count, so the limit grows with the round trip, as does a contender's turn.
+  constexpr int64_t kStalledMs = 2000;
+  co_await wait->blocked.wait(limits);
+  std::string holder;
+  int64_t since_listing_ms = kStalledMs;
+  for (int64_t pause = kFirstPauseMs; !limits.reached(); pause = std::min(2 * pause, kLongestPauseMs)) {
+    const bool is_full = co_await are_all_leases_taken(zk, request, limits);
+    if (is_full && !request.patient) wait->give_up(Cause::busy);
+    if (is_full || limits.reached()) co_return;
+    if (!request.patient && since_listing_ms >= kStalledMs) {
+      const Outcome<std::vector<Position>> line = co_await read_line(zk, request.guard, limits);
+      const std::string first = line.value.empty() ? "unknown" : line.value.front().name;
+      if (std::exchange(holder, first) == first) wait->give_up(Cause::deadline);
+      since_listing_ms = 0;
+    }
+    co_await client::pause_ms(zk->executor(), pause, limits.stop);
+    since_listing_ms += pause;
+  }
+}
+
+// A contender that has the guard while a lease is free is about to take the lease and give up the guard, so
+// even a request that is not patient waits for it.
+Async<Outcome<Hold>> take_guard(ClientPtr zk, Request request, LineOptions line, Limits limits) {
+  if (!request.patient || !request.on_full) {
+    Outcome<Hold> at_once = co_await stand_in_line(zk, line, limits);
+    if (!at_once.busy()) co_return at_once;
+    const bool is_full = co_await are_all_leases_taken(zk, request, limits);
+    if (is_full || limits.reached()) co_return at_once;
+  }
+  const auto wait = std::make_shared<GuardWait>(zk);
+  const std::stop_callback<std::function<void()>> on_stop(limits.stop,
+                                                          [wait] { wait->give_up(Cause::cancelled); });
+  const Background observer(zk, [zk, request, wait](const std::stop_token& stop) {
+    return observe_guard(zk, request, wait, stop);
+  });
+  line.patient = true;
+  line.on_blocked = [notify = wait->blocked.notifier(), on_blocked = request.on_blocked] {
+    notify();
+    if (on_blocked) on_blocked();
+  };
+  const Limits observed(wait->stop.get_token());
+  Outcome<Hold> guard = co_await stand_in_line(zk, line, observed);
+  guard.cause = wait->cause;
+  co_return guard;
 }
 
 Async<Outcome<Hold>> lease(ClientPtr zk, Request request, std::stop_token stop) {
-  // The guard of a contender that has crashed stays until its session expires, so these waits have a limit.
-  constexpr int64_t kGuardWaitMs = 2000;
   if (request.naming == Naming::bridge) co_return Outcome<Hold>{ErrorCode::bad_arguments, {}};
   std::shared_ptr<void> activity;
   if (request.lost_when == LossPolicy::before_expiry) activity = keep_session_active(zk);
@@ -146,16 +214,7 @@ Async<Outcome<Hold>> lease(ClientPtr zk, Request request, std::stop_token stop) 
       if (agreed != ErrorCode::ok) co_return Outcome<Hold>{agreed, {}};
     }
     if (stop.stop_requested()) co_return Outcome<Hold>{ErrorCode::operation_timeout, {}, Cause::cancelled};
-    Outcome<Hold> guard = co_await stand_in_line(zk, line, limits);
-    if (guard.busy()) {
-      const bool free = co_await has_free_lease(zk, request, limits);
-      if (!free) co_return guard;
-      LineOptions queued = line;
-      queued.patient = true;
-      const Limits briefly(Deadline::in_ms(kGuardWaitMs), stop);
-      guard = co_await stand_in_line(zk, queued, briefly);
-      guard.cause = Cause::busy;
-    }
+    Outcome<Hold> guard = co_await take_guard(zk, request, line, limits);
     if (!guard) co_return guard;
     Outcome<Hold> hold = co_await lease_under_guard(zk, request, std::move(guard.value), stop);
     if (hold.err != ErrorCode::session_expired || zk->ended()) co_return hold;
@@ -187,6 +246,7 @@ Async<Outcome<Hold>> Semaphore::take(bool patient, Limits limits) {
   request.lost_when = options_.lost_when;
   request.patient = patient;
   request.on_blocked = options_.on_blocked;
+  request.on_full = options_.on_full;
   const auto work = [zk = zk_, request](std::stop_token stop) { return lease(zk, request, stop); };
   return issued_.ask(client::abandonable<Hold>(zk_, limits, work), limits);
 }

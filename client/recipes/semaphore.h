@@ -31,6 +31,8 @@ struct SemaphoreOptions {
   Parents parents = Parents::by_layout;  // whether missing directories are created as containers
   // Called on the client's executor whenever a request finds another contender in its way.
   std::function<void()> on_blocked = nullptr;
+  // The same, but only if all leases are taken. A waiting request polls the leases until it has seen that.
+  std::function<void()> on_full = nullptr;
   [[no_unique_address]] client::coro_detail::CoAwaitCheck co_await_check = PADDOCK_CO_AWAIT_CHECK;
 };
 
@@ -39,7 +41,8 @@ class Semaphore {
   Semaphore(ClientPtr zk, std::string path, int32_t leases, SemaphoreOptions options = SemaphoreOptions());
 
   Async<Outcome<Hold>> acquire(Limits limits = {});
-  // Does not wait for a lease. operation_timeout with Outcome::busy(): all leases are taken.
+  // Does not wait for a lease. operation_timeout with Outcome::busy(): all leases are taken. While leases
+  // are free, it waits for the contenders before it. Outcome::timed_out(): one of them has stalled for 2 s.
   Async<Outcome<Hold>> try_acquire(Limits limits = {});
   // The identifiers of the holders, in no order.
   Async<Outcome<std::vector<std::string>>> holders(Limits limits = {});

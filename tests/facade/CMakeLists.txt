@@ -22,6 +22,8 @@ set(tools --build "${CMAKE_BINARY_DIR}" --cmake "${CMAKE_COMMAND}" --compiler "$
 paddock_facade_test(facade facade.py ${server} ${programs} Checks)
 paddock_facade_test(facade_elections facade.py ${server} ${programs} ThreeElections)
 paddock_facade_test(facade_elections_apache facade.py apache ${programs} ThreeElections)
+paddock_facade_test(facade_races races.py ${server} ${programs})
+paddock_facade_test(facade_races_apache races.py apache ${programs})
 paddock_facade_test(facade_package package.py ${server} ${tools} Package)
 paddock_facade_test(facade_curator package.py ${server} ${tools} BesideCurator)
 paddock_facade_test(facade_random random_programs.py ${server} ${programs})
@@ -30,6 +32,7 @@ set(others other_libraries.py ${server} ${programs} --shell $<TARGET_FILE:paddoc
 paddock_facade_test(facade_other_libraries ${others} Table)
 paddock_facade_test(fencing_examples ${others} Fencing)
 paddock_quick(facade facade_package PROGRAMS facade_checks)
+paddock_quick(facade_races PROGRAMS facade_agent)
 paddock_asan_test(sanitized_facade facade_checks
   "${CMAKE_SOURCE_DIR}/tests/harness/in_directory" "${CMAKE_BINARY_DIR}/black-box/sanitized_facade"
   ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/facade.py" ${server} --programs "${asan_bin}" Checks)

@@ -4,6 +4,9 @@
 //
 //   TAG lock|read|write|semaphore PATH   holds the lock until `ANY release TAG`; a semaphore has two permits
 //   TAG elect PATH                       the same with lead()
+//   TAG try PATH                         tries once for one of two permits, and reports the result
+//   TAG join PATH                        is the member worker-1 until the release
+//   TAG save PATH                        campaigns; reports `started`, writes, and reports the result
 //   TAG members PATH                     reports the size of the group whenever it changes
 //   TAG exit CODE                        calls exit() while all its threads run
 //   TAG lead PATH                        campaigns; reports `started TIME FENCE` and `stopped TIME
@@ -52,6 +55,32 @@ void hold(const paddock::Connection& zk, const std::string& tag, const std::stri
                       : kind == "write" ? zk.with_write_lock(path, released, work)
                                         : zk.with_semaphore(path, 2, released, work);
   if (!result) say(tag + " " + result.message());
+}
+
+void try_semaphore(const paddock::Connection& zk, const std::string& tag, const std::string& path) {
+  const auto result = zk.with_semaphore(path, 2, 0s, [](const paddock::LockScope&) {});
+  say(tag + " " + (result ? "ok" : result.message()));
+}
+
+void join(const paddock::Connection& zk, const std::string& tag, const std::string& path,
+          const std::stop_token& released) {
+  const paddock::Registration member = zk.join(path, "worker-1").value();
+  say(tag + " ok");
+  await(released);
+}
+
+void save(const paddock::Connection& zk, const std::string& tag, const std::string& path,
+          const std::stop_token& shutdown) {
+  try {
+    const auto work = [&](const paddock::LockScope& leader) {
+      say(tag + " started");
+      leader.set("/saved", "").value();
+    };
+    zk.lead(path, shutdown, work).value();
+    say(tag + " ok");
+  } catch (const paddock::Error& error) {
+    say(tag + " " + error.what());
+  }
 }
 
 void lead(const paddock::Connection& zk, const std::string& tag, const std::string& path,
@@ -104,6 +133,9 @@ int main(int argc, char** argv) {
       continue;
     }
     requests.emplace(tag, [=, &zk](const std::stop_token& stop) {
+      if (command == "try") return try_semaphore(zk, tag, argument);
+      if (command == "join") return join(zk, tag, argument, stop);
+      if (command == "save") return save(zk, tag, argument, stop);
       command == "lead" ? lead(zk, tag, argument, stop) : hold(zk, tag, command, argument, stop);
     });
   }

@@ -297,6 +297,107 @@ void lead_campaigns_again(Server& server) {
   OK(zk.lead("/election", std::stop_token(), idle));
 }
 
+void lead_outlasts_the_errors_of_its_loss(Server& server) {
+  const auto zk = connect(server.address());
+  const auto other = connect(server.address());
+  int terms = 0;
+  OK(zk.lead("/election", std::stop_token(), [&](const LockScope& leader) {
+    if (++terms == 3) return;
+    if (terms == 1) delete_lock_node(other, "/election");
+    if (terms == 2) {
+      server.expire_session(zk);
+      await(leader.lost());
+      throw Error(Errc::unknown_outcome, "an interrupted write");
+    }
+    leader.set("/state", "too late").value();
+  }));
+  EXPECT(terms == 3);
+}
+
+void other_errors_end_lead(Server& server) {
+  const auto zk = connect(server.address());
+  const auto other = connect(server.address());
+  const auto end_of = [&](const ScopedWork& work) {
+    return thrown_by([&] { zk.lead("/election", std::stop_token(), work); });
+  };
+  const auto lose_inner = [&](const LockScope& inner) {
+    delete_lock_node(other, "/inner");
+    inner.set("/state", "too late").value();
+  };
+  EXPECT(end_of([&](const LockScope&) { zk.with_lock("/inner", kPatience, lose_inner); }) == Errc::lost);
+  EXPECT(end_of([](const LockScope&) { throw Error(Errc::unknown_outcome, "a slow write"); }) ==
+         Errc::unknown_outcome);
+  await_children(other, "/election", 0);
+  const auto fail_after_the_loss = [&](const LockScope& leader) {
+    delete_lock_node(other, "/election");
+    await(leader.lost());
+    other.remove("/missing").value();
+  };
+  EXPECT(end_of(fail_after_the_loss) == Errc::no_node);
+}
+
+void arguments_are_copied(Server& server) {
+  const auto zk = connect(server.address());
+  const auto other = connect(server.address());
+  std::string path = "/first";
+  const Expected<> lost = zk.with_lock(path, kPatience, [&](const LockScope&) {
+    path = "/other";
+    delete_lock_node(other, "/first");
+  });
+  EXPECT(lost.message() == "with_lock /first: the lock was lost");
+  std::stop_source shutdown;
+  std::stop_token token = shutdown.get_token();
+  OK(zk.lead("/election", token, [&](const LockScope& leader) {
+    if (std::exchange(token, {}).stop_possible()) {
+      delete_lock_node(other, "/election");
+    } else {
+      shutdown.request_stop();
+    }
+    await(leader.lost());
+  }));
+}
+
+void later_calls_see_a_departure(Server& server) {
+  for (const LockLayout layout : {LockLayout::kazoo, LockLayout::curator, LockLayout::both}) {
+    const auto zk = connect(server.address(), {.layout = layout});
+    OK(zk.create("/group", ""));
+    OK(zk.join("/group", "worker-1"));
+    EXPECT(zk.members("/group")->empty());
+    OK(zk.join("/group", "worker-1"));
+    EXPECT(zk.children("/group")->empty());
+    Registration member = zk.join("/group", "worker-1").value();
+    server.cut_off();
+    member = Registration();
+    FAILS(unavailable, zk.members("/group", 10ms));
+    server.reconnect();
+    OK(zk.multi({WriteOp::check("/"), WriteOp::remove("/group")}));
+  }
+}
+
+void a_stalled_semaphore_is_not_taken(Server& server) {
+  const auto zk = connect(server.address());
+  const auto other = connect(server.address());
+  const auto result_behind_the_guard = [&](std::chrono::milliseconds timeout) {
+    Expected<> result;
+    OK(other.with_lock("/counted-__lock__", kPatience, [&](const LockScope&) {
+      result = zk.with_semaphore("/counted", 1, timeout, never_runs);
+    }));
+    return result;
+  };
+  const Expected<> stalled = result_behind_the_guard(0s);
+  FAILS(unavailable, stalled);
+  EXPECT(stalled.message().find("an earlier contender") != std::string::npos);
+  FAILS(unavailable, result_behind_the_guard(300ms));
+  OK(zk.with_semaphore("/counted", 1, kPatience, idle));
+  OK(other.with_semaphore("/counted", 1, kPatience, [&](const LockScope&) {
+    FAILS(timeout, result_behind_the_guard(0s));
+    // On a busy machine, the server may not answer in a short time.
+    for (auto timeout = 100ms; result_behind_the_guard(timeout).code() != Errc::timeout; timeout *= 2)
+      EXPECT(timeout < kPatience);
+  }));
+  await_children(zk, "/counted-__lock__", 0);
+}
+
 void close_waits_for_work(Server& server) {
   auto zk = std::make_unique<Connection>(connect(server.address()));
   const Connection& shared = *zk;
@@ -743,6 +844,12 @@ int main(int argc, char** argv) {
       {"no blocking callback delays lost", nothing_delays_lost},
       {"a lock survives a restart but not its session", restart_keeps_and_expiry_loses},
       {"lead campaigns again after a loss, until shutdown", lead_campaigns_again},
+      {"lead campaigns again after an Error that reports its loss", lead_outlasts_the_errors_of_its_loss},
+      {"every other Error ends lead, and any Error ends with_lock", other_errors_end_lead},
+      {"a work may change the path and the token that its call was given", arguments_are_copied},
+      {"later calls see that a member has left, also after an outage", later_calls_see_a_departure},
+      {"a semaphore with a stalled contender is unavailable unless it is full",
+       a_stalled_semaphore_is_not_taken},
       {"lead continues its campaign while the disks are full", lead_outlasts_a_full_disk},
       {"destruction stops the work before the lock passes on", close_waits_for_work},
       {"a callback may destroy its watch and its connection", callbacks_destroy_their_owners},

@@ -129,6 +129,25 @@ class Package(InstalledCase):
         self.assertEqual(run(program, self.address, timeout=120), "")
         self.assertEqual(self.kazoo().get_children("/elections"), ["scheduler"])
 
+    def test_the_compiler_warns_of_each_work_whose_result_would_be_ignored(self):
+        source = HERE / "ignored_results.cpp"
+        # CMake makes an imported target's headers system headers, which hides most warnings in them.
+        output = run(cases.options.compiler, "-std=c++20", "-fsyntax-only", "-isystem", self.prefix / "include", source)
+        warned = {int(line) for line in re.findall(r"ignored_results.cpp:(\d+):\d+: warning: .*result is ignored", output)}
+        self.assertEqual(warned, {number for number, line in enumerate(source.read_text().splitlines(), 1) if line.endswith("// warns")})
+
+    def test_the_manuals_leader_and_job_end_at_sigterm(self):
+        page = (HERE.parents[1] / "docs/library.md").read_text()
+        section = page.partition("## Signals and child programs")[2].partition("\n## ")[0]
+        examples = re.findall(r"```cpp\n((?:#include .*?\n+)+)(.*?)```\n\n```text\n(.*?)```", section, re.DOTALL)
+        self.assertEqual(len(examples), 2)
+        includes, bodies, outputs = map("".join, zip(*examples, strict=True))
+        source = self.directory / "signals.cpp"
+        source.write_text(f"#include <paddock/paddock.h>\n#include <iostream>\n{includes}using namespace std::chrono_literals;\n"
+                          f"int main(int, char** argv) {{\nconst auto zk = paddock::connect(argv[1]);\n{bodies}}}\n")
+        self.server.start()
+        self.assertEqual(run(self.compile(source), self.address, timeout=120), outputs)
+
     def test_cmake_finds_it_without_boost_and_fmt(self):
         (self.directory / "app.cpp").write_text(SHORTEST)
         (self.directory / "CMakeLists.txt").write_text("cmake_minimum_required(VERSION 3.25)\nproject(app CXX)\nfind_package(paddock REQUIRED)\n"

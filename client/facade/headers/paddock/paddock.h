@@ -18,11 +18,16 @@
 // no callback runs, and `lost` never fires. The child can destroy what it inherited, and connect() anew.
 // The process: it may exit at any moment, and a child program inherits no descriptor of the library. The
 // library's threads block all signals except faults such as SIGSEGV. They also run the callbacks, so a child
-// program that a callback starts inherits that mask. An idle lock or watch has no thread.
+// program that a callback starts inherits that mask and ignores SIGTERM, unless it is started with
+// POSIX_SPAWN_SETSIGMASK. An idle lock or watch has no thread.
+// Signals: a signal handler must call nothing in this header, and must not call request_stop() for a token
+// that the library has. That can deadlock the process, which then keeps its locks. Let the handler wake a
+// thread with sem_post(), and call request_stop() there.
 #pragma once
 
 #include <chrono>
 #include <compare>
+#include <coroutine>
 #include <cstdint>
 #include <functional>
 #include <iosfwd>
@@ -164,15 +169,46 @@ std::ostream& operator<<(std::ostream& out, Fence fence);
 // right after a pause of the process, `lost` may be unset although another client has the lock.
 using Work = std::function<void(std::stop_token lost, Fence fence)>;
 
+}  // namespace v1
+
+// Not for programs: these select the works that get a compiler warning.
+namespace facade {
+template <class Result>
+inline constexpr bool kIsExpected = false;
+template <class T>
+inline constexpr bool kIsExpected<Expected<T>> = true;
+template <class Result, class... Args>
+concept CoroutineResult = !std::is_void_v<Result> && requires {
+  typename std::coroutine_traits<Result, Args...>::promise_type;
+};
+template <class Function, class... Args>
+concept WorkWithResult = kIsExpected<std::remove_cvref_t<std::invoke_result_t<Function&, Args...>>> ||
+    CoroutineResult<std::invoke_result_t<Function&, Args...>, Args...>;
+template <class Function>
+concept TokenWorkWithResult = WorkWithResult<Function, std::stop_token, Fence>;
+template <class Function>
+concept TakesOnlyScope =
+    !std::is_constructible_v<Work, Function> && std::is_invocable_v<Function&, const LockScope&>;
+template <class Function>
+concept ScopedWorkWithResult = TakesOnlyScope<Function> && WorkWithResult<Function, const LockScope&>;
+}  // namespace facade
+
+#define PADDOCK_IGNORES_RESULT \
+  [[deprecated(                \
+      "the work's result is ignored: call value() on an Expected, and finish a coroutine inside the work")]]
+
+inline namespace v1 {
+
 // The function that runs under a lock, on the thread that asked for the lock. The lock is released when the
-// function returns or throws, and an exception passes on to the caller.
+// function returns or throws, and an exception passes on to the caller. Its result is ignored, so the
+// compiler warns if it returns an Expected, or is a coroutine, which would continue without the lock.
 class ScopedWork : public std::function<void(const LockScope&)> {
  public:
   // A function that accepts both forms of arguments is a Work.
-  template <class Function>
-  requires(!std::is_constructible_v<Work, Function> && std::is_invocable_v<Function&, const LockScope&>)
-      ScopedWork(Function work)
-      : std::function<void(const LockScope&)>(std::move(work)) {}
+  template <facade::TakesOnlyScope Function>
+  ScopedWork(Function work) : std::function<void(const LockScope&)>(std::move(work)) {}
+  template <facade::ScopedWorkWithResult Function>
+  PADDOCK_IGNORES_RESULT ScopedWork(Function work) : std::function<void(const LockScope&)>(std::move(work)) {}
 };
 
 // --- Data
@@ -203,6 +239,10 @@ struct WriteOp {
 // Keeps a watch or a membership until it is destroyed or assigned to. It may outlive its Connection.
 // Ending a watch waits for its running callback, unless that callback is the caller. If the caller loses a
 // lock meanwhile, the calls of that callback fail with Errc::cancelled.
+//
+// Ending a membership waits up to 2 s for the deletion of its node, but not without a connection or after the
+// loss of the caller's lock. The client then deletes the node when it can. In any case, later reads and
+// writes of the Connection see that the member has left, unless an ACL denies the deletion.
 class [[nodiscard]] Registration {
  public:
   Registration() = default;
@@ -289,7 +329,9 @@ class Connection {
   Expected<> with_write_lock(std::string_view path, const Timeout& timeout, const ScopedWork& work) const;
   Expected<> with_write_lock(std::string_view path, const Timeout& timeout, const Work& work) const;
   // The same for a counted lock, which admits `permits` holders. All of them must give the same number.
-  // Only kazoo's layout checks that, for which it stores the number at `path`.
+  // Only kazoo's layout checks that, for which it stores the number at `path`. Contenders take their permits
+  // one at a time, so even 0s waits for earlier ones while permits are free. If one of them stalls, the
+  // result is Errc::unavailable. Errc::timeout means that all permits were seen taken.
   Expected<> with_semaphore(std::string_view path, int permits, const Timeout& timeout,
                             const ScopedWork& work) const;
   Expected<> with_semaphore(std::string_view path, int permits, const Timeout& timeout,
@@ -299,10 +341,13 @@ class Connection {
   // `work` to return and campaigns again. Returns success after `shutdown`, or when `work` returns without a
   // loss. Fails only if a retry would not help.
   //
+  // An exception from `work` ends lead(), except for an Error with Errc::lost or Errc::unknown_outcome when
+  // the leadership is lost. Without a connection, lead() first waits for the reconnection or the loss.
+  //
   // `shutdown` ends the campaign, and fires `lost` of the leader and of its inner locks. Calls for inner
   // locks then fail with Errc::cancelled, unless their work has started: its lock is still held, so the call
   // succeeds even if the work stops early. Reads and fenced writes still succeed, so the leader can save its
-  // state.
+  // state. Never trigger `shutdown` in a signal handler; see "Signals" above.
   Expected<> lead(std::string_view path, const std::stop_token& shutdown, const ScopedWork& work) const;
   Expected<> lead(std::string_view path, const std::stop_source& shutdown, const ScopedWork& work) const {
     return lead(path, shutdown.get_token(), work);
@@ -317,7 +362,8 @@ class Connection {
   // Makes `member` a member of the group until the Registration ends, also through new sessions. A
   // crashed process stays a member until its session expires, and may join again before that. In kazoo's
   // layout, a name is then listed twice. In Curator's, `member` must be a node name, and is listed once:
-  // join() replaces the node of any other member with that name, so it cannot claim a unique name.
+  // join() replaces the node of any other member with that name, so it cannot claim a unique name. Within
+  // one Connection, such Registrations share the node until the last one ends.
   Expected<Registration> join(std::string_view group, std::string_view member,
                               const Timeout& timeout = {}) const;
   // Sorted. A group that nobody has joined is empty.
@@ -358,6 +404,33 @@ class Connection {
   // calls and callbacks have returned, and only then ends the session, so that no lock passes on while its
   // work runs. Inside a work or a callback, it returns at once and the rest happens later.
   void close() const;
+
+  // These only add the warning that ScopedWork describes to the forms that take a Work.
+  template <facade::TokenWorkWithResult Function>
+  PADDOCK_IGNORES_RESULT Expected<> with_lock(std::string_view path, const Timeout& timeout,
+                                              Function work) const {
+    return with_lock(path, timeout, Work(std::move(work)));
+  }
+  template <facade::TokenWorkWithResult Function>
+  PADDOCK_IGNORES_RESULT Expected<> with_read_lock(std::string_view path, const Timeout& timeout,
+                                                   Function work) const {
+    return with_read_lock(path, timeout, Work(std::move(work)));
+  }
+  template <facade::TokenWorkWithResult Function>
+  PADDOCK_IGNORES_RESULT Expected<> with_write_lock(std::string_view path, const Timeout& timeout,
+                                                    Function work) const {
+    return with_write_lock(path, timeout, Work(std::move(work)));
+  }
+  template <facade::TokenWorkWithResult Function>
+  PADDOCK_IGNORES_RESULT Expected<> with_semaphore(std::string_view path, int permits, const Timeout& timeout,
+                                                   Function work) const {
+    return with_semaphore(path, permits, timeout, Work(std::move(work)));
+  }
+  template <class Shutdown, facade::TokenWorkWithResult Function>
+  PADDOCK_IGNORES_RESULT Expected<> lead(std::string_view path, const Shutdown& shutdown,
+                                         Function work) const {
+    return lead(path, shutdown, Work(std::move(work)));
+  }
 
  private:
   friend class facade::Core;
@@ -410,4 +483,5 @@ class LockScope : public Connection {
 }  // namespace v1
 }  // namespace paddock
 
+#undef PADDOCK_IGNORES_RESULT
 #pragma GCC visibility pop

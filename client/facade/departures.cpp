@@ -1,0 +1,57 @@
+#include "client/facade/departures.h"
+
+#include <algorithm>
+#include <condition_variable>
+#include <utility>
+
+#include "protocol/base/paths.h"
+
+namespace paddock::facade {
+namespace {
+
+bool await_token(const std::stop_token& token, const client::Limits& limits) {
+  std::mutex lock;
+  std::condition_variable changed;
+  const auto notify = [&] {
+    const std::scoped_lock notifying(lock);
+    changed.notify_one();
+  };
+  const std::stop_callback on_token(token, notify);
+  const std::stop_callback on_stop(limits.stop, notify);
+  std::unique_lock guard(lock);
+  changed.wait_until(guard, limits.deadline.at(), [&] { return token.stop_requested() || limits.reached(); });
+  return token.stop_requested();
+}
+
+}  // namespace
+
+void Departures::add(std::string group, const std::stop_token& cleaned_up, const client::Limits& limits) {
+  std::unique_lock guard(lock_);
+  // A program that ends many memberships waits only once for a silent server.
+  const bool is_silent = overdue_.stop_possible() && !overdue_.stop_requested();
+  guard.unlock();
+  if (!is_silent && await_token(cleaned_up, limits)) return;
+  guard.lock();
+  if (limits.deadline.passed()) overdue_ = cleaned_up;
+  pending_.push_back({std::move(group), cleaned_up});
+}
+
+void Departures::add(std::string group, const std::stop_token& cleaned_up) {
+  const std::scoped_lock guard(lock_);
+  pending_.push_back({std::move(group), cleaned_up});
+}
+
+bool Departures::await(std::string_view path, const client::Limits& limits) {
+  std::vector<std::stop_token> earlier;
+  {
+    const std::scoped_lock guard(lock_);
+    std::erase_if(pending_, [](const Departure& departure) { return departure.cleaned_up.stop_requested(); });
+    for (const auto& [group, cleaned_up] : pending_) {
+      if (path == group || (path != "/" && parent_path(path) == group)) earlier.push_back(cleaned_up);
+    }
+  }
+  return std::all_of(earlier.begin(), earlier.end(),
+                     [&](const auto& token) { return await_token(token, limits); });
+}
+
+}  // namespace paddock::facade
