@@ -4,34 +4,42 @@ The library decides when a lock is held or lost, and fences the writes. This mod
 thread, greenlet or task (the owner) is inside which lock.
 
 Any thread may use any object. There are no mutexes, which a signal handler, a finalizer or a forked child could find
-locked: shared state changes only by single operations on a dict or an attribute. An interrupt can arrive between any two
+locked: shared state changes only by single operations on a container or attribute. An interrupt can arrive between any two
 statements, so each operation has its handle before it starts, and ending it twice is harmless.
 """
 import contextlib
 import math
 import sys
+import threading
 import time
-import weakref
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from typing import Generic, NoReturn, TypeVar
 
 from . import _native, _values
-from ._errors import AlreadyHeld, Cancelled, Closed, Error, Forked, LockLost, UnknownOutcome
+from ._errors import (
+    AlreadyHeld,
+    Cancelled,
+    Closed,
+    Error,
+    Forked,
+    LockLost,
+    UnknownOutcome,
+)
 from ._native import ACTIVE, DONE, WAITING, library, logger
 from ._values import Data, Event, GroupState, Node, NodeState, WriteOp
 from ._waiting import Steps, Stops, Wait, forward_stops
 
 T = TypeVar("T")
 
-_OWN_HANDLE_WARNING_SECONDS = 2
+_WARNING_SECONDS = 2  # after which a wait that the program may not expect is logged
 
 # Every lock that has not been released. It keeps their connections alive, so the garbage collector never ends a lock.
 _holds: "dict[Hold, None]" = {}
 
 
-def _until_done(op: int, stops: Stops = ()) -> Wait:
-    return Wait((op,), lambda: _native.state(op) == DONE, stops)
+def _until_done(op: int, stops: Stops = (), deadline: float = math.inf) -> Wait:
+    return Wait((op,), lambda: _native.state(op) == DONE, stops, deadline)
 
 
 def _until_started(op: int, stops: Stops, deadline: float = math.inf) -> Wait:
@@ -58,7 +66,7 @@ class Session:
 
     def __init__(self, fields: list[bytes]) -> None:
         self.handle = _native.new_handle()
-        weakref.finalize(self, library().paddock_op_free, self.handle).atexit = False
+        _native.when_collected(self, library().paddock_op_free, self.handle)
         _native.start(self.handle, 0, 0, "connect", math.inf, fields)
 
 
@@ -69,19 +77,21 @@ class Client:
         self._fields = fields
         self._sessions: dict[int, Session] = {}  # by fork count
         self.current_owner = current_owner
+        self.claims: set[int] = set()  # the operations of all contenders, waiting or holding
         self.is_closed = False
 
     def __reduce__(self) -> NoReturn:
         raise TypeError("a Paddock connection or lock cannot be pickled; call connect() in the other process, "
                         "or use a global connection")
 
+    def require_open(self) -> None:
+        if self.is_closed:
+            raise Closed("the connection is closed; call connect() for a new one")
+
     def session(self) -> Session:
         process = _native.fork_count()
-        session = self._sessions.get(process)
-        if session is None and not self.is_closed:
-            session = self._sessions.setdefault(process, Session(self._fields))
-        if session is None or self.is_closed:
-            raise Closed("the connection is closed; call connect() for a new one")
+        session = self._sessions.get(process) or self._sessions.setdefault(process, Session(self._fields))
+        self.require_open()  # last, so that close() cannot miss a session that is in use
         return session
 
     def holds(self) -> "list[Hold]":
@@ -98,10 +108,19 @@ class Client:
         if not self._sessions or (session := self._sessions.get(_native.fork_count())) is None:
             return
         library().paddock_op_end(session.handle)
-        # The caller may be the one that will release a lock without an owner.
-        if not self.holds_of_caller() and all(hold.owner is not None for hold in self.holds()):
-            yield _until_done(session.handle)
-            _native.result(session.handle)
+        # The library may have granted a lock to a caller that cannot take it, such as the code below a signal handler.
+        for op in self.claims - {hold.claim.op for hold in self.holds()}:
+            library().paddock_op_end(op)
+        # Only the caller might release a lock without an owner, and at exit nobody releases that of a daemon thread.
+        caller, main = self.current_owner(), threading.main_thread()
+        is_exiting = threading.get_ident() == main.ident and not main.is_alive()
+        if any(hold.owner is None or hold.owner is caller or is_exiting for hold in self.holds()):
+            return
+        yield _until_done(session.handle, deadline=time.monotonic() + _WARNING_SECONDS)
+        for hold in self.holds():
+            logger.warning("close: waiting for the work under %s; it must call check() or is_lost(), and stop", hold.claim.request)
+        yield _until_done(session.handle)
+        _native.result(session.handle)
 
 
 @dataclass(slots=True)
@@ -181,13 +200,14 @@ class Resource:
 
     def end(self, in_flight: BaseException | None = None) -> Steps[None]:
         """Ends the operation and waits for that, which the library bounds. Its error never replaces one in flight."""
-        if self.has_ended:
+        # At exit, a block also ends when its suspended generator is destroyed, although daemon threads may still work.
+        if self.has_ended or sys.is_finalizing():
             return
         try:
             self.has_ended = True
             self._forget()
             library().paddock_op_end(self.op)
-            if isinstance(in_flight, GeneratorExit) or sys.is_finalizing():
+            if isinstance(in_flight, GeneratorExit):
                 return  # a generator that is being destroyed cannot wait
             yield from self._await_end()
         except Error:
@@ -238,7 +258,12 @@ class Claim(Resource):
         request = self.request
         if any(hold.claim.request.path == request.path and not hold.is_lost() for hold in self.client.holds_of_caller()):
             raise AlreadyHeld(f"{request}: the caller already holds this lock, which is not reentrant; pass its handle on")
+        self.client.claims.add(self.op)
         self.scope.start(self.op, request.call, request.timeout, request.fields)
+
+    def abandon(self) -> None:
+        super().abandon()
+        self.client.claims.discard(self.op)
 
     def next_term(self, owner: object) -> "Steps[Hold | None]":
         """Ends the current term, and waits for another. Returns None when a campaign is complete."""
@@ -252,15 +277,13 @@ class Claim(Resource):
         yield _until_started(self.op, self.stops)
         if failure is not None and isinstance(_native.outcome(self.op), LockLost):
             raise failure
-        fields = _native.result(self.op)
-        if _native.state(self.op) != ACTIVE:
-            return None
-        self.hold = hold = Hold(self, int(fields[0]), owner)
-        _holds[hold] = None
-        self.client.session()  # raises Closed, because a close() before the line above may be waiting for this term
+        if fields := _native.result(self.op):
+            self.hold = Hold(self, int(fields[0]), owner)
+            _holds[self.hold] = None
         if self.request.stop is not None and self.request.stop.is_set():
             return None
-        return hold
+        self.client.require_open()  # close() ends a term that is not yet in _holds
+        return self.hold
 
     def absorb(self, error: Exception) -> bool:
         """Takes an exception from a leader's work if it may report only the end of the term.
@@ -279,7 +302,7 @@ class Claim(Resource):
         own = [hold for hold in self.client.holds()
                if hold.claim.caller is self.caller and hold.claim.request.path == self.request.path]
         if own and self.request.call != "semaphore":
-            yield _until_started(self.op, self.stops, time.monotonic() + _OWN_HANDLE_WARNING_SECONDS)
+            yield _until_started(self.op, self.stops, time.monotonic() + _WARNING_SECONDS)
             if _native.state(self.op) == WAITING and not own[0].has_ended():
                 logger.warning("%s: waiting for the caller's own earlier acquire(); locks are not reentrant, so release "
                                "that handle", self.request)
@@ -292,12 +315,16 @@ class Claim(Resource):
             hold = yield from self.next_term(owner)
             if hold is None:
                 raise Cancelled(f"{self.request}: cancelled")
-            hold.check()  # the interpreter may have been blocked since the library got the lock
+            if hold.is_lost():  # the interpreter may have been blocked since the library got the lock
+                self.client.require_open()
+                raise hold.loss()
             if for_block:
                 self.request.blocks[self] = owner
             return hold
         except BaseException as error:
             yield from self.end(error)
+            if isinstance(error, Cancelled):
+                self.client.require_open()  # close() cancels the contenders
             raise
 
     def leave_block(self, in_flight: BaseException | None) -> Steps[None]:
@@ -435,8 +462,7 @@ class Registration(Resource):
         self._scope, self._call, self._fields = scope, call, fields
         self._timeout = _values.seconds("timeout", timeout)
         self._session = self.client.session()
-        self._finalizer = weakref.finalize(self, _end_collected, self.op, self._session, warning)
-        self._finalizer.atexit = False
+        self._cancel_finalizer = _native.when_collected(self, _end_collected, self.op, self._session, warning)
 
     def open(self) -> Steps[None]:
         try:
@@ -450,7 +476,7 @@ class Registration(Resource):
 
     def abandon(self) -> None:
         super().abandon()
-        self._finalizer.detach()
+        self._cancel_finalizer()
 
     def _wait(self, condition: Callable[[], bool], deadline: float = math.inf) -> "Steps[Hold | None]":
         """Also stops waiting if the caller loses the lock that it is in. Returns that lock."""
@@ -462,7 +488,9 @@ class Registration(Resource):
         return hold
 
     def _await_end(self) -> Steps[None]:
-        yield from self._wait(lambda: _native.state(self.op) == DONE)
+        hold = yield from self._wait(lambda: _native.state(self.op) == DONE)
+        if hold and hold.is_shutting_down():  # the lock is still held, so there is time
+            yield _until_done(self.op)
 
 
 def membership(scope: Scope, group: str, member: str, timeout: float | None) -> Registration:

@@ -9,6 +9,7 @@ import itertools
 import logging
 import os
 import struct
+import weakref
 from collections.abc import Callable, Iterable
 from ctypes import c_bool, c_char_p, c_double, c_int, c_size_t, c_uint64
 from typing import Any
@@ -56,6 +57,14 @@ def library() -> ctypes.PyDLL:
     # daemon threads get no errors.
     ctypes.pythonapi.Py_AtExit(loaded.paddock_at_exit)
     return loaded
+
+
+def when_collected(owner: object, function: Callable[..., object], *arguments: object) -> Callable[[], object]:
+    """Registers a finalizer that does not run at exit, and returns the function that cancels it."""
+    finalizer: Any = weakref.finalize(owner, function, *arguments)  # some releases of mypy reject the assignment below
+    finalizer.atexit = False
+    detach: Callable[[], object] = finalizer.detach
+    return detach
 
 
 def start(op: int, scope: int, term: int, call: str, timeout: float, fields: Iterable[bytes]) -> None:

@@ -9,7 +9,18 @@ from typing import Any, Generic, Self, TypeVar, cast
 
 from . import _core, _values
 from ._errors import Closed
-from ._values import DEFAULT_TIMEOUT, Data, Event, GroupState, Layout, Node, NodeState, TlsFiles, UserLogin, WriteOp
+from ._values import (
+    DEFAULT_TIMEOUT,
+    Data,
+    Event,
+    GroupState,
+    Layout,
+    Node,
+    NodeState,
+    TlsFiles,
+    UserLogin,
+    WriteOp,
+)
 from ._waiting import run
 
 T = TypeVar("T")

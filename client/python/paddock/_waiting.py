@@ -104,7 +104,7 @@ class _LoopQueue:
         self.loop = loop
         self.handle = _native.new_handle()
         self.monitors: dict[int, dict[Monitor, None]] = {}  # by operation, oldest first
-        weakref.finalize(self, library().paddock_queue_free, self.handle).atexit = False
+        _native.when_collected(self, library().paddock_queue_free, self.handle)
         loop.add_reader(_open_queue(self.handle), self._dispatch)
 
     def _dispatch(self) -> None:

@@ -14,7 +14,18 @@ from typing import Any, Generic, Self, TypeVar
 
 from . import _core, _values
 from ._errors import Closed
-from ._values import DEFAULT_TIMEOUT, Data, Event, GroupState, Layout, Node, NodeState, TlsFiles, UserLogin, WriteOp
+from ._values import (
+    DEFAULT_TIMEOUT,
+    Data,
+    Event,
+    GroupState,
+    Layout,
+    Node,
+    NodeState,
+    TlsFiles,
+    UserLogin,
+    WriteOp,
+)
 from ._waiting import Monitor, run_async
 
 __all__ = ["Calls", "Connection", "Held", "Lock", "Membership", "Watch", "connect"]
