@@ -87,9 +87,9 @@ paddock_link_first(paddock paddock_asio client_bench client_session server_store
 
 # g++ and clang 14 give different linker names to some specializations of Asio's executors. A program that g++ compiles with
 # BOOST_ASIO_SEPARATE_COMPILATION needs those of g++. They are weak, because asio_impl.cpp defines the names that agree.
-# The dependency rebuilds them after an upgrade of the system (PaddockInputs.cmake).
 if(NOT PADDOCK_USER_COMPILER STREQUAL CMAKE_CXX_COMPILER)
-  add_custom_command(OUTPUT asio_gcc_names.o DEPENDS paddock_pch_std COMMAND_EXPAND_LISTS VERBATIM
+  add_custom_command(OUTPUT asio_gcc_names.o COMMAND_EXPAND_LISTS VERBATIM
+    DEPENDS "$<$<TARGET_EXISTS:check_inputs>:${CMAKE_BINARY_DIR}/inputs/stamp>"  # PaddockInputs.cmake
     COMMAND "${PADDOCK_USER_COMPILER}" -std=c++20 -O1 -fPIC -w -DBOOST_ASIO_SEPARATE_COMPILATION -DBOOST_ASIO_NO_DEPRECATED
       "-DBOOST_ASIO_DECL=__attribute__((weak))" "-I$<JOIN:$<TARGET_PROPERTY:Boost::headers,INTERFACE_INCLUDE_DIRECTORIES>,;-I>"
       -include boost/asio/impl/any_io_executor.ipp -include boost/asio/impl/any_completion_executor.ipp
