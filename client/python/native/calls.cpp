@@ -34,7 +34,6 @@ ConnectOptions connect_options(const Fields& fields) {
   // The elements of a braced list are evaluated in order.
   if (number() != 0) options.tls = TlsFiles{text(), text(), text(), text(), text(), number() != 0};
   if (number() != 0) options.login = UserLogin{static_cast<UserLogin::Method>(number()), text(), text()};
-  options.log = [](LogLevel level, std::string_view message) { Table::instance().log(level, message); };
   return options;
 }
 

@@ -180,7 +180,7 @@ void Operation::hold(const LockScope& lock) {
   ++serial_;
   notify_queues();
   changed_.wait(guard, [this] { return lock_ == nullptr; });
-  if (work_throws_) throw Error(Errc::lost, "LockLost or UnknownOutcome");
+  if (work_throws_) throw Error(Errc::lost, "LockLost");
 }
 
 void Operation::activate(std::function<void()> on_end) {

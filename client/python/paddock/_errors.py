@@ -83,7 +83,7 @@ for _class in (Error, *_BY_CODE.values()):
 
 def in_python_terms(message: str) -> str:
     """Replaces the C++ names in a message of the library."""
-    return message.removeprefix("with_").replace("(LockLayout::both ", '(layout="both" ')
+    return message.removeprefix("with_").removesuffix(" (the work threw: LockLost)").replace("(LockLayout::both ", '(layout="both" ')
 
 
 def error_of(code: int, message: str) -> Error:
