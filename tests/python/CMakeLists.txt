@@ -1,0 +1,25 @@
+# The Python package, as the build has staged it. An ordinary interpreter cannot load a library with a sanitizer.
+if(NOT PADDOCK_PYTHON OR NOT TARGET paddockd OR PADDOCK_SANITIZE)
+  return()
+endif()
+
+function(paddock_python_test name script)
+  paddock_directory_test(${name} "${CMAKE_CURRENT_SOURCE_DIR}/${script}" ${ARGN})
+  set_tests_properties(${name} PROPERTIES LABELS python
+    ENVIRONMENT_MODIFICATION "PYTHONPATH=path_list_prepend:${CMAKE_BINARY_DIR}/python")
+endfunction()
+
+set(server $<TARGET_FILE:paddockd>)
+paddock_python_test(python_api api.py ${server})
+paddock_python_test(python_api_apache api.py apache)
+paddock_python_test(python_processes trials.py ${server} Signals Processes)
+paddock_python_test(python_frameworks trials.py ${server} Frameworks)
+paddock_python_test(python_sessions trials.py ${server} Sessions)
+paddock_python_test(python_trials_apache trials.py apache)
+paddock_python_test(python_interoperation interoperation.py ${server} Security Kerberos BesideKazoo)
+paddock_python_test(python_curator interoperation.py ${server} BesideCurator)
+paddock_python_test(python_interoperation_apache interoperation.py apache)
+paddock_python_test(python_examples documentation.py ${server} Examples)
+paddock_python_test(python_types documentation.py ${server} Types)
+set_tests_properties(python_types PROPERTIES RESOURCE_LOCK linters)
+paddock_quick(python_api python_processes python_examples PROGRAMS paddock_python)

@@ -1,0 +1,495 @@
+#!/usr/bin/python3
+"""The calls of `paddock` and `paddock.aio`: api.py SERVER"""
+import asyncio
+import contextlib
+import inspect
+import math
+import pickle
+import threading
+import unittest
+
+import paddock
+from paddock import WriteOp
+from python_case import LIMIT, LONG_SESSION, Case, in_thread, main
+
+
+class Awaited:
+    """Gives an object of the blocking API the syntax of paddock.aio, so that one case tests both."""
+
+    def __init__(self, value):
+        self.value = value
+
+    def __getattr__(self, name):
+        member = getattr(self.value, name)
+        if name in ("fence", "check", "is_lost"):
+            return member
+        return lambda *arguments, **keywords: Awaited(member(*arguments, **keywords))
+
+    def __await__(self):
+        yield from ()
+        return self if hasattr(self.value, "__enter__") else self.value
+
+    async def __aenter__(self):
+        return Awaited(self.value.__enter__())
+
+    async def __aexit__(self, *error):
+        return self.value.__exit__(*error)
+
+    async def lead(self, path, work, **keywords):
+        self.value.lead(path, lambda held: list(work(Awaited(held)).__await__()), **keywords)
+
+
+class BothApis:
+    async def asyncSetUp(self):
+        asyncio.get_running_loop().slow_callback_duration = math.inf
+        self.zk, self.other = self.open(), self.connect()
+
+    def is_free(self, lock):
+        with contextlib.suppress(paddock.LockTimeout), lock:
+            return True
+        return False
+
+    async def test_nodes_are_written_read_and_removed(self):
+        value = bytes(range(256)) * 2000
+        await self.zk.create("/a/b/é", memoryview(value))
+        await self.zk.set("/a/b/c", bytearray(b"1"))
+        await self.zk.set("/a/b/c", b"", version=0)
+        self.assertEqual(await self.zk.get("/a/b/é"), paddock.Node(value, 0))
+        self.assertEqual(await self.zk.get("/a/b/c", timeout=None), paddock.Node(b"", 1))
+        self.assertEqual(await self.zk.children("/a/b"), ["c", "é"])
+        await self.zk.remove("/a/b/c", version=1)
+        await self.zk.remove("/a/b/é")
+        self.assertEqual(await self.zk.children("/a/b", timeout=10**400), [])
+
+    async def test_each_refusal_has_its_own_exception_that_names_the_call(self):
+        await self.zk.create("/a/b")
+        for kind, call, *arguments in ((paddock.NoNode, "get", "/none"), (paddock.NoNode, "leader", "/none"),
+                                       (paddock.NodeExists, "create", "/a"), (paddock.NotEmpty, "remove", "/a"),
+                                       (paddock.BadVersion, "set", "/a", b"", 7), (paddock.BadVersion, "remove", "/a/b", 7)):
+            with self.assertRaisesRegex(kind, f"^{call} {arguments[0]}: ") as raised:
+                await getattr(self.zk, call)(*arguments)
+            self.assertEqual(repr(pickle.loads(pickle.dumps(raised.exception))), repr(raised.exception))
+
+    async def test_multi_applies_all_operations_or_none(self):
+        await self.zk.multi([])
+        await self.zk.multi([WriteOp.create("/a"), WriteOp.create("/b"), WriteOp.set("/a", b"1", 0), WriteOp.remove("/b")])
+        with self.assertRaisesRegex(paddock.BadVersion, "operation 1, /a"):
+            await self.zk.multi([WriteOp.create("/c"), WriteOp.check("/a", 0)])
+        self.assertEqual((self.nodes("/"), await self.zk.get("/a")), (["a"], paddock.Node(b"1", 1)))
+
+    async def test_wrong_arguments_raise_and_change_nothing(self):
+        wrong = {
+            TypeError: [("get", None), ("get", b"/a"), ("set", "/a", "text"), ("set", "/a", 5), ("set", "/a", b"", 1.0),
+                        ("remove", "/a", True), ("multi", ["/a"]), ("multi", None), ("lock", "/a", "1"), ("lock", "/a", False),
+                        ("semaphore", "/a", None), ("join", "/a", b"name"), ("watch", 1)],
+            paddock.BadArguments: [("get", ""), ("get", "a"), ("create", "/a\0b"), ("create", "/\ud800"), ("watch", "a/"),
+                                   ("set", "/a", bytes(5 << 20)), ("set", "/a", b"", 2**32), ("lock", "/a", -1),
+                                   ("lock", "/a", math.nan), ("semaphore", "/a", 0), ("semaphore", "/a", 2**32 + 1),
+                                   ("join", "a", "name"), ("multi", [WriteOp("rename", "/a")])]}
+        for kind, calls in wrong.items():
+            for number, (call, *arguments) in enumerate(calls):
+                with self.subTest(call=call, number=number), self.assertRaises(kind):
+                    await getattr(self.zk, call)(*arguments)
+        with self.assertRaisesRegex(paddock.BadArguments, "^lock report: .*/a/b"):
+            await self.zk.lock("report").acquire()
+        self.assertRaises(TypeError, self.zk.lock, "/a", cancel=threading.Event)
+        self.assertEqual(await self.zk.children("/"), [])
+
+    async def test_wrong_options_raise_at_connect(self):
+        for hosts in (",", "127.0.0.1:port", "127.0.0.1:65536", "zk://127.0.0.1", "::1", "127.0.0.1\0"):
+            self.assertRaisesRegex(paddock.BadArguments, "HOST", self.open, hosts)
+        for name, value in (("session_timeout", 0), ("session_timeout", math.inf), ("layout", "java"), ("private_nodes", True),
+                            ("tls", paddock.TlsFiles(self.directory / "missing")), ("login", paddock.UserLogin())):
+            self.assertRaisesRegex(paddock.BadArguments, name, self.open, **{name: value})
+        for name, value in (("id", 1), ("tls", True), ("login", ("user", "secret")), ("private_nodes", "no")):
+            self.assertRaisesRegex(TypeError, name, self.open, **{name: value})
+
+    async def test_a_lock_excludes_others_and_its_fence_grows(self):
+        zk = self.open(id="worker-1")
+        async with zk.lock("/l", timeout=0) as first:
+            first.check()
+            await first.sleep(0.001)
+            self.assertFalse(self.is_free(self.other.lock("/l", 0)))
+            self.assertEqual(await self.zk.leader("/l"), "worker-1")
+        async with zk.lock("/l") as second:
+            self.assertGreater(second.fence, first.fence)
+            self.assertTrue(first.is_lost())
+            with self.assertRaisesRegex(paddock.LockLost, "released"):
+                await first.set("/late", b"")
+        self.wait_for_nodes("/l", 0)
+
+    async def test_a_timeout_or_a_cancel_event_ends_the_wait_and_leaves_no_node(self):
+        cancel = threading.Event()
+        with self.other.lock("/l"):
+            in_thread(lambda: (self.wait_for_nodes("/l", 2), cancel.set()))
+            with self.assertRaises(paddock.Cancelled):
+                await self.zk.lock("/l", cancel=cancel).acquire()
+            with self.assertRaisesRegex(paddock.LockTimeout, "^lock /l: "):
+                await self.zk.lock("/l", 0).acquire()
+            with self.assertRaises((paddock.LockTimeout, paddock.Unavailable)):  # a slow server has shown no holder yet
+                await self.zk.lock("/l", 0.05).acquire()
+            self.wait_for_nodes("/l", 1)
+
+    async def test_readers_share_a_lock_and_a_semaphore_counts(self):
+        async with self.zk.read_lock("/r"), self.zk.write_lock("/w"), self.zk.semaphore("/s", 2):
+            self.assertTrue(self.is_free(self.other.read_lock("/r", 0)))
+            self.assertFalse(self.is_free(self.other.write_lock("/r", 0)))
+            self.assertFalse(self.is_free(self.other.read_lock("/w", 0)))
+            self.assertRaises(paddock.BadVersion, self.other.semaphore("/s", 3).acquire)
+            with self.other.semaphore("/s", 2):
+                self.assertFalse(self.is_free(self.connect().semaphore("/s", 2, 0)))
+
+    async def test_a_nested_entry_raises_and_keeps_the_lock(self):
+        lock = self.zk.lock("/l")
+        async with lock as held:
+            with self.assertRaisesRegex(paddock.AlreadyHeld, "not reentrant"):
+                async with lock:
+                    self.fail("entered twice")
+            await held.set("/a", b"")
+
+    async def test_leaving_a_lost_lock_raises_unless_another_exception_is_in_flight(self):
+        with self.assertRaises(paddock.LockLost):
+            async with self.zk.lock("/l"):
+                self.depose("/l")
+        with self.assertRaises(KeyError):
+            async with self.zk.lock("/l"):
+                self.depose("/l")
+                raise KeyError
+
+    async def test_the_owners_writes_are_fenced_by_all_its_locks(self):
+        for lost in ("/outer", "/inner"):
+            for through in range(3):
+                with self.assertRaises(paddock.LockLost):
+                    async with self.zk.lock("/outer") as outer, self.zk.lock("/inner") as inner:
+                        self.depose(lost)
+                        with contextlib.suppress(paddock.UnknownOutcome):
+                            await (self.zk, outer, inner)[through].set("/late", b"")
+        self.assertEqual(await self.zk.children("/"), ["inner", "outer"])
+
+    async def test_a_loss_ends_the_owners_sleep_watch_and_inner_wait(self):
+        states = await self.zk.watch("/quiet")
+        await states.next()
+        with self.other.lock("/taken"):
+            for wait in (lambda held: held.sleep(None), lambda _: states.next(), lambda _: self.zk.lock("/taken").acquire()):
+                with self.assertRaises(paddock.LockLost):
+                    async with self.zk.lock("/l") as held:
+                        in_thread(self.depose, "/l")
+                        await wait(held)
+                        self.fail("the wait has returned")
+            self.wait_for_nodes("/taken", 1)
+
+    async def test_handles_are_released_in_any_order_and_report_a_loss_once(self):
+        first, second, third = [await self.zk.lock(path).acquire() for path in ("/1", "/2", "/3")]
+        await first.release()
+        async with second:
+            await self.zk.set("/a", b"")
+        self.assertTrue(second.is_lost())
+        self.depose("/3")
+        with self.assertRaises(paddock.LockLost):
+            await third.release()
+        await third.release()
+
+    async def test_lead_campaigns_again_after_each_kind_of_report_of_a_loss(self):
+        terms = []
+
+        async def work(held):
+            if terms:
+                await terms[-1].release()
+                self.assertEqual((terms[-1].is_lost(), held.is_lost()), (True, False))
+            terms.append(held)
+            if len(terms) < 5:
+                self.depose("/e")
+            if len(terms) == 1:
+                await held.sleep(None)
+            elif len(terms) == 2:
+                await self.zk.set("/late", b"")
+            elif len(terms) == 3:
+                self.wait_for("the loss", held.is_lost, LIMIT)
+                raise ExceptionGroup("subtasks", [paddock.LockLost(), paddock.UnknownOutcome()])
+
+        await self.zk.lead("/e", work)
+        self.assertEqual((len({held.fence for held in terms}), self.nodes("/")), (5, ["e"]))
+
+    async def test_other_exceptions_end_lead_and_so_does_the_loss_of_another_lock(self):
+        for error in (KeyError(), paddock.LockLost("another lock"), paddock.UnknownOutcome()):
+            async def work(_, error=error):
+                raise error
+
+            with self.assertRaises(type(error)) as raised:
+                await self.zk.lead("/e", work)
+            self.assertIs(raised.exception, error)
+            self.wait_for_nodes("/e", 0)
+
+    async def test_shutdown_ends_a_leader_that_can_still_save_its_state(self):
+        async def sleeps(held):
+            try:
+                in_thread(shutdown.set)
+                await held.sleep(None)
+            finally:
+                await held.set("/saved/sleeps", b"")
+
+        async def polls(held):
+            shutdown.set()
+            self.assertTrue(held.is_lost())
+            await held.set("/saved/polls", b"")
+
+        for work in (sleeps, polls):
+            shutdown = threading.Event()
+            await self.zk.lead("/e", work, shutdown=shutdown)
+        self.assertEqual(self.nodes("/saved"), ["polls", "sleeps"])
+
+    async def test_shutdown_ends_a_campaign(self):
+        shutdown = threading.Event()
+        with self.other.lock("/e"):
+            in_thread(lambda: (self.wait_for_nodes("/e", 2), shutdown.set()))
+            await self.zk.lead("/e", self.fail, shutdown=shutdown)
+        await self.zk.lead("/e", self.fail, shutdown=shutdown)
+        self.wait_for_nodes("/e", 0)
+
+    async def next_state(self, states):
+        """A slow machine can cause reports of an outage."""
+        while isinstance((state := await states.next(LIMIT)).error, paddock.Unavailable):
+            pass
+        return state
+
+    async def test_a_watch_reports_errors_and_the_latest_value(self):
+        async with self.zk.watch("/mode") as states:
+            self.assertIsInstance((await self.next_state(states)).error, paddock.NoNode)
+            for number in range(5):
+                self.other.set("/mode", b"%d" % number)
+            while await self.next_state(states) != paddock.NodeState(b"4", 4):
+                pass
+            with self.assertRaises(TimeoutError):
+                await states.next(0.01)
+        with self.assertRaises(paddock.Closed):
+            await states.next()
+
+    async def test_members_join_and_leave(self):
+        async with self.zk.watch_members("/g") as states:
+            self.assertEqual((await self.next_state(states)).members, [])
+            async with self.zk.join("/g", "worker-2"):
+                self.assertEqual((await self.next_state(states)).members, ["worker-2"])
+                member = await self.zk.join("/g", "worker-1")
+                self.assertEqual(await self.zk.members("/g"), ["worker-1", "worker-2"])
+                await member.close()
+            self.assertEqual(await self.zk.members("/g"), [])
+
+    async def test_close_inside_a_lock_returns_and_keeps_the_lock_until_the_block_ends(self):
+        with self.assertRaises(paddock.Closed):
+            async with self.zk.lock("/l") as held:
+                await self.zk.close()
+                self.assertRaisesRegex(paddock.LockLost, "closing", held.check)
+                self.assertFalse(self.is_free(self.other.lock("/l", 0)))
+                await self.zk.get("/")
+        self.wait_for_nodes("/l", 0)
+
+    async def test_a_call_without_a_server_is_unavailable_and_a_later_one_succeeds(self):
+        relay, hosts = self.relay()
+        relay.flows.clear()
+        zk = self.open(hosts)
+        with self.assertRaises(paddock.Unavailable):
+            await zk.set("/a", b"", timeout=0.05)
+        with self.assertLogs("paddock", "INFO") as logged:
+            relay.flows.set()
+            self.assertEqual(await zk.children("/"), [])
+            await zk.close()
+            await self.zk.get("/")
+        self.assertIn(f"connected to {relay.address}", str(logged.output))
+        self.assertEqual({record.thread for record in logged.records}, {threading.get_ident()})
+
+
+class Threads(BothApis, Case, unittest.IsolatedAsyncioTestCase):
+    def open(self, hosts=None, **options):
+        return Awaited(self.connect(hosts, **options))
+
+    def test_threads_that_share_a_lock_object_exclude_each_other(self):
+        zk, lock = self.other, self.other.lock("/l")
+        zk.create("/count", b"0")
+
+        def count():
+            for _ in range(5):
+                with lock:
+                    zk.set("/count", b"%d" % (int(zk.get("/count").data) + 1))
+
+        for thread in [in_thread(count) for _ in range(6)]:
+            thread.result(LIMIT)
+        self.assertEqual(zk.get("/count").data, b"30")
+
+    def test_a_block_that_ends_on_another_thread_releases_its_own_permit(self):
+        semaphore = self.other.semaphore("/s", 2)
+
+        def block():
+            with semaphore as held:
+                yield held
+
+        generator = block()
+        first = in_thread(next, generator).result(LIMIT)
+        with semaphore as second:
+            next(generator, None)
+            self.assertEqual((first.is_lost(), second.is_lost()), (True, False))
+
+    def test_a_wait_for_the_callers_own_handle_is_logged_and_another_thread_can_release_it(self):
+        held = self.other.lock("/l").acquire()
+        with self.assertLogs("paddock", "WARNING") as logged:
+            in_thread(lambda: (self.wait_for("a warning", lambda: "not reentrant" in str(logged.output), LIMIT), held.release()))
+            self.assertTrue(self.is_free(self.other.lock("/l", LIMIT)))
+
+    def test_close_ends_waits_and_watches_and_waits_for_the_work_of_other_threads(self):
+        zk = self.other
+        reader = in_thread(list, zk.watch("/mode"))
+        with self.assertRaises(paddock.Closed), zk.lock("/l") as held, self.assertLogs("paddock", "WARNING") as logged:
+            waiter = in_thread(zk.lock("/l").acquire)
+            self.wait_for_nodes("/l", 2)
+            closer = in_thread(zk.close)
+            self.assertRaises(paddock.LockLost, held.sleep, None)
+            self.assertIsInstance(waiter.exception(LIMIT), paddock.Closed)
+            reader.result(LIMIT)
+            self.wait_for_nodes("/l", 1)
+            self.wait_for("a warning", lambda: "close: waiting for the work under lock /l" in str(logged.output), LIMIT)
+            self.assertFalse(closer.done())
+        closer.result(LIMIT)
+        self.wait_for_nodes("/l", 0)
+
+    def test_lead_rejects_a_work_that_would_run_after_the_term(self):
+        async def coroutine(_):
+            self.fail("it ran")
+
+        def generator(_):
+            yield
+
+        for work in (coroutine, lambda held: coroutine(held), generator, None):
+            self.assertRaisesRegex(TypeError, "paddock.aio", self.other.lead, "/e", work)
+        self.wait_for_nodes("/e", 0)
+
+    def test_a_loss_during_the_clean_up_does_not_hide_an_exit_from_lead(self):
+        def work(held):
+            try:
+                raise SystemExit
+            finally:
+                self.depose("/e")
+                held.sleep(None)
+
+        self.assertRaises(SystemExit, self.other.lead, "/e", work)
+
+    def test_a_discarded_membership_ends_with_a_warning(self):
+        with self.assertLogs("paddock", "WARNING") as logged:
+            self.other.join("/g", "worker-1")
+        self.assertIn("keep it, or use `with`", str(logged.output))
+        self.wait_for_nodes("/g", 0)
+
+    def test_pickling_a_connection_raises_and_names_the_alternative(self):
+        self.assertRaisesRegex(TypeError, r"call connect\(\)", pickle.dumps, self.other)
+
+
+class Tasks(BothApis, Case, unittest.IsolatedAsyncioTestCase):
+    def open(self, hosts=None, **options):
+        zk = paddock.aio.connect(hosts or self.hosts, **{"session_timeout": LONG_SESSION} | options)
+        self.addAsyncCleanup(zk.close)
+        return zk
+
+    def test_it_has_the_documented_calls_and_parameters_of_the_blocking_api(self):
+        def calls(value):
+            members = inspect.getmembers(value, inspect.isfunction) if inspect.isclass(value) else [("", value)]
+            public = {name: call for name, call in members if not name.startswith("_")}
+            self.assertEqual([name for name, call in public.items() if not call.__doc__], [])
+            return {name: [(each.name, each.kind, each.default) for each in inspect.signature(call).parameters.values()]
+                    for name, call in public.items()}
+
+        for name in paddock.aio.__all__:
+            self.assertEqual(calls(getattr(paddock.aio, name)), calls(getattr(paddock, name)))
+
+    async def test_tasks_that_a_holder_starts_contend_separately_on_the_same_object(self):
+        lock = self.zk.lock("/l")
+
+        async def count():
+            async with lock:
+                await self.zk.set("/count", b"%d" % (int((await self.zk.get("/count")).data) + 1))
+
+        async with asyncio.TaskGroup() as group, lock:
+            for _ in range(20):
+                group.create_task(count())
+            await self.zk.create("/count", b"0")
+        self.assertEqual((await self.zk.get("/count")).data, b"20")
+
+    async def test_a_holders_write_is_fenced_although_another_task_awaits_it(self):
+        async with self.zk.lock("/l"):
+            write = self.zk.set("/late", b"")
+        with self.assertRaises(paddock.LockLost):
+            await asyncio.gather(write)
+
+    async def test_a_loss_cancels_the_block_once_and_is_converted(self):
+        has_cleaned_up = False
+        with self.assertRaises(paddock.LockLost):
+            async with self.zk.lock("/l"):
+                try:
+                    self.depose("/l")
+                    await asyncio.sleep(LIMIT)
+                except asyncio.CancelledError:
+                    has_cleaned_up = await asyncio.sleep(0.1, True)
+                    raise
+        self.assertEqual((has_cleaned_up, asyncio.current_task().cancelling()), (True, 0))
+
+    async def test_the_programs_own_cancellation_survives_a_simultaneous_loss(self):
+        async def work(_):
+            try:
+                self.depose("/l")
+                await asyncio.sleep(LIMIT)
+            finally:
+                asyncio.current_task().cancel()
+                await asyncio.sleep(LIMIT)
+
+        async def checks_at_its_end(held):
+            try:
+                await work(held)
+            finally:
+                held.check()
+
+        async def block():
+            async with self.zk.lock("/l") as held:
+                await work(held)
+
+        for coroutine in (block(), self.zk.lead("/l", work), self.zk.lead("/l", checks_at_its_end)):
+            with self.assertRaises(asyncio.CancelledError):
+                await asyncio.create_task(coroutine)
+
+    async def test_check_sees_a_loss_while_the_loop_is_blocked_and_on_other_threads(self):
+        with self.assertRaises(paddock.LockLost):
+            async with self.zk.lock("/l") as held:
+                self.depose("/l")
+                self.wait_for("the loss", held.is_lost, LIMIT)
+                self.assertIsInstance(in_thread(held.check).exception(LIMIT), paddock.LockLost)
+
+    async def test_cancellation_at_any_step_leaves_no_node(self):
+        async def enter(make):
+            while True:
+                async with make():
+                    await asyncio.sleep(0)
+
+        await self.zk.get("/")
+        for step in range(100):
+            tasks = [asyncio.create_task(coroutine) for coroutine in (
+                enter(lambda: self.zk.lock("/l")), enter(lambda: self.zk.lock("/l")), enter(lambda: self.zk.semaphore("/s", 1)),
+                enter(lambda: self.zk.join("/g", "worker-1")), self.zk.lead("/e", lambda held: held.sleep(None)))]
+            for delay in (step % 25 / 1000, *[0] * (step % 3)):  # varies the moment, and also cancels the clean-up
+                await asyncio.sleep(delay)
+                for task in tasks:
+                    task.cancel()
+            results = await asyncio.gather(*tasks, return_exceptions=True)
+            self.assertEqual({type(result) for result in results}, {asyncio.CancelledError})
+        for path in ("/l", "/s", "/s-__lock__", "/g", "/e"):
+            self.wait_for_nodes(path, 0)
+
+    async def test_lead_rejects_a_plain_function(self):
+        with self.assertRaisesRegex(TypeError, "async def"):
+            await self.zk.lead("/e", lambda held: None)
+        self.wait_for_nodes("/e", 0)
+
+    async def test_another_loop_can_close_the_connection_which_ends_an_iteration(self):
+        zk = await self.open()
+        async for _ in await asyncio.create_task(zk.watch("/mode")):
+            closer = in_thread(asyncio.run, zk.close())
+        self.assertIsNone(closer.result(LIMIT))
+
+
+if __name__ == "__main__":
+    main()

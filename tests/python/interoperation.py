@@ -1,0 +1,134 @@
+#!/usr/bin/python3
+"""The Python package with TLS and logins, and beside kazoo and Curator: interoperation.py SERVER"""
+import os
+import sys
+from pathlib import Path
+from unittest import mock
+
+sys.path[1:1] = [str(Path(__file__).resolve().parents[1] / folder) for folder in (".", "recipes")]
+import curator
+from harness import cases
+from harness.agent import Agent
+from harness.kerberos import REALM, Kdc
+from harness.keys import PASSWORD, Keys
+from harness.servers import free_port
+from python_case import LIMIT, Case, in_thread, paddock
+
+TlsFiles, UserLogin = paddock.TlsFiles, paddock.UserLogin
+
+
+class LoginCase(Case):
+    def start_with_sasl(self, jaas, **defines):
+        (self.directory / "jaas").write_text(jaas)
+        return self.make_server({"authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider"},
+                                {"java.security.auth.login.config": self.directory / "jaas", **defines}).start()
+
+    def assert_private(self, hosts, anonymous_hosts=None, **options):
+        with self.connect(hosts, private_nodes=True, **options) as zk, zk.lock("/locks/a", LIMIT):
+            zk.set("/private", b"1")
+            self.assertEqual(zk.get("/private").data, b"1")
+        with self.connect(anonymous_hosts or hosts) as anonymous:
+            self.assertRaises(paddock.NoAuth, anonymous.get, "/private")
+
+
+class Security(LoginCase):
+    def test_a_digest_login_owns_its_private_nodes_and_hides_its_secret(self):
+        login = UserLogin("app", "hidden")
+        self.assert_private(self.hosts, login=login)
+        self.assertNotIn("hidden", repr(login) + repr(TlsFiles(password="hidden", ca_password="hidden")))
+
+    def test_a_sasl_login_succeeds_only_with_its_password(self):
+        server = self.start_with_sasl('Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_app="right"; };')
+        hosts = f"127.0.0.1:{server.port}"
+        self.assertRaises(paddock.AuthFailed, self.connect(hosts, login=UserLogin("app", "wrong", "sasl")).get, "/")
+        self.assert_private(hosts, login=UserLogin("app", "right", "sasl"))
+
+    def start_with_tls(self):
+        keys, port = Keys(self.directory / "keys"), free_port()
+        keys.issue("server", "/CN=server", hosts="DNS:localhost")
+        keys.issue("client", "/CN=client")
+        server = self.make_server({"secureClientPort": port, "secureClientPortAddress": "127.0.0.1",
+                                   "serverCnxnFactory": "org.apache.zookeeper.server.NettyServerCnxnFactory",
+                                   "ssl.keyStore.location": keys.store("server"), "ssl.trustStore.location": keys.ca}).start()
+        return keys, port, server
+
+    def test_a_child_that_is_forked_while_a_thread_sets_up_tls_can_connect(self):
+        keys, port, _ = self.start_with_tls()
+        self.connect(f"localhost:{port}", tls=TlsFiles(keys.ca, keys.store("client"))).get("/")  # a JVM's first one is slow
+        program = self.program("""
+            zk = paddock.connect(hosts, tls=paddock.TlsFiles("keys/ca.pem", "keys/client.pem"))
+            for step in range(10):
+                if os.fork() == 0:  # OpenSSL is not initialized yet
+                    threading.Thread(target=zk.get, args=("/",), daemon=True).start()
+                    while len(os.listdir("/proc/self/task")) < 3:
+                        time.sleep(0.0001)
+                    time.sleep(step / 1000)  # varies the moment
+                    os.wait() if os.fork() else print(zk.children("/"))
+                    os._exit(0)
+                os.wait()
+            """, hosts=f"localhost:{port}")
+        self.assertEqual(program.finish(), (["['zookeeper']"] * 10, 0))
+
+    def test_tls_presents_the_clients_certificate_and_checks_the_servers_name(self):
+        keys, port, server = self.start_with_tls()
+        plain, by_address = f"127.0.0.1:{server.port}", f"127.0.0.1:{port}"
+        pem, store = TlsFiles(keys.ca, keys.store("client", "signed"), keys.store("client", "key")), keys.pkcs12("client")
+        self.assert_private(f"localhost:{port}", plain, tls=pem)
+        self.assertRaises(paddock.Unavailable, self.connect(by_address, tls=pem).get, "/", timeout=1)
+        self.assertRaises(paddock.BadArguments, self.connect(by_address, tls=TlsFiles(keys.ca, store, password="wrong")).get, "/")
+        self.assert_private(by_address, plain, tls=TlsFiles(keys.ca, store, password=PASSWORD, verify_host=False))
+
+
+class Kerberos(LoginCase):
+    def test_a_principal_logs_in_with_its_keytab(self):
+        kdc = Kdc(self.directory / "kdc").start()
+        self.addCleanup(kdc.kill)
+        server = self.start_with_sasl(kdc.login("Server", f"zookeeper/localhost@{REALM}", kdc.add("zookeeper/localhost")),
+                                      **{"java.security.krb5.conf": kdc.config})
+        with mock.patch.dict(os.environ, KRB5_CONFIG=str(kdc.config)):
+            self.assert_private(f"localhost:{server.port}", login=UserLogin(f"app@{REALM}", str(kdc.add("app")), "kerberos"))
+
+
+class BesideKazoo(Case):
+    def test_each_kind_of_lock_excludes_kazoos_in_both_directions(self):
+        zk, kazoo = self.connect(), self.kazoo
+        for ours, theirs in ((zk.lock("/l", 0), kazoo.Lock("/l")), (self.connect(layout="both").lock("/b", 0), kazoo.Lock("/b")),
+                             (zk.read_lock("/r", 0), kazoo.WriteLock("/r")), (zk.write_lock("/w", 0), kazoo.ReadLock("/w")),
+                             (zk.semaphore("/s", 1, 0), kazoo.Semaphore("/s"))):
+            with ours:
+                self.assertFalse(theirs.acquire(blocking=False))
+            self.assertTrue(theirs.acquire(timeout=LIMIT))
+            self.assertRaises(paddock.LockTimeout, ours.acquire)
+
+    def test_elections_and_groups_are_kazoos(self):
+        zk, seen = self.connect(id="ours"), []
+        zk.lead("/e", lambda _: seen.extend(self.kazoo.Election("/e").contenders()))
+        self.kazoo.Election("/e", "theirs").run(lambda: seen.append(zk.leader("/e")))
+        party = self.kazoo.Party("/g", "theirs")
+        party.join()
+        with zk.join("/g", "ours"):
+            self.assertEqual([seen, zk.members("/g"), sorted(party)], [["ours", "theirs"]] * 3)
+
+
+class BesideCurator(Case):
+    def test_each_kind_of_lock_is_handed_to_curator_and_back(self):
+        cases.options.jars = curator.fetch("5.4.0")
+        zk, java = self.connect(layout="curator"), Agent(*curator.command(), self.hosts)
+        self.addCleanup(java.close)
+        for ours, queue, *theirs in ((zk.lock("/l"), ("/l", 2), "lock", "/l"), (zk.read_lock("/r"), ("/r", 2), "write", "/r"),
+                                     (zk.write_lock("/w"), ("/w", 2), "read", "/w"),
+                                     (zk.semaphore("/s", 1), ("/s/locks", 1), "semaphore", "/s", "curator", "-", 1)):
+            with ours:
+                tag = java.begin(*theirs)
+                self.wait_for_nodes(*queue)
+                self.assertTrue(java.silent(tag, 0.3))
+            self.assertEqual(java.next(tag, LIMIT)[0], "ok")
+            waiter = in_thread(ours.acquire)
+            self.wait_for_nodes(*queue)
+            self.assertRaises(TimeoutError, waiter.result, 0.3)
+            java.ask("release", tag)
+            waiter.result(LIMIT).release()
+
+
+if __name__ == "__main__":
+    cases.main()
