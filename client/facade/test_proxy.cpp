@@ -1,12 +1,15 @@
 #include "client/facade/test_proxy.h"
 
+#include <algorithm>
 #include <array>
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/write.hpp>
 #include <future>
 
 #include "client/stream_transport.h"
+#include "protocol/client/records.h"
 #include "protocol/errands/stray_thread.h"
+#include "protocol/jute/codec.h"
 
 namespace paddock::facade {
 
@@ -45,6 +48,22 @@ void TestProxy::set_cut_off(bool is_cut_off) {
   });
 }
 
+std::vector<TestProxy::SeenSession> TestProxy::take_sessions() {
+  std::vector<SeenSession> taken;
+  execute([&] {
+    for (const auto& [id, grant] : sessions_)
+      taken.push_back({{SessionId{id}, grant.password, Zxid()}, !grant.connection.expired()});
+    sessions_.clear();
+  });
+  return taken;
+}
+
+size_t TestProxy::session_count() {
+  size_t count = 0;
+  execute([&] { count = session_count_; });
+  return count;
+}
+
 void TestProxy::execute(const std::function<void()>& function) {
   const auto task = std::make_shared<std::packaged_task<void()>>(function);
   std::future<void> done = task->get_future();
@@ -77,11 +96,13 @@ client::Async<void> TestProxy::serve(Socket caller) {
   co_await server->async_connect(server_, asio::redirect_error(asio::use_awaitable, err));
   if (err) co_return;
   for (const Socket& socket : {caller, server}) socket->set_option(tcp::no_delay(true), err);
-  asio::co_spawn(io_, forward(caller, server), asio::detached);
-  asio::co_spawn(io_, forward(server, caller), asio::detached);
+  asio::co_spawn(io_, forward(caller, server, false), asio::detached);
+  asio::co_spawn(io_, forward(server, caller, true), asio::detached);
 }
 
-client::Async<void> TestProxy::forward(Socket from, Socket to) {
+client::Async<void> TestProxy::forward(Socket from, Socket to, bool is_from_server) {
+  constexpr size_t kHandshakeBytes = 40;  // the length, and a ConnectResponse without its optional field
+  std::string handshake;
   std::array<char, 16384> bytes{};
   boost::system::error_code err;
   while (!err) {
@@ -89,10 +110,22 @@ client::Async<void> TestProxy::forward(Socket from, Socket to) {
         co_await from->async_read_some(asio::buffer(bytes), asio::redirect_error(asio::use_awaitable, err));
     co_await until_passable();
     if (err) break;
+    if (is_from_server && handshake.size() < kHandshakeBytes) {
+      handshake.append(bytes.data(), std::min(size, kHandshakeBytes - handshake.size()));
+      if (handshake.size() == kHandshakeBytes) record_session(handshake, to);
+    }
     co_await asio::async_write(*to, asio::buffer(bytes, size),
                                asio::redirect_error(asio::use_awaitable, err));
   }
   to->shutdown(tcp::socket::shutdown_send, err);
+}
+
+void TestProxy::record_session(std::string_view response, const Socket& caller) {
+  // The response to a four-letter word does not decode, and that to an expired session has no timeout.
+  const auto granted = jute::decoded<client::ConnectResponse>(response.substr(sizeof(int32_t)));
+  if (!granted || granted->protocol_version != 0 || granted->timeout_ms <= 0) return;
+  const Grant grant{granted->password.str(), caller};
+  if (sessions_.insert_or_assign(granted->session_id, grant).second) ++session_count_;
 }
 
 client::Async<void> TestProxy::until_passable() {

@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 #include <paddock/testing.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include <algorithm>
@@ -12,6 +14,7 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
+#include <random>
 #include <sstream>
 
 #include "client/facade/core.h"
@@ -22,6 +25,8 @@ namespace paddock::facade {
 namespace {
 
 constexpr std::chrono::seconds kServerTimeout(60);
+// A paused client never starts a new session, and neither does ZooKeeper's Java client.
+constexpr std::chrono::seconds kNewSessionTimeout(5);
 
 Error server_error(const std::string& problem) {
   return {Errc::unavailable, "paddock::testing::Server: " + problem};
@@ -53,9 +58,22 @@ std::string find_paddockd(std::string chosen) {
                                  chosen.empty() ? "paddockd" : chosen));
 }
 
+bool is_child_running(pid_t child) {
+  siginfo_t exited{};
+  return ::waitid(P_PID, child, &exited, WEXITED | WNOHANG | WNOWAIT) == 0 && exited.si_pid == 0;
+}
+
+// `end` matters only before Linux 5.9, where each descriptor takes a system call.
+void close_descriptors(int first, int end) {
+#ifdef SYS_close_range
+  if (::syscall(SYS_close_range, first, ~0U, 0) == 0) return;
+#endif
+  for (int descriptor = first; descriptor < end; ++descriptor) ::close(descriptor);
+}
+
 // Starts a program without blocked signals, without input, and with none of the test's descriptors
 // except `kept`, which becomes descriptor 3. The kernel kills a `dependent` one when the calling thread ends.
-// Any other gets its own session, so that it outlives the signals for the test's process group.
+// Returns when the program has its own session, where no signal for the test's process group reaches it.
 pid_t spawn_child(std::vector<std::string> words, const std::string& output, int kept, bool dependent) {
   constexpr int kKept = 3;
   std::vector<char*> arguments(words.size() + 1, nullptr);
@@ -65,15 +83,19 @@ pid_t spawn_child(std::vector<std::string> words, const std::string& output, int
   const auto descriptors = static_cast<int>(std::min(::sysconf(_SC_OPEN_MAX), 65536L));
   const pid_t child = ::fork();
   if (child < 0) throw std::system_error(errno, std::generic_category(), "fork");
-  if (child > 0) return child;
-  if (!dependent) ::setsid();
+  if (child > 0) {
+    while (::getsid(child) != child && is_child_running(child))
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    return child;
+  }
+  ::setsid();
   if (dependent && (::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || ::getppid() != parent)) ::_exit(126);
   ::dup2(::dup(kept), kKept);
   ::fcntl(kKept, F_SETFD, 0);
   ::dup2(::open("/dev/null", O_RDONLY), STDIN_FILENO);
   ::dup2(::open(output.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600), STDOUT_FILENO);
   ::dup2(STDOUT_FILENO, STDERR_FILENO);
-  for (int descriptor = kKept + 1; descriptor < descriptors; ++descriptor) ::close(descriptor);
+  close_descriptors(kKept + 1, descriptors);
   sigset_t none;
   sigemptyset(&none);
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
@@ -87,25 +109,25 @@ void kill_child(pid_t child) {
 }
 
 // A test program that crashes runs no destructor. A shell therefore waits until no process has in_use() open,
-// and then deletes the directory.
+// and then deletes the directory. It starts before the directory exists, because a kill can come at any time.
 class TemporaryDirectory {
  public:
-  TemporaryDirectory()
-      : path_(std::filesystem::absolute(std::filesystem::temp_directory_path() / "paddock-test-XXXXXX")) {
-    if (::mkdtemp(path_.data()) == nullptr) throw std::system_error(errno, std::generic_category(), path_);
+  TemporaryDirectory() {
     try {
       if (::pipe2(pipe_.data(), O_CLOEXEC) != 0)
         throw std::system_error(errno, std::generic_category(), "pipe");
       cleaner_ = spawn_child({"/bin/sh", "-c", R"(read -r line <&3; command -p rm -rf -- "$0")", path_},
                              "/dev/null", pipe_[0], false);
+      if (::mkdir(path_.c_str(), 0700) != 0) throw std::system_error(errno, std::generic_category(), path_);
     } catch (const std::system_error&) {
-      remove();
+      stop_cleaner();
       throw;
     }
   }
   ~TemporaryDirectory() {
-    remove();
-    kill_child(cleaner_);
+    std::error_code ignored;
+    std::filesystem::remove_all(path_, ignored);
+    stop_cleaner();
   }
   TemporaryDirectory(const TemporaryDirectory&) = delete;
   TemporaryDirectory& operator=(const TemporaryDirectory&) = delete;
@@ -114,13 +136,18 @@ class TemporaryDirectory {
   int in_use() const { return pipe_[1]; }
 
  private:
-  void remove() {
-    std::error_code ignored;
-    std::filesystem::remove_all(path_, ignored);
+  static std::string unique_path() {
+    std::random_device random;
+    const std::string name = fmt::format("paddock-test-{:08x}{:08x}", random(), random());
+    return std::filesystem::absolute(std::filesystem::temp_directory_path() / name);
+  }
+
+  void stop_cleaner() {
+    if (cleaner_ != 0) kill_child(cleaner_);
     for (const int end : pipe_) ::close(end);
   }
 
-  std::string path_;
+  const std::string path_ = unique_path();
   std::array<int, 2> pipe_ = {-1, -1};
   pid_t cleaner_ = 0;
 };
@@ -167,21 +194,17 @@ class TestServer {
   void restart() {
     const std::scoped_lock guard(lock_);
     kill();
-    // The proxy's thread lives as long as this object, and the caller's may not.
-    common_.proxy.execute([this] {
-      process_ = spawn_child({program_, directory_.file("zoo.cfg")}, directory_.file("log"),
-                             directory_.in_use(), true);
-    });
-    const auto deadline = client::Deadline::in(kServerTimeout);
-    while (!is_serving()) {
-      if (::waitpid(process_, nullptr, WNOHANG) != 0) process_ = 0;
-      if (process_ == 0 || deadline.passed()) {
-        std::ostringstream log;
-        log << std::ifstream(directory_.file("log")).rdbuf();
-        throw server_error(program_ + " did not start:\n" + log.str());
-      }
-      std::this_thread::sleep_for(std::chrono::milliseconds(5));
-    }
+    launch();
+  }
+
+  void stop() {
+    const std::scoped_lock guard(lock_);
+    kill();
+  }
+
+  void start() {
+    const std::scoped_lock guard(lock_);
+    if (!is_running()) launch();
   }
 
   void set_cut_off(bool is_cut_off) {
@@ -192,34 +215,19 @@ class TestServer {
 
   void set_cut_off(std::string_view client, bool is_cut_off) {
     const std::scoped_lock guard(lock_);
-    const auto named = named_.find(std::string(client));
-    if (named == named_.end()) {
-      throw Error(
-          Errc::bad_arguments,
-          fmt::format("paddock::testing::Server: there is no client \"{0}\"; connect it to address(\"{0}\")",
-                      client));
-    }
-    named->second.set_cut_off(is_cut_off);
+    route_of(client).set_cut_off(is_cut_off);
   }
 
   void expire_session(client::BlockingClient& zk) {
     const std::scoped_lock guard(lock_);
+    require_running();
     Route& route = route_to(zk.call([&] { return zk.client()->server().port; }));
     if (!route.is_cut_off && !zk.wait_connected(kServerTimeout))
       throw server_error("the connection has no session");
-    client::ClientOptions options;
-    options.session.resumed = zk.session_handle();
-    const SessionId session = options.session.resumed.id;
+    const client::SessionHandle handle = zk.session_handle();
+    const SessionId session = handle.id;
     if (session == SessionId()) return;
-    // A second client takes the session over and closes it. Meanwhile its owner must not take it back.
-    route.proxy.set_cut_off(true);
-    client::BlockingClient second(fmt::format("127.0.0.1:{}", port_.number()), options);
-    const bool has_ended =
-        second.wait_connected(kServerTimeout).err != ErrorCode::operation_timeout &&
-        !second.run([&] { return second.client()->under(kServerTimeout).async_close(client::use_awaitable); })
-             .timed_out();
-    route.proxy.set_cut_off(route.is_cut_off);
-    if (!has_ended) throw server_error("the server does not answer");
+    route.while_cut_off([&] { close_session(handle); });
     const auto deadline = client::Deadline::in(kServerTimeout);
     while (!route.is_cut_off && !zk.client()->ended() &&
            (zk.session_id() == session || zk.connection_state() != client::ConnectionState::connected)) {
@@ -229,12 +237,46 @@ class TestServer {
     }
   }
 
+  // Without a name, of all clients.
+  void expire_sessions(std::optional<std::string_view> name) {
+    std::unique_lock guard(lock_);
+    require_running();
+    std::vector<Route*> routes = {name ? &route_of(*name) : &common_};
+    if (!name) {
+      for (auto& named : named_) routes.push_back(&named.second);
+    }
+    std::erase_if(routes, [](Route* route) { return route->proxy.session_count() == 0; });
+    if (routes.empty()) {
+      throw server_error(
+          fmt::format("no client of address({}) has had a session yet; let it make a call first",
+                      name ? fmt::format("\"{}\"", *name) : ""));
+    }
+    std::map<Route*, size_t> expected_counts;
+    for (Route* route : routes) expected_counts[route] = close_sessions(*route);
+    guard.unlock();  // a client may call address() to reconnect
+    const auto deadline = client::Deadline::in(kNewSessionTimeout);
+    for (const auto& [route, count] : expected_counts) {
+      while (route->proxy.session_count() < count && !deadline.passed())
+        std::this_thread::sleep_for(std::chrono::milliseconds(5));
+    }
+  }
+
  private:
   // One address of the server.
   struct Route {
     explicit Route(uint16_t server_port) : proxy(server_port) {}
     std::string address() const { return fmt::format("127.0.0.1:{}", proxy.port()); }
     void set_cut_off(bool value) { proxy.set_cut_off(is_cut_off = value); }
+    void while_cut_off(const std::function<void()>& action) {
+      proxy.set_cut_off(true);
+      try {
+        action();
+      } catch (...) {
+        proxy.set_cut_off(is_cut_off);
+        throw;
+      }
+      proxy.set_cut_off(is_cut_off);
+    }
 
     TestProxy proxy;
     bool is_cut_off = false;
@@ -245,6 +287,75 @@ class TestServer {
       if (route.proxy.port() == port) return route;
     }
     return common_;
+  }
+
+  Route& route_of(std::string_view client) {
+    const auto named = named_.find(std::string(client));
+    if (named == named_.end()) {
+      throw Error(
+          Errc::bad_arguments,
+          fmt::format("paddock::testing::Server: there is no client \"{0}\"; connect it to address(\"{0}\")",
+                      client));
+    }
+    return named->second;
+  }
+
+  // A second client takes the session over and closes it. Its owner must be cut off, or would take it back.
+  void close_session(const client::SessionHandle& session) const {
+    client::ClientOptions options;
+    options.session.resumed = session;
+    const auto deadline = client::Deadline::in(kServerTimeout);
+    for (bool is_retry = false; !deadline.passed(); is_retry = true) {
+      client::BlockingClient second(fmt::format("127.0.0.1:{}", port_.number()), options);
+      if (second.exists("/", kServerTimeout).err == ErrorCode::session_expired) return;
+      const auto granted = second.session_timeout();
+      second.close();
+      // Only the next attempt proves the session's end. A server that requires a login refuses to close it,
+      // so that attempt shortens its timeout and lets it expire.
+      options.session.timeout_ms = 1000;
+      if (is_retry) std::this_thread::sleep_for(2 * granted);
+    }
+    throw server_error("the server does not answer");
+  }
+
+  // Returns the session_count() that the route reaches when its connected clients have new sessions.
+  size_t close_sessions(Route& route) const {
+    size_t count = 0;
+    route.while_cut_off([&] {
+      count = route.proxy.session_count();
+      for (const TestProxy::SeenSession& session : route.proxy.take_sessions()) {
+        close_session(session.handle);
+        if (session.is_connected && !route.is_cut_off) ++count;
+      }
+    });
+    return count;
+  }
+
+  bool is_running() {
+    if (process_ != 0 && ::waitpid(process_, nullptr, WNOHANG) != 0) process_ = 0;
+    return process_ != 0;
+  }
+
+  void require_running() {
+    if (!is_running()) throw server_error("the server is stopped; call start() first");
+  }
+
+  void launch() {
+    // The proxy's thread lives as long as this object, and the caller's may not.
+    common_.proxy.execute([this] {
+      process_ = spawn_child({program_, directory_.file("zoo.cfg")}, directory_.file("log"),
+                             directory_.in_use(), true);
+    });
+    const auto deadline = client::Deadline::in(kServerTimeout);
+    while (!is_serving()) {
+      if (!is_running() || deadline.passed()) {
+        kill();
+        std::ostringstream log;
+        log << std::ifstream(directory_.file("log")).rdbuf();
+        throw server_error(program_ + " did not start:\n" + log.str());
+      }
+      std::this_thread::sleep_for(std::chrono::milliseconds(5));
+    }
   }
 
   void kill() {
@@ -322,6 +433,14 @@ void Server::restart() {
   facade::with_server_errors(server_.get(), [this] { server_->restart(); });
 }
 
+void Server::stop() {
+  facade::with_server_errors(server_.get(), [this] { server_->stop(); });
+}
+
+void Server::start() {
+  facade::with_server_errors(server_.get(), [this] { server_->start(); });
+}
+
 void Server::cut_off() {
   facade::with_server_errors(server_.get(), [this] { server_->set_cut_off(true); });
 }
@@ -342,6 +461,14 @@ void Server::expire_session(const Connection& zk) {
   const auto core = facade::Core::of(zk);
   if (!core || core->backend()->is_forked()) throw facade::server_error("the connection has no session");
   facade::with_server_errors(server_.get(), [&] { server_->expire_session(core->backend()->zk()); });
+}
+
+void Server::expire_session() {
+  facade::with_server_errors(server_.get(), [this] { server_->expire_sessions(std::nullopt); });
+}
+
+void Server::expire_session(std::string_view client) {
+  facade::with_server_errors(server_.get(), [&] { server_->expire_sessions(client); });
 }
 
 }  // namespace testing

@@ -9,7 +9,8 @@
 //   assert(done.code() == paddock::Errc::lost);
 //
 // Each Server has its own loopback port and temporary directory, so tests can run in parallel. The process
-// and the directory go with the object, or with the test program if that crashes or is killed.
+// and the directory go with the object, or with the test program if that crashes or is killed. The
+// server has its own process group, so it survives a Ctrl-C that the test program or a debugger handles.
 //
 // Threads: any thread may call any function. Errors: every failure throws a paddock::Error that explains it.
 #pragma once
@@ -55,6 +56,10 @@ class Server {
 
   // Kills the server, and returns when it serves again. Its nodes and sessions survive.
   void restart();
+  // The two halves of restart(). Each does nothing if the server is in that state already. No session expires
+  // while the server is stopped.
+  void stop();
+  void start();
   // Simulates a network partition until reconnect(): connections stay open, but deliver nothing. The server
   // keeps running, and expires the sessions whose timeout passes.
   void cut_off();
@@ -65,6 +70,11 @@ class Server {
   // Ends the current session of `zk`, which deletes its locks and memberships without any warning. Returns
   // when `zk` has started a new session, or at once if it is cut off.
   void expire_session(const Connection& zk);
+  // Ends all sessions, or those that use address(client), of any client library and any process. Then waits
+  // up to 5 s until each client that was connected and is not cut off has started a new session. Throws if no
+  // such client has ever had a session.
+  void expire_session();
+  void expire_session(std::string_view client);
 
  private:
   std::unique_ptr<facade::TestServer> server_;
