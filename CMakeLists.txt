@@ -1,5 +1,9 @@
 cmake_minimum_required(VERSION 3.25)
 include(scripts/cmake/PaddockCompiler.cmake)
+if(PADDOCK_WHEEL)  # set by client/python/pyproject.toml
+  include(scripts/cmake/PaddockWheel.cmake)
+  paddock_wheel_require_compiler()
+endif()
 project(paddock VERSION 0.4.0 LANGUAGES CXX)
 
 if(POLICY CMP0167)
@@ -10,6 +14,9 @@ list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/scripts/cmake")
 include(PaddockSources)     # paddock_sources(): a room's files
 if(NOT PROJECT_IS_TOP_LEVEL)
   include(PaddockEmbedded)  # the client alone, for another project
+  return()
+elseif(PADDOCK_WHEEL)
+  paddock_wheel()           # the library alone, for pip
   return()
 endif()
 

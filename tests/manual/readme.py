@@ -53,10 +53,10 @@ class ReadmeCase(cases.ServerCase):
         for name in ("scripts", "conf", "docs"):
             (self.directory / name).symlink_to(TOP / name)
         (self.directory / "build").mkdir()
-        for name in ("bin", "cmake_install.cmake"):
+        for name in ("bin", "python", "cmake_install.cmake"):
             (self.directory / "build" / name).symlink_to(cases.options.build.resolve() / name)
         self.port = free_ports_at(PORT_OFFSETS)
-        self.environment = {name: value for name, value in os.environ.items() if not name.startswith("PADDOCK")}
+        self.environment = {name: value for name, value in os.environ.items() if not name.startswith(("PADDOCK", "PYTHONPATH"))}
         if shutil.which("ccache"):
             self.environment["CMAKE_CXX_COMPILER_LAUNCHER"] = "ccache"
         if cases.options.compiler:

@@ -1,0 +1,16 @@
+# paddock.testing with its pytest fixture, and the ways to install the Python package.
+if(NOT PADDOCK_PYTHON OR PADDOCK_SANITIZE OR NOT TARGET paddockd)
+  return()
+endif()
+
+set(arguments $<TARGET_FILE:paddockd> --build "${CMAKE_BINARY_DIR}")
+paddock_directory_test(python_fixture "${CMAKE_CURRENT_SOURCE_DIR}/fixture.py" ${arguments})
+set_tests_properties(python_fixture PROPERTIES LABELS recipes)
+paddock_quick(python_fixture PROGRAMS paddock_python)
+
+set(installs "${CMAKE_CURRENT_SOURCE_DIR}/installs.py" ${arguments})
+paddock_directory_test(python_wheel ${installs} Wheel)
+set_tests_properties(python_wheel PROPERTIES LABELS packages RESOURCE_LOCK packages)
+# It downloads the build backend, and compiles the library twice.
+paddock_directory_test(python_source_installs ${installs} Source)
+set_tests_properties(python_source_installs PROPERTIES LABELS packages PROCESSORS 2 TIMEOUT 3700 ENVIRONMENT PADDOCK_TEST_LIMIT_S=3600)
