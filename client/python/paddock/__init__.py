@@ -44,6 +44,7 @@ __all__ = [
 
 if TYPE_CHECKING:
     from . import aio as aio
+    from . import testing as testing
 else:
     def __getattr__(name: str) -> object:
         if name in ("aio", "testing"):
