@@ -28,4 +28,5 @@ endfunction()
 
 paddock_depend_on_stamp("${CMAKE_SOURCE_DIR}" "${CMAKE_BINARY_DIR}/inputs/stamp")
 add_custom_target(check_inputs BYPRODUCTS inputs/stamp COMMENT "Checking the compiler, headers and libraries" VERBATIM
-  COMMAND "${CMAKE_CURRENT_LIST_DIR}/check_inputs" "${CMAKE_MAKE_PROGRAM}" "${CMAKE_CXX_COMPILER}" ${CMAKE_CXX_IMPLICIT_LINK_LIBRARIES})
+  COMMAND "${CMAKE_CURRENT_LIST_DIR}/check_inputs" "${CMAKE_SOURCE_DIR}" "${CMAKE_MAKE_PROGRAM}" "${CMAKE_CXX_COMPILER}"
+    ${CMAKE_CXX_IMPLICIT_LINK_LIBRARIES})

@@ -11,7 +11,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
-from harness.etcd import fetch, run
+from harness.etcd import fetch
 from harness.etcd_entry import ELECTION_PORT_OFFSET, EntryCluster, entry_program
 from harness.etcd_gateway import EtcdError
 from harness.keys import Keys
@@ -359,7 +359,6 @@ class Upgrade(MemberCase):
             cluster.change_members("remove", through, ID=number)
             self.assert_exits(number, 0, REMOVED)
         cluster.kill(1)
-        run(cases.options.server, "--etcd-rollback", cluster[1].flags["data-dir"])
         cluster[1].command = self.earlier
         cluster.start(1)
         self.assert_serves(1, 2, 3)

@@ -22,7 +22,7 @@ PROGRAMS = {
     "/usr/lib/zookeeper/bin/cli_mt": "zookeeper-bin",
 }
 MODULES = {"kazoo": "python3-kazoo", "kerberos": "python3-kerberos", "puresasl": "python3-pure-sasl", "pytest": "python3-pytest",
-           "yaml": "python3-yaml"}
+           "yaml": "python3-yaml", "gevent": "python3-gevent", "gunicorn": "python3-gunicorn"}
 
 
 def _reason(what, package):

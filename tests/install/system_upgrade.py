@@ -98,6 +98,13 @@ class Upgrades(cases.ServerCase):
         self.build(library=2, compiler=2)
         self.assertNotIn("Building", self.build(library=2, compiler=2))
 
+    def test_a_header_that_is_dated_during_the_last_build_reaches_the_program(self):
+        self.configure()
+        self.build()
+        self.install_header(2)
+        self.call("touch", "-r", "build/inputs/stamp", self.system / "system.h")
+        self.build(header=2)
+
     def test_a_new_build_directory_gets_no_outdated_object_from_ccache(self):
         for version in (1, 2):
             self.install_header(version)
