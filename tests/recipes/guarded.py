@@ -201,6 +201,10 @@ class Guarded(cases.ServerCase):
                 self.hold(*words)
                 self.assertEqual(self.run_one(*words, "--wait", "0", "--", "echo", "ran")[:2], (124, ""))
 
+    def test_wait_0_behind_a_stalled_contender_of_a_semaphore_exits_with_124(self):
+        self.hold("lock", "/semaphores/job-__lock__")
+        self.assertEqual(self.run_one("semaphore", "-n", "1", "job", "--wait", "0", "--", "echo", "ran")[:2], (124, ""))
+
     def test_a_digest_login_protects_the_lock_and_leaves_other_locks_to_other_users(self):
         stranger = self.kazoo()
         self.hold("lock", "job", "--digest", "ann:secret", "--acl", "auth::cdrwa,world:anyone:r", "--id", "ann")

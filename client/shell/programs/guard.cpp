@@ -104,7 +104,7 @@ class Guard {
     }
     if (hold.cancelled()) co_return fail(128 + interrupted_, "interrupted");
     if (hold.busy()) co_return fail(kGuardTimedOut, "not acquired: it is taken");
-    if (hold.timed_out() && options_.wait_ms != 0)
+    if (hold.timed_out() && (options_.wait_ms != 0 || was_blocked_))
       co_return fail(kGuardTimedOut, "not acquired in time", hold.err);
     co_return fail(kGuardFailed, acquisition_error_text(hold.err), hold.err);
   }
@@ -120,7 +120,8 @@ class Guard {
                                  {.naming = options_.naming,
                                   .identifier = options_.identifier,
                                   .lost_when = policy,
-                                  .parents = options_.parents});
+                                  .parents = options_.parents,
+                                  .on_blocked = [this] { was_blocked_ = true; }});
     const recipes::LockOptions exclusive{.naming = options_.naming,
                                          .identifier = options_.identifier,
                                          .lost_when = policy,
@@ -247,6 +248,7 @@ class Guard {
   std::stop_source stop_;
   Supervisor::Deadlines deadlines_;
   int interrupted_ = 0;
+  bool was_blocked_ = false;  // by another contender for the semaphore
   bool started_ = false;
   bool lost_ = false;
   std::optional<int> result_;  // the exit code, once the command has ended
