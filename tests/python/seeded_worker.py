@@ -19,7 +19,9 @@ import time
 import traceback
 import warnings
 from collections.abc import Callable, Iterator
+from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[2] / "client/python"))  # selection.py imports this file without a build
 import paddock
 import paddock.aio
 
