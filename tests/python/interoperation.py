@@ -69,6 +69,20 @@ class Security(LoginCase):
             """, hosts=f"localhost:{port}")
         self.assertEqual(program.finish(), (["['zookeeper']"] * 10, 0))
 
+    def test_exit_frees_the_state_of_openssl_only_if_no_connection_uses_it(self):
+        _, port, _ = self.start_with_tls()
+        # This handler runs after the clean-up that `import ssl` registers. A connection that is open by then can crash.
+        handler = "import ctypes; libc = ctypes.CDLL(None); libc.__cxa_atexit(libc._exit, ctypes.c_void_p(4), None); import ssl"
+        for ending, code in (("held.release(); zk.close()", 4), ("", 3)):
+            program = self.program(f"""
+                paddock._native.logger.disabled = True
+                zk = paddock.connect(hosts, tls=paddock.TlsFiles("keys/ca.pem", "keys/client.pem"))
+                held = zk.lock("/l").acquire()
+                {ending}
+                sys.exit(3)
+                """, first=handler, hosts=f"localhost:{port}")
+            self.assertEqual(program.finish(), ([], code))
+
     def test_tls_presents_the_clients_certificate_and_checks_the_servers_name(self):
         keys, port, server = self.start_with_tls()
         plain, by_address = f"127.0.0.1:{server.port}", f"127.0.0.1:{port}"

@@ -1,8 +1,12 @@
 // Implements interface.h: turns each call and its fields into a call of <paddock/paddock.h>.
+#include <dlfcn.h>
 #include <paddock/paddock.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cmath>
+#include <cstdio>
+#include <cstdlib>
 #include <system_error>
 
 #include "client/python/native/interface.h"
@@ -13,6 +17,7 @@ namespace paddock::python {
 namespace {
 
 constexpr std::chrono::seconds kExitTimeout(5);
+constexpr uint64_t kDone = 2;  // the status of a closed connection or an unknown handle
 
 using OperationPtr = std::shared_ptr<Operation>;
 
@@ -134,6 +139,18 @@ void start_call(uint64_t handle, const OperationPtr& scope, uint64_t term, Reque
   });
 }
 
+// If Python has used OpenSSL before the library, as `import asyncio` does, exit() frees OpenSSL's state, and
+// the thread of an open connection crashes. That handler cannot be removed, so the process ends at its start.
+void exit_before_openssl_cleanup() {
+  static int exit_code = 0;
+  const auto at_cleanup = reinterpret_cast<int (*)(void (*)())>(::dlsym(RTLD_DEFAULT, "OPENSSL_atexit"));
+  if (at_cleanup == nullptr || ::on_exit([](int code, void*) { exit_code = code; }, nullptr) != 0) return;
+  at_cleanup([] {
+    ::fcloseall();  // flushes as exit() does; fflush() would wait for a thread that reads standard input
+    std::_Exit(exit_code);
+  });
+}
+
 }  // namespace
 }  // namespace paddock::python
 
@@ -153,9 +170,8 @@ void paddock_op_start(uint64_t op, uint64_t scope, uint64_t term, const char* ca
 }
 
 uint64_t paddock_op_status(uint64_t op) noexcept {
-  constexpr uint64_t kDone = 2;
   const auto found = Table::instance().operation(op);
-  return found ? found->status() : kDone;
+  return found ? found->status() : paddock::python::kDone;
 }
 
 size_t paddock_op_result(uint64_t op, char* buffer, size_t capacity) noexcept {
@@ -218,8 +234,14 @@ uint64_t paddock_fork_count() noexcept {
 }
 
 void paddock_at_exit() noexcept {
-  const auto deadline = std::chrono::steady_clock::now() + paddock::python::kExitTimeout;
+  using namespace paddock::python;
+  const auto deadline = std::chrono::steady_clock::now() + kExitTimeout;
   const auto connections = Table::instance().connections_without_locks();
   for (const auto& connection : connections) connection->end();
   for (const auto& connection : connections) connection->wait_until_done(deadline);
+  const auto all = Table::instance().connections();
+  const auto needs_openssl = [](const auto& op) {
+    return op->status() != kDone && op->session()->uses_openssl();
+  };
+  if (std::any_of(all.begin(), all.end(), needs_openssl)) exit_before_openssl_cleanup();
 }

@@ -246,19 +246,25 @@ void Table::remember_connection(const std::shared_ptr<Operation>& connection) {
   connections_.push_back(connection);
 }
 
+std::vector<std::shared_ptr<Operation>> Table::connections() {
+  std::vector<std::shared_ptr<Operation>> found;
+  const std::scoped_lock guard(mutex_);
+  for (const auto& known : connections_) {
+    if (auto op = known.lock()) found.push_back(std::move(op));
+  }
+  return found;
+}
+
 std::vector<std::shared_ptr<Operation>> Table::connections_without_locks() {
   std::unique_lock guard(mutex_);
   const auto operations = operations_;
-  const auto connections = connections_;
   guard.unlock();
   std::set<std::shared_ptr<Session>> holders;
   for (const auto& [handle, op] : operations) {
     if (op->holds_lock()) holders.insert(op->session());
   }
-  std::vector<std::shared_ptr<Operation>> found;
-  for (const auto& known : connections) {
-    if (const auto op = known.lock(); op && !holders.contains(op->session())) found.push_back(op);
-  }
+  auto found = connections();
+  std::erase_if(found, [&](const auto& op) { return holders.contains(op->session()); });
   return found;
 }
 

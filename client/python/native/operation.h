@@ -109,6 +109,7 @@ class Table {
 
   // A connection is remembered until it has closed, even if its handle is freed earlier.
   void remember_connection(const std::shared_ptr<Operation>& connection);
+  std::vector<std::shared_ptr<Operation>> connections();
   std::vector<std::shared_ptr<Operation>> connections_without_locks();
 
   void log(LogLevel level, std::string_view message);

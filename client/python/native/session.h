@@ -27,6 +27,9 @@ class Session : public std::enable_shared_from_this<Session> {
   std::shared_ptr<const Connection> connection();
   // Blocks as Connection::close() does. Afterwards no thread stays idle.
   void close();
+  bool uses_openssl() const {
+    return options_.tls || (options_.login && options_.login->method != UserLogin::Method::digest);
+  }
 
  private:
   std::function<void()> next_job();
