@@ -168,7 +168,7 @@ class BothApis:
 
     async def test_a_loss_ends_the_owners_sleep_watch_and_inner_wait(self):
         states = await self.zk.watch("/quiet")
-        await states.next()
+        await self.next_state(states)
         with self.other.lock("/taken"):
             for wait in (lambda held: held.sleep(None), lambda _: states.next(), lambda _: self.zk.lock("/taken").acquire()):
                 with self.assertRaises(paddock.LockLost):
@@ -177,6 +177,25 @@ class BothApis:
                         await wait(held)
                         self.fail("the wait has returned")
             self.wait_for_nodes("/taken", 1)
+
+    async def test_a_loss_ends_the_wait_of_a_handles_watch_which_continues_after_the_release(self):
+        held = await self.zk.lock("/l").acquire()
+        states = await held.watch("/quiet")
+        await self.next_state(states)
+        in_thread(self.depose, "/l")
+        with self.assertRaises(paddock.LockLost):
+            await self.next_state(states)
+        with self.assertRaises(paddock.LockLost):
+            await held.release()
+        self.other.create("/quiet", b"1")
+        self.assertEqual((await self.next_state(states)).data, b"1")
+
+    async def test_a_handle_that_outlives_the_block_it_was_taken_in_names_that_lock(self):
+        async with self.zk.lock("/outer"):
+            held = await self.zk.lock("/inner").acquire()
+        self.assertRaisesRegex(paddock.LockLost, "inside lock /outer", held.check)
+        with self.assertRaises(paddock.LockLost):
+            await held.release()
 
     async def test_handles_are_released_in_any_order_and_report_a_loss_once(self):
         first, second, third = [await self.zk.lock(path).acquire() for path in ("/1", "/2", "/3")]
@@ -211,7 +230,7 @@ class BothApis:
         self.assertEqual((len({held.fence for held in terms}), self.nodes("/")), (5, ["e"]))
 
     async def test_other_exceptions_end_lead_and_so_does_the_loss_of_another_lock(self):
-        for error in (KeyError(), paddock.LockLost("another lock"), paddock.UnknownOutcome()):
+        for error in (KeyError(), SystemExit(), paddock.LockLost("another lock"), paddock.UnknownOutcome()):
             async def work(_, error=error):
                 raise error
 
@@ -283,6 +302,13 @@ class BothApis:
                 await self.zk.get("/")
         self.wait_for_nodes("/l", 0)
 
+    async def test_a_block_that_stops_early_because_of_close_never_reports_success(self):
+        zk = self.open()
+        with self.assertRaises(paddock.Closed):
+            async with zk.lock("/l") as held:
+                getattr(zk, "value", zk)._client.is_closed = True  # the first step of another thread's close()
+                self.assertTrue(held.is_lost())
+
     async def test_a_call_without_a_server_is_unavailable_and_a_later_one_succeeds(self):
         relay, hosts = self.relay()
         relay.flows.clear()
@@ -327,6 +353,19 @@ class Threads(BothApis, Case, unittest.IsolatedAsyncioTestCase):
         with semaphore as second:
             next(generator, None)
             self.assertEqual((first.is_lost(), second.is_lost()), (True, False))
+
+    def test_a_wrapper_that_keeps_or_drops_the_exit_method_does_not_change_when_the_lock_ends(self):
+        lock = self.other.lock("/l")
+        leave = lock.__exit__
+        held = lock.__enter__()
+        del leave
+        self.assertFalse(held.is_lost())
+        lock.__exit__(None, None, None)
+        leave = lock.__exit__
+        for _ in range(2):
+            held = lock.__enter__()
+            leave(None, None, None)
+            self.assertTrue(held.is_lost())
 
     def test_a_wait_for_the_callers_own_handle_is_logged_and_another_thread_can_release_it(self):
         held = self.other.lock("/l").acquire()
@@ -411,6 +450,43 @@ class Tasks(BothApis, Case, unittest.IsolatedAsyncioTestCase):
             await self.zk.create("/count", b"0")
         self.assertEqual((await self.zk.get("/count")).data, b"20")
 
+    async def test_a_generator_that_another_task_closes_releases_its_own_permit(self):
+        semaphore = self.zk.semaphore("/s", 2)
+
+        async def block():
+            async with semaphore as held:
+                yield held
+
+        generator = block()
+        first = await asyncio.ensure_future(anext(generator))
+        async with semaphore as second:
+            await asyncio.ensure_future(generator.aclose())  # as the loop does after a `break`
+            self.assertEqual((first.is_lost(), second.is_lost()), (True, False))
+
+    async def test_lead_campaigns_again_after_a_task_of_a_task_group_has_failed(self):
+        terms = []
+
+        async def subtask(held):
+            if len(terms) == 2:
+                raise KeyError
+            self.depose("/e")
+            self.wait_for("the loss", held.is_lost, LIMIT)
+            held.check()
+
+        async def work(held):
+            terms.append(held)
+            try:
+                async with asyncio.TaskGroup() as group:
+                    if len(terms) < 3:
+                        group.create_task(subtask(held))
+            except* KeyError:
+                self.depose("/e")
+            if len(terms) < 3:
+                await asyncio.sleep(LIMIT)
+
+        results = await asyncio.gather(self.zk.lead("/e", work), return_exceptions=True)
+        self.assertEqual((results, len(terms)), ([None], 3))
+
     async def test_a_holders_write_is_fenced_although_another_task_awaits_it(self):
         async with self.zk.lock("/l"):
             write = self.zk.set("/late", b"")
@@ -435,7 +511,7 @@ class Tasks(BothApis, Case, unittest.IsolatedAsyncioTestCase):
                 self.depose("/l")
                 await asyncio.sleep(LIMIT)
             finally:
-                asyncio.current_task().cancel()
+                task.cancel()
                 await asyncio.sleep(LIMIT)
 
         async def checks_at_its_end(held):
@@ -449,8 +525,9 @@ class Tasks(BothApis, Case, unittest.IsolatedAsyncioTestCase):
                 await work(held)
 
         for coroutine in (block(), self.zk.lead("/l", work), self.zk.lead("/l", checks_at_its_end)):
+            task = asyncio.create_task(coroutine)
             with self.assertRaises(asyncio.CancelledError):
-                await asyncio.create_task(coroutine)
+                await task
 
     async def test_check_sees_a_loss_while_the_loop_is_blocked_and_on_other_threads(self):
         with self.assertRaises(paddock.LockLost):

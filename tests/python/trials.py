@@ -123,6 +123,18 @@ class Processes(Case):
             """)
         self.assertEqual(program.finish(), (["1 False"], 0))
 
+    def test_a_second_import_of_the_package_leaves_the_locks_of_the_first_alone(self):
+        program = self.program("""
+            with zk.lock("/l") as held:
+                for name in [name for name in sys.modules if name.startswith("paddock")]:
+                    del sys.modules[name]
+                import paddock as second
+                with second.connect(hosts) as other, other.lock("/other"):
+                    pass
+                print(held.is_lost())
+            """)
+        self.assertEqual(program.finish(), (["False"], 0))
+
     def test_a_forked_child_has_its_own_session_and_leaves_the_parents_nodes_alone(self):
         program = self.program("""
             def attempt(call, *arguments):

@@ -339,9 +339,12 @@ class Claim(Resource):
     def _await_end(self) -> Steps[None]:
         if self.is_inherited():
             raise self.inherited_loss()
+        was_closed = self.client.is_closed  # is_lost() may have stopped the work before the library learned of close()
         yield _until_done(self.op)
         with contextlib.suppress(Forked):  # another thread has released the lock at the same time, and freed the handle
             _native.result(self.op)
+        if was_closed and self.request.call != "lead":
+            raise Closed(f"{self.request}: the connection is closed")
 
     def inherited_loss(self) -> LockLost:
         return LockLost(f"{self.request}: the lock belongs to the parent process; a forked child must take its own")
@@ -399,6 +402,8 @@ class Hold:
             cause = "the lock has been released"
         elif self.client.is_closed:
             cause = "the connection is closing"
+        elif ended := [hold for hold in self.outer if hold.has_ended()]:
+            cause = f"it was taken inside {ended[0].claim.request}, which has been released; take it outside that lock"
         else:
             cause = "the leader is shutting down" if self.is_shutting_down() else "the lock was lost"
         return LockLost(f"{self.claim.request}: {cause}")
@@ -479,13 +484,15 @@ class Registration(Resource):
         self._cancel_finalizer()
 
     def _wait(self, condition: Callable[[], bool], deadline: float = math.inf) -> "Steps[Hold | None]":
-        """Also stops waiting if the caller loses the lock that it is in. Returns that lock."""
-        ops = (self.op, self._session.handle)
-        if hold := Scope(self.client).of_caller().hold:
-            yield Wait((*ops, hold.claim.op), lambda: condition() or hold.is_lost(), hold.stops, deadline)
-        else:
-            yield Wait(ops, condition, (), deadline)
-        return hold
+        """Also stops waiting at the loss of the caller's lock, or of the one that this was started through. Returns that lock."""
+        holds = [hold for hold in (Scope(self.client).of_caller().hold, self._scope.hold) if hold and not hold.has_ended()]
+
+        def lost() -> Hold | None:
+            return next((hold for hold in holds if hold.is_lost() and not hold.has_ended()), None)
+
+        yield Wait((self.op, self._session.handle, *(hold.claim.op for hold in holds)), lambda: condition() or lost() is not None,
+                   tuple(stop for hold in holds for stop in hold.stops), deadline)
+        return lost()
 
     def _await_end(self) -> Steps[None]:
         hold = yield from self._wait(lambda: _native.state(self.op) == DONE)

@@ -20,7 +20,8 @@ PATH = os.path.join(os.path.dirname(os.path.abspath(__file__)), "libpaddock_pyth
 WAITING, ACTIVE, DONE = range(3)
 
 logger = logging.getLogger("paddock")
-new_handle = itertools.count(1).__next__
+# A second import of the package, as in a subinterpreter, shares the library's table of handles.
+new_handle = itertools.count(1 + (int.from_bytes(os.urandom(8)) >> 1)).__next__
 
 _LENGTH = struct.Struct("=Q")
 _SIGNATURES: dict[str, tuple[Any, ...]] = {  # the result, then the arguments

@@ -1,4 +1,5 @@
 """The API for threads and greenlets. Each call blocks its caller, and _core.py implements it."""
+import dis
 import functools
 import inspect
 import sys
@@ -25,6 +26,7 @@ from ._waiting import run
 
 T = TypeVar("T")
 _this_thread = threading.local()
+_WITH_INSTRUCTIONS = {dis.opmap.get(name) for name in ("BEFORE_WITH", "LOAD_SPECIAL")}  # the second since Python 3.14
 
 
 def _current_owner() -> object:
@@ -50,7 +52,10 @@ class _GuardedExit:
         if manager is None:
             return self._method
         bound = functools.partial(self._method, manager)
-        _this_thread.exit = weakref.ref(bound)
+        # Other code may drop the method while the work runs, or use it for several blocks.
+        caller = sys._getframe().f_back
+        if caller and caller.f_code.co_code[caller.f_lasti] in _WITH_INSTRUCTIONS:
+            _this_thread.exit = weakref.ref(bound)
         return bound
 
 
@@ -135,7 +140,8 @@ class Membership(_Registered):
 class Watch(_Registered, Generic[T]):
     """An iterator over the current state and each later one. It ends when it or its connection is closed.
 
-    A slow reader misses intermediate states, but never the latest. Inside a lock's block, it raises LockLost at a loss.
+    A slow reader misses intermediate states, but never the latest. It raises LockLost at the loss of the lock that the
+    reader is in, or that it was started through, until that lock is released.
     """
 
     def __init__(self, subscription: _core.Subscription[T]) -> None:

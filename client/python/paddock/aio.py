@@ -9,6 +9,7 @@ Any task of any event loop may use a connection. Cancelling a wait removes its n
 """
 import asyncio
 import inspect
+import sys
 from collections.abc import Awaitable, Callable, Coroutine, Generator, Iterable
 from typing import Any, Generic, Self, TypeVar
 
@@ -33,6 +34,7 @@ __all__ = ["Calls", "Connection", "Held", "Lock", "Membership", "Watch", "connec
 T = TypeVar("T")
 R = TypeVar("R", bound="_Registered")
 _Call = Coroutine[Any, Any, T]
+_WRONG_WORK = "paddock.aio's lead() needs an `async def` function"
 
 
 def _current_owner() -> object:
@@ -76,6 +78,23 @@ class _CancelAtLoss:
             if isinstance(error, asyncio.CancelledError) and not self.is_task_cancelled():
                 raise self._hold.loss() from error
 
+    async def run_term(self, work: "Callable[[Held], Awaitable[object]]") -> BaseException | None:
+        """Runs a leader's work, in a task that the campaign's task awaits. Returns an exception that would stop the loop.
+
+        Before Python 3.13, a failed TaskGroup leaves its task marked as cancelled, which would end the campaign at a loss.
+        """
+        self._hold.owner = asyncio.current_task()
+        try:
+            self._hold.check()
+            if not inspect.isawaitable(started := work(Held(self._hold))):
+                raise TypeError(_WRONG_WORK)
+            await started
+        except (KeyboardInterrupt, SystemExit) as exiting:
+            return exiting
+        finally:
+            self._monitor.cancel()  # a later cancellation would replace the work's exception
+        return None
+
     async def leave_block(self, error: BaseException | None) -> None:
         try:
             self.__exit__(None, error, None)
@@ -92,7 +111,7 @@ class Lock:
 
     def __init__(self, request: _core.LockRequest) -> None:
         self._request = request
-        self._blocks: dict[_core.Claim, _CancelAtLoss] = {}
+        self._blocks: dict[_core.Claim, tuple[object, _CancelAtLoss]] = {}  # each with the frame that has entered it
 
     async def acquire(self) -> "Held":
         """Waits for the lock, and returns a handle that any task may release.
@@ -103,12 +122,17 @@ class Lock:
         return Held(await run_async(_core.Claim(self._request).acquire(for_block=False)))
 
     async def __aenter__(self) -> "Held":
+        caller = sys._getframe().f_back
         hold = await run_async(_core.Claim(self._request).acquire(for_block=True))
-        self._blocks[hold.claim] = _CancelAtLoss(hold)
+        self._blocks[hold.claim] = caller, _CancelAtLoss(hold)
         return Held(hold)
 
     async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        await self._blocks.pop(self._request.block_of_caller()).leave_block(error)
+        # The task does not identify the block of an asynchronous generator, which another task may close.
+        caller = sys._getframe().f_back
+        own = [claim for claim, (frame, _) in self._blocks.copy().items() if frame is caller]
+        _, block = self._blocks.pop(own[0] if len(own) == 1 else self._request.block_of_caller())
+        await block.leave_block(error)
 
 
 class _Registered:
@@ -207,14 +231,13 @@ class Calls:
         return Lock(_core.LockRequest(self._scope, "semaphore", path, timeout, cancel, permits))
 
     async def lead(self, path: str, work: "Callable[[Held], Awaitable[object]]", *, shutdown: Event | None = None) -> None:
-        """Waits to be elected and awaits work(held). A loss cancels the work, and the campaign starts again.
+        """Waits to be elected and awaits work(held) in a new task. A loss cancels it, and the campaign starts again.
 
         To end it, cancel the task or set `shutdown`. That cancels the work too, unless it has already seen is_lost() become
         true. In both cases the work can still write, for example in a `finally` clause.
         """
-        wrong_work = "paddock.aio's lead() needs an `async def` function"
         if not callable(work):
-            raise TypeError(wrong_work)
+            raise TypeError(_WRONG_WORK)
         claim = _core.Claim(_core.LockRequest(self._scope, "lead", path, None, shutdown))
         try:
             claim.start()
@@ -222,10 +245,8 @@ class Calls:
                 guard = _CancelAtLoss(hold)
                 try:
                     with guard:
-                        hold.check()
-                        if not inspect.isawaitable(started := work(Held(hold))):
-                            raise TypeError(wrong_work)
-                        await started
+                        if exiting := await asyncio.create_task(guard.run_term(work)):
+                            raise exiting
                 except Exception as error:
                     if not claim.absorb(error):
                         raise
