@@ -5,7 +5,7 @@ endif()
 
 set(arguments $<TARGET_FILE:paddockd> --build "${CMAKE_BINARY_DIR}")
 paddock_directory_test(python_fixture "${CMAKE_CURRENT_SOURCE_DIR}/fixture.py" ${arguments})
-set_tests_properties(python_fixture PROPERTIES LABELS recipes)
+set_tests_properties(python_fixture PROPERTIES LABELS python)
 paddock_quick(python_fixture PROGRAMS paddock_python)
 
 set(installs "${CMAKE_CURRENT_SOURCE_DIR}/installs.py" ${arguments})
