@@ -37,4 +37,6 @@ dependencies:
   - catch2
   - kazoo
   - pkg-config
+  - pytest
+  - pytest-xdist
   - pyyaml
