@@ -15,8 +15,12 @@ function(paddock_depend_on_stamp directory stamp)
     get_property(sources TARGET ${target} PROPERTY SOURCES)
     list(FILTER sources INCLUDE REGEX "\\.cpp$")
     list(TRANSFORM sources PREPEND "${directory}/" REGEX "^[^/]")
-    # A unity build ignores the properties of its sources, but it depends on a precompiled header.
+    # CMake generates the sources of unity builds and precompiled headers, and they inherit no properties.
     get_target_property(binary_directory ${target} BINARY_DIR)
+    list(LENGTH sources most_units)
+    foreach(unit RANGE ${most_units})
+      list(APPEND sources "${binary_directory}/CMakeFiles/${target}.dir/Unity/unity_${unit}_cxx.cxx")
+    endforeach()
     list(APPEND sources "${binary_directory}/CMakeFiles/${target}.dir/cmake_pch.hxx.cxx")
     set_property(SOURCE ${sources} TARGET_DIRECTORY ${target} APPEND PROPERTY OBJECT_DEPENDS "${stamp}")
   endforeach()

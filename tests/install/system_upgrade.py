@@ -132,10 +132,10 @@ class Upgrades(cases.ServerCase):
 
 
 class ThisBuild(cases.ServerCase):
-    def test_every_object_depends_on_the_stamp_or_on_a_precompiled_header_that_does(self):
+    def test_every_object_depends_on_the_stamp(self):
         objects = re.findall(r"^build (.*): CXX_COMPILER(.*?)(?:\|\||$)", (cases.options.build / "build.ninja").read_text(), re.MULTILINE)
         self.assertGreater(len(objects), 50)
-        self.assertEqual([name for name, inputs in objects if not re.search(r"inputs/stamp|\.[gp]ch\b", inputs)], [])
+        self.assertEqual([name for name, inputs in objects if "inputs/stamp" not in inputs], [])
 
 
 if __name__ == "__main__":
