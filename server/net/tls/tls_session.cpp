@@ -17,6 +17,11 @@ namespace error_of = boost::asio::error;
 // What verification found wrong tells more than "certificate verify failed".
 std::string reason_of(const SSL* ssl, int saved_errno) {
   const long verified = SSL_get_verify_result(ssl);
+  // Newer versions of OpenSSL, such as 3.5, also queue a socket's error, for which they have no text.
+  if (const unsigned long oldest = ERR_peek_error(); ERR_SYSTEM_ERROR(oldest)) {
+    saved_errno = ERR_GET_REASON(oldest);
+    ERR_clear_error();
+  }
   std::string reason =
       ERR_peek_error() == 0 && saved_errno != 0 ? std::strerror(saved_errno) : certs::take_openssl_reason();
   if (verified != X509_V_OK) reason += std::string(": ") + X509_verify_cert_error_string(verified);
