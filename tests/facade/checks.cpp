@@ -322,6 +322,7 @@ void other_errors_end_lead(Server& server) {
   };
   const auto lose_inner = [&](const LockScope& inner) {
     delete_lock_node(other, "/inner");
+    await(inner.lost());  // a write that the loss interrupts has an unknown outcome instead
     inner.set("/state", "too late").value();
   };
   EXPECT(end_of([&](const LockScope&) { zk.with_lock("/inner", kPatience, lose_inner); }) == Errc::lost);
