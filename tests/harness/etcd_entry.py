@@ -1,12 +1,12 @@
 """Members that are started through the etcd entry point, with nothing but etcd's flags."""
 import os
+import re
 import subprocess
-import time
 from pathlib import Path
 
 from .etcd import EtcdCluster, _EtcdMember
 from .etcd_gateway import EtcdError
-from .servers import free_port, free_ports_at
+from .servers import free_port, free_ports_at, wait_for_log
 
 ELECTION_PORT_OFFSET = 111
 UNAVAILABLE = 14
@@ -35,12 +35,7 @@ class EntryMember(_EtcdMember):
         return self.log_path.read_text(errors="replace")
 
     def wait_logged(self, text, seconds=120):
-        """A server responds before its log has been written, so call this before you kill it."""
-        deadline = time.monotonic() + seconds
-        while text not in self.log():
-            if time.monotonic() > deadline:
-                raise AssertionError(f"the log lacks {text!r}:\n{self.log_tail()}")
-            time.sleep(0.01)
+        wait_for_log(self, re.escape(text), seconds)
 
     def terminate(self):
         self.process.terminate()

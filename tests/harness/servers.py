@@ -154,12 +154,7 @@ class Server:
         raise AssertionError(f"{self.program} does not listen on {address}:\n{self.log_tail()}")
 
     def wait_logged(self, pattern, seconds=20):
-        """A server answers before its log has been written."""
-        deadline = time.monotonic() + seconds
-        while not re.search(pattern, self.log_path.read_text(errors="replace")):
-            if time.monotonic() > deadline:
-                raise AssertionError(f"the log of {self.program} has no {pattern}:\n{self.log_tail()}")
-            time.sleep(0.01)
+        wait_for_log(self, pattern, seconds)
 
     def log_tail(self, lines=30):
         try:
@@ -240,6 +235,15 @@ class Server:
 
     def __exit__(self, *_):
         self.kill()
+
+
+def wait_for_log(server, pattern, seconds):
+    """A server responds before its log has been written, so call this before you kill it."""
+    deadline = time.monotonic() + seconds
+    while not re.search(pattern, server.log_path.read_text(errors="replace")):
+        if time.monotonic() > deadline:
+            raise AssertionError(f"{server.log_path} has no {pattern}:\n{server.log_tail()}")
+        time.sleep(0.01)
 
 
 PORT_POOL = range(22000, 30000)  # shared by all tests, and below Linux's ephemeral range
