@@ -1,5 +1,8 @@
 #include "server/main/startup/recorded_id.h"
 
+#include <random>
+
+#include "server/store/directory/directory_id_file.h"
 #include "server/store/directory/epoch_file.h"
 #include "server/store/directory/layout.h"
 #include "server/store/directory/lineage_file.h"
@@ -35,6 +38,12 @@ Status record_server_id(const std::string& data_dir, int64_t id) {
   const std::string directory = store::DataDirs{data_dir}.store().data;
   if (store::read_server_id(env, directory) == ServerId{id}) return ok_status();
   return store::write_server_id(env, directory, ServerId{id});
+}
+
+Result<uint64_t> establish_directory_id(const std::string& data_dir) {
+  std::random_device device;
+  const uint64_t unused = std::uniform_int_distribution<uint64_t>(1)(device);
+  return store::load_directory_id(store::posix_env(), store::DataDirs{data_dir}.store().data, unused);
 }
 
 }  // namespace paddock

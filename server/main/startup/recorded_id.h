@@ -1,4 +1,4 @@
-// The server id that a data directory remembers, for a start without myid.
+// The ids that a data directory remembers: its server's, for a start without myid, and its own.
 #pragma once
 
 #include <cstdint>
@@ -15,5 +15,9 @@ std::optional<int64_t> recorded_server_id(const std::string& data_dir);
 
 // Requires: the store in `data_dir` is open.
 Status record_server_id(const std::string& data_dir, int64_t id);
+
+// The random id of the directory, which is never 0 (store/directory/directory_id_file.h). Call it once for
+// each start. Requires: the store in `data_dir` is open.
+Result<uint64_t> establish_directory_id(const std::string& data_dir);
 
 }  // namespace paddock
