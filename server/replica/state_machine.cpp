@@ -7,6 +7,7 @@
 #include "protocol/base/check.h"
 #include "protocol/membership/membership_lines.h"
 #include "server/zab/identity/lineage.h"
+#include "server/zab/membership/stored_configs.h"
 #include "znode/last_change.h"
 
 namespace paddock::replica {
@@ -31,6 +32,12 @@ zab::EngineOptions engine_options(const ReplicaOptions& options, const znode::St
   zab::EngineOptions engine = options.engine;
   engine.check_txn = check_txn;
   const std::string text = state.config_text();
+  if (engine.reconfig_enabled)
+    engine.foreign_config = zab::examine_stored_configs(engine.membership, text, recovered).foreign;
+  if (engine.foreign_config) {
+    engine.previous_voters = zab::without_addresses(*engine.foreign_config);
+    return engine;
+  }
   // A standalone server leaves /zookeeper/config empty. So did ZooKeeper's ensembles before 3.5, but only a
   // standalone ZooKeeper writes in epoch 0.
   if (text.empty()) {
@@ -65,6 +72,12 @@ znode::ApplyResult& StateMachine::apply(const txn::Txn& txn, const history::Loca
                                         znode::Watches& watches, znode::WatchSink& events) {
   state_->apply(txn, watches, events, result_, recorder_ ? recorder_->before(txn, *state_, author) : nullptr);
   last_write_ms_ = txn.header.time_ms;
+  // Clients that track the configuration must not be sent to the machines from which this log was copied.
+  if (txn.header.type == static_cast<int32_t>(client::OpCode::reconfig)) {
+    const auto replayed = zab::parse_membership(state_->config_text());
+    if (replayed && zab::have_disjoint_addresses(membership_, *replayed))
+      set_config_node(WallTime{txn.header.time_ms});
+  }
   return result_;
 }
 
@@ -87,6 +100,8 @@ void StateMachine::set_config_node(WallTime now) {
   if (options_.engine.reconfig_enabled) {
     const std::string known = state_->config_text();
     if (known == text || zab::version_in(known) > membership_.version) return;
+    // The next start would take the foreign configurations in the log for successors of this one.
+    if (engine_.status().configs().ignored_version() > membership_.version) return;
   }
   state_->set_config_node(text, membership_.version, now);
 }

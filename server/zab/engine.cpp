@@ -215,7 +215,7 @@ void Engine::snapshot_lacks(Zxid change) {
 }
 
 void Engine::adopt_config(const std::string& text) {
-  impl_->state.log.adopt_config(text);
+  impl_->state.log.adopt_snapshot_config(text);
 }
 
 void Engine::reload_state() {

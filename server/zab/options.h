@@ -20,6 +20,7 @@ struct EngineOptions {
   std::optional<Fault> unreadable_members;  // why a later configuration cannot be parsed, if there is one
   // The voters of the stored data, if the store does not record them. No members: a standalone server.
   std::optional<Membership> previous_voters;
+  std::optional<Membership> foreign_config;  // in the stored data; see stored_configs.h
   bool reconfig_enabled = false;
   bool member_changes = false;  // follow changes through etcd's API. Requires: reconfig_enabled.
   // False: the first configuration keeps version 0, which a peer with a fixed membership requires.

@@ -158,6 +158,10 @@ void LocalIdentity::publish_previous_voters() {
   configs_.note_files(context_.self(), has_standalone_lineage());
   configs_.set_previous_voters(has_standalone_lineage() ? membership_of_one(context_.self())
                                                         : *lineage_.voters);
+  // The lineage has the voters with which the epoch began, and lacks its reconfigurations.
+  const std::optional<Membership>& foreign = context_.options.foreign_config;
+  if (foreign && !has_standalone_lineage() && Zxid{foreign->version}.epoch() >= disk_.epochs().current)
+    configs_.set_previous_voters(without_addresses(*foreign));
 }
 
 }  // namespace paddock::zab

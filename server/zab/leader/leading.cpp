@@ -126,11 +126,13 @@ void Leading::synchronize(Progress& learner) {
 }
 
 // The configuration from the operator's file gets its version from its first epoch. It then takes precedence
-// over the file of a server that joins.
+// over the file of a server that joins, and over the configurations in data from other machines.
 void Leading::number_first_config() {
   const EngineOptions& options = context_.options;
-  if (!options.reconfig_enabled || !options.numbers_first_config || context_.is_standalone()) return;
-  if (configs_.is_pending() || configs_.committed().version != 0) return;
+  if (!options.reconfig_enabled || context_.is_standalone() || configs_.is_pending()) return;
+  const int64_t version = configs_.committed().version;
+  const bool is_first = options.numbers_first_config && version == 0;
+  if (!is_first && version >= configs_.ignored_version()) return;
   Membership numbered = configs_.committed();
   numbered.version = Zxid::of(discovery_.epoch(), 0).value;
   configs_.announce(numbered);

@@ -2,6 +2,7 @@
 
 #include "protocol/membership/membership_lines.h"
 #include "server/zab/membership/reconfig.h"
+#include "server/zab/membership/stored_configs.h"
 
 namespace paddock::zab {
 
@@ -19,6 +20,7 @@ LocalLog::LocalLog(const Context& context, Configs& configs, Outgoing& out, cons
       context_(context),
       configs_(configs),
       out_(out) {
+  if (const auto& foreign = context.options.foreign_config) configs.ignore_through(foreign->version);
   rescan_configs();
   if (context.options.unreadable_members) distrust_members(*context.options.unreadable_members);
   commit_to(recovered.confirmed.value_or(recovered.commit_point));
@@ -39,9 +41,31 @@ Status LocalLog::check_txn(Zxid zxid, const quorum::Buffer& txn) const {
   return readable ? readable : Status(unreadable_config(readable.fault()));
 }
 
-void LocalLog::propose_config_in(const Bytes& txn) {
+void LocalLog::propose_config_in(const Bytes& txn, bool is_from_leader) {
   if (!context_.options.reconfig_enabled) return;
-  if (const auto next = membership_in(txn.view())) configs_.propose(*next);
+  const auto next = membership_in(txn.view());
+  if (!next) return;
+  if (is_from_leader) note_if_foreign(*next);
+  if (next->version > configs_.ignored_version()) configs_.propose(*next);
+}
+
+// A leader that has begun its epoch with an earlier configuration than its data holds ignores the later one.
+// Apache ZooKeeper reports no lineage, but its vote has already given this server any numbered configuration.
+void LocalLog::note_if_foreign(const Membership& received) {
+  const Lineage& leader = identity.next_lineage();
+  if (leader.marks.empty() || !leader.voters || received.version <= configs_.ignored_version()) return;
+  const EpochMark& mark = leader.marks.back();
+  const bool is_ignored =
+      mark.token != 0 ? leader.voters->version < received.version : configs_.committed().version == 0;
+  if (is_ignored && Zxid{received.version}.epoch() < mark.epoch &&
+      have_disjoint_addresses(configs_.committed(), received))
+    configs_.ignore_through(received.version);
+}
+
+void LocalLog::note_foreign_configs() {
+  for (const LogEntry& entry : memory.tail()) {
+    if (const auto received = membership_in(entry.txn.view())) note_if_foreign(*received);
+  }
 }
 
 void LocalLog::rescan_configs() {
@@ -69,6 +93,11 @@ bool LocalLog::adopt_config(const std::string& text) {
   if (later->members.empty()) return false;
   configs_.adopt(*later);
   return true;
+}
+
+void LocalLog::adopt_snapshot_config(const std::string& text) {
+  if (const auto received = parse_membership(text)) note_if_foreign(*received);
+  if (version_in(text) > configs_.ignored_version()) adopt_config(text);
 }
 
 void LocalLog::distrust_members(const Fault& why) {

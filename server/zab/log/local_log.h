@@ -33,7 +33,7 @@ class LocalLog {
   // Fails if a leader's transaction must not be logged.
   Status check_txn(Zxid zxid, const quorum::Buffer& txn) const;
   DiskSeq append(Zxid zxid, Bytes&& txn) {
-    propose_config_in(txn);
+    propose_config_in(txn, /*is_from_leader=*/true);
     const DiskSeq logged = disk.append(zxid, txn);
     memory.append(zxid, std::move(txn));
     return logged;
@@ -49,14 +49,18 @@ class LocalLog {
   DiskSeq enter_epoch(uint32_t epoch) { return disk.enter_epoch(epoch, identity.encode_for_disk()); }
   // Finds the pending configuration again after the log was truncated or replaced.
   void rescan_configs();
+  // Precedes it if the whole tail is the leader's.
+  void note_foreign_configs();
 
   // --- A configuration that another server knows to be committed
   bool is_later_config(const std::string& text) const;
   // Returns true if it changes how this server votes.
   bool adopt_config(const std::string& text);
+  void adopt_snapshot_config(const std::string& text);
 
  private:
-  void propose_config_in(const Bytes& txn);
+  void propose_config_in(const Bytes& txn, bool is_from_leader = false);
+  void note_if_foreign(const Membership& received);
   void distrust_members(const Fault& why);
 
   const Context& context_;

@@ -101,6 +101,11 @@ class Configs {
   // ignored from now on. 0: no such epoch is known.
   void forget_report(uint32_t established);
 
+  // Configurations in the log or a snapshot up to this version are those of other machines
+  // (stored_configs.h).
+  int64_t ignored_version() const { return ignored_version_; }
+  void ignore_through(int64_t version) { ignored_version_ = version; }
+
   void set_previous_voters(const Membership& voters) { previous_ = voters; }
   // While its own files list it as a voter, an observer belongs to the previous ensemble, and is no former
   // voter.
@@ -122,6 +127,7 @@ class Configs {
   std::optional<Membership> reported_;
   uint32_t established_ = 0;  // see forget_report()
   std::optional<Membership> previous_;
+  int64_t ignored_version_ = 0;
   std::set<ServerId> unchanged_;  // see note_files()
   std::map<ServerId, ServerId> owners_;
   std::optional<ServerId> sole_;

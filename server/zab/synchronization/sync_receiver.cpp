@@ -178,6 +178,7 @@ void SyncReceiver::install_snapshot() {
   log_.trust.note_truncated_or_replaced();
   base_written_ = log_.disk.end_snapshot(log_.memory.known_committed());
   log_.memory.install_snapshot(snapshot_zxid_, std::move(staged_));
+  log_.note_foreign_configs();
   log_.rescan_configs();
   if (config_) parts_.configs.announce(*config_);
 }
