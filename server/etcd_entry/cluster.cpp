@@ -310,6 +310,15 @@ std::optional<zab::Member> Cluster::own_server() const {
   return own;
 }
 
+std::optional<ServerId> peer_with_data(const DataDirectory& directory) {
+  if (!directory.reported) return std::nullopt;
+  const zab::Member* peer = directory.reported->find(directory.reporter.quorum);
+  // A lone member often keeps etcd's default URL, which says nothing about its host.
+  if (peer == nullptr && directory.reported->committed.members.size() == 1)
+    peer = directory.reported->find({{"localhost", 2380}});
+  return peer != nullptr ? std::optional(peer->id) : std::nullopt;
+}
+
 Result<Cluster> choose_cluster(const Flags& flags, const Environment& environment,
                                const DataDirectory& directory, std::vector<std::string>& notices) {
   const std::string& restored = directory.restored_name;
@@ -330,9 +339,7 @@ Result<Cluster> choose_cluster(const Flags& flags, const Environment& environmen
   cluster->lookup =
       lookup_for(flags, *cluster, wanted && !listed_members(flags).empty() ? *wanted : *cluster);
   if (!directory.reported) return cluster;
-  // A server that does not list the address at which it was asked may belong to another cluster.
-  if (const zab::Member* const peer = directory.reported->find(directory.reporter.quorum))
-    cluster->peer_with_data = peer->id;
+  cluster->peer_with_data = peer_with_data(directory);
   return reported_cluster(flags, environment, std::move(*cluster), *directory.reported);
 }
 

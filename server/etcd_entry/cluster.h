@@ -62,6 +62,10 @@ struct DataDirectory {
   zab::Member reporter{};                          // the peer of the lookup that has sent `reported`
 };
 
+// The member that has answered the lookup. Nothing if it does not list the address at which it was asked,
+// because it may then belong to another cluster.
+std::optional<ServerId> peer_with_data(const DataDirectory& directory);
+
 Result<Cluster> choose_cluster(const Flags& flags, const Environment& environment,
                                const DataDirectory& directory, std::vector<std::string>& notices);
 

@@ -77,6 +77,30 @@ class Lifecycle(MemberCase):
 
 
 class Faults(MemberCase):
+    def test_members_that_a_cluster_of_one_has_refused_form_no_cluster_and_can_be_added(self):
+        cluster = self.cluster = EntryCluster(cases.options.server, self.directory, "abc")
+        self.addCleanup(cluster.kill)
+        cluster[1].flags["initial-cluster"] = f"a={cluster.peer_urls['a']}"
+        cluster.start(1).gateway().put("precious", "value")
+        for number in (2, 3):
+            # In this state, the lookup waits for an answer however slow the machine is.
+            cluster[number].flags["initial-cluster-state"] = "existing"
+            cluster[number].start()
+        for number in (2, 3):
+            self.assert_exits(number, 1, "etcdctl member add")
+            cluster[number].flags["initial-cluster-state"] = "new"
+        cluster.kill(1)
+        cluster.start(2, 3, wait=False)
+        for number in (2, 3):
+            cluster[number].wait_logged("have seen that this cluster had data")
+        cluster.kill(2, 3)
+        cluster.start(1)
+        for number, name in ((3, "c"), (2, "b")):
+            cluster.change_members("add", peerURLs=[cluster.peer_urls[name]])
+            cluster[number].flags["initial-cluster-state"] = "existing"
+            cluster.start(number)
+        self.assert_serves(1, 2, 3)
+
     def test_changes_are_refused_while_a_member_does_not_support_them(self):
         cluster = self.start("abc")
         cluster.kill(3)

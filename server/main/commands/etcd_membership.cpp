@@ -1,6 +1,7 @@
 #include "server/main/commands/etcd_membership.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
@@ -17,6 +18,8 @@
 #include "server/net/port_reservation.h"
 #include "server/net/tls/tls_context.h"
 #include "server/recovery/forced_recovery.h"
+#include "server/replica/wait_advice.h"
+#include "server/store/directory/durable_file.h"
 #include "server/store/directory/epoch_file.h"
 #include "server/store/directory/server_id_file.h"
 #include "server/store/store_opening.h"
@@ -122,6 +125,20 @@ bool has_run_with_store(const std::string& data_dir, const etcd_entry::DataDirec
          store::read_server_id(store::posix_env(), store_path(data_dir)).has_value();
 }
 
+// A member that is refused exits before its server could store what it has heard (rule "first history").
+Fault refusal_after_data(const Fault& refusal, const EtcdMemberDir& member) {
+  // Such a member bootstraps no cluster anyway, and its disk may not be mounted.
+  if (member.lacks_disk() || (member.has_member_files() && !member.has_store())) return refusal;
+  const std::string store = member.target().store().data;
+  std::vector<std::string> lines;
+  Status noted = member.apply(/*is_replaced=*/false, lines);
+  if (noted) noted = make_private_directory(store);
+  if (noted) noted = store::write_whole_file(store::posix_env(), store, store::kDataSeenFile.name, "");
+  lines.push_back(noted ? replica::kNoBootstrapRemark : noted.fault().message);
+  lines.push_back(refusal.message);
+  return make_fault("{}", fmt::join(lines, "\netcd: "));
+}
+
 }  // namespace
 
 // The version of the new configuration outranks those that the log and the lost members hold.
@@ -185,6 +202,8 @@ Result<etcd_entry::Translation> resolve_membership(const etcd_entry::Flags& flag
       }
     }
     translation = etcd_entry::translate(flags, environment, directory);
+    if (!translation && etcd_entry::peer_with_data(directory))
+      return refusal_after_data(translation.fault(), member);
     if (!translation) return translation;
   }
   if (directory.is_forced) {

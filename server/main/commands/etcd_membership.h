@@ -16,7 +16,7 @@
 namespace paddock {
 
 // Like etcd_entry::translate(), but with these steps. An empty member in the state `existing` waits here
-// until a peer responds. It changes no data.
+// until a peer responds. It changes no data, except that a member which a peer refuses gets DATA_SEEN.
 // `is_restored`: a restore is about to replace the data.
 Result<etcd_entry::Translation> resolve_membership(const etcd_entry::Flags& flags,
                                                    const etcd_entry::Environment& environment,
