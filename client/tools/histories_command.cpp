@@ -203,8 +203,9 @@ ExitCode recover_stopped(Shell& shell, const Arguments& arguments, int64_t bump)
   const HeldHistory held = read_held_history(place.roots());
   const auto voters = last_voters(place);
   if (!voters.ok()) return shell.fail(ExitCode::refused, voters.fault().message);
-  const std::string what = fmt::format("{} holds {}. {}. The ensemble will continue from this data alone",
-                                       place.data_dir, account_of(held), loss_of(*voters, held));
+  const std::string what = fmt::format(
+      "{} holds {}. {}. All ZooKeeper sessions will expire. The ensemble will continue from this data alone",
+      place.data_dir, account_of(held), loss_of(*voters, held));
   if (!is_agreed(shell, arguments, what)) return not_agreed(shell);
   const auto revision = recover_alone(place, bump);
   if (!revision.ok()) return shell.fail(ExitCode::refused, revision.fault().message);
@@ -218,8 +219,8 @@ ExitCode recover_running(Shell& shell, const Arguments& arguments, int64_t bump,
                          const Result<recovery::Response>& offer) {
   if (!offer.ok()) return shell.fail(ExitCode::refused, offer.fault().message);
   const std::string what = fmt::format(
-      "Server {} holds {} nodes up to zxid 0x{:x}, last written {}. {}. The ensemble will continue from this "
-      "data alone",
+      "Server {} holds {} nodes up to zxid 0x{:x}, last written {}. {}. All ZooKeeper sessions will expire. "
+      "The ensemble will continue from this data alone",
       offer->server.value, offer->nodes, offer->last.value, written_text(offer->written_ms), offer->remark);
   if (!is_agreed(shell, arguments, what)) return not_agreed(shell);
   const auto done = recovery::send_request(data_dir, {true, offer->last, bump});

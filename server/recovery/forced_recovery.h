@@ -16,8 +16,9 @@
 
 namespace paddock::recovery {
 
-// Commits a transaction in a much later epoch, of which this server is the only voter. Its log then outranks
-// those of the other survivors. Returns etcd's raised revision, if there is a keyspace. `extra_revisions`:
+// Begins a much later epoch, of which this server is the only voter, and ends all ZooKeeper sessions in it.
+// Its log then outranks those of the other survivors. Returns etcd's raised revision, if there is a keyspace.
+// `extra_revisions`:
 // --bump-revision. It locks the directories itself.
 Result<std::optional<int64_t>> force_recovery(const Context& context, const store::DataDirs& place,
                                               int64_t extra_revisions);

@@ -1,11 +1,20 @@
 #include "server/recovery/lone_epoch.h"
 
+#include <algorithm>
+#include <cmath>
+
 #include "protocol/txn/txn.h"
 #include "znode/reserved.h"
 
 namespace paddock::recovery {
 
 using client::OpCode;
+
+uint32_t epochs_to_skip(int64_t age_ms) {
+  constexpr double kMaxEpochsForAge = 400'000;
+  return kSkippedEpochs +
+         static_cast<uint32_t>(std::min(std::sqrt(static_cast<double>(age_ms)), kMaxEpochsForAge));
+}
 
 std::string lone_lineage(const zab::Lineage& lineage, const zab::EpochMark& mark) {
   zab::Lineage next = lineage.followed_by(mark, mark.previous_zxid.epoch(), {});

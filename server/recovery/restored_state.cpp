@@ -1,7 +1,5 @@
 #include "server/recovery/restored_state.h"
 
-#include <algorithm>
-#include <cmath>
 #include <set>
 #include <string>
 #include <vector>
@@ -17,15 +15,6 @@ namespace {
 using client::OpCode;
 
 constexpr uint32_t kMaxRestoredEpoch = 1 << 30;
-
-// A second restore of the same backup must pass the zxids of the first, or the clients of that one are
-// rejected. Epochs are too few to grow in proportion to the age: this adds about 9,000 for a day, and 180,000
-// for a year.
-uint32_t epochs_to_skip(int64_t age_ms) {
-  constexpr double kMaxEpochsForAge = 400'000;
-  return kSkippedEpochs +
-         static_cast<uint32_t>(std::min(std::sqrt(static_cast<double>(age_ms)), kMaxEpochsForAge));
-}
 
 // Each change is a transaction after state.last_applied().
 void end_sessions(znode::State& state, WallTime now) {

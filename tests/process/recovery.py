@@ -6,6 +6,7 @@
 import hashlib
 import http.server
 import json
+import re
 import resource
 import shutil
 import subprocess
@@ -91,14 +92,20 @@ class ForcedRecovery(RecoveryCase):
         self.cluster.kill()
         return kept, seen
 
+    def assert_raised_by_age(self, raised, saved, began):
+        self.assertIn(raised - saved - BILLION, range(100, int((time.time() - began) * 1000) * 100, 100))
+
     def test_the_revision_rises_by_a_billion_and_a_lost_disk_stays_out(self):
+        began = time.time()
         kept, seen = self.lose_writes()
         self.lose(2)
-        self.assertIn(f"revision {kept + BILLION + 7}", self.paddock("histories", "continue", "--yes", "--bump-revision", 7, self.data()))
+        shown = self.paddock("histories", "continue", "--yes", "--bump-revision", 7, self.data())
+        raised = int(re.search(r"revision (\d+)", shown)[1])
+        self.assert_raised_by_age(raised - 7, kept, began)
         self.cluster.start(1, 2).wait_etcd(1, 2)
         for number in (1, 2):
             client = self.cluster.gateway(number)
-            self.assertEqual((client.get("key"), self.revision(number)), ("kept", kept + BILLION + 7))
+            self.assertEqual((client.get("key"), self.revision(number)), ("kept", raised))
             self.assert_compacted_after(seen, client)
         self.cluster.start(3, wait=False)
         self.cluster[3].wait_logged("event=another_history", 60)
@@ -113,7 +120,7 @@ class ForcedRecovery(RecoveryCase):
         limit = int(self.paddock(*command, LAST_REVISION - 1, code=1).split("the limit is ")[1])
         self.cluster.start().wait_etcd()
         self.assertEqual(self.revision(), seen)
-        for bump in (limit, 0):
+        for bump in (limit - BILLION // 10, 0):  # the limit falls as the data ages
             self.cluster.stop()
             self.paddock(*command, bump)
             self.cluster.start().wait_etcd()
@@ -121,13 +128,14 @@ class ForcedRecovery(RecoveryCase):
             seen = client.put("key")
 
     def test_a_separate_log_must_be_named(self):
+        began = time.time()
         client, = self.start(settings={"dataLogDir": self.directory / "log"})
         seen = client.put("key")
         self.cluster.kill()
         self.assertIn("--log-dir", self.paddock("histories", "continue", "--yes", self.data(), code=1))
         self.paddock("histories", "continue", "--yes", self.data(), "--log-dir", self.directory / "log")
         self.cluster.start().wait_etcd()
-        self.assertEqual(self.revision(), seen + BILLION)
+        self.assert_raised_by_age(self.revision(), seen, began)
 
     def test_a_standalone_server_that_gets_quarantined_data_back_passes_the_replaced_revision(self):
         server = self.make_server({"paddock.etcd.port": self.make()[1].settings["paddock.etcd.port"], **PATIENT})

@@ -577,7 +577,8 @@ class RunningRecovery(WaitCase):
         command = cluster.wait_for("the command", printed)[1]
         self.assertIn("the limit is", self.run_printed(f"{command} --bump-revision {2**47 - 1}", 1))
         cluster.wait_for("the next start", lambda: cluster[1].log().count("event=listening") == 2)
-        self.assertIn(f"revision {seen + 10**9 + 7}", self.run_printed(f"{command} --bump-revision 7"))
+        raised = int(re.search(r"revision (\d+)", self.run_printed(f"{command} --bump-revision 7"))[1])
+        self.assertIn(raised - seen - 7, range(10**9, 2 * 10**9, 100))  # 100 for each millisecond of the data's age
         for restarts in (False, True):
             if restarts:
                 self.assertEqual(cluster[1].terminate(), 0)
@@ -585,7 +586,7 @@ class RunningRecovery(WaitCase):
             cluster.wait_etcd()
             for number in (1, 2, 3):
                 response = cluster.gateway(number).range("key")
-                self.assertEqual((response["kvs"][0]["value"], response["header"]["revision"]), ("kept", seen + 10**9 + 7))
+                self.assertEqual((response["kvs"][0]["value"], response["header"]["revision"]), ("kept", raised))
 
 
 if __name__ == "__main__":
