@@ -95,6 +95,11 @@ void add_mount(const WaitState& state, Sentences& text) {
 
 void add_quarantined(const WaitState& state, Sentences& text) {
   if (state.reachable.at(state.self).log.state != DataState::damaged) return;
+  text.push_back(
+      fmt::format("If this server was given a copy of a running server's files, stop it, and open that copy "
+                  "with `paddock "
+                  "histories accept-copy {}`",
+                  directory_arguments(state)));
   text.push_back(fmt::format(
       "If this server has logged event=damaged, stop it: `paddock histories show {0}` lists its quarantined "
       "data, and `paddock histories back {0} damaged-N` puts usable data back",

@@ -123,6 +123,7 @@ struct FaultyEnv::Disk {
   std::string error;
   bool power_cut = false;
   bool failed = false;
+  bool hides_births = false;
   bool full = false;
 
   // Counts one operation on `path`; the fault if it is the one that fails. Requires: mutex held.
@@ -238,7 +239,9 @@ class FaultyEnv::OpenFile final : public File {
     return static_cast<uint64_t>(inode_->now.size());
   }
 
-  Result<std::string> birth() override { return std::to_string(inode_->number); }
+  Result<std::string> birth() override {
+    return disk_->hides_births ? std::string() : std::to_string(inode_->number);
+  }
 
  private:
   Status reshape(const char* what, uint64_t size, bool truncate) {
@@ -398,6 +401,10 @@ void FaultyEnv::restore_power() {
   disk_->fail_at = 0;
   disk_->power_cut = disk_->failed = false;
   disk_->locks.clear();
+}
+
+void FaultyEnv::hide_births(bool hidden) {
+  disk_->hides_births = hidden;
 }
 
 void FaultyEnv::fill(bool full) {

@@ -76,6 +76,8 @@ class FaultyEnv : public Env {
   void restore_power();
   // Nothing more can be reserved or created.
   void fill(bool full);
+  // File::birth() is empty, as on some file systems.
+  void hide_births(bool hidden);
 
   // The disk after a power cut now. Independent of this one.
   std::unique_ptr<FaultyEnv> after_crash(const Fate& fate) const;

@@ -65,8 +65,8 @@ class LiveCopies(HistoryCase):
                 path.with_name("restoring").write_bytes(content)
                 path.with_name("restoring").replace(path)
 
-    def run_suggested_command(self, member):
-        command = re.search("`(paddock histories accept-copy [^`]*)`", member.log_path.read_text())[1]
+    def run_suggested_command(self, advice):
+        command = re.search("`(paddock histories accept-copy [^`]*)`", advice)[1]
         search_path = f"{Path(cases.options.server).resolve().parent}:{os.environ['PATH']}"
         done = subprocess.run(command, shell=True, env={"PATH": search_path}, stdin=subprocess.DEVNULL, text=True,
                               capture_output=True, timeout=60, check=False)
@@ -88,7 +88,7 @@ class LiveCopies(HistoryCase):
         self.copy_across_checkpoints()
         self.restore(is_recognizable=False)
         self.assertEqual(self.ensemble[1].start(wait=False).wait(120), 3)
-        self.run_suggested_command(self.ensemble[1])
+        self.run_suggested_command(self.ensemble[1].log_path.read_text())
         self.assert_all_hold(self.ensemble.start(), {"before"})
 
     def test_the_command_brings_back_copies_that_members_have_quarantined(self):
@@ -97,10 +97,11 @@ class LiveCopies(HistoryCase):
         self.restore(is_recognizable=False)
         self.ensemble.start(wait=False)
         for member in self.ensemble:
-            member.wait_logged("event=damaged", 60)
+            member.wait_logged("(?s)event=damaged .*accept-copy.*event=awaits_servers", 60)
+        reports = [self.paddock("-s", f"127.0.0.1:{member.port}", "-o", "json", "health", code=1) for member in self.ensemble]
         self.ensemble.kill()
-        for member in self.ensemble:
-            self.run_suggested_command(member)
+        for report in reports:
+            self.run_suggested_command(report)
         self.assert_all_hold(self.ensemble.start(), {"before"})
 
 

@@ -279,7 +279,7 @@ class Members(StartCase):
 
         ensemble[1].terminate()
         self.run_program("paddockd", "--export", ensemble[1].directory / "zoo.cfg", self.directory, code=0)
-        if not (data[1] / "paddock" / "PLACE").read_text():
+        if "none" in (data[1] / "paddock" / "PLACE").read_text():
             return  # this file system does not report creation times, so copies are not recognized
         shutil.copytree(data[1], self.directory / "copy")
         ensemble[1].settings["dataDir"] = self.directory / "copy"

@@ -14,7 +14,7 @@ constexpr size_t kMostPlaceBytes = 200;
 
 // Of a file with the birth `birth`.
 std::string place_text(const std::string& birth) {
-  return fmt::format("paddock-place {}\n", birth);
+  return fmt::format("paddock-place {}\n", birth.empty() ? "none" : birth);
 }
 
 // A crash may leave less than was written: that says nothing.
@@ -45,7 +45,8 @@ Status note_place(Env& env, const std::string& directory) {
   if (!birth.ok()) return birth.fault();
   const auto text = (*file)->read_at(0, kMostPlaceBytes);
   if (!text.ok()) return text.fault();
-  if (birth->empty() || *text == place_text(*birth)) return ok_status();
+  // An earlier time reveals a copy too, and is right again if the file system reports times again.
+  if (birth->empty() ? is_whole(*text) : *text == place_text(*birth)) return ok_status();
   if (Status done = (*file)->truncate(0); !done.ok()) return done;
   if (Status done = (*file)->write_at(0, place_text(*birth)); !done.ok()) return done;
   if (Status done = (*file)->sync_data(); !done.ok()) return done;

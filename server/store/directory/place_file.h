@@ -1,6 +1,7 @@
 // PLACE: when this file was made, written into it. In a directory that was copied, or put back from a backup,
 // the file is a younger one: what lies beside it may be older than what its server has acknowledged since. A
 // volume that is copied block by block is not told from its original.
+// On a file system without birth times, the file records their absence, which reveals a copy that has one.
 #pragma once
 
 #include <string>

@@ -1,8 +1,10 @@
 #include "server/store/directory/place_file.h"
+#include "server/store/directory/directory_id_file.h"
 
 #include <catch2/catch.hpp>
 #include <filesystem>
 
+#include "server/store/directory/quarantine.h"
 #include "server/store/store_opening.h"
 #include "tests/disks/faulty_env.h"
 #include "tests/files/temporary_directory.h"
@@ -70,6 +72,36 @@ TEST_CASE("a copy is told from its original until its server has entered an epoc
   }
   CHECK_FALSE(starts_as_copy(copy, false));
   CHECK_FALSE(starts_as_copy(copy, true));
+}
+
+TEST_CASE("a copy from a file system without birth times is recognized on one that has them") {
+  FaultyEnv env;
+  REQUIRE(env.make_directories("/data").ok());
+  env.hide_births(true);
+  REQUIRE(note_place(env, "/data").ok());
+  CHECK_FALSE(*is_copy(env, "/data"));
+  env.hide_births(false);
+  CHECK(*is_copy(env, "/data"));
+}
+
+TEST_CASE("a directory keeps its id when it moves, and gets a new one as a copy or after a quarantine") {
+  const tests::TemporaryDirectory root;
+  const std::string first = root.path() + "/first", moved = root.path() + "/moved";
+  const auto id_after_start = [](const std::string& data_dir, uint64_t unused, bool ensemble = true) {
+    starts_as_copy(data_dir, ensemble);
+    return *load_directory_id(posix_env(), data_dir + "/paddock", unused);
+  };
+  CHECK(id_after_start(first, 1) == 1);
+  std::filesystem::rename(first, moved);
+  CHECK(id_after_start(moved, 2) == 1);
+  for (const bool ensemble : {true, false}) {
+    copy_later(moved + "/paddock", first + "/paddock");
+    CHECK(id_after_start(first, 3, ensemble) == 3);
+  }
+  REQUIRE(quarantine_store(posix_env(), DataDirs{moved}.store(), "corrupt").ok());
+  CHECK(id_after_start(moved, 4) == 4);
+  std::filesystem::resize_file(moved + "/paddock/DIRECTORY_ID", 20);
+  CHECK(id_after_start(moved, 5) == 5);
 }
 
 TEST_CASE("a crash while the place is noted makes no copy of an original") {
