@@ -28,6 +28,7 @@ struct Store::Impl {
         directories(opened.directories),
         leftovers(std::move(opened.leftovers)),
         live_copy_end(opened.live_copy_end),
+        has_started_over(opened.has_started_over),
         data_retention(options.checkpoint.retention),
         log_retention(make_retention(options)),
         ledger(std::move(ledger_in)),
@@ -82,6 +83,7 @@ struct Store::Impl {
   const StoreDirectories directories;
   const std::vector<std::string> leftovers;
   const std::optional<Zxid> live_copy_end;
+  const bool has_started_over;
   const std::shared_ptr<Retention> data_retention;  // both are null without StoreOptions::retention_clock
   const std::shared_ptr<Retention> log_retention;
   const std::unique_ptr<ScrubLedger> ledger;
@@ -165,6 +167,10 @@ const std::vector<std::string>& Store::leftovers() const {
 
 std::optional<Zxid> Store::live_copy_end() const {
   return impl_->live_copy_end;
+}
+
+bool Store::has_started_over() const {
+  return impl_->has_started_over;
 }
 
 void Store::set_spare_bytes(FreeBytes data, FreeBytes log) {

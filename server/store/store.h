@@ -45,6 +45,8 @@ struct StoreOptions {
   std::function<std::chrono::steady_clock::time_point()> retention_clock;
   // Returns the last zxid before the newest epoch of a stored lineage (copy/live_copy.h). It may be empty.
   std::function<Zxid(std::string_view lineage)> epoch_start;
+  // Whether a stored lineage is that of a standalone server, untouched by tools. It may be empty.
+  std::function<bool(std::string_view lineage)> is_standalone_lineage;
   LockPatience lock_patience;
   WalOptions wal;
   CheckpointOptions checkpoint;
@@ -129,6 +131,8 @@ class Store {
   void reclaim_space();
   // The last zxid, if open() has found a copy of a running server.
   std::optional<Zxid> live_copy_end() const;
+  // open() has quarantined standalone data that held only closed sessions (directory/plan.h).
+  bool has_started_over() const;
   // Sets the free space of each volume above the reserve and its margin. Superseded files take a share
   // of it. Call it regularly, because it also lets them expire while the log is idle.
   void set_spare_bytes(FreeBytes data, FreeBytes log);

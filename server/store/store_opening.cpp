@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <random>
+#include <set>
 #include <utility>
 
+#include "protocol/txn/txn.h"
 #include "server/store/checkpoint/table_set.h"
 #include "server/store/copy/live_copy.h"
 #include "server/store/directory/durable_file.h"
@@ -17,10 +19,36 @@
 #include "server/store/java/java_import.h"
 #include "server/store/java/java_late_writes.h"
 #include "server/store/log/spare_segment.h"
+#include "server/store/log/wal_history.h"
 #include "server/store/snapshot/snapshot_load.h"
 
 namespace paddock::store {
 namespace {
+
+// False also if the log is empty, purged or unreadable.
+bool logs_only_closed_sessions(Env& env, const Wal& wal) {
+  constexpr size_t kReadBytes = 1 << 20;
+  if (wal.last() == Zxid{} || wal.segments().front().header.base != Zxid{}) return false;
+  std::set<int64_t> open;
+  for (Zxid after; after < wal.last();) {
+    const auto read = read_history(env, wal.segments(), {0, after, wal.last(), kReadBytes});
+    if (!read || read->records.empty()) return false;
+    for (const Append& record : read->records) {
+      const auto txn = txn::decode_txn(record.txn.view());
+      if (!txn) return false;
+      const auto type = static_cast<client::OpCode>(txn->header.type);
+      if (type == client::OpCode::create_session) {
+        open.insert(txn->header.session_id);
+      } else if (type == client::OpCode::close_session) {
+        open.erase(txn->header.session_id);
+      } else {
+        return false;
+      }
+    }
+    after = read->records.back().zxid;
+  }
+  return open.empty();
+}
 
 class StoreOpener {
  public:
@@ -132,6 +160,7 @@ class StoreOpener {
   // Completes the survey with the findings that need the log and the checkpoint.
   StartPlan examine() {
     if (const Status loaded = load(); !loaded) note_failure(loaded.fault());
+    survey_.has_only_sessions = survey_.loaded && intent_.is_member && has_only_sessions();
     if (survey_.loaded && survey_.java.has_data) {
       const StoredHistory own{[this](znode::State& state) { return load_tree(state, Zxid{}); },
                               opened_.recovered.tail, opened_.recovered.last_logged, opened_.base,
@@ -143,6 +172,14 @@ class StoreOpener {
       survey_.comparison = *compared;
     }
     return plan_start(survey_, intent_);
+  }
+
+  // Restored data begins at a later zxid. An accepted epoch is a promise to an ensemble.
+  bool has_only_sessions() const {
+    const Recovered& recovered = opened_.recovered;
+    return opened_.base.zxid == Zxid{} && recovered.epochs.accepted == recovered.epochs.current &&
+           options_.is_standalone_lineage && options_.is_standalone_lineage(recovered.lineage) &&
+           logs_only_closed_sessions(env_, *opened_.wal);
   }
 
   Status execute(const StartPlan& plan) {
@@ -183,9 +220,14 @@ class StoreOpener {
       case Action::quarantine:
         unload();
         has_imported_ = false;
-        if (!options_.replaces_missing_disk) opened_.repaired = plan.reason.message;
+        if (!options_.replaces_missing_disk && survey_.damage != kOnlySessions)
+          opened_.repaired = plan.reason.message;
         opened_.leftovers.clear();
         return quarantine_store(env_, store_, plan.reason.message);
+      case Action::start_over:
+        unload();
+        opened_.leftovers.clear();
+        return quarantine_store(env_, store_, kOnlySessions);
     }
     return plan.reason;
   }
@@ -330,11 +372,15 @@ class StoreOpener {
     recovered.copied = survey_.is_copy && intent_.is_member;
     recovered.has_seen_data = survey_.data.has(kDataSeenFile);
     // A quarantine resets the epochs, so a server with an epoch has recovered since.
-    opened_.damaged = !survey_.damage.empty() && recovered.epochs.current == 0;
+    const bool was_quarantined = !survey_.damage.empty() && recovered.epochs.current == 0;
+    opened_.has_started_over = was_quarantined && survey_.damage == kOnlySessions;
+    opened_.damaged = was_quarantined && !opened_.has_started_over;
     if (opened_.damaged) recovered.damage = survey_.damage;
 
     Status done = remove_leftover(kRestoringFile);
-    if (done && !opened_.damaged) done = remove_leftover(kDamageFile);
+    if (done && !was_quarantined) done = remove_leftover(kDamageFile);
+    if (done && opened_.has_started_over)
+      done = remove_file_if_there(env_, store_.data, kDamageFile.in(store_.data));
     if (done && recovered.from_zookeeper) done = expect_import_unchanged(env_, java, store_.data);
     if (done) done = adopt_unrecorded_import(env_, java, store_.data, opened_.base, recovered);
     // A standalone server makes a copy its original. A member does so when it enters an epoch.
@@ -402,9 +448,10 @@ Result<OpenedStore> open_store_for_tool(Env& env, const StoreOptions& options, z
 }
 
 StartPlan rehearse_start(Env& scratch, const StoreOptions& options, const znode::Options& tree,
-                         bool is_running) {
+                         bool is_running, const std::optional<StoreDirectories>& store) {
   znode::State state(tree);
-  return StoreOpener(scratch, options, state, options.dirs().store(), /*is_tool=*/false).rehearse(is_running);
+  return StoreOpener(scratch, options, state, store.value_or(options.dirs().store()), /*is_tool=*/false)
+      .rehearse(is_running);
 }
 
 }  // namespace paddock::store

@@ -32,6 +32,7 @@ struct OpenedStore {
   std::string repaired;                    // the corruption that this start has quarantined or removed
   std::vector<std::string> leftovers;      // Store::leftovers()
   std::optional<Zxid> live_copy_end;       // Store::live_copy_end()
+  bool has_started_over = false;           // Store::has_started_over()
   Recovered recovered;
 };
 
@@ -47,6 +48,6 @@ Result<OpenedStore> open_store_for_tool(Env& env, const StoreOptions& options, z
 // must not reach the disk, but loads the tree only to compare it with ZooKeeper's data. If a server
 // `is_running` there, its files may change at any time, and are opened only for that comparison.
 StartPlan rehearse_start(Env& scratch, const StoreOptions& options, const znode::Options& tree,
-                         bool is_running);
+                         bool is_running, const std::optional<StoreDirectories>& store = {});
 
 }  // namespace paddock::store

@@ -20,6 +20,7 @@
 #include "server/store/directory/survey.h"
 #include "server/system/processors.h"
 #include "server/system/start_patience.h"
+#include "server/zab/identity/lineage.h"
 #include "znode/writes/txn_size.h"
 
 namespace paddock {
@@ -206,6 +207,10 @@ bool has_others(const config::Config& config) {
 store::StoreOptions store_options(const config::Config& config, Numbers& numbers) {
   store::StoreOptions options;
   options.ensemble = has_others(config);
+  options.is_standalone_lineage = [](std::string_view stored) {
+    const zab::Lineage lineage = zab::decode_lineage(stored);
+    return lineage.voters == zab::Membership{} && !lineage.owner;
+  };
   options.autocreates_database = config.flag("db.autocreate", true);
   options.autocreates_directories = config.flag("datadir.autocreate", true);
   options.trusts_missing_snapshot = config.flag("snapshot.trust.empty", false);

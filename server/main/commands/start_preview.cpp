@@ -107,6 +107,8 @@ Result<std::string> describe_plan(const store::StartPlan& plan, const store::Sto
     case Action::await_disk:
       return "wait without a vote until the disk is mounted or a leader offers its data: " +
              plan.reason.message;
+    case Action::start_over:
+      return fmt::format("quarantine the data, and start as an empty member: {}", store::kOnlySessions);
     case Action::quarantine:
       return "quarantine the data, and copy that of a leader before voting: " + plan.reason.message;
   }

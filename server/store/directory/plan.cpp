@@ -47,6 +47,7 @@ class StartPlanner {
           kDataSeenFile.in(store_.data)));
     }
     if (survey_.comparison) return plan_earlier_java_data(*survey_.comparison);
+    if (intent_.is_member && survey_.has_only_sessions && !survey_.is_copy) return {Action::start_over};
     return {is_complete_ ? Action::open : Action::create};
   }
 

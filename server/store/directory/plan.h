@@ -27,6 +27,7 @@
 //   DATA_SEEN, and no epoch or import since                   refuse               (next rows)
 //   ZooKeeper's data that the store supersedes                open_and_retire      open_and_retire
 //   other data of ZooKeeper                                   refuse               refuse
+//   original standalone data with only closed sessions        (next row)           start_over
 //   a complete store                                          open                 open
 //   anything else                                             create               create
 //
@@ -62,11 +63,16 @@ struct StartPlan {
     discard_leftovers,
     await_disk,  // it may not be mounted yet, so change nothing and do not vote
     quarantine,  // and then recover from a leader
+    start_over,  // quarantine, and then continue as a wiped server
   };
 
   Action action = Action::refuse;
   Fault reason = {};  // of `refuse`, `await_disk` and `quarantine`
 };
+
+// The content of DAMAGE during `start_over`, so that a start after a crash does not take it for a loss.
+inline constexpr std::string_view kOnlySessions =
+    "the data is that of a standalone server, whose clients only opened and closed sessions";
 
 StartPlan plan_start(const Survey& survey, const StartIntent& intent);
 

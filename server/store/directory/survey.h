@@ -76,6 +76,7 @@ struct Survey {
 
   // A start adds these when it has read the log and the checkpoint.
   Status loaded = ok_status();
+  bool has_only_sessions = false;  // a standalone server's complete log opens sessions, and closes them all
   // After corruption: how far the store would reach as a copy of a running server (copy/live_copy.h).
   struct AsLiveCopy {
     Zxid last;
