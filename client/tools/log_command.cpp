@@ -177,6 +177,16 @@ std::optional<Zxid> verify_checkpoint(Shell& shell, const std::string& data_dir,
   return std::nullopt;
 }
 
+// Adds to `report` why no server would start from these directories. Intact files can still be too few.
+void verify_start(const inspect::LogPlace& log, const std::string& data_dir, inspect::LogReport& report) {
+  if (log.maker != inspect::Maker::paddock || log.directory.empty() || report.damage() != nullptr) return;
+  const std::string directory = inspect::state_directory_of(data_dir).value_or(log.directory);
+  const auto used = inspect::is_in_use(directory);
+  if ((used.ok() && *used) || inspect::is_separate_log(directory)) return;
+  if (const Status starts = inspect::expect_startable(directory, log.directory); !starts.ok())
+    report.notes.push_back({LogNote::Kind::damage, directory, 0, report.last, starts.fault().message});
+}
+
 // `data_dir`: where to look for the checkpoint; empty: nowhere.
 ExitCode verify(Shell& shell, store::Env& env, const inspect::LogPlace& log, const std::string& data_dir) {
   auto report =
@@ -194,6 +204,7 @@ ExitCode verify(Shell& shell, store::Env& env, const inspect::LogPlace& log, con
     }
   }
   const auto checkpoint = data_dir.empty() ? std::nullopt : verify_checkpoint(shell, data_dir, *report);
+  verify_start(log, data_dir, *report);
   Json json = report_json(log, *report, epochs);
   if (checkpoint) json["checkpoint"] = shell::hex_text(checkpoint->value);
   shell.out().show(report_text(*report, epochs), json);

@@ -12,9 +12,11 @@
 #include "server/store/directory/place_file.h"
 #include "server/store/directory/survey.h"
 #include "server/store/java/java_directory.h"
+#include "server/store/java/java_guard.h"
 #include "server/store/java/java_snapshot.h"
 #include "server/store/snapshot/snapshot_file.h"
 #include "server/store/snapshot/snapshot_load.h"
+#include "server/store/store_opening.h"
 #include "znode/checkpoint/snapshot_loader.h"
 
 namespace paddock::inspect {
@@ -43,6 +45,14 @@ bool is_unused_copy(store::Env& env, const std::string& directory) {
   const auto copied = directory.empty() ? false : store::is_copy(env, directory);
   const auto used = copied.ok() && *copied ? is_in_use(directory) : true;
   return used.ok() && !*used;
+}
+
+// The dataDir or dataLogDir of a store. Quarantined data stands for itself, because ZooKeeper's files beside
+// it are unrelated.
+std::string root_of_store(const std::string& directory) {
+  const fs::path path = (fs::path(directory) / "").parent_path();
+  if (path.filename() != store::kStoreName) return directory;
+  return path.has_parent_path() ? path.parent_path().string() : ".";
 }
 
 // The manifest in a copy of a running server may be ahead of its tables. `env` is an OverlayEnv.
@@ -155,6 +165,36 @@ std::optional<std::string> state_directory_of(const std::string& place) {
     if (entries.ok() && entries->has_state()) return directory;
   }
   return std::nullopt;
+}
+
+Status expect_startable(const std::string& data_directory, const std::string& log_directory) {
+  using Action = store::StartPlan::Action;
+  const store::StoreDirectories directories = store::resolve_dirs(data_directory, log_directory).roots();
+  OverlayEnv scratch;
+  const auto entries = store::list_directory(scratch, directories.data);
+  if (!entries.ok()) return entries.fault();
+  store::StoreOptions as_server;
+  as_server.data_dir = root_of_store(directories.data);
+  as_server.data_log_dir = root_of_store(directories.log);
+  as_server.ensemble = entries->has(store::kServerIdFile);
+  as_server.repairs = true;
+  const store::StartPlan plan =
+      store::rehearse_start(scratch, as_server, options(), /*is_running=*/false, directories);
+  if (plan.action == Action::create) return store::lost_format(directories, "a log");
+  const bool fails =
+      plan.action == Action::refuse || plan.action == Action::await_disk || plan.action == Action::quarantine;
+  return fails ? Status(plan.reason) : ok_status();
+}
+
+bool is_separate_log(const std::string& directory) {
+  const auto entries = store::list_directory(store::posix_env(), directory);
+  const auto guard =
+      store::has_guard(store::posix_env(), store::DataDirs{root_of_store(directory)}.java().data);
+  if (!entries.ok() || !entries->has(store::kFormatFile) || entries->has_state() || (guard.ok() && *guard))
+    return false;
+  return std::ranges::none_of(store::kStoreFiles, [&](const store::StoreFile& file) {
+    return entries->has(file) && !file.is(store::StoreFile::in_log_dir) && file != store::kSpareSegmentFile;
+  });
 }
 
 Result<Zxid> verify_stored_state(const std::string& directory) {

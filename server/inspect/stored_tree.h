@@ -40,6 +40,11 @@ Result<TreeOnDisk> load_tree(const std::string& place);
 Result<Zxid> verify_stored_state(const std::string& directory);
 // The paddock directory of `place`, if that is a dataDir or its paddock directory. A dataLogDir has none.
 std::optional<std::string> state_directory_of(const std::string& place);
+// Fails with the reason of the start's plan unless a server would open the data in these paddock directories.
+// Requires: no server uses them.
+Status expect_startable(const std::string& data_directory, const std::string& log_directory);
+// Whether a paddock directory has the files of a separate dataLogDir, and no trace of a dataDir.
+bool is_separate_log(const std::string& directory);
 
 // find_log(), which shows a copy of a running server as a start would repair it.
 Result<LogPlace> find_repaired_log(OverlayEnv& env, const std::string& place, const std::string& state_directory);
