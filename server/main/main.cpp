@@ -38,6 +38,7 @@
 #include "server/main/startup/disk_wait.h"
 #include "server/main/startup/recorded_id.h"
 #include "server/main/startup/start_checks.h"
+#include "server/main/startup/stored_members.h"
 #include "server/net/polling_loop.h"
 #include "server/net/threads/mailbox.h"
 #include "server/recovery/accepted_copy.h"
@@ -340,6 +341,11 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
                                 {"consequence", "this is a copy of a running server, and lacks later writes"}});
   }
   log_leftovers((*store)->leftovers());
+  log_ignored_members(settings, *state, recovered);
+  if ((*store)->has_started_over()) {
+    logging::info("standalone_data_quarantined", {{"reason", std::string(store::kOnlySessions)},
+                                                  {"consequence", "this server starts as an empty member"}});
+  }
   if (!recovered.damage.empty() && !awaits_disk) {
     logging::error("damaged",
                    {{"reason", recovered.damage},

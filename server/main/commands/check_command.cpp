@@ -13,6 +13,7 @@
 #include "server/main/commands/port_check.h"
 #include "server/main/commands/start_preview.h"
 #include "server/main/startup/start_checks.h"
+#include "server/main/startup/stored_members.h"
 #include "server/system/build_features.h"
 #include "server/system/process.h"
 #include "server/system/room_left.h"
@@ -148,6 +149,7 @@ CheckOutcome check_configuration(const config::CommandLine& command_line) {
     outcome.text += "advice: " + advice + "\n";
   const Status logs = check_log_files(*log, *audit);
   const auto plan = logs ? preview_start(settings->store, settings->znode) : logs.fault();
+  if (plan) outcome.text += preview_ignored_members(*settings);
   // zkServer.sh needs the settings to find a running server, also if the next start would fail.
   outcome.text +=
       memory_advice(*settings) + *ports + (plan ? *plan : "") + effective_settings(*config, *settings);
