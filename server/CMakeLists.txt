@@ -31,8 +31,9 @@ set_source_files_properties("${CMAKE_SOURCE_DIR}/server/store/checksum.cpp" PROP
 paddock_room(server/inspect LINKS protocol/base protocol/jute protocol/client protocol/quorum protocol/txn znode
   server/store)
 paddock_headers(server/replica/restore restore_options.h LINKS protocol/base znode)
+paddock_headers(server/replica/api session_ids.h LINKS protocol/base protocol/client)
 paddock_room(server/recovery LINKS protocol/base protocol/client protocol/services protocol/txn znode server/etcd server/store server/zab
-  server/replica/restore/restore_options)
+  server/replica/api/session_ids server/replica/restore/restore_options)
 paddock_room(server/config LINKS protocol/base protocol/config server/zab)
 paddock_room(server/etcd_entry LINKS protocol/base protocol/config protocol/membership server/config
   server/store/directory/layout yaml)

@@ -7,6 +7,7 @@
 #include "protocol/txn/txn.h"
 #include "server/etcd/transfer/restored_header.h"
 #include "server/recovery/lone_epoch.h"
+#include "server/replica/api/session_ids.h"
 #include "server/store/directory/epoch_file.h"
 #include "server/store/directory/format_file.h"
 #include "server/store/directory/lineage_file.h"
@@ -52,6 +53,7 @@ int64_t data_age_ms(const Context& context, const store::Wal& wal, const znode::
 void append_session_ends(const znode::State& state, WallTime now, std::vector<store::Append>& records) {
   std::set<SessionId> sessions;
   state.for_each_session([&](SessionId session, int32_t /*timeout_ms*/) { sessions.insert(session); });
+  sessions.erase(replica::kRestoring);  // it keeps clients from the tree of an unfinished restore
   for (const SessionId session : sessions) {
     const Zxid zxid = records.back().zxid.next();
     const txn::Txn close{
@@ -95,7 +97,9 @@ Result<std::optional<int64_t>> begin_lone_epoch(const Context& context, const st
   const auto last = apply_whole_log(opened->recovered, state);
   if (!last.ok()) return last.fault();
   const int64_t age_ms = is_forced ? data_age_ms(context, *opened->wal, state) : 0;
-  const auto header = etcd::recovered_header(state, seen, {age_ms, extra});
+  auto header = etcd::recovered_header(state, seen, {age_ms, extra});
+  // The limit of `extra` that a refusal prints must still hold at the next attempt.
+  if (!header.ok()) header = etcd::recovered_header(state, seen, {.extra = extra});
   if (!header.ok()) return header.fault();
   if (!*header && !is_forced) return std::optional<int64_t>();
   if (*last == Zxid{} && opened->recovered.epochs.current == 0)

@@ -394,6 +394,12 @@ class Restore(ServerCase):
             if was_half_done:
                 break  # otherwise its end was on the disk
         self.assertEqual(ask(self.port, "/readyz").status, 503)
+        server.kill()
+        subprocess.run([Path(server.program).with_name("paddock"), "histories", "continue", "--yes", server.settings["dataDir"]],
+                       check=True, capture_output=True, timeout=300)
+        server.start(wait=False)
+        self.wait_for("the start", lambda: self.is_half_done(server) or server.mode(), 300)
+        self.assertTrue(self.is_half_done(server), "a forced recovery must not complete the restore")
         self.assertEqual(self.restore(self.port, file).status, 200)
         self.check_large(data, server)
 

@@ -120,7 +120,7 @@ class ForcedRecovery(RecoveryCase):
         limit = int(self.paddock(*command, LAST_REVISION - 1, code=1).split("the limit is ")[1])
         self.cluster.start().wait_etcd()
         self.assertEqual(self.revision(), seen)
-        for bump in (limit - BILLION // 10, 0):  # the limit falls as the data ages
+        for bump in (limit, 0):
             self.cluster.stop()
             self.paddock(*command, bump)
             self.cluster.start().wait_etcd()

@@ -129,6 +129,13 @@ class Staging(StagingCase):
         shutil.rmtree(self.data_of(staging[2]))
         self.assert_separate(staging)
 
+    def test_a_single_server_waits_without_dialling_the_original_until_recovery_is_forced(self):
+        production, staging = self.run_production(is_killed=True), self.dynamic("staging", 1)
+        self.fill(staging, production, 1)
+        staging[1].start().wait_logged("quorum of the previous voters", 60)
+        self.force(staging[1])
+        self.assert_separate(staging)
+
     def test_with_a_shared_address_the_stored_members_apply_and_the_ignored_line_is_named(self):
         ensemble = self.dynamic("production").start()
         self.write(ensemble[1], "kept")

@@ -1,5 +1,6 @@
 #include "server/zab/membership/stored_configs.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "protocol/base/host_port.h"
@@ -47,6 +48,10 @@ StoredConfigs examine_stored_configs(const Membership& files, std::string_view c
   const uint32_t epoch = recovered.epochs.current;
   const bool is_imported_or_forced =
       lineage.marks.empty() || (lineage.voters && lineage.voters->members.empty());
+  const bool has_peers = files.members.size() > 1;
+  const bool is_placeholder = !is_imported_or_forced &&
+                              std::ranges::all_of(peer_addresses_in(files),
+                                                  [](const Address& own) { return own.host == "localhost"; });
   StoredConfigs result;
   bool continues_files = false;
   for (const Membership& stored : configs_in_data(config_node, recovered)) {
@@ -57,10 +62,10 @@ StoredConfigs examine_stored_configs(const Membership& files, std::string_view c
     // The version with which a later epoch has begun, if there is one.
     const int64_t continued =
         lineage.voters && Zxid{stored.version}.epoch() < epoch ? lineage.voters->version : stored.version;
-    const bool removes_owner = continued == stored.version && lineage.owner &&
-                               files.members.contains(*lineage.owner) &&
+    const bool removes_owner = has_peers && !recovered.copied && continued == stored.version &&
+                               lineage.owner && files.members.contains(*lineage.owner) &&
                                !stored.members.contains(*lineage.owner);
-    const bool names_peers = files.members.size() > 1 || (stored.members.size() > 1 && is_imported_or_forced);
+    const bool names_peers = has_peers || (stored.members.size() > 1 && !is_placeholder);
     const bool was_ignored = continued < stored.version;
     if (is_disjoint && (was_ignored || (names_peers && !continues_files && !removes_owner))) {
       result = {stored, std::nullopt};

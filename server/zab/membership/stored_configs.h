@@ -4,8 +4,9 @@
 // A later stored configuration applies, unless it is foreign: it shares no peer address with the files, so
 // the data comes from other machines. These exceptions keep a member in its own ensemble:
 // 1. The data shows that reconfigurations have led from the addresses of the files to the stored ones, or
-//    have removed its server.
-// 2. The files name only one server, and the data was neither imported nor forced.
+//    have removed its server while the directory is no recognized copy.
+// 2. The files name only one server, and so does the stored configuration. Or that server is `localhost`, as
+//    in the defaults of images, and the data was neither imported nor forced.
 // They do not apply to a configuration that a leader has already ignored.
 #pragma once
 

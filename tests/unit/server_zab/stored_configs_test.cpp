@@ -44,11 +44,12 @@ TEST_CASE("stored members yield to files with which they share no host and port"
   CHECK(data.yields_to("server.1=0.0.0.0:1:2\nserver.2=y:1:2"));
 }
 
-TEST_CASE("files without a peer replace the stored members only after a forced recovery") {
+TEST_CASE("a single line replaces the stored members, but one for localhost only after a forced recovery") {
   DataWithConfigs data;
-  CHECK_FALSE(data.yields_to("server.1=x:1:2"));
-  data.lineage.voters = Membership{};
   CHECK(data.yields_to("server.1=x:1:2"));
+  CHECK_FALSE(data.yields_to("server.1=localhost:1:2"));
+  data.lineage.voters = Membership{};
+  CHECK(data.yields_to("server.1=localhost:1:2"));
 }
 
 TEST_CASE("a logged change of all addresses survives a restart, unless a leader has ignored it") {
@@ -59,10 +60,12 @@ TEST_CASE("a logged change of all addresses survives a restart, unless a leader 
   CHECK(data.yields_to(data.node));
 }
 
-TEST_CASE("a server stays removed although all members of its files have been replaced") {
+TEST_CASE("a removed server keeps the stored members, and a copy of it does not") {
   DataWithConfigs data;
   data.node = "server.3=c:1:2\nserver.4=d:1:2\nversion=100000005";
   CHECK_FALSE(data.yields_to("server.1=a:1:2\nserver.2=b:1:2"));
+  data.recovered.copied = true;
+  CHECK(data.yields_to("server.1=x:1:2\nserver.2=y:1:2"));
 }
 
 }  // namespace paddock::zab
