@@ -11,7 +11,6 @@
 namespace paddock::store {
 namespace {
 
-constexpr StoreFile kDirectoryIdFile{"DIRECTORY_ID"};
 constexpr std::string_view kDirectoryIdLabel = "paddock-directory ";
 
 // The checksum covers the birth time of PLACE. A copy therefore loses the id even if a standalone server, a

@@ -51,6 +51,7 @@ inline constexpr StoreFile
     kBaseFile{"BASE", StoreFile::state | StoreFile::rewritten | StoreFile::scrubbed | StoreFile::updated},
     kPlaceFile{"PLACE", StoreFile::scrubbed | StoreFile::updated | StoreFile::optional},
     kServerIdFile{"ID", StoreFile::scrubbed | StoreFile::not_quarantined},
+    kDirectoryIdFile{"DIRECTORY_ID"},
     kDamageFile{"DAMAGE", StoreFile::state | StoreFile::rewritten | StoreFile::not_quarantined},
     kInitializedFile{"INITIALIZED", StoreFile::rewritten},
     kDataSeenFile{"DATA_SEEN", StoreFile::rewritten},
@@ -70,7 +71,7 @@ inline constexpr std::array kStoreFiles = {
     kLockFile, kFormatFile, kEpochsFile, kLineageFile, kBaseFile, kPlaceFile, kServerIdFile, kDamageFile,
     kInitializedFile, kRestoringFile, kImportingFile, kImportedFile, kExportedFile, kScrubFile, kBackupFile,
     kRecoveryRequestFile, kUnfinishedTreeFile, kChangeHistoryDirectory, kSpareSegmentFile, kMemberStampFile,
-    kDataSeenFile};
+    kDataSeenFile, kDirectoryIdFile};
 // clang-format on
 
 // The operator creates it in dataDir or dataLogDir to declare a server new, as with Apache ZooKeeper.
