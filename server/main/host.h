@@ -70,6 +70,7 @@ class Host {
 
   uint16_t client_port() const { return clients_.port(); }
   uint16_t secure_client_port() const { return clients_.secure_port(); }
+  uint16_t admin_port() const { return admin_.port(); }
 
  private:
   void arm_tick();

@@ -96,6 +96,10 @@ void AdminService::tick(Now now) {
   impl_->server.ports().tick(now);
 }
 
+uint16_t AdminService::port() const {
+  return impl_->server.ports().admin_port.number;
+}
+
 void AdminService::finish() {
   impl_->server.scrub().finish();
 }

@@ -31,6 +31,8 @@ class AdminService {
 
   // Opens the HTTP ports. A port that is taken is logged and tried again, and does not stop the start.
   void start();
+  // The number of the admin port, or 0 while it is closed.
+  uint16_t port() const;
   // Serves `paddock etcd import`. `service` must outlive the last call of take().
   void accept_imports(const etcd::Service& service);
   void tick(Now now);
