@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -21,6 +22,7 @@
 #include "server/confinement/confinement.h"
 #include "server/logging/logger.h"
 #include "server/main/commands/check_command.h"
+#include "server/main/commands/dev_command.h"
 #include "server/main/commands/directories_command.h"
 #include "server/main/commands/etcd_command.h"
 #include "server/main/commands/etcd_earlier_layout.h"
@@ -62,6 +64,7 @@ constexpr const char* kHelp =
 
 usage: paddockd [-Dkey=value...] ZOO_CFG
        paddockd [-Dkey=value...] PORT DATADIR [TICKTIME [MAXCNXNS]]
+       paddockd --dev [-Dkey=value...] [PORT|ZOO_CFG]
        paddockd --check [-Dkey=value...] ZOO_CFG
        paddockd --probe live|ready [ZOO_CFG]
        paddockd --export ZOO_CFG|DATADIR TARGET
@@ -72,6 +75,8 @@ ZOO_CFG is a ZooKeeper configuration file. -D options set properties as in ZooKe
 file. The server also reads -D options from SERVER_JVMFLAGS and JVMFLAGS, in the environment or in java.env next
 to ZOO_CFG.
 
+  --dev      Start a throw-away server on loopback, print its address and its console's, and remove its data at
+             exit. The default port is 2181. With port 0, the system chooses a free one.
   --check    Validate a configuration without starting a server. Prints warnings, deployment advice and the
              effective settings. Exits with 0 if a server would start, and with 2 otherwise.
   --probe    Run a liveness or readiness check against the server that uses ZOO_CFG. Exits with 0 if the check
@@ -105,6 +110,7 @@ Exit codes:
 
 [[noreturn]] void end(ExitCode code) {
   logging::flush(kLogPatience);
+  remove_dev_directory();
   // Not exit(): it would wait for a log thread whose sink may be blocked for good.
   std::_Exit(code);
 }
@@ -229,6 +235,7 @@ struct Origin {
   std::optional<ServerId> etcd_peer_with_data{};
   bool is_confined = false;  // by an earlier run in this process
   bool has_leader_offer = false;  // the last run has waited for a missing disk, and stopped for that offer
+  bool is_dev = false;
 };
 
 // Exits if the start is bound to fail. Nothing on disk has changed at that point.
@@ -279,6 +286,22 @@ EmptyMemberWatch::Options empty_member_options(const Settings& settings, const O
     options.on_refusal = [audit](const Fault& fault) { refuse(kUnexpected, fault, audit); };
   options.peer_with_data = origin.etcd_peer_with_data;
   return options;
+}
+
+// Written out here, because end() leaves without it.
+int tell(const std::string& text) {
+  std::fputs(text.c_str(), stdout);
+  return std::fflush(stdout) == 0 ? kFinished : kUnexpected;
+}
+
+// A test connects as soon as it has read the address, and an open port does not yet accept sessions.
+void announce_once_serving(boost::asio::steady_timer& timer, const replica::Replica& replica, std::string text) {
+  timer.expires_after(std::chrono::milliseconds(2));
+  timer.async_wait([&timer, &replica, text = std::move(text)](const boost::system::error_code& error) {
+    if (error) return;
+    if (!replica.serving()) return announce_once_serving(timer, replica, text);
+    tell(text);
+  });
 }
 
 // Returns the forced recovery for which the server has stopped. Null: a shutdown, or `origin.has_leader_offer`.
@@ -423,6 +446,9 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
   logging::info("listening", {{"port", loop.client_port()},
                               {"secure_port", loop.secure_client_port()},
                               {"remark", binding_text(settings, loop)}});
+  boost::asio::steady_timer announcement(io);
+  if (origin.is_dev)
+    announce_once_serving(announcement, replica, dev_announcement(settings, loop.client_port(), loop.admin_port()));
   net::run_polling(io, std::chrono::microseconds(settings.idle_poll_us));
 
   recovery_watch.close();
@@ -449,12 +475,6 @@ AuditLog* open_audit_log(const config::Config& config) {
   const auto log = AuditLog::open(**options);
   if (!log) refuse(kBadInvocation, log.fault());
   return *log;
-}
-
-// Written out here, because end() leaves without it.
-int tell(const std::string& text) {
-  std::fputs(text.c_str(), stdout);
-  return std::fflush(stdout) == 0 ? kFinished : kUnexpected;
 }
 
 int export_data(std::vector<std::string> arguments) {
@@ -506,7 +526,7 @@ int probe(std::vector<std::string> arguments) {
   return outcome->well ? kFinished : kUnexpected;
 }
 
-int start(const config::CommandLine& command_line, const EtcdStart& etcd = {}) {
+int start(const config::CommandLine& command_line, const EtcdStart& etcd = {}, bool is_dev = false) {
   const auto config = config::load_config(command_line);
   if (!config) {
     logging::print_to_terminal(config.fault().message + "\nTry paddockd --help.");
@@ -523,6 +543,7 @@ int start(const config::CommandLine& command_line, const EtcdStart& etcd = {}) {
   auto settings = settings_of(*config);
   if (!settings) refuse(kBadInvocation, settings.fault(), audit);
   Origin origin{command_line, *config, etcd.is_new_member, etcd.member, etcd.peer_with_data};
+  origin.is_dev = is_dev;
   while (true) {
     settings->etcd.service.root_password = etcd.root_password;
     if (const auto accepted = serve(*settings, audit, origin)) {
@@ -542,6 +563,13 @@ int start(const config::CommandLine& command_line, const EtcdStart& etcd = {}) {
   }
 }
 
+int start_dev(std::vector<std::string> arguments) {
+  const auto prepared = prepare_dev_start(command_line_of(std::move(arguments)));
+  if (prepared) return start(*prepared, {}, /*is_dev=*/true);
+  logging::print_to_terminal(prepared.fault().message);
+  return kBadInvocation;
+}
+
 int run_as_etcd(const std::vector<std::string>& arguments) {
   const EtcdStart prepared = prepare_etcd_start(arguments);
   if (prepared.exit_code) return *prepared.exit_code;
@@ -555,7 +583,8 @@ int run(std::string_view program, std::vector<std::string> arguments) {
   if (!arguments.empty() && arguments[0] == "--probe") return probe(std::move(arguments));
   if (!arguments.empty() && arguments[0] == "--export") return export_data(std::move(arguments));
   if (!arguments.empty() && arguments[0] == "--image-directories") return image_directories(arguments);
-  if (const auto flag = std::ranges::find(arguments, "--check"); flag != arguments.end()) {
+  const bool is_dev = std::erase(arguments, "--dev") > 0;
+  if (const auto flag = std::ranges::find(arguments, "--check"); flag != arguments.end() && !is_dev) {
     std::rotate(arguments.begin(), flag, flag + 1);
     return check(std::move(arguments));
   }
@@ -566,6 +595,7 @@ int run(std::string_view program, std::vector<std::string> arguments) {
           fmt::format("paddockd {} ({})\n{}", paddock_version(), zookeeper_version(), omitted_features()));
     }
   }
+  if (is_dev) return start_dev(std::move(arguments));
   return start(command_line_of(std::move(arguments)));
 }
 
