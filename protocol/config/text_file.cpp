@@ -1,18 +1,20 @@
 #include "protocol/config/text_file.h"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdint>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <optional>
-#include <sstream>
 
 namespace paddock::config {
 namespace {
 
 constexpr std::string_view kUtf8Mark = "\xef\xbb\xbf";
+// A device such as /dev/zero has no end.
+constexpr size_t kMaxFileBytes = size_t{64} << 20;
 
 enum class Order { little_endian, big_endian };
 
@@ -117,9 +119,18 @@ Result<std::string> read_file(const std::string& path) {
   if (std::filesystem::is_directory(path, error)) return make_fault("{} is a directory, not a file", path);
   std::ifstream stream(path, std::ios::binary);
   if (!stream) return make_fault("cannot read {}: {}", path, std::strerror(errno));
-  std::ostringstream text;
-  text << stream.rdbuf();
-  return std::move(text).str();
+  std::string bytes;
+  std::array<char, 16384> block{};
+  while (stream) {
+    stream.read(block.data(), block.size());
+    bytes.append(block.data(), static_cast<size_t>(stream.gcount()));
+    if (bytes.size() > kMaxFileBytes) {
+      return make_fault(FaultKind::too_large, "{} is larger than {} MiB; check that it is the right file",
+                        path, kMaxFileBytes >> 20);
+    }
+  }
+  if (stream.bad()) return make_fault("cannot read {}: {}", path, std::strerror(errno));
+  return bytes;
 }
 
 Result<std::string> read_text(const std::string& path) {

@@ -79,6 +79,26 @@ class Configuration(ServerCase):
         self.assertIn("did you mean ssl.keyStore.location?", said)
         self.assertIn("ssl.keyStore.location: it is not set", said)
 
+    def test_a_key_in_capitals_gets_the_right_spelling(self):
+        code, said = self.check("DATADIR=/data\nclientPort=1\n")
+        self.assertEqual(code, 2)
+        self.assertIn("DATADIR: unknown, and without effect; did you mean dataDir?", said)
+
+    def test_a_file_without_an_end_is_refused(self):
+        self.assertIn("/dev/zero is larger than 64 MiB", self.check("\n".join([*self.lines, "dynamicConfigFile=/dev/zero"]))[1])
+        self.config = Path("/dev/zero")
+        code, said = self.check("")
+        self.assertEqual(code, 2)
+        self.assertIn("/dev/zero is larger than 64 MiB", said)
+
+    def test_enforcing_digest_gets_a_warning_that_it_admits_anybody(self):
+        jaas = self.directory / "jaas.conf"
+        jaas.write_text('Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_app="secret"; };')
+        sasl = [f"java.security.auth.login.config={jaas}", "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider"]
+        for schemes, warns in (("digest", True), ("sasl,digest", True), ("sasl", False)):
+            code, said = self.check("\n".join([*self.lines, "enforce.auth.enabled=true", f"enforce.auth.schemes={schemes}", *sasl]))
+            self.assertEqual((code, "digest admits anybody" in said), (0, warns), said)
+
     def test_linearizable_reads_and_a_read_only_server_exclude_each_other(self):
         code, said = self.check("\n".join([*self.lines, "paddock.linearizableReads=true"]))
         self.assertEqual(code, 0, said)

@@ -269,6 +269,11 @@ class SecurityChecks {
     const std::vector<std::string>& schemes = access.required_schemes;
     if (std::ranges::count(schemes, "ip") > 0)
       report({"enforce.auth.enabled"}, "because every client satisfies the scheme ip");
+    if (std::ranges::count(schemes, "digest") > 0) {
+      report({"enforce.auth.enabled"},
+             "because the scheme digest admits anybody, with any user name and password (list only x509 or "
+             "sasl in enforce.auth.schemes, or protect the nodes with ACLs)");
+    }
     if (std::ranges::any_of(schemes, [](const std::string& scheme) { return scheme != "sasl"; }))
       report({"sessionRequireClientSASLAuth"}, "for clients that use another of enforce.auth.schemes");
     if (!access.sasl) {
