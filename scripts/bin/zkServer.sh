@@ -29,9 +29,40 @@ understood=
 understand() { understood=$("$paddockd" --check "${defines[@]}" "$config" 2>/dev/null) || grep -q '^dataDir=' <<<"$understood" || understood=; }
 setting() { sed -n "s/^$1=//p" <<<"$understood" | tail -n 1; }
 
-data_dir_in() {  # a zoo.cfg
+values_in() {  # a zoo.cfg, and a key as a regular expression
   [[ ! -f $1 ]] ||
-    sed -nE $'1s/^\xef\xbb\xbf//; s/^[[:space:]]*dataDir[[:space:]]*[=:[:space:]][[:space:]]*(.*[^[:space:]])[[:space:]]*$/\\1/p' "$1" 2>/dev/null | tail -n 1
+    sed -nE $'1s/^\xef\xbb\xbf//; s/^[[:space:]]*'"$2"'[[:space:]]*[=:[:space:]][[:space:]]*(.*[^[:space:]])[[:space:]]*$/\1/p' "$1" 2>/dev/null
+}
+value_in() { values_in "$@" | tail -n 1; }
+data_dir_in() { value_in "$1" dataDir; }
+
+# The client ports in the form of --check, for a caller who can read zoo.cfg, but not myid, a key store or another file that it names.
+written_ports() {
+  local members id key field=2 port address
+  members=$(value_in "$config" dynamicConfigFile)
+  id=$(tr -cd 0-9 2>/dev/null <"$(data_dir_in "$config")/myid")
+  for key in clientPort secureClientPort; do
+    # Without myid, the server lines count only if they all have the same client address.
+    address=$(values_in "${members:-$config}" "server\.${id:-[0-9]+}" | cut -s -d ';' -f $((field++)) | tr -d ' []' | sort -u)
+    [[ $address != *$'\n'* ]] || address=
+    port=$(value_in "$config" $key)
+    echo "$key=${port:-${address##*:}}"
+    [[ $address == *:* ]] && echo "${key}Address=${address%:*}" || echo "${key}Address=localhost"
+    value_in "$config" ${key}Address | sed "/^[=:]\$/d; s/^/${key}Address=/"
+  done
+}
+
+# After a failed start. The sample's dataDir is one that only root can create.
+report_unwritable_directories() {
+  local key directory existing
+  for key in dataDir dataLogDir; do
+    directory=$(value_in "$config" $key)
+    [[ -n $directory ]] || continue
+    existing=$directory
+    until [[ -e $existing || $existing == . ]]; do existing=$(dirname -- "$existing"); done
+    [[ -d $existing && -w $existing && -x $existing ]] ||
+      echo "$0: cannot write to $directory. Set $key in $config to a directory that you can write to, or start the server as its own user." >&2
+  done
 }
 
 # Sets `data` and ZOOPIDFILE. A server must be stoppable even if its configuration has become invalid.
@@ -120,12 +151,14 @@ start() {
   if ! echo -n "$pid" >"$ZOOPIDFILE"; then
     kill "$pid"
     echo FAILED TO WRITE PID
+    report_unwritable_directories
     exit 1
   fi
   while sleep 0.05; do
     if ! kill -0 "$pid" 2>/dev/null; then
       echo FAILED TO START
       tail -n 5 "$daemon_out" >&2
+      report_unwritable_directories
       rm -f "$ZOOPIDFILE"
       exit 1
     fi
@@ -180,14 +213,15 @@ ask() {  # host, port
 }
 
 status() {
-  local port address secure=false answer mode
+  local port address secure=false answer mode rejection=
   understand
-  [[ -n $understood ]] || "$paddockd" --check "${defines[@]}" "$config" >&2
+  [[ -n $understood ]] || rejection=$("$paddockd" --check "${defines[@]}" "$config" 2>&1) understood=$(written_ports)
   port=$(setting clientPort) address=$(setting clientPortAddress)
   if [[ -z $port ]]; then
     port=$(setting secureClientPort) address=$(setting secureClientPortAddress) secure=true
   fi
   if [[ -z $port ]]; then
+    [[ -z $rejection ]] || echo "$rejection" >&2
     echo "Unable to find either secure or unsecure client port in any configs. Terminating."
     exit 1
   fi
@@ -196,6 +230,7 @@ status() {
   if [[ $secure == true ]]; then answer=$(ask_securely "$address" "$port"); else answer=$(ask "$address" "$port"); fi
   mode=$(grep -a '^Mode: ' <<<"$answer")
   if [[ -z $mode ]]; then
+    [[ -z $rejection ]] || echo "$rejection" >&2
     grep -aE 'not currently serving|^Reason: ' <<<"$answer" >&2  # why it serves nobody
     if [[ $secure == true && $answer != *'not currently serving'* ]]; then
       [[ -z $answer ]] || echo "$answer" >&2

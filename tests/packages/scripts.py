@@ -160,6 +160,33 @@ class Settings(ScriptCase):
         self.assertIn("tickTime", self.errors)
         self.assertIn("no zookeeper to stop", self.run_script("stop", code=0))
 
+    def test_status_needs_neither_the_data_nor_the_secrets(self):
+        member = f"server.1=127.0.0.1:{free_port()}:{free_port()}"
+        ensemble = "initLimit=10\nsyncLimit=5\nstandaloneEnabled=false\n"
+        self.write_config("zoo.cfg", ensemble, member)
+        self.data.mkdir()
+        (self.data / "myid").write_text("1\n")
+        self.run_script("start", code=0)
+        self.wait_mode()
+        (self.directory / "members").write_text(f"{member};0.0.0.0:{self.port}\n")
+        seen = self.directory / "seen.cfg"
+        for lines in (f"dataDir={self.data}\nsessionSecretFile=hidden\n{member};127.0.0.1:{self.port}\nserver.2=127.0.0.1:1:2;3",
+                      f"dataDir=hidden\r\nclientPort = {self.port}\r\n{member}", "dataDir=hidden\ndynamicConfigFile=members"):
+            seen.write_text(ensemble + lines)
+            self.assertIn("Mode: leader", self.run_script("status", seen, code=0))
+            self.assertNotIn("invalid", self.errors)
+        self.run_script("stop", code=0)
+        self.assertIn("probably not running", self.run_script("status", seen, code=1))
+        self.assertIn("hidden/myid", self.errors)
+
+    def test_start_names_the_setting_and_the_file_of_a_directory_that_it_cannot_create(self):
+        for key in ("dataDir", "dataLogDir"):
+            self.write_config("zoo.cfg", f"{key}={self.config}/below-a-file")  # not even root can
+            self.assertIn("FAILED TO", self.run_script("start", code=1))
+            self.assertIn(f"Set {key} in {self.config} to", self.errors)
+        self.write_config("zoo.cfg")
+        self.run_script("start", code=0)
+
     def test_a_new_server_is_initialized(self):
         def initialize(*words, code=0):
             return self.run_script(*words, code=code, script="zkServer-initialize.sh")
