@@ -1,0 +1,48 @@
+// The files that `paddock init` generates for an inventory: their paths and contents. Pure.
+//
+//   admin/          the administrator's profile, certificate and password
+//   servers/HOST/   what install.sh puts on that host
+//   clients/NAME/   an application's profile and certificate
+//
+// Each directory is complete by itself. The CAs' keys are no input here, so they cannot get into one.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "client/init/certificates.h"
+#include "client/init/inventory.h"
+
+namespace paddock::client::init {
+
+inline constexpr const char* kAdminProfile = "admin/admin.profile";
+
+struct File {
+  std::string path;  // relative to the directory
+  std::string text;
+  bool is_secret = false;
+  std::optional<Subject> subject = {};  // instead of `text`, it holds a key and a certificate for this
+};
+
+struct Credentials {
+  std::string servers_ca;  // certificates in PEM format
+  std::string clients_ca;
+  std::string session_secrets;  // the whole file
+  std::string super_password;
+};
+
+std::vector<File> generated_files(const Inventory& inventory, const Credentials& credentials);
+
+// The lines about servers to remove from an edited zoo.cfg or profile ("- LINE") and to add to it ("+ LINE").
+std::vector<std::string> missing_changes(std::string_view edited, std::string_view generated);
+
+std::string server_directory(const Server& server);
+std::string client_directory(const std::string& name);
+// "server.1=zk1:2888:3888"
+std::string server_line(const Server& server);
+// "zk1:2281"
+std::string client_address(const Server& server);
+
+}  // namespace paddock::client::init

@@ -1,0 +1,90 @@
+// init: the command line and the output of client/init.
+#include <fmt/ranges.h>
+
+#include <ctime>
+
+#include "client/init/apply.h"
+#include "client/shell/shell.h"
+#include "client/tools/file_commands.h"
+#include "protocol/base/text.h"
+
+namespace paddock::client::tools {
+namespace {
+
+init::Request init_request(const shell::Arguments& arguments) {
+  const auto list = [&](std::string_view flag) {
+    std::vector<std::string> names;
+    if (!arguments.has(flag)) return names;
+    const std::string value = arguments.text(flag);
+    for (const std::string_view name : split(value, ',')) names.emplace_back(name);
+    return names;
+  };
+  init::Request request{.directory = arguments.at(0),
+                        .observers = list("--observer"),
+                        .removals = list("--remove"),
+                        .clients = list("--client"),
+                        .renews = arguments.has("--renew")};
+  for (size_t i = 1; i < arguments.count(); ++i) request.hosts.push_back(arguments.at(i));
+  return request;
+}
+
+// The plain form is a shell script.
+void show_init_result(shell::Output& out, const init::Plan& plan, const init::Applied& applied) {
+  shell::Json servers = shell::Json::array();
+  std::string text = "# Servers:";
+  for (const init::Server& server : plan.inventory.members()) {
+    text += fmt::format(" {}{}", server.host, server.role == init::Role::observer ? " (observer)" : "");
+    servers.push_back({{"id", server.id}, {"host", server.host}, {"role", init::role_name(server.role)}});
+  }
+  const auto& clients = plan.inventory.clients;
+  if (!clients.empty()) text += fmt::format("\n# Clients: {}", fmt::join(clients, " "));
+  std::vector<std::string> commands;
+  for (const init::Step& step : plan.steps) {
+    text += "\n\n# " + step.purpose;
+    for (const std::string& command : step.commands) text += "\n" + command;
+    commands.insert(commands.end(), step.commands.begin(), step.commands.end());
+  }
+  out.show(text, {{"servers", servers},
+                  {"clients", clients},
+                  {"written", applied.written},
+                  {"commands", commands},
+                  {"warnings", applied.warnings}});
+}
+
+shell::ExitCode run_init(shell::Shell& shell, const shell::Arguments& arguments) {
+  const init::Request request = init_request(arguments);
+  init::Directory directory(request.directory);
+  const auto before = directory.open();
+  if (!before) return shell.fail(shell::ExitCode::refused, "init: " + before.fault().message);
+  const auto plan = init::make_plan(*before, request);
+  if (!plan) return shell.wrong_usage("init: " + plan.fault().message);
+  const auto applied = init::apply_plan(directory, *before, *plan, std::time(nullptr));
+  if (!applied) return shell.fail(shell::ExitCode::refused, "init: " + applied.fault().message);
+  for (const std::string& warning : applied->warnings) shell.complain(warning);
+  show_init_result(shell.out(), *plan, *applied);
+  return shell::ExitCode::ok;
+}
+
+}  // namespace
+
+shell::Command init_command() {
+  return {
+      .name = "init",
+      .parameters = "DIR [HOST...]",
+      .summary = "write the files of a secure ensemble, and print the commands that install them",
+      .flags = {{"--client", "NAMES",
+                 "issue certificates and profiles for these applications, as in web,jobs"},
+                {"--observer", "HOSTS", "add these servers as observers"},
+                {"--remove", "HOSTS", "remove these servers"},
+                {"--renew", "", "renew the certificates of the named hosts and clients, or else all"}},
+      .examples = {"init prod zk1 zk2 zk3", "init prod --client web", "init prod zk4 zk5",
+                   "init prod --renew"},
+      .least = 1,
+      .most = shell::kAnyNumber,
+      .paths = 0,
+      .needs_session = false,
+      .run = run_init,
+  };
+}
+
+}  // namespace paddock::client::tools

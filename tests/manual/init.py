@@ -1,0 +1,155 @@
+#!/usr/bin/python3
+"""The files and messages of `paddock init`, without a server: init.py SERVER [test names]"""
+import json
+import shlex
+import subprocess
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import cases
+from manual.pages import TOP, code_blocks
+from manual.readme import commands_in
+
+
+class Init(cases.ServerCase):
+    def setUp(self):
+        super().setUp()
+        self.prod = self.directory / "prod"
+
+    def paddock(self, *words, code=0):
+        done = subprocess.run([Path(cases.options.server).resolve().with_name("paddock"), *words], cwd=self.directory, umask=0, text=True,
+                              env={"HOME": self.directory}, capture_output=True, timeout=120, check=False)
+        self.assertEqual(done.returncode, code, f"{words}: {done.stderr}")
+        self.errors = done.stderr
+        return done.stdout
+
+    def init(self, *words):
+        return json.loads(self.paddock("-o", "json", "init", "prod", *words))
+
+    def create(self):
+        return self.init("zk1", "zk2", "zk3", "--client", "web")
+
+    def files(self):
+        return {path: path.read_bytes() for path in self.directory.rglob("*") if path.is_file()}
+
+    def assert_refused(self, words, message, code=2):
+        before = self.files()
+        self.paddock("init", "prod", *words, code=code)
+        self.assertIn(message, self.errors)
+        self.assertEqual(self.files(), before)
+
+    def verifies(self, file, authority, *options):
+        command = ["openssl", "verify", "-x509_strict", "-CAfile", f"ca/{authority}-ca.pem", *options, file]
+        return subprocess.run(command, cwd=self.prod, capture_output=True, check=False).returncode == 0
+
+    def test_it_prints_what_the_manual_shows(self):
+        runs = [block.text for block in code_blocks(TOP / "docs/secure-ensemble.md") if block.text.startswith("$ paddock init")]
+        self.assertTrue(runs)
+        for command, expected in commands_in("\n".join(runs)):
+            self.assertEqual((self.paddock(*command.split()[1:]).strip(), self.errors), (expected.strip(), ""))
+
+    def test_secrets_are_private_and_only_where_they_are_needed(self):
+        self.create()
+        files = self.files()
+        self.assertEqual(list(self.directory.iterdir()), [self.prod])
+        self.assertEqual({path.stat().st_mode & 0o777 for path in self.directory.rglob("*") if path.is_dir()}, {0o700})
+        self.assertEqual({path.stat().st_mode & 0o777 for path, data in files.items() if b"PRIVATE KEY" in data}, {0o600})
+        for name, places in {"servers-ca.key": ["ca"], "clients-ca.key": ["ca"], "session-secret": ["ca", "servers"],
+                             "super-password": ["ca", "servers", "admin"]}.items():
+            holders = [path for path, data in files.items() if files[self.prod / "ca" / name].strip() in data]
+            self.assertEqual({(path.relative_to(self.prod).parts[0], path.stat().st_mode & 0o777) for path in holders},
+                             {(place, 0o600) for place in places})
+
+    def test_certificates_name_their_hosts_and_no_client_can_act_as_a_server(self):
+        long_name = "a" * 60 + ".example.org"
+        self.init(long_name.upper(), "10.0.0.2", "[FD00:0::3]", "--client", "web")
+        for host, option in ((long_name, "-verify_hostname"), ("10.0.0.2", "-verify_ip"), ("fd00::3", "-verify_ip")):
+            for purpose in ("sslserver", "sslclient"):
+                self.assertTrue(self.verifies(f"servers/{host}/server.pem", "servers", option, host, "-purpose", purpose))
+        self.assertIn("server.3=[fd00::3]:2888:3888\n", (self.prod / "servers/10.0.0.2/zoo.cfg").read_text())
+        for file in ("admin/client.pem", "clients/web/client.pem"):
+            self.assertTrue(self.verifies(file, "clients", "-purpose", "sslclient"))
+            self.assertFalse(self.verifies(file, "clients", "-purpose", "sslserver"))
+            self.assertFalse(self.verifies(file, "servers"))
+
+    def test_a_name_cannot_be_syntax_or_belong_to_another(self):
+        self.assert_refused(["zk1", "ZK1", "zk3"], "named twice")
+        self.assert_refused(["--renew"], "no ensemble yet")
+        self.assertFalse(self.prod.exists())
+        self.create()
+        for name in ("", "..", "../ca", "a/CN=admin", "a,CN=admin", "a+b", "a b", "a\nb", "$(id)", "*.org", "a:2181", "\u0430dmin", "a" * 65):
+            self.assert_refused([name], "is not a host's name")
+            self.assert_refused(["--client", name], "is not a client name")
+        for name, message in (("Admin", "administrator"), ("super", "administrator"), ("ZK1", "of a server"), ("Web", "another client"),
+                              ("locks", "shared")):
+            self.assert_refused(["--client", name], message)
+        self.assert_refused(["admin"], "administrator")
+        self.assert_refused(["web"], "a client's name")
+
+    def test_the_printed_commands_quote_the_directory(self):
+        name = "new/it's $HOME; {ü}"
+        install, protect = json.loads(self.paddock("-o", "json", "init", name, "zk1"))["commands"]
+        self.assertEqual(shlex.split(install), ["sh", f"{name}/servers/zk1/install.sh", "root@zk1"])
+        self.assertTrue((self.directory / shlex.split(protect)[2]).is_file())
+
+    def test_a_repeated_run_changes_nothing_and_prints_the_same_commands(self):
+        for words in ("zk1 zk2 zk3 --client web,jobs", "zk4 zk5", "--observer zk6", "--remove zk4,zk5", "zk7 --remove zk2"):
+            first, files = self.init(*words.split()), self.files()
+            self.assertEqual(self.init(*words.split()), first | {"written": []})
+            self.assertEqual(self.files(), files)
+
+    def test_each_host_keeps_its_id(self):
+        self.create()
+        self.assert_refused(["--remove", "zk1", "zk2"], "commas")
+        self.assert_refused(["--remove", "zk1,zk2,zk3"], "no voter")
+        self.assert_refused(["--remove", "zk9"], "unknown")
+        self.assert_refused(["--observer", "zk3"], "remove it before")
+        self.assertIn("odd number", self.init("--remove", "zk3")["warnings"][0])
+        result = self.init("zk4", "zk2", "zk1", "--observer", "zk3")
+        self.assertEqual([(each["id"], each["host"]) for each in result["servers"]], [(n, f"zk{n}") for n in range(1, 5)])
+        self.assertEqual([shlex.split(command)[-1] for command in result["commands"]],
+                         ["root@zk3", "server.3=zk3:2888:3888:observer;;2281", "root@zk4", "server.4=zk4:2888:3888;;2281"])
+
+    def test_an_edited_file_is_kept_and_its_missing_lines_are_printed(self):
+        self.create()
+        config = self.prod / "servers/zk1/zoo.cfg"
+        edited = config.read_text() + "maxCnxns=500\n"
+        config.write_text(edited, encoding="utf-16", newline="\r\n")
+        self.paddock("init", "prod", "zk4", "--remove", "zk3")
+        self.assertRegex(self.errors, r"zk1/zoo.cfg was edited.*\n  - server.3=zk3:2888:3888\n  \+ server.4=zk4:2888:3888;;2281\n$")
+        self.assertEqual(config.read_text(encoding="utf-16"), edited)
+        self.assertIn("zk2:2281,zk4:2281\n", (self.prod / "clients/web/web.profile").read_text())
+        config.write_text(edited.replace("server.3=zk3:2888:3888", "server.4 = zk4:2888:3888;;2281"))
+        self.assertEqual(self.init()["warnings"], [])
+
+    def test_a_renewal_replaces_only_the_selected_and_unedited_certificates(self):
+        self.create()
+        self.assertEqual(self.init("--renew", "zk2")["written"], ["inventory", "servers/zk2/server.pem"])
+        self.assert_refused(["--renew", "zk4"], "unknown")
+        own = self.prod / "clients/web/client.pem"
+        own.write_text("from another CA")
+        result = self.init("--renew")
+        self.assertEqual(result["written"], ["inventory", "admin/client.pem", *(f"servers/zk{n}/server.pem" for n in (1, 2, 3))])
+        self.assertIn("delete it", result["warnings"][0])
+        own.unlink()
+        self.assertEqual(self.init("--renew", "--client", "web")["written"], ["inventory", "clients/web/client.pem"])
+
+    def test_a_lost_or_damaged_ca_is_never_replaced(self):
+        self.create()
+        files = self.files()
+        for path in (self.prod / "ca").iterdir():
+            path.unlink()
+            self.assert_refused(["--renew"], f"{path.name} is missing", code=1)
+            path.write_bytes(files[path])
+        for name, data in (("ca/servers-ca.key", files[self.prod / "ca/clients-ca.key"]), ("ca/servers-ca.pem", b"x"), ("inventory", b"")):
+            (self.prod / name).write_bytes(data)
+            self.assert_refused(["zk4"], "from your copy", code=1)
+            (self.prod / name).write_bytes(files[self.prod / name])
+        self.init("--renew")
+        (self.prod / "inventory").unlink()
+        self.assert_refused(["zk1", "zk2", "zk3"], "is not empty", code=1)
+
+
+if __name__ == "__main__":
+    cases.main()
