@@ -17,7 +17,7 @@ if(NOT PADDOCK_SANITIZE)  # a sanitizer's runtime is part of the program
   target_link_options(paddock_shared PRIVATE LINKER:-z,defs)
 endif()
 
-foreach(part bench shell tools agent main python)
+foreach(part bench shell init tools agent main python)
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt")
     add_subdirectory(${part})
   endif()

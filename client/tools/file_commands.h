@@ -5,6 +5,7 @@
 
 namespace paddock::client::tools {
 
+shell::Command init_command();
 shell::Command log_command();
 shell::Command snapshot_command();
 shell::Command export_command();
