@@ -69,6 +69,14 @@ std::string zoo_cfg_text(const std::vector<Server>& servers, const Credentials& 
                      sha256_base64("super:" + credentials.super_password), fmt::join(lines, "\n"));
 }
 
+std::string joining_text(const Server& server) {
+  if (server.is_initial) return {};
+  const std::string line = server_line(server);
+  return fmt::format(
+      "\n# Lets this server restart before `paddock reconfig` has added it.\npaddock.ownServer={}\n",
+      line.substr(line.find('=') + 1));
+}
+
 std::set<std::string> lines_about_servers(std::string_view text) {
   std::set<std::string> lines;
   for (const std::string_view part : parts_of(text, '\n')) {
@@ -93,7 +101,7 @@ std::vector<File> generated_files(const Inventory& inventory, const Credentials&
   };
   for (const Server& server : servers) {
     const std::string in = server_directory(server) + "/";
-    files.push_back({in + "zoo.cfg", zoo_cfg});
+    files.push_back({in + "zoo.cfg", zoo_cfg + joining_text(server)});
     files.push_back({in + "myid", fmt::format("{}\n", server.id)});
     files.push_back({in + "server.pem", "", true, Subject{server.host, true}});
     files.push_back({in + "servers-ca.pem", credentials.servers_ca});

@@ -64,9 +64,9 @@ if [ "$option" = --remove ]; then
 fi
 
 if ! $installed; then
-  for old in "$data/paddock" "$data/version-2" "${log:-$data}/paddock"; do
-    [ ! -e "$old" ] || fail "$old has the data of an earlier server. Stop that server, move the directory away, and run this again"
-  done
+  old=$(for directory in "$data" "${log:-$data}"; do ls -d "$directory/paddock" "$directory/version-2" 2>/dev/null || :; done | sort -u)
+  [ -z "$old" ] || fail "this host has the data of an earlier server. Stop that server, move these away, and run this again:
+$old"
   ! systemctl --quiet is-active paddockd || fail "paddockd is running with another configuration. Stop it, and run this again"
   # The server rewrites zoo.cfg when the members change.
   install -d -o paddock -g paddock -m 755 $etc

@@ -157,7 +157,7 @@ class Setup(EnsembleCase):
         self.shell("paddock init prod zk1 zk2 zk3; paddock init other zk1")
         self.shell("printf 'dataLogDir = /var/lib/fast disk\\r\\nmaxCnxns=many\\n' >>prod/servers/zk1/zoo.cfg")
         server.run("mkdir /var/lib/paddock/paddock; echo '# mine' >>/etc/paddock/zoo.cfg")
-        self.assertIn("move the directory away", self.shell(install, code=1))
+        self.assertIn("move these away, and run this again:\n/var/lib/paddock/paddock\n", self.shell(install, code=1))
         server.run("mv /var/lib/paddock/paddock /var/lib/old")
         self.assertRegex(self.shell(install, code=1), "(?s)maxCnxns.*Correct /etc/paddock/zoo.cfg")
         server.run("sed -i s/=many/=500/ /etc/paddock/zoo.cfg")
@@ -244,6 +244,17 @@ class Jobs(EnsembleCase):
         self.hosts["zk4"].run("grep -r 'PRIVATE KEY' /etc/paddock || systemctl is-active paddockd", code=1)
         self.check_after_job(observers=1)
         finish()
+
+    def test_a_removed_leader_joins_again_although_it_restarts_before_the_reconfig(self):
+        self.create()
+        name = self.wait_healthy()
+        self.enter(f"paddock init prod --remove {name} 2>/dev/null")  # it warns of two voters
+        install, reconfig = self.shell(f"paddock init prod {name}").splitlines()[-2:]
+        self.hosts[name].run(shlex.join(["mv", *self.shell(install, code=1).splitlines()[1:], "."]))
+        self.shell(f"{install}; paddock -s {name}:2281 -t {TIMEOUT_S} ls /")
+        self.hosts[name].run("systemctl restart paddockd")
+        self.shell(reconfig)
+        self.check_after_job()
 
     def test_a_dead_server_is_replaced_under_its_own_name_and_under_another(self):
         self.create()

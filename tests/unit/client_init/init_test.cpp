@@ -51,7 +51,7 @@ TEST_CASE_METHOD(Initialized, "the next run completes one that stopped after it 
   root.write("servers/zk1/zoo.cfg", old_text);
   std::filesystem::remove_all(root.at("servers/zk5"));
   CHECK(run({"prod"})->warnings.empty());
-  CHECK(content_of(root.at("servers/zk1/zoo.cfg")) == content_of(root.at("servers/zk4/zoo.cfg")));
+  CHECK(content_of(root.at("servers/zk1/zoo.cfg")) == content_of(root.at("servers/zk2/zoo.cfg")));
   CHECK(content_of(root.at("servers/zk5/myid")) == "5\n");
 }
 
