@@ -135,8 +135,9 @@ class Update {
           path + " was edited, and is not renewed; to get a new one, delete it and run this again");
     } else if (const auto changes = missing_changes(present, file.text); !changes.empty()) {
       plan_.warnings.push_back(
-          fmt::format("{} was edited, and is kept. Add (+) and remove (-) these lines:\n  {}", path,
-                      fmt::join(changes, "\n  ")));
+          fmt::format("{} was edited, and is kept. Before you run the commands, add (+) and remove (-) these "
+                      "lines:\n  {}",
+                      path, fmt::join(changes, "\n  ")));
     }
     return true;
   }

@@ -81,6 +81,7 @@ class Planner {
       plan_.warnings.push_back(fmt::format(
           "{} voters tolerate no more failures than {}; use an odd number of voters", voters, voters - 1));
     }
+    warn_of_omitted_voters();
     add_server_steps();
     add_removal_steps();
     add_client_steps();
@@ -140,6 +141,18 @@ class Planner {
     return ok_status();
   }
 
+  // A list with both present and new hosts may be meant to correct a misspelled name.
+  void warn_of_omitted_voters() {
+    const auto is_new = [this](const std::string& host) { return lists(added_, host); };
+    if (added_.empty() || std::ranges::all_of(request_.hosts, is_new)) return;
+    for (const Server& server : plan_.inventory.servers) {
+      if (server.role != Role::voter || lists(request_.hosts, server.host)) continue;
+      plan_.warnings.push_back(fmt::format(
+          "{} remains a member. To drop it, use --remove, or a new directory if no server is installed yet",
+          server.host));
+    }
+  }
+
   // A request may list the present members along with the new ones.
   bool needs_install(const std::string& host) const {
     return added_.empty() ? lists(request_.hosts, host) || lists(request_.observers, host)
@@ -155,11 +168,12 @@ class Planner {
       return server.is_initial && needs_install(server.host);
     };
     if (std::ranges::all_of(plan_.inventory.servers, is_in_first_start)) {
-      add_command("Protect /, and let every client take locks.",
+      add_command("Protect /, and let every client take locks and register services.",
                   as_admin(fmt::format("-t 60 \\\n"
                                        "  -c 'setAcl / x509:CN={}:cdrwa,world:anyone:r' \\\n"
                                        "  -c 'create /locks \"\" world:anyone:cr' \\\n"
                                        "  -c 'create /elections \"\" world:anyone:cr' \\\n"
+                                       "  -c 'create /services \"\" world:anyone:cr' \\\n"
                                        "  -c 'create /semaphores \"\" world:anyone:cr'",
                                        kAdminName)));
     }

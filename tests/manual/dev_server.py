@@ -58,8 +58,8 @@ class DevServer(cases.ServerCase):
 
     def test_settings_come_from_a_file_and_from_options(self):
         port = free_port()
-        (self.directory / "zoo.cfg").write_text(f"clientPort={port}\r\ntickTime=700", encoding="utf-16")
-        server = self.launch("-Dpaddock.hardening=strict", "zoo.cfg")
+        (self.directory / "zoo.cfg").write_text("maxCnxns=50\r\ntickTime=700", encoding="utf-16")
+        server = self.launch("-Dpaddock.hardening=strict", f"-DclientPort={port}", "zoo.cfg")
         self.assertEqual(self.announcement(server)[0][1], port)
         self.assertRegex(four_letter(("127.0.0.1", port), "conf", timeout=60), "tickTime=700")
         self.assertRegex(Path(f"/proc/{server.pid}/status").read_text(), r"Seccomp:\s+2")

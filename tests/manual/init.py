@@ -111,6 +111,10 @@ class Init(cases.ServerCase):
         self.assertEqual([shlex.split(command)[-1] for command in result["commands"]],
                          ["root@zk3", "server.3=zk3:2888:3888:observer;;2281", "root@zk4", "server.4=zk4:2888:3888;;2281"])
 
+    def test_a_list_that_omits_a_voter_warns_that_it_remains(self):
+        self.init("zk1", "zk2", "zk33")
+        self.assertIn("zk33 remains a member", self.init("zk1", "zk2", "zk3")["warnings"][-1])
+
     def test_an_edited_file_is_kept_and_its_missing_lines_are_printed(self):
         self.create()
         config = self.prod / "servers/zk1/zoo.cfg"

@@ -148,7 +148,9 @@ class Setup(EnsembleCase):
         for command in ("create /top", "ls /prometheus", "delete /locks", "reconfig -remove 3", "drain zk1:2281"):
             self.shell(f"{AS_WEB} {command}", code=4)
         self.shell("paddock --profile prod/clients/prometheus/prometheus.profile get /web/greeting", code=4)
-        self.shell(f"{AS_WEB} lock nightly -- true; {AS_WEB} elect scheduler -- true")
+        self.shell("cd prod/clients/web\n" + blocks(PAGE, "Locks and services in the shell")[0])
+        self.shell("paddock --profile prod/clients/prometheus/prometheus.profile ls /locks/nightly", code=4)
+        self.shell(f"{AS_WEB} elect scheduler -- true")
         self.shell("paddock limit add --requests 100 x509:CN=web; paddock limit remove x509:CN=web")
 
     def test_the_installer_names_each_obstacle_and_keeps_what_is_on_the_host(self):

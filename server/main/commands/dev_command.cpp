@@ -75,6 +75,13 @@ Status create_dev_directory_without_signals() {
   return created;
 }
 
+std::string dev_key_of(const std::string& option) {
+  constexpr std::string_view kPrefix = "zookeeper.";
+  std::string key = option.substr(0, option.find('='));
+  if (key.starts_with(kPrefix)) key.erase(0, kPrefix.size());
+  return key;
+}
+
 Status check_dev_key(std::string_view key, const std::string& source) {
   if (key != "dataDir" && key != "dataLogDir" && key != "dynamicConfigFile" && !key.starts_with("server."))
     return ok_status();
@@ -96,9 +103,7 @@ Result<std::string> dev_configuration(std::string text, const std::string& file,
     keys.emplace(trim(line.key));
   }
   for (const config::Define& define : defines) {
-    constexpr std::string_view kPrefix = "zookeeper.";
-    std::string key = define.option.substr(0, define.option.find('='));
-    if (key.starts_with(kPrefix)) key.erase(0, kPrefix.size());
+    const std::string key = dev_key_of(define.option);
     if (const Status allowed = check_dev_key(key, define.source); !allowed) return allowed.fault();
     if (!config::has_field(key)) keys.insert(key);
   }
@@ -135,9 +140,14 @@ std::string dev_data_dir_line() {
 
 Result<config::CommandLine> prepare_dev_start(const config::CommandLine& given) {
   std::vector<config::Define> own_defines;
+  std::string own_lines;  // -D options for keys that the server reads only from a file
   std::vector<std::string> words;
   for (const std::string& word : given.arguments) {
-    if (word.starts_with("-D")) {
+    if (word.starts_with("-D") && config::has_field(dev_key_of(word.substr(2)))) {
+      const std::string key = dev_key_of(word.substr(2));
+      if (const Status allowed = check_dev_key(key, "-D option"); !allowed) return allowed.fault();
+      own_lines += "\n\n" + word.substr(word.find(key));
+    } else if (word.starts_with("-D")) {
       own_defines.push_back({word.substr(2), "-D option"});
     } else if (word.starts_with('-')) {
       return make_fault("'{}' is not an option of --dev, which takes -D options and a PORT or ZOO_CFG", word);
@@ -154,7 +164,7 @@ Result<config::CommandLine> prepare_dev_start(const config::CommandLine& given) 
   std::vector<std::string> remarks;
   std::vector<config::Define> defines = config::jvm_defines(given, has_file ? words[0] : "", remarks);
   defines.insert(defines.end(), own_defines.begin(), own_defines.end());
-  text = dev_configuration(*text, has_file ? words[0] : "command line", defines);
+  text = dev_configuration(*text + own_lines, has_file ? words[0] : "command line", defines);
   if (!text) return text.fault();
 
   if (const Status created = create_dev_directory_without_signals(); !created) return created.fault();
