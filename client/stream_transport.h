@@ -1,6 +1,5 @@
 // StreamTransport: a Transport over one of Asio's streams: TCP to a server by its name, which is resolved
-// anew each time, its addresses tried one after the other; then what the stream needs before it carries
-// bytes.
+// anew each time, and whose addresses are raced; then what the stream needs before it carries bytes.
 //
 // Stream: a socket, or a layer above one; next_layer() or lowest_layer() is its socket.
 #pragma once
@@ -48,6 +47,13 @@ boost::system::error_code open_socket(Socket& socket, const boost::asio::ip::tcp
   return err;
 }
 
+namespace detail {
+// Connects to the first of `endpoints` that accepts. The result cancels the attempt.
+std::function<void()> connect_to_any(
+    const boost::asio::any_io_executor& executor, const std::vector<boost::asio::ip::tcp::endpoint>& endpoints,
+    std::function<void(const boost::system::error_code&, boost::asio::ip::tcp::socket)> done);
+}  // namespace detail
+
 template <class Stream>
 class StreamTransport : public Transport, public std::enable_shared_from_this<StreamTransport<Stream>> {
  public:
@@ -93,6 +99,7 @@ class StreamTransport : public Transport, public std::enable_shared_from_this<St
     ++number_;
     listener_ = nullptr;
     if (stream_) close_socket();
+    if (cancel_connect_) cancel_connect_();
     resolver_.cancel();
     patience_.cancel();
   }
@@ -166,28 +173,30 @@ class StreamTransport : public Transport, public std::enable_shared_from_this<St
 
   void connect(std::vector<Tcp::endpoint> endpoints) {
     order_.arrange(endpoints);
-    connect_to(endpoints, 0);
+    order_.tried(endpoints.front());
+    process_ = ::getpid();
+    if (endpoints.size() > 1) return race(endpoints);
+    const auto done = step([this](Error err) { connected(err); });
+    if (const Error err = open_socket(stream_->lowest_layer(), endpoints.front().protocol()))
+      return boost::asio::post(executor_, [done, err] { done(err); });
+    stream_->lowest_layer().async_connect(endpoints.front(), done);
   }
 
-  // Not boost::asio::async_connect, which opens a socket without close-on-exec for each address.
-  void connect_to(const std::vector<Tcp::endpoint>& endpoints, size_t index) {
-    const auto done = step([this, endpoints, index](Error err) {
-      if (err && index + 1 < endpoints.size()) return connect_to(endpoints, index + 1);
-      if (err) return fail(err.message());
-      Error ignored;
-      stream_->lowest_layer().set_option(Tcp::no_delay(true), ignored);
-      ask_when_idle();
-      prepare(*stream_, step([this](Error refused) { opened(refused); }));
+  void race(const std::vector<Tcp::endpoint>& endpoints) {
+    const auto done = step([this](Error err, Tcp::socket socket) {
+      if (!err) order_.tried(socket.remote_endpoint(err));
+      stream_->lowest_layer() = std::move(socket);
+      connected(err);
     });
-    Error err = boost::asio::error::not_found;
-    if (index < endpoints.size()) {
-      order_.tried(endpoints[index]);
-      close_socket();
-      process_ = ::getpid();
-      err = open_socket(stream_->lowest_layer(), endpoints[index].protocol());
-    }
-    if (err) return boost::asio::post(executor_, [done, err] { done(err); });
-    stream_->lowest_layer().async_connect(endpoints[index], done);
+    cancel_connect_ = detail::connect_to_any(executor_, endpoints, done);
+  }
+
+  void connected(Error err) {
+    if (err) return fail(err.message());
+    Error ignored;
+    stream_->lowest_layer().set_option(Tcp::no_delay(true), ignored);
+    ask_when_idle();
+    prepare(*stream_, step([this](Error refused) { opened(refused); }));
   }
 
   void close_socket() {
@@ -232,6 +241,7 @@ class StreamTransport : public Transport, public std::enable_shared_from_this<St
   errands::Resolver resolver_;
   boost::asio::steady_timer patience_;
   AddressOrder order_;
+  std::function<void()> cancel_connect_;
   std::shared_ptr<Stream> stream_;
   pid_t process_ = 0;  // that opened the socket
   int64_t unreachable_ms_ = 500;

@@ -1,6 +1,7 @@
 #include "client/tcp_transport.h"
 
 #include "client/stream_transport.h"
+#include "protocol/errands/address_race.h"
 
 namespace paddock::client {
 namespace {
@@ -26,6 +27,13 @@ class TcpTransport : public StreamTransport<Socket> {
 
 std::shared_ptr<Transport> make_tcp_transport(const boost::asio::any_io_executor& executor) {
   return std::make_shared<TcpTransport>(executor);
+}
+
+// The header of the race is not installed.
+errands::CancelRace detail::connect_to_any(const boost::asio::any_io_executor& executor,
+                                           const std::vector<boost::asio::ip::tcp::endpoint>& endpoints,
+                                           errands::RaceDone done) {
+  return errands::race_addresses(executor, endpoints, std::move(done));
 }
 
 }  // namespace paddock::client

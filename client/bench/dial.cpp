@@ -4,31 +4,22 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <sys/time.h>
-#include <unistd.h>
 
-#include <cerrno>
+#include <boost/asio/io_context.hpp>
 #include <chrono>
-#include <cstring>
 
+#include "protocol/errands/address_race.h"
 #include "protocol/errands/resolver.h"
 
 namespace paddock::client::bench {
 namespace {
 
-// -1 and errno, or a connected socket. The kernel bounds connect() by the send timeout.
-int connect_to(const boost::asio::ip::tcp::endpoint& address, int timeout_ms) {
-  const int fd = ::socket(address.protocol().family(), SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (fd < 0) return -1;
+void set_socket_options(int fd, int timeout_ms) {
   const int on = 1;
   const timeval limit{timeout_ms / 1000, (timeout_ms % 1000) * 1000};
   ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   ::setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
   ::setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
-  if (::connect(fd, address.data(), static_cast<socklen_t>(address.size())) == 0) return fd;
-  const int reason = errno;
-  ::close(fd);
-  errno = reason == EINPROGRESS ? ETIMEDOUT : reason;
-  return -1;
 }
 
 }  // namespace
@@ -38,12 +29,18 @@ Result<int> dial(const HostPort& server, int timeout_ms) {
   const auto addresses =
       errands::resolve_within(std::chrono::milliseconds(timeout_ms), server.host, server.port, error);
   if (error) return make_fault("cannot resolve {}: {}", server.host, error.message());
-  int reason = 0;
-  for (const auto& address : addresses) {
-    if (const int fd = connect_to(address, timeout_ms); fd >= 0) return fd;
-    reason = errno;
-  }
-  return make_fault("cannot connect to {}: {}", to_string(server), std::strerror(reason));
+  boost::asio::io_context io(1);
+  int fd = -1;
+  error = boost::asio::error::timed_out;
+  errands::race_addresses(io.get_executor(), addresses, [&](const auto& failed, auto socket) {
+    error = failed;
+    if (!error) socket.native_non_blocking(false, error);
+    if (!error) fd = socket.release(error);
+  });
+  io.run_for(std::chrono::milliseconds(timeout_ms));
+  if (error) return make_fault("cannot connect to {}: {}", to_string(server), error.message());
+  set_socket_options(fd, timeout_ms);
+  return fd;
 }
 
 }  // namespace paddock::client::bench

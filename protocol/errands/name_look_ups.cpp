@@ -70,6 +70,9 @@ NameAnswer ask_system(const std::string& host) {
     const auto& all = answer.addresses;
     if (std::find(all.begin(), all.end(), known) == all.end()) answer.addresses.push_back(known);
   }
+  // Java prefers IPv4, so the firewalls of a ZooKeeper installation may never have passed IPv6.
+  std::stable_partition(answer.addresses.begin(), answer.addresses.end(),
+                        [](const address& each) { return each.is_v4(); });
   if (answer.addresses.empty()) answer.error = asio::error::host_not_found;
   return answer;
 }

@@ -27,7 +27,7 @@ inline constexpr auto kLateAnswerIsKept = std::chrono::seconds(30);
 
 struct NameAnswer {
   boost::system::error_code error;
-  // None twice, in the order of the resolver; not empty without an error.
+  // None twice, IPv4 first and otherwise in the order of the resolver; not empty without an error.
   std::vector<boost::asio::ip::address> addresses;
 };
 

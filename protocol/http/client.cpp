@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "protocol/base/check.h"
+#include "protocol/errands/address_race.h"
 #include "protocol/errands/resolver.h"
 
 namespace paddock::http {
@@ -33,7 +34,7 @@ class BeastClient final : public Client, public std::enable_shared_from_this<Bea
   void connect(const std::string& host, uint16_t port, Done done) override {
     resolver_.resolve(host, port,
                       [this, finish = begin(std::move(done))](const Error& error, const auto& found) {
-                        error ? finish(error) : asio::async_connect(socket_, found, finish);
+                        error ? finish(error) : connect_to(found, finish);
                       });
   }
 
@@ -64,6 +65,7 @@ class BeastClient final : public Client, public std::enable_shared_from_this<Bea
   void close() override {
     done_ = nullptr;
     resolver_.cancel();
+    if (cancel_race_) cancel_race_();
     Error ignored;
     socket_.close(ignored);
   }
@@ -91,7 +93,6 @@ class BeastClient final : public Client, public std::enable_shared_from_this<Bea
       client->transferred_ = bytes;
       if (const Done done = std::exchange(client->done_, nullptr)) done(error);
     }
-    void operator()(const Error& error, const asio::ip::tcp::endpoint&) const { (*this)(error); }
 
     std::shared_ptr<BeastClient> client;
   };
@@ -100,6 +101,14 @@ class BeastClient final : public Client, public std::enable_shared_from_this<Bea
     PADDOCK_CHECK(!done_, "two operations of one HTTP client at a time");
     done_ = std::move(done);
     return {shared_from_this()};
+  }
+
+  void connect_to(const errands::Resolver::Endpoints& endpoints, const Finish& finish) {
+    const auto connected = [this, finish](const Error& error, asio::ip::tcp::socket socket) {
+      socket_ = std::move(socket);
+      finish(error);
+    };
+    cancel_race_ = errands::race_addresses(socket_.get_executor(), endpoints, connected);
   }
 
   Error parse(Error error) {
@@ -117,6 +126,7 @@ class BeastClient final : public Client, public std::enable_shared_from_this<Bea
   }
 
   errands::Resolver resolver_;
+  errands::CancelRace cancel_race_;
   asio::ip::tcp::socket socket_;
   std::optional<asio::ssl::stream<asio::ip::tcp::socket&>> tls_;
   Done done_;  // of the pending operation

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <boost/asio/post.hpp>
 #include <cerrno>
 #include <map>
 #include <mutex>
@@ -43,7 +44,8 @@ bool is_host_name(const std::string& host) {
 struct BoundHostList {
   std::atomic<uint64_t> last_id = 0;
   std::mutex mutex;
-  std::map<uint64_t, BoundHost> by_watch;  // guarded by the mutex; the oldest first
+  std::map<uint64_t, BoundHost> by_watch;                       // guarded by the mutex; the oldest first
+  std::map<std::string, errands::Resolver::Endpoints> answers;  // guarded by the mutex
 };
 
 // Never destroyed, because the threads of other ports may outlive main().
@@ -52,7 +54,19 @@ BoundHostList& bound_host_list() {
   return list;
 }
 
+errands::Resolver::Endpoints own_addresses(const std::string& host) {
+  BoundHostList& list = bound_host_list();
+  const std::lock_guard lock(list.mutex);
+  return list.answers[host];
+}
+
 }  // namespace
+
+void remember_own_addresses(const std::string& host, const errands::Resolver::Endpoints& found) {
+  BoundHostList& list = bound_host_list();
+  const std::lock_guard lock(list.mutex);
+  list.answers[host] = found;
+}
 
 boost::asio::ip::tcp::endpoint prefer_local(const errands::Resolver::Endpoints& found) {
   if (found.size() == 1) return found.front();
@@ -86,8 +100,16 @@ std::string own_address_problem() {
 }
 
 std::shared_ptr<AddressWatch> AddressWatch::start(boost::asio::io_context& io, std::string host,
-                                                  const std::optional<Address>& address, Rebind rebind) {
+                                                  const std::optional<Address>& address, Rebind rebind,
+                                                  BindFurther bind_further) {
   auto watch = std::make_shared<AddressWatch>(io, std::move(host), address, std::move(rebind));
+  if (bind_further && watch->is_name_ && address && !address->is_unspecified()) {
+    watch->bind_further_ = std::move(bind_further);
+    // Another listener may be configured for one of those addresses, and must get it first.
+    boost::asio::post(io, [weak = std::weak_ptr(watch)] {
+      if (const auto self = weak.lock()) self->bind_further_addresses();
+    });
+  }
   const bool is_literal = !watch->is_name_ || watch->host_ == "localhost";
   if (address && (address->is_unspecified() || (address->is_loopback() && is_literal))) return watch;
   watch->publish();
@@ -122,6 +144,7 @@ void AddressWatch::check_later() {
 void AddressWatch::check() {
   check_later();
   check_presence();
+  if (!further_failure_.empty()) bind_further_addresses();
   publish();
   const bool is_due = is_down() || std::chrono::steady_clock::now() >= next_lookup_;
   if (!is_name_ || !is_due || resolver_.is_busy()) return;
@@ -129,6 +152,7 @@ void AddressWatch::check() {
     next_lookup_ = next_multiple_of(kOwnLookupPeriod);
     check_presence();  // the lookup may have taken long
     follow(error, found);
+    bind_further_addresses();
     publish();
   });
 }
@@ -144,6 +168,7 @@ void AddressWatch::follow(const boost::system::error_code& error, const errands:
       obstacle_ = fmt::format("{} cannot be resolved: {}", host_, error.message());
     return;
   }
+  remember_own_addresses(host_, found);
   obstacle_.clear();
   has_rebind_failed_ = false;
   const bool is_listed =
@@ -161,19 +186,44 @@ void AddressWatch::follow(const boost::system::error_code& error, const errands:
     return;
   }
   if (rebind_ && usable->address() != address_) {
+    further_.erase(usable->address());
     if (const Status bound = rebind_(usable->address()); !bound) {
       obstacle_ = bound.fault().message;
       has_rebind_failed_ = true;
       return;
     }
+    previous_ = address_;
   }
   address_ = usable->address();
   is_missing_ = false;
 }
 
+void AddressWatch::bind_further_addresses() {
+  if (!bind_further_) return;
+  const errands::Resolver::Endpoints found = own_addresses(host_);
+  // A lookup can fail for one IP version only, so a socket stays until that version has another address.
+  std::erase_if(further_, [&](const auto& entry) {
+    const auto is_same = [&](const auto& each) { return each.address() == entry.first; };
+    const auto has_version = [&](const auto& each) { return each.address().is_v4() == entry.first.is_v4(); };
+    return std::ranges::none_of(found, is_same) && std::ranges::any_of(found, has_version);
+  });
+  further_failure_.clear();
+  for (const auto& each : found) {
+    const Address address = each.address();
+    if (address == address_ || address == previous_ || further_.contains(address)) continue;
+    if (address.is_unspecified() || !machine_has(address)) continue;
+    if (auto socket = bind_further_(address)) {
+      further_[address] = std::move(*socket);
+    } else {
+      further_failure_ = socket.fault().message;
+      publish();
+    }
+  }
+}
+
 void AddressWatch::publish() const {
   if (!rebind_ || !address_) return;
-  BoundHost state{host_, address_->to_string(), obstacle_, is_down()};
+  BoundHost state{host_, address_->to_string(), obstacle_.empty() ? further_failure_ : obstacle_, is_down()};
   if (is_missing_) {
     state.problem = fmt::format("this machine no longer has the address {}{}{}", state.address,
                                 obstacle_.empty() ? "" : "; ", obstacle_);

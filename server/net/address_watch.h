@@ -5,6 +5,8 @@
 // every second while the port is unreachable. All watches use the same instants, so the ports of one name
 // share a lookup. Loopback literals, `localhost` and the wildcards never change, and cost nothing.
 //
+// The port is also bound to the name's further addresses on this machine. A failure there is only reported.
+//
 // Owner: whoever owns the socket. Threads: that of the io_context; it never waits for a lookup.
 //
 // Invariants
@@ -21,6 +23,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -33,6 +36,10 @@ namespace paddock::net {
 
 // The first of `found` that this machine has, or else the first. Requires: `found` is not empty.
 boost::asio::ip::tcp::endpoint prefer_local(const errands::Resolver::Endpoints& found);
+
+// Stores the answer for a name of this machine, so that a port opens on all its addresses without another
+// lookup. Threads: any.
+void remember_own_addresses(const std::string& host, const errands::Resolver::Endpoints& found);
 
 // The state of a host to which sockets of this process are bound.
 struct BoundHost {
@@ -52,11 +59,14 @@ class AddressWatch : public std::enable_shared_from_this<AddressWatch> {
   using Address = boost::asio::ip::address;
   // Binds the port to the new address. After a fault it is called again every second.
   using Rebind = std::function<Status(const Address&)>;
+  // Binds the port to a further address, until the result is destroyed.
+  using BindFurther = std::function<Result<std::shared_ptr<void>>(const Address&)>;
 
   // `address` is what `host` resolves to now, if that is known. Without `rebind`, the watch only keeps
   // address() current, and bound_hosts() does not list it.
   static std::shared_ptr<AddressWatch> start(boost::asio::io_context& io, std::string host,
-                                             const std::optional<Address>& address, Rebind rebind);
+                                             const std::optional<Address>& address, Rebind rebind,
+                                             BindFurther bind_further = nullptr);
 
   AddressWatch(boost::asio::io_context& io, std::string host, std::optional<Address> address, Rebind rebind);
   ~AddressWatch();
@@ -70,6 +80,7 @@ class AddressWatch : public std::enable_shared_from_this<AddressWatch> {
   void check();
   void check_presence();
   void follow(const boost::system::error_code& error, const errands::Resolver::Endpoints& found);
+  void bind_further_addresses();
   bool is_down() const { return is_missing_ || has_rebind_failed_; }
   void publish() const;
 
@@ -78,6 +89,10 @@ class AddressWatch : public std::enable_shared_from_this<AddressWatch> {
   const Rebind rebind_;
   const uint64_t id_;  // in the list of bound hosts
   std::optional<Address> address_;
+  std::optional<Address> previous_;  // the port is still open there
+  BindFurther bind_further_;
+  std::map<Address, std::shared_ptr<void>> further_;
+  std::string further_failure_;
   bool is_missing_ = false;  // this machine does not have address_
   bool has_rebind_failed_ = false;
   std::string obstacle_;  // why the last lookup led to no usable address

@@ -127,7 +127,8 @@ Status Listener::open(const std::string& host, const tcp::endpoint& endpoint, in
   if (endpoint.address().is_unspecified()) return open_any(endpoint.port(), backlog, on_socket);
   if (auto opened = open_exactly(endpoint, backlog, std::move(on_socket)); !opened) return opened;
   watch_ = AddressWatch::start(io_, host, endpoint.address(),
-                               [this, backlog](const auto& address) { return rebind(address, backlog); });
+                               [this, backlog](const auto& address) { return rebind(address, backlog); },
+                               [this, backlog](const auto& address) { return bind_further(address, backlog); });
   return ok_status();
 }
 
@@ -144,6 +145,14 @@ Status Listener::rebind(const asio::ip::address& address, int backlog) {
   }
   std::swap(state_, previous_);
   return ok_status();
+}
+
+Result<std::shared_ptr<void>> Listener::bind_further(const asio::ip::address& address, int backlog) {
+  const auto further = std::make_shared<State>(io_, state_->kind, state_->shortage);
+  if (auto opened = further->open({address, port()}, backlog); !opened) return opened.fault();
+  further->on_socket = state_->on_socket;
+  further->accept();
+  return std::shared_ptr<void>(further.get(), [further](State*) { further->close(); });
 }
 
 Status Listener::open_exactly(const tcp::endpoint& endpoint, int backlog, OnSocket on_socket) {
@@ -191,6 +200,7 @@ Result<tcp::endpoint> resolve_local(const std::string& host, int32_t port,
   error_code error;
   const auto found = errands::resolve_within(patience, host, static_cast<uint16_t>(port), error);
   if (error) return make_fault("{} cannot be resolved: {}", host, error.message());
+  remember_own_addresses(host, found);
   return prefer_local(found);
 }
 

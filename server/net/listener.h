@@ -1,8 +1,8 @@
 // Listener: one listening port. Hands over what connects, and closes what exceeds the DescriptorBudget of
 // its kind of port. Rests a moment when the process has no file descriptor left.
 //
-// A port that is bound to a name follows it to a new address (address_watch.h). It also stays open on the
-// previous address, which clients may have cached.
+// A port that is bound to a name listens on all of the name's local addresses, and follows it to a new one
+// (address_watch.h). It also stays open on the previous address, which clients may have cached.
 //
 // Owner: whoever serves the port. Loop thread. After close() or the destructor no socket is handed over any
 // more.
@@ -56,6 +56,7 @@ class Listener {
   struct State;
   Status open_exactly(const boost::asio::ip::tcp::endpoint& endpoint, int backlog, OnSocket on_socket);
   Status rebind(const boost::asio::ip::address& address, int backlog);
+  Result<std::shared_ptr<void>> bind_further(const boost::asio::ip::address& address, int backlog);
 
   boost::asio::io_context& io_;
   std::shared_ptr<State> state_;

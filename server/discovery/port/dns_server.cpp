@@ -9,6 +9,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
 #include <list>
+#include <map>
 #include <memory>
 #include <optional>
 #include <random>
@@ -39,6 +40,7 @@ struct DnsServer::Impl {
     return {io, catalog::kMaxDnsQueryBytes, [this](std::string_view query) { return answer(query, false); }};
   }
   Status open_udp(const boost::asio::ip::udp::endpoint& endpoint);
+  Result<std::shared_ptr<void>> open_further_udp(const boost::asio::ip::udp::endpoint& endpoint);
   bool close_longest_silent();
   void accept(boost::asio::ip::tcp::socket socket);
 
@@ -52,6 +54,7 @@ struct DnsServer::Impl {
   // Like the listener, UDP stays open on the previous address.
   std::array<UdpResponder, 2> udp{make_udp_responder(), make_udp_responder()};
   size_t spare_udp = 0;
+  std::map<boost::asio::ip::address, UdpResponder> further_udp;  // a closed one may have a pending handler
   std::shared_ptr<net::AddressWatch> udp_watch;
   net::Listener listener{io, net::PortKind::discovery, {[this] { return close_longest_silent(); }, nullptr}};
   std::thread thread;
@@ -129,6 +132,13 @@ Status DnsServer::Impl::open_udp(const boost::asio::ip::udp::endpoint& endpoint)
   return opened;
 }
 
+Result<std::shared_ptr<void>> DnsServer::Impl::open_further_udp(
+    const boost::asio::ip::udp::endpoint& endpoint) {
+  UdpResponder& responder = further_udp.try_emplace(endpoint.address(), make_udp_responder()).first->second;
+  if (const Status opened = responder.open(endpoint); !opened) return opened.fault();
+  return std::shared_ptr<void>(&responder, [](UdpResponder* each) { each->close(); });
+}
+
 bool DnsServer::Impl::close_longest_silent() {
   if (connections.empty()) return false;
   connections.front()->close();
@@ -160,7 +170,11 @@ Status DnsServer::listen() {
     return impl->open_udp({address, port});
   };
   if (Status opened = open_udp(endpoint->address()); !opened) return opened;
-  impl_->udp_watch = net::AddressWatch::start(impl_->io, options.address, endpoint->address(), open_udp);
+  const auto open_further = [impl = impl_.get(), port = endpoint->port()](const auto& address) {
+    return impl->open_further_udp({address, port});
+  };
+  impl_->udp_watch =
+      net::AddressWatch::start(impl_->io, options.address, endpoint->address(), open_udp, open_further);
   return ok_status();
 }
 

@@ -67,9 +67,14 @@ boost::system::error_code UdpResponder::bind(const udp::endpoint& endpoint) {
   return error;
 }
 
+void UdpResponder::close() {
+  boost::system::error_code ignored;
+  socket_.close(ignored);
+}
+
 void UdpResponder::wait() {
   socket_.async_wait(udp::socket::wait_read, [this](const boost::system::error_code& error) {
-    if (error == boost::asio::error::operation_aborted) return;
+    if (error == boost::asio::error::operation_aborted || !socket_.is_open()) return;
     for (int i = 0; i < kDatagramsPerTurn && answer_one(); ++i) continue;
     wait();
   });

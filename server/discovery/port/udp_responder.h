@@ -26,6 +26,7 @@ class UdpResponder {
   // Either wildcard address means all addresses of both IP versions. A fault names the address. A further
   // call closes the socket of the previous one.
   Status open(const boost::asio::ip::udp::endpoint& endpoint);
+  void close();
 
  private:
   boost::system::error_code bind(const boost::asio::ip::udp::endpoint& endpoint);

@@ -1,10 +1,10 @@
 #include "server/net/peers/dial.h"
 
 #include <algorithm>
-#include <boost/asio/connect.hpp>
 #include <boost/asio/post.hpp>
 #include <chrono>
 
+#include "protocol/errands/address_race.h"
 #include "protocol/errands/resolver.h"
 
 namespace paddock::net {
@@ -18,20 +18,12 @@ namespace {
 // Well below the time that a named successor has to open its port.
 constexpr auto kFallbackDelay = std::chrono::milliseconds(50);
 
-// A port of the ephemeral range where nobody listens may be given to the very socket that dials it: TCP then
-// connects it to itself.
-bool is_own_end(const tcp::socket& socket) {
-  error_code here;
-  error_code there;
-  return socket.local_endpoint(here) == socket.remote_endpoint(there) && !here && !there;
-}
-
 }  // namespace
 
 struct Dial::Way {
-  explicit Way(asio::io_context& io) : resolver(io.get_executor()), socket(io), next_lookup(io) {}
+  explicit Way(asio::io_context& io) : resolver(io.get_executor()), next_lookup(io) {}
   errands::Resolver resolver;
-  tcp::socket socket;
+  errands::CancelRace cancel_race;
   errands::Resolver::Endpoints endpoints;
   asio::steady_timer next_lookup;
   bool is_fallback = false;
@@ -81,7 +73,7 @@ void Dial::try_fallback() {
   if (!fallback_) return;
   error_code unknown;
   const tcp::endpoint endpoint(asio::ip::make_address(fallback_(), unknown), fallback_port_);
-  const auto has_tried = [&](const auto& way) { return way->endpoints == std::vector{endpoint}; };
+  const auto has_tried = [&](const auto& way) { return std::ranges::count(way->endpoints, endpoint) > 0; };
   if (unknown || std::ranges::any_of(ways_, has_tried)) return;
   fallback_ = nullptr;
   ++open_ways_;
@@ -116,16 +108,12 @@ void Dial::resolve_again(Way& way, const PeerAddress& address) {
 
 void Dial::connect(Way& way, const std::vector<tcp::endpoint>& endpoints) {
   way.endpoints = endpoints;
-  asio::async_connect(way.socket, endpoints,
-                      [self = shared_from_this(), &way](const error_code& error, const tcp::endpoint&) {
-                        if (!self->done_) return;
-                        // A new leader is about to open its port, so the caller must try again soon.
-                        if (way.is_fallback && error == asio::error::connection_refused)
-                          return self->finish(error, tcp::socket(self->io_));
-                        if (error) return self->failed(error);
-                        if (is_own_end(way.socket)) return self->failed(asio::error::connection_refused);
-                        self->finish({}, std::move(way.socket));
-                      });
+  const auto done = [self = shared_from_this(), &way](const error_code& error, tcp::socket socket) {
+    // A new leader is about to open its port, so the caller must try again soon.
+    const bool is_final = !error || (way.is_fallback && error == asio::error::connection_refused);
+    is_final ? self->finish(error, std::move(socket)) : self->failed(error);
+  };
+  way.cancel_race = errands::race_addresses(io_.get_executor(), endpoints, done);
 }
 
 void Dial::failed(const error_code& error) {
@@ -151,10 +139,9 @@ void Dial::cancel() {
   deadline_.cancel();
   fallback_timer_.cancel();
   for (const auto& way : ways_) {
-    error_code ignored;
     way->resolver.cancel();
     way->next_lookup.cancel();
-    way->socket.close(ignored);
+    if (way->cancel_race) way->cancel_race();
   }
 }
 

@@ -1,5 +1,5 @@
 // Dial: one attempt to reach a server under any of its addresses. Names are resolved anew; several addresses
-// are tried side by side, and what one name stands for in turn. The first that answers wins.
+// are tried side by side, and so are those of one name (address_race.h). The first that answers wins.
 // While it waits for a name's last good address, it repeats the lookup and also tries a new answer.
 // A fallback address is tried once the others have failed or had a short head start.
 //

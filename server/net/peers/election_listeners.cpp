@@ -91,6 +91,7 @@ void ElectionListeners::listen_when_resolved(Entry& entry) {
                       const auto self = weak.lock();
                       if (!self) return;
                       if (error) return self->retry_later(entry);
+                      remember_own_addresses(entry.address.host, found);
                       const Status listening = self->listen(entry, prefer_local(found));
                       if (!listening) self->note_failure(entry, listening.fault());
                     });

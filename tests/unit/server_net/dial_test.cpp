@@ -4,6 +4,7 @@
 #include <future>
 #include <memory>
 
+#include "protocol/errands/address_race.h"
 #include "protocol/errands/name_look_ups.h"
 #include "tests/names/names.h"
 
@@ -43,6 +44,27 @@ TEST_CASE("a dial that waits for a silent last good address follows the name whe
   tests::set_address(name, "127.0.0.3");
   io.run();
   CHECK(reached == "127.0.0.3");
+}
+
+TEST_CASE("a silent address of a name hides neither the refusal of another nor its opening") {
+  using boost::asio::ip::make_address;
+  using boost::asio::ip::tcp;
+  boost::asio::io_context io;
+  tcp::acceptor silent(io, {make_address("127.0.0.2"), 0});
+  silent.listen(0);
+  tcp::socket queued(io);
+  queued.connect(silent.local_endpoint());
+  tcp::acceptor closed(io, tcp::v4());
+  closed.bind({make_address("127.0.0.3"), 0});
+
+  boost::system::error_code result = boost::asio::error::in_progress;
+  errands::race_addresses(io.get_executor(), {closed.local_endpoint(), silent.local_endpoint()},
+                          [&](const auto& failure, const tcp::socket&) { result = failure; });
+  io.run_one();
+  const bool opens = GENERATE(true, false);
+  if (opens) closed.listen();
+  io.run();
+  CHECK(result.value() == (opens ? 0 : ECONNREFUSED));
 }
 
 }  // namespace paddock::net
