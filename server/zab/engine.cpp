@@ -74,6 +74,14 @@ struct Engine::Impl {
   void take(const ElectionLinkUp& event) { roles.peer_up(event.peer); }
   void take(const ElectionLinkDown& event) { roles.peer_down(event.peer); }
   void take(const PeerLocated&) { roles.notify_paddock_peers(); }
+  void take(const MemberMoved& event) {
+    state.context.configs.set_addresses(event.member);
+    state.link_failures.forget(event.member.id);
+    with_learning([&](Learning& role) {
+      if (role.link().is_connecting() && role.link().server() == event.member.id)
+        role.end().set(Reason::left, "its address has changed");
+    });
+  }
   void take(const AddressUnverified& event) {
     roles.address_unverified(event.peer, event.expected_address, event.may_observe);
   }

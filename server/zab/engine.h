@@ -93,9 +93,14 @@ struct AddressUnverified {
 };
 // The host has learned a member's address, and needs notifications to carry it (rule "stale names").
 struct PeerLocated {};
+// The operator has changed another member's addresses. Requires: its role and weight are unchanged, and
+// reconfiguration is disabled.
+struct MemberMoved {
+  Member member;
+};
 using NetworkEvent =
     std::variant<LinkUp, LinkDown, LinkError, LinkReceiving, LinkDrained, LinkSilent, ElectionLinkUp,
-                 ElectionLinkDown, AddressRejected, AddressUnverified, PeerLocated>;
+                 ElectionLinkDown, AddressRejected, AddressUnverified, PeerLocated, MemberMoved>;
 
 // --- Conditions of the host. Each holds in every role until it is set again.
 // The tree may be wrong. A leader then proposes nothing and sends no snapshot.

@@ -157,6 +157,11 @@ void Configs::withdraw() {
   ++revision_;
 }
 
+void Configs::set_addresses(const Member& member) {
+  committed_.members.at(member.id) = member;
+  ++revision_;
+}
+
 bool Configs::is_new_report(int64_t version) const {
   return version > latest().version && Zxid{version}.epoch() >= established_;
 }

@@ -17,7 +17,7 @@
 //   role, client port, notifications, FOLLOWERINFO    committed
 //   NEWLEADER's text                                  proposed if it precedes the epoch, else committed
 //
-// Owner: Context. Without reconfigEnabled, the committed configuration never changes.
+// Owner: Context. Without reconfigEnabled, only the addresses of the committed configuration change.
 //
 // Invariants
 // 1. The committed version never decreases, and a proposed one is higher.
@@ -93,6 +93,8 @@ class Configs {
   void adopt(const Membership& known);
   // The proposed configuration has been removed from the log.
   void withdraw();
+  // See MemberMoved in engine.h.
+  void set_addresses(const Member& member);
 
   // Whether take_report() would accept a configuration of this version.
   bool is_new_report(int64_t version) const;
