@@ -20,9 +20,9 @@ void append_locations(Notification& message, const std::vector<Location>& locati
   if (locations.empty()) return;
   const size_t used = encode_notification(message).size() + kLocationsEndBytes;
   std::string text;
-  for (const auto& [server, instance, address] : locations) {
-    const std::string next =
-        fmt::format("{}{}/{}/{}", text.empty() ? "" : ",", server.value, instance, address);
+  for (const auto& [server, instance, address, directory] : locations) {
+    std::string next = fmt::format("{}{}/{}/{}", text.empty() ? "" : ",", server.value, instance, address);
+    if (directory != 0) next += fmt::format("/{}", static_cast<int64_t>(directory));
     const size_t size = text.size() + next.size();
     if (size > kMaxLocationBytes || used + size > size_t{kMaxElectionMessage}) break;
     text += next;
@@ -46,8 +46,10 @@ std::vector<Location> take_locations(Notification& message) {
     if (fields.size() < 3) return {};
     const auto server = parse_number(fields[0]);
     const auto instance = parse_number(fields[1]);
-    if (!server || !instance) return {};
-    locations.push_back({ServerId{*server}, *instance, std::string(fields[2])});
+    const auto directory = parse_number(fields.size() > 3 ? fields[3] : "0");
+    if (!server || !instance || !directory) return {};
+    locations.push_back(
+        {ServerId{*server}, *instance, std::string(fields[2]), static_cast<uint64_t>(*directory)});
   }
   message.extension.resize(end - length);
   return locations;

@@ -1,9 +1,9 @@
 // The numeric addresses that a server appends to its notifications (rule "stale names"). Pure.
 //
-//   ID/INSTANCE/ADDRESS,ID/INSTANCE/ADDRESS... LENGTH "PKAD"
+//   ID/INSTANCE/ADDRESS[/DIRECTORY],... LENGTH "PKAD"
 //
 // They are read from the end, so the log summary before them can grow. Apache ZooKeeper and Paddock 0.3.0
-// ignore them.
+// ignore them. Paddock 0.4.0 neither sends nor reads DIRECTORY.
 #pragma once
 
 #include <cstddef>
@@ -18,11 +18,12 @@ namespace paddock::quorum {
 
 inline constexpr size_t kMaxLocationBytes = 16 << 10;
 
-// The first location of a notification is that of its sender.
+// The first location of a notification is that of its sender. The others are grants of the sender's leader.
 struct Location {
   ServerId server;
-  int64_t instance = 0;  // see MemberClaim
-  std::string address;   // empty: the sender listens on all its addresses
+  int64_t instance = 0;    // see MemberClaim
+  std::string address;     // empty: the sender listens on all its addresses
+  uint64_t directory = 0;  // the id of its data directory; 0: not reported
   friend bool operator==(const Location&, const Location&) = default;
 };
 

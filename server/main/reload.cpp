@@ -27,13 +27,14 @@ sasl::Passwords passwords_in(const Settings& settings) {
 }  // namespace
 
 Reload::Reload(boost::asio::io_context& io, config::CommandLine command_line, config::Config running,
-               const Settings& settings, Host& host)
+               const Settings& settings, Host& host, bool has_etcd_flags)
     : errands_(io.get_executor()),
       command_line_(std::move(command_line)),
       running_(std::move(running)),
       has_logins_(settings.zookeeper.access.sasl.has_value()),
       clients_(passwords_in(settings)),
-      host_(host) {}
+      host_(host),
+      has_etcd_flags_(has_etcd_flags) {}
 
 void Reload::begin() {
   host_.look_for_certificates();
@@ -85,6 +86,10 @@ void Reload::note_logins(const Settings& settings) {
 void Reload::take(const Wanted& wanted) {
   int changed = 0;
   int waiting = 0;
+  if (const auto members = movable_members(running_, wanted.config); !members.empty() && !has_etcd_flags_) {
+    changed += adopt_members(running_, wanted.config, members);
+    host_.move_members(members);
+  }
   for (const SettingChange& change : setting_changes(running_, wanted.config)) {
     if (change.takes_effect) {
       ++changed;

@@ -18,7 +18,7 @@ class Reload {
  public:
   // `running` and `settings`: what `command_line` came to when the server started. `host` must outlive it.
   Reload(boost::asio::io_context& io, config::CommandLine command_line, config::Config running,
-         const Settings& settings, Host& host);
+         const Settings& settings, Host& host, bool has_etcd_flags);
 
   void begin();
 
@@ -34,6 +34,7 @@ class Reload {
   const bool has_logins_;    // of clients
   sasl::Passwords clients_;  // who may log in
   Host& host_;
+  const bool has_etcd_flags_;
 };
 
 }  // namespace paddock

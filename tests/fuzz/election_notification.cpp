@@ -1,4 +1,5 @@
 #include "protocol/quorum/address_check.h"
+#include "protocol/quorum/directory_ids.h"
 #include "protocol/quorum/locations.h"
 #include "protocol/quorum/records.h"
 #include "server/zab/identity/log_summary.h"
@@ -14,6 +15,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto identity = quorum::decode_identity(fuzz::text_of(data, size));
   PADDOCK_CHECK(!notification.ok() || (!refusal && !identity), "a frame has two meanings");
   PADDOCK_CHECK(!refusal || refusal->expected_address.find('\n') == std::string::npos, "a refusal has several lines");
+  const auto directories = quorum::decode_directory_ids(fuzz::text_of(data, size));
+  PADDOCK_CHECK(quorum::decode_directory_ids(quorum::encode_directory_ids(directories)) == directories, "the table has changed");
+  const uint64_t directory = quorum::directory_id_in(fuzz::text_of(data, size));
+  PADDOCK_CHECK(directory == 0 || fuzz::text_of(data, size).find(quorum::directory_id_suffix(directory)) != std::string::npos,
+                "a directory id that the input does not have");
   if (!notification.ok()) return 0;
   const auto locations = quorum::take_locations(*notification);
   quorum::Notification relayed;

@@ -13,7 +13,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
-from harness.ensemble import Ensemble, write
+from harness.ensemble import Ensemble, Member, write
 from harness.etcd_entry import EntryCluster, EntryMember
 from harness.keys import Keys
 from harness.servers import free_port
@@ -25,6 +25,11 @@ NUMBERS = (1, 2, 3)
 SILENT, REFUSING, MISSING = "10.9.0.9", "127.0.9.9", None
 
 
+def with_hosts(path):
+    """The start of a command for which that file is /etc/hosts."""
+    return ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', str(path)]
+
+
 class Hosts:
     """The /etc/hosts of one server."""
 
@@ -33,7 +38,7 @@ class Hosts:
         path.touch()
         for number in NUMBERS:
             self.set(number, f"127.0.1.{number}")
-        self.wrapper = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', str(path)]
+        self.wrapper = with_hosts(path)
 
     def set(self, number, address):
         self.addresses[number] = address
@@ -64,12 +69,93 @@ class NamedCase(cases.ServerCase):
 class ZooKeeperStart(NamedCase):
     def setUp(self):
         super().setUp()
-        self.ensemble = Ensemble(self.directory, [cases.options.server] * 3,
+        # An election empties the leader's table, so a stall of the machine must not cause one.
+        self.ensemble = Ensemble(self.directory, [cases.options.server] * 3, {"initLimit": 300, "syncLimit": 300},
                                  hosts=[("127.0.0.1", hosts.wrapper) for hosts in self.hosts.values()])
         self.addCleanup(self.ensemble.kill)
         for member in self.ensemble:
             for n in NUMBERS:
                 member.settings[f"server.{n}"] = member.settings[f"server.{n}"].replace("127.0.0.1", f"s{n}.pods")
+
+    def make_follow(self, number):
+        if self.ensemble.wait_leader() == number:
+            self.ensemble[number].terminate()
+            self.ensemble.wait_leader()
+            self.ensemble.start()
+
+    def start_with_data(self):
+        write(self.ensemble.start()[1], "/before")
+        self.ensemble.wait_equal()
+        return self.ensemble
+
+    def run_and_stop_a_replacement(self, is_copy=False):
+        """Another machine takes the name and the id of server 1."""
+        old, hosts = self.ensemble[1], Hosts(self.directory / "hosts4")
+        for each in (hosts, self.hosts[2], self.hosts[3]):
+            each.set(1, "127.0.3.1")
+        settings = old.settings | {"clientPort": free_port(), "dataDir": self.directory / "new" / "data"}
+        if is_copy:
+            shutil.copytree(old.settings["dataDir"], settings["dataDir"])
+        self.ensemble.members[1] = Member(1, old.program, self.directory / "new", settings, wrapper=hosts.wrapper)
+        self.addCleanup(old.kill)
+        self.ensemble.start().kill(1)
+        self.ensemble.members[1] = old
+
+    def assert_waits_for_dns(self, reason):
+        ensemble, address = self.ensemble, self.hosts[1].addresses[1]
+        leader = ensemble[ensemble.wait_leader([2, 3])]
+        leader.wait_logged(f"server 1 is not called at {address} until s1.pods resolves .*{reason}", 60)
+        write(leader, "/meanwhile")
+        self.assertFalse(ensemble[1].mode())
+        for hosts in self.hosts.values():
+            hosts.set(1, address)
+        ensemble.wait_serving(1)
+
+    def boot_the_replaced_machine(self, is_copy):
+        self.start_with_data()[1].terminate()
+        self.run_and_stop_a_replacement(is_copy)
+        self.ensemble.start(1, wait=False)
+        self.assert_waits_for_dns("another data directory")
+
+    def test_a_replaced_machine_that_boots_again_stays_out(self):
+        self.boot_the_replaced_machine(is_copy=False)
+
+    def test_so_does_one_whose_replacement_began_with_a_copy_of_its_files(self):
+        self.boot_the_replaced_machine(is_copy=True)
+
+    def test_a_process_loses_its_granted_address_when_it_is_replaced(self):
+        ensemble = self.start_with_data()
+        self.make_follow(1)
+        ensemble.kill(1)
+        self.move(1, REFUSING)
+        ensemble.start()[1].pause()
+        self.run_and_stop_a_replacement()
+        ensemble[1].resume()
+        self.assert_waits_for_dns("another data directory")
+
+    def test_a_server_that_has_missed_an_election_waits_for_dns(self):
+        ensemble = self.start_with_data()
+        ensemble.kill(1)
+        ensemble.kill(ensemble.wait_leader())
+        ensemble.start(2, 3)
+        self.move(1, REFUSING)
+        ensemble.start(1, wait=False)
+        self.assert_waits_for_dns("does not know its data directory")
+
+    def test_the_successor_of_a_planned_transfer_calls_the_old_leader_at_its_new_address(self):
+        ensemble = self.start_with_data()
+
+        def stop_leader():
+            """Returns it if the successor that it named leads the next epoch, and is the one that has to call."""
+            old = ensemble[ensemble.start().wait_leader()]
+            epoch, logged = int(old.srvr("Zxid"), 16) >> 32, len(old.log_path.read_text())
+            old.terminate()
+            new = ensemble[ensemble.wait_leader()]
+            is_named = f"server {new.number} takes over" in old.log_path.read_text()[logged:]
+            return is_named and int(new.srvr("Zxid"), 16) >> 32 == epoch + 1 and new.number > old.number and old
+        old = ensemble.wait_for("a transfer to a higher id", stop_leader, 120)
+        self.move(old.number, SILENT)
+        write(ensemble.start()[old.number], "/after")
 
     def replace_two_and_stop_the_third(self, order, stale, is_used=True):
         ensemble = self.ensemble.start()
@@ -78,6 +164,7 @@ class ZooKeeperStart(NamedCase):
             ensemble.wait_equal()
         first, second, third = order
         for number, finders in ((first, (second, third)), (second, (first, third))):
+            self.make_follow(number)
             ensemble[number].terminate()
             address = self.move(number, stale)
             ensemble.start(number)
@@ -186,11 +273,16 @@ class EtcdStart(NamedCase):
         self.assertNotIn("leader", cluster.gateway(4).call("maintenance/status"))
 
 
-if __name__ == "__main__":
-    enter_namespaces()
-    cases.parse()
+def isolate_names():
+    """Only /etc/hosts has names, and SILENT drops all packets."""
     cases.options.directory.mkdir(parents=True, exist_ok=True)
     replace("/etc/nsswitch.conf", "hosts: files\n", cases.options.directory.resolve())
     sh("ip link add void arp off type veth peer name sink", "ip address add 10.9.0.1/24 dev void", "ip link set void up",
        "ip link set sink up")
+
+
+if __name__ == "__main__":
+    enter_namespaces()
+    cases.parse()
+    isolate_names()
     cases.run()

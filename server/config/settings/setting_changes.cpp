@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "protocol/membership/membership_lines.h"
 #include "server/config/settings/shown_settings.h"
@@ -80,6 +81,36 @@ void adopt_adjustable(config::Config& running, const config::Config& wanted) {
   };
   adopt(running.written, wanted.written);
   adopt(running.properties, wanted.properties);
+}
+
+std::vector<zab::Member> movable_members(const config::Config& running, const config::Config& wanted) {
+  for (const config::Config* config : {&running, &wanted}) {
+    if (config->is_standalone() || config->reconfig_enabled || config->has_member_changes()) return {};
+  }
+  const auto has_same_vote = [](const auto& a, const auto& b) {
+    return a.first == b.first && a.second.observer == b.second.observer && a.second.group == b.second.group &&
+           a.second.weight == b.second.weight;
+  };
+  if (running.server_id != wanted.server_id ||
+      running.membership.hierarchical != wanted.membership.hierarchical ||
+      !std::ranges::equal(running.membership.members, wanted.membership.members, has_same_vote))
+    return {};
+  std::vector<zab::Member> others;
+  for (const auto& [id, member] : wanted.membership.members) {
+    if (id.value != running.server_id) others.push_back(member);
+  }
+  return others;
+}
+
+int adopt_members(config::Config& running, const config::Config& wanted,
+                  const std::vector<zab::Member>& members) {
+  int changed = 0;
+  for (const zab::Member& member : members) {
+    if (std::exchange(running.membership.members.at(member.id), member) != member) ++changed;
+    const auto line = wanted.written.find(fmt::format("server.{}", member.id.value));
+    if (line != wanted.written.end()) running.written[line->first] = line->second;
+  }
+  return changed;
 }
 
 std::vector<SettingChange> setting_changes(const config::Config& running, const config::Config& wanted) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/jute/codec.h"
 #include "server/logging/logger.h"
 #include "server/zab/packets.h"
 
@@ -67,6 +68,9 @@ Peers::Peers(boost::asio::io_context& io, const PeerSettings& settings, zab::Eng
       election_address_(settings.election.own),
       quorum_address_(settings.learners.own),
       shares_port_(settings.shares_port),
+      directory_(settings.election.directory),
+      directories_(settings.election.self, directory_),
+      address_changes_(io, settings, engine.status(), [this](const zab::Member& member) { member_moved(member); }),
       admission_(store) {}
 
 Peers::~Peers() {
@@ -89,6 +93,7 @@ Status Peers::start() {
 
 void Peers::carry_out(zab::Ready& ready) {
   if (empty_member_ != nullptr) empty_member_->end_batch();
+  share_directories();
   const auto each = [this](const auto& piece) { carry_out(piece); };
   for (const zab::MessageOut& message : ready.messages) std::visit(each, message);
   for (const zab::LinkCommand& command : ready.links) std::visit(each, command);
@@ -96,8 +101,15 @@ void Peers::carry_out(zab::Ready& ready) {
 }
 
 void Peers::carry_out(const zab::PacketOut& message) {
+  if (new_leader_link_ == message.link) {
+    new_leader_link_.reset();
+    return send(message.link, with_directory_id(message.packet));
+  }
   send(message.link, message.packet, message.is_urgent);
-  if (message.offers_fragments) links_.accept_fragments(message.link);
+  if (!message.offers_fragments) return;
+  // On a leader, this is UPTODATE.
+  links_.accept_fragments(message.link);
+  if (directories_.note_active(message.link)) send_directories(message.link);
 }
 
 void Peers::send(LinkId link, const Bytes& bytes, bool is_urgent) {
@@ -127,6 +139,8 @@ void Peers::pause_sync(bool paused) {
 
 void Peers::carry_out(const zab::ConnectToLeader& command) {
   receives_snapshot_ = false;
+  directories_.replace({});
+  if (mesh_.reports_location()) new_leader_link_ = command.link;
   etcd_handler_ = nullptr;
   if (!admission_.may_connect(command.leader, clock_.now().monotonic)) {
     withheld_link_ = command.link;
@@ -152,6 +166,7 @@ void Peers::carry_out(const zab::CloseLink& command) {
     logging::error("peer_refused",
                    {{"remote", logging::word(links_.remote(command.link))}, {"reason", command.reason}});
   }
+  directories_.forget(command.link);
   links_.close(command.link);
 }
 
@@ -190,6 +205,7 @@ void Peers::carry_out(const zab::ListenForLearners& command) {
   links_.stop_listening();
   listen_failure_.clear();
   if (!wants_learners_) return;
+  if (command.port == 0) directories_.begin_leading();
   links_.move(at_port(quorum_address_, learner_port_));
   listen_for_learners();
 }
@@ -218,6 +234,13 @@ void Peers::move(const zab::Member& self) {
   listen_for_learners();
 }
 
+void Peers::member_moved(const zab::Member& member) {
+  const bool is_elsewhere = engine_.status().configs().find(member.id)->election != member.election;
+  engine_.notify(zab::MemberMoved{member}, clock_.now());
+  on_batch_end_();  // gives the mesh the new addresses
+  if (is_elsewhere) mesh_.reconnect(member.id);
+}
+
 PeerStatus::PortStates Peers::port_states() const {
   return {mesh_.port() != 0, !wants_learners_ || links_.is_listening(), election_messages_, learner_packets_};
 }
@@ -241,12 +264,57 @@ void Peers::tick() {
   }
 }
 
-// Rule "stale names". A server's votes may have lacked the cluster's identity, so it reports its address again
-// once it is synchronized.
+// --- Rule "stale names"
+
+Bytes Peers::with_directory_id(const Bytes& learner_info) const {
+  const auto packet = jute::decoded<quorum::QuorumPacket>(learner_info.view());
+  if (!packet) return learner_info;
+  return zab::encode_packet(static_cast<quorum::PacketType>(packet->type), Zxid{packet->zxid},
+                            packet->data.str() + quorum::directory_id_suffix(directory_));
+}
+
+void Peers::track_directories(LinkId link, const quorum::QuorumPacket& packet) {
+  using quorum::PacketType;
+  const auto type = static_cast<PacketType>(packet.type);
+  const std::string_view data = packet.data.view();
+  if (link.value < net::kFirstInboundLink) {
+    if (packet.type == quorum::kDirectoryIdsPacket) directories_.replace(quorum::decode_directory_ids(data));
+    if (type != PacketType::hand_over || engine_.status().phase() != zab::Phase::broadcast) return;
+    if (const auto transfer = jute::decoded<quorum::HandOver>(data))
+      directories_.note_transfer(ServerId{transfer->next_leader}, engine_.status().epochs().current);
+  } else if (type == PacketType::follower_info || type == PacketType::observer_info) {
+    const auto info = jute::decoded<quorum::LearnerInfo>(data);
+    if (!info || engine_.status().role() != zab::Role::leading) return;
+    const ServerId id{info->server_id};
+    directories_.note_introduced(link, zab::is_recovering(id) ? zab::usual_id(id) : id, quorum::directory_id_in(data));
+  } else if (type == PacketType::ack_epoch) {
+    // A server of another cluster leaves before it sends this.
+    for (const LinkId learner : directories_.note_synchronizing(link)) send_directories(learner);
+  }
+}
+
+void Peers::send_directories(LinkId link) {
+  send(link, zab::encode_packet(static_cast<quorum::PacketType>(quorum::kDirectoryIdsPacket), Zxid{},
+                                quorum::encode_directory_ids(directories_.ids())));
+}
+
+void Peers::share_directories() {
+  const zab::EngineStatus engine = engine_.status();
+  const bool serves = engine.phase() == zab::Phase::broadcast;
+  const bool has_switched = std::exchange(shares_directories_, serves) != serves;
+  if (has_switched && serves && engine.role() == zab::Role::leading)
+    directories_.note_established(engine.epochs().current);
+  if ((directories_.take_change() && serves) || has_switched)
+    mesh_.set_directories(serves ? directories_.ids() : quorum::DirectoryIds{}, engine.leader());
+}
+
+// A server's votes may have lacked the cluster's identity, so it reports its address again once it is
+// synchronized.
 void Peers::on_batch_end() {
+  share_directories();
   const bool serves = engine_.status().phase() == zab::Phase::broadcast;
   const bool has_joined = !std::exchange(was_serving_, serves) && serves && mesh_.reports_location();
-  if ((engine_.status().may_propose() && mesh_.admit_locations()) || has_joined)
+  if ((engine_.status().may_propose() && mesh_.take_new_grants()) || has_joined)
     engine_.notify(zab::PeerLocated{}, clock_.now());
   on_batch_end_();
 }
@@ -308,12 +376,14 @@ void Peers::on_link_up(LinkId link) {
 }
 
 void Peers::on_link_down(LinkId link) {
+  directories_.forget(link);
   engine_.notify(zab::LinkDown{link}, clock_.now());
 }
 
 void Peers::on_packet(LinkId link, const quorum::QuorumPacket& packet) {
   traffic_.received += static_cast<int64_t>(packet_size(packet));
   if (link.value >= net::kFirstInboundLink) ++learner_packets_;
+  track_directories(link, packet);
   engine_.receive(link, packet, clock_.now());
 }
 

@@ -17,8 +17,10 @@
 
 #include "server/admin/service/server_parts.h"
 #include "server/config/settings/settings.h"
+#include "server/main/ensemble/address_changes.h"
 #include "server/main/ensemble/empty_member_watch.h"
 #include "server/main/ensemble/snapshot_admission.h"
+#include "server/net/peers/directory_table.h"
 #include "server/net/peers/election_mesh.h"
 #include "server/net/peers/learner_links.h"
 #include "server/net/peers/peer_logins.h"
@@ -55,6 +57,8 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   void pace_sync(const store::Store& store, bool is_delayed, bool is_overrun);
   // This server's own addresses may be others from now on.
   void move(const zab::Member& self);
+  // See AddressChanges::request().
+  void move_members(const std::vector<zab::Member>& members) { address_changes_.request(members); }
   // "/10.0.0.1:41000": a learner's, or our leader's; empty if unknown.
   std::string remote(LinkId link) const override { return links_.remote(link); }
   PortStates port_states() const override;
@@ -96,6 +100,11 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   void carry_out(const zab::ElectionPeers& command);
   void send(LinkId link, const Bytes& bytes, bool is_urgent = false);
   void update_members();
+  void member_moved(const zab::Member& member);
+  Bytes with_directory_id(const Bytes& learner_info) const;
+  void track_directories(LinkId link, const quorum::QuorumPacket& packet);
+  void send_directories(LinkId link);
+  void share_directories();
   void listen_for_learners();
   void pause_sync(bool paused);
   void fail_for_lack_of_space(LinkId link);
@@ -110,6 +119,11 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   std::vector<net::PeerAddress> election_address_;
   std::vector<net::PeerAddress> quorum_address_;
   const bool shares_port_;
+  const uint64_t directory_;
+  net::DirectoryTable directories_;
+  bool shares_directories_ = false;  // the mesh has the table
+  std::optional<LinkId> new_leader_link_;  // has sent nothing yet
+  AddressChanges address_changes_;
   std::function<void(const std::string&)> etcd_handler_;
   std::function<std::string()> directory_source_;
   EmptyMemberWatch* empty_member_ = nullptr;

@@ -101,6 +101,7 @@ struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl
   void peer_unreachable(ServerId peer, const std::string& why) override;
   void peer_refuses(ServerId peer, const quorum::Refusal& refusal) override;
   bool reports_location() const override;
+  std::string with_locations(std::string frame) const override;
   void peer_request(ServerId peer, std::string_view body, const std::string& source) override;
   FallbackAddress fallback_address(ServerId peer) const override;
   void peer_is_etcd(const PeerAddress& address) override { handler_.on_etcd_found(address); }
@@ -127,8 +128,8 @@ struct ElectionMesh::Impl : ElectionPeerOwner, std::enable_shared_from_this<Impl
   void update_verifiers();
   void remember_addresses(ServerId peer) const;
   void refresh_addresses();
-  void take_locations(ServerId peer, quorum::Notification& message, const std::string& source, bool is_connected);
-  void add_locations(quorum::Notification& message) const;
+  bool take_locations(ServerId peer, quorum::Notification& message, const std::string& source, bool is_connected);
+  void revoked(ServerId peer);
   void located(const quorum::Location& location, const std::string& host);
   void remark(const std::string& text);
   void schedule_batch();
@@ -417,7 +418,7 @@ void ElectionMesh::Impl::peer_message(ServerId peer, std::string_view body) {
   if (!message) {
     return remark(fmt::format("ignored a message from server {}: {}", peer.value, message.fault().message));
   }
-  take_locations(peer, *message, peers_.at(peer)->source(), true);
+  if (!take_locations(peer, *message, peers_.at(peer)->source(), true)) return revoked(peer);
   schedule_batch();
   handler_.on_notification(peer, *message);
 }
@@ -469,26 +470,43 @@ void ElectionMesh::Impl::peer_request(ServerId peer, std::string_view body, cons
   if (auto message = quorum::decode_notification(body)) take_locations(peer, *message, source, false);
 }
 
-void ElectionMesh::Impl::take_locations(ServerId peer, quorum::Notification& message, const std::string& source,
+// Returns false if the sender's address is revoked.
+bool ElectionMesh::Impl::take_locations(ServerId peer, quorum::Notification& message, const std::string& source,
                                         bool is_connected) {
-  std::vector<quorum::Location> locations = quorum::take_locations(message);
-  if (locations.empty() || locations.front().server != peer || !configured_.contains(peer)) return;
-  if (is_connected) locator_.note_connected(peer, locations.front().instance);
-  if (!handler_.is_of_this_cluster(message)) return;
-  if (locations.front().address.empty()) locations.front().address = source;
+  const std::vector<quorum::Location> locations = quorum::take_locations(message);
+  if (locations.empty() || locations.front().server != peer || !configured_.contains(peer)) return true;
+  quorum::Location claim = locations.front();
+  if (claim.address.empty()) claim.address = source;
+  if (is_connected && !locator_.note_process(claim)) return false;
+  if (!handler_.is_of_this_cluster(message)) return true;
+  locator_.take_claim(claim, handler_.leads_without(peer));
+  if (const std::string refusal = is_connected ? "" : locator_.take_refusal(claim); !refusal.empty())
+    handler_.on_election_remark(refusal);
+  // A server of release 0.4.0 also reports addresses that no leader has granted.
+  if (claim.directory == 0 && message.state != quorum::PeerState::leading) return true;
   for (const quorum::Location& location : locations) {
-    const bool is_admitted = location.server != peer || handler_.leads_without(peer);
-    is_admitted ? locator_.take_report(location) : locator_.take_claim(location);
+    if (location.server != peer) locator_.take_grant(location);
   }
+  return true;
 }
 
-// Two replaced pods cannot call each other, so each server also reports its peers.
-void ElectionMesh::Impl::add_locations(quorum::Notification& message) const {
-  if (!reports_location() || !listeners_) return;
+// Two replaced pods cannot call each other, so each server also passes on its leader's grants.
+std::string ElectionMesh::Impl::with_locations(std::string frame) const {
+  if (frame.empty() || !reports_location() || !listeners_) return frame;
+  auto message = quorum::decode_notification(std::string_view(frame).substr(sizeof(int32_t)));
+  if (!message) return frame;
   const asio::ip::address own = listeners_->endpoint().address();
-  std::vector<quorum::Location> locations = locator_.locations();
-  locations.insert(locations.begin(), {options_.self, claim_.instance, own.is_unspecified() ? "" : own.to_string()});
-  quorum::append_locations(message, locations);
+  std::vector<quorum::Location> locations = locator_.grants();
+  locations.insert(locations.begin(),
+                   {options_.self, claim_.instance, own.is_unspecified() ? "" : own.to_string(), options_.directory});
+  quorum::append_locations(*message, locations);
+  return quorum::encode_notification(*message);
+}
+
+void ElectionMesh::Impl::revoked(ServerId id) {
+  handler_.on_election_remark(fmt::format(
+      "server {} has another data directory now, so its earlier address is no longer used", id.value));
+  peer(id)->reconnect();
 }
 
 void ElectionMesh::Impl::located(const quorum::Location& location, const std::string& host) {
@@ -563,10 +581,17 @@ bool ElectionMesh::reports_location() const {
   return impl_->reports_location();
 }
 
-bool ElectionMesh::admit_locations() {
-  if (!impl_->locator_.has_news()) return false;
-  impl_->locator_.admit_claims();
-  return true;
+void ElectionMesh::set_directories(const quorum::DirectoryIds& directories, ServerId leader) {
+  for (const ServerId id : impl_->locator_.set_directories(directories, leader)) impl_->revoked(id);
+}
+
+bool ElectionMesh::take_new_grants() {
+  return impl_->locator_.take_news();
+}
+
+void ElectionMesh::reconnect(ServerId peer) {
+  impl_->locator_.note_disconnected(peer);
+  if (impl_->configured_.contains(peer)) impl_->peer(peer)->reconnect();
 }
 
 void ElectionMesh::set_peers(const std::map<ServerId, std::vector<PeerAddress>>& peers,
@@ -581,9 +606,7 @@ void ElectionMesh::send(ServerId to, const quorum::Notification& message) {
                 to.value);
   const auto peer = impl_->peer(to);
   if (!peer) return;
-  quorum::Notification sent = message;
-  impl_->add_locations(sent);
-  peer->send(quorum::encode_notification(sent));
+  peer->send(quorum::encode_notification(message));
 }
 
 }  // namespace paddock::net

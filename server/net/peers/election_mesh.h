@@ -31,6 +31,7 @@
 
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
+#include "protocol/quorum/directory_ids.h"
 #include "protocol/quorum/records.h"
 #include "server/net/peers/peer_address.h"
 
@@ -61,6 +62,7 @@ struct ElectionMeshOptions {
   bool verifies_addresses = false;           // paddock.verifyPeerAddresses
   std::shared_ptr<PeerSecurity> security;    // null: nothing is secured
   std::shared_ptr<const PeerLogins> logins;  // null: nobody logs in
+  uint64_t directory = 0;                    // the id of this server's data directory; 0: it has none
 };
 
 class ElectionHandler {
@@ -112,9 +114,13 @@ class ElectionMesh {
   bool shares_port(ServerId peer) const;
   // For dialing another port of this peer. The result must not outlive the mesh.
   FallbackAddress fallback_address(ServerId peer) const;
+  // The table of the established leader under which this server serves; otherwise an empty one.
+  void set_directories(const quorum::DirectoryIds& directories, ServerId leader);
   // Call it after each batch on an established leader. Returns true if the peers need a notification, because
-  // this server has learned a member's address.
-  bool admit_locations();
+  // this server has granted a member's address.
+  bool take_new_grants();
+  // Drops the connection to a member whose address has changed, and dials it.
+  void reconnect(ServerId peer);
   // Whether notifications carry addresses (rule "stale names").
   bool reports_location() const;
   // Who is configured, and where; replaces what was said before. Connections that are there stay.

@@ -64,7 +64,7 @@ void ElectionPeer::send(std::string frame) {
   if (connection_) {
     last_sent_ = frame;
     if (!waiting_.empty()) waiting_ = frame;  // the peer has not admitted this connection yet
-    return connection_->send(std::move(frame));
+    return connection_->send(owner_->with_locations(std::move(frame)));
   }
   waiting_ = std::move(frame);
   want_connection();
@@ -191,7 +191,7 @@ void ElectionPeer::request_call(Stream stream, std::string_view received) {
   };
   request_ = std::make_shared<ElectionConnection>(
       std::move(stream), ElectionConnection::Listener{on_message, [](const std::string&) {}});
-  if (owner_->reports_location()) request_->send(waiting_);
+  if (owner_->reports_location()) request_->send(owner_->with_locations(waiting_));
   request_->start(received);
 }
 
@@ -251,6 +251,11 @@ void ElectionPeer::retry() {
   call_back();
 }
 
+void ElectionPeer::reconnect() {
+  hang_up();
+  call_back();
+}
+
 // --- The connection
 
 void ElectionPeer::adopt(Stream stream, std::string_view received) {
@@ -297,6 +302,10 @@ void ElectionPeer::connection_lost(const std::string& why) {
 
 void ElectionPeer::leave() {
   owner_ = nullptr;
+  hang_up();
+}
+
+void ElectionPeer::hang_up() {
   rest_timer_.cancel();
   if (dial_) dial_->cancel();
   if (handshake_) handshake_->cancel();

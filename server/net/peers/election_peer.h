@@ -51,6 +51,8 @@ class ElectionPeerOwner {
   virtual void peer_refuses(ServerId peer, const quorum::Refusal& refusal) = 0;
   // Rule "stale names". The message that waits is also sent with each request to be called back.
   virtual bool reports_location() const { return false; }
+  // Called whenever a message leaves, so that a repeated one carries no revoked address.
+  virtual std::string with_locations(std::string frame) const { return frame; }
   virtual void peer_request(ServerId /*peer*/, std::string_view /*body*/, const std::string& /*source*/) {}
   virtual FallbackAddress fallback_address(ServerId /*peer*/) const { return nullptr; }
   // etcd responds on the shared port. peer_unreachable() follows.
@@ -79,6 +81,8 @@ class ElectionPeer : public std::enable_shared_from_this<ElectionPeer> {
   void read_request(Stream stream, std::string_view received);
   // Its fallback address has become known. Without a connection, this starts a new attempt.
   void retry();
+  // Its address is no longer valid. Drops the connection or the attempt, and starts a new attempt.
+  void reconnect();
   void leave();
 
  private:
@@ -110,6 +114,7 @@ class ElectionPeer : public std::enable_shared_from_this<ElectionPeer> {
   bool take_refusal(std::string_view body);
   void heard(std::string_view body);
   void rest();
+  void hang_up();
   void connection_lost(const std::string& why);
 
   boost::asio::io_context& io_;

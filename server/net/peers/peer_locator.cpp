@@ -43,19 +43,62 @@ void PeerLocator::set_members(const std::map<ServerId, std::vector<PeerAddress>>
   }
 }
 
-void PeerLocator::note_connected(ServerId server, std::optional<int64_t> instance) {
+std::vector<ServerId> PeerLocator::set_directories(const quorum::DirectoryIds& directories, ServerId leader) {
+  directories_ = directories;
+  leader_ = leader;
+  end_probes(
+      [this](const Probe& each) { return each.location.directory != 0 && is_replaced(each.location); });
+  std::vector<ServerId> revoked;
+  for (const auto& [server, member] : members_) {
+    if (revoke_if_replaced(server)) revoked.push_back(server);
+    // The table arrives on another connection than claims and grants, and may be later.
+    if (const auto claim = member.claim) take_claim(*claim, false);
+    if (const auto grant = member.grant; grant && !leads() && is_confirmed(*grant)) take_grant(*grant);
+  }
+  has_news_ = !members_.empty();
+  return revoked;
+}
+
+bool PeerLocator::is_confirmed(const quorum::Location& location) const {
+  return location.directory != 0 && directories_.contains(location.server) && !is_replaced(location);
+}
+
+bool PeerLocator::is_replaced(const quorum::Location& location) const {
+  const auto known = directories_.find(location.server);
+  return known != directories_.end() && known->second != location.directory;
+}
+
+bool PeerLocator::revoke_if_replaced(ServerId server) {
+  const Member& member = members_.at(server);
+  if (!member.location || !is_replaced(*member.location)) return false;
+  // A grant of release 0.4.0 names no directory, so it is judged when the process has reported its own.
+  if (member.location->directory == 0 && !member.connected_instance) return false;
+  note_disconnected(server);
+  return true;
+}
+
+void PeerLocator::note_connected(ServerId server) {
   if (!tracks(server)) return;
   Member& member = members_.at(server);
   member.is_connected = true;
-  member.connected_instance = instance;
+  member.connected_instance.reset();
   member.claim.reset();
-  if (instance && member.location && member.location->instance != *instance) member.location.reset();
+}
+
+bool PeerLocator::note_process(const quorum::Location& process) {
+  if (!tracks(process.server)) return true;
+  note_connected(process.server);
+  Member& member = members_.at(process.server);
+  member.connected_instance = process.instance;
+  if (member.location && member.location->instance != process.instance) member.location.reset();
+  if (member.location) member.location->directory = process.directory;
+  return !revoke_if_replaced(process.server);
 }
 
 void PeerLocator::note_disconnected(ServerId server) {
   if (!tracks(server)) return;
   Member& member = members_.at(server);
-  member = Member{member.configured, member.admitted_instance};
+  member = Member{member.configured, member.grant, member.refused_instance};
 }
 
 bool PeerLocator::accepts(const quorum::Location& location) const {
@@ -64,39 +107,50 @@ bool PeerLocator::accepts(const quorum::Location& location) const {
   return !member.location && (!member.is_connected || member.connected_instance == location.instance);
 }
 
-void PeerLocator::take_report(const quorum::Location& location) {
+void PeerLocator::take_grant(const quorum::Location& location) {
   const auto address = numeric_address(location.address);
   if (!address || address->is_unspecified() || !tracks(location.server)) return;
+  // It comes from an earlier leader.
+  if (leads() ? !is_confirmed(location) : location.directory == 0 && !directories_.empty()) return;
+  quorum::Location granted = location;
+  granted.address = address->to_string();
   Member& member = members_.at(location.server);
-  if (!member.location) member.admitted_instance = location.instance;
-  if (!accepts(location)) return;
-  const quorum::Location reported{location.server, location.instance, address->to_string()};
-  if (!resolves_to(member.configured.host, reported.address)) return probe(reported, member.configured);
-  // Without a connection, the report may be as old as the name.
-  if (member.is_connected) accept(reported);
+  member.grant = granted;
+  if (is_replaced(granted) || !accepts(granted)) return;
+  if (!resolves_to(member.configured.host, granted.address)) return probe(granted, member.configured);
+  // Without a connection, the grant may be as old as the name.
+  if (member.is_connected) accept(granted);
 }
 
-void PeerLocator::take_claim(const quorum::Location& location) {
+void PeerLocator::take_claim(const quorum::Location& location, bool is_vacant) {
   if (!accepts(location)) return;
   Member& member = members_.at(location.server);
-  if (member.admitted_instance == location.instance || resolves_to(member.configured.host, location.address))
-    return take_report(location);
-  if (!member.is_connected) return;
-  member.claim = location;
-  has_news_ = true;
+  if (member.is_connected) member.claim = location;
+  // A block-level clone has the same directory, so a grant is for one process.
+  const bool was_granted = member.grant && member.grant->instance == location.instance;
+  const bool is_in_use = member.is_connected && (leads() || location.server == leader_);
+  if (is_confirmed(location) && (was_granted || is_in_use || is_vacant)) take_grant(location);
 }
 
-void PeerLocator::admit_claims() {
-  for (auto& entry : members_) {
-    if (const auto claim = std::exchange(entry.second.claim, std::nullopt)) take_report(*claim);
-  }
-  has_news_ = false;
+std::string PeerLocator::take_refusal(const quorum::Location& claim) {
+  if (!leads() || !tracks(claim.server) || is_confirmed(claim)) return {};
+  Member& member = members_.at(claim.server);
+  const auto address = numeric_address(claim.address);
+  if (!address || resolves_to(member.configured.host, claim.address)) return {};
+  if (std::exchange(member.refused_instance, claim.instance) == claim.instance) return {};
+  return fmt::format(
+      "server {} is not called at {} until {} resolves to that address, because {}. If that machine has been "
+      "replaced, stop it and erase its data",
+      claim.server.value, address->to_string(), member.configured.host,
+      is_replaced(claim) && directories_.at(claim.server) != 0
+          ? "another data directory was last synchronized under its id"
+          : "this leader does not know its data directory");
 }
 
 void PeerLocator::accept(const quorum::Location& location) {
   Member& member = members_.at(location.server);
   member.location = location;
-  member.admitted_instance = location.instance;
+  if (member.claim) member.location->directory = member.claim->directory;
   has_news_ = true;
 }
 
@@ -129,10 +183,11 @@ std::string PeerLocator::address_of(ServerId server) const {
   return tracks(server) ? members_.at(server).location.value_or(quorum::Location{}).address : "";
 }
 
-std::vector<quorum::Location> PeerLocator::locations() const {
+std::vector<quorum::Location> PeerLocator::grants() const {
   std::vector<quorum::Location> known;
   for (const auto& entry : members_) {
-    if (const auto& location = entry.second.location) known.push_back(*location);
+    if (const auto& location = entry.second.location; location && is_confirmed(*location))
+      known.push_back(*location);
   }
   return known;
 }

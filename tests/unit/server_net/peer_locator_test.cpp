@@ -3,9 +3,13 @@
 
 #include "mesh_fixture.h"
 #include "protocol/quorum/locations.h"
+#include "server/net/peers/directory_table.h"
 
 namespace paddock::net {
 namespace {
+
+constexpr uint64_t kOldDirectory = 11;
+constexpr uint64_t kNewDirectory = 12;
 
 // Server 2 knows server 1 as localhost, but that one listens on 127.0.0.2.
 struct MovedMember : Loop {
@@ -13,10 +17,21 @@ struct MovedMember : Loop {
     ElectionMeshOptions options;
     options.own = {{"localhost", port}};
     options.listen_host = address;
+    options.directory = kOldDirectory;
     return options;
   }
   MovedMember() {
     if (callee.mesh) callee.mesh->set_peers({{ServerId{1}, {{"localhost", port}}}});
+    set_table(kOldDirectory);
+  }
+  void set_table(uint64_t directory, int64_t leader = 2) {
+    callee.leads = leader == 2;
+    if (callee.mesh) callee.mesh->set_directories({{ServerId{1}, directory}}, ServerId{leader});
+  }
+  void expect_no_call_back() {
+    callee.events.clear();
+    until([&] { return callee.events.starts_with("down 1;down 1;down 1;"); });
+    CHECK(fallback().empty());
   }
   void call(MeshServer& caller, int64_t round, const std::string& cluster = "") const {
     quorum::Notification message = vote(1, round);
@@ -50,11 +65,58 @@ TEST_CASE(
 TEST_CASE("A caller's own address counts only on a leader of its cluster") {
   MovedMember servers;
   servers.name_holder.stop();
-  servers.callee.leads = GENERATE(true, false);
+  servers.set_table(kOldDirectory, GENERATE(2, 3));
   servers.call(servers.member, 1, servers.callee.leads ? "another" : "");
-  servers.until([&] { return servers.callee.events.starts_with("down 1;down 1;down 1;"); });
-  CHECK(servers.fallback().empty());
+  servers.expect_no_call_back();
   CHECK(servers.callee.heard.empty());
+}
+
+TEST_CASE("A leader grants no address to a directory other than the one that it has last synchronized") {
+  MovedMember servers;
+  servers.name_holder.stop();
+  servers.set_table(GENERATE(uint64_t{0}, kNewDirectory));
+  servers.call(servers.member, 1);
+  servers.expect_no_call_back();
+  CHECK(servers.callee.heard.empty());
+}
+
+TEST_CASE("Another directory revokes a grant and its connection, on the leader and on a follower") {
+  MovedMember servers;
+  servers.name_holder.stop();
+  servers.call(servers.member, 1);
+  servers.until([&] { return servers.was_heard(1); });
+  servers.member.events.clear();
+  servers.set_table(kNewDirectory, GENERATE(2, 3));
+  servers.until([&] { return servers.member.events.find("down 2;") != std::string::npos; });
+  servers.call(servers.member, 2);
+  servers.expect_no_call_back();
+  CHECK_FALSE(servers.was_heard(2));
+}
+
+TEST_CASE("Only the named successor inherits the table of directories, and only in the next epoch") {
+  const int64_t successor = GENERATE(2, 3);
+  const uint32_t epoch = GENERATE(6U, 7U);
+  DirectoryTable table(ServerId{2}, 22);
+  table.replace({{ServerId{1}, kOldDirectory}, {ServerId{3}, 33}});
+  table.note_transfer(ServerId{successor}, 5);
+  table.begin_leading();
+  table.note_introduced(LinkId{1}, ServerId{1}, kNewDirectory);
+  table.note_synchronizing(LinkId{1});
+  table.note_established(epoch);
+  CHECK(table.ids().contains(ServerId{3}) == (successor == 2 && epoch == 6));
+  CHECK(table.ids().at(ServerId{1}) == kNewDirectory);
+}
+
+TEST_CASE("A replacement without a directory id changes the table too, but gets no copy of it") {
+  DirectoryTable table(ServerId{2}, 22);
+  table.replace({{ServerId{1}, kOldDirectory}});
+  table.note_introduced(LinkId{3}, ServerId{3}, 33);
+  CHECK(table.note_active(LinkId{3}));
+  table.note_introduced(LinkId{1}, ServerId{1}, 0);
+  CHECK(table.ids().at(ServerId{1}) == kOldDirectory);
+  CHECK(table.note_synchronizing(LinkId{1}) == std::vector{LinkId{3}});
+  CHECK(table.ids().at(ServerId{1}) == 0);
+  CHECK_FALSE(table.note_active(LinkId{1}));
 }
 
 TEST_CASE("A second machine with the id of a connected member does not take its place") {
@@ -75,7 +137,8 @@ TEST_CASE("A second machine with the id of a connected member does not take its 
 }
 
 TEST_CASE("Locations leave the rest of a notification unchanged, and never make it too large") {
-  const std::vector<quorum::Location> locations{{ServerId{1}, 7, ""}, {ServerId{2}, 8, "fd00::1"}};
+  const std::vector<quorum::Location> locations{{ServerId{1}, 7, ""},
+                                                {ServerId{2}, 8, "fd00::1", UINT64_MAX}};
   quorum::Notification message;
   message.extension = "summary";
   quorum::append_locations(message, locations);

@@ -1,0 +1,104 @@
+#include "server/main/ensemble/address_changes.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "server/logging/logger.h"
+#include "server/net/peers/dial.h"
+
+namespace paddock {
+namespace {
+
+constexpr int64_t kOldAddressCheckMs = 1000;
+
+// The value of the member's server.N line.
+std::string member_line_value(const zab::Member& member) {
+  const std::string text = zab::Membership{{{member.id, member}}}.to_text();
+  const size_t begin = text.find('=') + 1;
+  return text.substr(begin, text.find('\n') - begin);
+}
+
+}  // namespace
+
+struct AddressChanges::Change {
+  zab::Member from;
+  zab::Member to;
+  std::string key;
+  boost::asio::steady_timer timer;
+  bool is_deferred = false;
+};
+
+AddressChanges::AddressChanges(boost::asio::io_context& io, const PeerSettings& settings,
+                               zab::EngineStatus engine, Apply apply)
+    : io_(io),
+      connect_timeout_ms_(settings.election.connect_timeout_ms),
+      shares_port_(settings.shares_port),
+      engine_(engine),
+      apply_(std::move(apply)) {}
+
+void AddressChanges::request(const std::vector<zab::Member>& members) {
+  const auto earlier = std::exchange(changes_, {});
+  for (const zab::Member& wanted : members) {
+    const zab::Member* const current = engine_.configs().find(wanted.id);
+    if (current == nullptr || *current == wanted) continue;
+    // Frequent reloads must not keep restarting the check of a silent address.
+    if (const auto same = earlier.find(wanted.id); same != earlier.end() && same->second->to == wanted) {
+      same->second->is_deferred = false;
+      changes_.insert(*same);
+      continue;
+    }
+    changes_[wanted.id] = std::make_shared<Change>(
+        Change{*current, wanted, fmt::format("server.{}", wanted.id.value), boost::asio::steady_timer(io_)});
+    check_after(changes_[wanted.id], 0);
+  }
+}
+
+std::vector<net::PeerAddress> AddressChanges::open_ports(const zab::Member& member) const {
+  std::vector<zab::Address> addresses = member.election;
+  if (shares_port_) addresses.insert(addresses.end(), member.quorum.begin(), member.quorum.end());
+  return peer_addresses(addresses);
+}
+
+void AddressChanges::check_after(const std::shared_ptr<Change>& change, int64_t delay_ms) {
+  change->timer.expires_after(std::chrono::milliseconds(delay_ms));
+  change->timer.async_wait([this, weak = std::weak_ptr(change)](const boost::system::error_code&) {
+    if (const auto waiting = weak.lock()) check(waiting);
+  });
+}
+
+void AddressChanges::check(const std::shared_ptr<Change>& change) {
+  const std::vector<net::PeerAddress> ports = open_ports(change->from);
+  const bool is_same_machine = std::ranges::find_first_of(ports, open_ports(change->to)) != ports.end();
+  if (is_same_machine) return complete(change);
+  if (engine_.phase() == zab::Phase::broadcast && engine_.leader() == change->to.id) return defer(change);
+  net::Dial::start(io_, ports, connect_timeout_ms_,
+                   [this, weak = std::weak_ptr(change)](const boost::system::error_code& error, const auto&) {
+                     const bool is_gone = error && error != boost::asio::error::no_descriptors;
+                     if (const auto waiting = weak.lock()) is_gone ? complete(waiting) : defer(waiting);
+                   });
+}
+
+void AddressChanges::defer(const std::shared_ptr<Change>& change) {
+  check_after(change, kOldAddressCheckMs);
+  if (std::exchange(change->is_deferred, true)) return;
+  const std::string reason = fmt::format(
+      "server {} still answers at {}. The change applies when it has stopped there. If that is another "
+      "program, "
+      "restart this server",
+      change->to.id.value, text_of(open_ports(change->from).front()));
+  logging::warn(
+      "setting_deferred",
+      {{"key", logging::word(change->key)}, {"to", member_line_value(change->to)}, {"reason", reason}});
+}
+
+void AddressChanges::complete(const std::shared_ptr<Change>& change) {
+  changes_.erase(change->to.id);
+  apply_(change->to);
+  logging::info("setting_changed", {{"key", logging::word(change->key)},
+                                    {"from", member_line_value(change->from)},
+                                    {"to", member_line_value(change->to)}});
+}
+
+}  // namespace paddock
