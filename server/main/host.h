@@ -60,6 +60,9 @@ class Host {
   void finish() { admin_.finish(); }
   // Takes over what a server that runs can change (setting_changes.h), and leaves the rest as it is.
   void adjust(const Settings& settings);
+  void move_members(const std::vector<zab::Member>& members) {
+    if (peers_) peers_->move_members(members);
+  }
   void look_for_certificates() { clients_.look_for_certificates(); }
   // The store's events, on the loop thread: a piece of disk work is durable; what was read.
   void persisted(DiskSeq seq);

@@ -236,6 +236,7 @@ struct Origin {
   bool is_confined = false;  // by an earlier run in this process
   bool has_leader_offer = false;  // the last run has waited for a missing disk, and stopped for that offer
   bool is_dev = false;
+  bool has_etcd_flags = etcd_member.has_value();
 };
 
 // Exits if the start is bound to fail. Nothing on disk has changed at that point.
@@ -354,6 +355,9 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
   if (settings.quorum && !awaits_disk) {
     const Status recorded = record_server_id(settings.store.data_dir, settings.server_id);
     if (!recorded) refuse(kBadDataDirectory, recorded.fault(), audit);
+    const auto directory = establish_directory_id(settings.store.data_dir);
+    if (!directory) refuse(kBadDataDirectory, directory.fault(), audit);
+    if (settings.peers) settings.peers->election.directory = *directory;
   }
   if (const auto member = awaits_disk ? std::nullopt : std::exchange(origin.etcd_member, std::nullopt)) {
     if (const Status stamped = stamp_etcd_member(*member); !stamped)
@@ -427,7 +431,7 @@ std::shared_ptr<PendingRecovery> serve(const Settings& configured, AuditLog* aud
 
   // A terminal that is closed ends what runs at it, as ever.
   const bool is_at_terminal = at_terminal();
-  Reload reload(io, origin.command_line, origin.config, settings, loop);
+  Reload reload(io, origin.command_line, origin.config, settings, loop, origin.has_etcd_flags);
   boost::asio::signal_set hangups(io, SIGHUP);
   std::function<void()> await_hangup = [&] {
     hangups.async_wait([&](const boost::system::error_code& error, int) {

@@ -81,6 +81,7 @@ void Reconfiguration::move_client_port(const zab::Member& self) {
   resolver_.resolve(host, static_cast<uint16_t>(port),
                     [this, host = host, port = port](const auto& error, const auto& found) {
                       if (!error) {
+                        net::remember_own_addresses(host, found);
                         const std::string address = net::prefer_local(found).address().to_string();
                         return move_client_port_to(host, address, port);
                       }
