@@ -87,6 +87,16 @@ class Reload(cases.ServerCase):
         ensemble.kill(1)
         ensemble[2].wait_logged("event=setting_changed key=server.1 from=.127.0.0.1.*to=.127.0.2.9", WAIT_S)
 
+    def test_a_line_that_had_the_address_of_another_member_is_corrected_although_that_one_answers(self):
+        member = self.make()[3]
+        correct, member.settings["server.1"] = member.settings["server.1"], member.settings["server.2"]
+        self.ensemble.start(2, 3, wait=False)
+        for number in (2, 3):
+            self.ensemble[number].wait_logged("event=listening", WAIT_S)
+        reload(member, {"server.1": correct})
+        member.wait_logged("event=setting_changed key=server.1", WAIT_S)
+        self.ensemble.start()
+
     def test_the_own_address_and_any_change_beside_a_new_role_or_member_need_a_restart(self):
         member = self.make().start()[2]
         original, moved = dict(member.settings), self.moved_line(1)

@@ -78,6 +78,7 @@ class ZooKeeperStart(NamedCase):
                 member.settings[f"server.{n}"] = member.settings[f"server.{n}"].replace("127.0.0.1", f"s{n}.pods")
 
     def make_follow(self, number):
+        """A transfer can end in an election, after which the old leader would wait for DNS."""
         if self.ensemble.wait_leader() == number:
             self.ensemble[number].terminate()
             self.ensemble.wait_leader()
@@ -142,7 +143,7 @@ class ZooKeeperStart(NamedCase):
         ensemble.start(1, wait=False)
         self.assert_waits_for_dns("does not know its data directory")
 
-    def test_the_successor_of_a_planned_transfer_calls_the_old_leader_at_its_new_address(self):
+    def test_a_rolling_restart_that_begins_with_a_planned_transfer_needs_no_dns(self):
         ensemble = self.start_with_data()
 
         def stop_leader():
@@ -155,7 +156,16 @@ class ZooKeeperStart(NamedCase):
             return is_named and int(new.srvr("Zxid"), 16) >> 32 == epoch + 1 and new.number > old.number and old
         old = ensemble.wait_for("a transfer to a higher id", stop_leader, 120)
         self.move(old.number, SILENT)
-        write(ensemble.start()[old.number], "/after")
+        leader = ensemble.start().wait_leader()
+        third = 6 - leader - old.number
+        ensemble[third].terminate()
+        address = self.move(third, SILENT)
+        ensemble.start()
+        old.wait_logged(f"found server {third} at {address}", 60)
+        ensemble[leader].terminate()
+        ensemble.wait_leader()
+        ensemble.wait_serving(old.number, third)
+        write(old, "/after")
 
     def replace_two_and_stop_the_third(self, order, stale, is_used=True):
         ensemble = self.ensemble.start()

@@ -28,6 +28,7 @@ struct AddressChanges::Change {
   std::string key;
   boost::asio::steady_timer timer;
   bool is_deferred = false;
+  bool was_mistaken = false;  // another member has the old address and keeps it
 };
 
 AddressChanges::AddressChanges(boost::asio::io_context& io, const PeerSettings& settings,
@@ -53,6 +54,12 @@ void AddressChanges::request(const std::vector<zab::Member>& members) {
         Change{*current, wanted, fmt::format("server.{}", wanted.id.value), boost::asio::steady_timer(io_)});
     check_after(changes_[wanted.id], 0);
   }
+  for (const auto& [id, other] : engine_.configs().committed().members) {
+    if (changes_.contains(id)) continue;
+    for (const auto& entry : changes_) {
+      if (entry.second->from.election == other.election) entry.second->was_mistaken = true;
+    }
+  }
 }
 
 std::vector<net::PeerAddress> AddressChanges::open_ports(const zab::Member& member) const {
@@ -71,7 +78,7 @@ void AddressChanges::check_after(const std::shared_ptr<Change>& change, int64_t 
 void AddressChanges::check(const std::shared_ptr<Change>& change) {
   const std::vector<net::PeerAddress> ports = open_ports(change->from);
   const bool is_same_machine = std::ranges::find_first_of(ports, open_ports(change->to)) != ports.end();
-  if (is_same_machine) return complete(change);
+  if (is_same_machine || change->was_mistaken) return complete(change);
   if (engine_.phase() == zab::Phase::broadcast && engine_.leader() == change->to.id) return defer(change);
   net::Dial::start(io_, ports, connect_timeout_ms_,
                    [this, weak = std::weak_ptr(change)](const boost::system::error_code& error, const auto&) {

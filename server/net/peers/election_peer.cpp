@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <boost/asio/buffer.hpp>
+#include <boost/asio/post.hpp>
 #include <chrono>
 
 #include "protocol/quorum/address_check.h"
@@ -252,6 +253,12 @@ void ElectionPeer::retry() {
 }
 
 void ElectionPeer::reconnect() {
+  // Posted, because the caller may be carrying out the engine's work.
+  if (connection_) {
+    asio::post(io_, [self = shared_from_this()] {
+      if (self->owner_ != nullptr && !self->connection_) self->owner_->peer_down(self->id_);
+    });
+  }
   hang_up();
   call_back();
 }

@@ -138,13 +138,13 @@ std::string PeerLocator::take_refusal(const quorum::Location& claim) {
   const auto address = numeric_address(claim.address);
   if (!address || resolves_to(member.configured.host, claim.address)) return {};
   if (std::exchange(member.refused_instance, claim.instance) == claim.instance) return {};
+  const bool has_other = is_replaced(claim) && claim.directory != 0 && directories_.at(claim.server) != 0;
   return fmt::format(
-      "server {} is not called at {} until {} resolves to that address, because {}. If that machine has been "
-      "replaced, stop it and erase its data",
-      claim.server.value, address->to_string(), member.configured.host,
-      is_replaced(claim) && directories_.at(claim.server) != 0
-          ? "another data directory was last synchronized under its id"
-          : "this leader does not know its data directory");
+      "server {} is not called at {} until {} resolves to that address, because {}", claim.server.value,
+      address->to_string(), member.configured.host,
+      has_other ? "another data directory was last synchronized under its id. If that machine has been "
+                  "replaced, stop it and erase its data"
+                : "this leader does not know its data directory");
 }
 
 void PeerLocator::accept(const quorum::Location& location) {
