@@ -29,6 +29,19 @@ groups:
           summary: "{{ or $labels.instance \"A server\" }} of {{ $labels.job }} is down, or is not part of the quorum"
           description: Start it, or check its log and /readyz, before another server fails.
 
+      # The finding needs the other server's report, which Apache ZooKeeper neither sends nor relays. The metric
+      # does not, but it is also 1 for a server that is down.
+      - alert: ZooKeeperPeerUnreachable
+        expr: |
+          group by (job, instance) (paddock_health_finding{severity="warning", finding="peer_unreachable"})
+          or group by (job, instance) (paddock_peer_unreachable == 1)
+            unless on (job) ALERTS{alertname="ZooKeeperServerMissing"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.job }} cannot reach another voter: the next election may fail"
+          description: Run `paddock health --verbose`, which gives the address and the cause. Stop no voter until the link works.
+
       # The findings two_leaders and standalone. No server sees them, because these servers are not connected.
       - alert: ZooKeeperEnsembleSplit
         expr: count by (job) (leader_uptime or (uptime unless on (job, instance) quorum_size)) > 1
@@ -317,7 +330,7 @@ groups:
       # A certificate gets another hour, because tools such as cert-manager renew it just when health begins to warn.
       - alert: ZooKeeperHealthWarning
         expr: |
-          paddock_health_finding{severity="warning", finding!~"low_disk|state_(corrupt|repaired)|replicas_differ|storage_(corrupt|repaired)|sequence_counter|leader_not_preferred|etcd_(space|unavailable|member_joining)|certificate_expiry|keeper_extensions|high_latency|version_differs"}
+          paddock_health_finding{severity="warning", finding!~"peer_unreachable|low_disk|state_(corrupt|repaired)|replicas_differ|storage_(corrupt|repaired)|sequence_counter|leader_not_preferred|etcd_(space|unavailable|member_joining)|certificate_expiry|keeper_extensions|high_latency|version_differs"}
           or max by (job, finding) (paddock_health_finding{severity="warning", finding="version_differs"})
           or paddock_health_finding{severity="warning", finding="certificate_expiry"} and paddock_health_finding offset 1h
             unless on (job, instance) ALERTS{alertname="ZooKeeperCertificateEnds"}

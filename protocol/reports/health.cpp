@@ -10,6 +10,8 @@
 #include <set>
 #include <utility>
 
+#include "protocol/base/text.h"
+#include "protocol/reports/links.h"
 #include "protocol/reports/replica_comparison.h"
 #include "protocol/reports/voters.h"
 
@@ -35,6 +37,13 @@ constexpr double kEtcdMemoryWarning = 0.65;  // etcd's from 75 %
 
 std::string name_without_address(int64_t id) {
   return fmt::format("server.{}", id);
+}
+
+constexpr std::string_view kNotConnected = "not connected to the leader";
+
+// Silence is no proof: the server may be frozen or cut off.
+bool seems_stopped(const ServerReport& report) {
+  return !report.responded && !report.is_listening && !report.timed_out && report.error != kNotConnected;
 }
 
 // Adds the findings about one server.
@@ -79,14 +88,16 @@ void check_service(const ServerReport& report, const ServerFindings& out) {
             "If no restore is running, one was interrupted: run it again.");
   } else if (!report.error.empty() && !report.responded) {
     out.add(Condition::unreachable, Severity::critical, report.error, "does not respond: " + report.error,
-            report.is_listening ? "It is running. Check its certificate, its whitelist and the TLS options."
-                                : "Start it, or check its log and the network.");
+            report.is_listening
+                ? "It is running. Check its certificate, its whitelist, the TLS options and the address."
+            : seems_stopped(report) ? "Start it, or check its log and the network."
+                                    : "Check whether it runs, and its log and the network.");
   } else if (!report.error.empty()) {
     out.add(Condition::not_serving, Severity::critical, report.error,
             "does not serve clients: " + report.error, "Read its log. See docs/troubleshooting.md.");
   } else if (report.mode == "read-only") {
     out.add(Condition::read_only, Severity::critical, "read-only", "has no quorum and serves only reads",
-            "Start the missing servers, or repair the network between the servers.");
+            "Check the other servers, and the network between them.");
   }
   if (const auto& preferred = report.preferred_leader) {
     out.add(Condition::leader_not_preferred, preferred->is_overdue ? Severity::warning : Severity::info,
@@ -422,14 +433,16 @@ Baseline baseline_of(const Reports& reports) {
   for (const ServerReport& report : reports) {
     if (!is_comparable(report)) continue;
     baseline.newest_zxid = std::max(baseline.newest_zxid, report.zxid);
-    nodes.push_back(stored_nodes(report));
-    responses.push_back(report.response_ms);
+    if (!report.is_position_older) nodes.push_back(stored_nodes(report));
+    if (report.response_ms > 0) responses.push_back(report.response_ms);
     ++versions[report.version];
     baseline.has_keeper_extensions = baseline.has_keeper_extensions || report.has_keeper_writes.has_value();
   }
   if (nodes.empty()) return baseline;
   baseline.nodes = median(nodes);
-  baseline.response_ms = median(responses);
+  // The console measures two of three servers, and the upper median would never find the slow one.
+  if (responses.size() == 2 && nodes.size() > 2) responses = {std::ranges::min(responses)};
+  if (!responses.empty()) baseline.response_ms = median(responses);
   baseline.version =
       std::ranges::max_element(versions, {}, [](const auto& one) { return one.second; })->first;
   baseline.leaders = std::ranges::count_if(reports, is_leader);
@@ -456,11 +469,13 @@ void compare(const ServerReport& report, const Baseline& baseline, size_t server
       out.add(Condition::older_epoch, kWarning, "in an older epoch", "is in an older epoch",
               "It has missed an election. Check its network, and restart it if this lasts.");
     }
-  } else if (const int64_t lag = baseline.newest_zxid - report.zxid; lag > kLagTransactions) {
+  } else if (const int64_t lag = baseline.newest_zxid - report.zxid;
+             lag > kLagTransactions && !report.is_position_older) {
     out.add(Condition::lagging, kWarning, fmt::format("{} transactions behind", lag),
             fmt::format("is {} transactions behind", lag), "Check its disk, its CPU and its network.");
   }
-  if (std::abs(stored_nodes(report) - baseline.nodes) > std::max<int64_t>(100, baseline.nodes / 100)) {
+  if (!report.is_position_older &&
+      std::abs(stored_nodes(report) - baseline.nodes) > std::max<int64_t>(100, baseline.nodes / 100)) {
     out.add(Condition::node_count_differs, kWarning, "another number of nodes",
             fmt::format("has {} nodes, and most servers have {}", stored_nodes(report), baseline.nodes),
             "It may be catching up. If this lasts, compare the servers with `paddock histories`.");
@@ -505,6 +520,18 @@ struct VoterStates {
   Voters running;  // not known to be down; they may be waiting for a quorum
   std::vector<std::string> not_up;
   std::vector<std::string> not_running;
+  std::vector<std::string> stopped;  // those of `not_running` that are not merely silent
+
+  // Advises a start only for the stopped ones among `names`.
+  std::string advice(std::string_view start, std::string_view ending, std::vector<std::string> names) const {
+    std::erase_if(names, [this](const std::string& name) { return std::ranges::count(stopped, name) > 0; });
+    std::vector<std::string> sentences;
+    if (!stopped.empty())
+      sentences.push_back(fmt::format("{} {}{}.", start, fmt::join(stopped, ", "), ending));
+    if (!names.empty())
+      sentences.push_back(fmt::format("Check the log and the network of {}.", fmt::join(names, ", ")));
+    return fmt::format("{}", fmt::join(sentences, " "));
+  }
 };
 
 VoterStates voter_states(const Reports& reports, const zab::Membership& membership) {
@@ -517,6 +544,7 @@ VoterStates voter_states(const Reports& reports, const zab::Membership& membersh
     if (is_known && (!report->error.empty() || report->mode == "read-only")) states.not_up.push_back(name);
     if (is_known && !report->error.empty() && !report->responded && !report->is_listening) {
       states.not_running.push_back(name);
+      if (seems_stopped(*report)) states.stopped.push_back(name);
     } else {
       states.running.insert(id);
     }
@@ -564,19 +592,18 @@ std::optional<Finding> check_quorum(const Reports& reports, const zab::Membershi
                    Severity::critical,
                    "no quorum",
                    "The ensemble has no quorum, so no client can write.",
-                   fmt::format("Start the missing voters: {}.", fmt::join(voters.not_running, ", "))};
+                   voters.advice("Start the missing voters:", "", voters.not_running)};
   }
   if (!has_service) {
-    return Finding{
-        Condition::no_leader,
-        {},
-        Severity::critical,
-        "no leader",
-        "The ensemble has no leader, so no client can write.",
-        voters.not_running.empty()
-            ? "An election takes less than a second. If this lasts, follow the reasons that the "
-              "servers give, and check the network between them."
-            : fmt::format("Start or reconnect the missing voters: {}.", fmt::join(voters.not_running, ", "))};
+    return Finding{Condition::no_leader,
+                   {},
+                   Severity::critical,
+                   "no leader",
+                   "The ensemble has no leader, so no client can write.",
+                   voters.not_running.empty()
+                       ? "An election takes less than a second. If this lasts, follow the reasons that the "
+                         "servers give, and check the network between them."
+                       : voters.advice("Start or reconnect the missing voters:", "", voters.not_running)};
   }
   if (is_leader_unresponsive(reports)) return unresponsive_leader();
   if (voters.not_up.empty()) return std::nullopt;
@@ -591,7 +618,7 @@ std::optional<Finding> check_quorum(const Reports& reports, const zab::Membershi
                              spare == 0 ? fmt::format("the loss of one more {} stop all writes",
                                                       membership.hierarchical ? "could" : "would")
                                         : fmt::format("{} more may be lost", spare)),
-                 fmt::format("Start {}, or read the log there.", fmt::join(voters.not_up, ", "))};
+                 voters.advice("Start", ", or read the log there", voters.not_up)};
 }
 
 std::string voters_text(const zab::Membership& membership) {
@@ -623,6 +650,72 @@ void check_votes(const ServerReport& report, const zab::Membership& in_force, co
                                                    own, voters_text(in_force)),
         "Give all servers the same server.N, group.N and weight.N lines, and restart them one at a time.");
   }
+}
+
+// --- Links
+
+void check_link(const Link& link, const ServerFindings& out) {
+  if (link.state != Link::State::broken) return;
+  const int64_t to = link.to.value;
+  out.add(
+      Condition::peer_unreachable, Severity::warning,
+      fmt::format("cannot reach server {} at {}", to, link.address),
+      fmt::format("cannot reach the {} port of server {} at {}: {}", link.port, to, link.address, link.cause),
+      link.own_address.empty()
+          ? "Both servers run. Check the firewall, DNS, and their certificates and logins before you stop "
+            "any voter."
+          : fmt::format(
+                "The server.{0} lines differ: server {0} has {1} for itself. Correct the line on server {2} "
+                "and send it SIGHUP, or check the route to that address.",
+                to, link.own_address, link.from.value));
+}
+
+// A proxy may forward to ports on loopback.
+void check_loopback(const ServerReport& report, const Reports& reports, const ServerFindings& out) {
+  const std::optional<LoopbackReport>& loopback = report.ports.loopback;
+  if (!loopback || is_reached_by_peer(reports, report)) return;
+  out.add(Condition::peer_ports_on_loopback, Severity::warning, "peer ports on loopback", loopback->problem,
+          loopback->remedy);
+}
+
+// "server 2", "servers 2, 3 and 4"
+std::string servers_text(std::vector<int64_t> ids) {
+  const int64_t last = ids.back();
+  ids.pop_back();
+  return ids.empty() ? fmt::format("server {}", last)
+                     : fmt::format("servers {} and {}", fmt::join(ids, ", "), last);
+}
+
+// A server without a leader advises starting all that it does not hear (server/replica/wait_advice.cpp).
+void correct_start_advice(const Reports& reports, std::string& reason) {
+  constexpr std::string_view kStart = "Start or reconnect ";
+  const size_t begin = reason.find(kStart);
+  if (begin == std::string::npos) return;
+  std::string sentence = reason.substr(begin, reason.find('.', begin) - begin);
+  std::ranges::replace(sentence, ',', ' ');
+  std::vector<int64_t> running;
+  std::vector<int64_t> others;
+  for (const std::string_view word : parts_of(sentence, ' ')) {
+    const std::optional<int64_t> id = parse_number(word);
+    if (!id) continue;
+    const auto report = std::ranges::find(reports, id, &ServerReport::id);
+    (report != reports.end() && is_known_to_run(reports, *report) ? running : others).push_back(*id);
+  }
+  if (running.empty()) return;
+  reason.replace(begin, sentence.size(),
+                 fmt::format("{}Repair the connection to {}, which {} running",
+                             others.empty() ? "" : fmt::format("{}{}. ", kStart, servers_text(others)),
+                             servers_text(running), running.size() == 1 ? "is" : "are"));
+}
+
+// Adds to each report what only the others show about who runs.
+Reports cross_checked(const Reports& reports) {
+  Reports checked = reports;
+  for (ServerReport& report : checked) {
+    if (!report.responded) report.is_listening = is_known_to_run(reports, report);
+    correct_start_advice(reports, report.error);
+  }
+  return checked;
 }
 
 Finding unknown_membership() {
@@ -665,6 +758,8 @@ std::string_view name_of(Condition condition) {
                                                                   "no_leader",
                                                                   "leader_unresponsive",
                                                                   "voters_missing",
+                                                                  "peer_ports_on_loopback",
+                                                                  "peer_unreachable",
                                                                   "unreachable",
                                                                   "not_serving",
                                                                   "read_only",
@@ -742,12 +837,13 @@ void complete_from_leader(Reports& reports) {
       report.mode = is_observer ? "observer" : "follower";
     } else if (!was_refused && !is_observer) {  // an observer may learn from a follower
       report.source = Source::server;
-      report.error = "not connected to the leader";
+      report.error = kNotConnected;
     }
   }
 }
 
-std::vector<Finding> check_ensemble(const Reports& reports, const std::optional<zab::Membership>& known) {
+std::vector<Finding> check_ensemble(const Reports& received, const std::optional<zab::Membership>& known) {
+  const Reports reports = cross_checked(received);
   const std::optional<zab::Membership> membership = membership_in_force(reports, known);
   const auto is_member = [](const ServerReport& report) {
     return has_role(report) && report.mode != "standalone";
@@ -756,12 +852,15 @@ std::vector<Finding> check_ensemble(const Reports& reports, const std::optional<
   if (!membership && std::ranges::any_of(reports, is_member)) findings.push_back(unknown_membership());
   if (membership && membership->voter_count() > 0) {
     if (auto finding = check_quorum(reports, *membership)) findings.push_back(std::move(*finding));
+    for (const Link& link : voter_links(reports, *membership))
+      check_link(link, ServerFindings(reports[link.reporter], link.reporter, findings));
   }
   const Baseline baseline = baseline_of(reports);
   for (size_t i = 0; i < reports.size(); ++i) {
     const ServerFindings out(reports[i], i, findings);
     check_one(reports[i], out);
     check_max_buffer(reports[i], reports, out);
+    check_loopback(reports[i], reports, out);
     if (membership) check_votes(reports[i], *membership, out);
     if (is_comparable(reports[i])) compare(reports[i], baseline, reports.size(), out);
   }

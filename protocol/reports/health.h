@@ -30,6 +30,8 @@ enum class Condition : uint8_t {
   no_leader,
   leader_unresponsive,
   voters_missing,
+  peer_ports_on_loopback,
+  peer_unreachable,
   unreachable,
   not_serving,
   read_only,

@@ -1,6 +1,7 @@
 #include "protocol/reports/port_report.h"
 
 #include <algorithm>
+#include <array>
 #include <initializer_list>
 #include <map>
 #include <utility>
@@ -15,13 +16,21 @@ constexpr std::string_view kPortLine = "Port: ";
 constexpr std::string_view kCertificateLine = "Certificate: ";
 constexpr std::string_view kLocalBackupsLine = "Etcd keys open to: local backups";
 constexpr std::string_view kPeerPortsLine = "Etcd keys open to: peer ports";
+constexpr std::string_view kProbeLine = "Peer probe: ";
+constexpr std::string_view kProcessLine = "Peer process: ";
+constexpr std::string_view kLoopbackLine = "Peer ports on loopback: ";
+constexpr std::array<std::string_view, 4> kProbeResults = {"unknown", "open", "closed", "failed"};
 constexpr size_t kMaxFieldBytes = 256;
+constexpr size_t kMaxSentenceBytes = 512;
+// No real duration is longer, and arithmetic on it cannot overflow.
+constexpr int64_t kLongest = int64_t{1} << 40;
 
 // The subject of a certificate may contain anything.
-void append_fields(std::string& text, std::string_view key, std::initializer_list<std::string_view> fields) {
+void append_fields(std::string& text, std::string_view key, std::initializer_list<std::string_view> fields,
+                   size_t max_bytes = kMaxFieldBytes) {
   text += key;
   for (const std::string_view field : fields) {
-    for (const char each : field.substr(0, kMaxFieldBytes))
+    for (const char each : field.substr(0, max_bytes))
       text += static_cast<unsigned char>(each) < ' ' ? ' ' : each;
     text += '\t';
   }
@@ -32,6 +41,40 @@ std::vector<std::string> fields_after(std::string_view key, std::string_view lin
   if (!line.starts_with(key)) return {};
   const std::vector<std::string_view> fields = split(line.substr(key.size()), '\t');
   return {fields.begin(), fields.end()};
+}
+
+void append_peer_lines(const PortsReport& report, std::string& text) {
+  for (const ProbeReport& probe : report.probes) {
+    append_fields(text, kProbeLine,
+                  {std::to_string(probe.server), probe.port, probe.address,
+                   kProbeResults.at(static_cast<size_t>(probe.result)), std::to_string(probe.age_ms),
+                   probe.instance ? std::to_string(*probe.instance) : "-", probe.cause},
+                  kMaxSentenceBytes);
+  }
+  if (const auto& process = report.process)
+    append_fields(text, kProcessLine,
+                  {std::to_string(process->instance), std::to_string(process->uptime_ms)});
+  if (const auto& loopback = report.loopback)
+    append_fields(text, kLoopbackLine, {loopback->problem, loopback->remedy}, kMaxSentenceBytes);
+}
+
+void parse_peer_line(std::string_view line, PortsReport& report) {
+  const auto duration = [](const std::string& field) {
+    return std::clamp<int64_t>(parse_number(field).value_or(0), 0, kLongest);
+  };
+  if (const auto probe = fields_after(kProbeLine, line); probe.size() >= 7) {
+    const auto* const name = std::ranges::find(kProbeResults, std::string_view(probe[3]));
+    const auto result =
+        static_cast<ProbeReport::Result>(name == kProbeResults.end() ? 0 : name - kProbeResults.begin());
+    if (const auto server = parse_number(probe[0]))
+      report.probes.push_back(
+          {*server, probe[1], probe[2], result, duration(probe[4]), parse_number(probe[5]), probe[6]});
+  } else if (const auto process = fields_after(kProcessLine, line); process.size() >= 2) {
+    if (const auto instance = parse_number(process[0]))
+      report.process = PeerProcess{*instance, duration(process[1])};
+  } else if (const auto loopback = fields_after(kLoopbackLine, line); loopback.size() >= 2) {
+    report.loopback = LoopbackReport{loopback[0], loopback[1]};
+  }
 }
 
 }  // namespace
@@ -68,12 +111,11 @@ std::string ports_text(const PortsReport& report) {
   }
   if (report.etcd_key_routes.local_backups) text.append(kLocalBackupsLine).push_back('\n');
   if (report.etcd_key_routes.peer_ports) text.append(kPeerPortsLine).push_back('\n');
+  append_peer_lines(report, text);
   return text;
 }
 
 PortsReport parse_ports(std::string_view text) {
-  // No real duration is longer, and arithmetic on it cannot overflow.
-  constexpr int64_t kLongest = int64_t{1} << 40;
   PortsReport report;
   for (const std::string_view line : split(text, '\n')) {
     if (const auto port = fields_after(kPortLine, line); port.size() >= 9) {
@@ -85,6 +127,7 @@ PortsReport parse_ports(std::string_view text) {
     }
     if (line == kLocalBackupsLine) report.etcd_key_routes.local_backups = true;
     if (line == kPeerPortsLine) report.etcd_key_routes.peer_ports = true;
+    parse_peer_line(line, report);
   }
   return report;
 }

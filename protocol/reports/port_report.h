@@ -1,4 +1,5 @@
-// A server reports its ports and certificates with these values, as lines of `srvr more`. Pure.
+// A server reports its ports, its certificates and its probes of the other voters' ports with these values,
+// as lines of `srvr more`. Pure.
 #pragma once
 
 #include <cstdint>
@@ -52,11 +53,47 @@ inline constexpr std::string_view kPeerPortsRisk =
 inline constexpr std::string_view kPeerPortsRemedy =
     "Use TLS between the servers, or keep that port on a private network. See docs/security.md.";
 
+// Probes must fail for this long before they count.
+inline constexpr int64_t kLastingFailureMs = 10'000;
+
+// Whether a voter can connect to one port of another voter. links.h draws the conclusions.
+struct ProbeReport {
+  enum class Result : uint8_t {
+    unknown,  // not probed, or the failure is recent
+    open,
+    closed,  // a quorum port refuses connections, as that of a follower does
+    failed
+  };
+
+  int64_t server = 0;
+  std::string port{};     // "election" or "quorum"
+  std::string address{};  // as configured on the reporting server
+  Result result = Result::unknown;
+  int64_t age_ms = 0;                 // since the last probe ended
+  std::optional<int64_t> instance{};  // of the process that answered it
+  std::string cause{};                // why it failed
+};
+
+// The reporting server, as the probes of its peers should find it.
+struct PeerProcess {
+  int64_t instance = 0;
+  int64_t uptime_ms = 0;
+};
+
+// The peer ports listen only on loopback, and another voter's address is not loopback.
+struct LoopbackReport {
+  std::string problem{};  // continues a sentence whose subject is the server
+  std::string remedy{};
+};
+
 struct PortsReport {
   std::vector<PortReport> list{};
   // Each store lists the certificate that expires first, and up to seven more that expire soon.
   std::vector<CertificateReport> certificates{};
   EtcdKeyRoutes etcd_key_routes{};
+  std::vector<ProbeReport> probes{};
+  std::optional<PeerProcess> process{};
+  std::optional<LoopbackReport> loopback{};
 };
 
 // Selects PortsReport::certificates from all that a server has loaded, the most urgent first.

@@ -115,17 +115,30 @@ class ReplicaComparison {
   Finding not_compared(const Replica& replica) const {
     const auto allows_both = [](const Replica& one) { return one.digests && one.has_mismatch_count; };
     const bool is_allowed = std::ranges::all_of(replicas_, allows_both);
+    std::string note = "whitelist hash and mntr";
+    std::string remedy = "Add hash and mntr to 4lw.commands.whitelist on all servers";
+    if (is_allowed) {
+      note = "no digests";
+      remedy = "The servers need digest.enabled=true and a recent write.";
+    } else if (replica.admin_port == 0) {
+      note += ", or use --admin-port";
+      remedy +=
+          ", or name the port of their AdminServer with --admin-port. Digests exist from ZooKeeper 3.6.";
+    } else if (replica.admin_error.empty()) {
+      remedy += ". Digests exist from ZooKeeper 3.6.";
+    } else {
+      note = fmt::format("no AdminServer on port {}; {}", replica.admin_port, note);
+      remedy =
+          fmt::format("Its AdminServer was not found on port {}: {}. {}, and restart them one at a time.",
+                      replica.admin_port, replica.admin_error, remedy);
+    }
     return {Condition::unexamined,
             replica.index,
             Severity::info,
-            is_allowed ? "data not compared: no digests"
-                       : "data not compared: whitelist hash and mntr, or use --admin-port",
+            "data not compared: " + note,
             fmt::format("The data of server {} could not be compared with the other servers' data.",
                         report(replica).server),
-            is_allowed
-                ? "The servers need digest.enabled=true and a recent write."
-                : "Add hash and mntr to 4lw.commands.whitelist on all servers, or name the port of their "
-                  "AdminServer with --admin-port. Digests exist from ZooKeeper 3.6."};
+            remedy};
   }
 
   const std::vector<ServerReport>& reports_;

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -32,6 +33,8 @@ struct Replica {
   bool has_mismatch_count = false;       // it allows `mntr`, and has that counter
   std::optional<bool> matches_leader;    // of a follower or an observer
   std::optional<NodeCount> count;        // only if it was read while the server applied nothing
+  uint16_t admin_port = 0;               // that of --admin-port, or 0
+  std::string admin_error;               // why its AdminServer could not be used there
 };
 
 // Unlike ServerReport::is_paddock(), it is false for an Apache server whose id has been found out.

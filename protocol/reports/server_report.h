@@ -81,7 +81,8 @@ struct ServerReport {
   // Why its client port gave no complete report, if `error` does not say so: what is known comes from
   // another server, or from `srvr` alone.
   std::string port_error;
-  double response_ms = 0;  // how long the report took
+  double response_ms = 0;  // how long the report took; 0: not measured
+  bool is_position_older = false;  // `zxid` and `nodes` were read before those of the other servers
   int64_t stalled_ms = 0;  // how long its event loop has not run; known only inside its process
   // Known to a caller that compares successive reports.
   std::optional<double> requests_per_s;

@@ -8,6 +8,8 @@
 #include <numeric>
 #include <utility>
 
+#include "protocol/reports/links.h"
+
 namespace paddock::reports {
 namespace {
 
@@ -38,6 +40,38 @@ struct VoterGroup {
 bool takes_part_in_votes(const ServerReport& report) {
   return report.id && report.is_serving() && !report.hung_disk &&
          (report.mode == "leader" || report.mode == "follower");
+}
+
+// The servers that remain keep their `leader`. Without it they need a quorum whose links work in both
+// directions, because any of them may have the longest log.
+size_t tolerated_despite(const std::vector<Link>& broken, const zab::Membership& membership,
+                         std::set<ServerId> up, std::optional<ServerId> leader) {
+  constexpr size_t kMaxSearchedVoters = 13;
+  if (broken.empty() || up.size() > kMaxSearchedVoters) {
+    for (const Link& link : broken) {
+      if (up.contains(link.from)) up.erase(link.to);  // gives a lower bound
+    }
+    return tolerated_failures(membership, up);
+  }
+  const std::vector<ServerId> ids(up.begin(), up.end());
+  std::vector<bool> serves(size_t{1} << ids.size());  // the index has a bit for each server that remains
+  size_t fewest = ids.size();
+  for (size_t bits = 0; bits < serves.size(); ++bits) {
+    std::set<ServerId> left;
+    bool has_serving_part = false;
+    for (size_t i = 0; i < ids.size(); ++i) {
+      if ((bits >> i & 1) == 0) continue;
+      left.insert(ids[i]);
+      has_serving_part = has_serving_part || serves[bits ^ (size_t{1} << i)];
+    }
+    const auto is_needed = [&left](const Link& link) {
+      return left.contains(link.from) && left.contains(link.to);
+    };
+    const bool has_leader = (leader && left.contains(*leader)) || std::ranges::none_of(broken, is_needed);
+    serves[bits] = has_serving_part || (has_leader && membership.is_quorum(left));
+    if (!serves[bits]) fewest = std::min(fewest, ids.size() - left.size());
+  }
+  return std::max<size_t>(fewest, 1) - 1;
 }
 
 }  // namespace
@@ -98,25 +132,47 @@ std::optional<FaultTolerance> fault_tolerance(const std::vector<ServerReport>& r
     return report.id && membership->is_voter(ServerId{*report.id});
   };
   std::set<ServerId> up;
+  std::optional<ServerId> leader;
   for (const ServerReport& report : reports) {
     if (is_voter(report) && report.source == ServerReport::Source::pending) return std::nullopt;
-    if (takes_part_in_votes(report)) up.insert(ServerId{report.id.value_or(0)});
+    if (!takes_part_in_votes(report)) continue;
+    up.insert(ServerId{report.id.value_or(0)});
+    if (report.mode == "leader") leader = ServerId{report.id.value_or(0)};
   }
   if (up.empty()) return std::nullopt;
-  FaultTolerance tolerance{membership->voter_count(), 0, tolerated_failures(*membership, up)};
+  FaultTolerance tolerance{membership->voter_count()};
+  std::vector<Link> broken;
+  for (Link& link : voter_links(reports, *membership)) {
+    if (!up.contains(link.from) || !up.contains(link.to)) continue;
+    if (link.state == Link::State::not_checked) ++tolerance.unchecked_links;
+    if (link.state == Link::State::broken) broken.push_back(std::move(link));
+  }
+  tolerance.broken_links = broken.size();
+  tolerance.failures = tolerated_despite(broken, *membership, up, leader);
   for (const ServerId id : up) tolerance.up += membership->is_voter(id) ? 1 : 0;
   for (const ServerReport& report : reports) {
-    if (is_voter(report) && takes_part_in_votes(report) && report.membership)
-      tolerance.failures = std::min(tolerance.failures, tolerated_failures(*report.membership, up));
+    if (is_voter(report) && takes_part_in_votes(report) && report.membership &&
+        !have_same_quorums(*report.membership, *membership))
+      tolerance.failures =
+          std::min(tolerance.failures, tolerated_despite(broken, *report.membership, up, leader));
   }
   return tolerance;
 }
 
 std::string tolerance_text(const FaultTolerance& tolerance) {
   const size_t failures = tolerance.failures;
-  return fmt::format("{} of {} voter{} {} up. The ensemble tolerates {} failure{}.", tolerance.up,
-                     tolerance.voters, tolerance.voters == 1 ? "" : "s", tolerance.up == 1 ? "is" : "are",
-                     failures == 0 ? "no" : std::to_string(failures), failures > 1 ? "s" : "");
+  std::string text =
+      fmt::format("{} of {} voter{} {} up. The ensemble tolerates {} failure{}.", tolerance.up,
+                  tolerance.voters, tolerance.voters == 1 ? "" : "s", tolerance.up == 1 ? "is" : "are",
+                  failures == 0 ? "no" : std::to_string(failures), failures > 1 ? "s" : "");
+  const auto add_links = [&](size_t count, std::string_view state) {
+    if (count == 0) return;
+    text += fmt::format(" {} of {} links {} {}.", count, tolerance.up * (tolerance.up - 1),
+                        count == 1 ? "is" : "are", state);
+  };
+  add_links(tolerance.broken_links, "broken");
+  add_links(tolerance.unchecked_links, "not checked");
+  return text;
 }
 
 }  // namespace paddock::reports

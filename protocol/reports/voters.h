@@ -32,14 +32,18 @@ struct FaultTolerance {
   size_t voters = 0;    // in the configuration in force
   size_t up = 0;        // those of them that are known to vote now
   size_t failures = 0;  // how many more may fail in the worst case
+  // Of the links between the voters that are up, in each direction (links.h):
+  size_t broken_links = 0;
+  size_t unchecked_links = 0;  // they are assumed to work
 };
 
-// Any voter may have to elect the next leader, so the least tolerant of their configurations counts. Returns
-// nothing without a membership, while no server has a leader, and while a voter's report is pending.
+// Any voter may have to elect the next leader, so the least tolerant of their configurations counts, and a
+// new leader needs a quorum without a broken link. Returns nothing without a membership, while no server
+// has a leader, and while a voter's report is pending.
 std::optional<FaultTolerance> fault_tolerance(const std::vector<ServerReport>& reports,
                                               const std::optional<zab::Membership>& known);
 
-// "3 of 3 voters are up. The ensemble tolerates 1 failure."
+// "3 of 3 voters are up. The ensemble tolerates 1 failure." Broken and unchecked links follow.
 std::string tolerance_text(const FaultTolerance& tolerance);
 
 }  // namespace paddock::reports

@@ -36,6 +36,7 @@ OWN_ALERTS = [
     ("replicas_differ", ["warning"], {"paddock_state_differs": 1}, "ZooKeeperReplicasDiffer"),
     ("storage_corrupt", BOTH, {"paddock_storage_corrupt": 1}, "ZooKeeperStorageCorrupt"),
     ("storage_repaired", ["warning"], {"paddock_last_storage_repair_timestamp_seconds": 1}, "ZooKeeperStorageRepaired"),
+    ("peer_unreachable", ["warning"], {}, "ZooKeeperPeerUnreachable"),
     ("sequence_counter", ["warning"], {"paddock_sequence_numbers_left": 1}, "ZooKeeperSequenceCounterHigh"),
     ("leader_not_preferred", ["warning"], {"paddock_priority_transfer_overdue": 1}, "ZooKeeperLeaderNotPreferred"),
     ("etcd_unavailable", BOTH, {"paddock_etcd_unavailable": 1}, "EtcdUnavailable"),
@@ -98,6 +99,7 @@ class Findings(AdminCase):
     def test_findings_about_several_servers_raise_one_alert(self):
         follower = HEALTHY | NO_LEADER
         standalone = follower | {"quorum_size": None}
+        unreachable = {'paddock_peer_unreachable{peer="2"}': 1}
         upgraded = {sample_of("version_differs", "warning"): 1}
         self.assert_alerts({
             "two_leaders": ([HEALTHY, HEALTHY], ["ZooKeeperEnsembleSplit"]),
@@ -106,6 +108,8 @@ class Findings(AdminCase):
                                    ["ZooKeeperMaxBufferDiffers"]),
             "no_apache": ([HEALTHY | {"paddock_max_buffer_raised": 1}, follower], []),
             "version_differs": ([HEALTHY | upgraded, follower | upgraded], [GENERAL["warning"]]),
+            "link_to_apache": ([HEALTHY | unreachable, follower | {"paddock_serving": None}], ["ZooKeeperPeerUnreachable"]),
+            "link_to_a_missing_server": ([HEALTHY | unreachable, follower | NOT_SERVING], ["ZooKeeperServerMissing"]),
             "alone": ([standalone], []),
             "lagging": ([HEALTHY | {'paddock_peer_behind{peer="2"}': 5000, 'paddock_peer_behind{peer="3"}': 5}], ["ZooKeeperReplicaLags"]),
         })

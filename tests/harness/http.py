@@ -15,8 +15,8 @@ class Answer:
         return json.loads(self.text)
 
 
-def ask(port, path, method="GET", body=None, headers=None, timeout=60, raw=False):
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=timeout)
+def ask(port, path, method="GET", body=None, headers=None, timeout=60, raw=False, host="127.0.0.1"):
+    connection = http.client.HTTPConnection(host, port, timeout=timeout)
     try:
         connection.request(method, path, body=body, headers=headers or {})
         answer = connection.getresponse()

@@ -98,6 +98,9 @@ class ComparedReplicas(MixedCase):
                 self.assertEqual(json.load(admin.getresponse())["server_id"], member.number)
         self.assertEqual(self.health(), {number: ["unexamined"] for number in (1, 2, 3)})
         self.assertIn("data not compared: whitelist hash and mntr, or use --admin-port", self.notes)
+        closed = free_port()
+        self.health("--admin-port", str(closed))
+        self.assertIn(f"data not compared: no AdminServer on port {closed}; whitelist hash and mntr", self.notes)
         self.assertEqual(self.health("--admin-port", str(port)), FIRST_DIFFERS)
 
     def test_another_value_is_found_by_hash_until_the_server_is_emptied(self):

@@ -13,6 +13,7 @@
 #include "client/shell/ensemble/survey.h"
 #include "client/shell/output/json_forms.h"
 #include "client/shell/shell.h"
+#include "protocol/reports/links.h"
 #include "protocol/reports/voters.h"
 
 namespace paddock::client::shell {
@@ -53,13 +54,28 @@ Json row_of(const ServerReport& report, const std::vector<Finding>& findings) {
           {"conns", known(report.connections)},
           {"waiting", known(report.outstanding)},
           {"avg_ms", known(tenths(report.average_latency_ms))},
-          {"answer_ms", known(tenths(report.response_ms))},
+          {"answer_ms", report.response_ms > 0 ? known(tenths(report.response_ms)) : Json()},
           {"version", known(report.version)},
           {"notes", std::move(notes)}};
 }
 
-Json document_of(size_t index, const ServerReport& report, const std::vector<Finding>& all,
+Json links_from(size_t index, const Survey& survey) {
+  Json list = Json::array();
+  const auto membership = reports::membership_in_force(survey.reports, survey.membership);
+  if (!membership) return list;
+  for (const reports::Link& link : reports::voter_links(survey.reports, *membership)) {
+    if (link.reporter != index) continue;
+    Json entry = {{"to", link.to.value}, {"state", name_of(link.state)}};
+    if (link.state == reports::Link::State::broken)
+      entry.update({{"port", link.port}, {"address", link.address}, {"cause", link.cause}});
+    list.push_back(std::move(entry));
+  }
+  return list;
+}
+
+Json document_of(size_t index, const Survey& survey, const std::vector<Finding>& all,
                  const std::optional<reports::FaultTolerance>& tolerance) {
+  const ServerReport& report = survey.reports[index];
   Json row = row_of(report, findings_about(index, report, all));
   row["id"] = report.id ? Json(*report.id) : Json();
   row["history"] = report.history
@@ -69,6 +85,7 @@ Json document_of(size_t index, const ServerReport& report, const std::vector<Fin
   row["storage_repairs"] = report.scrub ? Json(report.scrub->repairs) : Json();
   if (report.leader_priority) row["leader_priority"] = *report.leader_priority;
   row["tolerated_failures"] = tolerance ? Json(tolerance->failures) : Json();
+  row["links"] = links_from(index, survey);
   row["findings"] = Json::array();
   for (const Finding& finding : all) {
     if (finding.where && finding.where != index) continue;
@@ -142,7 +159,7 @@ ExitCode health(Shell& shell, const Arguments& arguments) {
   diagnose_silence(shell, given->hosts, survey.reports);
   if (shell.out().format() == Format::json) {
     for (size_t i = 0; i < survey.reports.size(); ++i)
-      shell.out().row("", document_of(i, survey.reports[i], findings, tolerance));
+      shell.out().row("", document_of(i, survey, findings, tolerance));
   } else {
     show_table(shell, survey.reports, findings);
     const bool is_verbose = arguments.has("--verbose");

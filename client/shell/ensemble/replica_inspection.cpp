@@ -33,11 +33,15 @@ class ReplicaInspector {
   }
 
   // On a shared host, the port can belong to another server, which would then be compared with itself.
-  void use_admin_port(uint16_t port, std::optional<int64_t> id) {
+  // Returns why the port cannot be used, or an empty string.
+  std::string use_admin_port(uint16_t port, std::optional<int64_t> id) {
     admin_port_ = port;
-    const Json configuration = Json::parse(ask_admin_server("configuration").value_or(""), nullptr, false);
+    const Result<std::string> body = ask_admin_server("configuration");
+    const Json configuration = Json::parse(body ? *body : "", nullptr, false);
     const auto found = configuration.find("server_id");
-    if (!id || found == configuration.end() || *found != *id) admin_port_ = 0;
+    if (id && found != configuration.end() && *found == *id) return "";
+    admin_port_ = 0;
+    return body ? "the response does not have this server's id" : body.fault().message;
   }
 
   std::optional<reports::DigestsByZxid> digests() const {
@@ -79,17 +83,18 @@ class ReplicaInspector {
   std::optional<std::string> ask(const std::string& word) const {
     auto reply = std::move(ask_servers({address_}, word, options_.transport).front());
     if (reply) return std::move(reply->text);
-    return ask_admin_server(word);
+    if (admin_port_ == 0) return std::nullopt;
+    Result<std::string> body = ask_admin_server(word);
+    return body ? std::optional(std::move(*body)) : std::nullopt;
   }
 
-  std::optional<std::string> ask_admin_server(const std::string& command) const {
-    if (admin_port_ == 0) return std::nullopt;
+  Result<std::string> ask_admin_server(const std::string& command) const {
     const std::string url =
         fmt::format("http://{}/commands/{}", to_string(HostPort{address_.host, admin_port_}), command);
     boost::asio::io_context io;
-    std::optional<std::string> body;
+    Result<std::string> body = make_fault("no response");
     const auto fetch = http::HttpFetch::start(io, url, "", [&](Result<std::string> result) {
-      if (result) body = std::move(*result);
+      body = std::move(result);
       io.stop();
     });
     io.run();
@@ -154,7 +159,9 @@ std::vector<Replica> inspect_replicas(const std::vector<ServerReport>& reports,
   for (size_t i = 0; i < replicas.size(); ++i) {
     Replica& replica = replicas[i];
     const ServerReport& report = reports[replica.index];
-    if (is_apache(replica)) inspectors[i].use_admin_port(admin_port, report.id);
+    replica.admin_port = admin_port;
+    if (is_apache(replica) && admin_port != 0)
+      replica.admin_error = inspectors[i].use_admin_port(admin_port, report.id);
     replica.digests = inspectors[i].digests();
     const std::optional<int64_t> mismatches = inspectors[i].mismatch_count();
     replica.has_mismatch_count = mismatches.has_value();

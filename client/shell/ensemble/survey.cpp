@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "client/connect_string.h"
 #include "client/shell/ensemble/ensemble.h"
 #include "client/shell/ensemble/four_letter.h"
 #include "client/shell/output/table.h"
@@ -255,6 +256,49 @@ void add_relayed_details(const RelayedReports& relayed, std::vector<ServerReport
   }
 }
 
+// The given servers are asked first. Under load they would seem to lag behind those that report later.
+void take_later_position(const ServerReport& later, ServerReport& report) {
+  if (!report.is_serving() || later.mode != report.mode || later.instance != report.instance) return;
+  report.zxid = later.zxid;
+  report.nodes = later.nodes;
+  report.reserved_nodes = later.reserved_nodes;
+}
+
+// The relaying server adds its own report last, after it has waited for missing members. So that one must
+// not make the others seem to lag.
+void take_relayed_position(const RelayedReports& relayed, ServerReport later, ServerReport& report) {
+  int64_t newest = report.zxid;
+  for (const auto& entry : relayed) {
+    if (entry.first != report.id) newest = std::max(newest, entry.second.zxid);
+  }
+  const int64_t zxid = std::min(later.zxid, newest);
+  if (later.zxid - zxid > zxid - report.zxid) later = report;  // its node count is the closer one
+  later.zxid = zxid;
+  take_later_position(later, report);
+}
+
+// Reads the positions at one time: through the leader if it relays all reports, or else directly.
+void align_positions(const RelayedReports& relayed, const ConnectionOptions& options,
+                     std::vector<ServerReport>& all) {
+  std::vector<ServerReport*> direct;
+  std::vector<HostPort> addresses;
+  bool is_all_relayed = true;
+  for (ServerReport& report : all) {
+    if (!report.is_serving() || report.response_ms <= 0) continue;
+    const auto found = report.id ? relayed.find(*report.id) : relayed.end();
+    if (found != relayed.end()) take_relayed_position(relayed, found->second, report);
+    is_all_relayed = is_all_relayed && found != relayed.end();
+    if (const auto parsed = parse_connect_string(report.server)) {
+      direct.push_back(&report);
+      addresses.push_back(parsed->hosts.front());
+    }
+  }
+  if (is_all_relayed || direct.size() < 2) return;
+  const std::vector<ServerReport> later = fetch_reports(addresses, options.transport);
+  for (size_t i = 0; i < direct.size(); ++i) take_later_position(later[i], *direct[i]);
+  for (ServerReport& report : all) report.is_position_older = report.response_ms <= 0;
+}
+
 bool have_all_responded(const std::vector<ServerReport>& all, const zab::Membership& membership) {
   return std::ranges::all_of(reports::all_members(all, membership), [&all](const zab::Member& member) {
     const auto found = std::ranges::find(all, std::optional(member.id.value), &ServerReport::id);
@@ -285,6 +329,7 @@ Survey survey_ensemble(const std::vector<HostPort>& given, const ConnectionOptio
     for (int round = 0; round < 2; ++round)
       add_members(given, reports::all_members(survey.reports, membership), relayed, options, survey);
     add_relayed_details(relayed, survey.reports);
+    if (survey.reports.size() > given.size()) align_positions(relayed, options, survey.reports);
   }
   remove_duplicates(survey.reports);
   reports::complete_from_leader(survey.reports);

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "protocol/reports/voters.h"
 #include "server/admin/details.h"
 #include "server/admin/server_words.h"
 
@@ -38,6 +39,8 @@ void FindingMetrics::scrape(Instant now, std::vector<admin::Metric>& metrics) {
                        admin::label("finding", name_of(static_cast<reports::Condition>(i))) + "," +
                            admin::label("severity", severity ? name_of(*severity) : "none")});
   }
+  if (own.learners && tolerated_failures_)
+    metrics.push_back({"paddock_tolerated_failures", static_cast<int64_t>(*tolerated_failures_)});
   if (now < next_survey_) return;
   next_survey_ = now.plus_ms(kSurveyIntervalMs);
   survey(std::move(own));
@@ -70,6 +73,10 @@ void FindingMetrics::judge(const reports::ServerReport& own, const admin::PeerRe
     return finding.where != size_t{0} || finding.what == reports::Condition::lagging ||
            std::ranges::count(direct, finding.what, &reports::Finding::what) > 0;
   });
+  // Only a leader knows of the followers that send no report.
+  reports::complete_from_leader(all);
+  const auto tolerance = own.learners ? reports::fault_tolerance(all, own.membership) : std::nullopt;
+  tolerated_failures_ = tolerance ? std::optional(tolerance->failures) : std::nullopt;
 }
 
 }  // namespace paddock

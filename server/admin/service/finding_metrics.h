@@ -23,7 +23,7 @@ class FindingMetrics {
   // Both must outlive it, and `queries` must not run after it is destroyed.
   FindingMetrics(const admin::ServerView& view, ClusterQueries& queries) : view_(view), queries_(queries) {}
 
-  // Appends one series for each condition.
+  // Appends one series for each condition, and on a leader the number of tolerated failures.
   void scrape(Instant now, std::vector<admin::Metric>& metrics);
 
  private:
@@ -35,6 +35,7 @@ class FindingMetrics {
   Instant next_survey_;
   std::optional<reports::ServerReport> previous_;  // at the last survey
   std::vector<reports::Finding> surveyed_;         // without those that one report shows
+  std::optional<size_t> tolerated_failures_;       // nothing unless this server led at the last survey
 };
 
 }  // namespace paddock

@@ -1,6 +1,7 @@
 // The metrics of LocalServer that the replica does not know: network, disk, roles and health.
 #include <algorithm>
 #include <initializer_list>
+#include <map>
 #include <utility>
 
 #include "protocol/reports/health.h"
@@ -85,6 +86,16 @@ void add_findings(const std::vector<reports::Finding>& findings, std::vector<adm
     const int64_t count = std::ranges::count(findings, severity, &reports::Finding::severity);
     to.push_back({"paddock_health_findings", count, Kind::gauge,
                   admin::label("severity", std::string(name_of(severity)))});
+  }
+}
+
+void add_unreachable_peers(const std::vector<reports::ProbeReport>& probes, std::vector<admin::Metric>& to) {
+  std::map<int64_t, bool> has_failed;
+  for (const reports::ProbeReport& probe : probes)
+    has_failed[probe.server] |= probe.result == reports::ProbeReport::Result::failed;
+  for (const auto& [peer, is_unreachable] : has_failed) {
+    to.push_back({"paddock_peer_unreachable", int64_t{is_unreachable}, Kind::gauge,
+                  admin::label("peer", std::to_string(peer))});
   }
 }
 
@@ -212,6 +223,7 @@ std::vector<admin::Metric> LocalServer::details() const {
     details.push_back({"paddock_etcd_unavailable", int64_t{is_unavailable}});
   }
   if (parts_.peers == nullptr) return details;
+  add_unreachable_peers(own.ports.probes, details);
   const zab::PriorityStatus& priority = status.priority;
   details.push_back(gauge("paddock_leader_priority", priority.priority));
   details.push_back(

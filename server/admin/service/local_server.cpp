@@ -124,6 +124,7 @@ reports::ServerReport LocalServer::report() const {
     report.hung_disk = {wait.ms, is_log_disk ? "dataLogDir" : "dataDir"};
   }
   report.ports = ports_.report();
+  if (parts_.peers != nullptr) parts_.peers->describe_links(report.ports);
   report.scrub = scrub_.report(time.wall);
   if (const auto& certificates = report.ports.certificates; !certificates.empty())
     report.certificate = {certificates.front().seconds_left, certificates.front().store};

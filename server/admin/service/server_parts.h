@@ -36,6 +36,8 @@ class PeerStatus {
     int64_t learner_packets = 0;      // likewise, on the links that learners have opened
   };
   virtual PortStates port_states() const = 0;
+  // Adds the results of the probes of the other voters.
+  virtual void describe_links(reports::PortsReport& report) const = 0;
 
   // Bytes of the packets and snapshots between leaders and learners since the start, without TLS.
   struct Traffic {

@@ -10,6 +10,7 @@
 #include "protocol/base/host_port.h"
 #include "protocol/reports/health.h"
 #include "server/config/settings/port_list.h"
+#include "server/main/ensemble/loopback_check.h"
 #include "server/net/listener.h"
 #include "server/net/port_reservation.h"
 #include "server/net/tls/tls_context.h"
@@ -31,6 +32,27 @@ Status check_local_address(const Port& port) {
   return make_fault("{}: {} is not an address of this machine", port.setting, port.host);
 }
 
+// Readiness probes run this check, so it waits only briefly for DNS, and a failed lookup is no finding.
+std::string loopback_advice(const Settings& settings) {
+  if (!settings.peers) return "";
+  const auto resolve = [](const std::string& host) {
+    boost::system::error_code ignored;
+    return errands::resolve_within(std::chrono::seconds(1), host, 0, ignored);
+  };
+  const LoopbackCheck check(settings.peers->election, settings.membership);
+  if (check.host().empty()) return "";
+  const errands::Resolver::Endpoints own = resolve(check.host());
+  if (!is_only_loopback(own)) return "";
+  const auto remote = check.remote_voter([&](const std::string& name) {
+    std::vector<boost::asio::ip::address> addresses;
+    for (const auto& endpoint : resolve(name)) addresses.push_back(endpoint.address());
+    return addresses;
+  });
+  if (!remote) return "";
+  const reports::LoopbackReport report = check.report(own, *remote);
+  return fmt::format("advice: this server {}. {}\n", report.problem, report.remedy);
+}
+
 std::string port_line(const Port& port) {
   const reports::PortReport report = port.report();
   // Whether etcd's authentication is enabled is stored in the data.
@@ -50,7 +72,7 @@ std::string certificate_line(const reports::CertificateReport& certificate) {
 }  // namespace
 
 Result<std::string> check_ports(const Settings& settings) {
-  std::string advice;
+  std::string advice = loopback_advice(settings);
   std::string lines;
   std::set<std::tuple<std::string, bool, net::TlsOptions::PeerCertificate>> loaded;
   std::vector<reports::CertificateReport> certificates;

@@ -38,6 +38,30 @@ struct Ensemble {
     (*this)[id].error = error;
     (*this)[id].responded = responded;
   }
+  // Every server has run for a minute, and its probes succeed.
+  Ensemble& probe_all() {
+    for (ServerReport& report : servers) {
+      report.membership = membership;
+      report.ports.process = PeerProcess{report.id.value_or(0), 60'000};
+      for (int64_t to = 1; to <= std::ssize(servers); ++to) {
+        if (to == report.id) continue;
+        report.ports.probes.push_back(
+            {to, "election", fmt::format("zk{}:3888", to), ProbeReport::Result::open, 0, to});
+        report.ports.probes.push_back(
+            {to, "quorum", fmt::format("zk{}:2888", to), ProbeReport::Result::closed});
+      }
+    }
+    return *this;
+  }
+  ProbeReport& probe(size_t from, int64_t to) {
+    return *std::ranges::find((*this)[from].ports.probes, to, &ProbeReport::server);
+  }
+  void cut(size_t from, int64_t to) {
+    probe(from, to) = {to, "election", probe(from, to).address, ProbeReport::Result::failed, 0,
+                       {}, "timed out"};
+    (*this)[from].ports = parse_ports(ports_text((*this)[from].ports));
+  }
+  std::string tolerance() const { return tolerance_text(fault_tolerance(servers, membership).value()); }
   std::vector<Finding> findings() const { return check_ensemble(servers, membership); }
   size_t tolerated() const { return fault_tolerance(servers, membership).value().failures; }
   std::string summary() const { return summary_of(servers, findings()); }
@@ -273,6 +297,106 @@ TEST_CASE("the tolerance equals what trying every set of failures gives") {
       REQUIRE(tolerated_failures(membership, up_of(up)) == static_cast<size_t>(std::max(fewest - 1, 0)));
     }
   }
+}
+
+TEST_CASE("a broken link lowers the tolerance only if a new leader would need it") {
+  Ensemble three = Ensemble(3).probe_all();
+  CHECK(three.findings().empty());
+  CHECK(three.tolerance() == "3 of 3 voters are up. The ensemble tolerates 1 failure.");
+  three.cut(1, 2);
+  CHECK(three.summary() ==
+        "Server 1 (zk1) cannot reach the election port of server 2 at zk2:3888: timed out.");
+  CHECK(three.tolerated() == 1);
+  three.cut(3, 2);
+  CHECK(three.tolerance().ends_with("tolerates no failure. 2 of 6 links are broken."));
+
+  Ensemble five = Ensemble(5).probe_all();
+  five.cut(2, 3);
+  CHECK(five.tolerated() == 1);
+  five.cut(2, 4);
+  CHECK(five.tolerated() == 1);
+  five.cut(3, 5);
+  CHECK(five.tolerated() == 0);
+
+  Ensemble large = Ensemble(15).probe_all();
+  large.cut(2, 3);
+  large.cut(3, 2);
+  CHECK(large.tolerated() == 6);
+}
+
+TEST_CASE("a link without lasting evidence is not checked, and no finding") {
+  Ensemble ensemble = Ensemble(3).probe_all();
+  SECTION("its server reports no probes") {
+    ensemble[2].ports = {};
+  }
+  SECTION("its failure is recent") {
+    ensemble.probe(2, 3).result = ProbeReport::Result::unknown;
+  }
+  SECTION("its other end has just been restarted") {
+    ensemble.cut(2, 3);
+    ensemble[3].ports.process = PeerProcess{33, 500};
+  }
+  CHECK(ensemble.findings().empty());
+  CHECK(ensemble.tolerated() == 1);
+  CHECK(ensemble.tolerance().ends_with("not checked."));
+}
+
+TEST_CASE("differing lines are a finding only if they lead to the wrong place") {
+  Ensemble ensemble = Ensemble(3).probe_all();
+  zab::Member& line = ensemble[2].membership.value().members.at(ServerId{3});
+  line.quorum = {{"zk3", 2889}};
+  CHECK(ensemble.summary().ends_with("that server would lead on another port."));
+  line.election = {{"zk3", 3889}};
+  CHECK(ensemble.findings().empty());
+  ensemble.probe(2, 3).instance = 77;
+  CHECK(ensemble.summary().ends_with("another server answers there."));
+  CHECK_THAT(ensemble.findings().at(0).remedy, Catch::Contains("server 3 has zk3:3888 for itself"));
+}
+
+TEST_CASE("health does not advise starting a server that may run") {
+  Ensemble ensemble(3);
+  SECTION("it responds") {
+    ensemble.stop(3, "it waits. Start or reconnect servers 1 and 2. Wait", true);
+  }
+  SECTION("it is silent") {
+    ensemble.stop(3, "no answer in time");
+    ensemble[3].timed_out = true;
+  }
+  SECTION("its peers reach it") {
+    ensemble.probe_all().stop(3);
+  }
+  CHECK(ensemble.findings().size() == 2);
+  for (const Finding& finding : ensemble.findings())
+    CHECK_THAT(finding.text + finding.remedy, !Catch::Contains("Start"));
+}
+
+TEST_CASE("a stopped server is to be started, and the links to it are no findings") {
+  Ensemble ensemble = Ensemble(3).probe_all();
+  ensemble.cut(1, 3);
+  ensemble.cut(2, 3);
+  ensemble.stop(3);
+  ensemble.stop(1, "it waits. Start or reconnect servers 2 and 3", true);
+  CHECK(ensemble.notes(1) ==
+        Notes{"it waits. Start or reconnect server 3. Repair the connection to server 2, which is running"});
+}
+
+TEST_CASE("peer ports on loopback are a finding unless a voter reaches them") {
+  Ensemble ensemble(3);
+  ensemble[2].ports.loopback = LoopbackReport{"listens on loopback", "Change that."};
+  CHECK(ensemble.notes(2) == Notes{"peer ports on loopback"});
+  CHECK(ensemble.probe_all().findings().empty());
+}
+
+TEST_CASE("only measured response times and simultaneous positions are compared") {
+  Ensemble ensemble(3);
+  ensemble[1].response_ms = 300;
+  ensemble[2].response_ms = ensemble[3].response_ms = 0;
+  ensemble[3].is_position_older = true;
+  ensemble[3].zxid -= 5000;
+  ensemble[3].nodes -= 500;
+  CHECK(ensemble.findings().empty());
+  ensemble[2].response_ms = 2;
+  CHECK(ensemble.notes(1) == Notes{"slow to answer"});
 }
 
 TEST_CASE("a finding about the etcd keyspace is listed once, and its cause takes its place") {

@@ -94,4 +94,15 @@ TEST_CASE("servers whose digests are disabled count as not compared") {
   CHECK(ensemble.notes(Severity::info) == ReplicaNotes{"a: data not compared: no digests"});
 }
 
+TEST_CASE("the option --admin-port is not advised if it was given") {
+  ApacheEnsemble ensemble;
+  for (Replica& replica : ensemble.replicas) replica.admin_port = 8080;
+  ensemble.replicas[0].admin_error = "Connection refused";
+  const ReplicaNotes notes = ensemble.notes(Severity::info);
+  CHECK(notes.at(0) == "a: data not compared: no AdminServer on port 8080; whitelist hash and mntr");
+  CHECK(notes.at(1) == "b: data not compared: whitelist hash and mntr");
+  CHECK_THAT(compare_replicas(ensemble.reports, ensemble.replicas).at(0).remedy,
+             Catch::Contains("Connection refused"));
+}
+
 }  // namespace paddock::reports
