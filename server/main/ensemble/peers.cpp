@@ -65,6 +65,7 @@ Peers::Peers(boost::asio::io_context& io, const PeerSettings& settings, zab::Eng
       logins_(make_logins(io, settings)),
       mesh_(io, guarded(settings.election, security_, logins_), *this),
       links_(io, guarded(settings.learners, security_, logins_), *this),
+      monitor_(io, guarded(settings.election, security_, logins_), settings.shares_port, mesh_, engine),
       election_address_(settings.election.own),
       quorum_address_(settings.learners.own),
       shares_port_(settings.shares_port),
@@ -247,6 +248,7 @@ PeerStatus::PortStates Peers::port_states() const {
 
 void Peers::tick() {
   const Now now = clock_.now();
+  monitor_.tick(now.monotonic);
   for (const auto& [link, silent_ms] : links_.silences(now.monotonic))
     engine_.notify(zab::LinkSilent{link, silent_ms}, now);
   if (const auto link = std::exchange(withheld_link_, std::nullopt)) fail_for_lack_of_space(*link);
@@ -323,14 +325,17 @@ void Peers::on_batch_end() {
 
 void Peers::on_notification(ServerId from, const quorum::Notification& message) {
   ++election_messages_;
+  monitor_.heard(from, message);
   engine_.election_message(from, message, clock_.now());
 }
 
 void Peers::on_peer_up(ServerId peer) {
+  monitor_.peer_up(peer);
   engine_.notify(zab::ElectionLinkUp{peer}, clock_.now());
 }
 
 void Peers::on_peer_down(ServerId peer) {
+  monitor_.peer_down(peer);
   engine_.notify(zab::ElectionLinkDown{peer}, clock_.now());
 }
 

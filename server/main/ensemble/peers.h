@@ -19,6 +19,7 @@
 #include "server/config/settings/settings.h"
 #include "server/main/ensemble/address_changes.h"
 #include "server/main/ensemble/empty_member_watch.h"
+#include "server/main/ensemble/link_monitor.h"
 #include "server/main/ensemble/snapshot_admission.h"
 #include "server/net/peers/directory_table.h"
 #include "server/net/peers/election_mesh.h"
@@ -62,6 +63,9 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   // "/10.0.0.1:41000": a learner's, or our leader's; empty if unknown.
   std::string remote(LinkId link) const override { return links_.remote(link); }
   PortStates port_states() const override;
+  void describe_links(reports::PortsReport& report) const override {
+    monitor_.describe(now().monotonic, report);
+  }
   Traffic traffic() const override { return traffic_; }
   // Every 100 ms: whose machine gives no sign, and a quorum port that could not be opened is tried again.
   void tick();
@@ -116,6 +120,7 @@ class Peers : public PeerStatus, private net::ElectionHandler, private net::Lear
   const std::shared_ptr<const net::PeerLogins> logins_;  // null: nobody logs in
   net::ElectionMesh mesh_;
   net::LearnerLinks links_;
+  LinkMonitor monitor_;
   std::vector<net::PeerAddress> election_address_;
   std::vector<net::PeerAddress> quorum_address_;
   const bool shares_port_;

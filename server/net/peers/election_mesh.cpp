@@ -568,6 +568,15 @@ uint16_t ElectionMesh::port() const {
   return impl_->listeners_ ? impl_->listeners_->endpoint().port() : uint16_t{0};
 }
 
+int64_t ElectionMesh::instance() const {
+  return impl_->claim_.instance;
+}
+
+std::string ElectionMesh::dial_failure(ServerId peer) const {
+  const auto found = impl_->told_.find(peer);
+  return found == impl_->told_.end() ? "" : found->second;
+}
+
 bool ElectionMesh::shares_port(ServerId peer) const {
   const auto found = impl_->peers_.find(peer);
   return found != impl_->peers_.end() && found->second->shares_port();

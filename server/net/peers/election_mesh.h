@@ -110,6 +110,10 @@ class ElectionMesh {
   Status move(const std::vector<PeerAddress>& own);
   // Of the first address; 0 while not listening.
   uint16_t port() const;
+  // What this process answers to a probe.
+  int64_t instance() const;
+  // Why the last attempt to reach this peer failed. Empty if there has been a connection since.
+  std::string dial_failure(ServerId peer) const;
   // Whether the last connection with this peer showed that it has a shared port.
   bool shares_port(ServerId peer) const;
   // For dialing another port of this peer. The result must not outlive the mesh.
