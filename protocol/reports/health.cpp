@@ -441,7 +441,8 @@ Baseline baseline_of(const Reports& reports) {
   if (nodes.empty()) return baseline;
   baseline.nodes = median(nodes);
   // The console measures two of three servers, and the upper median would never find the slow one.
-  if (responses.size() == 2 && nodes.size() > 2) responses = {std::ranges::min(responses)};
+  if (responses.size() == 2 && std::ranges::count_if(reports, is_comparable) > 2)
+    responses = {std::ranges::min(responses)};
   if (!responses.empty()) baseline.response_ms = median(responses);
   baseline.version =
       std::ranges::max_element(versions, {}, [](const auto& one) { return one.second; })->first;

@@ -5,10 +5,9 @@
 //
 // Invariants
 // 1. Its results go only to reports and the log. They never affect an election.
-// 2. Only a peer whose votes show a release of Paddock that answers it gets a hello. Apache ZooKeeper also
-// logs a
-//    connection without one. So the election port of any other peer is probed only if the mesh has no
-//    connection to it or its own line differs, and only until that succeeds.
+// 2. A peer gets a hello only if its votes show a release of Paddock that answers it. Apache ZooKeeper also
+//    logs a connection without one. So the election port of any other peer is probed only if the mesh has no
+//    connection to it or its own line differs, and only until it is known to work.
 // 3. A leader's quorum port is not probed by its followers.
 // 4. At most one probe is in flight for each port.
 #pragma once
