@@ -56,6 +56,11 @@ class DeltaCutter {
     if (state_.delta_begun()) build(SIZE_MAX);
     if (may_cut() && state_.pending_delta_bytes() > 0) add(state_.take_delta());
   }
+  // The state is about to advance to `start`. It can change there without a transaction, in /zookeeper/config.
+  void begin_epoch(Zxid start) {
+    flush();
+    if (start > state_.last_applied()) epoch_ = {start, logged_zxid(state_.last_applied())};
+  }
   // The zxid of the last delta. 0: none was cut for this state.
   Zxid last_cut() const { return last_cut_; }
   // While the tree is suspect, its changes stay out of the checkpoint.
@@ -65,8 +70,9 @@ class DeltaCutter {
     flush();
     suspended_ = true;
   }
-  // It is there, and is what the checkpoint holds.
-  void restart() {
+  // It is there, and is what the checkpoint holds. A reload keeps the log.
+  void restart(bool is_reload) {
+    if (!is_reload) epoch_ = {};
     state_.record_changes(true);
     suspended_ = has_advanced_ = false;
     replaced_ = true;
@@ -91,12 +97,20 @@ class DeltaCutter {
   static constexpr size_t kEntriesPerBatch = 100;
   static constexpr size_t kOverdueBytesPerEntry = 64;  // less than any entry counts for
 
+  struct EpochStart {
+    Zxid zxid;
+    Zxid previous;  // where the log ended
+  };
+
+  // Invariant 1.
+  Zxid logged_zxid(Zxid applied) const { return applied == epoch_.zxid ? epoch_.previous : applied; }
   bool may_cut() const { return !suspended_ && !is_held_ && !state_.is_corrupt(); }
   void build(size_t entries) {
     if (std::optional<znode::Delta> whole = state_.build_delta(entries)) add(std::move(*whole));
   }
   void add(znode::Delta delta) {
     if (state_.is_corrupt()) return;
+    delta.applied = logged_zxid(delta.applied);
     last_cut_ = delta.applied;
     deltas_.push_back(std::move(delta));
     has_new_ = replaced_;
@@ -107,6 +121,7 @@ class DeltaCutter {
   const size_t bytes_;
   std::vector<znode::Delta> deltas_;
   Zxid last_cut_;
+  EpochStart epoch_;
   size_t logged_bytes_ = 0;   // since the last delta
   size_t pending_bytes_ = 0;  // after the last transaction
   bool suspended_ = false;

@@ -82,7 +82,7 @@ znode::ApplyResult& StateMachine::apply(const txn::Txn& txn, const history::Loca
 }
 
 void StateMachine::begin_epoch(Zxid start, WallTime now) {
-  deltas_.flush();
+  deltas_.begin_epoch(start);
   state_->advance_to(start);
   if (recorder_ && has_tree()) recorder_->begin(state_->last_applied(), now);
 }
@@ -155,7 +155,7 @@ void StateMachine::finish_snapshot(Zxid zxid, WallTime now) {
   if (is_reload) incoming_->state().advance_to(state_->last_applied());
   state_->swap(incoming_->state());
   incoming_.reset();
-  deltas_.restart();
+  deltas_.restart(is_reload);
   if (!is_reload) {
     last_write_ms_ = 0;
     if (recorder_) recorder_->end();

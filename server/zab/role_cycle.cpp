@@ -164,8 +164,10 @@ void RoleCycle::consider_lone_start() {
   if (context_.now < started_at_->plus_ms(wait_ms)) return;
   const WaitReason wait = state_.peer_logs.wait_reason();
   if (wait.kind != WaitReason::Kind::lone_start) return;
-  const bool all_answered = std::ranges::all_of(
-      wait.servers, [this](ServerId id) { return state_.peers.of(id).is_down || state_.peers.of(id).log; });
+  const std::set<ServerId> unconfirmed = state_.peer_logs.unconfirmed_voters();
+  const bool all_answered = std::ranges::all_of(wait.servers, [&](ServerId id) {
+    return state_.peers.of(id).is_down || (state_.peers.of(id).log && !unconfirmed.contains(id));
+  });
   if (!all_answered && context_.now < started_at_->plus_ms(kSilentFactor * wait_ms)) return;
   state_.peer_logs.allow_lone_start();
   start_election();
@@ -418,15 +420,13 @@ void RoleCycle::link_down(LinkId link) {
 // epoch, and a voter that knows the configuration could not follow it, so the leader resigns.
 void RoleCycle::take_committed_config(ServerId from, const std::string& text, const ReceivedVote& vote) {
   if (!log_.is_later_config(text)) return;
-  if (vote.log) {
-    // A restored cluster starts again at version 0, and members of the earlier one may still call it.
-    const LogSummary own = log_.identity.summary().log;
-    if (are_different_clusters(own, *vote.log)) return;
-    // An empty server that is a quorum alone would bootstrap, although a cluster exists.
-    const auto later = parse_membership(text);
-    const bool is_quorum = later && later->is_voter(context_.self()) && later->is_quorum({context_.self()});
-    if (own.state == LogSummary::State::empty && is_quorum) return;
-  }
+  // A restored cluster starts again at version 0, and members of the earlier one may still call it.
+  const LogSummary own = log_.identity.summary().log;
+  if (vote.log && are_different_clusters(own, *vote.log)) return;
+  // As a quorum by itself, an empty or copied server would lead without asking anyone what it has lost.
+  const auto later = parse_membership(text);
+  const bool is_quorum = later && later->is_voter(context_.self()) && later->is_quorum({context_.self()});
+  if (is_quorum && own.promises != LogSummary::Promises::kept) return;
   if (leading() && vote.ballot.looking() && configs_.is_voter(from))
     leading()->end().set(Reason::later_config, std::to_string(from.value));
   if (!looking() || !log_.adopt_config(text) || !is_electing()) return;

@@ -87,6 +87,7 @@ RULES = {
     "REPORTS_ARE_REPEATED": Search(copies=1, finds=LOSS),
     "RECONFIG_OUTDATES_REPORTS": Search(copies=1, finds=LOSS, **REPLACE),
     "REPORT_PROMISES": Search(copies=1, finds="one_leader_per_epoch", is_deep=True, **REPLACE),
+    "COPY_IS_NO_SOLE_VOTER": Search(new="3", copies=1, finds=LOSS),
     "BOTH_QUORUMS": Search(writes=2, **REPLACE),
     "COMMIT_NEEDS_BOTH": Search(**REPLACE),
     "PENDING_VOTERS_TAKE_PART": Search(writes=2, wipes=1, finds=LOSS, stores_trace=True, **REPLACE),
@@ -107,6 +108,7 @@ SEARCHES = {
     "long_replaced_voter_and_a_wipe": Search(epochs=3, writes=2, wipes=1, **REPLACE),
     "long_replaced_voter_and_a_copy": Search(copies=1, **REPLACE),
     "long_removed_voter": Search(old="1234", new="123", writes=2, wipes=1),
+    "long_sole_voter_and_a_copy": Search(new="3", epochs=3, copies=1),
     "long_five_voters": Search(old="12345", epochs=3, writes=2, wipes=1),
     # Empty voters support intact ones. No number of wiped disks loses a write then, although it can stop all progress.
     "two_voters": Search(old="12", epochs=4, writes=3, wipes=3),

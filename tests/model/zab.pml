@@ -56,6 +56,7 @@
 #define COPIES_ARE_NOT_INTACT     30  /*   a copy is not one of those */
 #define SUPPORTERS_JOIN_FIRST     31  /*   an empty voter that has joined later needs the usual proof */
 #define PREVIOUS_VOTERS           32  /*   after a change of the files, they intersect the previous quorums too */
+#define COPY_IS_NO_SOLE_VOTER     33  /* copied directories: a copy adopts no configuration that needs no report */
 
 #define rule(name) (WITHOUT != name)
 
@@ -666,13 +667,27 @@ inline report_log(s, c) {
   if :: known_configs == OLD_ONLY && HAS(OLD, s) && (server[s].log & reconfig) != 0 -> known_configs = BOTH :: else fi
 }
 
-#define CAN_ADOPT(c) (server[c].directory == COPY && RECONFIGURED && known_configs != NEW_ONLY)
+#define CAN_ADOPT(c) (server[c].directory == COPY && RECONFIGURED && known_configs != NEW_ONLY && \
+                      (!MAJORITY(BIT(c), NEW) || !rule(COPY_IS_NO_SOLE_VOTER)))
 
 /* The copy no longer waits for a voter that the reconfiguration has removed. */
 inline adopt_config(c) {
   printf("%d learns that the reconfiguration is committed\n", name[c]);
   known_configs = NEW_ONLY;
   if :: rule(RECONFIG_OUTDATES_REPORTS) -> outdate_reports(c) :: else fi
+}
+
+#define CAN_STAND_ALONE(c) (MAJORITY(BIT(c), NEW) && HEARD_ALL(c) && known_configs == NEW_ONLY && MAY_STAND(c) && \
+                            server[c].accepted < EPOCHS)
+
+/* A sole voter needs no promise. Only a copy takes this step: no rule can save what an intact one does alone. */
+inline stand_alone(c) {
+  end_role(c);
+  server[c].accepted++;
+  printf("%d stands alone for epoch %d\n", name[c], server[c].accepted);
+  server[c].role = SYNCHRONIZING;
+  server[c].term = 2 * server[c].accepted - 1;
+  server[c].configs = NEW_ONLY
 }
 
 /* ---- Changed files */
@@ -759,5 +774,6 @@ end:
   :: STEP(server[self].backed_up, restore(self))
   :: atomic { PICK(CAN_REPORT); STEP(true, report_log(self, peer)) }
   :: STEP(CAN_ADOPT(self), adopt_config(self))
+  :: STEP(CAN_STAND_ALONE(self), stand_alone(self))
   od
 }

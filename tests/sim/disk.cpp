@@ -181,6 +181,10 @@ void Disk::write_checkpoint() {
   while (ready < deltas_.size() && deltas_[ready].applied <= durable_.last()) ++ready;
   if (ready > 1 && random_.one_in(2)) ready = 1 + random_.below(ready);
   for (; ready > 0; --ready) {
+    const Zxid applied = deltas_.front().applied;
+    require(applied.counter() != 0 || applied <= durable_.checkpoint.applied, "Z10",
+            "the checkpoint advances to the start of epoch {}, which a truncation can remove from the log",
+            applied.epoch());
     durable_.checkpoint.merge(deltas_.front());
     deltas_.pop_front();
   }

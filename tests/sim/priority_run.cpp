@@ -111,7 +111,12 @@ class PriorityRun {
         return;
       case Failure::slow_disk:
         preferred().disk().slow_down(900);
-        pass(kFaultMs);
+        // Only the engine's writes show that a disk is slow, and there may be none for seconds.
+        pass_until(kFaultMs, [this] {
+          is_unfit_ = std::ranges::any_of(preferred().disk().in_flight(),
+                                          [](const auto& work) { return work.has_value(); });
+          return false;
+        });
         // The leader may not have noticed the last slow write.
         is_unfit_ = false;
         pass(1000);

@@ -100,6 +100,9 @@ class SessionRun {
     recover();
     read_from_cut_off_learner();
     recover();
+    if (!world_.knobs.has_observer_masters) return;
+    overtake_own_write_after_election();
+    recover();
   }
 
   void report(RunResult& result) const {
@@ -392,6 +395,22 @@ class SessionRun {
     ask(client, certain_write());
     world_.net.heal_all();
     pass(timeout_ms(20));
+  }
+
+  // A write is on its way to an observer while its session moves, the leader changes, and the session writes
+  // again, possibly on that observer's master. (Rule "moved sessions"; C18.)
+  void overtake_own_write_after_election() {
+    world_.tell("sessions: a client overtakes its own write after an election");
+    Server& observer = *world_.servers.back();
+    Client& client = *clients_[0];
+    move(client, observer);
+    client.stall(in(timeout_ms(50)));
+    ask(client, certain_write());
+    move(client, any_server_but(observer));
+    restart(leader());
+    pass(timeout_ms(30));
+    ask(client, certain_write());
+    pass(timeout_ms(30));
   }
 
   // A learner that was just cut off still serves, but cannot know what the others have committed. (Rule "sync

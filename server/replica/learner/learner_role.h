@@ -33,8 +33,9 @@ class RequestEncoder {
 
 class LearnerRole final : public Route {
  public:
-  // `engine` must outlive the role.
-  LearnerRole(zab::Engine& engine, bool is_observer_master) : engine_(engine), sources_(is_observer_master) {}
+  // `engine` and `state` must outlive the role.
+  LearnerRole(zab::Engine& engine, const znode::State& state, bool is_observer_master)
+      : engine_(engine), sources_(state, is_observer_master) {}
 
   void stop();
   Bytes send(const Request& request, Now now) override;

@@ -355,6 +355,7 @@ void Election::decide_if_agreed(Instant now) {
     return !peer.vote && !peer.abstains && !peer.is_down && !peer.is_foreign;
   });
   if (expects_votes && now < *settles_at_) return;
+  if (peer_logs_.awaits_confirmation()) return settles_at_.reset();
   was_elector_ = true;
   decide(vote_, electors);
   // The epoch may need these voters, which would otherwise learn the result only when they ask again.
@@ -487,11 +488,13 @@ void Election::exclude(const Peer::Exclusion& exclusion, int64_t attempt_ms) {
 }
 
 // A candidate blocks the election if a quorum could elect another. Voters with a better candidate do not
-// count: theirs is the first to be excluded, and they may then adopt this one.
+// count: theirs is the first to be excluded, and they may then adopt this one. A supporter cannot offer
+// itself to the voters that name nobody, so it does not count them either: there may be no other candidate.
 bool Election::exclude_blocking_candidate(Instant now) {
   constexpr int64_t kSplitVoteMs = 1000;
   const auto is_no_better = [this](ServerId, const Peer& peer) {
-    return peer.vote && !is_better(peer.vote->vote, vote_);
+    if (!peer.vote || is_better(peer.vote->vote, vote_)) return false;
+    return role_ != ElectionRole::supporter || peer.vote->vote.leader.value != kNoOpinion;
   };
   const bool is_blocked = votes() && vote_.leader != self_ && configs_.is_voter(vote_.leader) &&
                           !settles_at_ && is_quorum_without(vote_.leader, peers_.select(is_no_better));

@@ -209,9 +209,22 @@ bool PeerLogs::could_bootstrap_alone() const {
          reporters([](ServerId, const LogSummary& log) { return log.state != State::empty; }).empty();
 }
 
+std::set<ServerId> PeerLogs::unconfirmed_voters() const {
+  return peers_.select([this](ServerId id, const Peer& peer) {
+    return peer.is_paddock && !peer.was_recent && configs_.is_voter(id);
+  });
+}
+
+bool PeerLogs::awaits_confirmation() const {
+  if (own_.log.state != State::empty || !nobody_has_written()) return false;
+  const bool may_skip_voters =
+      (own_.may_bootstrap && !own_.asks_first) || (has_tried_voters_ && could_bootstrap_alone());
+  return !may_skip_voters && !unconfirmed_voters().empty();
+}
+
 std::set<ServerId> PeerLogs::skipped_voters() const {
-  return has_tried_voters_ && could_bootstrap_alone() ? voters_not_reporting(State::empty)
-                                                      : std::set<ServerId>();
+  if (!has_tried_voters_ || !could_bootstrap_alone()) return {};
+  return nobody_has_written() ? unconfirmed_voters() : voters_not_reporting(State::empty);
 }
 
 // --- Rule "copied directories"
@@ -310,6 +323,8 @@ WaitReason PeerLogs::wait_reason() const {
   }
   const bool is_voter = configs_.is_voter(self_);
   if (own_.log.state == State::intact) return is_voter ? wait_reason_with_data() : WaitReason{};
+  const Kind start = could_bootstrap_alone() ? Kind::lone_start : Kind::first_start;
+  if (is_voter && awaits_confirmation()) return {start, unconfirmed_voters()};
   if (is_voter ? election_role() == ElectionRole::candidate : nobody_has_written()) return {};
   const std::set<ServerId> holders = voters_with_data();
   if (!holders.empty())
@@ -317,7 +332,7 @@ WaitReason PeerLogs::wait_reason() const {
   if (const auto damaged = reporters(shows_data); own_.may_bootstrap && !damaged.empty())
     return {Kind::data_elsewhere, {*damaged.begin()}};
   if (const auto witnesses = witnesses_of_data(); !witnesses.empty()) return {Kind::data_seen, witnesses};
-  return {could_bootstrap_alone() ? Kind::lone_start : Kind::first_start, voters_not_reporting(State::empty)};
+  return {start, voters_not_reporting(State::empty)};
 }
 
 WaitReason PeerLogs::wait_reason_with_data() const {

@@ -21,6 +21,8 @@
 // 7. An empty server that has heard of a voter with data never bootstraps, and neither does one to which it
 //    reports that. Only the former remembers it, so that servers can be wiped one at a time (rule "first
 //    history"). The host stores it, and returns it in store::Recovered.
+// 8. A repeated notification can predate all of its sender's data. An empty server therefore completes an
+//    election under rule 1 only when each Paddock voter has sent a report that counts under rule 4.
 #pragma once
 
 #include <functional>
@@ -79,6 +81,9 @@ class PeerLogs {
   bool has_seen_data() const { return has_seen_data_ && own_.log.state != LogSummary::State::intact; }
   // The id under which the server's directory was last used, if that is known.
   std::optional<ServerId> owner_of(ServerId server) const;
+  // Rule 8: the voters whose only reports may be old, and whether the election must wait for them.
+  std::set<ServerId> unconfirmed_voters() const;
+  bool awaits_confirmation() const;
   // If this server would bootstrap alone: the voters that have not reported an empty directory.
   std::set<ServerId> skipped_voters() const;
   // Why this server does not vote, or does not stand.

@@ -166,7 +166,6 @@ void Leading::begin_broadcast() {
   const Zxid epoch_start = Zxid::of(discovery_.epoch(), 0);
   broadcast_.emplace(context_, log_, parts_.out, learners_, epoch_start);
   confirm(sync_began_);  // a quorum has acknowledged what was sent after that
-  log_.memory.forbid_truncation_below(epoch_start);
   parts_.out.emit(Serving{Role::leading, epoch_start, true, ServerId{-1}, true});
   learners_.for_each([this](Progress& learner) {
     if (learner.stage() == Progress::Stage::synced) admit(learner);
@@ -356,15 +355,17 @@ void Leading::tick() {
 void Leading::heartbeat() {
   const Instant last_progress =
       std::max(discovery_.last_progress(), synchronizer_ ? synchronizer_->last_progress() : Instant{});
-  if (!broadcast_ && context_.now > last_progress.plus_ms(context_.limits.init_ms))
-    end_.set(Reason::epoch_timeout);
+  const int64_t disk_wait_ms = log_.disk.wait_ms(context_.now);
+  const int64_t init_ms = context_.limits.init_ms;
+  // The epoch needs this server's own write, however well the learners advance.
+  if (!broadcast_ && (context_.now > last_progress.plus_ms(init_ms) || disk_wait_ms > init_ms))
+    end_.set(disk_wait_ms > context_.limits.sync_ms ? Reason::hung_disk : Reason::epoch_timeout);
   check_quorum();
   if (end_.is_set()) return;
   learners_.close_timed_out();
   check_quorum();
   if (end_.is_set()) return;
   // Rule "a hung disk ends the leadership". A follower with such a disk is dropped after the same time.
-  const int64_t disk_wait_ms = log_.disk.wait_ms(context_.now);
   if (broadcast_ && disk_wait_ms > context_.limits.sync_ms)
     transfer_.note_hung_disk(broadcast_->outstanding() > 0 || !has_free_counter());
   confirm(learners_.quorum_answered_at());

@@ -221,7 +221,6 @@ void Learning::begin_broadcast() {
   if (!context_.configs.is_voter(leader_) || (context_.is_observer() != observes_ && !is_unverified_))
     return end_.set(Reason::membership_differs);
   parts_.confirmation.reset(confirmed_at_);
-  log_.memory.forbid_truncation_below(epoch_start);
   const PeerFeatures& features = link_.features();
   const bool is_direct = link_.server() == leader_;
   parts_.out.emit(Serving{role(), epoch_start, features.is_paddock && is_direct,

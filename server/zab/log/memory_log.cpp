@@ -10,7 +10,6 @@ namespace paddock::zab {
 MemoryLog::MemoryLog(const store::Recovered& recovered, size_t cache_limit)
     : cache_limit_(cache_limit),
       last_committed_(recovered.checkpoint),
-      floor_(recovered.checkpoint),
       cache_(cache_limit, recovered.checkpoint) {
   for (const store::Append& record : recovered.tail) tail_.push_back({record.zxid, record.txn});
 }
@@ -29,9 +28,9 @@ void MemoryLog::append(Zxid zxid, Bytes txn) {
 }
 
 bool MemoryLog::can_truncate_at(Zxid last) const {
-  if (snapshot_ || last < floor_ || last < last_known_txn_) return false;
+  if (snapshot_ || last < last_committed_ || last < last_known_txn_) return false;
   // At the start of an epoch the log ends with an entry below it.
-  if (last == floor_) return last.counter() != 0 || last == Zxid{};
+  if (last == last_committed_) return last.counter() != 0 || last == Zxid{};
   const auto next = std::ranges::upper_bound(tail_, last, {}, &LogEntry::zxid);
   if (next != tail_.begin() && std::prev(next)->zxid == last) return true;
   return last.counter() == 0 && next != tail_.end() && next->zxid.epoch() == last.epoch();
@@ -48,7 +47,6 @@ void MemoryLog::commit_to(Zxid zxid, Outgoing& out) {
   while (!tail_.empty() && tail_.front().zxid <= zxid) {
     LogEntry& entry = tail_.front();
     last_committed_ = entry.zxid;
-    floor_ = std::max(floor_, entry.zxid);
     cache_.add(entry.zxid, entry.txn);
     out.emit(Committed{entry.zxid, std::move(entry.txn)});
     tail_.pop_front();
@@ -64,7 +62,7 @@ void MemoryLog::install_snapshot(Zxid base, std::deque<LogEntry> tail) {
 
 void MemoryLog::apply_snapshot(Outgoing& out) {
   PADDOCK_CHECK(snapshot_.has_value(), "no snapshot is pending; committed {:#x}", last_committed_.value);
-  last_committed_ = floor_ = *snapshot_;
+  last_committed_ = *snapshot_;
   cache_ = CommitCache(cache_limit_, *snapshot_);
   out.emit(StateReplaced{*snapshot_});
   snapshot_.reset();

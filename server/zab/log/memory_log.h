@@ -43,8 +43,6 @@ class MemoryLog {
   bool can_truncate_at(Zxid last) const;
   // Requires: can_truncate_at(last).
   void truncate(Zxid last);
-  // The checkpoint may now be at `epoch_start`. A log that ends below it would look corrupt.
-  void forbid_truncation_below(Zxid epoch_start) { floor_ = std::max(floor_, epoch_start); }
 
   // A snapshot at `base`, followed by `tail`, replaces the log. It is pending until it replaces the tree.
   void install_snapshot(Zxid base, std::deque<LogEntry> tail);
@@ -56,7 +54,6 @@ class MemoryLog {
   Zxid last_committed_;
   Zxid known_committed_;
   Zxid last_known_txn_;
-  Zxid floor_;  // of truncations; at least last_committed_
   CommitCache cache_;
   uint64_t cache_faults_ = 0;
   std::deque<LogEntry> tail_;

@@ -21,7 +21,7 @@ void Synchronizer::begin(Progress& learner, Zxid tail_end) {
                                                   std::move(entries)));
   const SyncSender::Outcome outcome = learner.sync()->resume();
   ++(learner.sync()->sends_snapshot() ? parts_.counters.snap_syncs : parts_.counters.diff_syncs);
-  if (outcome != SyncSender::Outcome::running || !close_if_over_limit(learner)) proceed(learner, outcome);
+  if (outcome != SyncSender::Outcome::running || !close_if_over_limit(learner)) conclude(learner, outcome);
 }
 
 bool Synchronizer::close_if_over_limit(Progress& learner) {
@@ -69,7 +69,11 @@ void Synchronizer::snapshot_piece(const store::SnapshotPiece& piece) {
 
 void Synchronizer::proceed(Progress& learner, SyncSender::Outcome outcome) {
   last_progress_ = parts_.context.now;
-  learner.note_heard(last_progress_);
+  conclude(learner, outcome);
+}
+
+void Synchronizer::conclude(Progress& learner, SyncSender::Outcome outcome) {
+  learner.note_heard(parts_.context.now);
   if (outcome == SyncSender::Outcome::finished) send_new_leader(learner);
   if (outcome != SyncSender::Outcome::impossible) return;
   parts_.learners.close(

@@ -40,12 +40,14 @@ class Synchronizer {
   void history_fetched(const store::HistoryFetched& history);
   void snapshot_piece(const store::SnapshotPiece& piece);
 
+  // When a stream last continued. Its start does not count, because a learner can reconnect without end.
   Instant last_progress() const { return last_progress_; }
 
  private:
   Progress* find(const std::function<bool(const SyncSender&)>& matches);
   bool close_if_over_limit(Progress& learner);
   void proceed(Progress& learner, SyncSender::Outcome outcome);
+  void conclude(Progress& learner, SyncSender::Outcome outcome);
   void send_new_leader(Progress& learner);
 
   const Parts parts_;

@@ -54,6 +54,8 @@ Status servers(Stage& stage, Words& words) {
       observers = true;
     } else if (words.take("reconfig")) {
       options.reconfig_enabled = true;
+    } else if (words.take("no-standalone")) {
+      options.standalone_enabled = false;
     } else if (words.take("no-reports")) {
       stage.cluster.omit_reports();
     } else if (words.take("spare")) {

@@ -259,6 +259,12 @@ class Import {
 void delete_all_keys(Deployment& site) {
   const auto is_idle = [&](int64_t id) { return site.port(id).host().pending_bytes() == 0; };
   site.await([&] { return std::ranges::all_of(site.members, is_idle); }, "a write does not end");
+  // A cancelled put may still be on its way to the leader. A linearizable read follows it on the same link.
+  for (const int64_t id : site.members) {
+    const etcd::RangeRequest request{.key = etcd::kZeroByte, .range_end = etcd::kZeroByte};
+    const auto& call = site.port(id).open(etcd::Method::range, etcd::encode(request));
+    site.await([&] { return call.is_over; }, "a read does not end");
+  }
   site.keys.begin_era({});
   repeat_command(site, [&](int64_t id, bool /*has_fault*/) {
     const auto& call = site.port(id).open(

@@ -115,6 +115,26 @@ TEST_CASE("a write from a session's previous server is refused, also among a mas
   CHECK(ensemble.leader().replica().state().tree().find("/left-behind") == znode::kNoNode);
 }
 
+TEST_CASE("after a leader change, a master still refuses a write from a session's previous observer") {
+  Ensemble ensemble(with_masters(), 2, 2);  // both observers learn from the only follower
+  Client left = ensemble.server(3).client();
+  Client moved = ensemble.server(4).come(again(left));
+  REQUIRE(moved.heard() == Heard{"session"});
+  Member& leader = ensemble.leader();
+  ensemble.stop(leader);
+  ensemble.start(leader);
+  ensemble.serve();
+  // The xid continues those of the session, so no claim closes the previous connection.
+  moved.send(OpCode::set_data, jute::encoded(client::SetDataRequest{"/", "later", -1}), 100);
+  ensemble.pass(1'000);  // the response waits until the new leader has confirmed the session
+  REQUIRE(moved.heard() == Heard{"100 ok"});
+  REQUIRE(left.heard().empty());
+  left.create("/left-behind");
+  ensemble.run();
+  CHECK(left.heard() == Heard{"closed"});
+  CHECK(ensemble.leader().replica().state().tree().find("/left-behind") == znode::kNoNode);
+}
+
 TEST_CASE("an answer to an observer that has gone is nobody's") {
   Masters ensemble;
   Member& master = ensemble.master_of(4);
