@@ -1,2 +1,2 @@
 paddock_room(client/bench PCH paddock_pch_asio
-  LINKS client client/recipes protocol/base protocol/config protocol/errands protocol/jute protocol/client nlohmann_json::nlohmann_json CLI11::CLI11)
+  LINKS client client/recipes protocol/base protocol/errands protocol/jute protocol/client nlohmann_json::nlohmann_json)

@@ -7,13 +7,13 @@
 #include <cstring>
 #include <utility>
 
+#include "client/session/frames.h"
 #include "protocol/client/records.h"
 #include "protocol/jute/codec.h"
 
 namespace paddock::client::bench {
 namespace {
 
-constexpr int kPatience_ms = 10'000;
 constexpr int32_t kMaxFrame = 64 << 20;
 constexpr size_t kReadSize = 256 << 10;
 constexpr size_t kReplyHeader = 16;
@@ -34,35 +34,63 @@ Connection::Connection(Socket socket, HostPort server, int inflight)
       started_ns_(std::bit_ceil(static_cast<size_t>(inflight))) {}
 
 Result<Connection> Connection::open(const HostPort& server, const SocketSecurity& security,
-                                    int session_timeout_ms, int inflight) {
-  auto socket = Socket::open(server, security, kPatience_ms);
+                                    const BenchOptions& options) {
+  auto socket = Socket::open(server, security, options.connect_timeout_ms);
   if (!socket) return socket.fault();
-  Connection connection(std::move(*socket), server, inflight);
-  if (auto shaken = connection.handshake(session_timeout_ms); !shaken) return shaken.fault();
+  Connection connection(std::move(*socket), server, options.inflight);
+  if (auto shaken = connection.handshake(options.client.session); !shaken) return shaken.fault();
+  if (auto known = connection.log_in(options.client); !known) return known.fault();
   if (auto set = connection.socket_.set_nonblocking(true); !set) return set.fault();
   return connection;
 }
 
-Status Connection::handshake(int session_timeout_ms) {
-  const std::string no_password(16, '\0');
-  std::string request;
-  jute::Writer writer(request);
-  const size_t start = writer.begin_frame();
-  jute::encode(writer, ConnectRequest{0, 0, session_timeout_ms, 0, no_password, false});
-  writer.end_frame(start);
-  if (socket_.write(request) != static_cast<ssize_t>(request.size())) {
-    return lost("did not take the connect request");
-  }
+std::optional<std::string_view> Connection::round_trip(const std::string& request) {
+  if (socket_.write(request) != static_cast<ssize_t>(request.size())) return std::nullopt;
   std::optional<std::string_view> frame;
   while (!(frame = in_.next())) {
-    const auto space = in_.space();
-    const ssize_t got = socket_.read(space);
-    if (got <= 0 || in_.broken()) return lost("did not answer the connect request");
+    const ssize_t got = socket_.read(in_.space());
+    if (got <= 0 || in_.broken()) return std::nullopt;
     in_.commit(static_cast<size_t>(got));
   }
+  return frame;
+}
+
+Status Connection::handshake(const SessionOptions& session) {
+  const std::string no_password(16, '\0');
+  std::string request;
+  append_connect(request, ConnectRequest{0, 0, session.timeout_ms, 0, no_password, session.read_only});
+  const auto frame = round_trip(request);
+  if (!frame) return lost("did not answer the connect request");
   const auto response = jute::decoded<ConnectResponse>(*frame);
   if (!response || response->timeout_ms <= 0) return lost("refused a new session");
   return ok_status();
+}
+
+Status Connection::log_in(const ClientOptions& client) {
+  std::string request;
+  std::string_view body;
+  const auto send = [&] {
+    const auto frame = round_trip(std::exchange(request, {}));
+    if (!frame || frame->size() < kReplyHeader) return ErrorCode::connection_loss;
+    body = frame->substr(kReplyHeader);
+    return static_cast<ErrorCode>(jute::load_int(frame->data() + 12));
+  };
+  Login sasl(client.session.login);
+  Login::Progress progress = sasl.begin(server_.host, request);
+  while (progress == Login::Progress::under_way) {
+    const auto step = sasl.take_step();
+    const ErrorCode err = step ? ErrorCode::ok : send();
+    progress = step ? sasl.stepped(step->number, step->take(), request) : sasl.answered(err, body, request);
+  }
+  bool is_accepted = progress == Login::Progress::done;
+  for (const Credential& credential : client.credentials) {
+    const AuthPacket packet{0, credential.scheme, credential.data};
+    append_request(request, kXidAuth, OpCode::auth, jute::encoded(packet));
+    is_accepted = is_accepted && send() == ErrorCode::ok;
+  }
+  if (is_accepted) return ok_status();
+  const std::string cause = sasl.fault().empty() ? "" : ": " + sasl.fault();
+  return Fault{to_string(server_) + " refused the login" + cause, FaultKind::other, EACCES};
 }
 
 Status Connection::fill_and_write(RequestSource& source, size_t index, int64_t now_ns, bool& exhausted) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "client/bench/histogram.h"
+#include "client/bench/options.h"
 #include "client/bench/request_source.h"
 #include "client/bench/socket.h"
 #include "client/connect_string.h"
@@ -28,9 +29,9 @@ struct Counters {
 
 class Connection {
  public:
-  // Connects and opens a session; blocks for up to 10 s. A fault names the server.
+  // Connects and logs in; each step blocks for up to the connect timeout. A fault names the server.
   static Result<Connection> open(const HostPort& server, const SocketSecurity& security,
-                                 int session_timeout_ms, int inflight);
+                                 const BenchOptions& options);
 
   int fd() const { return socket_.fd(); }
   size_t inflight() const { return static_cast<size_t>(next_xid_ - next_reply_); }
@@ -48,7 +49,10 @@ class Connection {
 
  private:
   Connection(Socket socket, HostPort server, int inflight);
-  Status handshake(int session_timeout_ms);
+  // Sends `request` and waits for one frame, which is valid until the next read.
+  std::optional<std::string_view> round_trip(const std::string& request);
+  Status handshake(const SessionOptions& session);
+  Status log_in(const ClientOptions& client);
   Status read_once(const RequestSource& source, Counters& counters);
   Status take_reply(std::string_view frame, int64_t now_ns, const RequestSource& source, Counters& counters);
   Fault lost(std::string_view how) const;

@@ -32,8 +32,7 @@ Result<std::unique_ptr<Driver>> Driver::connect(const BenchOptions& options) {
   std::unique_ptr<Driver> driver(new Driver(epoll_fd));
   for (int i = 0; i < options.connections; ++i) {
     const auto& hosts = options.servers.hosts;
-    auto opened = Connection::open(hosts[static_cast<size_t>(i) % hosts.size()], security,
-                                   options.session_timeout_ms, options.inflight);
+    auto opened = Connection::open(hosts[static_cast<size_t>(i) % hosts.size()], security, options);
     if (!opened) return opened.fault();
     driver->connections_.push_back(std::move(opened).value());
     epoll_event interest{EPOLLIN, {.u64 = static_cast<uint64_t>(i)}};

@@ -1,5 +1,6 @@
 #include "client/bench/lock_load.h"
 
+#include <cerrno>
 #include <chrono>
 #include <exception>
 #include <memory>
@@ -8,12 +9,11 @@
 
 #include "client/helpers.h"
 #include "client/recipes/lock.h"
-#include "client/tls_transport.h"
 
 namespace paddock::client::bench {
 namespace {
 
-constexpr int64_t kLockStepLimitMs = 10'000;  // for a connection, and for each step of the clean-up
+constexpr int64_t kLockStepLimitMs = 10'000;  // for the start, and for each step of the clean-up
 
 int64_t lock_step_deadline_ns() {
   return clock_ns() + kLockStepLimitMs * 1'000'000;
@@ -39,16 +39,9 @@ Result<ErrorCode> LockLoad::await(Async<Outcome<T>> request) {
 }
 
 Status LockLoad::prepare() {
-  ClientOptions client;
-  client.session.timeout_ms = options_.session_timeout_ms;
-  if (options_.tls) {
-    auto transport = make_tls_transport(*options_.tls);
-    if (!transport) return transport.fault();
-    client.transport = std::move(*transport);
-  }
   const auto& hosts = options_.servers.hosts;
   for (size_t i = 0; i < static_cast<size_t>(options_.connections); ++i) {
-    if (auto connected = connect(hosts[i % hosts.size()], client); !connected) return connected;
+    if (auto connected = connect(hosts[i % hosts.size()], options_.client); !connected) return connected;
   }
   const auto created = await(ensure_path(clients_.front(), path_));
   if (!created) return created.fault();
@@ -61,10 +54,11 @@ Status LockLoad::connect(const HostPort& server, const ClientOptions& client) {
   const ConnectString only{{server}, options_.servers.chroot};
   AsyncClient& zk = *clients_.emplace_back(std::make_shared<AsyncClient>(io_.get_executor(), only, client));
   const auto is_connected = [&] { return zk.connection_state() == ConnectionState::connected; };
-  if (auto ran =
-          run_until(lock_step_deadline_ns(), [&] { return is_connected() || !zk.last_error().empty(); });
-      !ran)
-    return ran;
+  const auto is_refused = [&] { return zk.state() == SessionState::auth_failed; };
+  const auto has_result = [&] { return is_connected() || is_refused() || !zk.last_error().empty(); };
+  const int64_t deadline_ns = clock_ns() + int64_t{options_.connect_timeout_ms} * 1'000'000;
+  if (auto ran = run_until(deadline_ns, has_result); !ran) return ran;
+  if (is_refused()) return Fault{to_string(server) + " refused the login", FaultKind::other, EACCES};
   if (!is_connected()) {
     const std::string error = zk.last_error();
     return make_fault("cannot connect to {}", error.empty() ? to_string(server) : error);

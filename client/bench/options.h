@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "client/connect_string.h"
+#include "client/client.h"
 #include "client/tls_options.h"
 
 namespace paddock::client::bench {
@@ -27,8 +27,8 @@ struct BenchOptions {
   double warmup_cap_s = 60;  // 0: no warm-up
   std::string root = "/paddock-bench";
   bool keep = false;  // leave the nodes where they are
-  std::string json;   // a file, "-" for standard output, or nothing
-  int session_timeout_ms = 30000;
+  ClientOptions client;
+  int connect_timeout_ms = 10'000;
 };
 
 std::string_view name_of(Ops ops);

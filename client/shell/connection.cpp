@@ -28,13 +28,7 @@ constexpr auto kLookAgain = std::chrono::milliseconds(100);
 Connection::Connection(const ConnectString& servers, const ConnectionOptions& options, OnEvent on_event,
                        OnState on_state)
     : servers_text_(joined(servers)), options_(options), state_listener_(std::move(on_state)) {
-  ClientOptions client_options;
-  client_options.session.timeout_ms = options.session_timeout_ms;
-  client_options.session.read_only = options.read_only;
-  client_options.session.login = options.login;
-  if (options.is_operator) client_options.session.protocol_version = kProtocolOfOperators;
-  if (!options.digest.empty()) client_options.credentials = {{"digest", options.digest}};
-  client_options.transport = options.transport;
+  ClientOptions client_options = cli::client_options(options);
   client_options.max_request = std::numeric_limits<int32_t>::max();  // the server knows what it takes
   client_options.session.max_frame = kLargestResponse;
   client_ = std::make_unique<Client>(io_.get_executor(), servers, client_options);

@@ -15,24 +15,14 @@
 #include <string>
 #include <thread>
 
+#include "client/cli/connect.h"
 #include "client/client.h"
 #include "client/shell/exit_code.h"
 #include "protocol/base/result.h"
 
 namespace paddock::client::shell {
 
-struct ConnectionOptions {
-  int32_t session_timeout_ms = 30000;
-  bool has_own_timeout = false;        // the user has chosen it
-  int64_t connect_timeout_ms = 10000;  // how long to be without a server before giving up
-  bool read_only = false;
-  MakeTransport transport = nullptr;  // null: TCP
-  MakeInitiator login = nullptr;      // null: none
-  std::string digest = {};            // USER:PASSWORD for the digest scheme; empty: no such login
-  bool is_operator = false;           // also a drained server is to take it in (maintenance.cpp)
-  // The TLS and login options of the command line, without passwords, for suggested commands.
-  std::vector<std::string> security_words = {};
-};
+using cli::ConnectionOptions;
 
 class Connection {
  public:

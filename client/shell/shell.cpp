@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "client/cli/help.h"
+#include "client/cli/suggestion.h"
 #include "client/shell/input/interrupt.h"
-#include "client/shell/input/old_forms.h"
-#include "client/shell/input/passwords.h"
 #include "client/shell/input/working_path.h"
 #include "client/shell/output/errors.h"
 #include "client/shell/output/standard_output.h"
@@ -21,18 +21,6 @@ constexpr size_t kDefaultMaxRequest = 0xfffff;
 // A lost connection after a smaller request has another cause.
 constexpr size_t kSmallestRequestLimit = 512;
 
-// No command has these flags: they mean the same to all.
-bool ask_for_help(const Command& command, const std::vector<Word>& words) {
-  for (size_t i = 0; i < words.size() && words[i] != Word{"--"}; ++i) {
-    if (words[i].quoted) continue;
-    if (words[i].text == "--help" || words[i].text == "-h") return true;
-    const FlagSpec* flag = find_flag(command.flags, words[i].text);
-    // `watch --exec --help` asks for help, but in `find -name -h` the word is a value.
-    if (flag != nullptr && !flag->value.empty() && i + 1 < words.size() && words[i + 1].text == "-h") ++i;
-  }
-  return false;
-}
-
 std::string large_response_text(std::string_view path, const Outcome<Stat>& stat) {
   const bool is_list = stat && stat.value.num_children > 0;
   return fmt::format(
@@ -41,18 +29,6 @@ std::string large_response_text(std::string_view path, const Outcome<Stat>& stat
 }
 
 }  // namespace
-
-Status ShellOptions::set_digest(const std::string& value) {
-  auto login = digest_option_login(value);
-  if (!login) return login.fault();
-  connection.digest = std::move(*login);
-  // Suggested commands repeat these words, so the password is left out.
-  std::vector<std::string>& security_words = connection.security_words;
-  const auto earlier = std::ranges::find(security_words, "--digest");
-  if (security_words.end() - earlier >= 2) security_words.erase(earlier, earlier + 2);
-  security_words.insert(security_words.end(), {"--digest", value.substr(0, value.find(':'))});
-  return ok_status();
-}
 
 Shell::Shell(ShellOptions options, Output& out, Notices& notices)
     : options_(std::move(options)), out_(out), notices_(notices) {}
@@ -63,73 +39,58 @@ ExitCode Shell::run_line(std::string_view line) {
   if (!words) return wrong_usage(words.fault().message);
   if (words->empty() || words->front().text.starts_with('#')) return ExitCode::ok;
   if (words->front().text != "redo") history_.emplace_back(line);
-  return run_words(*words);
+  return run(cli::parse_line(command_table(), *words));
 }
 
-ExitCode Shell::run_words(const std::vector<Word>& given) {
-  std::vector<Word> words = given;
-  if (const auto remark = renew_command(words)) complain(*remark);
-  const std::string& name = words.front().text;
-  const Command* command = find_command(name);
-  if (command == nullptr) {
-    const std::string hint = suggest_command(name);
+ExitCode Shell::run(const cli::Invocation& line) {
+  const std::string name = line.name.value_or("");
+  if (line.command == nullptr) {
+    const std::string hint = cli::suggest_command(command_table(), name);
     return fail(ExitCode::unknown_command, fmt::format("Command not found: {}{}", name,
                                                        hint.empty() ? " ('help' lists the commands)" : hint));
   }
-  std::vector<Word> rest(words.begin() + 1, words.end());
-  if (ask_for_help(*command, rest)) {
-    out_.raw(help_text(*command) + '\n');
-    // A script must notice that `set /a "$VALUE"` did nothing when the value is -h.
-    const bool has_argument =
-        std::any_of(rest.begin(), rest.end(), [](const Word& word) { return !word.text.starts_with('-'); });
-    if (!has_argument || command->only_reads || !command->needs_session) return ExitCode::ok;
-    return wrong_usage(fmt::format("{}: not run because of -h or --help; put -- before such data", name));
+  const Command& command = *line.command;
+  for (const std::string& warning : line.warnings) complain(warning);
+  if (line.wants_help) {
+    out_.raw((command.is_program ? "Usage: paddock " : "") + cli::help_text(command) + '\n');
+    return line.error.empty() ? ExitCode::ok : wrong_usage(name + ": " + line.error);
   }
-  if (const ExitCode code = take_digest(*command, rest); code != ExitCode::ok) return code;
-  Result<Arguments> arguments =
-      command->verbatim ? Arguments::verbatim(rest) : Arguments::parse(command->flags, rest);
-  const auto usage = [&](std::string_view why) {
-    return wrong_usage(fmt::format("{}: {}\nusage: {}", name, why, usage_text(*command)));
-  };
-  if (!arguments) return usage(arguments.fault().message);
-  if (const auto remark = renew_arguments(*command, *arguments)) complain(*remark);
-  if (arguments->count() < command->least) return usage("too few arguments");
-  if (arguments->count() > command->most) return usage("too many arguments");
-  if (!command->verbatim && !command->places) {
-    if (const ExitCode code = check_paths(*command, *arguments); code != ExitCode::ok) return code;
-    arguments->resolve_paths(command->paths, here_);
+  if (command.is_program && !options_.single_command) {
+    return wrong_usage(
+        "This command runs only from the system's shell, not at the prompt or in a script: paddock NAME --help");
   }
-  return run(*command, *arguments);
+  if (!line.error.empty()) {
+    return fail(ExitCode{command.usage_code},
+                fmt::format("{}: {}\nusage: {}", name, line.error, cli::usage_text(command)));
+  }
+  if (command.is_program) return command.run(*this, line.arguments);
+  Arguments arguments = line.arguments;
+  if (cli::find_flag(command.flags, kDigestFlag.name) == nullptr) {
+    if (const ExitCode code = stay_logged_in(arguments); code != ExitCode::ok) return code;
+  }
+  if (!command.verbatim && !command.places) {
+    if (const ExitCode code = resolve_paths(command, arguments); code != ExitCode::ok) return code;
+  }
+  return run(command, arguments);
 }
 
-ExitCode Shell::take_digest(const Command& command, std::vector<Word>& words) {
-  if (find_flag(command.flags, "--digest") != nullptr) return ExitCode::ok;
-  constexpr std::string_view kAssigned = "--digest=";
-  for (auto word = words.begin(); word != words.end() && *word != Word{"--"}; ++word) {
-    if (word->quoted) continue;
-    const bool is_assigned = word->text.starts_with(kAssigned);
-    if (!is_assigned && word->text != "--digest") {
-      const FlagSpec* flag = find_flag(command.flags, word->text);
-      if (flag != nullptr && !flag->value.empty() && word + 1 != words.end()) ++word;
-      continue;
-    }
-    const auto next = word + 1;
-    if (!is_assigned && (next == words.end() || (!next->quoted && next->text.starts_with('-'))))
-      return wrong_usage(fmt::format("{}: --digest needs a value: --digest USER", command.name));
-    const Status set = options_.set_digest(is_assigned ? word->text.substr(kAssigned.size()) : next->text);
-    if (!set) return wrong_usage(set.fault().message);
-    words.erase(word, is_assigned ? next : next + 1);
-    if (!connection_ || connection_->ended()) return ExitCode::ok;
-    const auto added = connection_->add_auth("digest", options_.connection.digest);
-    return added ? ExitCode::ok : refuse(added.err, "digest");
-  }
-  return ExitCode::ok;
+ExitCode Shell::stay_logged_in(const Arguments& arguments) {
+  if (const Status taken = options_.take_digest(arguments); !taken) return wrong_usage(taken.fault().message);
+  return connection_ && !connection_->ended() ? log_in(*connection_, arguments) : ExitCode::ok;
 }
 
-ExitCode Shell::check_paths(const Command& command, const Arguments& arguments) {
+ExitCode Shell::log_in(Connection& session, const Arguments& arguments) {
+  const auto login = options_.digest_of(arguments);
+  if (!login) return wrong_usage(login.fault().message);
+  const ErrorCode err = login->empty() ? ErrorCode::ok : session.add_auth("digest", *login).err;
+  return err == ErrorCode::ok ? ExitCode::ok : refuse(err, "digest");
+}
+
+ExitCode Shell::resolve_paths(const Command& command, Arguments& arguments) {
   const PathUse use = command.only_reads ? PathUse::read : PathUse::change;
   for (size_t i = 0; i < std::min(command.paths, arguments.count()); ++i) {
     if (const ExitCode code = check_path(arguments.at(i), use); code != ExitCode::ok) return code;
+    arguments.words()[i].text = resolve(arguments.at(i));
   }
   return ExitCode::ok;
 }
@@ -172,19 +133,18 @@ ExitCode Shell::ensure_session() {
   return connection_ ? ExitCode::ok : connect({});
 }
 
-ExitCode Shell::connect(std::string servers, const std::string& digest) {
-  if (const auto remark = renew_servers(servers)) complain(*remark);
+ExitCode Shell::connect(std::string servers, const Arguments& arguments) {
+  servers = cli::with_default_host(servers, print_notice);
   const auto parsed = parse_connect_string(servers.empty() ? options_.servers : servers);
   if (!parsed) return wrong_usage(parsed.fault().message);
   ShellOptions next = options_;
   if (!servers.empty()) {
     // A digest login reveals the password to the server.
-    if (servers != options_.servers) next.connection = initial_connection_;
+    if (servers != options_.servers) next.connection = initial_target_.connection;
     next.servers = servers;
     next.servers_given = true;
   }
-  if (const Status set = digest.empty() ? ok_status() : next.set_digest(digest); !set)
-    return wrong_usage(set.fault().message);
+  if (const Status taken = next.take_digest(arguments); !taken) return wrong_usage(taken.fault().message);
   connection_.reset();
   options_ = std::move(next);
   closed_by_user_ = false;

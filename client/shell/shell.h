@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "client/cli/parse.h"
 #include "client/shell/command.h"
 #include "client/shell/connection.h"
 #include "client/shell/input/file_bytes.h"
@@ -18,22 +19,14 @@
 #include "client/shell/input/path_rules.h"
 #include "client/shell/input/words.h"
 #include "client/shell/output/output.h"
-#include "client/tls_options.h"
 
 namespace paddock::client::shell {
 
-struct ShellOptions {
-  std::string servers = "127.0.0.1:2181";
-  ConnectionOptions connection;
-  TlsOptions tls;                     // for an admin port with TLS, also where the client port has none
-  bool servers_given = false;         // by -s, $PADDOCK_SERVER or `connect`, and not by default
+struct ShellOptions : cli::Target {
   bool zkcli_paths = false;           // only paths that Apache ZooKeeper accepts are valid
   bool interactive = false;           // commands come from the prompt
   bool single_command = false;        // the session ends after one command
   size_t max_data = kDefaultMaxData;  // bytes of one node's data, when read from a file
-
-  // Takes the value of --digest. A fault changes nothing.
-  Status set_digest(const std::string& value);
 };
 
 class Shell {
@@ -44,7 +37,8 @@ class Shell {
 
   // --- For whoever reads lines
   ExitCode run_line(std::string_view line);
-  ExitCode run_words(const std::vector<Word>& words);
+  // Requires: it names a command.
+  ExitCode run(const cli::Invocation& line);
   bool quitting() const { return quitting_; }
   std::string prompt() const;
   // Names of a node's children for completion; empty without a connection.
@@ -70,8 +64,10 @@ class Shell {
   const ShellOptions& options() const { return options_; }
   // Opens a session unless there is one.
   ExitCode ensure_session();
-  // Empty: the servers of before. `digest` is the value of --digest for the new session, if there is one.
-  ExitCode connect(std::string servers, const std::string& digest = {});
+  // Empty: the servers of before. The new session uses the --digest of `arguments`, if there is one.
+  ExitCode connect(std::string servers, const Arguments& arguments = {});
+  // Adds the login of --digest to a session. Does nothing without that flag.
+  ExitCode log_in(Connection& session, const Arguments& arguments);
   void close();
   // Where events go instead of to the notices, or nothing for there. Called on the connection's thread.
   void redirect_events(std::function<void(const Event&)> listener);
@@ -101,10 +97,9 @@ class Shell {
 
  private:
   ExitCode run(const Command& command, const Arguments& arguments);
-  // Removes --digest USER from the words of a command that does not read this flag itself, and logs in for
-  // as long as the connect string stays the same.
-  ExitCode take_digest(const Command& command, std::vector<Word>& words);
-  ExitCode check_paths(const Command& command, const Arguments& arguments);
+  // Applies --digest for as long as the connect string stays the same.
+  ExitCode stay_logged_in(const Arguments& arguments);
+  ExitCode resolve_paths(const Command& command, Arguments& arguments);
   // The results have to arrive; returns `code`, or what is worse.
   ExitCode deliver(ExitCode code);
   // The node that the servers' text makes the root, if there is none; otherwise empty.
@@ -115,7 +110,7 @@ class Shell {
   void tell_state(std::string_view text);
 
   ShellOptions options_;
-  const ConnectionOptions initial_connection_ = options_.connection;  // without the logins of commands
+  const cli::Target initial_target_ = options_;  // without the logins of commands
   Output& out_;
   Notices& notices_;
   std::string here_ = "/";

@@ -3,9 +3,9 @@
 #include <string>
 
 #include "client/shell/backups/flags.h"
-#include "client/shell/commands/digest_login.h"
 #include "client/shell/input/interrupt.h"
 #include "client/shell/output/json_forms.h"
+#include "client/shell/shell.h"
 #include "client/shell/trees/etcd_paths.h"
 #include "client/shell/trees/zk_past.h"
 #include "client/tools/file_commands.h"
@@ -42,7 +42,7 @@ class TreeImport {
     if (const Status vacant = store::expect_seedable(store::posix_env(), place_); !vacant)
       return refuse(vacant.fault());
     ExitCode code = shell_.ensure_session();
-    if (code == ExitCode::ok) code = shell::log_in_with_digest(shell_, arguments_, "/");
+    if (code == ExitCode::ok) code = shell_.log_in(shell_.zk(), arguments_);
     if (code == ExitCode::ok) code = read_source_tree(shell_, source_);
     if (code != ExitCode::ok) return code;
     if (const Status loaded = load(); !loaded) return refuse(loaded.fault());

@@ -43,11 +43,6 @@ _paddock() {
       ;;
     files) compopt -o default 2>/dev/null ;;
     programs) mapfile -t COMPREPLY < <(compgen -c -- "$word") ;;
-    help)
-      while read -r candidate; do
-        [[ $candidate != "$word"* ]] || COMPREPLY+=("$candidate")
-      done < <("$program" "${reply[1]}" --help 2>/dev/null | grep -oE -- '--[a-z][a-z-]+' | sort -u)
-      ;;
   esac
   return 0
 }

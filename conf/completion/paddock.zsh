@@ -11,7 +11,6 @@ _paddock() {
     paths) compadd -S '' -- "${(@)found[2,-1]}" ;;
     files) _files ;;
     programs) _command_names -e ;;
-    help) compadd -- ${(fu)"$("$program" "$found[2]" --help 2>/dev/null | grep -oE -- '--[a-z][a-z-]+')"} ;;
   esac
 }
 

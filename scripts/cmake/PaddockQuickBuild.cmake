@@ -52,7 +52,7 @@ function(paddock_split_unoptimized target pattern)
 endfunction()
 
 # These modules parse configuration, render reports or wait for a server.
-set(lightly_optimized client client_agent client_agent_port client_four_letter client_recipes client_shell client_tools
+set(lightly_optimized client client_agent client_agent_port client_cli client_four_letter client_recipes client_shell client_tools
   client_init paddock_shared protocol_config protocol_gssapi protocol_http protocol_reports
   server_config server_config_settings server_confinement server_console server_etcd_entry)
 # These serve monitoring and logins, or read whole logs.
@@ -68,7 +68,7 @@ else()
   list(REMOVE_ITEM lightly_optimized client_agent)  # it serves Consul's API
   paddock_optimize(O0 ${lightly_optimized})
   paddock_split_unoptimized(paddockd "/server/main/(commands/|startup/|ensemble/recovery_watch|main|reload|etcd_metrics)")
-  paddock_split_unoptimized(client_bench "/(bench_main|lock_load|report)\\.cpp" client_bench)
+  paddock_split_unoptimized(client_bench "/(lock_load|report)\\.cpp" client_bench)
 endif()
 
 # The largest unit must fit into the memory that scripts/jobs allows for a compiler.

@@ -194,14 +194,13 @@ class Logins(ShellCase):
         self.assertEqual(self.run_shell("get", "/private", "--digest", "bob")[::2], (2, "--digest: $PADDOCK_PASSWORD is not set\n"))
 
     def test_every_command_takes_the_login_options_after_its_name(self):
-        own_parsers = {"lock", "elect", "semaphore", "service", "bench", "multi"}
-        commands = set(re.findall(r"(?m)^  (\w+)", self.out("help"))) - own_parsers
+        commands = set(re.findall(r"(?m)^  (\w+)", self.out("help"))) - {"service", "multi"} | {"service list"}
         self.assertGreater(len(commands), 50)
         # The unknown flag comes last, so the command is parsed completely and does not run.
         for command in sorted(commands):
             with self.subTest(command):
-                code, _, err = self.run_shell(command, "--digest", "bob", "--sasl", "bob", "--read-only", "--unknown", **PASSWORD)
-                self.assertEqual(code, 2)
+                code, _, err = self.run_shell(*command.split(), "--digest", "bob", "--sasl", "bob", "--read-only", "--unknown", **PASSWORD)
+                self.assertEqual(code, 125 if command in ("lock", "elect", "semaphore") else 2)
                 self.assertIn("unknown flag --unknown", err)
 
     def test_programs_log_in_and_protect_their_nodes_with_a_digest_before_the_command(self):

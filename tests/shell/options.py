@@ -18,8 +18,7 @@ from harness.keys import Keys
 
 PAGE = Path(__file__).resolve().with_suffix(".md")
 OPTION = re.compile(r"^ {2,4}(-[\w-]+(?:, ?-[\w-]+)*)( [A-Z]+\b(?![a-z]))?", re.MULTILINE)
-# `paddock help` does not list the options of these.
-PROGRAMS = ("lock", "elect", "semaphore", "bench", "service register", "service list", "service show", "service watch")
+SUBCOMMANDS = ("service register", "service list", "service show", "service watch")
 PASSWORD = "test"  # of the SASL user, and of the harness's super user
 LOGIN_MODULE = "org.apache.zookeeper.server.auth.DigestLoginModule"
 STOP_AFTER = """#!/bin/sh
@@ -114,13 +113,13 @@ class Completeness(ShellCase):
 
     def test_a_transcript_passes_each_option_of_each_command(self):
         commands = re.findall(r"(?m)^  (\w+)", self.out("help"))
-        texts = {command: self.out("help", command) for command in commands}
-        texts |= {program: self.out(*program.split(), "--help") for program in PROGRAMS}
+        texts = {command: self.out("help", command) for command in commands if command != "service"}
+        texts |= {program: self.out(*program.split(), "--help") for program in SUBCOMMANDS}
         texts |= {"paddock": self.out("--help"), "paddockd": self.server_help()}
         listed = {command: listed_options(text) for command, text in texts.items()}
         self.assertIn(("--check-interval", "--interval"), listed["service register"])
         self.assertIn(("--overwrite",), listed["cp"])
-        passed = {(program, "--help") for program in PROGRAMS}
+        passed = set()
         for page in (transcripts.GUIDE, transcripts.FURTHER, PAGE):
             passed.update(pair for words in typed_commands(page) for pair in passed_options(words, listed["paddock"]))
         missing = [f"{command} {names[0]}" for command, options in listed.items() for names in options

@@ -15,8 +15,7 @@
 
 #include "client/agent/port/agent.h"
 #include "client/recipes/json_limits.h"
-#include "client/shell/ensemble/attendance.h"
-#include "client/shell/output/text_forms.h"
+#include "client/shell/programs/commands.h"
 #include "client/shell/shell.h"
 #include "protocol/base/host_port.h"
 #include "protocol/base/paths.h"
@@ -29,15 +28,7 @@ namespace {
 
 namespace ip = boost::asio::ip;
 namespace shell = client::shell;
-
-std::string option_or(const shell::Arguments& arguments, std::string_view flag, std::string_view otherwise) {
-  return arguments.has(flag) ? arguments.text(flag) : std::string(otherwise);
-}
-
-std::string variable(const char* name) {
-  const char* value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
+using client::cli::variable;
 
 Status read_listener(const shell::Arguments& arguments, AgentOptions& options) {
   options.allows_remote = arguments.has("--allow-remote");
@@ -93,8 +84,8 @@ Status read_node(const shell::Arguments& arguments, AgentOptions& options) {
   std::array<char, 256> host_name{};
   ::gethostname(host_name.data(), host_name.size() - 1);
   NodeInfo& node = options.node;
-  node.name = option_or(arguments, "--node", host_name.data());
-  node.datacenter = to_lower(option_or(arguments, "--datacenter", "dc1"));
+  node.name = arguments.text("--node", host_name.data());
+  node.datacenter = to_lower(arguments.text("--datacenter", "dc1"));
   node.version = PADDOCK_VERSION;
   node.address = arguments.has("--advertise")
                      ? arguments.text("--advertise")
@@ -114,8 +105,8 @@ Status read_node(const shell::Arguments& arguments, AgentOptions& options) {
 }
 
 Status read_paths(const shell::Arguments& arguments, AgentOptions& options) {
-  options.layout.base = option_or(arguments, "--kv-base", "/consul");
-  options.registrar.base = option_or(arguments, "--base", services::kDefaultBasePath);
+  options.layout.base = arguments.text("--kv-base", "/consul");
+  options.registrar.base = arguments.text("--base", services::kDefaultBasePath);
   for (std::string* path : {&options.layout.base, &options.registrar.base}) {
     if (path->size() > 1 && path->ends_with('/')) path->pop_back();
     if (!is_valid_path(*path) || *path == "/") return make_fault("'{}' is not a znode path below /", *path);
@@ -130,7 +121,7 @@ Status read_paths(const shell::Arguments& arguments, AgentOptions& options) {
   options.registrar.config_directory = arguments.text("--config-dir");
   if (arguments.has("--config-dir") && options.registrar.config_directory.empty())
     return make_fault("--config-dir: the path is empty");
-  const std::string& payload = options.registrar.payload = option_or(arguments, "--payload", "null");
+  const std::string& payload = options.registrar.payload = arguments.text("--payload", "null");
   if (arguments.has("--payload") &&
       (recipes::json_excess(payload, 16 << 10) || !shell::Json::parse(payload, nullptr, false).is_object()))
     return make_fault("--payload: expected a JSON object of at most 16 KiB");
@@ -139,23 +130,9 @@ Status read_paths(const shell::Arguments& arguments, AgentOptions& options) {
 
 // With a login, everyone may still read the services and add new ones, as after `paddock service register`.
 // Nobody else may add a copy, which would list an address under a service that is closed to them.
-Status read_access(const shell::Arguments& arguments, AgentOptions& options) {
+void share_catalog(AgentOptions& options) {
   client::ClientOptions& client = options.client;
-  if (arguments.has(shell::kDigestFlag.name)) {
-    const std::string user = arguments.text(shell::kDigestFlag.name);
-    if (user.empty() || user.find(':') != std::string::npos)
-      return make_fault("--digest: expected a user name; the password is in $PADDOCK_PASSWORD");
-    if (std::getenv("PADDOCK_PASSWORD") == nullptr)
-      return make_fault("--digest: $PADDOCK_PASSWORD is not set");
-    client.credentials = {client::digest_credential(user, variable("PADDOCK_PASSWORD"))};
-  }
-  if (!client.credentials.empty()) client.default_acl = {client::creator_acl()};
-  if (arguments.has("--acl")) {
-    auto acl = shell::parse_acl(arguments.text("--acl"));
-    if (!acl) return make_fault("--acl: {}", acl.fault().message);
-    client.default_acl = std::move(*acl);
-  }
-  if (client.default_acl.empty()) return ok_status();
+  if (client.default_acl.empty()) return;
   client.acl_provider = [own = client.default_acl,
                          paths = catalog::CatalogPaths(options.registrar.base)](const std::string& path) {
     std::vector<client::OwnedAcl> acl = own;
@@ -166,12 +143,11 @@ Status read_access(const shell::Arguments& arguments, AgentOptions& options) {
     }
     return acl;
   };
-  return ok_status();
 }
 
 Result<std::string> data_directory_of(const shell::Arguments& arguments, uint16_t port) {
   const std::string of_systemd = variable("STATE_DIRECTORY");
-  std::string path = option_or(arguments, "--data-dir", of_systemd.substr(0, of_systemd.find(':')));
+  std::string path = arguments.text("--data-dir", of_systemd.substr(0, of_systemd.find(':')));
   if (!path.empty()) return path;
   std::string home = variable("XDG_STATE_HOME");
   if (home.empty() && !variable("HOME").empty()) home = variable("HOME") + "/.local/state";
@@ -190,21 +166,17 @@ void raise_descriptor_limit() {
 shell::ExitCode run_command(shell::Shell& shell, const shell::Arguments& arguments) {
   if (shell.options().interactive)
     return shell.wrong_usage("This command runs only from the system's shell, not at the prompt");
-  const shell::ConnectionOptions& connection = shell.options().connection;
-  if (connection.read_only) return shell.wrong_usage("agent: --read-only is not supported");
-  auto servers = client::parse_connect_string(shell.options().servers);
-  if (!servers) return shell.wrong_usage(servers.fault().message);
+  if (shell.options().connection.read_only) return shell.wrong_usage("agent: --read-only is not supported");
+  const auto access = shell::program_client(shell.options(), arguments, {client::creator_acl()});
+  if (!access) return shell.wrong_usage("agent: " + access.fault().message);
   AgentOptions options;
-  options.servers = std::move(*servers);
-  options.client.renew_sessions = true;
-  options.client.session.timeout_ms = connection.session_timeout_ms;
-  options.client.session.login = connection.login;
-  options.client.transport = connection.transport;
-  if (!connection.digest.empty()) options.client.credentials = {{"digest", connection.digest}};
-  for (const auto read : {read_listener, read_node, read_paths, read_access}) {
+  options.servers = access->servers;
+  options.client = access->options;
+  for (const auto read : {read_listener, read_node, read_paths}) {
     if (const Status status = read(arguments, options); !status)
       return shell.wrong_usage("agent: " + status.fault().message);
   }
+  share_catalog(options);
   const auto path = data_directory_of(arguments, options.port);
   if (!path) return shell.wrong_usage("agent: " + path.fault().message);
   const auto directory = DataDirectory::open(*path);

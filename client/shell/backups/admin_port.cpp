@@ -7,9 +7,7 @@
 #include <thread>
 #include <utility>
 
-#include "client/shell/ensemble/attendance.h"
 #include "client/shell/input/interrupt.h"
-#include "client/shell/input/passwords.h"
 #include "client/shell/output/progress.h"
 #include "protocol/base/text.h"
 
@@ -45,12 +43,10 @@ ExitCode AdminPort::use(AdminAddress address) {
 ExitCode AdminPort::begin(const Arguments& arguments) {
   // Without a login a client has the rights of its address.
   authorization_ = "ip";
-  const Result<std::string> login = arguments.has(kDigestFlag.name)
-                                        ? digest_option_login(arguments.text(kDigestFlag.name))
-                                        : Result<std::string>(shell_.options().connection.digest);
-  if (!login) return shell_.wrong_usage(login.fault().message);
-  if (login->empty()) return ExitCode::ok;
-  authorization_ = std::string(kDigestAuthorization) + *login;
+  cli::Target target = shell_.options();
+  if (const Status taken = target.take_digest(arguments); !taken) return shell_.wrong_usage(taken.fault().message);
+  if (target.connection.digest.empty()) return ExitCode::ok;
+  authorization_ = std::string(kDigestAuthorization) + target.connection.digest;
   if (authorization_.find_first_of("\r\n") != std::string::npos)
     return shell_.wrong_usage("--digest: the user or $PADDOCK_PASSWORD contains a line break");
   return ExitCode::ok;

@@ -1,7 +1,7 @@
 // The flags that backup and restore share.
 #pragma once
 
-#include "client/shell/arguments.h"
+#include "client/shell/command.h"
 
 namespace paddock::client::shell {
 

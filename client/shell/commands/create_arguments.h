@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client/client.h"
-#include "client/shell/arguments.h"
+#include "client/shell/command.h"
 
 namespace paddock::client::shell {
 

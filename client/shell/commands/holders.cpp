@@ -8,7 +8,6 @@
 #include <map>
 
 #include "client/recipes/naming.h"
-#include "client/shell/commands/digest_login.h"
 #include "client/shell/ensemble/attendance.h"
 #include "client/shell/input/interrupt.h"
 #include "client/shell/output/json_forms.h"
@@ -202,8 +201,7 @@ ExitCode run_holders(Shell& shell, const Arguments& arguments) {
   if (paths.empty()) {
     return shell.wrong_usage(fmt::format("holders: '{}' is not a valid name or znode path", arguments.at(0)));
   }
-  if (const ExitCode code = log_in_with_digest(shell, arguments, paths.front()); code != ExitCode::ok)
-    return code;
+  if (const ExitCode code = shell.log_in(shell.zk(), arguments); code != ExitCode::ok) return code;
   return show_holders(shell, paths);
 }
 

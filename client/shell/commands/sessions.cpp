@@ -1,6 +1,7 @@
 // connect, close, sync, version, history, redo, help and quit: the conversation itself.
+#include "client/cli/help.h"
+#include "client/cli/suggestion.h"
 #include "client/shell/commands/versions.h"
-#include "client/shell/ensemble/attendance.h"
 #include "client/shell/input/passwords.h"
 #include "client/shell/output/text_forms.h"
 #include "client/shell/shell.h"
@@ -13,7 +14,8 @@ namespace {
 constexpr size_t kHistoryShown = 11;
 
 ExitCode connect(Shell& shell, const Arguments& arguments) {
-  return shell.connect(arguments.count() ? arguments.at(0) : std::string(), arguments.text(kDigestFlag.name));
+  const bool logs_in = !arguments.text(kDigestFlag.name).empty();
+  return shell.connect(arguments.count() ? arguments.at(0) : std::string(), logs_in ? arguments : Arguments());
 }
 
 ExitCode close(Shell& shell, const Arguments&) {
@@ -60,15 +62,15 @@ ExitCode redo(Shell& shell, const Arguments& arguments) {
 
 ExitCode help(Shell& shell, const Arguments& arguments) {
   if (arguments.count() == 0) {
-    shell.out().raw(help_text() + '\n');
+    shell.out().raw(cli::help_text(command_table()) + '\n');
     return ExitCode::ok;
   }
-  const Command* command = find_command(arguments.at(0));
+  const Command* command = cli::find_command(command_table(), arguments.at(0));
   if (command == nullptr) {
     return shell.wrong_usage("help: there is no command " + arguments.at(0) +
-                             suggest_command(arguments.at(0)));
+                             cli::suggest_command(command_table(), arguments.at(0)));
   }
-  shell.out().raw(help_text(*command) + '\n');
+  shell.out().raw(cli::help_text(*command) + '\n');
   return ExitCode::ok;
 }
 

@@ -1,5 +1,6 @@
 #include "client/shell/commands/transaction_parser.h"
 
+#include "client/cli/parse.h"
 #include "client/shell/commands/create_arguments.h"
 #include "client/shell/output/text_forms.h"
 
@@ -59,7 +60,7 @@ const Form kForms[] = {
 Result<TxnOp> parse_operation(const std::vector<Word>& words) {
   for (const Form& form : kForms) {
     if (words.front().text != form.name) continue;
-    const auto arguments = Arguments::parse(form.flags, {words.begin() + 1, words.end()});
+    const auto arguments = cli::parse_flags(form.flags, {words.begin() + 1, words.end()});
     if (!arguments) return make_fault("{}; usage: {}", arguments.fault().message, form.usage);
     if (arguments->count() < form.least || arguments->count() > form.most)
       return make_fault("usage: {}", form.usage);

@@ -6,8 +6,8 @@
 #include "client/shell/backups/backup_restore.h"
 #include "client/shell/backups/flags.h"
 #include "client/shell/commands/consent.h"
-#include "client/shell/commands/digest_login.h"
 #include "client/shell/ensemble/attendance.h"
+#include "client/shell/shell.h"
 #include "client/shell/trees/sequence_counter.h"
 #include "client/shell/trees/undo_plan.h"
 #include "client/shell/trees/undo_run.h"
@@ -26,7 +26,7 @@ class Restore {
       : shell_(shell), arguments_(arguments), root_(arguments.at(0)) {}
 
   ExitCode run() {
-    if (const ExitCode code = log_in_with_digest(shell_, arguments_, root_); code != ExitCode::ok)
+    if (const ExitCode code = shell_.log_in(shell_.zk(), arguments_); code != ExitCode::ok)
       return code;
     if (const ExitCode code = look(); code != ExitCode::ok) return code;
     show_plan();

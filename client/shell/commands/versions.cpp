@@ -9,7 +9,6 @@
 #include <unordered_set>
 #include <utility>
 
-#include "client/shell/commands/digest_login.h"
 #include "client/shell/commands/purging.h"
 #include "client/shell/ensemble/attendance.h"
 #include "client/shell/input/interrupt.h"
@@ -17,6 +16,7 @@
 #include "client/shell/output/json_forms.h"
 #include "client/shell/output/progress.h"
 #include "client/shell/output/text_forms.h"
+#include "client/shell/shell.h"
 #include "client/shell/trees/etcd_paths.h"
 #include "client/shell/trees/subtree.h"
 #include "client/shell/trees/zk_past.h"
@@ -389,7 +389,7 @@ ExitCode tell_history(Shell& shell, const Arguments& arguments) {
       code != ExitCode::ok)
     return code;
   if (const ExitCode code = shell.ensure_session(); code != ExitCode::ok) return code;
-  if (const ExitCode code = log_in_with_digest(shell, arguments, "digest"); code != ExitCode::ok) return code;
+  if (const ExitCode code = shell.log_in(shell.zk(), arguments); code != ExitCode::ok) return code;
   if (arguments.count() == 0 || arguments.has(kReachFlag.name)) return show_reach(shell);
   const std::string path = shell.resolve(typed);
   if (const ExitCode code = check_history_covers(shell, path); code != ExitCode::ok) return code;

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "client/shell/input/passwords.h"
 #include "protocol/client/server_question.h"
 #include "protocol/jute/codec.h"
 
@@ -24,11 +23,7 @@ Attendance::Attendance(Shell& shell, std::vector<HostPort> servers)
 ExitCode Attendance::begin(const Arguments& arguments) {
   if (const Status connected = connection_.wait_connected_or_diagnose(); !connected)
     return shell_.fail(connection_.why_unconnected(), connected.fault().message);
-  if (!arguments.has(kDigestFlag.name)) return ExitCode::ok;
-  const auto login = digest_option_login(arguments.text(kDigestFlag.name));
-  if (!login) return shell_.wrong_usage(login.fault().message);
-  const auto proved = connection_.add_auth("digest", *login);
-  return proved ? ExitCode::ok : refuse(proved.err);
+  return shell_.log_in(connection_, arguments);
 }
 
 Outcome<ServerMaintenance> ask_of(Connection& connection, MaintenanceTask task, int64_t value) {

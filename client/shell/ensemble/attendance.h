@@ -11,10 +11,6 @@
 
 namespace paddock::client::shell {
 
-// To be offered by every command that attends a server.
-inline constexpr FlagSpec kDigestFlag{
-    "--digest", "USER", "authenticate with the digest scheme and the password in $PADDOCK_PASSWORD"};
-
 struct ServerMaintenance {
   MaintenanceStage stage = MaintenanceStage::in_service;
   int64_t server = 0;

@@ -9,24 +9,6 @@
 namespace paddock::client::shell {
 namespace {
 
-std::vector<std::string> commands_with(std::string_view prefix) {
-  std::vector<std::string> names;
-  for (const Family& family : command_table()) {
-    for (const Command& command : family.commands) {
-      if (command.name.starts_with(prefix)) names.emplace_back(command.name);
-    }
-  }
-  return names;
-}
-
-std::vector<std::string> flags_with(const Command& command, std::string_view prefix) {
-  std::vector<std::string> names;
-  for (const FlagSpec& flag : command.flags) {
-    if (flag.name.starts_with(prefix)) names.emplace_back(flag.name);
-  }
-  return names;
-}
-
 // As they were begun: relative, if they were.
 std::vector<std::string> paths_with(std::string_view prefix, const CompletionSource& source) {
   const std::string here = source.here();
@@ -52,32 +34,23 @@ void add_names_with(const Command& command, std::string_view prefix, const Compl
   }
 }
 
-// Whether the next word of the command is one of its paths.
-bool path_comes_next(const Command& command, const std::vector<Word>& before) {
-  const auto arguments = Arguments::parse(command.flags, {before.begin() + 1, before.end()});
-  return command.verbatim ? command.paths > 0 : arguments && arguments->count() < command.paths;
-}
-
 }  // namespace
 
 Completion complete(std::string_view before, std::string_view word, const CompletionSource& source) {
   const auto words = split_words(before);
-  return complete(words ? *words : std::vector<Word>(), word, source);
+  const cli::Invocation line = cli::parse_line(command_table(), words ? *words : std::vector<Word>());
+  cli::Candidates found = complete({}, line, word, source);
+  return {std::move(found.words), found.kind == "paths"};
 }
 
-Completion complete(const std::vector<Word>& before, std::string_view word, const CompletionSource& source) {
-  Completion found;
-  if (before.empty() || before.front().text == "help") {
-    found.words = commands_with(word);
-  } else if (const Command* command = find_command(before.front().text)) {
-    if (word.starts_with('-')) found.words = flags_with(*command, word);
-    if (found.words.empty() && path_comes_next(*command, before)) {
-      const bool is_name =
-          !command->name_directories.empty() && !word.starts_with('/') && source.here() == "/";
-      if (!is_name) found.words = paths_with(word, source);
-      add_names_with(*command, word, source, found.words);
-      found.paths = true;
-    }
+cli::Candidates complete(const std::vector<FlagSpec>& options, const cli::Invocation& before,
+                         std::string_view word, const CompletionSource& source) {
+  cli::Candidates found = cli::complete_word(command_table(), options, before, word);
+  if (found.kind == "paths") {
+    const Command& command = *before.command;
+    const bool is_name = !command.name_directories.empty() && !word.starts_with('/') && source.here() == "/";
+    if (!is_name) found.words = paths_with(word, source);
+    add_names_with(command, word, source, found.words);
   }
   std::sort(found.words.begin(), found.words.end());
   found.words.erase(std::unique(found.words.begin(), found.words.end()), found.words.end());

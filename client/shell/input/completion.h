@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "client/cli/help.h"
 #include "client/shell/input/words.h"
 
 namespace paddock::client::shell {
@@ -23,7 +24,9 @@ struct Completion {
 // `before`: the line up to the word. Commands at the start of the line and behind "help", the command's flags
 // behind '-', znode paths where the command takes them.
 Completion complete(std::string_view before, std::string_view word, const CompletionSource& source);
-Completion complete(const std::vector<Word>& before, std::string_view word, const CompletionSource& source);
+// As cli::complete_word(), with the paths listed and all words sorted.
+cli::Candidates complete(const std::vector<cli::FlagSpec>& options, const cli::Invocation& before,
+                         std::string_view word, const CompletionSource& source);
 
 // The same for the end of a line, whose last word may be in quotes. What is found may stand in the place of
 // all that follows `start`, and gets a quote where names have blanks.

@@ -52,15 +52,13 @@ ExitCode run_scripts(Shell& shell, const std::vector<std::string>& scripts, cons
       options);
 }
 
-ExitCode run_command(Shell& shell, const std::vector<std::string>& words) {
+ExitCode run_command(Shell& shell, const cli::Invocation& invocation) {
   ScriptReader reader(stdin, shell.options().max_data);
   shell.set_line_source([&reader](std::string_view prompt, std::string& line) {
     if (::isatty(STDIN_FILENO) != 0) std::cerr << prompt;
     return reader.next(line);
   });
-  std::vector<Word> command;
-  for (const std::string& text : words) command.push_back({text, false});
-  return shell.run_words(command);
+  return shell.run(invocation);
 }
 
 ExitCode run_prompt(Shell& shell, Notices& notices) {

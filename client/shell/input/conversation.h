@@ -18,7 +18,7 @@ ExitCode run_input(Shell& shell, const ScriptOptions& options);
 // The same of the lines of all `scripts`.
 ExitCode run_scripts(Shell& shell, const std::vector<std::string>& scripts, const ScriptOptions& options);
 // One command; what else it wants to read comes from standard input.
-ExitCode run_command(Shell& shell, const std::vector<std::string>& words);
+ExitCode run_command(Shell& shell, const cli::Invocation& invocation);
 // Until the person leaves.
 ExitCode run_prompt(Shell& shell, Notices& notices);
 

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdlib>
 
 #include "client/shell/output/errors.h"
 #include "client/shell/output/text_forms.h"
@@ -33,14 +32,6 @@ bool is_entry_with_password(std::string_view word) {
 }
 
 }  // namespace
-
-Result<std::string> digest_option_login(const std::string& value) {
-  if (value.empty() || value.starts_with(':')) return make_fault("--digest: the user name is empty");
-  if (value.find(':') != std::string::npos) return value;
-  const char* const password = std::getenv("PADDOCK_PASSWORD");
-  if (password == nullptr) return make_fault("--digest: $PADDOCK_PASSWORD is not set");
-  return value + ':' + password;
-}
 
 bool has_unhashed_digest(const OwnedAcl& entry) {
   const size_t colon = entry.id.find(':');

@@ -13,10 +13,6 @@
 
 namespace paddock::client::shell {
 
-// Returns USER:PASSWORD for the value of --digest, which is either that or a USER whose password is in
-// $PADDOCK_PASSWORD.
-Result<std::string> digest_option_login(const std::string& value);
-
 // True for a digest entry "user:text" whose text is not a base64 hash of any algorithm in common use.
 bool has_unhashed_digest(const OwnedAcl& entry);
 

@@ -7,15 +7,11 @@
 #include <string_view>
 #include <vector>
 
-#include "protocol/base/result.h"
+#include "client/cli/arguments.h"
 
 namespace paddock::client::shell {
 
-struct Word {
-  std::string text;
-  bool quoted = false;  // then it is neither a flag nor a separator
-  friend bool operator==(const Word&, const Word&) = default;
-};
+using cli::Word;
 
 // A fault for a quote that is not closed.
 Result<std::vector<Word>> split_words(std::string_view line);

@@ -1,8 +1,8 @@
-#include "client/shell/arguments.h"
-
 #include <catch2/catch.hpp>
 
+#include "client/cli/parse.h"
 #include "client/shell/commands/create_arguments.h"
+#include "client/shell/input/words.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -11,7 +11,7 @@ const std::vector<FlagSpec> kFlags = {
     {"-s", "", ""}, {"-e", "", ""}, {"-c", "", ""}, {"-t", "MS", ""}, {"-v", "N", ""}};
 
 Result<Arguments> parse(std::string_view line) {
-  return Arguments::parse(kFlags, *split_words(line));
+  return cli::parse_flags(kFlags, *split_words(line));
 }
 
 }  // namespace
@@ -70,14 +70,6 @@ TEST_CASE("a count is not negative") {
   CHECK(parse("/a -v 3")->count_of("-v", 7).value() == 3);
   CHECK(parse("/a")->count_of("-v", 7).value() == 7);
   CHECK_FALSE(parse("/a -v -1")->count_of("-v", 7).ok());
-}
-
-TEST_CASE("only the words that are paths are resolved") {
-  auto arguments = parse("a b");
-  REQUIRE(arguments.ok());
-  arguments->resolve_paths(1, "/here");
-  CHECK(arguments->at(0) == "/here/a");
-  CHECK(arguments->at(1) == "b");
 }
 
 TEST_CASE("create's flags choose the kind of node, and impossible kinds are refused") {

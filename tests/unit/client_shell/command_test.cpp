@@ -31,11 +31,11 @@ TEST_CASE("every command is found by its name, has a summary and can be run") {
     for (const Command& command : family.commands) {
       INFO(command.name);
       CHECK(names.insert(command.name).second);
-      CHECK(find_command(command.name) == &command);
+      CHECK(find_command(command_table(), command.name) == &command);
       CHECK_FALSE(command.summary.empty());
       CHECK(command.least <= command.most);
-      CHECK(command.run != nullptr);
-      CHECK(help_text().find(command.name) != std::string::npos);
+      CHECK((command.run != nullptr) != (command.subcommands != nullptr));
+      CHECK(help_text(command_table()).find(command.name) != std::string::npos);
     }
   }
   for (const char* name : {"ls",
@@ -78,16 +78,16 @@ TEST_CASE("every command is found by its name, has a summary and can be run") {
                            "setquota",
                            "delquota"}) {
     INFO(name);
-    CHECK(find_command(name) != nullptr);
+    CHECK(find_command(command_table(), name) != nullptr);
   }
-  CHECK(find_command("LS") == nullptr);
+  CHECK(find_command(command_table(), "LS") == nullptr);
 }
 
 TEST_CASE("usage and help come from the table") {
-  CHECK(usage_text(*find_command("ls")) == "ls [-l] [-s] [-w] [-R] [--at WHEN] [--fresh] [PATH]");
-  CHECK(usage_text(*find_command("set")) == "set [-s] [-v VERSION] [-f FILE] [-b] PATH DATA");
-  CHECK(help_text(*find_command("edit")).find("--editor COMMAND  instead of") != std::string::npos);
-  CHECK(help_text(*find_command("set")).find("e.g. set -v 3 /app hello") != std::string::npos);
+  CHECK(usage_text(*find_command(command_table(), "ls")) == "ls [-l] [-s] [-w] [-R] [--at WHEN] [--fresh] [PATH]");
+  CHECK(usage_text(*find_command(command_table(), "set")) == "set [-s] [-v VERSION] [-f FILE] [-b] PATH DATA");
+  CHECK(help_text(*find_command(command_table(), "edit")).find("--editor COMMAND  instead of") != std::string::npos);
+  CHECK(help_text(*find_command(command_table(), "set")).find("e.g. set -v 3 /app hello") != std::string::npos);
 }
 
 TEST_CASE("completion offers commands, then the command's flags and the tree's paths") {

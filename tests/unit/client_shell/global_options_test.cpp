@@ -1,10 +1,9 @@
-#include "client/shell/input/global_options.h"
-
 #include <catch2/catch.hpp>
 
+#include "client/cli/help.h"
+#include "client/cli/suggestion.h"
 #include "client/shell/command.h"
-#include "client/shell/help_pages.h"
-#include "client/shell/input/line_completion.h"
+#include "client/shell/input/completion.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -17,23 +16,24 @@ Strings argv_of(std::string_view line) {
   return words;
 }
 
-Invocation invocation_of(std::string_view line) {
-  return split_invocation(argv_of(line)).value();
+cli::Invocation invocation_of(std::string_view line) {
+  return cli::parse_command_line(command_table(), argv_of(line));
 }
 
 std::string invocation_error(std::string_view line) {
-  const auto invocation = split_invocation(argv_of(line));
-  return invocation ? "accepted" : invocation.fault().message;
+  return invocation_of(line).option_error;
 }
 
-// The action, and then the candidates.
+// The kind, and then the candidates.
 Strings completion_of(std::string_view line) {
-  const auto children = [](const Invocation& invocation, const std::string& path) {
-    return Strings{"app", "on " + invocation.text("--server") + " in " + path.substr(1)};
+  const Strings words = argv_of(line);
+  const auto before = cli::parse_command_line(command_table(), {words.begin(), words.end() - 1});
+  const auto children = [&](const std::string& path) {
+    return Strings{"app", "on " + before.options.text("--server") + " in " + path.substr(1)};
   };
-  LineCompletion found = complete_invocation(argv_of(line), children);
-  found.candidates.insert(found.candidates.begin(), found.action);
-  return found.candidates;
+  auto found = complete(cli::global_options(), before, words.back(), {children, [] { return "/"; }});
+  found.words.emplace(found.words.begin(), found.kind);
+  return found.words;
 }
 
 }  // namespace
@@ -42,12 +42,13 @@ TEST_CASE("an option is accepted in each of its spellings") {
   for (const char* line : {"-s h:1 ls", "-sh:1 ls", "--server h:1 ls", "--server=h:1 ls", "-server h:1 ls",
                            "-rs h:1 ls", "-s h:1 -server h:1 ls", "--tls=false -s h:1 ls"}) {
     INFO(line);
-    const Invocation invocation = invocation_of(line);
-    CHECK(invocation.text("--server") == "h:1");
-    CHECK(invocation.command == Strings{"ls"});
-    CHECK_FALSE(invocation.has("--tls"));
+    const cli::Invocation invocation = invocation_of(line);
+    CHECK(invocation.options.text("--server") == "h:1");
+    CHECK(invocation.command->name == "ls");
+    CHECK_FALSE(invocation.options.has("--tls"));
   }
-  CHECK(invocation_of("-c 'ls /' 'get /a' -c pwd").all("--command") == Strings{"ls /", "get /a", "pwd"});
+  CHECK(invocation_of("-c 'ls /' 'get /a' -c pwd").options.all("--command") ==
+        Strings{"ls /", "get /a", "pwd"});
 }
 
 TEST_CASE("a misspelled or incomplete option is not read as something else") {
@@ -61,10 +62,10 @@ TEST_CASE("a misspelled or incomplete option is not read as something else") {
 }
 
 TEST_CASE("--output is taken from after the command, unless it is a value or follows --") {
-  CHECK(invocation_of("ls / -o json").text("--output") == "json");
-  CHECK(invocation_of("ls / -o json").command == Strings{"ls", "/"});
-  CHECK(invocation_of("find -name -o /a").command == Strings{"find", "-name", "-o", "/a"});
-  CHECK(invocation_of("set /a -- -o json").command == Strings{"set", "/a", "--", "-o", "json"});
+  CHECK(invocation_of("ls / -o json").options.text("--output") == "json");
+  CHECK(invocation_of("ls / -o json").arguments.count() == 1);
+  CHECK(invocation_of("find -name -o /a").arguments.text("-name") == "-o");
+  CHECK(invocation_of("set /a -- -o json").arguments.at(1) == "-o");
 }
 
 TEST_CASE("a server after the command is rejected, and the flag -s is not") {
@@ -72,21 +73,21 @@ TEST_CASE("a server after the command is rejected, and the flag -s is not") {
        {"create /a -s h:2181", "set /a -s 10.0.0.1", "ls / -s a:1,b:2/app", "get /a -s zk1",
         "create /a -s localhost", "create -s zk1 /a", "ls -s [::1]:2181", "ls / -s :2181"}) {
     INFO(line);
-    CHECK_FALSE(check_server_option_placement(argv_of(line)).ok());
+    CHECK_FALSE(invocation_error(line).empty());
   }
   for (const char* line : {"create -s /a h:80", "create /a -s data", "create /a -s -- h:80", "ls -s app",
                            "ls /a -s true", "set /a x -s 3", "setAcl /a -s world:anyone:r", "get /a -s"}) {
     INFO(line);
-    CHECK(check_server_option_placement(argv_of(line)).ok());
+    CHECK(invocation_error(line).empty());
   }
 }
 
 TEST_CASE("a mistyped command gets a suggestion only if one is close") {
-  CHECK(suggest_command("craete") == "; did you mean 'create'?");
-  CHECK(suggest_command("getacl") == "; did you mean 'getAcl'?");
-  CHECK(suggest_command("mkdir") == "; did you mean 'create'?");
-  CHECK(suggest_command("frobnicate").empty());
-  CHECK(suggest_command("").empty());
+  CHECK(suggest_command(command_table(), "craete") == "; did you mean 'create'?");
+  CHECK(suggest_command(command_table(), "getacl") == "; did you mean 'getAcl'?");
+  CHECK(suggest_command(command_table(), "mkdir") == "; did you mean 'create'?");
+  CHECK(suggest_command(command_table(), "frobnicate").empty());
+  CHECK(suggest_command(command_table(), "").empty());
 }
 
 TEST_CASE("a command line is completed from the tables of options and commands") {
@@ -96,16 +97,34 @@ TEST_CASE("a command line is completed from the tables of options and commands")
   CHECK(completion_of("--ca ''") == Strings{"files"});
   CHECK(completion_of("create --") == Strings{"words", "--or-set"});
   CHECK(completion_of("set -f ''") == Strings{"files"});
-  CHECK(completion_of("printwatches o") == Strings{"words", "on", "off"});
+  CHECK(completion_of("printwatches o") == Strings{"words", "off", "on"});
   CHECK(completion_of("-s h:1 get /x/o") == Strings{"paths", "/x/on h:1 in x"});
-  CHECK(completion_of("lock --w") == Strings{"help", "lock"});
+  CHECK(completion_of("lock --w") == Strings{"words", "--wait"});
+  CHECK(completion_of("service re") == Strings{"words", "register"});
+  CHECK(completion_of("service list --b") == Strings{"words", "--base", "--base-path"});
+  CHECK(completion_of("bench --sa") == Strings{"words", "--sasl"});
   CHECK(completion_of("lock job -- ''") == Strings{"programs"});
   CHECK(completion_of("nonsense ''") == Strings{"words"});
 }
 
+TEST_CASE("a program has subcommands, aliases, repeated and required flags, and a command to run") {
+  const auto line = invocation_of(
+      "service -o json register --tag a web --tag=b --port 1 --address h --interval 2 -- x --tls");
+  CHECK(line.error.empty());
+  CHECK(line.command->name == "service register");
+  CHECK(line.arguments.all("--tag") == Strings{"a", "b"});
+  CHECK(line.arguments.text("--check-interval") == "2");
+  CHECK(line.arguments.child.value_or(Strings()) == Strings{"x", "--tls"});
+  CHECK_FALSE(line.options.has("--tls"));
+  CHECK(invocation_of("semaphore s -- x").error == "--leases is required");
+  CHECK(invocation_of("lock l --id -- x").error == "--id needs a value: --id TEXT");
+  CHECK(invocation_of("lock l --wiat 1 -- x").error == "unknown flag --wiat; did you mean '--wait'?");
+  CHECK(invocation_of("lock l --timeout 1 -- x").error.ends_with("must come before the command"));
+}
+
 TEST_CASE("--help lists every option") {
-  const std::string help = program_help();
-  for (const GlobalOption& option : global_options()) CHECK(help.find(option.name) != std::string::npos);
+  const std::string help = cli::program_help();
+  for (const FlagSpec& option : cli::global_options()) CHECK(help.find(option.name) != std::string::npos);
 }
 
 }  // namespace paddock::client::shell

@@ -1,6 +1,9 @@
-#include "client/shell/input/old_forms.h"
-
 #include <catch2/catch.hpp>
+
+#include "client/cli/connect.h"
+#include "client/cli/parse.h"
+#include "client/shell/command.h"
+#include "client/shell/input/words.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -11,14 +14,8 @@ struct Renewed {
 };
 
 Renewed renewed(std::string_view line) {
-  std::vector<Word> words = split_words(line).value();
-  std::string remark = renew_command(words).value_or("");
-  const Command* command = find_command(words.front().text);
-  REQUIRE(command != nullptr);
-  auto arguments = Arguments::parse(command->flags, {words.begin() + 1, words.end()});
-  REQUIRE(arguments.ok());
-  if (const auto more = renew_arguments(*command, *arguments)) remark += *more;
-  return {remark, std::move(arguments).value()};
+  const cli::Invocation parsed = cli::parse_line(command_table(), *split_words(line));
+  return {parsed.warnings.empty() ? "" : parsed.warnings.back(), parsed.arguments};
 }
 
 }  // namespace
@@ -56,9 +53,8 @@ TEST_CASE("today's forms, and mistakes, stay as they are") {
 }
 
 TEST_CASE("a port alone is one of this machine") {
-  const auto servers = [](std::string text) {
-    renew_servers(text);
-    return text;
+  const auto servers = [](const std::string& text) {
+    return cli::with_default_host(text, [](std::string_view) {});
   };
   CHECK(servers(":2181") == "127.0.0.1:2181");
   CHECK(servers("a:1,:2/x:y") == "a:1,127.0.0.1:2/x:y");

@@ -1,61 +1,52 @@
-#include "client/shell/security.h"
-
 #include <catch2/catch.hpp>
+#include <cstdlib>
 
-#include "client/shell/jaas_login.h"
+#include "client/cli/connect.h"
+#include "client/cli/jaas_login.h"
+#include "client/cli/parse.h"
 
-using namespace paddock::client::shell;
+namespace paddock::client::cli {
+namespace {
 
-TEST_CASE("of a Java client's configuration all that concerns connections is taken") {
-  Security security;
-  read_client_configuration(
+Result<Target> target_with(const char* properties, std::vector<std::string> words = {}) {
+  words.emplace_back("--zkcli");
+  ::setenv("PADDOCK_ZKCLI_PROPERTIES", properties, 1);
+  auto target = make_target(parse_command_line({}, words).options, [](std::string_view) {});
+  ::unsetenv("PADDOCK_ZKCLI_PROPERTIES");
+  return target;
+}
+
+}  // namespace
+
+TEST_CASE("the TLS settings of a Java client's configuration are taken") {
+  const auto target = target_with(
       "# a comment\r\n"
-      "zookeeper.client.secure = TRUE\r\n"
       "zookeeper.ssl.keyStore.location: /k.jks\n"
       "zookeeper.ssl.keyStore.password=a=b\n"
       "zookeeper.ssl.keyStore.type=jks\n"
       "zookeeper.ssl.trustStore.location=/t.pem\n"
+      "zookeeper.ssl.trustStore.passwordPath=/nowhere\n"
       "zookeeper.ssl.hostnameVerification=false\n"
-      "zookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
-      security);
-  CHECK(security.tls);
-  CHECK(security.any_host);
-  CHECK(security.options.keys.location == "/k.jks");
-  CHECK(security.options.keys.password == "a=b");
-  CHECK(security.options.keys.type == "JKS");
-  CHECK(security.options.trusted.location == "/t.pem");
+      "zookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty");
+  CHECK_FALSE(target->tls.verify_host);
+  CHECK(target->tls.keys.location == "/k.jks");
+  CHECK(target->tls.keys.password == "a=b");
+  CHECK(target->tls.keys.type == "JKS");
+  CHECK(target->tls.trusted.location == "/t.pem");
+  CHECK(target->tls.trusted.password_file == "/nowhere");
+  CHECK(target_with("zookeeper.client.secure = TRUE\r\n")->connection.transport);
 }
 
 TEST_CASE("a configuration that does not ask for TLS leaves it off, and hosts compared") {
-  Security security;
-  read_client_configuration("zookeeper.sasl.client=false", security);
-  CHECK_FALSE(security.tls);
-  CHECK_FALSE(security.any_host);
-  REQUIRE(security.completed());
-  CHECK_FALSE(security.completed()->tls);
-}
-
-TEST_CASE("the file with a password goes along, to be read when the store is") {
-  Security security;
-  read_client_configuration(
-      "zookeeper.client.secure=true\n"
-      "zookeeper.ssl.keyStore.location=/dev/null\n"
-      "zookeeper.ssl.keyStore.passwordPath=/nowhere",
-      security);
-  CHECK(security.options.keys.password_file == "/nowhere");
+  const auto target = target_with("zookeeper.sasl.client=false");
+  CHECK_FALSE(target->connection.transport);
+  CHECK(target->tls.verify_host);
 }
 
 TEST_CASE("options of the command line take precedence over Java properties") {
-  Security security = Security::of(split_invocation({"--cert", "mine.pem", "--any-host"}).value());
-  security.properties =
-      "zookeeper.client.secure=false\n"
-      "zookeeper.ssl.keyStore.location=other.jks\n"
-      "zookeeper.ssl.trustStore.location=ca.jks\n";
-  const Security wanted = security.completed().value();
-  CHECK(wanted.tls);
-  CHECK_FALSE(wanted.options.verify_host);
-  CHECK(wanted.options.keys.location == "mine.pem");
-  CHECK(wanted.options.trusted.location == "ca.jks");
+  const char* properties = "zookeeper.client.secure=false\nzookeeper.ssl.keyStore.location=other.jks\n";
+  CHECK_THAT(target_with(properties, {"--cert", "mine.pem"}).fault().message, Catch::Contains("mine.pem"));
+  CHECK_FALSE(target_with("zookeeper.ssl.hostnameVerification=true", {"--any-host"})->tls.verify_host);
 }
 
 TEST_CASE("a JAAS section gives a password login, a keytab or a ticket cache") {
@@ -71,3 +62,5 @@ TEST_CASE("a JAAS section gives a password login, a keytab or a ticket cache") {
   CHECK_FALSE(login_of(R"(a.Krb5LoginModule required useKeyTab=true)").ok());
   CHECK_FALSE(login_of(R"(a.DigestLoginModule required user_u="p")").ok());
 }
+
+}  // namespace paddock::client::cli

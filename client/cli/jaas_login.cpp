@@ -1,8 +1,8 @@
-#include "client/shell/jaas_login.h"
+#include "client/cli/jaas_login.h"
 
 #include "protocol/base/text.h"
 
-namespace paddock::client::shell {
+namespace paddock::client::cli {
 namespace {
 
 std::string module_option(const config::LoginModule& module, const std::string& key) {
@@ -39,4 +39,4 @@ Result<JaasLogin> jaas_login(const std::vector<config::LoginModule>& section) {
   return make_fault("it has neither a Krb5LoginModule nor a module with username and password");
 }
 
-}  // namespace paddock::client::shell
+}  // namespace paddock::client::cli

@@ -10,7 +10,7 @@
 
 #include "protocol/config/jaas.h"
 
-namespace paddock::client::shell {
+namespace paddock::client::cli {
 
 struct JaasLogin {
   bool kerberos = false;
@@ -27,4 +27,4 @@ struct JaasLogin {
 // secret.
 Result<JaasLogin> jaas_login(const std::vector<config::LoginModule>& section);
 
-}  // namespace paddock::client::shell
+}  // namespace paddock::client::cli

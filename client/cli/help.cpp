@@ -1,0 +1,252 @@
+#include "client/cli/help.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "protocol/base/text.h"
+
+namespace paddock::client::cli {
+namespace {
+
+constexpr std::string_view kHelpHeader =
+    R"(The command-line client for Paddock and other ZooKeeper-compatible servers.
+
+Usage: paddock [OPTIONS] [COMMAND [ARGUMENTS]]
+
+Without a command, paddock shows a prompt on a terminal. Otherwise it reads commands from standard
+input, one per line. 'paddock help' lists the commands.
+
+Options (before the command; --output, --read-only, TLS and logins also after it):
+)";
+
+constexpr std::string_view kHelpFooter = R"(
+Examples:
+  paddock -s 127.0.0.1:2181                    open the prompt
+  paddock -s a:2181,b:2181/app ls /            run one command, with /app as the root
+  paddock create -p /app/greeting "hello"      create a node and its parents
+  paddock -o json get -s /app/greeting         print the data and the stat as JSON
+  paddock watch /app                           print changes until Ctrl-C
+  paddock -c 'create /a' -c 'ls /'             run a script
+  paddock lock backup -- pg_dump app           run a program while holding a lock
+  paddock log verify /var/lib/paddock          check a server's transaction log
+
+A value in SECONDS, MS or DAYS may instead have the unit ms, s, m, h, d or w, as in 5s or 1h30m.
+Results go to standard output. Errors and watch events go to standard error.
+A script continues after a failed command and exits with the code of the last failure. Use --stop to
+exit at the first failure.
+
+Exit codes:
+  0    success
+  1    the server rejected the request, or the answer is no (no match, different, unhealthy, corrupt)
+  2    invalid arguments
+  3    no server was reachable, or the connection was lost
+  4    permission denied, or authentication failed
+  5    version mismatch, or a transaction failed
+  127  unknown command
+  130  interrupted by Ctrl-C
+
+Environment:
+  PADDOCK_SERVER          default of --server
+  PADDOCK_OUTPUT          default of --output
+  PADDOCK_PASSWORD        password for --sasl and --digest
+  PADDOCK_STORE_PASSWORD  password of the files of --ca and --cert
+  NO_COLOR                disables colors
+)";
+
+// "-s, --server"
+std::string flag_spellings(const FlagSpec& flag) {
+  if (flag.alias.empty()) return std::string(flag.name);
+  return flag.alias.size() == 2 ? fmt::format("{}, {}", flag.alias, flag.name)
+                                : fmt::format("{}, {}", flag.name, flag.alias);
+}
+
+std::string flag_description(const FlagSpec& flag) {
+  return fmt::format("{}{}{}", flag.help, flag.is(kRepeated) ? "; may be repeated" : "",
+                     flag.is(kOneDash) ? fmt::format("; also {}", flag.name.substr(1)) : "");
+}
+
+std::string wrapped_text(std::string_view text, size_t indent) {
+  constexpr size_t kWidth = 100;
+  std::string lines;
+  size_t column = indent;
+  for (const std::string_view word : parts_of(text, ' ')) {
+    if (column > indent) {
+      const bool fits = column + 1 + word.size() <= kWidth;
+      lines += fits ? " " : '\n' + std::string(indent, ' ');
+      column = fits ? column + 1 : indent;
+    }
+    lines += word;
+    column += word.size();
+  }
+  return lines;
+}
+
+// Escapes text so that roff prints it as it is, also at the start of a line.
+std::string roff(std::string_view text) {
+  std::string escaped = text.starts_with('.') ? "\\&" : "";
+  for (const char c : text) {
+    if (c == '\\') {
+      escaped += "\\e";
+    } else if (c == '-') {
+      escaped += "\\-";
+    } else if (c == '\'') {
+      escaped += "\\(aq";
+    } else {
+      escaped += c;
+    }
+  }
+  return escaped;
+}
+
+std::string roff_flags(const std::vector<FlagSpec>& flags) {
+  std::string text;
+  for (const FlagSpec& flag : flags) {
+    const std::string value = flag.value.empty() ? "" : fmt::format(" \\fI{}\\fR", roff(flag.value));
+    text += fmt::format(".TP\n\\fB{}\\fR{}\n{}\n", roff(flag_spellings(flag)), value,
+                        roff(flag_description(flag)));
+  }
+  return text;
+}
+
+std::string roff_command(const Command& command) {
+  std::string text =
+      fmt::format(".TP\n\\fB{}\\fR{}\n{}", roff(command.name),
+                  roff(usage_text(command).substr(command.name.size())), roff(command.summary));
+  if (!command.also.empty()) text += fmt::format("; also \\fB{}\\fR", roff(command.also));
+  text += "\n.RS\n" + roff_flags(command.flags);
+  if (!command.details.empty()) text += ".PP\n" + roff(command.details) + '\n';
+  if (!command.examples.empty()) {
+    text += ".PP\n.nf\n";
+    for (const std::string_view example : command.examples) text += roff(example) + '\n';
+    text += ".fi\n";
+  }
+  text += ".RE\n";
+  if (command.subcommands == nullptr) return text;
+  for (const Command& each : *command.subcommands) text += roff_command(each);
+  return text;
+}
+
+Candidates words_starting_with(std::string_view prefix, const std::vector<std::string_view>& words) {
+  Candidates found;
+  for (const std::string_view word : words) {
+    if (word.starts_with(prefix)) found.words.emplace_back(word);
+  }
+  return found;
+}
+
+// Completes by the name of a value or a parameter in the usage text: "FILE", "[DATADIR]", "add|remove|list".
+Candidates complete_placeholder(std::string_view placeholder, std::string_view word) {
+  if (placeholder == "FORMAT") return words_starting_with(word, {"json", "plain", "table"});
+  if (placeholder == "MODE") return words_starting_with(word, {"PERSISTENT", "PERSISTENT_RECURSIVE"});
+  for (const std::string_view kind : {"FILE", "DIR", "PLACE", "TARGET"}) {
+    if (placeholder.find(kind) != std::string_view::npos) return {"files"};
+  }
+  if (placeholder.starts_with('[') && placeholder.ends_with(']')) {
+    placeholder = placeholder.substr(1, placeholder.size() - 2);
+  }
+  const bool is_choice =
+      placeholder.find('|') != std::string_view::npos && to_lower(placeholder) == placeholder;
+  return is_choice ? words_starting_with(word, split(placeholder, '|')) : Candidates();
+}
+
+Candidates complete_flag(const std::vector<FlagSpec>& flags, std::string_view word, unsigned traits = 0) {
+  std::vector<std::string_view> names;
+  for (const FlagSpec& flag : flags) {
+    if ((flag.traits & traits) == traits) names.insert(names.end(), {flag.name, flag.alias});
+  }
+  return words_starting_with(word, names);
+}
+
+}  // namespace
+
+std::string usage_text(const Command& command) {
+  std::string text(command.name);
+  if (command.is_program && !command.flags.empty()) text += " [OPTIONS]";
+  for (const FlagSpec& flag : command.flags) {
+    const std::string form = fmt::format("{}{}{}", flag.name, flag.value.empty() ? "" : " ", flag.value);
+    if (flag.is(kRequired) || !command.is_program)
+      text += flag.is(kRequired) ? ' ' + form : " [" + form + ']';
+  }
+  if (!command.parameters.empty()) text += fmt::format(" {}", command.parameters);
+  return text;
+}
+
+std::string help_text(const CommandTable& table) {
+  std::string text;
+  for (const Family& family : table) {
+    text += fmt::format("{}\n", family.title);
+    for (const Command& command : family.commands) {
+      text += fmt::format("  {:<22}{}\n", command.name, command.summary);
+    }
+  }
+  text +=
+      "\n"
+      "'help COMMAND' or 'COMMAND --help' shows the flags of a command and examples.\n"
+      "Quote words that contain spaces with ' or \": create /a \"two words\".\n"
+      "A value in SECONDS, MS or DAYS may instead have the unit ms, s, m, h, d or w, as in 5s or 1h30m.\n"
+      "Paths may be relative to the working node (cd, pwd). The Tab key completes commands, flags and "
+      "paths.\n"
+      "paddockd imports Apache ZooKeeper's data directory at its first start; 'paddock export' converts it "
+      "back.";
+  return text;
+}
+
+std::string help_text(const Command& command) {
+  std::string text = fmt::format("{}\n  {}", usage_text(command), command.summary);
+  if (!command.also.empty()) text += fmt::format("; also {}", command.also);
+  const auto form = [](const FlagSpec& flag) {
+    return fmt::format("{} {}", flag_spellings(flag), flag.value);
+  };
+  size_t width = 12;
+  for (const FlagSpec& flag : command.flags) width = std::max(width, form(flag).size());
+  for (const FlagSpec& flag : command.flags)
+    text += fmt::format("\n    {:<{}}  {}", form(flag), width, flag_description(flag));
+  for (const std::string_view example : command.examples) text += fmt::format("\n  e.g. {}", example);
+  if (!command.details.empty()) text += fmt::format("\n\n{}", command.details);
+  if (command.subcommands == nullptr) return text;
+  for (const Command& each : *command.subcommands) text += "\n\n" + help_text(each);
+  return text;
+}
+
+std::string program_help() {
+  constexpr size_t kColumn = 33;
+  std::string text(kHelpHeader);
+  for (const FlagSpec& option : global_options()) {
+    text += fmt::format("  {:<{}}{}\n", fmt::format("{} {}", flag_spellings(option), option.value),
+                        kColumn - 2, wrapped_text(flag_description(option), kColumn));
+  }
+  return text + std::string(kHelpFooter);
+}
+
+std::string manual_sections(const CommandTable& table) {
+  std::string text =
+      ".SH OPTIONS\nOptions come before the command.\n" + roff_flags(global_options()) + ".SH COMMANDS\n";
+  for (const Family& family : table) {
+    text += fmt::format(".SS \"{}\"\n", roff(family.title));
+    for (const Command& command : family.commands) text += roff_command(command);
+  }
+  return text;
+}
+
+Candidates complete_word(const CommandTable& table, const std::vector<FlagSpec>& options,
+                         const Invocation& before, std::string_view word) {
+  if (before.awaited != nullptr) return complete_placeholder(before.awaited->value, word);
+  if (!before.name && word.starts_with('-')) return complete_flag(options, word);
+  if (!before.name || before.name == "help") return words_starting_with(word, command_names(table));
+  if (before.command == nullptr || !before.option_error.empty()) return {};
+  const Command& command = *before.command;
+  const Arguments& given = before.arguments;
+  if (given.child) return {given.child->empty() ? "programs" : "files"};
+  if (word.starts_with('-')) {
+    Candidates flags = complete_flag(command.flags, word);
+    if (flags.words.empty() && word.starts_with("--")) flags = complete_flag(options, word, kInherited);
+    if (!flags.words.empty()) return flags;
+  }
+  if (command.verbatim || given.count() < command.paths) return {"paths"};
+  const auto parameters = parts_of(command.parameters, ' ');
+  return given.count() < parameters.size() ? complete_placeholder(parameters[given.count()], word)
+                                           : Candidates();
+}
+
+}  // namespace paddock::client::cli

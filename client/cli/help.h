@@ -1,0 +1,31 @@
+// Help, the manual page and completion, all generated from the command table. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "client/cli/parse.h"
+
+namespace paddock::client::cli {
+
+// "ls [-s] [-w] [-R] PATH"
+std::string usage_text(const Command& command);
+// What `help`, `help COMMAND` and `paddock --help` print.
+std::string help_text(const CommandTable& table);
+std::string help_text(const Command& command);
+std::string program_help();
+// The sections OPTIONS and COMMANDS of conf/man/paddock.1.in, in roff.
+std::string manual_sections(const CommandTable& table);
+
+struct Candidates {
+  // What the scripts in conf/completion offer: the "words", znode "paths", local "files", or "programs".
+  std::string_view kind = "words";
+  std::vector<std::string> words = {};  // the caller has to list paths
+};
+
+// What `word` may become after the words that gave `before`. `options`: the global options, if they apply.
+Candidates complete_word(const CommandTable& table, const std::vector<FlagSpec>& options,
+                         const Invocation& before, std::string_view word);
+
+}  // namespace paddock::client::cli
