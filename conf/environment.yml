@@ -16,7 +16,6 @@ dependencies:
   - python >=3.11,<3.14
   - pip
   # Libraries
-  - cli11
   - cyrus-sasl
   - fmt
   - krb5

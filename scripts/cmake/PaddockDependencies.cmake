@@ -79,7 +79,6 @@ endmacro()
 
 find_package(Threads REQUIRED)  # part of the C library
 include(PaddockBoost)
-paddock_require_package(CLI11 libcli11-dev)
 paddock_require_package(fmt libfmt-dev)
 paddock_require_package(leveldb libleveldb-dev)
 paddock_require_package(nlohmann_json nlohmann-json3-dev)

@@ -17,7 +17,7 @@ function(paddock_unity target)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ${PADDOCK_UNITY} UNITY_BUILD_BATCH_SIZE ${PADDOCK_UNITY_BATCH})
 endfunction()
 
-# Each unit instantiates the templates of Asio, JSON and CLI11 anew, which takes longer than its own code. So their users have
+# Each unit instantiates the templates of Asio and JSON anew, which takes longer than its own code. So their users have
 # larger units. PaddockQuickBuild.cmake goes further.
 function(paddock_large_units)
   math(EXPR files "${PADDOCK_UNITY_BATCH} * 5 / 2")

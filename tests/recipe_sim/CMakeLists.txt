@@ -6,7 +6,7 @@ paddock_unity(recipe_sim)
 paddock_large_units(recipe_sim)
 paddock_export_path(recipe_sim PRIVATE tests/recipe_sim)
 paddock_link(recipe_sim PRIVATE client/recipes client)
-target_link_libraries(recipe_sim PRIVATE paddock_sim CLI11::CLI11)
+target_link_libraries(recipe_sim PRIVATE paddock_sim)
 
 add_test(NAME recipe_sim COMMAND recipe_sim --seeds 1..200)
 set_tests_properties(recipe_sim PROPERTIES LABELS sim TIMEOUT 900)

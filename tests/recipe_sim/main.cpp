@@ -1,7 +1,8 @@
 // The simulator of recipes as a program: runs seeds, and says what they found.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
-#include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdint>
 #include <ctime>
 #include <map>
@@ -97,19 +98,20 @@ int simulate(const Arguments& arguments) {
 
 int main(int argc, char** argv) {
   using namespace paddock::recipe_sim;
-  CLI::App app("Runs programs that use recipes in a simulated world, one seed after another");
   Arguments arguments;
-  arguments.seeds.add_to(app);
-  app.add_option("--servers", arguments.servers, "voters; 0: as each seed says");
-  app.add_option("--recipe", arguments.recipe, "only this recipe; otherwise as each seed says")
-      ->check(CLI::IsMember(all_recipes()));
-  app.add_flag("--vandal", arguments.vandal, "every seed has a client that deletes the nodes of others");
-  app.add_flag("--lost-responses", arguments.lost_responses,
-               "in every seed, connections often break just after a request");
-  app.add_flag("--expiry", arguments.expiry, "in every seed, faults last about one session timeout");
-  app.add_flag("--pauses", arguments.pauses,
-               "in every seed, programs often pause just after a request; includes --expiry");
-  app.add_flag("--long-queues", arguments.long_queues, "in every seed, the queues of locks are long");
-  CLI11_PARSE(app, argc, argv);
+  const std::string recipes = fmt::format("{}", fmt::join(all_recipes(), ", "));
+  arguments.seeds.parse(
+      argc, argv, "Runs programs that use recipes in a simulated world, one seed after another",
+      {{"servers", &arguments.servers, "voters; 0: as each seed says"},
+       {"recipe", &arguments.recipe, "only one of " + recipes},
+       {"vandal", &arguments.vandal, "every seed has a client that deletes the nodes of others"},
+       {"lost-responses", &arguments.lost_responses,
+        "in every seed, connections often break just after a request"},
+       {"expiry", &arguments.expiry, "in every seed, faults last about one session timeout"},
+       {"pauses", &arguments.pauses,
+        "in every seed, programs often pause just after a request; includes --expiry"},
+       {"long-queues", &arguments.long_queues, "in every seed, the queues of locks are long"}});
+  if (!arguments.recipe.empty() && std::ranges::count(all_recipes(), arguments.recipe) == 0)
+    paddock::sim::reject_arguments("--recipe takes one of " + recipes);
   return simulate(arguments);
 }

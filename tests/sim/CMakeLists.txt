@@ -15,7 +15,7 @@ if(paddock_large_test_units)  # two units, so that two cores share the longest c
 endif()
 paddock_export_path(paddock_sim PUBLIC tests/sim)
 paddock_link(paddock_sim PUBLIC server/recovery server/store client/session tests/disks tests/registers tests/support/etcd
-  tests/support/replica fmt::fmt CLI11::CLI11)
+  tests/support/replica fmt::fmt)
 
 add_executable(sim main.cpp)
 target_link_libraries(sim PRIVATE paddock_sim)

@@ -1,7 +1,6 @@
 // The simulator as a program: runs seeds, and says what they found.
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdint>
 #include <ctime>
@@ -138,17 +137,16 @@ int print_hashes(const SeedArguments& arguments, const RunOptions& selected, boo
 
 int main(int argc, char** argv) {
   using namespace paddock::sim;
-  CLI::App app("Runs a Paddock ensemble in a simulated world, one seed after another");
   SeedArguments arguments;
   RunOptions options;
-  arguments.add_to(app);
-  app.add_option("--servers", options.voters, "voters; 0: as each seed says");
-  for (const Mode& mode : all_modes())
-    app.add_flag(fmt::format("--{}", mode.name), options.*mode.is_selected, mode.help);
   bool prints_hashes = false;
   bool has_all_modes = false;
-  auto* hashes = app.add_flag("--hashes", prints_hashes, "print only the mode, seed and hash of each run");
-  app.add_flag("--all-modes", has_all_modes, "run the seeds once more in each mode")->needs(hashes);
-  CLI11_PARSE(app, argc, argv);
+  std::vector<SimOption> own = {{"servers", &options.voters, "voters; 0: as each seed says"},
+                                {"hashes", &prints_hashes, "print only the mode, seed and hash of each run"},
+                                {"all-modes", &has_all_modes, "run the seeds once more in each mode"}};
+  for (const Mode& mode : all_modes())
+    own.push_back({std::string(mode.name), &(options.*mode.is_selected), mode.help});
+  arguments.parse(argc, argv, "Runs a Paddock ensemble in a simulated world, one seed after another", own);
+  if (has_all_modes && !prints_hashes) reject_arguments("--all-modes requires --hashes");
   return prints_hashes ? print_hashes(arguments, options, has_all_modes) : simulate(arguments, options);
 }

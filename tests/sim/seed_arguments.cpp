@@ -1,8 +1,9 @@
 #include "tests/sim/seed_arguments.h"
 
 #include <fmt/format.h>
+#include <getopt.h>
 
-#include <CLI/CLI.hpp>
+#include <cstdlib>
 #include <optional>
 #include <string_view>
 #include <tuple>
@@ -22,19 +23,50 @@ std::optional<std::pair<uint64_t, uint64_t>> range_of(std::string_view text) {
   return std::pair(static_cast<uint64_t>(*first), static_cast<uint64_t>(*last));
 }
 
+void set_option(const SimOption& wanted, const char* value) {
+  if (const auto* flag = std::get_if<bool*>(&wanted.target)) **flag = true;
+  if (const auto* text = std::get_if<std::string*>(&wanted.target)) **text = value;
+  if (const auto* number = std::get_if<int*>(&wanted.target)) {
+    **number = static_cast<int>(parse_number(value).value_or(-1));
+    if (**number < 0) reject_arguments(fmt::format("--{} takes a number, not '{}'", wanted.name, value));
+  }
+}
+
 }  // namespace
 
-void SeedArguments::add_to(CLI::App& app) {
-  const auto take = [this](const std::string& text) {
-    const auto range = range_of(text);
-    if (!range) throw CLI::ValidationError("--seeds", fmt::format("takes 7 or 1..500, not '{}'", text));
-    std::tie(first, last) = *range;
-  };
-  app.add_option_function<std::string>("--seeds,--seed", take,
-                                       "which seeds: 7 or 1..500; 1..100 if none are named");
-  app.add_flag("--trace", trace, "tell everything that happens");
-  app.add_flag("--verbose", verbose, "a report of each seed");
-  app.add_flag("--keep-going", keep_going, "go on after a seed that broke a rule");
+void reject_arguments(const std::string& message) {
+  fmt::print(stderr, "{}\n", message);
+  std::exit(2);
+}
+
+void SeedArguments::parse(int argc, char** argv, const char* summary, std::vector<SimOption> options) {
+  std::string seeds = fmt::format("{}..{}", first, last);
+  options.insert(options.begin(), {{"seeds", &seeds, "which seeds: 7 or 1..500; 1..100 if none are named"},
+                                   {"seed", &seeds, "the same"},
+                                   {"trace", &trace, "tell everything that happens"},
+                                   {"verbose", &verbose, "a report of each seed"},
+                                   {"keep-going", &keep_going, "go on after a seed that broke a rule"}});
+  // getopt_long() rejects an ambiguous abbreviation only if the options have different codes.
+  constexpr int kFirstCode = 256;
+  std::vector<::option> table;
+  for (const SimOption& each : options) {
+    const int has_value = std::holds_alternative<bool*>(each.target) ? no_argument : required_argument;
+    table.push_back({each.name.c_str(), has_value, nullptr, kFirstCode + static_cast<int>(table.size())});
+  }
+  table.push_back({"help", no_argument, nullptr, 'h'});
+  table.push_back({});
+  int code = 0;
+  while ((code = ::getopt_long(argc, argv, "h", table.data(), nullptr)) >= kFirstCode)
+    set_option(options[static_cast<size_t>(code - kFirstCode)], optarg);
+  if (code == 'h') {
+    fmt::print("{}\n\n", summary);
+    for (const SimOption& each : options) fmt::print("  --{:<24} {}\n", each.name, each.help);
+    std::exit(0);
+  }
+  if (code != -1 || optind < argc) reject_arguments("invalid arguments; --help lists the options");
+  const auto range = range_of(seeds);
+  if (!range) reject_arguments(fmt::format("--seeds takes 7 or 1..500, not '{}'", seeds));
+  std::tie(first, last) = *range;
 }
 
 std::string coverage_text(const std::map<std::string, uint64_t>& runs) {

@@ -5,12 +5,19 @@
 #include <cstdio>
 #include <map>
 #include <string>
-
-namespace CLI {
-class App;
-}
+#include <variant>
+#include <vector>
 
 namespace paddock::sim {
+
+struct SimOption {
+  std::string name;  // without dashes
+  std::variant<bool*, int*, std::string*> target;
+  std::string help;
+};
+
+// Prints the message, and exits with 2.
+[[noreturn]] void reject_arguments(const std::string& message);
 
 struct SeedArguments {
   uint64_t first = 1;
@@ -19,8 +26,8 @@ struct SeedArguments {
   bool verbose = false;
   bool keep_going = false;
 
-  // The options, which write into this object. A range that is none ends the parsing with a message.
-  void add_to(CLI::App& app);
+  // Reads the options of this object, and the simulator's own. Exits after --help or a mistake.
+  void parse(int argc, char** argv, const char* summary, std::vector<SimOption> options);
 
   // Where everything is told as it happens, if anywhere; where the last lines are told before what broke.
   FILE* live() const { return trace ? stdout : nullptr; }
