@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +25,10 @@ class Arguments {
  public:
   void add(std::string_view flag, std::string value = {}) { flags_.emplace(flag, std::move(value)); }
   void remove(std::string_view flag) { flags_.erase(std::string(flag)); }
+  void set(std::string_view flag, std::string value) {
+    remove(flag);
+    add(flag, std::move(value));
+  }
 
   bool has(std::string_view flag) const { return flags_.contains(flag); }
   std::string text(std::string_view flag, std::string_view otherwise = {}) const;
@@ -41,6 +46,7 @@ class Arguments {
   std::vector<Word>& words() { return words_; }
 
   std::optional<std::vector<std::string>> child;  // the words after "--", if the command runs a program
+  std::set<std::string_view> switched_off;        // as by --tls=false, which overrides a profile
 
  private:
   std::multimap<std::string, std::string, std::less<>> flags_;

@@ -9,6 +9,10 @@ const std::vector<FlagSpec>& global_options() {
        "servers to connect to, as HOST:PORT[,HOST:PORT...][/CHROOT] (default: $PADDOCK_SERVER, or "
        "127.0.0.1:2181)",
        "-s", kOneDash},
+      {"--profile", "FILE",
+       "read the servers, TLS files and login from this file; none: use no profile (default: "
+       "$PADDOCK_PROFILE, or ~/.config/paddock/default.profile)",
+       "", kAccess},
       {"--output", "FORMAT", "plain, json or table (default: $PADDOCK_OUTPUT, or plain)", "-o", kInherited},
       {"--command", "LINES", "run these commands, one per line", "-c", kRepeated},
       {"--stop", "", "stop a script at its first failed command"},
@@ -21,6 +25,7 @@ const std::vector<FlagSpec>& global_options() {
        kAccess},
       {"--cert", "FILE", "client key and certificate in PEM, PKCS12 or JKS format; implies --tls", "",
        kAccess},
+      {"--key", "FILE", "private key in PEM format, if the file of --cert lacks it", "", kAccess},
       {"--any-host", "", "do not verify the host name in the server's certificate", "", kAccess},
       kDigestFlag,
       {"--sasl", "USER", "log in with SASL DIGEST-MD5 and the password in $PADDOCK_PASSWORD", "", kAccess},

@@ -67,6 +67,7 @@ struct Command {
   int usage_code = 2;             // the exit code for invalid arguments
   std::string_view details = {};  // paragraphs for its help
   const std::vector<Command>* subcommands = nullptr;
+  bool is_offline = false;  // it never contacts a server, so no profile is read for it
 };
 
 struct Family {

@@ -112,6 +112,7 @@ Result<MakeInitiator> sasl_login(const Arguments& options, const Settings& setti
   if (options.has("--jaas") && (options.has("--sasl") || by_ticket))
     return make_fault("--jaas cannot be combined with --sasl or --kerberos");
   if (options.has("--sasl")) {
+    if (options.has("--password")) return digest_login(options.text("--sasl"), options.text("--password"));
     const char* password = std::getenv("PADDOCK_PASSWORD");
     if (password == nullptr) return make_fault("--sasl: $PADDOCK_PASSWORD is not set");
     return digest_login(options.text("--sasl"), password);
@@ -127,15 +128,16 @@ TlsOptions tls_options(const Arguments& options, const Settings& settings) {
   TlsOptions tls{store_of(settings, "zookeeper.ssl.trustStore"),
                  store_of(settings, "zookeeper.ssl.client.keyStore")};
   if (tls.keys.location.empty()) tls.keys = store_of(settings, "zookeeper.ssl.keyStore");
-  const std::string password = variable("PADDOCK_STORE_PASSWORD");
+  const std::string password = options.text("--store-password", variable("PADDOCK_STORE_PASSWORD"));
   if (options.has("--ca")) tls.trusted = {options.text("--ca"), password, ""};
-  if (options.has("--cert")) tls.keys = {options.text("--cert"), password, ""};
+  if (options.has("--cert")) tls.keys = {options.text("--cert"), password, "", "", options.text("--key")};
   tls.verify_host = !options.has("--any-host") &&
                     to_lower(value_of(settings, "zookeeper.ssl.hostnameVerification")) != "false";
   return tls;
 }
 
 Status apply_security(const Arguments& options, Warn warn, Target& target) {
+  if (options.has("--key") && !options.has("--cert")) return make_fault("--key needs --cert");
   // A variable, because the properties hold passwords, and other users can list arguments.
   std::string properties = options.has("--zkcli") ? variable("PADDOCK_ZKCLI_PROPERTIES") : "";
   if (options.has("--client-configuration")) {
@@ -155,18 +157,10 @@ Status apply_security(const Arguments& options, Warn warn, Target& target) {
   const auto login = sasl_login(options, settings, warn);
   if (!login) return login.fault();
   target.connection.login = *login;
+  if (options.has("--password"))
+    target.profile_login =
+        options.text("--digest", options.text("--sasl")) + ':' + options.text("--password");
   return target.take_digest(options);
-}
-
-std::vector<std::string> security_words_of(const Arguments& options) {
-  std::vector<std::string> words;
-  for (const FlagSpec& option : global_options()) {
-    if (!option.is(kSecurity) || !options.has(option.name)) continue;
-    const std::string value = options.text(option.name);
-    words.emplace_back(option.name);
-    if (!value.empty()) words.push_back(option.name == "--digest" ? value.substr(0, value.find(':')) : value);
-  }
-  return words;
 }
 
 }  // namespace
@@ -176,6 +170,7 @@ Result<std::string> Target::digest_of(const Arguments& arguments) const {
   if (!arguments.has("--digest")) return value;
   if (value.empty() || value.starts_with(':')) return make_fault("--digest: the user name is empty");
   if (value.find(':') != std::string::npos) return value;
+  if (profile_login.starts_with(value + ':')) return profile_login;
   const char* password = std::getenv("PADDOCK_PASSWORD");
   if (password == nullptr) return make_fault("--digest: $PADDOCK_PASSWORD is not set");
   return value + ':' + password;
@@ -223,6 +218,17 @@ ClientOptions client_options(const ConnectionOptions& options) {
   if (!options.digest.empty()) client.credentials = {{"digest", options.digest}};
   client.transport = options.transport;
   return client;
+}
+
+std::vector<std::string> security_words_of(const Arguments& options) {
+  std::vector<std::string> words;
+  for (const FlagSpec& option : global_options()) {
+    if (!option.is(kSecurity) || !options.has(option.name)) continue;
+    const std::string value = options.text(option.name);
+    words.emplace_back(option.name);
+    if (!value.empty()) words.push_back(option.name == "--digest" ? value.substr(0, value.find(':')) : value);
+  }
+  return words;
 }
 
 std::string with_default_host(const std::string& servers, Warn warn) {

@@ -36,6 +36,10 @@ struct Target {
   bool servers_given = false;
   ConnectionOptions connection;
   TlsOptions tls;  // also for an admin port with TLS, if the client port has none
+  // These are empty unless a profile applies to `servers`.
+  std::string profile;        // its path
+  std::string admin;          // the default of --admin
+  std::string profile_login;  // USER:PASSWORD, which --digest USER may use
 
   // Returns USER:PASSWORD for the --digest in `arguments`, or an empty string without that flag.
   Result<std::string> digest_of(const Arguments& arguments) const;
@@ -46,9 +50,11 @@ struct Target {
 // Must be callable from any thread.
 using Warn = void (*)(std::string_view line);
 
+// `options` may include a profile's --password and --store-password, which replace the variables.
 // May set KRB5_CONFIG and KRB5CCNAME, so call it before other threads start.
 Result<Target> make_target(const Arguments& options, Warn warn);
 ClientOptions client_options(const ConnectionOptions& options);
+std::vector<std::string> security_words_of(const Arguments& options);
 
 // Turns zkCli's ":2181" into "127.0.0.1:2181", with a warning.
 std::string with_default_host(const std::string& servers, Warn warn);

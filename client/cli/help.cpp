@@ -17,7 +17,7 @@ Usage: paddock [OPTIONS] [COMMAND [ARGUMENTS]]
 Without a command, paddock shows a prompt on a terminal. Otherwise it reads commands from standard
 input, one per line. 'paddock help' lists the commands.
 
-Options (before the command; --output, --read-only, TLS and logins also after it):
+Options (before the command; --profile, --output, --read-only, TLS and logins also after it):
 )";
 
 constexpr std::string_view kHelpFooter = R"(
@@ -47,10 +47,12 @@ Exit codes:
   130  interrupted by Ctrl-C
 
 Environment:
+  PADDOCK_PROFILE         default of --profile; takes precedence over the other variables
   PADDOCK_SERVER          default of --server
   PADDOCK_OUTPUT          default of --output
   PADDOCK_PASSWORD        password for --sasl and --digest
   PADDOCK_STORE_PASSWORD  password of the files of --ca and --cert
+  XDG_CONFIG_HOME         replaces ~/.config in the path of the default profile
   NO_COLOR                disables colors
 )";
 

@@ -217,7 +217,8 @@ class Parser {
     const std::optional<bool> is_on = parse_switch(value);
     if (!is_on || (scope == Scope::command && !command().is_program))
       return fail(scope, fmt::format("{} takes no value", flag.name));
-    if (*is_on) add(scope, flag, "");
+    if (*is_on) return add(scope, flag, "");
+    if (scope == Scope::global) line_.options.switched_off.insert(flag.name);
   }
 
   void add(Scope scope, const FlagSpec& flag, const std::string& value) {

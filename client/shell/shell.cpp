@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <filesystem>
 
 #include "client/cli/help.h"
 #include "client/cli/suggestion.h"
@@ -76,11 +77,11 @@ ExitCode Shell::run(const cli::Invocation& line) {
 
 ExitCode Shell::stay_logged_in(const Arguments& arguments) {
   if (const Status taken = options_.take_digest(arguments); !taken) return wrong_usage(taken.fault().message);
-  return connection_ && !connection_->ended() ? log_in(*connection_, arguments) : ExitCode::ok;
+  return connection_ && !connection_->ended() ? log_in(arguments) : ExitCode::ok;
 }
 
-ExitCode Shell::log_in(Connection& session, const Arguments& arguments) {
-  const auto login = options_.digest_of(arguments);
+ExitCode Shell::log_in(const Arguments& arguments, const cli::Target& target, Connection& session) {
+  const auto login = target.digest_of(arguments);
   if (!login) return wrong_usage(login.fault().message);
   const ErrorCode err = login->empty() ? ErrorCode::ok : session.add_auth("digest", *login).err;
   return err == ErrorCode::ok ? ExitCode::ok : refuse(err, "digest");
@@ -133,6 +134,17 @@ ExitCode Shell::ensure_session() {
   return connection_ ? ExitCode::ok : connect({});
 }
 
+Result<cli::Target> Shell::target_for(const std::vector<HostPort>& servers, const cli::Target& usual) const {
+  ProfileScope* const scope = options_.scope.get();
+  if (scope == nullptr) return usual;
+  if (usual.profile.empty()) {
+    const auto current = parse_connect_string(usual.servers);
+    const bool is_decided = current && current->hosts == servers;
+    return !is_decided && scope->covers(servers) ? scope->own() : usual;
+  }
+  return scope->covers(servers) ? usual : scope->foreign(servers);
+}
+
 ExitCode Shell::connect(std::string servers, const Arguments& arguments) {
   servers = cli::with_default_host(servers, print_notice);
   const auto parsed = parse_connect_string(servers.empty() ? options_.servers : servers);
@@ -140,7 +152,11 @@ ExitCode Shell::connect(std::string servers, const Arguments& arguments) {
   ShellOptions next = options_;
   if (!servers.empty()) {
     // A digest login reveals the password to the server.
-    if (servers != options_.servers) next.connection = initial_target_.connection;
+    if (servers != options_.servers) {
+      const auto target = target_for(parsed->hosts, initial_target_);
+      if (!target) return wrong_usage(target.fault().message);
+      static_cast<cli::Target&>(next) = *target;
+    }
     next.servers = servers;
     next.servers_given = true;
   }
@@ -185,7 +201,9 @@ std::string Shell::command_text(const std::vector<std::string>& words) const {
 std::string Shell::prompt() const {
   const std::string_view state = connection_ ? state_name(connection_->state()) : "CLOSED";
   const std::string where = here_ == "/" ? std::string() : " " + here_;
-  return fmt::format("[paddock: {}({}) {}{}] ", options_.servers, state, history_.size(), where);
+  const std::string profile =
+      options_.profile.empty() ? "" : cell_text(std::filesystem::path(options_.profile).filename().string()) + ' ';
+  return fmt::format("[paddock: {}{}({}) {}{}] ", profile, options_.servers, state, history_.size(), where);
 }
 
 std::vector<std::string> Shell::children_of(const std::string& path) {

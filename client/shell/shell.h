@@ -19,6 +19,7 @@
 #include "client/shell/input/path_rules.h"
 #include "client/shell/input/words.h"
 #include "client/shell/output/output.h"
+#include "client/shell/profile_scope.h"
 
 namespace paddock::client::shell {
 
@@ -27,6 +28,8 @@ struct ShellOptions : cli::Target {
   bool interactive = false;           // commands come from the prompt
   bool single_command = false;        // the session ends after one command
   size_t max_data = kDefaultMaxData;  // bytes of one node's data, when read from a file
+  // Null without a profile. `profile` says whether it applies to `servers`.
+  std::shared_ptr<ProfileScope> scope = nullptr;
 };
 
 class Shell {
@@ -62,12 +65,18 @@ class Shell {
   // Requires: the command needs a session.
   Connection& zk() { return *connection_; }
   const ShellOptions& options() const { return options_; }
+  // How to connect to other servers than those of options(). Every address that a user gives must pass through
+  // here, because options() may hold the secrets of a profile.
+  Result<cli::Target> target_for(const std::vector<HostPort>& servers) const {
+    return target_for(servers, options_);
+  }
   // Opens a session unless there is one.
   ExitCode ensure_session();
   // Empty: the servers of before. The new session uses the --digest of `arguments`, if there is one.
   ExitCode connect(std::string servers, const Arguments& arguments = {});
-  // Adds the login of --digest to a session. Does nothing without that flag.
-  ExitCode log_in(Connection& session, const Arguments& arguments);
+  // Adds the login of --digest to zk(), or to a session with `target`. Does nothing without that flag.
+  ExitCode log_in(const Arguments& arguments) { return log_in(arguments, options_, zk()); }
+  ExitCode log_in(const Arguments& arguments, const cli::Target& target, Connection& session);
   void close();
   // Where events go instead of to the notices, or nothing for there. Called on the connection's thread.
   void redirect_events(std::function<void(const Event&)> listener);
@@ -96,6 +105,8 @@ class Shell {
   }
 
  private:
+  // Returns `usual`, unless the profile applies to only one of it and `servers`.
+  Result<cli::Target> target_for(const std::vector<HostPort>& servers, const cli::Target& usual) const;
   ExitCode run(const Command& command, const Arguments& arguments);
   // Applies --digest for as long as the connect string stays the same.
   ExitCode stay_logged_in(const Arguments& arguments);

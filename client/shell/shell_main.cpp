@@ -8,6 +8,7 @@
 #include <new>
 
 #include "client/cli/help.h"
+#include "client/cli/profile.h"
 #include "client/shell/input/completion.h"
 #include "client/shell/input/conversation.h"
 #include "client/shell/input/interrupt.h"
@@ -40,15 +41,45 @@ Result<Format> output_format(const Arguments& options) {
   return make_fault("--output: '{}' is not plain, json or table", name);
 }
 
-Result<ShellOptions> shell_options_of(const cli::Invocation& line) {
+Result<ShellOptions> profile_options(const cli::Profile& profile, const Arguments& given) {
+  auto target = cli::make_profile_target(profile, given, print_notice);
+  if (!target) return target.fault();
+  const auto scope = std::make_shared<ProfileScope>(*target, given);
+  const std::string usual = profile.is_default ? cli::variable("PADDOCK_SERVER") : "";
+  const std::string servers =
+      cli::with_default_host(given.text("--server", usual.empty() ? target->servers : usual), print_notice);
+  // The command reports an invalid connect string, with its own exit code.
+  if (const auto parsed = parse_connect_string(servers); parsed && !scope->covers(parsed->hosts))
+    target = scope->foreign(profile.is_default ? std::vector<HostPort>() : parsed->hosts);
+  if (!target) return target.fault();
+  ShellOptions options{*target};
+  options.servers = servers;
+  options.servers_given = true;
+  options.scope = scope;
+  return options;
+}
+
+Result<ShellOptions> connection_options_of(const cli::Invocation& line, bool may_connect) {
   Arguments given = line.options;
-  if (line.command != nullptr && line.command->is_program && line.arguments.has("--server")) {
-    given.remove("--server");
-    given.add("--server", line.arguments.text("--server"));
+  if (line.command != nullptr && line.command->is_program && line.arguments.has("--server"))
+    given.set("--server", line.arguments.text("--server"));
+  const auto loaded = may_connect ? cli::load_profile(given, print_notice) : std::optional<cli::Profile>();
+  if (!loaded) return loaded.fault();
+  if (const std::optional<cli::Profile>& profile = *loaded) {
+    // The command's login replaces the profile's too.
+    if (line.arguments.has("--digest")) given.set("--digest", line.arguments.text("--digest"));
+    return profile_options(*profile, given);
   }
   const auto target = cli::make_target(given, print_notice);
   if (!target) return target.fault();
-  ShellOptions options{*target};
+  return ShellOptions{*target};
+}
+
+Result<ShellOptions> shell_options_of(const cli::Invocation& line, bool may_connect) {
+  const auto connecting = connection_options_of(line, may_connect);
+  if (!connecting) return connecting.fault();
+  const Arguments& given = line.options;
+  ShellOptions options = *connecting;
   options.zkcli_paths = given.has("--zkcli");
   options.single_command = line.name.has_value();
   options.interactive =
@@ -78,7 +109,7 @@ ExitCode run_shell(const cli::Invocation& line, ShellOptions options, Format for
 }
 
 std::vector<std::string> children_for_completion(const cli::Invocation& line, const std::string& path) {
-  auto options = shell_options_of(line);
+  auto options = shell_options_of(line, true);
   if (!options) return {};
   options->connection.connect_timeout_ms = kCompletionTimeoutMs;
   Output out = standard_output(Format::plain);
@@ -105,7 +136,9 @@ int run_invocation(const cli::Invocation& line) {
   if (!line.option_error.empty()) return fail_usage(line.option_error);
   if (line.options.has("--help")) return print_and_exit(cli::program_help());
   if (line.options.has("--version")) return print_and_exit(fmt::format("paddock {}\n", build_version()));
-  auto options = format ? shell_options_of(line) : format.fault();
+  const bool may_connect =
+      !line.name || (line.command != nullptr && !line.command->is_offline && !line.wants_help);
+  auto options = format ? shell_options_of(line, may_connect) : format.fault();
   if (!options) return fail_usage(options.fault().message);
   return static_cast<int>(run_shell(line, std::move(*options), *format));
 }

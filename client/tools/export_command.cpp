@@ -55,6 +55,7 @@ shell::Command export_command() {
       .paths = 0,
       .needs_session = false,
       .run = run_export,
+      .is_offline = true,
   };
 }
 

@@ -42,7 +42,7 @@ class TreeImport {
     if (const Status vacant = store::expect_seedable(store::posix_env(), place_); !vacant)
       return refuse(vacant.fault());
     ExitCode code = shell_.ensure_session();
-    if (code == ExitCode::ok) code = shell_.log_in(shell_.zk(), arguments_);
+    if (code == ExitCode::ok) code = shell_.log_in(arguments_);
     if (code == ExitCode::ok) code = read_source_tree(shell_, source_);
     if (code != ExitCode::ok) return code;
     if (const Status loaded = load(); !loaded) return refuse(loaded.fault());

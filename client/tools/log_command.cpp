@@ -248,6 +248,7 @@ shell::Command log_command() {
       .paths = 0,
       .needs_session = false,
       .run = run_log,
+      .is_offline = true,
   };
 }
 

@@ -222,6 +222,7 @@ shell::Command snapshot_command() {
       .paths = 0,
       .needs_session = false,
       .run = run_snapshot,
+      .is_offline = true,
   };
 }
 

@@ -11,6 +11,7 @@
 #   * Without data, beside a quorum, it is not ready. It registers its IP address in place of its name until it has recovered.
 #   * Without data and without a quorum, it is ready only while a later pod, which may have the data, is still to be created.
 set -e
+export PADDOCK_PROFILE=${PADDOCK_PROFILE:-none}  # a user's default profile must not affect a probe
 conf=${ZOO_CONF_DIR:-/conf} data=${ZOO_DATA_DIR:-/data}
 data=${data%/.}  # see the Dockerfile
 # shellcheck source=/dev/null

@@ -8,6 +8,7 @@
 #   * --ordered: this server was started with the old list, and cannot follow a new one: it is to be replaced.
 #   * --ordered: another member has no name yet, and this one has: its pod is to be made.
 set -e
+export PADDOCK_PROFILE=${PADDOCK_PROFILE:-none}  # a user's default profile must not affect a probe
 . "$(dirname "$(command -v zkServer.sh)")/zkEnv.sh"
 
 if said=$(zkServer.sh status 2>&1) && [[ $said != *'Mode: read-only'* ]]; then

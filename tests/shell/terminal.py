@@ -72,6 +72,15 @@ class Terminal(ShellCase):
         """The last line, where the cursor is."""
         self.wait(f"{text!r} at the end", lambda: self.last_line().endswith(text))
 
+    def test_the_prompt_shows_the_profile_while_it_applies(self):
+        other = f"127.0.0.1:{self.start_server('other').port}"
+        (self.directory / "prod.profile").write_text(f"server={self.address}\n")
+        self.environment["PADDOCK_PROFILE"] = str(self.directory / "prod.profile")
+        self.start()
+        self.wait_for_end(f"[paddock: prod.profile {self.address}(CONNECTED) 0]")
+        self.enter(f"connect {other}")
+        self.wait_for_end(f"[paddock: {other}(CONNECTED) 1]")
+
     def test_commands_flags_and_paths_are_completed(self):
         self.out(text="create /cellar x\ncreate /cellar/wine y\ncreate /cellar/water z\n")
         self.start()

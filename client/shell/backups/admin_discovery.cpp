@@ -1,6 +1,7 @@
 #include "client/shell/backups/admin_discovery.h"
 
 #include <algorithm>
+#include <boost/asio/ip/udp.hpp>
 #include <memory>
 #include <set>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "client/shell/ensemble/four_letter.h"
 #include "client/shell/input/interrupt.h"
 #include "protocol/base/text.h"
+#include "protocol/errands/resolver.h"
 #include "protocol/reports/server_report.h"
 
 namespace paddock::client::shell {
@@ -27,6 +29,49 @@ std::string text_member_of(const Json& object, const char* key) {
 
 void add_reason(std::string& reasons, std::string_view reason) {
   reasons += fmt::format("{}{}", reasons.empty() ? "" : "; ", reason);
+}
+
+bool is_on_this_host(const HostPort& server) {
+  boost::asio::io_context io;
+  boost::system::error_code error;
+  for (const auto& found :
+       errands::resolve_within(std::chrono::seconds(5), server.host, server.port, error)) {
+    const boost::asio::ip::udp::endpoint local(found.address(), 0);
+    boost::asio::ip::udp::socket socket(io);
+    socket.open(local.protocol(), error);
+    if (!error) socket.bind(local, error);
+    if (!error) return true;
+  }
+  return false;
+}
+
+// The loopback address that a remote server reports belongs to another program here, which must not get a
+// profile's login.
+std::vector<AdminAddress> reported_admin_ports(const Shell& shell, const HostPort& server,
+                                               const ServerIdentity& identity) {
+  std::vector<AdminAddress> candidates = admin_candidates(server.host, identity);
+  if (!shell.options().profile.empty() && candidates.size() > 1 &&
+      is_on_this_host(candidates.back().hosts.front()) && !is_on_this_host(server))
+    candidates.pop_back();
+  return candidates;
+}
+
+// The profile applies to the admin ports that it names, and to those that its servers report.
+Result<cli::Target> admin_target(const Shell& shell, const std::vector<HostPort>& ports) {
+  const cli::Target& target = shell.options();
+  const auto named = parse_admin_address(target.admin);
+  std::vector<HostPort> known = named ? named->hosts : std::vector<HostPort>();
+  if (target.profile.empty() || are_all_among(ports, known)) return target;
+  ProfileScope& scope = *shell.options().scope;
+  const std::vector<HostPort>& members = scope.members();
+  const auto replies = ask_servers(members, std::string(reports::kMoreOfSrvr), target.connection.transport);
+  for (size_t i = 0; i < members.size(); ++i) {
+    if (!replies[i]) continue;
+    for (const AdminAddress& each :
+         reported_admin_ports(shell, members[i], parse_server_identity(replies[i]->text)))
+      known.push_back(each.hosts.front());
+  }
+  return are_all_among(ports, known) ? target : scope.foreign(ports, "admin");
 }
 
 class AdminDiscovery {
@@ -75,8 +120,10 @@ class AdminDiscovery {
     const auto are_all_silent = [&] {
       return std::ranges::none_of(replies, [](const auto& reply) { return reply.ok(); });
     };
-    // --ca implies --tls, but may be meant for the admin port alone.
-    if (are_all_silent() && transport) replies = ask_servers(hosts_, more, nullptr);
+    // --ca implies --tls, but may be meant for the admin port alone. An unauthenticated response must not
+    // decide where a profile's login goes.
+    const bool allows_plaintext = shell_.options().profile.empty() || !shell_.options().admin.empty();
+    if (are_all_silent() && transport && allows_plaintext) replies = ask_servers(hosts_, more, nullptr);
     // Apache ZooKeeper may reset the connection because of the bytes after the word.
     if (are_all_silent()) replies = ask_servers(hosts_, "srvr", transport);
     for (const auto& reply : replies) {
@@ -113,7 +160,7 @@ class AdminDiscovery {
     for (const bool is_serving : {true, false}) {
       for (size_t i = 0; i < hosts_.size(); ++i) {
         if (identities_[i].mode.empty() == is_serving) continue;
-        for (AdminAddress& address : admin_candidates(hosts_[i].host, identities_[i]))
+        for (AdminAddress& address : reported_admin_ports(shell_, hosts_[i], identities_[i]))
           candidates.push_back(std::move(address));
       }
     }
@@ -236,7 +283,6 @@ std::vector<AdminAddress> admin_candidates(const std::string& client_host, const
 }
 
 ExitCode find_admin_port(Shell& shell, const Arguments& arguments, AdminUse use, AdminPort& port) {
-  if (const ExitCode code = port.begin(arguments); code != ExitCode::ok) return code;
   const auto servers = parse_connect_string(shell.options().servers);
   if (!servers) return shell.wrong_usage(servers.fault().message);
   if (!servers->chroot.empty()) {
@@ -244,9 +290,19 @@ ExitCode find_admin_port(Shell& shell, const Arguments& arguments, AdminUse use,
         "A backup covers the whole tree, not only the chroot {}; remove it from --server", servers->chroot));
   }
   AdminDiscovery discovery(shell, port, servers->hosts);
-  if (!arguments.has(kAdminFlag.name)) return discovery.discover(use);
-  const auto given = parse_admin_address(arguments.text(kAdminFlag.name));
-  if (!given) return shell.wrong_usage("--admin: " + given.fault().message);
+  const bool has_flag = arguments.has(kAdminFlag.name);
+  if (!has_flag && shell.options().admin.empty()) {
+    const ExitCode code = port.begin(shell.options(), arguments);
+    return code == ExitCode::ok ? discovery.discover(use) : code;
+  }
+  const auto given = parse_admin_address(arguments.text(kAdminFlag.name, shell.options().admin));
+  if (!given) {
+    const std::string source = has_flag ? "--admin" : "profile " + shell.options().profile + ", admin";
+    return shell.wrong_usage(source + ": " + given.fault().message);
+  }
+  const auto target = admin_target(shell, given->hosts);
+  if (!target) return shell.wrong_usage(target.fault().message);
+  if (const ExitCode code = port.begin(*target, arguments); code != ExitCode::ok) return code;
   return shell.options().servers_given ? discovery.verify(*given) : port.use(*given);
 }
 

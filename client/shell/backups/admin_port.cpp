@@ -34,16 +34,16 @@ ExitCode AdminPort::use(AdminAddress address) {
   address_ = std::move(address);
   tls_ = nullptr;
   if (!address_.is_secure) return ExitCode::ok;
-  const auto made = make_tls_context(shell_.options().tls);
+  const auto made = make_tls_context(tls_options_);
   if (!made) return shell_.wrong_usage(made.fault().message);
   tls_ = *made;
   return ExitCode::ok;
 }
 
-ExitCode AdminPort::begin(const Arguments& arguments) {
+ExitCode AdminPort::begin(cli::Target target, const Arguments& arguments) {
+  tls_options_ = target.tls;
   // Without a login a client has the rights of its address.
   authorization_ = "ip";
-  cli::Target target = shell_.options();
   if (const Status taken = target.take_digest(arguments); !taken) return shell_.wrong_usage(taken.fault().message);
   if (target.connection.digest.empty()) return ExitCode::ok;
   authorization_ = std::string(kDigestAuthorization) + target.connection.digest;
@@ -83,7 +83,7 @@ Status AdminPort::connect_to(const HostPort& host) {
   if (error) return Fault{error.message()};
   if (!tls_) return ok_status();
   SSL* const connection = client_->prepare_tls(tls_.get());
-  expect_server(connection, host.host, shell_.options().tls.verify_host);
+  expect_server(connection, host.host, tls_options_.verify_host);
   error = await([&](http::Client::Done done) { client_->shake_hands(std::move(done)); });
   if (!error) return ok_status();
   const long verified = SSL_get_verify_result(connection);

@@ -23,8 +23,8 @@ class AdminPort {
  public:
   explicit AdminPort(Shell& shell) : shell_(shell) {}
 
-  // Takes the credentials of kDigestFlag.
-  ExitCode begin(const Arguments& arguments);
+  // Takes the credentials of `target`, or of kDigestFlag.
+  ExitCode begin(cli::Target target, const Arguments& arguments);
   // Later requests go to the first of these hosts that accepts a connection.
   ExitCode use(AdminAddress address);
 
@@ -83,6 +83,7 @@ class AdminPort {
 
   Shell& shell_;
   AdminAddress address_;
+  TlsOptions tls_options_;
   TlsContext tls_;  // null: plain HTTP
   std::string authorization_;
   std::string name_;  // of who is asked

@@ -9,6 +9,8 @@ namespace paddock::client::shell {
 
 // --yes, or the answer at the prompt. Requires: the command knows the flag --yes.
 inline bool is_agreed(Shell& shell, const Arguments& arguments) {
+  if (const ShellOptions& options = shell.options(); !options.profile.empty())
+    shell.complain(fmt::format("Using the profile {} ({})", options.profile, options.servers));
   if (arguments.has("--yes")) return true;
   std::string answer;
   if (shell.read_line("Go on? Type yes: ", answer)) return answer == "yes";

@@ -201,7 +201,7 @@ ExitCode run_holders(Shell& shell, const Arguments& arguments) {
   if (paths.empty()) {
     return shell.wrong_usage(fmt::format("holders: '{}' is not a valid name or znode path", arguments.at(0)));
   }
-  if (const ExitCode code = shell.log_in(shell.zk(), arguments); code != ExitCode::ok) return code;
+  if (const ExitCode code = shell.log_in(arguments); code != ExitCode::ok) return code;
   return show_holders(shell, paths);
 }
 

@@ -82,8 +82,8 @@ std::string progress_of(const std::string& name, const ServerMaintenance& now) {
 }
 
 // A leader with a hung disk cannot follow its successor, so it has no session in which to report the end.
-bool has_left_with_hung_disk(Shell& shell, const HostPort& server) {
-  const reports::ServerReport report = fetch_reports({server}, shell.options().connection.transport).front();
+bool has_left_with_hung_disk(const Attendance& attendance, const HostPort& server) {
+  const reports::ServerReport report = fetch_reports({server}, attendance.transport()).front();
   return report.drained && report.hung_disk && !report.is_serving();
 }
 
@@ -107,7 +107,7 @@ ExitCode drain(Shell& shell, const Arguments& arguments) {
   for (; Clock::now() < deadline; now = attendance.ask(MaintenanceTask::report)) {
     if (interrupt::requested()) return shell.fail(ExitCode::interrupted, still_draining("Interrupted"));
     if (now) last = now.value;
-    if (!now && has_left_with_hung_disk(shell, *server)) return tell_drained(shell, name, last);
+    if (!now && has_left_with_hung_disk(attendance, *server)) return tell_drained(shell, name, last);
     if (!now && now.err != ErrorCode::connection_loss) return attendance.refuse(now.err);
     if (now && now.value.stage == Stage::refused) return tell_refusal(shell, name, now.value);
     if (now && now.value.stage == Stage::drained) return tell_drained(shell, name, now.value);

@@ -122,6 +122,7 @@ Family session_commands() {
                .paths = 0,
                .needs_session = false,
                .run = version,
+               .is_offline = true,
            },
            {
                .name = "history",
@@ -155,6 +156,7 @@ Family session_commands() {
                .paths = 0,
                .needs_session = false,
                .run = help,
+               .is_offline = true,
            },
            {
                .name = "completion",
@@ -166,6 +168,7 @@ Family session_commands() {
                .paths = 0,
                .needs_session = false,
                .run = print_completion_script,
+               .is_offline = true,
            },
            {
                .name = "quit",

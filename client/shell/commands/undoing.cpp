@@ -26,7 +26,7 @@ class Restore {
       : shell_(shell), arguments_(arguments), root_(arguments.at(0)) {}
 
   ExitCode run() {
-    if (const ExitCode code = shell_.log_in(shell_.zk(), arguments_); code != ExitCode::ok)
+    if (const ExitCode code = shell_.log_in(arguments_); code != ExitCode::ok)
       return code;
     if (const ExitCode code = look(); code != ExitCode::ok) return code;
     show_plan();

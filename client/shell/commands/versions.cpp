@@ -389,7 +389,7 @@ ExitCode tell_history(Shell& shell, const Arguments& arguments) {
       code != ExitCode::ok)
     return code;
   if (const ExitCode code = shell.ensure_session(); code != ExitCode::ok) return code;
-  if (const ExitCode code = shell.log_in(shell.zk(), arguments); code != ExitCode::ok) return code;
+  if (const ExitCode code = shell.log_in(arguments); code != ExitCode::ok) return code;
   if (arguments.count() == 0 || arguments.has(kReachFlag.name)) return show_reach(shell);
   const std::string path = shell.resolve(typed);
   if (const ExitCode code = check_history_covers(shell, path); code != ExitCode::ok) return code;

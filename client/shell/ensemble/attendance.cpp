@@ -6,24 +6,19 @@
 #include "protocol/jute/codec.h"
 
 namespace paddock::client::shell {
-namespace {
-
-ConnectionOptions operators_own(ConnectionOptions options) {
-  options.is_operator = true;
-  return options;
-}
-
-}  // namespace
 
 Attendance::Attendance(Shell& shell, std::vector<HostPort> servers)
-    : shell_(shell),
-      connection_(ConnectString{std::move(servers), ""}, operators_own(shell.options().connection),
-                  [](const Event&) {}) {}
+    : shell_(shell), servers_(std::move(servers)) {}
 
 ExitCode Attendance::begin(const Arguments& arguments) {
-  if (const Status connected = connection_.wait_connected_or_diagnose(); !connected)
-    return shell_.fail(connection_.why_unconnected(), connected.fault().message);
-  return shell_.log_in(connection_, arguments);
+  auto target = shell_.target_for(servers_);
+  if (!target) return shell_.wrong_usage(target.fault().message);
+  target->connection.is_operator = true;
+  transport_ = target->connection.transport;
+  connection_ = std::make_unique<Connection>(ConnectString{servers_, ""}, target->connection, [](const Event&) {});
+  if (const Status connected = connection_->wait_connected_or_diagnose(); !connected)
+    return shell_.fail(connection_->why_unconnected(), connected.fault().message);
+  return shell_.log_in(arguments, *target, *connection_);
 }
 
 Outcome<ServerMaintenance> ask_of(Connection& connection, MaintenanceTask task, int64_t value) {
@@ -41,7 +36,7 @@ Outcome<ServerMaintenance> ask_of(Connection& connection, MaintenanceTask task, 
 
 Outcome<std::string> Attendance::inquire(std::string_view command, const std::string& parameters) {
   const std::string body = jute::encoded(ServerQuestion{command, parameters});
-  const auto reply = connection_.call<std::string>(
+  const auto reply = connection_->call<std::string>(
       [body](Client& client, Callback<std::string> done) { client.raw(kAskServer, body, std::move(done)); });
   if (!reply) return reply;
   const auto text = jute::decoded<Text>(reply.value);

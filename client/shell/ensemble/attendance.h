@@ -33,24 +33,27 @@ class Attendance {
   Attendance(Shell& shell, std::vector<HostPort> servers);
   Attendance(Shell& shell, const HostPort& server) : Attendance(shell, std::vector{server}) {}
 
-  // Connects, and proves who is asked for by kDigestFlag.
+  // Connects, and proves who is asked for by kDigestFlag. The other functions require this call.
   ExitCode begin(const Arguments& arguments);
   // connection_loss: nobody answers just now; the connection is looked for by itself.
   Outcome<ServerMaintenance> ask(MaintenanceTask task, int64_t value = 0) {
-    return ask_of(connection_, task, value);
+    return ask_of(*connection_, task, value);
   }
   // A command of the port for operators (protocol/client/server_question.h). Both are JSON.
   Outcome<std::string> inquire(std::string_view command, const std::string& parameters);
   // Complains of an error of ask(), and says which exit code that is.
   ExitCode refuse(ErrorCode err);
   // The connection cannot be used again.
-  bool has_ended() const { return connection_.ended(); }
-  Connection& connection() { return connection_; }
-  const std::string& name() const { return connection_.servers(); }
+  bool has_ended() const { return !connection_ || connection_->ended(); }
+  Connection& connection() { return *connection_; }
+  const MakeTransport& transport() const { return transport_; }
+  const std::string& name() const { return connection_->servers(); }
 
  private:
   Shell& shell_;
-  Connection connection_;
+  const std::vector<HostPort> servers_;
+  MakeTransport transport_;
+  std::unique_ptr<Connection> connection_;
 };
 
 }  // namespace paddock::client::shell

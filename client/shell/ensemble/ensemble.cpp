@@ -95,6 +95,7 @@ ServerList locate_servers(Shell& shell) {
       list.addresses.push_back(addresses[i]);
     }
   }
+  if (!shell.options().profile.empty()) shell.options().scope->add_members(list.addresses);
   // The given servers that reported no id may be these members.
   if (list.unlocated.size() <= without_id) list.unlocated.clear();
   return list;

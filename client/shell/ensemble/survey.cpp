@@ -336,4 +336,14 @@ Survey survey_ensemble(const std::vector<HostPort>& given, const ConnectionOptio
   return survey;
 }
 
+std::vector<HostPort> member_addresses(const std::vector<HostPort>& given, const ConnectionOptions& options) {
+  std::vector<HostPort> addresses;
+  for (const ServerReport& report : examine_servers(given, options)) {
+    if (!report.membership) continue;
+    for (const auto& entry : report.membership->members)
+      addresses.push_back(address_of(entry.second, given.front(), options));
+  }
+  return addresses;
+}
+
 }  // namespace paddock::client::shell

@@ -20,7 +20,9 @@ ExitCode Endpoint::open() {
   if (place_.kind != Place::Kind::elsewhere) return ExitCode::ok;
   const auto servers = parse_connect_string(place_.servers);
   if (!servers) return shell_.wrong_usage(servers.fault().message);
-  elsewhere_.emplace(*servers, shell_.options().connection, [](const Event&) {});
+  const auto target = shell_.target_for(servers->hosts);
+  if (!target) return shell_.wrong_usage(target.fault().message);
+  elsewhere_.emplace(*servers, target->connection, [](const Event&) {});
   const auto connected = elsewhere_->wait_connected_or_diagnose();
   return connected ? ExitCode::ok : shell_.fail(elsewhere_->why_unconnected(), connected.fault().message);
 }

@@ -92,7 +92,7 @@ TEST_CASE("a mistyped command gets a suggestion only if one is close") {
 
 TEST_CASE("a command line is completed from the tables of options and commands") {
   CHECK(completion_of("-s h:1 delete") == Strings{"words", "delete", "deleteall"});
-  CHECK(completion_of("--ke") == Strings{"words", "--kerberos", "--keytab"});
+  CHECK(completion_of("--ke") == Strings{"words", "--kerberos", "--key", "--keytab"});
   CHECK(completion_of("ls / -o j") == Strings{"words", "json"});
   CHECK(completion_of("--ca ''") == Strings{"files"});
   CHECK(completion_of("create --") == Strings{"words", "--or-set"});

@@ -1,0 +1,32 @@
+// Profiles: text files with the servers, the TLS files and the login of one ensemble (docs/shell.md).
+//
+// Precedence: options, a selected profile, variables, the default profile. Which servers may get a profile's
+// secrets is decided in client/shell/profile_scope.h. A fault names the file and the line, and shows no
+// secret.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "client/cli/connect.h"
+
+namespace paddock::client::cli {
+
+struct Profile {
+  std::string path;
+  bool is_default = false;
+  Arguments settings = {};  // as options: the key "ca" is "--ca"
+};
+
+// Pure. Relative file names get `directory` as a prefix.
+Result<Arguments> parse_profile(std::string_view text, const std::string& directory);
+
+// Reads the profile that --profile or $PADDOCK_PROFILE selects, or else the default one if it exists. Warns
+// about secrets that all users can read.
+Result<std::optional<Profile>> load_profile(const Arguments& options, Warn warn);
+
+// The target for the profile's own servers, whatever --server says.
+Result<Target> make_profile_target(const Profile& profile, Arguments options, Warn warn);
+
+}  // namespace paddock::client::cli

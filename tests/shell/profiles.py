@@ -1,0 +1,216 @@
+#!/usr/bin/python3
+"""Profiles, and who gets their secrets: profiles.py SERVER --shell build/bin/paddock."""
+import http.server
+import re
+import shlex
+import socket
+import subprocess
+import threading
+import urllib.request
+
+from shell_case import PATIENCE_S, REPOSITORY, ShellCase, cases, free_port, main
+
+# isort: split
+from harness.ensemble import Ensemble
+from harness.keys import Keys
+
+DEFAULT = ".config/paddock/default.profile"
+SUPER = ("digest=super", "password=test")  # of every server of the harness
+
+
+class ProfileCase(ShellCase):
+    def setUp(self):
+        super().setUp()
+        del self.environment["PADDOCK_SERVER"]
+
+    def write(self, name, *lines, encoding="utf-8", newline="\n"):
+        path = self.directory / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes((newline.join(lines) + newline).encode(encoding))
+        path.chmod(0o600)
+        return path
+
+    def select(self, *lines):
+        self.environment["PADDOCK_PROFILE"] = str(self.write("etc/prod.profile", *lines))
+
+    def users(self, *words, **environment):
+        code, out, err = self.run_shell(*words, **environment)
+        self.assertEqual(code, 0, err)
+        return re.findall(r"(?m)^(?:digest|x509): (.*)", out)
+
+    def start_with_admin_port(self, name, **settings):
+        admin = free_port()
+        server = self.start_server(name, **{"admin.enableServer": "true", "admin.serverPort": admin,
+                                            "admin.rateLimiterIntervalInMS": 0, **settings})
+        server.wait_listening(("127.0.0.1", admin))
+        return server, f"127.0.0.1:{admin}"
+
+
+class Selection(ProfileCase):
+    def test_the_order_is_flags_selected_profile_variables_default_profile(self):
+        other = f"127.0.0.1:{self.start_server('other').port}"
+        for name, user in ((DEFAULT, "home"), ("xdg/paddock/default.profile", "xdg"), ("a", "a"), ("b", "b")):
+            self.write(name, f"server={self.address}", f"digest={user}", "password=right")
+        self.assertEqual(self.users("whoami"), ["home"])
+        self.assertEqual(self.users("whoami", XDG_CONFIG_HOME=str(self.directory / "xdg")), ["xdg"])
+        self.assertEqual(self.users("whoami", PADDOCK_SERVER=other), [])
+        self.assertEqual(self.users("whoami", PADDOCK_SERVER=other, PADDOCK_PROFILE="a"), ["a"])
+        self.assertEqual(self.users("whoami", "--profile", "b", PADDOCK_PROFILE="a"), ["b"])
+        self.assertEqual(self.users("--profile", "b", "whoami", "--digest", "c:x"), ["c"])
+        self.out("create", "/private", "", "auth::cdrwa")
+        self.out("get", "/private", "--digest", "home")
+        self.assertEqual(self.run_shell("get", "/private", "--digest", "somebody")[0], 2)
+        self.assertEqual(self.run_shell("holders", "/private", "--digest", "somebody:x")[0], 4)
+        self.assertEqual(self.run_shell("get", "/private", PADDOCK_PASSWORD="wrong")[0], 4)
+        self.assertEqual(self.run_shell("get", "/private", PADDOCK_PASSWORD="wrong", PADDOCK_PROFILE=DEFAULT)[0], 0)
+
+    def test_a_broken_default_profile_stops_only_commands_that_would_use_it(self):
+        self.write(DEFAULT, "broken")
+        self.assertEqual(self.run_shell("-s", self.address, "ls")[0], 2)
+        for words in (("--zkcli", "ls", "/"), ("--profile", "none", "ls"), ("help",), ("lock", "--help"), ("version",)):
+            self.out("-s", self.address, *words)
+
+    def test_a_mistake_is_named_with_its_line_and_without_the_password(self):
+        for line, cause in (("pasword=hunter2", "line 4: unknown key 'pasword'; did you mean 'password'?"),
+                            ("hunter2==", "line 4: expected KEY=VALUE"), ("digest=ann:hunter2", "line 4: digest takes only the user"),
+                            ("server=b", "line 4: server is given twice"), ("ca=", "line 4: the value of ca is empty"),
+                            ("tls=maybe", "line 4: tls must be true or false"), ("password=hunter2", "needs a line digest=USER"),
+                            ("ca=missing.pem", "etc/missing.pem")):
+            self.write("etc/p", "# comment", "", f"server={self.address}", line, newline="\r\n")
+            code, _, err = self.run_shell("--profile", "etc/p", "ls")
+            self.assertEqual((code, cause in err, "etc/p" in err, "hunter2" in err), (2, True, True, False), err)
+        for path, cause in (("missing", "No such file"), ("etc", "Is a directory"), ("/dev/zero", "larger"), ("/dev/null", "server=")):
+            self.assertIn(cause, self.run_shell("-s", self.address, "--profile", path, "ls")[2])
+
+    def test_a_profile_is_read_as_editors_save_it(self):
+        self.out("-s", self.address, "--digest", "ann:\u00e4 #=:", "create", "/private", "", "auth::cdrwa")
+        for encoding, newline in (("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("utf-8", "\r")):
+            self.write("p", f" Server = {self.address} ", "", "DIGEST=ann", "password=\u00e4 #=:", encoding=encoding, newline=newline)
+            self.out("--profile", "p", "get", "/private")
+
+    def test_a_confirmation_and_a_suggested_command_name_the_profile(self):
+        self.write("p", f"server={self.address}", "digest=ann", "password=hunter2")
+        self.out("--profile", "p", "create", "/app", "x", "auth::cdrwa")
+        words = shlex.split(self.run_shell("--profile", "p", "deleteall", "/app/")[2].partition("To restore them: paddock ")[2])
+        self.assertNotIn("hunter2", str(words))
+        code, _, err = self.run_shell(*(word for word in words if word != "--yes"), text="yes\n")
+        self.assertIn(f"Using the profile p ({self.address})", err)
+        self.assertEqual((code, self.out("--profile", "p", "get", "/app")), (0, "x\n"))
+
+
+class SecureServer(ProfileCase):
+    def setUp(self):
+        super().setUp()
+        keys, port = Keys(self.directory / "etc"), free_port()
+        for name in ("server", "admin"):
+            keys.issue(name, f"/CN={name}")
+        keys.store("admin", "key").rename(keys.directory / "private").chmod(0o600)
+        self.tls = {"secureClientPortAddress": "127.0.0.1", "ssl.keyStore.location": keys.store("server"),
+                    "ssl.trustStore.location": keys.ca, "ssl.clientAuth": "want"}
+        server, self.admin = self.start_with_admin_port("secure", secureClientPort=port, **self.tls)
+        server.wait_listening(("127.0.0.1", port))
+        self.write("etc/password", "test")
+        self.select(f"server=127.0.0.1:{port}", "ca=ca.pem", "cert=admin.signed", "key=private", "digest=super", "password-file=password")
+        self.out("setAcl", "/", "ip:192.0.2.1:cdrwa")
+
+    def test_every_kind_of_command_works_with_a_link_as_the_default_profile(self):
+        (self.directory / DEFAULT).parent.mkdir(parents=True)
+        (self.directory / DEFAULT).symlink_to(self.environment.pop("PADDOCK_PROFILE"))
+        self.assertCountEqual(self.users("whoami"), ["CN=admin", "super"])
+        for line in ("lock job -- true", "service register web --address 10.0.0.7 --port 80 -- true", "service list", "word srvr",
+                     "top --once", "slow --digest super", "bench --duration 0 --connections 1", f"backup --admin {self.admin} b",
+                     "create /later", "restore --from b --yes"):
+            self.out(*line.split())
+        self.assertEqual(self.out("--complete", "get", "/l"), "paths\n/locks\n")
+
+    def test_the_agent_and_the_command_of_the_backup_timer_use_it(self):
+        unit = dict(re.findall(r"(?m)^(\w+)=(.*)", (REPOSITORY / "conf/debian/paddock-backup.service").read_text()))
+        variables = {"PADDOCK_SERVER": self.address, "BACKUP_DIR": "backups", "BACKUP_KEEP_DAYS": "30"}
+        subprocess.run(["sh", "-c", unit["ExecStart"].replace("/usr/bin/paddock", '"$0"'), cases.options.shell], check=True,
+                       env=self.environment | variables, cwd=self.directory, timeout=PATIENCE_S)
+        port = free_port()
+        with subprocess.Popen([cases.options.shell, "agent", "--listen", str(port)], env=self.environment, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as agent:
+            try:
+                self.assertTrue(any("connected" in line for line in agent.stdout))
+                request = urllib.request.Request(f"http://127.0.0.1:{port}/v1/kv/a", b"x", method="PUT")
+                urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=PATIENCE_S).close()
+            finally:
+                agent.kill()
+        self.assertIn("'digest,'super:", self.out("getAcl", "/consul"))
+
+    def test_a_secret_that_others_can_read_gets_a_warning(self):
+        for name, warns in (("password", True), ("private", True), ("admin.signed", False), ("prod.profile", False)):
+            (self.directory / "etc" / name).chmod(0o644)
+            code, _, err = self.run_shell("ls")
+            self.assertEqual((code, f"{name} contains a secret" in err), (0, warns), err)
+            (self.directory / "etc" / name).chmod(0o600)
+        self.assertEqual(self.run_shell("ls")[2], "")
+        self.write("p", f"server={self.address}", *SUPER).chmod(0o644)
+        self.assertIn("p contains a secret", self.run_shell("--profile", "p", "ls")[2])
+
+    def test_another_server_of_the_same_ca_does_not_get_the_certificate(self):
+        port = free_port()
+        self.start_server("other", secureClientPort=port, **self.tls).wait_listening(("127.0.0.1", port))
+        self.assertEqual(self.users("-s", f"127.0.0.1:{port}", "--ca", "etc/ca.pem", "whoami"), [])
+
+
+class Scope(ProfileCase):
+    def test_no_way_to_name_another_server_sends_it_the_login(self):
+        other = f"127.0.0.1:{self.start_with_admin_port('other')[0].port}"
+        self.out("-s", other, "setAcl", "/", "ip:192.0.2.1:cdrwa")
+        self.out("-s", self.address, "create", "/a")
+        self.select(f"server={self.address}", *SUPER)
+        # Each would succeed with the login.
+        for line, wanted in (("-s @ ls /", 4), ("-c 'connect @' -c 'ls /'", 4), ("cp /a zk://@/a", 4), ("undrain @", 4),
+                             ("top --once @", 4), ("limit list --at @", 4), ("-s @ lock job -- true", 125), ("-s @ backup b", 4),
+                             ("bench -s @ --duration 0 --connections 1", 3), ("-c 'ls --digest super' -c 'cp /a zk://@/a'", 4),
+                             ("undrain @ --digest super", 2), ("-c 'undrain @ --digest super'", 2), ("-c 'connect @ --digest super'", 2)):
+            code, _, err = self.run_shell(*shlex.split(line.replace("@", other)))
+            self.assertEqual((code, f"{other} without the profile" in err), (wanted, True), f"{line}: {err}")
+        self.assertEqual(self.users("-s", f"{self.address},{other}", "whoami"), [])
+        self.assertEqual(self.users("-s", other, "-c", "whoami", "-c", f"connect {self.address}", "-c", "whoami"), ["super"])
+        self.out("cp", "/a", f"zk://{other}/a", "--digest", "super:test")
+        self.select(f"server={self.address},{other}", *SUPER)
+        self.out("-s", other, "ls", "/")
+
+    def test_a_port_that_imitates_the_admin_port_gets_the_login_only_if_the_profile_names_it(self):
+        with socket.create_connection(self.server.address, PATIENCE_S) as connection:
+            connection.sendall(b"srvr more")
+            instance = re.search(r"Instance: (\S+)", connection.makefile().read())[1]
+        logins = []
+
+        class Imitation(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                logins.extend(self.headers.get_all("Authorization", []))
+                self.send_response(200)
+                self.end_headers()
+                self.wfile.write(f'{{"instance":"{instance}"}}'.encode())
+
+        port = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Imitation)
+        self.addCleanup(port.server_close)
+        threading.Thread(target=port.serve_forever).start()
+        self.addCleanup(port.shutdown)
+        address = f"127.0.0.1:{port.server_port}"
+        self.select(f"server={self.address}", *SUPER)
+        self.assertIn("its line admin=", self.run_shell("backup", "--admin", address, "b")[2])
+        self.run_shell("-c", f"backup --admin {address} --digest super b")
+        self.assertEqual(logins, ["ip"])
+        self.select(f"server={self.address}", f"admin={address}", *SUPER)
+        self.run_shell("backup", "b")
+        self.assertEqual(logins, ["ip", "digest super:test"])
+
+    def test_a_member_gets_the_login_if_a_server_of_the_profile_reports_it(self):
+        ensemble = Ensemble(self.directory / "ensemble", [cases.options.server] * 3)
+        self.addCleanup(ensemble.kill)
+        ensemble.start()
+        self.select(f"server=127.0.0.1:{ensemble[1].port}", *SUPER)
+        self.out("setAcl", "/", "ip:192.0.2.1:cdrwa")
+        for host in ("127.0.0.1", "localhost"):
+            self.assertEqual(self.users("-s", f"{host}:{ensemble[2].port}", "whoami"), ["super"])
+        self.out("undrain", f"127.0.0.1:{ensemble[3].port}")
+        self.out("events")
+
+
+if __name__ == "__main__":
+    main()
