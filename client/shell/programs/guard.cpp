@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
+#include <csignal>
 #include <cstring>
 
 #include "client/recipes/election.h"
@@ -165,15 +166,24 @@ class Guard {
     supervisor_.start({{"PADDOCK_FENCE", std::to_string(hold.fence().value)}, {"PADDOCK_NODE", hold.path()}},
                       deadlines_);
     started_ = true;
+    const Limits minimum(Deadline::in_ms(options_.min_hold_ms), stop_.get_token());
     const Limits none;
     while (!result_ && !hold.is_lost()) co_await wake_.wait(none);
+    // The command may have ended before the loss, while this process was not running.
+    if (options_.min_hold_ms > 0) read_reports();
     if (!result_ && !lost_) {
       supervisor_.stop();
       fail(kGuardLost, "lost");
       lost_ = true;
     }
     while (!result_) co_await wake_.wait(none);
-    co_return lost_ ? kGuardLost : *result_;
+    if (lost_) co_return kGuardLost;
+    if (options_.min_hold_ms > 0) {
+      while (!hold.is_lost() && !minimum.reached()) co_await wake_.wait(minimum);
+      if (!minimum.reached())
+        warn("lost during --min-hold, after the command had ended; another host may run it again");
+    }
+    co_return *result_;
   }
 
   Async<void> warn_about_settings(std::string node, int64_t timeout_ms, Limits limits) {
@@ -188,15 +198,20 @@ class Guard {
     if (warning) warn(*warning);
   }
 
+  void read_reports() {
+    while (!result_) {
+      const auto report = supervisor_.next_report();
+      if (!report) return;
+      take(*report);
+    }
+  }
+
   void take_reports() {
     reports_.async_wait(boost::asio::posix::descriptor_base::wait_read,
                         [this](const boost::system::error_code& err) {
                           if (err) return;
-                          while (!result_) {
-                            const auto report = supervisor_.next_report();
-                            if (!report) return take_reports();
-                            take(*report);
-                          }
+                          read_reports();
+                          if (!result_) return take_reports();
                           wake_.notify();
                         });
   }
@@ -207,6 +222,7 @@ class Guard {
         print_error(kGuardCommandNotFound,
                     fmt::format("{}: {}", options_.command.front(), std::strerror(report.number)));
         result_ = kGuardCommandNotFound;
+        stop_.request_stop();  // no minimum hold: another host may be able to run it
         break;
       case Supervisor::Report::Kind::overdue:
         if (!lost_) fail(kGuardLost, "lost: no server has confirmed the session, and it may expire");
@@ -228,6 +244,9 @@ class Guard {
       while (const auto signal = signal_reader_.next()) {
         if (started_) {
           supervisor_.forward(signal->number, signal->sent_to_group);
+          // A request to stop also ends the minimum hold. A running command may reload on SIGHUP.
+          const bool informs = signal->number == SIGUSR1 || signal->number == SIGUSR2;
+          if (!informs && (signal->number != SIGHUP || result_)) stop_.request_stop();
         } else {
           interrupted_ = signal->number;
           stop_.request_stop();

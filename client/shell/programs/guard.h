@@ -36,6 +36,7 @@ struct GuardOptions {
   recipes::Parents parents = recipes::Parents::by_layout;
   std::optional<int64_t> wait_ms;  // none: no limit; 0: one attempt
   std::optional<int64_t> kill_after_ms;
+  int64_t min_hold_ms = 0;  // from the start of the command, even if it ends earlier
   StopPolicy policy = StopPolicy::before_expiry;
   std::vector<std::string> command;
 };

@@ -40,7 +40,10 @@ Status read_guard_flags(const Arguments& arguments, GuardOptions& guard) {
   cli::FlagReader reader(arguments);
   guard.identifier = arguments.text("--id", host_and_pid());
   if (arguments.has("--leases")) guard.leases = reader.integer("--leases", 1, INT32_MAX, 1);
-  if (!is_negative_number(arguments.text("--wait", "-1"))) guard.wait_ms = reader.duration_ms("--wait", 0);
+  guard.min_hold_ms = reader.duration_ms("--min-hold", 0);
+  // A contender that waited would run the job again.
+  if (!is_negative_number(arguments.text("--wait", arguments.has("--min-hold") ? "0" : "-1")))
+    guard.wait_ms = reader.duration_ms("--wait", 0);
   if (arguments.has("--kill-after"))
     guard.kill_after_ms =
         is_negative_number(arguments.text("--kill-after")) ? 0 : reader.duration_ms("--kill-after", 0);
@@ -85,6 +88,8 @@ Command guard_command(std::string_view name) {
       .flags =
           {{"--id", "TEXT", "identifier shown to other contenders (default: HOST:PID)"},
            {"--wait", "SECONDS", "maximum time to wait; 0 tries once (default: no limit)"},
+           {"--min-hold", "SECONDS",
+            "hold for at least this long, even if the command ends; implies --wait 0"},
            {"--kill-after", "SECONDS",
             "time between SIGTERM and SIGKILL (default: 5, less if the session timeout requires it)"},
            {"--style", "STYLE",
