@@ -303,7 +303,7 @@ void Shell::on_event(const Event& event) {
   if (event_listener_) return event_listener_(event);
   if (!events_wanted_) return;
   notices_.tell(fmt::format("\nWATCHER::\n\nWatchedEvent state:SyncConnected type:{} path:{} zxid: {}\n",
-                            event_name(event.type), event.path, event.zxid.value));
+                            event_name(event.type), for_standard_error(event.path), event.zxid.value));
 }
 
 void Shell::on_state(SessionState before, SessionState now) {

@@ -93,10 +93,6 @@ Result<ShellOptions> shell_options_of(const cli::Invocation& line, bool may_conn
   return options;
 }
 
-Output standard_output(Format format) {
-  return {format, wants_colours(STDOUT_FILENO), write_output};
-}
-
 ExitCode run_shell(const cli::Invocation& line, ShellOptions options, Format format) {
   if (line.command == nullptr || !line.command->is_program) interrupt::install();
   Output out = standard_output(format);

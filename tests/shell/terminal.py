@@ -81,6 +81,16 @@ class Terminal(ShellCase):
         self.enter(f"connect {other}")
         self.wait_for_end(f"[paddock: {other}(CONNECTED) 1]")
 
+    def test_a_terminal_shows_the_escape_sequences_of_a_value_and_a_pipe_gets_its_bytes(self):
+        value = "a\x1b[8mb\x9bc"
+        self.out("create", "/v", value, f"world:anyone:cdrwa,digest:{value}:hash:r")
+        self.assertEqual(self.out("get", "-n", "/v"), value)
+        self.start()
+        for count, line in enumerate(("get /v", "grep a /v", "getAcl /v", "get -n /v"), 1):
+            self.enter(line)
+            self.wait_for(f"(CONNECTED) {count}]")
+            self.assertEqual(self.screen().count(r"a\x1b[8mb\u009bc"), count, self.screen())
+
     def test_commands_flags_and_paths_are_completed(self):
         self.out(text="create /cellar x\ncreate /cellar/wine y\ncreate /cellar/water z\n")
         self.start()

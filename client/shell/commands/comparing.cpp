@@ -69,7 +69,7 @@ void show(Shell& shell, const Difference& difference) {
     add("aversion", left.acl_version, right.acl_version);
     add("counter", left.counter, right.counter);
   }
-  shell.out().row(shell.out().paint(colour, text), row);
+  shell.out().row(text, row, {colour});
 }
 
 ExitCode diff(Shell& shell, const Arguments& arguments) {

@@ -109,7 +109,7 @@ void show_table(Shell& shell, const std::vector<ServerReport>& all, const std::v
   const std::string table = table_text(rows);
   size_t line = 0;
   for (const std::string_view text : lines_of(table))
-    shell.out().raw((is_red.at(line++) ? shell.out().paint("red", text) : std::string(text)) + '\n');
+    shell.out().raw(std::string(text) + '\n', {is_red.at(line++) ? "red" : ""});
 }
 
 // On standard error, so that standard output stays one row for each server.

@@ -131,7 +131,8 @@ ExitCode run_top(Shell& shell, const Arguments& arguments) {
     if (shell.out().format() == Format::json) {
       shell.out().show("", joined);
     } else {
-      shell.out().raw((refreshes ? "\033[H\033[J" : "") + top_text(joined, servers) + '\n');
+      if (refreshes) shell.out().clear_screen();
+      shell.out().raw(top_text(joined, servers) + '\n');
       flush_output();
     }
   } while (refreshes && wait_for_refresh());

@@ -58,8 +58,8 @@ bool search_node(Shell& shell, const Arguments& arguments, const Pattern& patter
     ++number;
     if (!pattern.matches(line)) continue;
     any = true;
-    shell.out().row(fmt::format("{}:{}", shell.out().paint("cyan", node.path), line),
-                    {{"path", node.path}, {"line", number}, {"text", line}});
+    shell.out().row(fmt::format("{}:{}", node.path, line),
+                    {{"path", node.path}, {"line", number}, {"text", line}}, {"cyan", node.path.size()});
   }
   return any;
 }

@@ -23,6 +23,7 @@
 #include "client/shell/input/passwords.h"
 #include "client/shell/input/prompt_history.h"
 #include "client/shell/input/typed_text.h"
+#include "client/shell/output/output.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -121,7 +122,7 @@ std::string in_columns(const std::vector<std::string>& words, size_t screen_widt
   std::string text;
   for (size_t row = 0; row < rows; ++row) {
     for (size_t i = row; i < words.size(); i += rows) {
-      text += words[i];
+      text += escape_controls(words[i]);
       if (i + rows < words.size()) text.append(width - display_width(words[i]), ' ');
     }
     text += '\n';

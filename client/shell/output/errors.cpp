@@ -31,6 +31,15 @@ std::string_view error_class(int exit_code) {
   }
 }
 
+void write_error_line(std::string_view line) {
+  // Earlier results come first when both outputs go to the same place.
+  std::fflush(stdout);
+  // On a terminal, the current line may hold the echo of Ctrl-C or a progress display.
+  const std::string_view erase = ::isatty(STDERR_FILENO) ? "\r\033[K" : "";
+  const std::string text = fmt::format("{}{}\n", erase, line);
+  std::fwrite(text.data(), 1, text.size(), stderr);
+}
+
 }  // namespace
 
 Json error_json(const ErrorReport& report) {
@@ -85,7 +94,8 @@ void print_error(const ErrorReport& report) {
   if (error_format == Format::json) {
     print_notice(error_json(report).dump(-1, ' ', false, Json::error_handler_t::replace));
   } else {
-    print_notice(wants_colours(STDERR_FILENO) ? painted("red", report.message) : report.message);
+    const std::string message = for_standard_error(report.message);
+    write_error_line(wants_colours(STDERR_FILENO) ? painted("red", message) : message);
   }
 }
 
@@ -94,12 +104,7 @@ void print_error(int exit_code, std::string_view message) {
 }
 
 void print_notice(std::string_view line) {
-  // Earlier results come first when both outputs go to the same place.
-  std::fflush(stdout);
-  // On a terminal, the current line may hold the echo of Ctrl-C or a progress display.
-  const std::string_view erase = ::isatty(STDERR_FILENO) ? "\r\033[K" : "";
-  const std::string text = fmt::format("{}{}\n", erase, line);
-  std::fwrite(text.data(), 1, text.size(), stderr);
+  write_error_line(for_standard_error(line));
 }
 
 }  // namespace paddock::client::shell

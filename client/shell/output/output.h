@@ -19,25 +19,29 @@ namespace paddock::client::shell {
 
 enum class Format { plain, json, table };
 
+// Colors the first `bytes` of a line: "red", "green", "yellow", "cyan" or "bold".
+struct Highlight {
+  std::string_view colour = {};
+  size_t bytes = std::string_view::npos;
+};
+
 class Output {
  public:
   using Sink = std::function<void(std::string_view)>;
 
-  // `colours`: whether paint() does anything.
-  Output(Format format, bool colours, Sink sink);
+  // `colours`: whether a Highlight has an effect. For a terminal, all text passes through escape_controls().
+  Output(Format format, bool colours, Sink sink, bool is_terminal = false);
 
   Format format() const { return format_; }
   // The whole result of a command.
   void show(std::string_view plain, const Json& document);
   // One of many.
-  void row(std::string_view plain, Json document);
-  // Bytes as they are, whatever the form.
-  void raw(std::string_view bytes) { sink_(bytes); }
+  void row(std::string_view plain, Json document, Highlight highlight = {});
+  // The same bytes in every form.
+  void raw(std::string_view bytes, Highlight highlight = {});
+  void clear_screen() { sink_("\033[H\033[J"); }
   // A command has ended, or wants its rows seen now.
   void flush();
-
-  // "red", "green", "yellow", "cyan", "bold"; the text itself without colours or as part of JSON.
-  std::string paint(std::string_view colour, std::string_view text) const;
 
  private:
   void line(std::string_view text);
@@ -45,10 +49,16 @@ class Output {
   const Format format_;
   const bool colours_;
   const Sink sink_;
+  const bool is_terminal_;
   std::vector<Json> rows_;
 };
 
-// As paint(), for whoever has no Output.
+// Writes control characters as \x1b or \u009b, so that a terminal shows them and does not obey them. Tabs and
+// line ends stay, and JSON stays valid.
+std::string escape_controls(std::string_view text);
+// The same if standard error is a terminal.
+std::string for_standard_error(std::string_view text);
+
 std::string painted(std::string_view colour, std::string_view text);
 // Whether the terminal behind `descriptor` wants colours: there is one, it is not dumb, NO_COLOR is not set.
 bool wants_colours(int descriptor);

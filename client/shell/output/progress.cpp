@@ -6,6 +6,8 @@
 
 #include <algorithm>
 
+#include "client/shell/output/output.h"
+
 namespace paddock::client::shell {
 namespace {
 
@@ -42,7 +44,7 @@ bool PassingLine::is_due() {
 void PassingLine::show(std::string_view text) {
   next_ = Clock::now() + kBetween;
   shown_ = true;
-  fmt::print(stderr, "\r{}\033[K", text.substr(0, room()));
+  fmt::print(stderr, "\r{}\033[K", escape_controls(text).substr(0, room()));
 }
 
 void Progress::add(size_t count) {

@@ -9,6 +9,10 @@
 
 namespace paddock::client::shell {
 
+Output standard_output(Format format) {
+  return {format, wants_colours(STDOUT_FILENO), write_output, ::isatty(STDOUT_FILENO) != 0};
+}
+
 void write_output(std::string_view bytes) {
   std::fwrite(bytes.data(), 1, bytes.size(), stdout);
   if (std::ferror(stdout)) interrupt::request();

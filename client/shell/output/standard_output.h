@@ -4,8 +4,11 @@
 
 #include <string_view>
 
+#include "client/shell/output/output.h"
+
 namespace paddock::client::shell {
 
+Output standard_output(Format format);
 void write_output(std::string_view bytes);
 // True when the program behind the pipe has ended, whether or not we have written since.
 bool nobody_reads_output();

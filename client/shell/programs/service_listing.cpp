@@ -49,7 +49,7 @@ class ServiceReader {
   ServiceReader(const ConnectString& servers, const ClientOptions& client, const ServiceQuery& query)
       : query_(query),
         zk_(std::make_shared<AsyncClient>(io_.get_executor(), servers, client)),
-        out_(query.format == Format::json ? Format::json : Format::table, false, write_output) {
+        out_(standard_output(query.format == Format::json ? Format::json : Format::table)) {
     // The connected server may lag behind. A read-only server rejects the sync, and is read as it is.
     const auto synced = read_all<Nothing>(
         {"/"},
@@ -183,7 +183,7 @@ class ServiceEventPrinter {
  public:
   ServiceEventPrinter(std::string base, Format format)
       : base_(std::move(base)),
-        out_(format == Format::json ? Format::json : Format::plain, false, write_output) {}
+        out_(standard_output(format == Format::json ? Format::json : Format::plain)) {}
 
   void take(recipes::TreeCache::Change change, const std::string& path, const NodeData& node) {
     if (path == base_ || parent_path(path) == base_) return;

@@ -84,9 +84,21 @@ TEST_CASE("UTF-8 is told from what only looks like it") {
 }
 
 TEST_CASE("colours are for terminals, and never part of JSON") {
-  CHECK(Printed(Format::plain, true).out.paint("red", "x") == "\033[31mx\033[0m");
-  CHECK(Printed(Format::plain, false).out.paint("red", "x") == "x");
-  CHECK(Printed(Format::json, true).out.paint("red", "x") == "x");
+  const auto printed = [](Format format, bool colours) {
+    std::string text;
+    Output(format, colours, [&](std::string_view bytes) { text += bytes; }).raw("xy", {"red", 1});
+    return text;
+  };
+  CHECK(printed(Format::plain, true) == "\033[31mx\033[0my");
+  CHECK(printed(Format::plain, false) == "xy");
+  CHECK(printed(Format::json, true) == "xy");
+}
+
+TEST_CASE("control characters are escaped in every encoding, and other text is not") {
+  CHECK(escape_controls("\033[2J\a\b\rx\x7f") == R"(\x1b[2J\x07\x08\x0dx\u007f)");
+  CHECK(escape_controls("\xc2\x9b \x9b \xe0\x80\x9b \xe2\033") == "\\u009b \\x9b \xe0\\x80\\x9b \xe2\\x1b");
+  const std::string text = "a\tb\r\n\\ \xc3\x9b \xe2\x94\x94 \xf0\x9f\x90\x8e \xe4\n";
+  CHECK(escape_controls(text) == text);
 }
 
 }  // namespace paddock::client::shell
