@@ -15,6 +15,17 @@ std::string date_text(int64_t ms) {
   return local_time_text(ms, "%a %b %d %H:%M:%S %Z %Y");
 }
 
+// A certificate's subject has commas before its attributes, and escaped ones within them:
+// "CN=web,O=Example\, Inc.". No scheme contains '=', so the next entry is never taken for an attribute.
+size_t acl_entry_end(std::string_view text) {
+  size_t comma = text.find(',');
+  for (; comma != text.npos && text.starts_with("x509:"); comma = text.find(',', comma + 1)) {
+    const size_t next = text.find_first_of("=:, ", comma + 1);
+    if (text[comma - 1] != '\\' && (next == text.npos || text[next] != '=')) break;
+  }
+  return comma;
+}
+
 }  // namespace
 
 std::optional<int32_t> parse_permissions(std::string_view letters) {
@@ -149,12 +160,15 @@ std::string error_text(ErrorCode err, std::string_view path) {
 Result<std::vector<OwnedAcl>> parse_acl(std::string_view text) {
   std::vector<OwnedAcl> acl;
   while (!text.empty()) {
-    const size_t comma = text.find(',');
+    const size_t comma = acl_entry_end(text);
     const std::string_view entry = text.substr(0, comma);
     text = comma == text.npos ? std::string_view() : text.substr(comma + 1);
     const size_t first = entry.find(':');
     const size_t last = entry.rfind(':');
-    if (first == entry.npos || first == last) return make_fault("'{}' is not SCHEME:ID:PERMISSIONS", entry);
+    if (first == last) {
+      return make_fault("'{}' is not SCHEME:ID:PERMISSIONS{}", entry,
+                        entry.starts_with("x509:") ? "; write the subject as 'whoami' prints it" : "");
+    }
     const std::string_view letters = entry.substr(last + 1);
     const auto perms = parse_permissions(letters);
     if (!perms) {

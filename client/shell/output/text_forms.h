@@ -30,7 +30,7 @@ std::string_view state_name(SessionState state);
 // What went wrong, with the path it is about: "Node does not exist: /x".
 std::string error_text(ErrorCode err, std::string_view path);
 
-// "scheme:id:cdrwa,scheme:id:r"; the id may hold colons.
+// "scheme:id:cdrwa,scheme:id:r"; the id may hold colons, and that of x509 also commas.
 Result<std::vector<OwnedAcl>> parse_acl(std::string_view text);
 
 }  // namespace paddock::client::shell
