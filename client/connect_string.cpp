@@ -53,6 +53,8 @@ Result<ConnectString> parse_connect_string(std::string_view text) {
     servers = comma == std::string_view::npos ? std::string_view() : servers.substr(comma + 1);
     if (server.empty()) continue;
     auto host = parse_host(server);
+    if (!host && server.find_first_of("; ") != std::string_view::npos)
+      return make_fault("'{}' is not HOST:PORT; separate servers with commas", server);
     if (!host) return host.fault();
     parsed.hosts.push_back(std::move(host).value());
   }

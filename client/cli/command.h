@@ -67,7 +67,8 @@ struct Command {
   int usage_code = 2;             // the exit code for invalid arguments
   std::string_view details = {};  // paragraphs for its help
   const std::vector<Command>* subcommands = nullptr;
-  bool is_offline = false;  // it never contacts a server, so no profile is read for it
+  bool is_offline = false;             // it never contacts a server, so no profile is read for it
+  std::string_view count_advice = {};  // follows "too few arguments" and "too many arguments"
 };
 
 struct Family {

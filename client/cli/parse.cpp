@@ -238,11 +238,13 @@ class Parser {
 
   void check_arguments() {
     const Arguments& given = line_.arguments;
+    const std::string advice =
+        command().count_advice.empty() ? "" : "; " + std::string(command().count_advice);
     const bool lacks_child = given.child ? given.child->empty() : command().child == Child::required;
     if (given.count() > command().most) take_old_ending();
-    if (given.count() < command().least) fail(Scope::command, "too few arguments");
+    if (given.count() < command().least) fail(Scope::command, "too few arguments" + advice);
     if (lacks_child) fail(Scope::command, "put the command after --");
-    if (given.count() > command().most) fail(Scope::command, "too many arguments");
+    if (given.count() > command().most) fail(Scope::command, "too many arguments" + advice);
     for (const FlagSpec& flag : command().flags) {
       if (flag.is(kRequired) && !given.has(flag.name))
         fail(Scope::command, fmt::format("{} is required", flag.name));

@@ -154,6 +154,8 @@ class PortDiagnosis {
   }
 
   std::string outage_text() const {
+    if (server_.host.find_first_of("; ") != std::string::npos)
+      return "is not a host; separate servers with commas";
     if (same_.failed_with("Connection refused"))
       return "is not listening. Start the server, or name another: paddock --server HOST:PORT";
     if (same_.failed_with(kNameLookupPending))
@@ -162,7 +164,8 @@ class PortDiagnosis {
       return "cannot be resolved. Check the name and your DNS servers, or use an IP address";
     const bool was_closed = same_.has_ended() && plaintext().was_opened();
     if (was_closed || !same_.response().empty()) return {};
-    return "does not respond. Check that the server is running and that no firewall blocks the port";
+    return "does not respond. Check that the server is running and that no firewall blocks the port. It must "
+           "be the client port (clientPort, usually 2181), not a quorum or election port";
   }
 
   std::string closing_text() const {

@@ -15,20 +15,26 @@ using shell::Arguments;
 using shell::ExitCode;
 using shell::Shell;
 
+constexpr const char* kExportAdvice = "to save znodes in a file, use 'cp -r PATH json:FILE' or 'backup DIR'";
+
 ExitCode run_export(Shell& shell, const Arguments& arguments) {
+  // The user may have given a znode, and a directory such as /app may exist too.
+  const auto refuse = [&](const Fault& fault) {
+    return shell.fail(ExitCode::refused, fmt::format("{}\nexport reads a stopped server's dataDir; {}", fault.message, kExportAdvice));
+  };
   const store::DataDirs dirs = store::locate_dirs(arguments.at(0), arguments.text("--log-dir"));
   store::StoreOptions source;
   source.data_dir = dirs.data_dir;
   source.data_log_dir = dirs.log_dir;
   // The data may be a backup that nobody may write to.
   const auto kept = inspect::keep_unused(dirs.store().data);
-  if (!kept.ok()) return shell.fail(ExitCode::refused, kept.fault().message);
+  if (!kept.ok()) return refuse(kept.fault());
   if (Status unused = store::expect_no_java_server(source.data_dir, source.data_log_dir); !unused.ok()) {
     return shell.fail(ExitCode::refused, unused.fault().message);
   }
   inspect::OverlayEnv unchanged;
   const auto made = store::export_to_java(unchanged, source, {}, store::posix_env(), arguments.at(1));
-  if (!made.ok()) return shell.fail(ExitCode::refused, made.fault().message);
+  if (!made.ok()) return refuse(made.fault());
   const std::string target = store::DataDirs{arguments.at(1)}.java().data;
   shell.out().show(fmt::format("{}: a snapshot of {} nodes at zxid 0x{:x}, log up to 0x{:x}", target,
                                made->nodes, made->snapshot.value, made->last.value),
@@ -56,6 +62,7 @@ shell::Command export_command() {
       .needs_session = false,
       .run = run_export,
       .is_offline = true,
+      .count_advice = kExportAdvice,
   };
 }
 

@@ -165,6 +165,7 @@ shell::Command import_command() {
       .needs_session = false,  // the directory is checked first
       .run = [](shell::Shell& shell,
                 const shell::Arguments& arguments) { return TreeImport(shell, arguments).run(); },
+      .count_advice = "to load a file, use 'cp -r json:FILE PATH' or 'restore --from DIR'",
   };
 }
 

@@ -180,7 +180,12 @@ ExitCode run_snapshot(Shell& shell, const Arguments& arguments) {
   if (!count.ok()) return shell.wrong_usage(count.fault().message);
   const std::string path = arguments.count() > 1 ? arguments.at(1) : "/";
   auto tree = inspect::load_tree(arguments.at(0));
-  if (!tree.ok()) return shell.fail(ExitCode::refused, tree.fault().message);
+  if (!tree.ok()) {
+    const std::string& word = arguments.at(0);
+    const bool is_etcdctls = word == "save" || word == "restore" || word == "status";
+    const char* advice = "; for backups, use 'backup DIR', 'backup --list DIR' and 'restore --from DIR'";
+    return shell.fail(ExitCode::refused, tree.fault().message + (is_etcdctls ? advice : ""));
+  }
   if (arguments.has("-r")) {
     const std::string log = arguments.has("--log-dir") ? arguments.text("--log-dir") : arguments.at(0);
     const Status replayed = inspect::replay_log(*tree, log);

@@ -5,6 +5,7 @@ import re
 import shlex
 import socketserver
 import ssl
+import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
@@ -160,6 +161,7 @@ class FailedConnections(ShellCase):
         port = self.server.port
         self.server.pause()
         self.assert_diagnoses((port, ("ls", "/"), 3, "does not respond"), (port, ("--tls", "ls", "/"), 3, "does not respond"))
+        self.assertIn("not a quorum or election port", self.run_shell("-t", "0.5", "ls", "/")[2])
         self.server.resume()
         self.assertEqual(self.out("ls", "/"), "[zookeeper]\n")
 
@@ -252,6 +254,48 @@ class Logins(ShellCase):
 
 
 class Hints(ShellCase):
+    def test_a_habit_from_another_tool_leads_to_the_command_that_works(self):
+        for typed, code, advice, corrected in (
+                ("create /a hello world", 2, "quote the data", "create /a 'hello world'"),
+                ("set /a hello world", 2, "quote the data", "set /a 'hello world'"),
+                ("export /a f", 1, "cp -r PATH json:FILE", "cp -r /a json:f"),
+                ("import f", 2, "cp -r json:FILE PATH", "cp -r json:f /b"),
+                ("snapshot save f", 1, "backup DIR", "help backup"),
+                ("member list", 127, "'config'", "config"),
+                ("mntr", 127, "'word mntr'", "word mntr"),
+                ("--cacert f ls", 2, "'--ca'", None),
+                ("ls --cacert=f", 2, "'--ca'", None),
+                ("-s '@;@' ls", 2, "separate servers with commas", "-s @,@ ls"),
+                ("lock -n job -- true", 125, "'--wait 0'", "lock --wait 0 job -- true"),
+                ("setquota -N 1 /b", 0, "enforceQuota=true", None),
+                ("create /c x auth::cdrwa", 1, "log in first", "create /c x auth::cdrwa --digest bob:secret"),
+                ("setAcl /a auth::cdrwa", 1, "log in first", "setAcl /a auth::cdrwa --digest bob:secret")):
+            with self.subTest(typed):
+                got, _, err = self.run_shell(*shlex.split(typed.replace("@", self.address)))
+                self.assertEqual((got, advice in err), (code, True), err)
+                if corrected:
+                    self.out(*shlex.split(corrected.replace("@", self.address)))
+
+    def test_create_points_out_input_that_it_does_not_read(self):
+        (self.directory / "value").write_text("v")
+        done = subprocess.run(["sh", "-c", '{ "$0" create /a; "$0" create -f - /b; "$0" create /c; } <value', cases.options.shell],
+                              cwd=self.directory, env=self.environment, capture_output=True, text=True, check=True)
+        self.assertEqual(done.stderr.count("add -f -"), 1)
+        self.assertEqual(self.out("-c", "get /a", "-c", "get /b"), "null\nv\n")
+
+    def test_the_owner_is_unknown_unless_the_servers_list_their_connections(self):
+        script = ("-c", "create -e /e", "-c", "owner /e")
+        strict = local(self.start_server("strict", **{"4lw.commands.whitelist": "srvr"}).port)
+        self.assertRegex(self.run_shell("-s", strict, *script)[2], "0x[0-9a-f]+ is unknown.*4lw.commands.whitelist")
+        self.assertIn(self.address, self.out(*script))
+        self.assertIn("No server has a connection", self.run_shell("session", "0x1")[2])
+
+    def test_a_lock_below_a_protected_root_prints_the_administrators_command(self):
+        self.out("--digest", "admin:secret", "setAcl", "/", "auth::cdrwa")
+        lock = ("--digest", "bob:secret", "lock", "job", "--", "true")
+        self.out("--digest", "admin:secret", *shlex.split(re.search("run: paddock (.*)", self.run_shell(*lock)[2])[1]))
+        self.out(*lock)
+
     def test_a_single_command_warns_of_what_ends_with_its_session(self):
         warning = "warning: the session ends with this command"
         for words in (("create", "-e", "/a"), ("multi", "create -e /b"), ("addauth", "digest", "bob:secret")):

@@ -64,7 +64,7 @@ ExitCode set_acl(Shell& shell, const Arguments& arguments) {
         client.set_acl(paths[i], entries, expected, std::move(done));
       });
   for (size_t i = 0; i < outcomes.size(); ++i) {
-    if (!outcomes[i]) return shell.refuse(outcomes[i].err, paths[i]);
+    if (!outcomes[i]) return shell.refuse(outcomes[i].err, paths[i], acl_advice(outcomes[i].err, *acl));
   }
   if (arguments.has("-s")) {
     shell.out().show(stat_text(outcomes.front().value), stat_json(outcomes.front().value));

@@ -1,5 +1,7 @@
 #include "client/shell/commands/create_arguments.h"
 
+#include <algorithm>
+
 #include "client/shell/input/file_bytes.h"
 #include "client/shell/input/passwords.h"
 #include "client/shell/output/text_forms.h"
@@ -43,6 +45,11 @@ Result<std::string> data_argument(const Arguments& arguments, size_t max_data) {
   return std::move(*decoded);
 }
 
+std::string_view acl_advice(ErrorCode err, const std::vector<OwnedAcl>& acl) {
+  if (err != ErrorCode::invalid_acl || std::ranges::count(acl, "auth", &OwnedAcl::scheme) == 0) return {};
+  return "to use the scheme 'auth', log in first, as with --digest USER";
+}
+
 std::string_view create_advice(ErrorCode err, const TxnOp& operation) {
   const CreateMode mode = operation.create.mode;
   const bool has_ttl = mode == CreateMode::persistent_ttl || mode == CreateMode::persistent_sequential_ttl;
@@ -55,7 +62,7 @@ std::string_view create_advice(ErrorCode err, const TxnOp& operation) {
     return "a quota, or up to 0.3.0 paddock.maxEphemeralsPerSession or "
            "paddock.maxEphemeralPathBytesPerSession";
   }
-  if (err != ErrorCode::bad_arguments) return {};
+  if (err != ErrorCode::bad_arguments) return acl_advice(err, operation.create.acl);
   if (!is_valid_path(operation.path + (is_sequential(mode) ? "1" : ""))) {
     return "the path contains a character that servers do not allow";
   }
@@ -77,6 +84,8 @@ Result<CreateOptions> create_options(const Arguments& arguments, size_t acl_inde
   options.ttl_ms = ttl_ms.value().value_or(0);
   if (arguments.count() > acl_index) {
     auto acl = parse_acl(arguments.at(acl_index));
+    if (!acl && std::ranges::count(arguments.at(acl_index), ':') < 2)
+      return make_fault("{}; {}", acl.fault().message, kQuoteAdvice);
     if (!acl) return acl.fault();
     warn_about_unhashed_digests(arguments.at(acl_index));
     options.acl = std::move(acl).value();

@@ -23,4 +23,8 @@ Result<CreateOptions> create_options(const Arguments& arguments, size_t acl_inde
 // The value of -v; -1, any version, without it.
 Result<int32_t> version_of(const Arguments& arguments);
 
+inline constexpr const char* kQuoteAdvice = "quote the data if it contains spaces";
+// Explains why a server rejects `acl`. Empty if the cause is unknown.
+std::string_view acl_advice(ErrorCode err, const std::vector<OwnedAcl>& acl);
+
 }  // namespace paddock::client::shell

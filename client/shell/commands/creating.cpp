@@ -1,5 +1,8 @@
 #include "client/shell/commands/creating.h"
 
+#include <sys/ioctl.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <optional>
 
@@ -123,6 +126,13 @@ class NodeCreation {
   std::vector<OwnedAcl> parent_acl_;
 };
 
+// The input is not read: it may belong to a loop around this command.
+void warn_about_unread_input(Shell& shell) {
+  if (!shell.options().single_command || shell.options().zkcli_paths || ::isatty(STDIN_FILENO)) return;
+  if (int bytes = 0; ::ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes > 0)
+    shell.complain("warning: no data was given; to read it from standard input, add -f -");
+}
+
 ExitCode run_create(Shell& shell, const Arguments& arguments) {
   const std::string& typed = arguments.at(0);
   const bool sequential = arguments.has("-s");
@@ -136,12 +146,14 @@ ExitCode run_create(Shell& shell, const Arguments& arguments) {
     return shell.wrong_usage("create: --or-set cannot be combined with -e, -s, -c or -t");
   }
   TxnOp node{OpCode::create, shell.resolve_new(typed, sequential), {}, -1, std::move(*options)};
-  if (arguments.count() > 1 || arguments.has("-f")) {
+  const bool has_data = arguments.count() > 1 || arguments.has("-f");
+  if (has_data) {
     auto data = data_argument(arguments, shell.options().max_data);
     if (!data) return shell.wrong_usage(data.fault().message);
     node.data = std::move(*data);
   }
   const ExitCode code = NodeCreation(shell, arguments, std::move(node)).run();
+  if (code == ExitCode::ok && !has_data) warn_about_unread_input(shell);
   if (code == ExitCode::ok && arguments.has("-e")) shell.warn_if_session_ends(kEphemeralNodeIsDeleted);
   return code;
 }
@@ -168,6 +180,7 @@ Command create_command() {
       .most = 3,
       .run = run_create,
       .places = true,
+      .count_advice = kQuoteAdvice,
   };
 }
 

@@ -11,23 +11,6 @@
 namespace paddock::client::shell {
 namespace {
 
-// The sessions of all servers for which `wanted`; what a server does not tell is complained about.
-std::vector<ServerConnection> find_sessions(Shell& shell, const std::function<bool(int64_t)>& wanted) {
-  const std::vector<HostPort> servers = all_servers(shell);
-  const auto answers = ask_servers(servers, "cons", shell.options().connection.transport);
-  std::vector<ServerConnection> found;
-  for (size_t i = 0; i < servers.size(); ++i) {
-    if (!answers[i]) {
-      shell.complain(answers[i].fault().message);
-      continue;
-    }
-    for (ServerConnection& connection : parse_cons(to_string(servers[i]), answers[i].value().text)) {
-      if (wanted(connection.session)) found.push_back(std::move(connection));
-    }
-  }
-  return found;
-}
-
 void show(Shell& shell, const ServerConnection& connection) {
   const std::string session = hex_text(connection.session);
   shell.out().row(fmt::format("{} {} on {}, timeout {} ms, last {}", session, connection.client,
@@ -39,10 +22,28 @@ void show(Shell& shell, const ServerConnection& connection) {
                    {"last", connection.last_operation}});
 }
 
-ExitCode show_found(Shell& shell, const std::vector<ServerConnection>& found, const std::string& whom) {
-  for (const ServerConnection& connection : found) show(shell, connection);
-  if (!found.empty()) return ExitCode::ok;
-  return shell.fail(ExitCode::refused, fmt::format("No server has a connection of {}", whom));
+// Shows the sessions of all servers for which `wanted` is true.
+ExitCode show_sessions(Shell& shell, const std::function<bool(int64_t)>& wanted, const std::string& whom) {
+  const auto [servers, unlocated] = locate_servers(shell);
+  const auto answers = ask_servers(servers, "cons", shell.options().connection.transport);
+  bool is_complete = unlocated.empty();
+  bool has_found = false;
+  for (size_t i = 0; i < servers.size(); ++i) {
+    if (!answers[i]) {
+      shell.complain(answers[i].fault().message);
+      is_complete = false;
+      continue;
+    }
+    for (const ServerConnection& connection : parse_cons(to_string(servers[i]), answers[i].value().text)) {
+      if (!wanted(connection.session)) continue;
+      show(shell, connection);
+      has_found = true;
+    }
+  }
+  if (has_found) return ExitCode::ok;
+  if (is_complete) return shell.fail(ExitCode::refused, fmt::format("No server has a connection of {}", whom));
+  return shell.fail(ExitCode::refused, fmt::format("The connection of {} is unknown: every server must be reachable, "
+                                                   "and have 'cons' in 4lw.commands.whitelist", whom));
 }
 
 ExitCode own_session(Shell& shell) {
@@ -67,11 +68,11 @@ ExitCode own_session(Shell& shell) {
 
 ExitCode session(Shell& shell, const Arguments& arguments) {
   if (arguments.has("-a"))
-    return show_found(shell, find_sessions(shell, [](int64_t) { return true; }), "anybody");
+    return show_sessions(shell, [](int64_t) { return true; }, "anybody");
   if (arguments.count() == 0) return own_session(shell);
   std::string given = arguments.at(0);
   if (!given.starts_with("0x")) given.insert(0, "0x");
-  return show_found(shell, find_sessions(shell, [&](int64_t id) { return hex_text(id) == given; }), given);
+  return show_sessions(shell, [&](int64_t id) { return hex_text(id) == given; }, given);
 }
 
 ExitCode owner(Shell& shell, const Arguments& arguments) {
@@ -82,8 +83,7 @@ ExitCode owner(Shell& shell, const Arguments& arguments) {
     return shell.fail(ExitCode::refused, fmt::format("{} is not ephemeral: nobody owns it", path));
   }
   const int64_t owner_id = stat.value.ephemeral_owner;
-  return show_found(shell, find_sessions(shell, [&](int64_t id) { return id == owner_id; }),
-                    hex_text(owner_id));
+  return show_sessions(shell, [&](int64_t id) { return id == owner_id; }, hex_text(owner_id));
 }
 
 }  // namespace

@@ -131,6 +131,11 @@ ExitCode set_quota(Shell& shell, const Arguments& arguments) {
   if (!taken) return shell.wrong_usage("setquota: " + taken.fault().message);
   const ExitCode code = store(shell, path, quota, current.err == ErrorCode::ok);
   if (code == ExitCode::ok) warn_if_exceeded(shell, path, quota);
+  // No server reports the setting. Scripts keep zkCli's output.
+  const ShellOptions& options = shell.options();
+  const bool advises = options.interactive || (options.single_command && !options.zkcli_paths);
+  if (code == ExitCode::ok && advises && (arguments.has("-N") || arguments.has("-B")))
+    shell.complain("A hard quota rejects writes only if the servers have enforceQuota=true; the default is false");
   return code;
 }
 

@@ -14,7 +14,8 @@ namespace {
 ExitCode set(Shell& shell, const Arguments& arguments) {
   const auto version = version_of(arguments);
   if (!version) return shell.wrong_usage(version.fault().message);
-  if (arguments.count() < 2 && !arguments.has("-f")) return shell.wrong_usage("set: the data is missing");
+  if (arguments.count() < 2 && !arguments.has("-f"))
+    return shell.wrong_usage("set: the data is missing; -f - reads it from standard input");
   if (arguments.count() > 1 && arguments.has("-f"))
     return shell.wrong_usage("set: -f and DATA exclude each other");
   const auto data = data_argument(arguments, shell.options().max_data);
@@ -43,6 +44,7 @@ Family writing_commands() {
                .least = 1,
                .most = 2,
                .run = set,
+               .count_advice = kQuoteAdvice,
            },
            delete_command(),
            deleteall_command(),

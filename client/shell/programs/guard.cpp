@@ -40,6 +40,13 @@ std::string acquisition_error_text(ErrorCode err) {
   return fmt::format("{}{}{}", name_of(err), advice.empty() ? "" : ": ", advice);
 }
 
+std::string missing_directory_text(const std::string& directory) {
+  return fmt::format(
+      "NoAuth: {0} does not exist, and the ACL of / does not let you create it. An administrator must log in "
+      "and run: paddock create {0} '' auth::cdrwa,world:anyone:cr",
+      directory);
+}
+
 class Guard {
  public:
   Guard(boost::asio::io_context& io, ClientPtr zk, GuardOptions options, const Supervisor& supervisor,
@@ -107,7 +114,14 @@ class Guard {
     if (hold.busy()) co_return fail(kGuardTimedOut, "not acquired: it is taken");
     if (hold.timed_out() && (options_.wait_ms != 0 || was_blocked_))
       co_return fail(kGuardTimedOut, "not acquired in time", hold.err);
-    co_return fail(kGuardFailed, acquisition_error_text(hold.err), hold.err);
+    std::string text = acquisition_error_text(hold.err);
+    const std::string top = options_.path.substr(0, options_.path.find('/', 1));
+    if (hold.err == ErrorCode::no_auth && (top == "/locks" || top == "/elections" || top == "/semaphores")) {
+      const Limits limits(Deadline::in_ms(options_.connection.connect_timeout_ms), stop_.get_token());
+      const Outcome<Stat> found = co_await zk_->under(limits).async_exists(top, false, use_awaitable);
+      if (found.err == ErrorCode::no_node) text = missing_directory_text(top);
+    }
+    co_return fail(kGuardFailed, text, hold.err);
   }
 
   Async<Outcome<Hold>> acquire() {
