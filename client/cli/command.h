@@ -68,7 +68,7 @@ struct Command {
   std::string_view details = {};  // paragraphs for its help
   const std::vector<Command>* subcommands = nullptr;
   bool is_offline = false;             // it never contacts a server, so no profile is read for it
-  std::string_view count_advice = {};  // follows "too few arguments" and "too many arguments"
+  std::string_view count_advice = {};  // follows "too many arguments"
 };
 
 struct Family {

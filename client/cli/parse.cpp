@@ -242,7 +242,7 @@ class Parser {
         command().count_advice.empty() ? "" : "; " + std::string(command().count_advice);
     const bool lacks_child = given.child ? given.child->empty() : command().child == Child::required;
     if (given.count() > command().most) take_old_ending();
-    if (given.count() < command().least) fail(Scope::command, "too few arguments" + advice);
+    if (given.count() < command().least) fail(Scope::command, "too few arguments");
     if (lacks_child) fail(Scope::command, "put the command after --");
     if (given.count() > command().most) fail(Scope::command, "too many arguments" + advice);
     for (const FlagSpec& flag : command().flags) {

@@ -58,7 +58,8 @@ ExitCode Shell::run(const cli::Invocation& line) {
   }
   if (command.is_program && !options_.single_command) {
     return wrong_usage(
-        "This command runs only from the system's shell, not at the prompt or in a script: paddock NAME --help");
+        "This command runs only from the system's shell, not at the prompt or in a script: paddock NAME "
+        "--help");
   }
   if (!line.error.empty()) {
     return fail(ExitCode{command.usage_code},
@@ -202,7 +203,8 @@ std::string Shell::prompt() const {
   const std::string_view state = connection_ ? state_name(connection_->state()) : "CLOSED";
   const std::string where = here_ == "/" ? std::string() : " " + here_;
   const std::string profile =
-      options_.profile.empty() ? "" : cell_text(std::filesystem::path(options_.profile).filename().string()) + ' ';
+      options_.profile.empty() ? ""
+                               : cell_text(std::filesystem::path(options_.profile).filename().string()) + ' ';
   return fmt::format("[paddock: {}{}({}) {}{}] ", profile, options_.servers, state, history_.size(), where);
 }
 

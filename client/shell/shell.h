@@ -65,8 +65,8 @@ class Shell {
   // Requires: the command needs a session.
   Connection& zk() { return *connection_; }
   const ShellOptions& options() const { return options_; }
-  // How to connect to other servers than those of options(). Every address that a user gives must pass through
-  // here, because options() may hold the secrets of a profile.
+  // How to connect to other servers than those of options(). Every address that a user gives must pass
+  // through here, because options() may hold the secrets of a profile.
   Result<cli::Target> target_for(const std::vector<HostPort>& servers) const {
     return target_for(servers, options_);
   }

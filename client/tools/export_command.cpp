@@ -20,7 +20,8 @@ constexpr const char* kExportAdvice = "to save znodes in a file, use 'cp -r PATH
 ExitCode run_export(Shell& shell, const Arguments& arguments) {
   // The user may have given a znode, and a directory such as /app may exist too.
   const auto refuse = [&](const Fault& fault) {
-    return shell.fail(ExitCode::refused, fmt::format("{}\nexport reads a stopped server's dataDir; {}", fault.message, kExportAdvice));
+    return shell.fail(ExitCode::refused, fmt::format("{}\nexport reads a stopped server's dataDir; {}",
+                                                     fault.message, kExportAdvice));
   };
   const store::DataDirs dirs = store::locate_dirs(arguments.at(0), arguments.text("--log-dir"));
   store::StoreOptions source;

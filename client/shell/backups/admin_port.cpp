@@ -44,7 +44,8 @@ ExitCode AdminPort::begin(cli::Target target, const Arguments& arguments) {
   tls_options_ = target.tls;
   // Without a login a client has the rights of its address.
   authorization_ = "ip";
-  if (const Status taken = target.take_digest(arguments); !taken) return shell_.wrong_usage(taken.fault().message);
+  if (const Status taken = target.take_digest(arguments); !taken)
+    return shell_.wrong_usage(taken.fault().message);
   if (target.connection.digest.empty()) return ExitCode::ok;
   authorization_ = std::string(kDigestAuthorization) + target.connection.digest;
   if (authorization_.find_first_of("\r\n") != std::string::npos)

@@ -41,9 +41,12 @@ ExitCode show_sessions(Shell& shell, const std::function<bool(int64_t)>& wanted,
     }
   }
   if (has_found) return ExitCode::ok;
-  if (is_complete) return shell.fail(ExitCode::refused, fmt::format("No server has a connection of {}", whom));
-  return shell.fail(ExitCode::refused, fmt::format("The connection of {} is unknown: every server must be reachable, "
-                                                   "and have 'cons' in 4lw.commands.whitelist", whom));
+  if (is_complete)
+    return shell.fail(ExitCode::refused, fmt::format("No server has a connection of {}", whom));
+  return shell.fail(ExitCode::refused,
+                    fmt::format("The connection of {} is unknown: every server must be reachable, "
+                                "and have 'cons' in 4lw.commands.whitelist",
+                                whom));
 }
 
 ExitCode own_session(Shell& shell) {
@@ -68,11 +71,13 @@ ExitCode own_session(Shell& shell) {
 
 ExitCode session(Shell& shell, const Arguments& arguments) {
   if (arguments.has("-a"))
-    return show_sessions(shell, [](int64_t) { return true; }, "anybody");
+    return show_sessions(
+        shell, [](int64_t) { return true; }, "anybody");
   if (arguments.count() == 0) return own_session(shell);
   std::string given = arguments.at(0);
   if (!given.starts_with("0x")) given.insert(0, "0x");
-  return show_sessions(shell, [&](int64_t id) { return hex_text(id) == given; }, given);
+  return show_sessions(
+      shell, [&](int64_t id) { return hex_text(id) == given; }, given);
 }
 
 ExitCode owner(Shell& shell, const Arguments& arguments) {
@@ -83,7 +88,8 @@ ExitCode owner(Shell& shell, const Arguments& arguments) {
     return shell.fail(ExitCode::refused, fmt::format("{} is not ephemeral: nobody owns it", path));
   }
   const int64_t owner_id = stat.value.ephemeral_owner;
-  return show_sessions(shell, [&](int64_t id) { return id == owner_id; }, hex_text(owner_id));
+  return show_sessions(
+      shell, [&](int64_t id) { return id == owner_id; }, hex_text(owner_id));
 }
 
 }  // namespace

@@ -135,7 +135,8 @@ ExitCode set_quota(Shell& shell, const Arguments& arguments) {
   const ShellOptions& options = shell.options();
   const bool advises = options.interactive || (options.single_command && !options.zkcli_paths);
   if (code == ExitCode::ok && advises && (arguments.has("-N") || arguments.has("-B")))
-    shell.complain("A hard quota rejects writes only if the servers have enforceQuota=true; the default is false");
+    shell.complain(
+        "A hard quota rejects writes only if the servers have enforceQuota=true; the default is false");
   return code;
 }
 

@@ -26,8 +26,7 @@ class Restore {
       : shell_(shell), arguments_(arguments), root_(arguments.at(0)) {}
 
   ExitCode run() {
-    if (const ExitCode code = shell_.log_in(arguments_); code != ExitCode::ok)
-      return code;
+    if (const ExitCode code = shell_.log_in(arguments_); code != ExitCode::ok) return code;
     if (const ExitCode code = look(); code != ExitCode::ok) return code;
     show_plan();
     if (plan_.steps.empty() && plan_.counters.empty()) {

@@ -15,7 +15,8 @@ ExitCode Attendance::begin(const Arguments& arguments) {
   if (!target) return shell_.wrong_usage(target.fault().message);
   target->connection.is_operator = true;
   transport_ = target->connection.transport;
-  connection_ = std::make_unique<Connection>(ConnectString{servers_, ""}, target->connection, [](const Event&) {});
+  connection_ =
+      std::make_unique<Connection>(ConnectString{servers_, ""}, target->connection, [](const Event&) {});
   if (const Status connected = connection_->wait_connected_or_diagnose(); !connected)
     return shell_.fail(connection_->why_unconnected(), connected.fault().message);
   return shell_.log_in(arguments, *target, *connection_);

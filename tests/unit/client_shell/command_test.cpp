@@ -84,10 +84,14 @@ TEST_CASE("every command is found by its name, has a summary and can be run") {
 }
 
 TEST_CASE("usage and help come from the table") {
-  CHECK(usage_text(*find_command(command_table(), "ls")) == "ls [-l] [-s] [-w] [-R] [--at WHEN] [--fresh] [PATH]");
-  CHECK(usage_text(*find_command(command_table(), "set")) == "set [-s] [-v VERSION] [-f FILE] [-b] PATH DATA");
-  CHECK(help_text(*find_command(command_table(), "edit")).find("--editor COMMAND  instead of") != std::string::npos);
-  CHECK(help_text(*find_command(command_table(), "set")).find("e.g. set -v 3 /app hello") != std::string::npos);
+  CHECK(usage_text(*find_command(command_table(), "ls")) ==
+        "ls [-l] [-s] [-w] [-R] [--at WHEN] [--fresh] [PATH]");
+  CHECK(usage_text(*find_command(command_table(), "set")) ==
+        "set [-s] [-v VERSION] [-f FILE] [-b] PATH DATA");
+  CHECK(help_text(*find_command(command_table(), "edit")).find("--editor COMMAND  instead of") !=
+        std::string::npos);
+  CHECK(help_text(*find_command(command_table(), "set")).find("e.g. set -v 3 /app hello") !=
+        std::string::npos);
 }
 
 TEST_CASE("completion offers commands, then the command's flags and the tree's paths") {

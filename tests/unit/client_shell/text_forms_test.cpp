@@ -60,7 +60,8 @@ TEST_CASE("a quota's text survives a round trip in ZooKeeper's form") {
 TEST_CASE("an ACL names a certificate's subject with commas, and a mistake does not join two entries") {
   for (const std::string subject : {"CN=web,O=Example", "CN=a:r,2.5.4.5=#130131,O=Example\\, Inc."}) {
     CHECK(*parse_acl("x509:" + subject + ":r,x509:CN=b:r,world:anyone:r") ==
-          std::vector<OwnedAcl>{{kPermRead, "x509", subject}, {kPermRead, "x509", "CN=b"}, world_acl(kPermRead)});
+          std::vector<OwnedAcl>{
+              {kPermRead, "x509", subject}, {kPermRead, "x509", "CN=b"}, world_acl(kPermRead)});
   }
   for (const char* text : {"x509:CN=web,world:anyone:r", "x509:CN=a,x509:CN=b:r", "x509:CN=web, O=Example:r"})
     CHECK_FALSE(parse_acl(text).ok());
