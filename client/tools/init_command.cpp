@@ -84,6 +84,7 @@ shell::Command init_command() {
       .paths = 0,
       .needs_session = false,
       .run = run_init,
+      .is_offline = true,
   };
 }
 
