@@ -141,7 +141,9 @@ class Parser {
     const bool is_flag =
         !word.quoted && word.text.size() > 1 && word.text[0] == '-' && !has_digit_at(word.text, 1);
     if (command().subcommands != nullptr) return take_subcommand();
-    if (line_.name && (is_next("-h") || is_next("--help"))) {
+    const bool has_joined_help =
+        is_flag && command().is_program && (word.text[1] == 'h' || flag_name(word.text) == "--help");
+    if (line_.name && (is_next("-h") || is_next("--help") || has_joined_help)) {
       line_.wants_help = true;
       ++next_;
     } else if (is_flag && (!command().verbatim || find(Scope::command, flag_name(word.text)))) {
@@ -166,9 +168,11 @@ class Parser {
   void take_flag(Scope scope) {
     const std::string& word = words_[next_++].text;
     const std::string name = flag_name(word);
-    if (const FlagSpec* flag = find(scope, name))
-      return name == word ? take_value(scope, *flag, name)
-                          : assign(scope, *flag, word.substr(name.size() + 1));
+    // The programs split only long flags at '=', and only before a value.
+    const bool is_program = scope == Scope::command && command().is_program;
+    const bool is_bare = word == name || (is_program && word == name + '=');
+    if (const FlagSpec* flag = find(scope, is_program && name.size() == 2 ? word : name))
+      return is_bare ? take_value(scope, *flag, name) : assign(scope, *flag, word.substr(name.size() + 1));
     // -sasl is not "-s asl", and -tls is not "-t ls". But -t5s is not a misspelled --tls.
     const bool is_long = scope == Scope::global
                              ? !has_digit_at(word, 2) && !suggest_flag(global_options(), name).empty()
@@ -251,7 +255,7 @@ class Parser {
     }
     if (command().subcommands != nullptr) fail(Scope::command, "the subcommand is missing");
     if (line_.wants_help) line_.error.clear();
-    if (!command().needs_session) return;
+    if (!command().needs_session || line_.options.has("--help") || line_.options.has("--version")) return;
     // A script must notice that `set /a "$VALUE"` did nothing when the value is -h.
     const auto is_data = [](const std::string& word) { return !word.starts_with('-'); };
     if (line_.wants_help && !command().only_reads && std::ranges::any_of(own_words_, is_data))

@@ -203,6 +203,9 @@ class Scope(ProfileCase):
     def test_a_member_gets_the_login_if_a_server_of_the_profile_reports_it(self):
         ensemble = Ensemble(self.directory / "ensemble", [cases.options.server] * 3)
         self.addCleanup(ensemble.kill)
+        for member in ensemble.members.values():
+            for number in ensemble.members:
+                member.settings[f"server.{number}"] += f";127.0.0.1:{ensemble[number].port}"
         ensemble.start()
         self.select(f"server=127.0.0.1:{ensemble[1].port}", *SUPER)
         self.out("setAcl", "/", "ip:192.0.2.1:cdrwa")

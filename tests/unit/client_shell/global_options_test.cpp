@@ -118,6 +118,7 @@ TEST_CASE("a program has subcommands, aliases, repeated and required flags, and 
   CHECK_FALSE(line.options.has("--tls"));
   CHECK(invocation_of("semaphore s -- x").error == "--leases is required");
   CHECK(invocation_of("lock l --id -- x").error == "--id needs a value: --id TEXT");
+  CHECK(invocation_of("lock l --id= -- x").error == "--id needs a value: --id TEXT");
   CHECK(invocation_of("lock l --wiat 1 -- x").error == "unknown flag --wiat; did you mean '--wait'?");
   CHECK(invocation_of("lock l --timeout 1 -- x").error.ends_with("must come before the command"));
 }
