@@ -69,6 +69,7 @@ struct Command {
   const std::vector<Command>* subcommands = nullptr;
   bool is_offline = false;             // it never contacts a server, so no profile is read for it
   std::string_view count_advice = {};  // follows "too many arguments"
+  bool (*is_offline_with)(const Arguments&) = nullptr;  // as is_offline, for some arguments
 };
 
 struct Family {

@@ -37,9 +37,10 @@ struct Target {
   ConnectionOptions connection;
   TlsOptions tls;  // also for an admin port with TLS, if the client port has none
   // These are empty unless a profile applies to `servers`.
-  std::string profile;        // its path
-  std::string admin;          // the default of --admin
-  std::string profile_login;  // USER:PASSWORD, which --digest USER may use
+  std::string profile;             // its path
+  std::string admin;               // the default of --admin
+  std::string profile_login;       // USER:PASSWORD, which --digest USER may use
+  bool has_private_locks = false;  // locks, services and the agent use the ACLs of a digest login
 
   // Returns USER:PASSWORD for the --digest in `arguments`, or an empty string without that flag.
   Result<std::string> digest_of(const Arguments& arguments) const;

@@ -22,11 +22,9 @@ constexpr std::array kLoginOptions = {"--digest", "--sasl",      "--kerberos",
 constexpr std::array kTlsOptions = {"--tls", "--ca", "--cert", "--key", "--any-host", "--store-password"};
 
 std::vector<FlagSpec> profile_keys() {
-  std::vector<FlagSpec> keys = {{"--server", "SERVERS", ""},
-                                {"--admin", "ADDRESS", ""},
-                                {"--password", "TEXT", ""},
-                                {"--password-file", "FILE", ""},
-                                {"--store-password", "TEXT", ""}};
+  std::vector<FlagSpec> keys = {{"--server", "SERVERS", ""}, {"--admin", "ADDRESS", ""},
+                                {"--password", "TEXT", ""},  {"--password-file", "FILE", ""},
+                                {"--private-locks", "", ""}, {"--store-password", "TEXT", ""}};
   for (const FlagSpec& option : global_options()) {
     if (option.is(kSecurity) && option.name != "--profile") keys.push_back(option);
   }
@@ -197,8 +195,21 @@ Result<Target> make_profile_target(const Profile& profile, Arguments options, Wa
   if (!target) return make_fault("profile {}: {}", profile.path, target.fault().message);
   target->profile = profile.path;
   target->admin = options.text("--admin");
+  target->has_private_locks = options.has("--private-locks");
   target->connection.security_words = words;
   return target;
+}
+
+Result<Target> make_query_target(Profile profile, const Arguments& options) {
+  Arguments& settings = profile.settings;
+  const bool owns_variable = !profile.is_default && !options.has("--digest") && !options.has("--sasl") &&
+                             !variable("PADDOCK_PASSWORD").empty();
+  if (!owns_variable && !settings.has("--password") && !settings.has("--password-file")) {
+    settings.remove("--digest");
+    settings.remove("--sasl");
+  }
+  profile.is_default = false;  // so that no variable replaces its passwords
+  return make_profile_target(profile, {}, [](std::string_view) {});
 }
 
 }  // namespace paddock::client::cli

@@ -28,5 +28,8 @@ Result<std::optional<Profile>> load_profile(const Arguments& options, Warn warn)
 
 // The target for the profile's own servers, whatever --server says.
 Result<Target> make_profile_target(const Profile& profile, Arguments options, Warn warn);
+// The target for asking those servers about another address. It has nothing from `options`, and no password
+// that may be meant for that address.
+Result<Target> make_query_target(Profile profile, const Arguments& options);
 
 }  // namespace paddock::client::cli

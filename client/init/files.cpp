@@ -116,7 +116,8 @@ std::vector<File> generated_files(const Inventory& inventory, const Credentials&
   }
   for (const std::string& name : inventory.clients) {
     const std::string in = client_directory(name) + "/";
-    files.push_back({fmt::format("{}{}.profile", in, name), profile_text(servers, "client")});
+    files.push_back(
+        {fmt::format("{}{}.profile", in, name), profile_text(servers, "client") + "private-locks=true\n"});
     files.push_back({in + "client.pem", "", true, Subject{name, false}});
     files.push_back({in + "servers-ca.pem", credentials.servers_ca});
   }

@@ -1,6 +1,9 @@
-// ProfileScope decides which servers a profile applies to: those that it names, and the members that they
-// report. Any other server is contacted as if there were no profile, so it gets none of the profile's
-// secrets. What a server says about itself is never evidence.
+// ProfileScope alone decides who may get a profile's secrets: the ports that the profile names, and those
+// that its servers report. Any other port is contacted as if there were no profile.
+//
+// What an unknown server says about itself is never evidence. Nor is a loopback or wildcard address in the
+// report of a remote server, because here it belongs to another program. The queries use none of the command
+// line's TLS and login options, which may be meant for another server.
 //
 // Owner: the shell's thread. For an unknown address, the calls block while they query the profile's servers.
 // If none of those responds, the address counts as foreign.
@@ -10,37 +13,58 @@
 #include <string_view>
 #include <vector>
 
-#include "client/cli/connect.h"
+#include "client/cli/profile.h"
+#include "client/shell/backups/admin_address.h"
 
 namespace paddock::client::shell {
 
+struct ServerIdentity;
+
 class ProfileScope {
  public:
-  // `own` is the result of make_profile_target() for `options`.
-  ProfileScope(cli::Target own, cli::Arguments options);
+  // `options` are those of the command line.
+  ProfileScope(cli::Profile profile, cli::Arguments options);
+
+  // The settings with the profile.
+  const Result<cli::Target>& own() const { return own_; }
+  // The settings for the servers that the shell starts with.
+  Result<cli::Target> initial_target(const std::vector<HostPort>& servers);
+  // These return `usual`, which has the profile's secrets, or else warn and return settings without them.
+  Result<cli::Target> client_target(const std::vector<HostPort>& servers, const cli::Target& usual);
+  Result<cli::Target> admin_target(const AdminAddress& address, const cli::Target& usual);
 
   // Whether the profile applies to all of these client ports.
   bool covers(const std::vector<HostPort>& servers);
-  // Queries the profile's servers, and returns them with their members.
-  const std::vector<HostPort>& members();
-  // Requires: a covered server has reported them.
-  void add_members(const std::vector<HostPort>& servers);
+  // Extends the profile to a client port, unless it returns false. Requires: a covered server reported it.
+  bool admit_member(const HostPort& address);
+  // Whether the line admin= names it.
+  bool names_admin(const AdminAddress& address) const;
+  // Those of admin_candidates() that the profile applies to. Requires: `server` is covered.
+  std::vector<AdminAddress> admin_ports_of(const HostPort& server, const ServerIdentity& identity) const;
 
-  const cli::Target& own() const { return own_; }
-  // The settings without the profile. Warns about `servers`, unless there are none. `key` is the line of the
-  // profile that lacks them.
-  Result<cli::Target> foreign(const std::vector<HostPort>& servers, std::string_view key = "server");
+  // The members are queried at most once between two calls of this.
+  void allow_new_query() { query_ = Query::none; }
 
  private:
-  const cli::Target own_;
+  enum class Query { none, answered, failed };
+
+  void query_members();
+  bool is_on_this_host(const HostPort& server) const;
+  bool can_be_member(const HostPort& address);
+  void warn(const std::vector<HostPort>& ports, std::string_view key) const;
+  Result<cli::Target> foreign();
+
+  const cli::Profile profile_;
+  cli::Arguments options_;
+  const Result<cli::Target> own_;
   const std::vector<HostPort> named_;
   std::vector<HostPort> known_ = named_;
-  cli::Arguments options_;
-  std::optional<Result<cli::Target>>
-      foreign_;  // made on demand: the options may be invalid without the profile
+  int64_t timeout_ms_ = 0;  // of each step of a query
+  Query query_ = Query::none;
+  MakeTransport query_transport_;  // valid once a query was answered
+  // These are computed on demand.
+  std::optional<bool> has_local_server_;
+  std::optional<Result<cli::Target>> foreign_;
 };
-
-// Whether each of `servers` is in `known`, by its name, or as an IP address that a known name resolves to.
-bool are_all_among(const std::vector<HostPort>& servers, const std::vector<HostPort>& known);
 
 }  // namespace paddock::client::shell

@@ -40,6 +40,7 @@ ExitCode Shell::run_line(std::string_view line) {
   if (!words) return wrong_usage(words.fault().message);
   if (words->empty() || words->front().text.starts_with('#')) return ExitCode::ok;
   if (words->front().text != "redo") history_.emplace_back(line);
+  if (options_.scope) options_.scope->allow_new_query();
   return run(cli::parse_line(command_table(), *words));
 }
 
@@ -141,9 +142,10 @@ Result<cli::Target> Shell::target_for(const std::vector<HostPort>& servers, cons
   if (usual.profile.empty()) {
     const auto current = parse_connect_string(usual.servers);
     const bool is_decided = current && current->hosts == servers;
-    return !is_decided && scope->covers(servers) ? scope->own() : usual;
+    if (!is_decided && scope->covers(servers)) return scope->own();
+    return usual;
   }
-  return scope->covers(servers) ? usual : scope->foreign(servers);
+  return scope->client_target(servers, usual);
 }
 
 ExitCode Shell::connect(std::string servers, const Arguments& arguments) {
@@ -160,6 +162,7 @@ ExitCode Shell::connect(std::string servers, const Arguments& arguments) {
     }
     next.servers = servers;
     next.servers_given = true;
+    next.has_default_servers = false;
   }
   if (const Status taken = next.take_digest(arguments); !taken) return wrong_usage(taken.fault().message);
   connection_.reset();

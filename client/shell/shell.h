@@ -30,6 +30,7 @@ struct ShellOptions : cli::Target {
   size_t max_data = kDefaultMaxData;  // bytes of one node's data, when read from a file
   // Null without a profile. `profile` says whether it applies to `servers`.
   std::shared_ptr<ProfileScope> scope = nullptr;
+  bool has_default_servers = false;  // only the default profile names `servers`
 };
 
 class Shell {
@@ -69,6 +70,11 @@ class Shell {
   // through here, because options() may hold the secrets of a profile.
   Result<cli::Target> target_for(const std::vector<HostPort>& servers) const {
     return target_for(servers, options_);
+  }
+  // Whether options() may be used for a member that its servers report. Every such address must pass through
+  // here.
+  bool admit_member(const HostPort& address) const {
+    return options_.profile.empty() || options_.scope->admit_member(address);
   }
   // Opens a session unless there is one.
   ExitCode ensure_session();

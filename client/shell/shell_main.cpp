@@ -19,8 +19,6 @@
 namespace paddock::client::shell {
 namespace {
 
-constexpr int64_t kCompletionTimeoutMs = 1000;
-
 int fail_usage(std::string_view message) {
   print_error(static_cast<int>(ExitCode::usage), message);
   return static_cast<int>(ExitCode::usage);
@@ -42,30 +40,36 @@ Result<Format> output_format(const Arguments& options) {
 }
 
 Result<ShellOptions> profile_options(const cli::Profile& profile, const Arguments& given) {
-  auto target = cli::make_profile_target(profile, given, print_notice);
-  if (!target) return target.fault();
-  const auto scope = std::make_shared<ProfileScope>(*target, given);
+  const auto scope = std::make_shared<ProfileScope>(profile, given);
   const std::string usual = profile.is_default ? cli::variable("PADDOCK_SERVER") : "";
-  const std::string servers =
-      cli::with_default_host(given.text("--server", usual.empty() ? target->servers : usual), print_notice);
+  const std::string servers = cli::with_default_host(
+      given.text("--server", usual.empty() ? profile.settings.text("--server") : usual), print_notice);
   // The command reports an invalid connect string, with its own exit code.
-  if (const auto parsed = parse_connect_string(servers); parsed && !scope->covers(parsed->hosts))
-    target = scope->foreign(profile.is_default ? std::vector<HostPort>() : parsed->hosts);
+  const auto parsed = parse_connect_string(servers);
+  const auto target = parsed ? scope->initial_target(parsed->hosts) : scope->own();
   if (!target) return target.fault();
   ShellOptions options{*target};
   options.servers = servers;
   options.servers_given = true;
+  options.has_default_servers = profile.is_default && usual.empty() && !given.has("--server");
   options.scope = scope;
   return options;
 }
 
-Result<ShellOptions> connection_options_of(const cli::Invocation& line, bool may_connect) {
+Result<std::optional<cli::Profile>> profile_of(const cli::Invocation& line) {
+  const Command* const command = line.command;
+  const bool is_offline = command == nullptr || line.wants_help || command->is_offline ||
+                          (command->is_offline_with != nullptr && command->is_offline_with(line.arguments));
+  if (line.name && is_offline) return std::optional<cli::Profile>();
+  return cli::load_profile(line.options, print_notice);
+}
+
+Result<ShellOptions> connection_options_of(const cli::Invocation& line,
+                                           const std::optional<cli::Profile>& profile) {
   Arguments given = line.options;
   if (line.command != nullptr && line.command->is_program && line.arguments.has("--server"))
     given.set("--server", line.arguments.text("--server"));
-  const auto loaded = may_connect ? cli::load_profile(given, print_notice) : std::optional<cli::Profile>();
-  if (!loaded) return loaded.fault();
-  if (const std::optional<cli::Profile>& profile = *loaded) {
+  if (profile) {
     // The command's login replaces the profile's too.
     if (line.arguments.has("--digest")) given.set("--digest", line.arguments.text("--digest"));
     return profile_options(*profile, given);
@@ -75,8 +79,9 @@ Result<ShellOptions> connection_options_of(const cli::Invocation& line, bool may
   return ShellOptions{*target};
 }
 
-Result<ShellOptions> shell_options_of(const cli::Invocation& line, bool may_connect) {
-  const auto connecting = connection_options_of(line, may_connect);
+Result<ShellOptions> shell_options_of(const cli::Invocation& line,
+                                      const std::optional<cli::Profile>& profile) {
+  const auto connecting = connection_options_of(line, profile);
   if (!connecting) return connecting.fault();
   const Arguments& given = line.options;
   ShellOptions options = *connecting;
@@ -104,10 +109,11 @@ ExitCode run_shell(const cli::Invocation& line, ShellOptions options, Format for
   return shell.options().interactive ? run_prompt(shell, notices) : run_input(shell, script_options);
 }
 
-std::vector<std::string> children_for_completion(const cli::Invocation& line, const std::string& path) {
-  auto options = shell_options_of(line, true);
+std::vector<std::string> children_for_completion(cli::Invocation line, const std::string& path) {
+  line.options.set("--connect-timeout", "1s");
+  const auto profile = cli::load_profile(line.options, print_notice);
+  auto options = profile ? shell_options_of(line, *profile) : profile.fault();
   if (!options) return {};
-  options->connection.connect_timeout_ms = kCompletionTimeoutMs;
   Output out = standard_output(Format::plain);
   Notices notices;
   Shell shell(std::move(*options), out, notices);
@@ -132,10 +138,16 @@ int run_invocation(const cli::Invocation& line) {
   if (!line.option_error.empty()) return fail_usage(line.option_error);
   if (line.options.has("--help")) return print_and_exit(cli::program_help());
   if (line.options.has("--version")) return print_and_exit(fmt::format("paddock {}\n", build_version()));
-  const bool may_connect =
-      !line.name || (line.command != nullptr && !line.command->is_offline && !line.wants_help);
-  auto options = format ? shell_options_of(line, may_connect) : format.fault();
-  if (!options) return fail_usage(options.fault().message);
+  if (!format) return fail_usage(format.fault().message);
+  const auto profile = profile_of(line);
+  auto options = profile ? shell_options_of(line, *profile) : profile.fault();
+  if (!options) {
+    // Without a profile, scripts rely on 2 for an invalid global option.
+    if (line.command == nullptr || (profile && !profile->has_value()))
+      return fail_usage(options.fault().message);
+    print_error(line.command->usage_code, options.fault().message);
+    return line.command->usage_code;
+  }
   return static_cast<int>(run_shell(line, std::move(*options), *format));
 }
 

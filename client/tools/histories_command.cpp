@@ -107,9 +107,13 @@ ExitCode show_histories(Shell& shell, const Arguments& arguments) {
 
 // --- What changes something
 
+bool names_directory(const Arguments& arguments) {
+  return arguments.count() > 1;
+}
+
 bool is_agreed(Shell& shell, const Arguments& arguments, std::string_view what) {
   if (!arguments.has("--yes")) shell.complain(what);
-  return shell::is_agreed(shell, arguments);
+  return shell::is_agreed(shell, arguments, !names_directory(arguments));
 }
 
 std::string account_of(const HeldHistory& held) {
@@ -307,6 +311,7 @@ shell::Command histories_command() {
       .paths = 0,
       .needs_session = false,
       .run = run_histories,
+      .is_offline_with = names_directory,
   };
 }
 

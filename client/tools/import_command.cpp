@@ -35,7 +35,7 @@ class TreeImport {
 
   ExitCode run() {
     if (place_.data_dir.empty()) return shell_.wrong_usage("import: give the empty dataDir with --data-dir");
-    if (!shell_.options().servers_given)
+    if (!shell_.options().servers_given || shell_.options().has_default_servers)
       return shell_.wrong_usage("import: name the source with -s HOST:PORT");
     if (!shell::chroot_of(shell_).empty())
       return shell_.wrong_usage("import: -s has a chroot, but the import copies the whole tree");

@@ -153,6 +153,20 @@ class Setup(EnsembleCase):
         self.shell(f"{AS_WEB} elect scheduler -- true")
         self.shell("paddock limit add --requests 100 x509:CN=web; paddock limit remove x509:CN=web")
 
+    def test_a_loopback_member_of_a_remote_server_does_not_get_the_login_of_a_profile(self):
+        remote = "initLimit=10 syncLimit=5 standaloneEnabled=false 'server.1=0.0.0.0:2888:3888' 'server.2=127.0.0.1:2889:3889:observer;127.0.0.1:2181'"
+        self.hosts["zk1"].run(f"printf '%s\\n' {remote} >>/etc/paddock/zoo.cfg; echo 1 >/var/lib/paddock/myid")
+        for name in ("zk1", "operator"):
+            self.hosts[name].run(f"systemctl start paddockd; paddock -t {TIMEOUT_S} ls /")
+        self.shell("umask 077; printf '%s\\n' server=zk1:2181 digest=ann password=secret >p")
+        self.assertIn("digest: ann", self.shell("paddock --profile p whoami"))
+        for host in ("localhost", "127.0.0.1", "0.0.0.0"):
+            self.assertNotIn("digest: ann", self.shell(f"paddock --profile p -s {host}:2181 whoami"))
+        for command in ("health", "history purge /a"):
+            output = self.shell(f"paddock --profile p {command}", code=None)
+            self.assertEqual(("server.2" in output, "127.0.0.1:2181" in output), (True, False), output)
+        self.assertIn("accepts only local clients", self.shell("paddock --profile p backup b", code=3))
+
     def test_the_installer_names_each_obstacle_and_keeps_what_is_on_the_host(self):
         server = self.hosts["zk1"]
         install = "sh prod/servers/zk1/install.sh root@zk1"

@@ -4,6 +4,8 @@ import http.server
 import re
 import shlex
 import socket
+import socketserver
+import struct
 import subprocess
 import threading
 import urllib.request
@@ -38,6 +40,31 @@ class ProfileCase(ShellCase):
         self.assertEqual(code, 0, err)
         return re.findall(r"(?m)^(?:digest|x509): (.*)", out)
 
+    def serve(self, handler):
+        port = socketserver.ThreadingTCPServer(("127.0.0.1", 0), handler)
+        self.addCleanup(port.server_close)
+        threading.Thread(target=port.serve_forever, args=(0.02,)).start()
+        self.addCleanup(port.shutdown)
+        return f"127.0.0.1:{port.server_address[1]}"
+
+    def imitate_apache(self):
+        """Returns the address of a follower that reports no members, and a list of all that it receives."""
+        received = []
+
+        class Follower(socketserver.StreamRequestHandler):
+            def handle(self):
+                received.append(first := self.request.recv(4096))
+                if first.startswith(b"srvr"):
+                    self.wfile.write(b"Zookeeper version: 3.8.0-x, built on 2022\nZxid: 0x1\nMode: follower\nNode count: 5\n")
+                elif first.startswith(b"\0"):
+                    self.wfile.write(struct.pack(">iiiqi17x", 37, 0, 30000, 1, 16))
+                    while size := self.rfile.read(4):
+                        received.append(request := self.rfile.read(int.from_bytes(size, "big")))
+                        xid = int.from_bytes(request[:4], "big", signed=True)
+                        self.wfile.write(struct.pack(">iiqi", 16, xid, 1, 0 if xid < 0 else -101))
+
+        return self.serve(Follower), received
+
     def start_with_admin_port(self, name, **settings):
         admin = free_port()
         server = self.start_server(name, **{"admin.enableServer": "true", "admin.serverPort": admin,
@@ -69,6 +96,28 @@ class Selection(ProfileCase):
         self.assertEqual(self.run_shell("-s", self.address, "ls")[0], 2)
         for words in (("--zkcli", "ls", "/"), ("--profile", "none", "ls"), ("help",), ("lock", "--help"), ("version",)):
             self.out("-s", self.address, *words)
+
+    def test_an_unusable_default_profile_does_not_block_another_server(self):
+        for line in ("digest=ann", "cert=missing.pem"):
+            self.write(DEFAULT, f"server=127.0.0.1:{free_port()}", line)
+            self.assertEqual(self.users("-s", self.address, "whoami"), [])
+            self.assertEqual(self.users("whoami", PADDOCK_SERVER=self.address), [])
+            self.assertEqual(self.run_shell("ls")[0], 2)
+
+    def test_a_lock_exits_with_125_if_the_profile_or_the_login_is_unusable(self):
+        self.write("p", f"server={self.address}", *SUPER)
+        for line in ("--profile missing lock job -- true", "--profile p lock job --digest bob -- true"):
+            self.assertEqual(self.run_shell(*line.split())[0], 125, line)
+
+    def test_commands_on_local_directories_neither_read_nor_name_the_profile(self):
+        server, admin = self.start_with_admin_port("other")
+        self.out("-s", f"127.0.0.1:{server.port}", "backup", "--admin", admin, "b")
+        self.select("broken")
+        for line in ("backup --check b", "backup --list b", "restore --from b --data-dir copy", "histories show copy"):
+            self.out(*line.split())
+        self.select(f"server={self.address}")
+        code, _, err = self.run_shell("-c", "histories aside copy --yes")
+        self.assertEqual((code, "Using the profile" in err), (0, False), err)
 
     def test_a_mistake_is_named_with_its_line_and_without_the_password(self):
         for line, cause in (("pasword=hunter2", "line 4: unknown key 'pasword'; did you mean 'password'?"),
@@ -139,6 +188,14 @@ class SecureServer(ProfileCase):
                 agent.kill()
         self.assertIn("'digest,'super:", self.out("getAcl", "/consul"))
 
+    def test_private_locks_closes_a_lock_to_all_but_the_certificate(self):
+        self.out("create", "/locks")
+        lines = (self.directory / "etc/prod.profile").read_text().splitlines()[:4]
+        for value, acl in (("true", "'x509,'CN=admin"), ("false", "'world,'anyone")):
+            self.select(*lines, f"private-locks={value}")
+            self.out("lock", value, "--", "true")
+            self.assertEqual(self.out("getAcl", f"/locks/{value}"), f"{acl}\n: cdrwa\n")
+
     def test_a_secret_that_others_can_read_gets_a_warning(self):
         for name, warns in (("password", True), ("private", True), ("admin.signed", False), ("prod.profile", False)):
             (self.directory / "etc" / name).chmod(0o644)
@@ -187,11 +244,7 @@ class Scope(ProfileCase):
                 self.end_headers()
                 self.wfile.write(f'{{"instance":"{instance}"}}'.encode())
 
-        port = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Imitation)
-        self.addCleanup(port.server_close)
-        threading.Thread(target=port.serve_forever).start()
-        self.addCleanup(port.shutdown)
-        address = f"127.0.0.1:{port.server_port}"
+        address = self.serve(Imitation)
         self.select(f"server={self.address}", *SUPER)
         self.assertIn("its line admin=", self.run_shell("backup", "--admin", address, "b")[2])
         self.run_shell("-c", f"backup --admin {address} --digest super b")
@@ -199,6 +252,49 @@ class Scope(ProfileCase):
         self.select(f"server={self.address}", f"admin={address}", *SUPER)
         self.run_shell("backup", "b")
         self.assertEqual(logins, ["ip", "digest super:test"])
+        self.select(f"server={self.address}", f"admin=https://{address}", *SUPER)
+        self.assertIn("Add https://", self.run_shell("backup", "--admin", address, "b")[2])
+        self.assertEqual(logins[2:], ["ip"])
+
+    def test_the_servers_of_the_profile_do_not_get_the_password_for_another_server(self):
+        address, received = self.imitate_apache()
+        for login in (SUPER, ("digest=bob",)):
+            self.write(DEFAULT, f"server={address}", *login)
+            self.assertEqual(self.users("-s", self.address, "--digest", "bob", "whoami", PADDOCK_PASSWORD="hunter2"), ["bob"])
+        self.assertIn(b"srvr", b"".join(received))
+        self.assertNotIn(b"hunter2", b"".join(received))
+
+    def test_no_flag_turns_off_tls_for_the_query(self):
+        address, received = self.imitate_apache()
+        self.select(f"server={address}", "tls=true", *SUPER)
+        self.out("-s", self.address, "--tls=false", "ls")
+        self.assertEqual({data[:1] for data in received}, {b"\x16"})  # a TLS handshake
+
+    def test_a_command_with_two_other_addresses_queries_the_servers_once(self):
+        address, received = self.imitate_apache()
+        self.out("-s", self.address, "create", "/a")
+        self.select(f"server={address}")
+        self.out("-s", self.address, "cp", "/a", f"zk://localhost:{self.server.port}/b")
+        self.assertEqual(b"".join(received).count(b"srvr"), 1)
+
+    def test_the_default_profile_warns_only_if_it_may_have_been_meant(self):
+        down = f"127.0.0.1:{free_port()}"
+        self.write(DEFAULT, f"server={down}", *SUPER)
+        self.assertIn("whose servers did not respond", self.run_shell("-s", self.address, "ls")[2])
+        self.write(DEFAULT, f"server={self.address}", *SUPER)
+        self.assertIn(f"do not report {down}.", self.run_shell("-s", f"{self.address},{down}", "ls")[2])
+        self.assertNotIn("without the profile", self.run_shell("-s", down, "word", "srvr")[2])
+
+    def test_the_default_profile_supplies_no_servers_for_another_admin_port_or_an_import(self):
+        other, admin = self.start_with_admin_port("other")
+        self.write(DEFAULT, f"server={self.address}", *SUPER)
+        self.out("backup", "--admin", admin, "b")
+        self.out("-s", f"127.0.0.1:{other.port}", "create", "/later")
+        code, _, err = self.run_shell("restore", "--admin", admin, "--from", "b", "--yes")
+        self.assertEqual((code, "Using the profile" in err), (0, False), err)
+        self.assertIn("is not the admin port", self.run_shell("--profile", DEFAULT, "backup", "--admin", admin, "b")[2])
+        self.assertIn("name the source", self.run_shell("import", "--data-dir", "copy")[2])
+        self.out("--profile", DEFAULT, "import", "--data-dir", "copy")
 
     def test_a_member_gets_the_login_if_a_server_of_the_profile_reports_it(self):
         ensemble = Ensemble(self.directory / "ensemble", [cases.options.server] * 3)

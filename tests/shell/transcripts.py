@@ -146,6 +146,29 @@ class Transcripts(TranscriptCase):
         options = set(re.findall(r"(?m)^  (?:-\w, )?(--[a-z-]+)", self.out("--help")))
         self.assertEqual((commands | options) - entries, set())
 
+    def test_the_guide_gives_each_command_the_flags_of_the_command_table(self):
+        manual = re.sub(r"\\f[IR]", "", self.out("--manual-sections").replace("\\-", "-"))
+        table = {}  # by command, with those of its subcommands: the spellings of each flag, and its value
+        for name, body in re.findall(r"(?m)^\\fB(\w+).*\n.*\n\.RS\n((?s:.*?))^\.RE", manual):
+            table.setdefault(name, set()).update(re.findall(r"(?m)^\\fB(-[\w-]+(?:, -[\w-]+)?) ?(.*)", body))
+        self.assertIn(("--at", "WHEN"), table["ls"])
+        guide, reference = GUIDE.read_text().split("## Command reference")
+        synopses = re.findall(r"`(.*?)`", " ".join(re.findall(r"(?m)^\| (`.*?) \| ", reference)))
+        sections = {"lock": "Locks", "elect": "Locks", "semaphore": "Locks", "service": "Services", "agent": "agent"}
+        del table["bench"]  # the guide refers to its --help
+        for name, flags in table.items():
+            with self.subTest(name):
+                text = (re.search(rf"(?s)## {sections[name]}.*?\n## ", guide)[0] if name in sections
+                        else " ".join(each for each in synopses if each.split()[0] == name))
+                # The guide describes these two once for all commands.
+                shown = {"--digest", "--fresh", *re.findall(r"(?<![\w-])--?\w[\w-]*", text)}
+                self.assertEqual([names for names, _ in flags if shown.isdisjoint(names.split(", "))], [])
+                if name not in sections:
+                    takes_value = {flag: bool(value) for names, value in flags for flag in names.split(", ")}
+                    self.assertLessEqual(shown, {"--digest", "--fresh", *takes_value})
+                    for flag, value in re.findall(r"\[(-[\w-]+)( [A-Z:]+)?\]", text):
+                        self.assertEqual(bool(value), takes_value[flag], flag)
+
 
 if __name__ == "__main__":
     main()

@@ -1,7 +1,6 @@
 #include "client/shell/backups/admin_discovery.h"
 
 #include <algorithm>
-#include <boost/asio/ip/udp.hpp>
 #include <memory>
 #include <set>
 #include <utility>
@@ -10,7 +9,6 @@
 #include "client/shell/ensemble/four_letter.h"
 #include "client/shell/input/interrupt.h"
 #include "protocol/base/text.h"
-#include "protocol/errands/resolver.h"
 #include "protocol/reports/server_report.h"
 
 namespace paddock::client::shell {
@@ -31,47 +29,10 @@ void add_reason(std::string& reasons, std::string_view reason) {
   reasons += fmt::format("{}{}", reasons.empty() ? "" : "; ", reason);
 }
 
-bool is_on_this_host(const HostPort& server) {
-  boost::asio::io_context io;
-  boost::system::error_code error;
-  for (const auto& found :
-       errands::resolve_within(std::chrono::seconds(5), server.host, server.port, error)) {
-    const boost::asio::ip::udp::endpoint local(found.address(), 0);
-    boost::asio::ip::udp::socket socket(io);
-    socket.open(local.protocol(), error);
-    if (!error) socket.bind(local, error);
-    if (!error) return true;
-  }
-  return false;
-}
-
-// The loopback address that a remote server reports belongs to another program here, which must not get a
-// profile's login.
 std::vector<AdminAddress> reported_admin_ports(const Shell& shell, const HostPort& server,
                                                const ServerIdentity& identity) {
-  std::vector<AdminAddress> candidates = admin_candidates(server.host, identity);
-  if (!shell.options().profile.empty() && candidates.size() > 1 &&
-      is_on_this_host(candidates.back().hosts.front()) && !is_on_this_host(server))
-    candidates.pop_back();
-  return candidates;
-}
-
-// The profile applies to the admin ports that it names, and to those that its servers report.
-Result<cli::Target> admin_target(const Shell& shell, const std::vector<HostPort>& ports) {
-  const cli::Target& target = shell.options();
-  const auto named = parse_admin_address(target.admin);
-  std::vector<HostPort> known = named ? named->hosts : std::vector<HostPort>();
-  if (target.profile.empty() || are_all_among(ports, known)) return target;
-  ProfileScope& scope = *shell.options().scope;
-  const std::vector<HostPort>& members = scope.members();
-  const auto replies = ask_servers(members, std::string(reports::kMoreOfSrvr), target.connection.transport);
-  for (size_t i = 0; i < members.size(); ++i) {
-    if (!replies[i]) continue;
-    for (const AdminAddress& each :
-         reported_admin_ports(shell, members[i], parse_server_identity(replies[i]->text)))
-      known.push_back(each.hosts.front());
-  }
-  return are_all_among(ports, known) ? target : scope.foreign(ports, "admin");
+  return shell.options().profile.empty() ? admin_candidates(server.host, identity)
+                                         : shell.options().scope->admin_ports_of(server, identity);
 }
 
 class AdminDiscovery {
@@ -79,13 +40,14 @@ class AdminDiscovery {
   AdminDiscovery(Shell& shell, AdminPort& port, std::vector<HostPort> hosts)
       : shell_(shell), port_(port), hosts_(std::move(hosts)) {}
 
-  // The user has named both ports. If nothing can be proved either way, --admin decides.
+  // The user has named both ports. If nothing can be proved either way, --admin decides, unless the
+  // port would get the login of a profile that does not name it.
   ExitCode verify(const AdminAddress& given) {
     ask_client_ports();
     if (!has_identities()) open_sessions();
     std::vector<AdminAddress> candidates;
     for (const HostPort& host : given.hosts) candidates.push_back({{host}, given.is_secure, given.commands});
-    return choose(candidates, true);
+    return choose(candidates, !port_.uses_profile() || shell_.options().scope->names_admin(given));
   }
 
   ExitCode discover(AdminUse use) {
@@ -165,6 +127,13 @@ class AdminDiscovery {
       }
     }
     if (!candidates.empty()) return choose(candidates, false);
+    if (std::ranges::any_of(identities_, [](const ServerIdentity& id) { return id.admin.has_value(); })) {
+      return shell_.fail(
+          ExitCode::unreachable,
+          fmt::format("The admin port of {} accepts only local clients (admin.serverAddress). Run the "
+                      "command on a server, or name a tunnel in the profile's line admin=",
+                      shell_.options().servers));
+    }
     return shell_.fail(
         ExitCode::unreachable,
         fmt::format("{} has no admin port: admin.enableServer is false, or another program has "
@@ -300,10 +269,14 @@ ExitCode find_admin_port(Shell& shell, const Arguments& arguments, AdminUse use,
     const std::string source = has_flag ? "--admin" : "profile " + shell.options().profile + ", admin";
     return shell.wrong_usage(source + ": " + given.fault().message);
   }
-  const auto target = admin_target(shell, given->hosts);
+  const ShellOptions& options = shell.options();
+  Result<cli::Target> target = static_cast<const cli::Target&>(options);
+  if (!options.profile.empty()) target = options.scope->admin_target(*given, options);
   if (!target) return shell.wrong_usage(target.fault().message);
   if (const ExitCode code = port.begin(*target, arguments); code != ExitCode::ok) return code;
-  return shell.options().servers_given ? discovery.verify(*given) : port.use(*given);
+  // --admin takes precedence over the servers of the default profile.
+  const bool names_both = options.servers_given && (port.uses_profile() || !options.has_default_servers);
+  return names_both ? discovery.verify(*given) : port.use(*given);
 }
 
 }  // namespace paddock::client::shell

@@ -42,6 +42,7 @@ ExitCode AdminPort::use(AdminAddress address) {
 
 ExitCode AdminPort::begin(cli::Target target, const Arguments& arguments) {
   tls_options_ = target.tls;
+  uses_profile_ = !target.profile.empty();
   // Without a login a client has the rights of its address.
   authorization_ = "ip";
   if (const Status taken = target.take_digest(arguments); !taken)

@@ -25,6 +25,7 @@ class AdminPort {
 
   // Takes the credentials of `target`, or of kDigestFlag.
   ExitCode begin(cli::Target target, const Arguments& arguments);
+  bool uses_profile() const { return uses_profile_; }
   // Later requests go to the first of these hosts that accepts a connection.
   ExitCode use(AdminAddress address);
 
@@ -87,6 +88,7 @@ class AdminPort {
   TlsContext tls_;  // null: plain HTTP
   std::string authorization_;
   std::string name_;  // of who is asked
+  bool uses_profile_ = false;
   bool is_out_of_service_ = false;
   bool is_rate_limited_ = false;
   bool may_be_stale_ = false;

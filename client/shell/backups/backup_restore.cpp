@@ -167,7 +167,8 @@ class RestoreFromBackup {
   }
 
   ExitCode confirm() {
-    if (!is_agreed(shell_, arguments_)) return shell_.fail(ExitCode::refused, "Nothing was changed");
+    if (!is_agreed(shell_, arguments_, port_.uses_profile()))
+      return shell_.fail(ExitCode::refused, "Nothing was changed");
     return arguments_.has("--yes") ? ExitCode::ok : look_again();
   }
 

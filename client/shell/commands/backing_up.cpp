@@ -188,6 +188,7 @@ Command backup_command() {
       .paths = 0,
       .needs_session = false,
       .run = backup,
+      .is_offline_with = [](const Arguments& given) { return given.has("--list") || given.has("--check"); },
   };
 }
 

@@ -8,8 +8,8 @@
 namespace paddock::client::shell {
 
 // --yes, or the answer at the prompt. Requires: the command knows the flag --yes.
-inline bool is_agreed(Shell& shell, const Arguments& arguments) {
-  if (const ShellOptions& options = shell.options(); !options.profile.empty())
+inline bool is_agreed(Shell& shell, const Arguments& arguments, bool uses_profile = true) {
+  if (const ShellOptions& options = shell.options(); uses_profile && !options.profile.empty())
     shell.complain(fmt::format("Using the profile {} ({})", options.profile, options.servers));
   if (arguments.has("--yes")) return true;
   std::string answer;

@@ -136,7 +136,8 @@ ExitCode set_quota(Shell& shell, const Arguments& arguments) {
   const bool advises = options.interactive || (options.single_command && !options.zkcli_paths);
   if (code == ExitCode::ok && advises && (arguments.has("-N") || arguments.has("-B")))
     shell.complain(
-        "A hard quota rejects writes only if the servers have enforceQuota=true; the default is false");
+        "A hard quota rejects writes only if the servers have enforceQuota=true, which the shell cannot "
+        "check");
   return code;
 }
 

@@ -193,6 +193,7 @@ Command restore_command() {
       .most = 1,
       .needs_session = false,  // with --from, no server may be able to open one
       .run = restore,
+      .is_offline_with = [](const Arguments& given) { return given.has(kDataDirFlag.name); },
   };
 }
 

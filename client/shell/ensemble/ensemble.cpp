@@ -89,13 +89,13 @@ ServerList locate_servers(Shell& shell) {
   }
   const auto matches = same_endpoints(given, addresses);
   for (size_t i = 0; i < addresses.size(); ++i) {
-    if (matches[i] || std::ranges::count(list.addresses, addresses[i]) > 0) {
+    if (matches[i] || std::ranges::count(list.addresses, addresses[i]) > 0 ||
+        !shell.admit_member(addresses[i])) {
       list.unlocated.push_back(ids[i]);
     } else {
       list.addresses.push_back(addresses[i]);
     }
   }
-  if (!shell.options().profile.empty()) shell.options().scope->add_members(list.addresses);
   // The given servers that reported no id may be these members.
   if (list.unlocated.size() <= without_id) list.unlocated.clear();
   return list;

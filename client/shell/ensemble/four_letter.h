@@ -11,15 +11,19 @@
 
 namespace paddock::client::shell {
 
+inline constexpr int64_t kWordTimeoutMs = 5000;
+
 struct WordReply {
   std::string text;
 };
 
 // One result for each address. An error names the server and the cause. `transport`: null for TCP.
 std::vector<Result<WordReply>> ask_servers(const std::vector<HostPort>& addresses, const std::string& word,
-                                           const MakeTransport& transport);
+                                           const MakeTransport& transport,
+                                           int64_t timeout_ms = kWordTimeoutMs);
 
 std::vector<reports::ServerReport> fetch_reports(const std::vector<HostPort>& addresses,
-                                                 const MakeTransport& transport);
+                                                 const MakeTransport& transport,
+                                                 int64_t timeout_ms = kWordTimeoutMs);
 
 }  // namespace paddock::client::shell

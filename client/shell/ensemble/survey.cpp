@@ -64,13 +64,17 @@ bool read_identity(const HostPort& server, const ConnectionOptions& options, Ser
   return true;
 }
 
+bool is_in_quorum(const ServerReport& report) {
+  return report.is_serving() && report.mode != "standalone" && report.mode != "read-only";
+}
+
 std::vector<ServerReport> examine_servers(const std::vector<HostPort>& addresses,
                                           const ConnectionOptions& options) {
   std::vector<ServerReport> all = fetch_reports(addresses, options.transport);
   std::vector<size_t> serving;
   std::vector<HostPort> serving_addresses;
   for (size_t i = 0; i < all.size(); ++i) {
-    if (!all[i].is_serving() || all[i].mode == "standalone" || all[i].mode == "read-only") continue;
+    if (!is_in_quorum(all[i])) continue;
     serving.push_back(i);
     serving_addresses.push_back(addresses[i]);
   }
@@ -207,7 +211,8 @@ using RelayedReports = std::map<int64_t, ServerReport>;
 
 // Appends a report for each of the `members` that has none.
 void add_members(const std::vector<HostPort>& given, const std::vector<zab::Member>& members,
-                 const RelayedReports& relayed, const ConnectionOptions& options, Survey& survey) {
+                 const RelayedReports& relayed, const Shell& shell, Survey& survey) {
+  const ConnectionOptions& options = shell.options().connection;
   // A server that does not respond is more likely one that the leader has not heard from either.
   std::vector<zab::Member> silent = members;
   std::erase_if(silent, [&relayed](const zab::Member& member) { return relayed.contains(member.id.value); });
@@ -224,8 +229,8 @@ void add_members(const std::vector<HostPort>& given, const std::vector<zab::Memb
     const int64_t id = members[i].id.value;
     if (has_report(survey, members[i].id)) continue;
     const HostPort& address = addresses[i];
-    const bool is_ambiguous =
-        std::ranges::count(given, address) > 0 || std::ranges::count(addresses, address) > 1;
+    const bool is_ambiguous = std::ranges::count(given, address) > 0 ||
+                              std::ranges::count(addresses, address) > 1 || !shell.admit_member(address);
     const auto found = relayed.find(id);
     ServerReport report;
     if (found != relayed.end()) {
@@ -308,7 +313,8 @@ bool have_all_responded(const std::vector<ServerReport>& all, const zab::Members
 
 }  // namespace
 
-Survey survey_ensemble(const std::vector<HostPort>& given, const ConnectionOptions& options) {
+Survey survey_ensemble(const std::vector<HostPort>& given, const Shell& shell) {
+  const ConnectionOptions& options = shell.options().connection;
   Survey survey{examine_servers(given, options), std::nullopt};
   const HostPort* relay = nullptr;
   for (size_t i = 0; i < given.size(); ++i) {
@@ -327,7 +333,7 @@ Survey survey_ensemble(const std::vector<HostPort>& given, const ConnectionOptio
     const RelayedReports relayed = needs_relay ? relayed_reports(*relay, options) : RelayedReports();
     // The members may know of further servers, which the second round adds.
     for (int round = 0; round < 2; ++round)
-      add_members(given, reports::all_members(survey.reports, membership), relayed, options, survey);
+      add_members(given, reports::all_members(survey.reports, membership), relayed, shell, survey);
     add_relayed_details(relayed, survey.reports);
     if (survey.reports.size() > given.size()) align_positions(relayed, options, survey.reports);
   }
@@ -336,9 +342,16 @@ Survey survey_ensemble(const std::vector<HostPort>& given, const ConnectionOptio
   return survey;
 }
 
-std::vector<HostPort> member_addresses(const std::vector<HostPort>& given, const ConnectionOptions& options) {
+std::optional<std::vector<HostPort>> member_addresses(const std::vector<HostPort>& given,
+                                                      const ConnectionOptions& options) {
+  std::vector<ServerReport> all = fetch_reports(given, options.transport, options.connect_timeout_ms);
+  if (std::ranges::none_of(all, &ServerReport::responded)) return std::nullopt;
   std::vector<HostPort> addresses;
-  for (const ServerReport& report : examine_servers(given, options)) {
+  bool can_open_session = true;
+  for (size_t i = 0; i < all.size(); ++i) {
+    ServerReport& report = all[i];
+    if (!report.membership && can_open_session && is_in_quorum(report))
+      can_open_session = read_identity(given[i], options, report);
     if (!report.membership) continue;
     for (const auto& entry : report.membership->members)
       addresses.push_back(address_of(entry.second, given.front(), options));

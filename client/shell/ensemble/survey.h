@@ -19,9 +19,11 @@ struct Survey {
 };
 
 // Never fails: a server that does not respond has a report with an error. Requires: `given` is not empty.
-Survey survey_ensemble(const std::vector<HostPort>& given, const ConnectionOptions& options);
+Survey survey_ensemble(const std::vector<HostPort>& given, const Shell& shell);
 
 // The client addresses of the members that the `given` servers report. No other server is contacted.
-std::vector<HostPort> member_addresses(const std::vector<HostPort>& given, const ConnectionOptions& options);
+// Returns nothing if none responds within the connect timeout.
+std::optional<std::vector<HostPort>> member_addresses(const std::vector<HostPort>& given,
+                                                      const ConnectionOptions& options);
 
 }  // namespace paddock::client::shell

@@ -12,7 +12,7 @@ Result<ProgramClient> program_client(cli::Target target, const Arguments& argume
   if (!servers) return servers.fault();
   ProgramClient client{*servers, cli::client_options(target.connection)};
   client.options.renew_sessions = true;
-  if (!target.connection.digest.empty()) client.options.default_acl = private_acl;
+  if (!target.connection.digest.empty() || target.has_private_locks) client.options.default_acl = private_acl;
   if (!arguments.has("--acl")) return client;
   const auto acl = parse_acl(arguments.text("--acl"));
   if (!acl) return make_fault("--acl: {}", acl.fault().message);

@@ -17,7 +17,8 @@ struct ProgramClient {
   ClientOptions options;  // renews its sessions
 };
 
-// Applies the command's --digest and --acl. `private_acl` is the default ACL with a digest login.
+// Applies the command's --digest and --acl. `private_acl` is the default ACL with a digest login, or
+// with a profile that has private-locks=true.
 Result<ProgramClient> program_client(cli::Target target, const Arguments& arguments,
                                      const std::vector<OwnedAcl>& private_acl = {});
 
