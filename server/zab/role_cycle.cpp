@@ -397,11 +397,12 @@ std::optional<ServerId> RoleCycle::awaited_verifier() const {
   return std::nullopt;
 }
 
+// While an ensemble grows by a rolling restart, a leader has followers that its own files do not list yet.
 void RoleCycle::notify_paddock_peers() {
   if (!established_epoch()) return;
   state_.peer_logs.set_own(log_.identity.summary());
   for (const auto& [id, peer] : state_.peers) {
-    if (configs_.find(id) && peer.last_vote && peer.last_vote->log && !peer.is_down) election_.notify(id);
+    if (peer.last_vote && peer.last_vote->log && !peer.is_down && !peer.is_foreign) election_.notify(id);
   }
 }
 

@@ -167,6 +167,20 @@ class ZooKeeperStart(NamedCase):
         ensemble.wait_serving(old.number, third)
         write(old, "/after")
 
+    def test_a_follower_that_the_leader_does_not_list_yet_learns_new_addresses(self):
+        ensemble = self.start_with_data()
+        leader = ensemble.wait_leader()
+        settings = ensemble[leader].settings | {"clientPort": free_port(), "dataDir": self.directory / "new" / "data",
+                                                "server.4": f"127.0.1.4:{free_port()}:{free_port()}"}
+        added = Member(4, cases.options.server, self.directory / "new", settings, wrapper=Hosts(self.directory / "hosts4").wrapper)
+        ensemble.members[4] = added
+        ensemble.start(4)
+        moved = min(set(NUMBERS) - {leader})
+        ensemble[moved].terminate()
+        address = self.move(moved, SILENT)
+        ensemble.start(moved)
+        added.wait_logged(f"found server {moved} at {address}", 60)
+
     def replace_two_and_stop_the_third(self, order, stale, is_used=True):
         ensemble = self.ensemble.start()
         if is_used:
