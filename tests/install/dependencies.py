@@ -60,12 +60,12 @@ class Dependencies(cases.ServerCase):
 
     def test_a_conda_environment_without_the_compiler_is_used_only_on_request(self):
         base = self.directory / "base"
-        for name in ("bin", "conda-meta", "lib/cmake/spdlog"):
+        for name in ("bin", "conda-meta", "lib/cmake/nlohmann_json"):
             (base / name).mkdir(parents=True)
-        (base / "lib/cmake/spdlog/spdlogConfig.cmake").write_text('message(NOTICE "spdlog from conda")')
+        (base / "lib/cmake/nlohmann_json/nlohmann_jsonConfig.cmake").write_text('message(NOTICE "nlohmann_json from conda")')
         with mock.patch.dict(os.environ, PATH=f"{base}/bin:{os.environ['PATH']}"):
-            self.assertNotIn("spdlog from conda", self.configure()[0])
-            self.assertIn("spdlog from conda", self.configure("-Uspdlog_DIR", f"-DCMAKE_PREFIX_PATH={base}/")[0])
+            self.assertNotIn("nlohmann_json from conda", self.configure()[0])
+            self.assertIn("nlohmann_json from conda", self.configure("-Unlohmann_json_DIR", f"-DCMAKE_PREFIX_PATH={base}/")[0])
 
     def test_version_and_check_name_the_dns_port_exactly_if_it_was_left_out(self):
         is_left_out = cases.options.dns == "FALSE"

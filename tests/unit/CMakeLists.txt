@@ -122,7 +122,10 @@ paddock_wrong_arrow(http_to_admin server/http server/admin/server_view.h)
 paddock_wrong_arrow(http_to_etcd server/http protocol/etcd/call.h)
 paddock_wrong_arrow(net_to_replica server/net server/replica/replica.h)
 paddock_wrong_arrow(client_to_server client/session server/zab/engine.h)
-paddock_wrong_arrow(cli_to_shell client/cli client/shell/shell.h)
+# Linking the module `client` exposes every directory below it, so the compiler cannot check this one.
+add_test(NAME wrong_arrow_cli_to_shell WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}/client/cli"
+  COMMAND sh -c "grep -rnE '^#include .client/(shell|tools|bench|agent)/' .; test $? -eq 1")
+set_tests_properties(wrong_arrow_cli_to_shell PROPERTIES LABELS "unit;quick")
 paddock_wrong_arrow(shell_to_inspect client/shell server/inspect/log_walk.h)
 paddock_wrong_arrow(agent_to_sockets client/agent server/http/http_server.h)
 paddock_wrong_arrow(init_to_shell client/init client/shell/shell.h)
