@@ -110,7 +110,12 @@ std::string how_to_use_survivor(const WaitState& state, ServerId survivor) {
   const KnownServer& server = state.reachable.at(survivor);
   const std::string newest = fmt::format("server {}, which has the newest data (zxid {:#x})", survivor.value,
                                          server.log.position.zxid.value);
-  if (!server.can_lead) return fmt::format("give a vote to {}, or stop it to give up that data", newest);
+  if (!server.can_lead) {
+    return fmt::format(
+        "give a vote to {}, or stop it to give up that data. To move that data to a voter instead, see "
+        "docs/recovery.md#if-the-survivor-has-no-vote",
+        newest);
+  }
   if (server.log.promises == Promises::unreported)
     return fmt::format("run this release of Paddock on {}, and force recovery there", newest);
   return fmt::format("force recovery on {}; `paddock health` shows the command for that server", newest);

@@ -3,6 +3,7 @@
 
   reused_data.py SERVER [--directory DIR] [test names]         SERVER: a paddockd
 """
+import contextlib
 import select
 import shutil
 import socket
@@ -10,6 +11,8 @@ import subprocess
 import sys
 import time
 from pathlib import Path
+
+from kazoo.exceptions import ConnectionLoss
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
@@ -156,6 +159,66 @@ class Rehearsal(StagingCase):
         staging[1].start().wait_logged(f"(?s){FILES_APPLY}.*event=listening", 60)
         staging[1].terminate()
         self.assert_separate(staging)
+
+
+class Shrunk(StagingCase):
+    """The only voter starts from a copy of its data and configuration files that still has three voters."""
+
+    def start_from_older_copy(self):
+        ensemble = self.dynamic("ensemble").start()
+        voter = ensemble[1]
+        self.write(voter, "kept")
+        voter.terminate()
+        self.copy(voter.directory, self.directory / "copy")
+        ensemble.start()
+        members = ",".join([ensemble.joining(1), ensemble.joining(2, "observer"), ensemble.joining(3, "observer")])
+        client = ensemble.client(1)
+        self.addCleanup(client.close)
+        self.addCleanup(client.stop)
+        with contextlib.suppress(ConnectionLoss):  # the leader loses its vote
+            client.reconfig(None, None, members)
+        ensemble.wait_for("one voter", lambda: [member.mode() for member in ensemble] == ["leader", "observer", "observer"])
+        client.stop()
+        self.write(voter, "later")
+        ensemble.wait_equal()
+        voter.terminate()
+        voter.directory.rename(self.directory / "original")
+        self.copy(self.directory / "copy", voter.directory)
+        voter.start().wait_logged("is a copy.*original disk, mount it.*has the newest data", 60)
+        self.assertIn("is a copy", self.paddock("-s", f"127.0.0.1:{voter.port}", "health", code=1))
+        self.assertFalse(voter.mode())
+        return ensemble
+
+    def test_a_copy_of_the_sole_voter_waits_until_its_original_disk_returns(self):
+        ensemble = self.start_from_older_copy()
+        ensemble[1].terminate()
+        shutil.rmtree(ensemble[1].directory)
+        (self.directory / "original").rename(ensemble[1].directory)
+        self.assert_all_hold(ensemble.start(), {"kept", "later"})
+
+    def test_a_copy_of_the_sole_voter_waits_until_recovery_is_forced(self):
+        ensemble = self.start_from_older_copy()
+        self.paddock("histories", "continue", "--yes", self.data_of(ensemble[1]), code=1)  # the observers have newer data
+        ensemble.stop()
+        self.force(ensemble[1])
+        for number in (2, 3):
+            shutil.rmtree(self.data_of(ensemble[number]))
+        self.write(ensemble.start()[1], "forced")
+        self.assert_all_hold(ensemble, {"kept", "forced"})
+
+    def test_the_sole_voter_loses_nothing_if_recovery_is_forced_on_the_data_of_an_observer(self):
+        ensemble = self.start_from_older_copy()
+        ensemble.wait_for("the observer to lose its leader", lambda: not ensemble[2].mode() and not ensemble[3].mode())
+        refused = subprocess.run([Path(cases.options.server).resolve().with_name("paddock"), "histories", "continue", "--yes",
+                                  self.data_of(ensemble[3])], text=True, capture_output=True, timeout=60, check=False)
+        self.assertIn("recovery.md#if-the-survivor-has-no-vote", refused.stderr)
+        ensemble.stop()
+        self.copy(self.data_of(ensemble[3]) / "paddock", self.data_of(ensemble[1]) / "paddock")
+        self.force(ensemble[1])
+        for number in (2, 3):
+            shutil.rmtree(self.data_of(ensemble[number]))
+        self.write(ensemble.start()[1], "forced")
+        self.assert_all_hold(ensemble, {"kept", "later", "forced"})
 
 
 class Trial(ReuseCase):
