@@ -333,7 +333,7 @@ void RoleCycle::election_message(ServerId from, const quorum::Notification& mess
     state_.oracle.listen_from(context_.now);
   }
   if (configs_.is_voter(from)) state_.commit_guard.take_vote(from, vote, context_.now);
-  if (configs_.find(from)) {
+  if (from != context_.self()) {
     state_.peers[from].unverified_address.reset();
     state_.peers[from].last_vote = vote;
     state_.peers[from].last_vote_at = context_.now;
@@ -402,7 +402,7 @@ void RoleCycle::notify_paddock_peers() {
   if (!established_epoch()) return;
   state_.peer_logs.set_own(log_.identity.summary());
   for (const auto& [id, peer] : state_.peers) {
-    if (peer.last_vote && peer.last_vote->log && !peer.is_down && !peer.is_foreign) election_.notify(id);
+    if (peer.last_vote && peer.last_vote->log && !peer.is_down) election_.notify(id);
   }
 }
 
