@@ -41,7 +41,10 @@ zab::EngineOptions engine_options(const ReplicaOptions& options, const znode::St
   // A standalone server leaves /zookeeper/config empty. So did ZooKeeper's ensembles before 3.5, but only a
   // standalone ZooKeeper writes in epoch 0.
   if (text.empty()) {
-    const bool stood_alone = !recovered.from_zookeeper || recovered.last_logged.epoch() == 0;
+    // An interrupted first synchronization can also leave it empty, with only a part of the leader's log.
+    const bool was_joining = recovered.epochs.current == 0 && recovered.epochs.accepted > 0;
+    const bool stood_alone =
+        (!recovered.from_zookeeper && !was_joining) || recovered.last_logged.epoch() == 0;
     if (stood_alone && !engine.previous_voters) engine.previous_voters.emplace();
     return engine;
   }

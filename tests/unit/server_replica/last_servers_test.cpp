@@ -34,4 +34,11 @@ TEST_CASE(
   CHECK(last_servers("", recovered));
 }
 
+TEST_CASE("the log of an interrupted first synchronization is not taken for standalone data") {
+  store::Recovered recovered;
+  recovered.epochs = {2, 0};
+  recovered.last_logged = Zxid::of(2, 4);
+  CHECK_FALSE(last_servers("", recovered));
+}
+
 }  // namespace paddock::replica
