@@ -19,7 +19,7 @@ std::string program_help();
 std::string manual_sections(const CommandTable& table);
 
 struct Candidates {
-  // What the scripts in conf/completion offer: the "words", znode "paths", local "files", or "programs".
+  // The scripts in conf/completion offer the "words", znode "paths", local "files", or "programs".
   std::string_view kind = "words";
   std::vector<std::string> words = {};  // the caller has to list paths
 };

@@ -110,7 +110,7 @@ class Parser {
     }
   }
 
-  // Of the short spellings, only -o is inherited: a stray -r must not mean --read-only.
+  // Commands inherit no short option except -o: a stray -r must not mean --read-only.
   bool is_inherited(const std::string& word) const {
     if (!has_options_ || (word != "-o" && !word.starts_with("--"))) return false;
     const FlagSpec* option = find(Scope::global, flag_name(word));

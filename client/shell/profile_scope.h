@@ -1,7 +1,7 @@
 // ProfileScope alone decides who may get a profile's secrets: the ports that the profile names, and those
 // that its servers report. Any other port is contacted as if there were no profile.
 //
-// What an unknown server says about itself is never evidence. Nor is a loopback or wildcard address in the
+// An unknown server's report about itself is never evidence. Nor is a loopback or wildcard address in the
 // report of a remote server, because here it belongs to another program. The queries use none of the command
 // line's TLS and login options, which may be meant for another server.
 //

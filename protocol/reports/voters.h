@@ -32,7 +32,7 @@ struct FaultTolerance {
   size_t voters = 0;    // in the configuration in force
   size_t up = 0;        // those of them that are known to vote now
   size_t failures = 0;  // how many more may fail in the worst case
-  // Of the links between the voters that are up, in each direction (links.h):
+  // These count the links between the voters that are up, in each direction (links.h):
   size_t broken_links = 0;
   size_t unchecked_links = 0;  // they are assumed to work
 };

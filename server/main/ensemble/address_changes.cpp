@@ -92,8 +92,7 @@ void AddressChanges::defer(const std::shared_ptr<Change>& change) {
   if (std::exchange(change->is_deferred, true)) return;
   const std::string reason = fmt::format(
       "server {} still answers at {}. The change applies when it has stopped there. If that is another "
-      "program, "
-      "restart this server",
+      "program, restart this server",
       change->to.id.value, text_of(open_ports(change->from).front()));
   logging::warn(
       "setting_deferred",

@@ -110,7 +110,7 @@ class ElectionMesh {
   Status move(const std::vector<PeerAddress>& own);
   // Of the first address; 0 while not listening.
   uint16_t port() const;
-  // What this process answers to a probe.
+  // This process answers a probe with this number.
   int64_t instance() const;
   // Why the last attempt to reach this peer failed. Empty if there has been a connection since.
   std::string dial_failure(ServerId peer) const;

@@ -1,4 +1,4 @@
-// What depends on the clock or on an interrupted run. tests/manual/init.py tests the command.
+// Tests the effects of the clock and of interrupted runs. tests/manual/init.py tests the command.
 #include <catch2/catch.hpp>
 
 #include "client/init/apply.h"
