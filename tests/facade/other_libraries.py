@@ -6,19 +6,18 @@ import functools
 import itertools
 import queue
 import re
-import shutil
 import subprocess
 import sys
 import textwrap
 import threading
 import time
-import unittest
 from pathlib import Path
 
 sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in (".", "recipes", "manual")]
 import curator
 from harness import cases
 from harness.agent import Agent
+from harness.go import write_module
 from harness.java import SHORT_RUN
 from kazoo.client import KazooClient
 from pages import TOP, blocks
@@ -29,9 +28,6 @@ SESSION_S = 9
 OUR_COMMANDS = {"with_lock": "lock", "lead": "elect", "with_read_lock": "read", "with_write_lock": "write", "with_semaphore": "semaphore"}
 CURATOR_COMMANDS = {"InterProcessMutex": "lock", "LeaderSelector": "elect", "LeaderLatch": "latch", "readLock": "read", "writeLock": "write",
                     "InterProcessSemaphoreV2": "semaphore"}
-GO_MODULE = "module example\n\ngo 1.19\n\nrequire github.com/go-zookeeper/zk v1.0.4\n"
-GO_SUMS = ("github.com/go-zookeeper/zk v1.0.4 h1:DPzxraQx7OrPyXq2phlGlNSIyWEsAox0RJmjTseMV6I=\n"
-           "github.com/go-zookeeper/zk v1.0.4/go.mod h1:nOB03cncLtlp4t+UAkGSV+9beXP/akpekBwL+UX1Qcw=\n")
 GO_HOLDER = """package main
 import ("fmt"; "io"; "os"; "time"; "github.com/go-zookeeper/zk")
 func main() {
@@ -79,11 +75,7 @@ EXAMPLE
 
 
 def build_go(directory, source):
-    if not shutil.which("go"):
-        raise unittest.SkipTest("this test needs Go")
-    directory.mkdir()
-    for name, text in {"go.mod": GO_MODULE, "go.sum": GO_SUMS, "main.go": source}.items():
-        (directory / name).write_text(text)
+    write_module(directory, "main.go", source)
     subprocess.run(["go", "build", "-trimpath", "-buildvcs=false", "-o", "program", "."], cwd=directory, check=True)
     return directory / "program"
 
@@ -191,7 +183,7 @@ class Table(Case):
         self.assertEqual([path for path, waiter in waiters.items() if not waiter.holds.wait(PATIENCE_S)], [])
 
     def test_the_table_has_no_other_rows(self):
-        self.assertEqual(set(table()), {"kazoo", "Curator", "Go", "Earlier Paddock"})
+        self.assertEqual(set(table()), {"kazoo", "Curator", "Go", "Paddock's shell"})
 
     def test_kazoo(self):
         self.check_rows("kazoo", lambda recipe, _, path: self.through_kazoo(recipe, path))
@@ -208,7 +200,7 @@ class Table(Case):
 
     def test_the_previous_release(self):
         fetched = subprocess.check_output([TOP / "scripts/fetch-peer", "paddock", cases.options.commit], text=True).strip()
-        self.check_rows("Earlier Paddock", functools.partial(self.through_shell, Path(fetched) / "paddock"))
+        self.check_rows("Paddock's shell", functools.partial(self.through_shell, Path(fetched) / "paddock"))
 
 
 def table():

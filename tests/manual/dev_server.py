@@ -9,13 +9,17 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
-from harness.servers import free_port
+from harness.go import write_module
+from harness.java import SHORT_RUN, jdk_tool
+from harness.servers import apache_classpath, free_port
 from harness.wire import four_letter
 from manual.pages import TOP, blocks
-from manual.readme import fetch
+from manual.readme import commands_in, fetch
+
+PAGE = TOP / "docs/dev-server.md"
 
 
-class DevServer(cases.ServerCase):
+class DevCase(cases.ServerCase):
     def setUp(self):
         super().setUp()
         self.temporary = self.directory / "tmp \\ü"
@@ -42,6 +46,8 @@ class DevServer(cases.ServerCase):
     def assert_clean(self):
         self.assertEqual(sorted(self.temporary.rglob("*")), [self.foreign, self.foreign / "kept"])
 
+
+class DevServer(DevCase):
     def test_servers_run_side_by_side_and_remove_only_their_own_data_after_any_signal(self):
         servers = {each: self.launch("0") for each in (signal.SIGTERM, signal.SIGINT, signal.SIGKILL)}
         announced = {each: self.announcement(server) for each, server in servers.items()}
@@ -84,9 +90,37 @@ class DevServer(cases.ServerCase):
         self.assertIn("maxCnxns", refusal("0", "-DmaxCnxns=many"))
 
     def test_the_example_of_the_manual_writes_a_node(self):
-        [example] = blocks(TOP / "docs/dev-server.md", "In a test suite")
+        [example] = blocks(PAGE, "In a test suite")
         output = subprocess.check_output(["bash", "-c", example], env=self.environment, stderr=subprocess.STDOUT, text=True, timeout=120)
         self.assertIn("Created /greeting", output)
+        self.assert_clean()
+
+    def test_the_acl_example_of_the_security_page_prints_what_it_shows(self):
+        (host, port), _, _ = self.announcement(self.launch("0"))
+        transcript, _ = blocks(TOP / "docs/security.md", "Permissions")
+        for command, expected in commands_in(transcript):
+            done = subprocess.run(["bash", "-c", command.replace("paddock ", f"paddock -s {host}:{port} -t 120 ")], env=self.environment,
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=300, check=False)
+            self.assertEqual(done.stdout.strip(), expected.strip())
+
+
+class Fixtures(DevCase):
+    def output_of(self, *command):
+        return subprocess.check_output(command, cwd=self.directory, env=self.environment, text=True, timeout=300)
+
+    def test_the_java_fixture_serves_a_client_and_leaves_no_data(self):
+        fixture, use, expected = blocks(PAGE, "Java")
+        (self.directory / "Example.java").write_text(
+            f"import org.apache.zookeeper.*;\n{fixture}\nclass Example {{ public static void main(String[] args) throws Exception {{ {use} }} }}")
+        self.output_of(*jdk_tool("javac"), "-cp", apache_classpath(), "Example.java")
+        self.assertEqual(self.output_of("java", *SHORT_RUN, "-cp", f"{apache_classpath()}:.", "Example").strip(), expected)
+        self.assert_clean()
+
+    def test_the_go_fixture_serves_a_client_and_leaves_no_data(self):
+        [source] = blocks(PAGE, "Go")
+        write_module(self.directory / "go", "example_test.go", source)
+        subprocess.run(["go", "test", "-c", "-trimpath", "-buildvcs=false", "-vet=off", "-o", "program"], cwd=self.directory / "go", check=True)
+        self.assertIn("--- PASS: TestGreeting", self.output_of("go/program", "-test.v"))
         self.assert_clean()
 
 
