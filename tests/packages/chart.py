@@ -346,7 +346,7 @@ class Installed(Kubernetes):
         return self.helm("upgrade", "zk", CHART, "--reset-then-reuse-values", "--set", values)
 
     def resize(self, replicas):
-        self.upgrade(f"replicas={replicas}")
+        return self.upgrade(f"replicas={replicas}")
 
     def finish_rollout(self):
         """Reports what the StatefulSet controller would, and returns the number of pods."""
@@ -410,7 +410,7 @@ class Installed(Kubernetes):
         self.assertEqual(self.finish_rollout(), 3)
         with self.assertRaisesRegex(AssertionError, "at least 2 must remain"):
             self.resize(1)
-        self.resize(5)
+        self.assertRegex(self.resize(5), "Shrinking .* stops writes .* can end client sessions")
         with self.assertRaisesRegex(AssertionError, "until all 5 pods are updated and ready"):
             self.resize(3)
         self.assertEqual(self.finish_rollout(), 5)
