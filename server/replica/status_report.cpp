@@ -22,6 +22,9 @@ LeaderStatus leader_status(const zab::EngineMetrics& engine) {
   leader.snap_syncs = static_cast<int64_t>(engine.snap_syncs);
   for (const zab::EngineMetrics::Peer& peer : engine.peers)
     leader.peers.push_back({peer.server.value, peer.round_trip_us, peer.behind});
+  // The engine knows the lag of exactly those followers that vote.
+  const auto votes = [](const zab::EngineMetrics::Peer& peer) { return peer.behind.has_value(); };
+  leader.non_voting_followers = leader.synced_followers - std::ranges::count_if(engine.peers, votes);
   return leader;
 }
 

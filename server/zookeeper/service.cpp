@@ -194,6 +194,9 @@ struct Service::Impl final : replica::SessionFrontEnd {
     status.keeper_flags = keeper.flags();
     status.stats = report_counters(counters);
     status.stats.told = notifier.told();
+    status.stats.drop_probability = handshake.drop_probability();
+    status.stats.list_cache_hits = reads.cache().hits();
+    status.stats.list_cache_misses = reads.cache().misses();
   }
 
   replica::SessionHost& host;

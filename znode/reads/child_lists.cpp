@@ -62,6 +62,7 @@ void encode_children(const Listing& listing, jute::Writer& body) {
 void ChildLists::append(const Listing& listing, jute::Writer& body, SharedOutput* shared,
                         const OutdatedBytes* outdated) {
   const size_t count = listed_count(listing.tree, listing.parent, listing.hidden);
+  ++requests_;
   if (count < kMinChildren) return encode_children(listing, body);
   const auto found = by_parent_.find(listing.parent);
   if (found == by_parent_.end()) return admit(listing, body);
@@ -73,6 +74,7 @@ void ChildLists::append(const Listing& listing, jute::Writer& body, SharedOutput
   if (list == next_checked_) ++next_checked_;
   lists_.splice(lists_.end(), lists_, list);
   bytes_ -= list->bytes();
+  if (!list->children.empty()) ++hits_;
   update(*list, listing);
   list->deletions = 0;
   bytes_ += list->bytes();

@@ -68,6 +68,9 @@ class ChildLists {
   // The work so far: how many names were read from the tree, and how many nodes for a deletion.
   uint64_t encoded_names() const { return encoded_names_; }
   uint64_t searched_children() const { return searched_children_; }
+  // Calls of append() that found a cached list, even one that needed an update, and all other calls.
+  int64_t hits() const { return hits_; }
+  int64_t misses() const { return requests_ - hits_; }
 
  private:
   // More deletions between two requests share the cost of one search.
@@ -122,6 +125,8 @@ class ChildLists {
   size_t bytes_ = 0;
   uint64_t encoded_names_ = 0;
   uint64_t searched_children_ = 0;
+  int64_t requests_ = 0;
+  int64_t hits_ = 0;
 };
 
 }  // namespace paddock::znode

@@ -142,6 +142,8 @@ struct ClientServerCounters {
   uint64_t dropped = 0;              // by the client or the network, in the middle of it
   uint64_t other_protocol = 0;       // on a port of ZooKeeper's own
   uint64_t sessionless_expired = 0;  // no session in time
+  uint64_t plaintext_local = 0;      // connections without TLS from a loopback address
+  uint64_t plaintext_remote = 0;     // from any other address
   uint64_t handshakes_completed = 0;
   uint64_t handshakes_resumed = 0;  // of the completed ones
   uint64_t handshakes_failed = 0;

@@ -33,6 +33,12 @@ FrameLimit frame_limit_of(const ClientServerOptions& options) {
   return FrameLimit(options.max_frame, options.max_large_read);
 }
 
+// `address` is as address_text() writes it.
+void count_plaintext(ClientServerCounters& counters, std::string_view address) {
+  const bool is_local = address.starts_with("127.") || address == "0:0:0:0:0:0:0:1";
+  ++(is_local ? counters.plaintext_local : counters.plaintext_remote);
+}
+
 }  // namespace
 
 Connection::Connection(ConnectionId id, std::string address, std::string remote,
@@ -48,6 +54,7 @@ Connection::Connection(ConnectionId id, std::string address, std::string remote,
 
 void Connection::start(DetachedStream stream) {
   if (!socket_.attach(std::move(stream))) return lose();
+  if (language_ == Language::plain) count_plaintext(owner_.counters(), address_);
   if (language_ == Language::tls && !begin_tls()) return leave();
   arm_read();
 }
@@ -61,6 +68,7 @@ bool Connection::find_language() {
   if (error == asio::error::would_block) return socket_.await_new_input(), false;
   const bool is_tls = first.starts_with(kFirstByteOfTls);
   if (language_ == Language::either) {
+    if (!is_tls && !first.empty()) count_plaintext(owner_.counters(), address_);
     if (!is_tls) return language_ = Language::plain, true;
     if (!begin_tls()) return leave(), false;
   }

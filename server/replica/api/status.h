@@ -81,6 +81,12 @@ struct ServerStats : ClientCounters {
   int64_t max_response_size = -1;
   int64_t connection_drops = 0;  // known to the network alone
   int64_t slow_syncs = 0;        // known to the host alone
+  // Connections without TLS since the start, from loopback and from other addresses. The host sets them.
+  int64_t plaintext_local = 0;
+  int64_t plaintext_remote = 0;
+  double drop_probability = 0;  // of the connection throttle
+  int64_t list_cache_hits = 0;
+  int64_t list_cache_misses = 0;
   // Refused clients by reason: "ahead", "no_login"...
   std::vector<std::pair<std::string, int64_t>> refused;
   int64_t learner_revalidates = 0;
@@ -120,7 +126,8 @@ struct LeaderStatus {
     // None: that is not known yet.
     std::optional<int64_t> behind;
   };
-  std::vector<Peer> peers = {};  // that take part
+  std::vector<Peer> peers = {};      // that take part
+  int64_t non_voting_followers = 0;  // of synced_followers
 };
 
 // Everything that srvr, stat and mntr print about the state machine.

@@ -46,6 +46,7 @@ class ConnectHandshake {
   void synced(ClientConnection& connection, Now now);
   // The options have changed.
   void adjust(Instant now) { throttle_.emplace(parts_.options.connection_throttle, random_, now); }
+  double drop_probability() const { return throttle_->drop_probability(); }
 
  private:
   int32_t negotiate_timeout_ms(int32_t requested_ms) const;

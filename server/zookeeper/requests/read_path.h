@@ -58,6 +58,7 @@ class ReadPath {
   void applied(const znode::ApplyResult& result);
   // The tree is about to be replaced.
   void clear_cache() { child_lists_.clear(); }
+  const znode::ChildLists& cache() const { return child_lists_; }
   size_t cache_bytes() const { return child_lists_.bytes(); }
   void limit_cache(size_t bytes) { child_lists_.set_limit(parts_.state.tree(), bytes); }
 

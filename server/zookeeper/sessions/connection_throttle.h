@@ -20,6 +20,8 @@ class ConnectionThrottle {
 
   // `renews`: the request is for an existing session.
   [[nodiscard]] bool admits(bool renews, Instant now);
+  // From 0 to 1. As in ZooKeeper, only a connect request changes it.
+  double drop_probability() const { return drop_; }
 
  private:
   void fill(Instant now);
