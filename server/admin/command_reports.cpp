@@ -76,8 +76,8 @@ Json server_object(const std::string& version, const ServerStatus& status,
                             {"num_alive_client_connections", connections},
                             {"uptime", status.uptime_ms},
                             {"auth_failed_count", stats.auth_failed},
-                            {"non_mtlsremote_conn_count", 0},
-                            {"non_mtlslocal_conn_count", 0}};
+                            {"non_mtlsremote_conn_count", stats.plaintext_remote},
+                            {"non_mtlslocal_conn_count", stats.plaintext_local}};
   object["client_response"] = answers;
   if (const auto& leader = status.leader) {
     object["proposal_stats"] =

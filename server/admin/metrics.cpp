@@ -37,7 +37,7 @@ void add_ensemble(MetricList& to, const ServerStatus& status) {
   if (!status.leader) return;
   to.add(Kind::gauge, {{"learners", status.leader->learners},
                        {"synced_followers", status.leader->synced_followers},
-                       {"synced_non_voting_followers", int64_t{0}},
+                       {"synced_non_voting_followers", status.leader->non_voting_followers},
                        {"synced_observers", status.leader->synced_observers},
                        {"pending_syncs", status.leader->pending_syncs}});
 }
@@ -58,13 +58,13 @@ void add_gauges(MetricList& to, const ServerStatus& status, size_t connections) 
                        {"approximate_data_size", status.data_bytes},
                        {"global_sessions", status.sessions},
                        {"local_sessions", status.local_sessions},
-                       {"connection_drop_probability", 0.0},
+                       {"connection_drop_probability", stats.drop_probability},
                        {"last_client_response_size", stats.last_response_size},
                        {"max_client_response_size", stats.max_response_size},
                        {"min_client_response_size", stats.min_response_size},
                        {"auth_failed_count", stats.auth_failed},
-                       {"non_mtls_remote_conn_count", int64_t{0}},
-                       {"non_mtls_local_conn_count", int64_t{0}}});
+                       {"non_mtls_remote_conn_count", stats.plaintext_remote},
+                       {"non_mtls_local_conn_count", stats.plaintext_local}});
 }
 
 void add_counters(MetricList& to, const ServerStatus& status) {
@@ -124,15 +124,16 @@ void add_later_ones(MetricList& to, const ServerStatus& status) {
   const int64_t numbers_left = status.sequence_node.empty() ? int64_t{1} << 29 : status.sequence_numbers_left;
   to.add(Kind::gauge, {{"paddock_sequence_numbers_left", numbers_left}});
   if (status.reserved_nodes > 0) to.add(Kind::gauge, {{"paddock_etcd_znodes", status.reserved_nodes}});
+  to.add(Kind::counter, {{"response_packet_get_children_cache_hits", stats.list_cache_hits},
+                         {"response_packet_get_children_cache_misses", stats.list_cache_misses}});
 }
 
-// There is no cache of answers here, no watch outlives its connection, and a server that meets an error that
-// it cannot recover from ends.
+// A constant hides an event from alerts, so only events that cannot happen belong here. docs/metrics.md lists
+// each with its reason, and tests/admin/constant_metrics.py checks that list.
 void add_what_never_happens(MetricList& to) {
-  for (const char* name : {"response_packet_cache_hits", "response_packet_cache_misses",
-                           "response_packet_get_children_cache_hits",
-                           "response_packet_get_children_cache_misses", "add_dead_watcher_stall_time",
-                           "dead_watchers_queued", "dead_watchers_cleared", "unrecoverable_error_count"}) {
+  for (const char* name :
+       {"response_packet_cache_hits", "response_packet_cache_misses", "add_dead_watcher_stall_time",
+        "dead_watchers_queued", "dead_watchers_cleared", "unrecoverable_error_count"}) {
     to.add(Kind::counter, {{name, int64_t{0}}});
   }
 }

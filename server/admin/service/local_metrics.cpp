@@ -123,10 +123,11 @@ std::vector<admin::Metric> process_metrics() {
 std::vector<admin::Metric> LocalServer::extra_metrics() const {
   const net::ClientServerCounters counters = parts_.clients.counters();
   const store::StoreStatus disk = parts_.store.status();
+  const auto throttled = static_cast<uint64_t>(parts_.replica.status(now()).stats.connections_throttled);
   std::vector<admin::Metric> metrics = {
       gauge("open_file_descriptor_count", open_file_descriptors()),
       gauge("max_file_descriptor_count", max_file_descriptors()),
-      counter("connection_rejected", counters.rejected),
+      counter("connection_rejected", counters.rejected - at_reset_.rejected + throttled),
       counter("paddock_other_protocol", counters.other_protocol),
       counter("paddock_out_of_descriptors", net::descriptor_refusals()),
       counter("sessionless_connections_expired", counters.sessionless_expired),

@@ -66,7 +66,12 @@ void LocalServer::count_word(ConnectionId connection) {
 replica::ServerStatus LocalServer::server() const {
   replica::ServerStatus status = parts_.replica.status(now());
   status.stats.packets_received += words_received_;
-  status.stats.connection_drops = static_cast<int64_t>(parts_.clients.counters().dropped) - drops_at_reset_;
+  const net::ClientServerCounters network = parts_.clients.counters();
+  status.stats.connection_drops = static_cast<int64_t>(network.dropped - at_reset_.dropped);
+  // ZooKeeper counts a failed handshake as a failed authentication.
+  status.stats.auth_failed += static_cast<int64_t>(network.handshakes_failed - at_reset_.handshakes_failed);
+  status.stats.plaintext_local = static_cast<int64_t>(network.plaintext_local);
+  status.stats.plaintext_remote = static_cast<int64_t>(network.plaintext_remote);
   status.stats.slow_syncs = telemetry_.slow_syncs();
   if (status.leader) telemetry_.roles().report(*status.leader);
   // The engine knows only that it hears nobody.
@@ -75,6 +80,11 @@ replica::ServerStatus LocalServer::server() const {
     if (!problem.empty()) status.outlook = status.outlook.empty() ? problem : problem + "; " + status.outlook;
   }
   return status;
+}
+
+LocalServer::LastSnapshot LocalServer::last_snapshot() const {
+  const Telemetry::Checkpoint checkpoint = telemetry_.checkpoint(now().wall);
+  return {checkpoint.zxid, checkpoint.since.ms / 1000};
 }
 
 bool LocalServer::hides_etcd_keys() const {
@@ -377,7 +387,7 @@ int64_t LocalServer::shed_connections(int64_t percentage) {
 
 void LocalServer::reset_server_stats() {
   words_received_ = 0;
-  drops_at_reset_ = static_cast<int64_t>(parts_.clients.counters().dropped);
+  at_reset_ = parts_.clients.counters();
   parts_.replica.reset_server_stats();
   parts_.zookeeper.reset_request_stats();
 }

@@ -50,7 +50,7 @@ class LocalServer final : public admin::ServerView {
   replica::HistoryStatus history() const override { return parts_.replica.history(); }
   Settings settings() const override;
   Ensemble ensemble() const override;
-  LastSnapshot last_snapshot() const override { return {parts_.store.status().checkpoint, -1}; }
+  LastSnapshot last_snapshot() const override;
   Lines properties() const override { return parts_.settings.properties; }
   std::string initial_config() const override { return parts_.settings.initial_config; }
   Lines environment() const override { return paddock::environment(); }
@@ -92,7 +92,8 @@ class LocalServer final : public admin::ServerView {
   mutable std::string last_wrong_login_;
   int64_t words_received_ = 0;
   ConnectionId word_connection_;  // whose word is being answered
-  int64_t drops_at_reset_ = 0;    // the network's counter at the last srst
+  // The network's counters at the last srst.
+  net::ClientServerCounters at_reset_;
 };
 
 }  // namespace paddock

@@ -62,7 +62,13 @@ void Telemetry::batch_ended(const replica::HostWork& work, const zookeeper::Outp
   log_role(now);
 }
 
+Telemetry::Checkpoint Telemetry::checkpoint(WallTime now) const {
+  const Zxid zxid = parts_.store.status().checkpoint;
+  return zxid == checkpoint_.zxid ? checkpoint_ : Checkpoint{zxid, now};
+}
+
 void Telemetry::tick(Now now) {
+  checkpoint_ = checkpoint(now.wall);
   if (parts_.peers != nullptr)
     history_notes_.look(parts_.replica.engine(), parts_.settings.replica, now.monotonic);
   descriptor_log_.tick(now.monotonic);

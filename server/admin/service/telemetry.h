@@ -35,6 +35,12 @@ class Telemetry {
   const CommitProbe& commits() const { return commits_; }
   int64_t slow_syncs() const { return slow_syncs_; }
 
+  struct Checkpoint {
+    Zxid zxid{-1};
+    WallTime since;  // the first tick after it was written, or after the start
+  };
+  Checkpoint checkpoint(WallTime now) const;
+
  private:
   struct RoleState {
     zab::Role role = zab::Role::looking;
@@ -54,6 +60,7 @@ class Telemetry {
   std::optional<PathLog> path_log_;
   RoleRecord roles_;
   CommitProbe commits_;
+  Checkpoint checkpoint_;
   std::optional<RoleState> logged_role_;
   bool logged_serving_ = false;
   int64_t logged_digest_mismatches_ = 0;
