@@ -27,7 +27,7 @@ from partition import enter_namespaces, sh
 REPOSITORY = Path(__file__).resolve().parents[2]
 THROTTLE = {"connection_throttle_tokens": 5, "connection_throttle_fill_time": 3_600_000, "connection_throttle_freeze_time": 0}
 LITERAL = r"(?:int64_t\{-?\d+\}|-?\d[\d.]*|true|false|(?:admin::)?(?:Distribution|Totals)(?:\(\)|\{\}))"
-NAME_WITH_LITERAL = re.compile(rf'(?:\{{|\b(?:add|gauge|counter)\()"(\w+)",\s*{LITERAL}\s*[,)}}]')
+NAME_WITH_LITERAL = re.compile(rf'(?:\{{|\b(?:add|gauge|counter)\()"(\w*[a-z\d])",\s*{LITERAL}\s*[,)}}]')
 LOOP_WITH_LITERAL = re.compile(rf"name :\s*\{{([^}}]*)\}}\)[^;]*name, {LITERAL}")
 
 
@@ -140,13 +140,15 @@ class Measured(MetricsCase):
         def last():
             return ask(self.port, "/commands/last_snapshot").json()
         began = int(time.time())
-        self.client(self.start()).create("/a")
+        server = self.start()
         self.wait_for("the time stays behind the clock", lambda: int(time.time()) > last()["timestamp"])
         first = last()
         self.assertGreaterEqual(first["timestamp"], began)
+        self.client(server).create("/a")
         ask(self.port, "/commands/snapshot?streaming=false", headers={"Authorization": "digest super:test"})
         self.wait_for("the next checkpoint", lambda: last()["zxid"] != first["zxid"])
         self.assertGreater(last()["timestamp"], first["timestamp"])
+        self.assertGreater(int(server.metrics()["cnt_snapshottime"]), 0)
 
     def test_a_follower_that_the_leader_does_not_list_is_non_voting_and_an_observer_is_not(self):
         def counts():
@@ -191,7 +193,7 @@ class Compared(MetricsCase):
         session.call("setData", set_body("/n0", b"y"))
         session.call("delete", Writer().text("/n1").int(-1).bytes())
         session.call("auth", Writer().int(0).text("ensemble").buffer(b"ours").bytes())
-        session.move(server.address).close()
+        Session(server.address).move(server.address).close()
         self.fail_handshake(server)
         self.exhaust_throttle(server)
         return {key: float(value) for key, value in server.metrics().items() if re.fullmatch(r"-?[\d.]+", value)}
@@ -199,8 +201,10 @@ class Compared(MetricsCase):
     def test_whatever_apache_counts_in_a_workload_is_counted_or_listed(self):
         theirs = self.metrics_after_workload(cases.options.reference, "apache")
         ours = self.metrics_after_workload(cases.options.server, "paddock")
-        # A duration may round to 0 ms, so only the number of its measurements is compared.
-        counted = {name for name in ours if theirs.get(name, 0) > 0 and not re.match(r"(?!cnt_).*(latency|time)$", name)}
+        # These depend on timing: a duration may round to 0 ms, and a slow server has queues and timeouts.
+        timed = r"(?!cnt_).*(latency|time)$|outstanding_|stale_|sessionless_|fsync_threshold_"
+        counted = {name for name in ours if theirs.get(name, 0) > 0 and not re.match(timed, name)}
+        counted.remove("cnt_snapshottime")  # Only ZooKeeper writes a snapshot when it starts.
         self.assertGreater(len(counted), 30)
         self.assertEqual({name for name in counted if ours[name] <= 0} - listed("0"), set())
 
