@@ -27,6 +27,7 @@ dependencies:
   - libxcrypt
   - nlohmann_json
   - openssl >=3
+  - re2
   - snappy
   - spdlog >=1.12  # earlier packages bundle another fmt
   - xxhash

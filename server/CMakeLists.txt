@@ -64,6 +64,7 @@ target_link_libraries(server_system PRIVATE protocol_version)
 
 paddock_room(server/discovery LINKS protocol/base protocol/client protocol/services protocol/txn znode server/http/messages
   server/replica/api/front_end)
+target_link_libraries(server_discovery PRIVATE protocol_config re2)
 # `paddock agent` uses the catalog alone. With these in units of their own, it does not need ldns.
 set_source_files_properties(discovery/dns/dns_message.cpp discovery/dns/zone.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 paddock_headers(server/discovery/port options.h)

@@ -94,6 +94,8 @@ paddock_require_files("MIT Kerberos" libkrb5-dev <gssapi/gssapi_ext.h>)
 paddock_require_files(nghttp2 libnghttp2-dev <nghttp2/nghttp2.h> LIBRARY nghttp2)
 paddock_require_files("protozero 1.7 or later, which scripts/install-dependencies can download" libprotozero-dev
   <protozero/buffer_string.hpp> FALLBACK "${PROJECT_SOURCE_DIR}/build/protozero/include")
+# By name, because the flags of its pkg-config file would not match the precompiled headers. The shared library loads Abseil itself.
+paddock_require_files(RE2 libre2-dev <re2/re2.h> LIBRARY re2)
 paddock_require_files(Snappy libsnappy-dev <snappy.h> LIBRARY snappy)
 paddock_require_files(xxHash libxxhash-dev <xxhash.h>)
 

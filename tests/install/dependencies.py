@@ -42,7 +42,7 @@ class Dependencies(cases.ServerCase):
 
     def test_one_error_lists_all_missing_libraries_and_ldns_only_if_it_is_required(self):
         notices, error = self.configure("-DPADDOCK_TESTS=ON")
-        for name in ("Boost 1.81", "Catch2", "fmt", "OpenSSL 3", "libseccomp-dev", "protozero", "xxHash", "environment.yml"):
+        for name in ("Boost 1.81", "Catch2", "fmt", "OpenSSL 3", "libseccomp-dev", "protozero", "libre2-dev", "xxHash", "environment.yml"):
             self.assertIn(name, error)
         self.assertIn("leaves out the DNS port", notices)
         self.assertNotIn("libldns-dev", error)

@@ -65,6 +65,7 @@ class Wheel(InstallCase):
             self.assertIn("-py3-none-manylinux_2_35_", wheel.name)
         with zipfile.ZipFile(wheel) as archive:
             self.assertIn("/licenses/libsnappy", " ".join(archive.namelist()))
+            self.assertIn("/licenses/libre2", " ".join(archive.namelist()))
         self.install("--no-index", wheel, PATH="/nonexistent")
         package = self.check_package(PATH="/nonexistent")
 
