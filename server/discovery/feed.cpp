@@ -33,6 +33,11 @@ void Feed::start_read() {
   awaited_round_ = host_->start_read_round();
 }
 
+void Feed::attached(replica::FrontEndHost& host) {
+  host_ = &host;
+  monitor_.attached(host);
+}
+
 void Feed::state_ready(Now now) {
   is_ready_ = true;
   take_snapshot();
@@ -164,6 +169,8 @@ void Feed::server_changed(Now now) {
 }
 
 void Feed::tick(Now now) {
+  monitor_.tick(now);
+  ask_for_voters(now.monotonic);
   probe(now.monotonic);
   if (host_->membership().version != membership_version_) note_ensemble();
   if (!has_missed_changes_ || !is_ready_ || is_backlogged_()) return;
@@ -171,14 +178,34 @@ void Feed::tick(Now now) {
   confirm_read();
 }
 
+void Feed::ask_for_voters(Instant now) {
+  if (is_asking_ || now < next_question_ || !host_->server().can_submit ||
+      host_->membership().members.size() < 2)
+    return;
+  is_asking_ = true;
+  next_question_ = now.plus_ms(kAskForVotersEveryMs);
+  host_->ask_leader(std::string(VoterMonitor::kQuestion));
+}
+
+void Feed::answered(replica::Ticket, std::optional<std::string_view> answer, Now) {
+  is_asking_ = false;
+  VoterMonitor::read_answer(answer.value_or(""), dead_voters_);
+  note_ensemble();
+}
+
 void Feed::note_ensemble() {
   const zab::Membership& membership = host_->membership();
   const replica::ServerState& server = host_->server();
   membership_version_ = membership.version;
+  if (server.has_leader && !server.can_submit) dead_voters_.clear();
+  std::erase_if(dead_voters_, [&](ServerId id) {
+    return id == server.self || id == server.leader || !membership.is_voter(id);
+  });
   EnsembleInfo info;
   for (const auto& [id, member] : membership.members) {
     if (member.observer || member.quorum.empty()) continue;
-    info.voters.push_back({member.quorum.front().host, member.quorum.front().port});
+    info.voters.push_back(
+        {member.quorum.front().host, member.quorum.front().port, dead_voters_.contains(id)});
     if (server.has_leader && id == server.leader) info.leader = info.voters.back();
   }
   if (info.voters.empty()) info.voters.push_back(options_.standalone);

@@ -12,14 +12,18 @@
 //    missing.
 // 4. A server notices late that it is cut off, so UpdateBatch::current_at is the start of a linearizable
 //    read. If that would be a transaction, as under an Apache leader, having a leader has to suffice.
+// 5. A voter is dead only if a leader has said so. That lasts through an election, but not under a leader
+//    that cannot be asked.
 #pragma once
 
 #include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 
 #include "server/discovery/catalog_paths.h"
 #include "server/discovery/updates.h"
+#include "server/discovery/voter_monitor.h"
 #include "server/replica/api/front_end.h"
 
 namespace paddock::catalog {
@@ -28,11 +32,13 @@ struct FeedOptions {
   std::string base_path;          // valid, and not "/"
   bool admits_anonymous = true;   // false: the server requires a login, so nothing is readable
   ServerAddress standalone = {};  // of this server, if it has no ensemble
+  VoterPings pings = {};
 };
 
 class Feed final : public replica::FrontEnd {
  public:
   static constexpr int64_t kProbeEveryMs = 500;
+  static constexpr int64_t kAskForVotersEveryMs = 2000;
 
   Feed(FeedOptions options, std::function<bool()> is_backlogged)
       : options_(std::move(options)), is_backlogged_(std::move(is_backlogged)) {}
@@ -42,13 +48,15 @@ class Feed final : public replica::FrontEnd {
   // Asks for UpdateBatch::read_confirmed. Requires: the previous read has been confirmed.
   void start_read();
 
-  void attached(replica::FrontEndHost& host) override { host_ = &host; }
+  void attached(replica::FrontEndHost& host) override;
   void state_ready(Now now) override;
   void state_lost(Now now) override;
   void before(const txn::Txn& txn, replica::Ticket ticket, Now now) override;
   void applied(const txn::Txn& txn, replica::Ticket ticket, Now now) override;
   void server_changed(Now now) override;
   void read_round_done(uint64_t round, Now now) override;
+  std::string answer(std::string_view question, Now now) override { return monitor_.answer(question, now); }
+  void answered(replica::Ticket ticket, std::optional<std::string_view> answer, Now now) override;
   void tick(Now now) override;
 
  private:
@@ -63,6 +71,7 @@ class Feed final : public replica::FrontEnd {
   void note_ensemble();
   void confirm_read();
   void probe(Instant now);
+  void ask_for_voters(Instant now);
 
   const FeedOptions options_;
   const CatalogPaths paths_{options_.base_path};
@@ -77,6 +86,10 @@ class Feed final : public replica::FrontEnd {
   uint64_t done_round_ = 0;
   std::optional<Instant> probed_at_;
   std::optional<uint64_t> probe_round_;  // in flight; it was started at `probed_at_`
+  VoterMonitor monitor_{options_.pings};
+  std::set<ServerId> dead_voters_;
+  bool is_asking_ = false;
+  Instant next_question_;
 };
 
 }  // namespace paddock::catalog

@@ -32,6 +32,7 @@ struct NodeUpdate {
 struct ServerAddress {
   std::string host;
   int32_t port = 0;
+  bool is_dead = false;  // the leader has said so (voter_monitor.h)
   friend bool operator==(const ServerAddress&, const ServerAddress&) = default;
 };
 

@@ -4,11 +4,13 @@
 
 #include "server/discovery/feed.h"
 #include "server/discovery/port/catalog_server.h"
+#include "server/discovery/voter_monitor.h"
 #include "server/logging/logger.h"
 #include "server/system/clock.h"
 #include "server/system/process.h"
 #include "server/system/start_patience.h"
 #include "server/system/version.h"
+#include "server/zab/engine.h"
 
 namespace paddock {
 namespace {
@@ -27,6 +29,34 @@ discovery::DiscoveryOptions within_descriptor_limit(discovery::DiscoveryOptions 
   return options;
 }
 
+catalog::VoterPings voter_pings(const Settings& settings, replica::Replica& replica) {
+  const auto answered = [&replica] {
+    std::map<ServerId, int64_t> counts;
+    const zab::EngineMetrics metrics = replica.engine().status().metrics();
+    for (const zab::EngineMetrics::Peer& peer : metrics.peers)
+      counts[peer.server] = peer.round_trips_us.count();
+    return counts;
+  };
+  return {answered, settings.replica.engine.tick_ms / 2};
+}
+
+class ClosedDiscoveryPort final : public FrontEndPort {
+ public:
+  ClosedDiscoveryPort(const Settings& settings, replica::Replica& replica)
+      : monitor_(voter_pings(settings, replica)) {
+    replica.attach(replica::FrontEndId::discovery, monitor_);
+  }
+
+  Status start() override { return ok_status(); }
+  void flush() override {}
+  void drain() override {}
+  bool is_idle() const override { return true; }
+  void add_metrics(std::vector<admin::Metric>&) const override {}
+
+ private:
+  catalog::VoterMonitor monitor_;
+};
+
 class DiscoveryPort final : public FrontEndPort {
  public:
   DiscoveryPort(boost::asio::io_context& io, const Settings& settings, replica::Replica& replica,
@@ -38,7 +68,8 @@ class DiscoveryPort final : public FrontEndPort {
         step_(std::move(step)),
         feed_({options_.base_path,
                admits_anonymous_,
-               {host_name_, std::max<int32_t>(settings.clients.port, 0)}},
+               {host_name_, std::max<int32_t>(settings.clients.port, 0)},
+               voter_pings(settings, replica)},
               [this] { return server_ && server_->is_backlogged(); }) {
     replica.attach(replica::FrontEndId::discovery, feed_);
   }
@@ -115,6 +146,7 @@ class DiscoveryPort final : public FrontEndPort {
 
 std::unique_ptr<FrontEndPort> make_discovery_port(boost::asio::io_context& io, const Settings& settings,
                                                   replica::Replica& replica, std::function<void()> step) {
+  if (!settings.discovery.is_enabled()) return std::make_unique<ClosedDiscoveryPort>(settings, replica);
   return std::make_unique<DiscoveryPort>(io, settings, replica, std::move(step));
 }
 

@@ -10,7 +10,7 @@
 
 namespace paddock {
 
-// Requires: settings.discovery.is_enabled(). `step` runs a batch of the host.
+// `step` runs a batch of the host. If discovery is off, the result only answers the other servers.
 std::unique_ptr<FrontEndPort> make_discovery_port(boost::asio::io_context& io, const Settings& settings,
                                                   replica::Replica& replica, std::function<void()> step);
 

@@ -107,6 +107,7 @@ void Zone::set_servers(const std::vector<ServerAddress>& servers) {
   Hosts names;
   Hosts instances;
   for (const ServerAddress& server : servers) {
+    if (server.is_dead) continue;
     names.emplace_back(server.host, "");
     instances.emplace_back(server.host, srv_prefix(static_cast<uint16_t>(server.port)));
   }

@@ -2,7 +2,7 @@
 //
 //   [TAG.]NAME.service[.DC].DOMAIN     A, AAAA, SRV
 //   _NAME._tcp[.service][.DC].DOMAIN   the same; _TAG instead of _tcp selects a tag
-//   consul.service[.DC].DOMAIN         the voting servers, unless a service has that name
+//   consul.service[.DC].DOMAIN         the voting servers that are not dead, unless a service has that name
 //   HEX.addr[.DC].DOMAIN               the target of an SRV record
 //   NODE.node[.DC].DOMAIN              an agent's node, or the address of an instance
 //

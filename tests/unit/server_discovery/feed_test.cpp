@@ -58,7 +58,7 @@ class FeedScene final : public replica::FrontEndHost {
   replica::Ticket submit(std::string, replica::OnFailover) override { return 0; }
   size_t max_request_bytes() const override { return 0; }
   size_t pending_bytes() const override { return 0; }
-  replica::Ticket ask_leader(std::string) override { return 0; }
+  replica::Ticket ask_leader(std::string) override { return ++questions; }
   bool withdraw(replica::Ticket) override { return false; }
   bool admit(const replica::RequestInfo&, bool, Now) override { return true; }
   void observe(const replica::RequestInfo&, Now) override {}
@@ -75,6 +75,24 @@ class FeedScene final : public replica::FrontEndHost {
     return feed.take_batch().value_or(UpdateBatch()).current_at;
   }
 
+  // This server becomes number 1 of three.
+  void elect(int64_t leader, bool can_submit = true) {
+    for (const int64_t id : {1, 2, 3}) {
+      zab::Member& member = membership_.members[ServerId{id}];
+      member.quorum.resize(1);
+      member.quorum[0].host = std::to_string(id);
+    }
+    server_ = {ServerId{1}, ServerId{leader}, server_.epoch + 1, true, leader == 1, can_submit};
+    feed.server_changed({});
+  }
+  std::string dead_voters() {
+    ensemble_ = feed.take_batch().value_or(UpdateBatch()).ensemble.value_or(ensemble_);
+    std::string hosts;
+    for (const ServerAddress& voter : ensemble_.voters) hosts += voter.is_dead ? voter.host : "";
+    return hosts;
+  }
+
+  replica::Ticket questions = 0;
   bool is_backlogged = false;
   Feed feed{{"/services"}, [this] { return is_backlogged; }};
   Catalog catalog;
@@ -83,6 +101,7 @@ class FeedScene final : public replica::FrontEndHost {
   znode::State state_{znode::Options()};
   zab::Membership membership_;
   replica::ServerState server_;
+  EnsembleInfo ensemble_;
 };
 
 std::string content_of(const Catalog& catalog, const std::string& key) {
@@ -196,6 +215,55 @@ TEST_CASE("the catalog is current as of the start of a read that a quorum has co
   CHECK_FALSE(scene.current_after_tick(second(4)));
   scene.feed.read_round_done(7, {second(5), {}});
   CHECK(scene.feed.take_batch().value().current_at == second(3));
+}
+
+TEST_CASE("a leader reports a voter as dead after ten silent samples, and not after its own pause") {
+  FeedScene scene;
+  std::map<ServerId, int64_t> pings = {{ServerId{2}, 5}};
+  VoterMonitor monitor({[&] { return pings; }, 1000});
+  monitor.attached(scene);
+  scene.elect(1);
+  Instant time;
+  const auto after = [&](int samples, int64_t step_ms = VoterMonitor::kSampleEveryMs) {
+    for (int i = 0; i < samples; ++i) {
+      time = time.plus_ms(step_ms);
+      monitor.tick({time, {}});
+    }
+    return monitor.answer(VoterMonitor::kQuestion, {});
+  };
+  CHECK(after(2, 60'000) == "1=up,2=up");
+  CHECK(after(7) == "1=up,2=up");
+  CHECK(after(2) == "1=up,2=down,3=down");
+  ++pings[ServerId{2}];
+  CHECK(after(1) == "1=up,2=up,3=down");
+  scene.elect(1);
+  CHECK(after(0) == "1=up");
+  CHECK(after(1) == "1=up,2=up");
+}
+
+TEST_CASE("a dead voter stays dead through an election, unless the new leader cannot report its return") {
+  FeedScene scene;
+  scene.elect(2);
+  for (const int64_t ms : {0, 60'000}) scene.feed.tick({Instant().plus_ms(ms), {}});
+  CHECK(scene.questions == 1);
+  scene.feed.answered(1, "2=up,1=down,3=down", {});
+  CHECK(scene.dead_voters() == "3");
+  scene.elect(2);
+  scene.feed.answered(2, "2=up", {});
+  CHECK(scene.dead_voters() == "3");
+  SECTION("it returns") {
+    scene.feed.answered(3, "2=up,3=up", {});
+  }
+  SECTION("it leads") {
+    scene.elect(3);
+  }
+  SECTION("an earlier release leads") {
+    scene.feed.answered(3, std::nullopt, {});
+  }
+  SECTION("Apache ZooKeeper leads") {
+    scene.elect(2, false);
+  }
+  CHECK(scene.dead_voters().empty());
 }
 
 }  // namespace paddock::catalog
