@@ -60,8 +60,7 @@ Host::Host(boost::asio::io_context& io, const Settings& settings, replica::Repli
   etcd->serve_metrics({io, replica.engine(), store, peers_.get(), std::max(settings.replica.engine.stall_ms, kQuorumTimeoutMs)});
   if (settings.replica.engine.member_changes) members_.emplace(etcd->service(), *peers_, settings.store.data_dir);
   ports_.push_back(std::move(etcd));
-  if (settings.discovery.is_enabled())
-    ports_.push_back(make_discovery_port(io, settings_, replica, [this] { step(); }));
+  ports_.push_back(make_discovery_port(io, settings_, replica, [this] { step(); }));
   if (peers_ && settings.replica.engine.reconfig_enabled)
     reconfiguration_.emplace(io, settings_, clients_, *peers_);
   if (peers_ && !settings_.peers->oracle_path.empty()) {
