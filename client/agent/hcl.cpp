@@ -7,6 +7,7 @@
 #include "client/recipes/json_limits.h"
 #include "protocol/base/text.h"
 #include "protocol/config/text_file.h"
+#include "server/discovery/consul/query.h"
 
 namespace paddock::agent {
 namespace {
@@ -158,7 +159,8 @@ class HclParser {
       const char c = take(1).front();
       if (braces == 0 && c == '"') return text;
       if (braces == 0 && c == '\\') {
-        unescape(text);
+        if (!catalog::take_go_escape(rest_, text))
+          fail(line_, "the string has an invalid escape; write a backslash as \\\\");
         continue;
       }
       text += c;
@@ -178,31 +180,6 @@ class HclParser {
     while (end < rest_.size() && rest_[end] != '"') end += rest_[end] == '\\' ? 2 : 1;
     const std::string text = fmt::format("\"{}", take(end + 1));
     return Json::parse(std::string_view(text)).get_ref<const std::string&>();
-  }
-
-  // After the backslash. The escapes are those of Go.
-  void unescape(std::string& text) {
-    constexpr std::string_view kLetters = "abfnrtv\\\"";
-    constexpr std::string_view kMeanings = "\a\b\f\n\r\t\v\\\"";
-    const int line = line_;
-    const char letter = rest_.empty() ? '\0' : rest_.front();
-    const bool is_unicode = letter == 'u' || letter == 'U';
-    const bool is_hex = is_unicode || letter == 'x';
-    if (const size_t simple = kLetters.find(letter); simple != std::string_view::npos) {
-      take(1);
-      text += kMeanings[simple];
-      return;
-    }
-    if (is_hex) take(1);
-    const size_t count = letter == 'U' ? 8 : letter == 'u' ? 4 : is_hex ? 2 : 3;
-    const std::string_view digits = take(count);
-    uint32_t code = 0;
-    const char* end =
-        std::from_chars(digits.data(), digits.data() + digits.size(), code, is_hex ? 16 : 8).ptr;
-    if (static_cast<size_t>(end - digits.data()) != count || code > (is_unicode ? 0x10ffffU : 0xffU) ||
-        (code >= 0xd800 && code <= 0xdfff))
-      fail(line, "the string has an invalid escape; write a backslash as \\\\");
-    is_unicode ? config::append_utf8(text, code) : text.push_back(static_cast<char>(code));
   }
 
   // After "<<". With "<<-", the indentation of the end marker is removed if every line has it.

@@ -10,6 +10,7 @@ namespace {
 
 constexpr size_t kMaxPublishedTextBytes = 256;
 constexpr size_t kMaxInstanceListBytes = 64 << 10;
+constexpr size_t kNodeIdPrefixBytes = 8;
 
 // With the check that stands for the maintenance mode.
 std::vector<Json> checks_json(const LocalService& service, bool is_published) {
@@ -52,9 +53,39 @@ Json service_json(const ServiceDefinition& service) {
   return object;
 }
 
+catalog::FilterEntry service_filter_entry(const ServiceDefinition& service) {
+  catalog::FilterEntry entry;
+  entry.service = service.name;
+  entry.service_id = service.id;
+  entry.address = service.address;
+  entry.port = service.port;
+  entry.tags = service.tags;
+  entry.meta = &service.meta;
+  entry.addresses = &service.tagged_addresses;
+  entry.passing_weight = service.passing_weight;
+  entry.warning_weight = service.warning_weight;
+  entry.enables_tag_override = service.enables_tag_override;
+  return entry;
+}
+
+catalog::FilterEntry check_filter_entry(const ServiceDefinition& service, const Json& check) {
+  const auto text = [&](const char* name) {
+    return std::string_view(check.at(name).get_ref<const std::string&>());
+  };
+  catalog::FilterEntry entry = service_filter_entry(service);
+  entry.node = text("Node");
+  entry.check_id = text("CheckID");
+  entry.check_name = text("Name");
+  entry.check_type = text("Type");
+  entry.status = text("Status");
+  entry.notes = text("Notes");
+  entry.output = text("Output");
+  return entry;
+}
+
 // An id is unique only within its agent, so the name of the znode includes the node.
 std::string instance_name(const NodeInfo& node, const std::string& id) {
-  return escape_name(fmt::format("{}@{}-{}", id, node.name, node.id.substr(0, 8)));
+  return escape_name(fmt::format("{}@{}-{}", id, node.name, node.id.substr(0, kNodeIdPrefixBytes)));
 }
 
 Json node_details(const LocalServices& local) {
@@ -134,6 +165,19 @@ recipes::ServiceInstance published_instance(const LocalServices& local, const st
   return instance;
 }
 
+bool is_instance_of(std::string_view name, std::string_view node, std::string_view id) {
+  const std::string text = unescape_name(name).value_or("");
+  const std::string middle = fmt::format("@{}-", to_lower(node));
+  return text.size() == id.size() + middle.size() + kNodeIdPrefixBytes && text.starts_with(id) &&
+         to_lower(text.substr(id.size(), middle.size())) == middle;
+}
+
+bool lists_service(std::string_view body, const std::string& id) {
+  const Json node = Json::parse(body, nullptr, false);
+  const auto services = node.find("Services");
+  return services != node.end() && (id.empty() ? !services->empty() : services->contains(id));
+}
+
 std::string published_node_state(const LocalServices& local) {
   return dump(node_details(local));
 }
@@ -172,15 +216,16 @@ http::Response describe_service(const ServiceDefinition& service) {
   return json_response(dump(service_json(service)));
 }
 
-http::Response list_services(const LocalServices& local) {
+http::Response list_services(const LocalServices& local, const catalog::Filter& filter) {
   Json object = Json::object();
   for (const auto& [id, service] : local.services()) {
-    if (id != kNodeId) object[id] = service_json(service.definition);
+    if (id != kNodeId && filter.accepts(service_filter_entry(service.definition)))
+      object[id] = service_json(service.definition);
   }
   return json_response(dump(object));
 }
 
-http::Response list_checks(const LocalServices& local) {
+http::Response list_checks(const LocalServices& local, const catalog::Filter& filter) {
   Json object = Json::object();
   for (const auto& [id, service] : local.services()) {
     for (Json& check : checks_json(service, false)) {
@@ -191,6 +236,7 @@ http::Response list_checks(const LocalServices& local) {
                     {"Definition", Json::object()},
                     {"CreateIndex", 0},
                     {"ModifyIndex", 0}});
+      if (!filter.accepts(check_filter_entry(service.definition, check))) continue;
       const std::string check_id = Fields::text_of(check.at("CheckID"), "CheckID");
       object[check_id] = std::move(check);
     }

@@ -74,6 +74,12 @@ void read_check_update(const http::Request& request, LocalRequest& local) {
   local.text = fields.text("output");
 }
 
+catalog::Filter read_filter(const http::Target& target, catalog::Endpoint endpoint) {
+  const auto filter = catalog::parse_filter(catalog::filter_text(target), endpoint);
+  if (!filter) throw Refusal{400, filter.fault().message};
+  return *filter;
+}
+
 }  // namespace
 
 std::optional<LocalRequest> read_local_request(const http::Request& request) {
@@ -95,6 +101,10 @@ std::optional<LocalRequest> read_local_request(const http::Request& request) {
     read_registration(request, local);
   if (action == LocalAction::enable_maintenance) read_maintenance(request.target, local);
   if (action == LocalAction::update_check) read_check_update(request, local);
+  if (action == LocalAction::list_services)
+    local.filter = read_filter(request.target, catalog::Endpoint::agent_services);
+  if (action == LocalAction::list_checks)
+    local.filter = read_filter(request.target, catalog::Endpoint::agent_checks);
   return local;
 }
 

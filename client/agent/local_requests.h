@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "client/agent/definitions.h"
+#include "server/discovery/consul/filter.h"
 #include "server/http/messages.h"
 
 namespace paddock::agent {
@@ -34,6 +35,7 @@ struct LocalRequest {
   std::string status = {};
   std::string text = {};                   // the output of a check, or the reason for maintenance
   std::vector<std::string> warnings = {};  // about fields that have no effect
+  catalog::Filter filter = {};             // of a list
 
   bool needs_disk() const { return action >= Action::register_service; }
 };

@@ -194,9 +194,9 @@ Decision LocalServices::decide(const LocalRequest& request, Instant now) const {
     case Action::describe_agent:
       return {describe_agent(*this)};
     case Action::list_services:
-      return {list_services(*this)};
+      return {list_services(*this, request.filter)};
     case Action::list_checks:
-      return {list_checks(*this)};
+      return {list_checks(*this, request.filter)};
     case Action::show_service:
       if (service == nullptr) return {text_response(404, "unknown service ID: " + request.id)};
       return {describe_service(service->definition)};

@@ -62,9 +62,9 @@ class RequestParser {
       throw Refusal{400, "The path contains a control character"};
     if (const std::string cleaned = cleaned_path(path); cleaned != path)
       return redirect(cleaned, request_.target);
-    if (const std::string dc = to_lower(parameter("dc")); !dc.empty() && dc != node_.datacenter)
-      throw Refusal{501, "No path to datacenter: the only one is " + node_.datacenter};
+    require_own_datacenter(parameter("dc"));
     if (path == "/v1/status/leader" && request_.method == "GET") return ReadLeader{};
+    if (is("PUT", "/v1/catalog/deregister")) return deregistration();
     if (below("/v1/catalog/") || below("/v1/health/") || below("/v1/status/")) return catalog_request();
     if (auto refusal = read_common_parameters()) return std::move(*refusal);
     if (below("/v1/kv/")) return key_request();
@@ -87,6 +87,11 @@ class RequestParser {
     }
     if (request_.method != "GET" && (!request_.origin.empty() || !request_.fetch_site.empty()))
       throw Refusal{403, "The agent accepts no writes from web pages"};
+  }
+
+  void require_own_datacenter(std::string_view name) const {
+    if (!name.empty() && to_lower(name) != node_.datacenter)
+      throw Refusal{501, "No path to datacenter: the only one is " + node_.datacenter};
   }
 
   static Refusal unsupported() {
@@ -125,10 +130,29 @@ class RequestParser {
     return ReadCatalog{};
   }
 
+  Request deregistration() {
+    if (auto refusal = read_common_parameters()) return std::move(*refusal);
+    const Json document = parse_json(request_.body);
+    Fields fields(document);
+    Deregister removal{fields.text("node"), fields.text("serviceid")};
+    const std::string check = fields.text("checkid");
+    require_own_datacenter(fields.text("datacenter"));
+    fields.refuse({"namespace", "partition", "peername"}, "there is only one catalog");
+    for (const char* ignored : {"address", "token", "writerequest"}) fields.take(ignored);
+    fields.refuse_unknown();  // with a misspelled ServiceID, the whole node would go
+    if (removal.node.empty()) throw Refusal{500, "Must provide node"};
+    if (removal.service_id.empty() && !check.empty()) {
+      throw Refusal{501,
+                    "A single check cannot be removed from the catalog. For a dead host, give its ServiceID, "
+                    "or only the Node. On a running host, use /v1/agent/check/deregister/ID"};
+    }
+    return removal;
+  }
+
   // The parameters of blocking and consistency are those of the catalog, and so is their parser. As for the
-  // nodes, `cached` has no effect.
+  // datacenters, `cached` and `filter` have no effect.
   std::optional<http::Response> read_common_parameters() {
-    const http::Target target{"/v1/catalog/nodes", request_.target.parameters};
+    const http::Target target{"/v1/catalog/datacenters", request_.target.parameters};
     auto parsed = catalog::parse_query("GET", target, node_.datacenter);
     const auto* query = std::get_if<catalog::Query>(&parsed);
     if (query == nullptr) return std::get<http::Response>(std::move(parsed));

@@ -55,10 +55,14 @@ struct Leave {};
 struct ForceLeave {
   std::string node;
 };
+struct Deregister {
+  std::string node;
+  std::string service_id;  // empty: the node and all its services
+};
 
 // A Response is the complete answer. A CreateSession has no id yet.
 using Request = std::variant<http::Response, Command, ReadKeys, DeleteTree, ReadSessions, LocalRequest,
-                             ReadCatalog, ReadLeader, Leave, ForceLeave>;
+                             ReadCatalog, ReadLeader, Leave, ForceLeave, Deregister>;
 
 // `allows_remote`: any name may be in the Host header. Otherwise a web page that has its own name resolved to
 // this machine could read the keys.

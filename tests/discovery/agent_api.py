@@ -51,6 +51,21 @@ class Basics(AgentCase):
                 self.assertEqual(version.split("-")[0], release)  # a server adds the name of its build
         self.assertLessEqual({"ConnectEnabled": False, "GRPCPort": -1}.items(), agent.ok("GET", "agent/self")["DebugConfig"].items())
 
+    def test_the_calls_of_consul_exporter_succeed_and_lists_can_be_filtered(self):
+        port, agent = Api(self.start().http_port), self.agent()
+        for stage in "prod", "test":
+            agent.register("web", ID=stage, Tags=[stage])
+        self.wait_equal(lambda: (len(port.instances("web")), len(port.ok("GET", "agent/members"))), (2, 1))
+        for api in agent, port:
+            for path in "status/peers", "status/leader", "catalog/nodes", "catalog/services", "health/state/any", "health/service/consul":
+                api.ok("GET", f"{path}?stale=")
+            self.assertEqual([one["Status"] for one in api.ok("GET", "agent/members?wan=1")], [1] if api is port else [])
+            self.assertEqual(api.instances("web", "filter=prod+in+Service.Tags"), {"a/prod": "passing"})
+            self.assertEqual(api.ok("GET", "catalog/services?filter=prod+in+ServiceTags"), {"web": ["prod"]})
+            self.assertEqual([len(api.ok("GET", f"agent/members?filter=Tags.role=={role}")) for role in ("node", "consul")], [1, 0])
+            self.assertEqual(api.call("GET", "agent/services?filter=prod+in+ServiceTags").status, 400)
+        self.assertEqual(list(agent.ok("GET", "agent/services?filter=prod+in+Tags")), ["prod"])
+
     def test_web_pages_and_other_hosts_are_kept_out(self):
         self.start()
         agent = self.agent()

@@ -3,6 +3,7 @@
 
 Session ids and indexes differ, so a request names them by placeholders, and a response is compared after they have been replaced.
 Two known differences are not compared: Consul returns a service's empty address, and no type for a file's check outside a service.
+An invalid filter gets status 500 from Consul, and 400 from Paddock.
 """
 import contextlib
 import http.server
@@ -41,6 +42,25 @@ check = { id = "disk" name = "Disk" ttl = "1h" notes = <<END
 END
 }
 '''
+COMPARISONS = ("{0} == {1}", "{0} != {1}", "{1} in {0}", "{1} not in {0}", "{0} contains {1}", "{0} not contains {1}", "{0} matches {1}",
+               "{0} not matches {1}", "{0} is empty", "{0} is not empty")
+# Selectors, also invalid ones, each with a value to compare it with.
+NODE_SELECTORS = {"ID": "`-`", "Node": "a", "Address": "`127.0.0.1`", "Datacenter": "dc1", "TaggedAddresses": "lan", "TaggedAddresses.wan": "127",
+                  "Meta": "rack", "Meta.rack": "r1", "Meta.none": '""', "Meta.rack.x": "a", "CreateIndex": "1", "node": "a"}
+SERVICE_SELECTORS = {
+    "ID": "api1", "Service": "api", "Address": "`10.0.0.1`", "Port": "81", "Tags": "prod", "Tags.prod": "a", "Meta": "env", "Meta.env": "qa",
+    'Meta["a-b"]': "1.5", "Kind": '""', "EnableTagOverride": "true", "Weights": "1", "Weights.Passing": "3", "Weights.Warning": "2",
+    "TaggedAddresses.wan": "a", "TaggedAddresses.wan.Address": "192", "TaggedAddresses.wan.Port": "443"}
+MESH_SELECTORS = {"Connect.Native": "false", "Proxy.DestinationServiceName": '""', "Proxy.LocalServicePort": "0", "Proxy.Upstreams": "a",
+                  "Proxy.Upstreams.Datacenter": "a", "Proxy.MeshGateway.Mode": "a", "Proxy.Expose.Paths.Path": "a", "Proxy.Config": "a"}
+CHECK_SELECTORS = {"Node": "a", "CheckID": "serfHealth", "Name": "Disk", "Status": "warning", "Notes": "note", "Output": "alive", "Type": "ttl",
+                   "ServiceID": "api1", "ServiceName": "api", "ServiceTags": "prod", "Definition.HTTP": "a"}
+FILTER_SYNTAX = ("ID==api1", " (\n( ID\t== api1 ) ) ", "not not ID == api1", r'ID == "\x61\160\u00691"', r"ID matches `^\w+[12]$`",
+                 'ID matches "(?i)API1"', 'Meta[ `env` ] == qa', 'Weights["Passing"] == 3', 'Port == "0x51"', 'Port == "0121"', "Port != -1",
+                 "PROD in Tags", "ID != a.b", "ID == and", "EnableTagOverride == 1", "", " ", "ID", "ID ==", "ID = api1", "ID == api-1", "()",
+                 "ID == 'api1'", 'ID == "api1', r'ID == "a\"b"', r'ID matches "\d"', "ID matches `(`", "ID matches `(?=a)`", "(ID == a",
+                 "ID == a)", "ID == a AND ID == b", "ID == a or", '"api1" == ID', 'a in "Tags"', "Port == 081", "Port == 81.0", "Port == 81x",
+                 "Meta.a-b == 1", "Meta.1 == 1", "Meta[env] == qa", "Tags is", 'EnableTagOverride == ""', "Address == 10.0.0.1")
 
 
 class Redirector(Backend):
@@ -271,6 +291,78 @@ class Differential(AgentCase):
         (self.files / "host.hcl").write_text("services {")
         self.same_status("PUT", "agent/reload")
         self.same_nodes()
+
+    def same_selection(self, path, expression):
+        """On the agent and, unless the list is its own, on the server's port. Returns whether the expression is valid."""
+        def entries(value):
+            if isinstance(value, dict):
+                value = value.get("Services", value) or []
+            return value.values() if isinstance(value, dict) else value
+
+        def name(entry):
+            if "Checks" in entry:
+                return entry["Service"]["ID"], len(entry["Checks"])
+            return next(entry[field] for field in ("CheckID", "ServiceID", "Node", "ID") if field in entry)
+
+        def selection(api, refusal):
+            response = api.call("GET", f"{path}?filter={quote(expression)}")
+            if response.status == refusal:
+                return None
+            self.assertEqual(response.status, 200, response.text)
+            return sorted(one for one in map(name, entries(response.json())) if one != "consul")
+        expected = selection(self.sides[0].api, 500)
+        for api in [self.sides[1].api] + ([] if path.startswith("agent/") else [Api(self.server.http_port)]):
+            self.assertEqual(selection(api, 400), expected, f"{path}: {expression}")
+        return expected is not None
+
+    def test_filters(self):
+        (self.files / "host.hcl").write_text('node_meta { rack = "r1" }')
+        self.same("PUT", "agent/reload")
+        self.same("PUT", "agent/check/register", {"Name": "Disk", "TTL": "1h", "Status": "passing"})
+        for number, fields in enumerate((
+                {"Tags": ["prod", "v1"], "Meta": {"env": "qa", "a-b": "1.5"}, "Check": {"TTL": "1h", "Status": "warning", "Notes": "note"}},
+                {"Tags": ["production"], "Meta": {"env": "qa2"}, "Weights": {"Passing": 3, "Warning": 2}, "Check": {"TTL": "1h"}},
+                {"EnableTagOverride": True, "TaggedAddresses": {"wan": {"Address": "192.0.2.1", "Port": 443}}},
+                {"Name": "other", "Meta": {"env": "live"}}), 1):
+            self.same("PUT", "agent/service/register",
+                      {"Name": "api", "ID": f"api{number}", "Address": f"10.0.0.{number}", "Port": 80 + number} | fields)
+        for api in (side.api for side in self.sides):
+            self.wait_equal(lambda api=api: [len(api.ok("GET", f"{path}?node-meta=rack:r1"))
+                                             for path in ("health/state/any", "catalog/service/api", "catalog/service/other")], [4, 3, 1])
+
+        def prefixed(prefix, selectors):
+            return {prefix + name: value for name, value in selectors.items()}
+        service, check = SERVICE_SELECTORS | MESH_SELECTORS, CHECK_SELECTORS
+        lists = {"catalog/nodes": NODE_SELECTORS, "catalog/node/a": service, "catalog/node-services/a": service,
+                 "catalog/service/api": NODE_SELECTORS | prefixed("Service", service) | {"ServiceName": "api", "NodeMeta.rack": "r1"},
+                 "health/service/api": prefixed("Node.", NODE_SELECTORS) | prefixed("Service.", service) | prefixed("Checks.", check) | {"Checks": "a"},
+                 "health/checks/api": check, "health/node/a": check, "health/state/any": check, "agent/checks": check,
+                 "agent/services": SERVICE_SELECTORS}
+        choose = random.Random(1)
+
+        def combined(terms, depth):
+            if depth == 0:
+                return choose.choice(terms)
+            form = choose.choice(["{} and {}", "{} or {}", "not {} and {}", "{} or not {}", "not ({} or {})"])
+            return form.format(combined(terms, depth - 1), combined(terms, depth - 1))
+        for path, selectors in lists.items():
+            with self.subTest(path):
+                terms = [form.format(*pair) for pair in selectors.items() for form in COMPARISONS]
+                valid = [term for term in terms if self.same_selection(path, term)]
+                for _ in range(20):
+                    self.assertTrue(self.same_selection(path, combined(valid, 2)))
+        for expression in FILTER_SYNTAX:
+            with self.subTest(expression):
+                self.same_selection("catalog/node/a", expression)
+        for path in "kv/none", "session/list", "catalog/datacenters":
+            self.same("GET", f"{path}?filter=x")
+
+    def test_deregistration_from_the_catalog(self):
+        for body in {"Node": "none"}, {"node": "a", "serviceid": "none", "Datacenter": "dc1", "Address": "", "CheckID": ""}, {}, {"ServiceID": "a"}:
+            self.same("PUT", "catalog/deregister", body)
+        for body in "", "{", {"Node": 1}, {"Node": "none", "Service": "web"}:
+            self.same_status("PUT", "catalog/deregister", body)
+        self.same("GET", "catalog/deregister")
 
     def test_service_names(self):
         names = ["a/b", "A/c", "a%2Fb", "100%", "%", ".", "..", "/x", "x/", "/nodes", "😀", "ü", "\ue000", "a\x01", " ", "a b", "a.b", "a?b#c",

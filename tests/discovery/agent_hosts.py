@@ -1,12 +1,13 @@
 #!/usr/bin/python3
-"""Hosts that die, and hosts that must not appear dead: agent_hosts.py SERVER --shell PADDOCK DeadHosts|HealthyHosts."""
+"""Hosts that die, and hosts that must not appear dead: agent_hosts.py SERVER --shell PADDOCK DeadHosts|DeadServers|HealthyHosts."""
 import re
 import signal
 import time
 
 from agent_case import PATIENCE_S, AgentCase, Api
 from discovery_case import cases, parse
-from harness.discovery import PendingQuery, resolve
+from harness.discovery import SRV, PendingQuery, instance, resolve
+from harness.ensemble import Ensemble
 from kazoo.security import OPEN_ACL_UNSAFE, make_acl
 
 SOON_DEAD = "--timeout", "3000"
@@ -84,6 +85,39 @@ class DeadHosts(AgentCase):
         self.assertNotIn("Host", members(other))
         self.assertIn("No node found", other.call("PUT", "agent/force-leave/host").text)
 
+    def test_catalog_deregister_removes_one_service_of_a_dead_host_or_all_of_it(self):
+        host, other = self.host(), self.agent("b")
+        other.register("web")
+        host.register("web", ID="web@Host-/2")
+        host.register("a/b")
+        self.wait_for("the copies", lambda: len(self.copies("web")) == 3 and self.copies("%%a%2fb"), PATIENCE_S)
+        self.kill(host)
+        for api, fields, status, text in ((self.port, {}, 501, "paddock agent"), (other, {"CheckID": "service:web"}, 501, "ServiceID"),
+                                          (other, {"Service": "web"}, 400, "Service"), (other, {"Datacenter": "dc2"}, 501, "dc1")):
+            response = api.call("PUT", "catalog/deregister", {"Node": "Host"} | fields)
+            self.assertEqual((response.status, text in response.text), (status, True), response.text)
+        for service, left in ("web", {"web@Host-/2", "a/b"}), ("a/b", {"web@Host-/2"}):
+            waiting = [blocked_on(api, "catalog/node/host") for api in (other, self.port)]
+            self.assertIs(other.ok("PUT", "catalog/deregister", {"Node": "HOST", "ServiceID": service}), True)
+            self.assertEqual([set(query.result()[2]["Services"]) for query in waiting], [left, left])
+        for node in "Host", "Host", "b":  # a repetition and a running host change nothing
+            self.assertIs(other.ok("PUT", "catalog/deregister", {"Datacenter": "dc1", "Node": node}), True)
+            self.assertEqual((self.port.instances("web"), members(other)), ({"b/web": "passing"}, {"b": 1}))
+
+    def test_catalog_deregister_need_not_wait_until_the_host_is_known_to_be_dead(self):
+        host, other = self.host(), self.agent("b")
+        host.kill()
+        self.assertIs(other.ok("PUT", "catalog/deregister", {"Node": "Host"}), True)
+        self.wait_equal(lambda: (self.port.instances("web"), members(other)), ({}, {"b": 1}))
+
+    def test_catalog_deregister_says_how_to_remove_an_instance_without_an_agent(self):
+        agent = self.agent()
+        self.zk.create("/services/web/1", instance("web", 1), makepath=True)
+        response = agent.call("PUT", "catalog/deregister", {"Node": "10.0.0.1"})
+        self.assertEqual((response.status, "paddock rm /services/NAME/ID" in response.text), (409, True))
+        self.assertEqual(self.spawn("rm", [cases.options.shell.resolve(), "-s", self.servers, "rm", "/services/web/1"]).wait(PATIENCE_S), 0)
+        self.assertIs(agent.ok("PUT", "catalog/deregister", {"Node": "10.0.0.1"}), True)
+
     def test_a_clean_stop_and_a_deregistration_leave_nothing_and_never_look_like_a_failure(self):
         host, other = self.host(options=()), self.agent("b")
         for number in range(200):
@@ -142,6 +176,8 @@ class DeadHosts(AgentCase):
         self.kill(host)
         self.assertEqual(other.instances("web"), {"Host/web": "critical"})
         self.assertEqual(other.call("PUT", "agent/force-leave/host").status, 403)
+        for body in {"Node": "Host"}, {"Node": "Host", "ServiceID": "web"}:
+            self.assertEqual(other.call("PUT", "catalog/deregister", body).status, 403)
         self.client(auth_data=[("digest", "app:secret")]).set_acls("/services/web", [make_acl("auth", "", all=True)])
         self.assertEqual([api.instances("web") for api in (other, self.port)], [{}, {}])
 
@@ -187,6 +223,39 @@ class DeadHosts(AgentCase):
         self.wait_equal(lambda: self.port.instances("web"), {"Host/web": "passing"})
         self.zk.set(limits, b"count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=100")
         self.wait_for("the copy", lambda: self.copies("web"), PATIENCE_S)
+
+
+class DeadServers(AgentCase):
+    def expect(self, server, alive):
+        ports = {number: int(server.settings[f"server.{number}"].split(":")[1]) for number in (1, 2, 3)}
+        self.wait_equal(lambda: {one["Name"]: one["Status"] for one in self.get("agent/members?wan=1", server)[1]},
+                        {f"127.0.0.1-{port}.dc1": 1 if number in alive else 4 for number, port in ports.items()})
+        self.wait_equal(lambda: {port for port, _ in resolve(server.dns_port, "consul.service.consul", SRV).answers},
+                        {ports[number] for number in alive})
+        self.assertEqual(len(self.get("status/peers", server)[1]), 3)
+
+    def test_a_dead_leader_leaves_the_dns_of_all_servers_and_returns(self):
+        ensemble = self.start_ensemble()
+        dead = ensemble.wait_leader()
+        ensemble.kill(dead)
+        alive = {1, 2, 3} - {dead}
+        for number in alive:
+            self.expect(ensemble[number], alive)
+        ensemble.start(dead)
+        for member in ensemble:
+            self.expect(member, {1, 2, 3})
+
+    def test_a_hung_follower_leaves_before_its_sync_limit_under_a_leader_without_discovery_ports(self):
+        ensemble = Ensemble(self.directory, [cases.options.server] * 3, {"paddock.idlePollUs": 0, "syncLimit": 3000})
+        self.addCleanup(ensemble.kill)
+        leader = ensemble.start().wait_leader()
+        asked, hung = (member for member in ensemble if member.number != leader)
+        asked.kill()
+        ensemble.start(self.add_ports(asked).number)
+        hung.pause()
+        self.expect(asked, {leader, asked.number})
+        hung.resume()
+        self.expect(asked, {1, 2, 3})
 
 
 class HealthyHosts(AgentCase):

@@ -8,6 +8,7 @@
 #include <csignal>
 #include <future>
 
+#include "client/agent/local_documents.h"
 #include "client/agent/port/catalog_service.h"
 #include "client/agent/port/failed_nodes.h"
 #include "client/agent/port/store_service.h"
@@ -135,6 +136,7 @@ class Agent {
       return hold(catalog_.query(http_request.target, respond));
     if (const auto* removal = std::get_if<ForceLeave>(&request))
       return failed_nodes_.force_leave(removal->node, respond);
+    if (const auto* removal = std::get_if<Deregister>(&request)) return deregister(*removal, respond);
     if (std::holds_alternative<Leave>(request)) {
       respond({200, "", ""});
       return stop(ExitCode::ok);
@@ -150,6 +152,20 @@ class Agent {
       creation->id = client::with_dashes(client::make_guid());
     }
     store_.write(std::move(command), respond);
+  }
+
+  // Consul confirms the removal of an unknown node. But an instance without an agent would stay listed.
+  void deregister(const Deregister& removal, const Respond& respond) {
+    const Respond judge = [this, id = removal.service_id, respond](http::Response listing) {
+      if (listing.status != 200) return respond(std::move(listing));
+      if (!lists_service(*listing.shared_body, id)) return respond(json_response("true"));
+      respond(text_response(409, fmt::format("No agent has registered the instances of this node. Stop their "
+                                             "programs, or remove them with 'paddock rm {}/NAME/ID'",
+                                             options_.registrar.base)));
+    };
+    failed_nodes_.deregister(removal, respond, [this, node = removal.node, judge] {
+      catalog_.query({"/v1/catalog/node/" + node, {}}, judge);
+    });
   }
 
   // A session does not say who leads, so the servers are asked. If the leader is not among them, one that

@@ -23,6 +23,8 @@ std::function<void()> CatalogService::query(const http::Target& target, Respond 
   auto parsed = catalog::parse_query("GET", target, agent_.datacenter);
   auto* query = std::get_if<catalog::Query>(&parsed);
   if (query == nullptr) return answer(std::get<http::Response>(std::move(parsed)));
+  // In Consul, only servers take part in the WAN pool.
+  if (query->selection.endpoint == catalog::Endpoint::wan_members) return answer(json_response("[]"));
   if (!query->selection.reads_catalog())
     return answer(json_response(catalog::render(query->selection, {}, agent_, ensemble_)));
   if (query->index > 0) {

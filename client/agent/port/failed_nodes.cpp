@@ -3,7 +3,9 @@
 #include <cstdlib>
 #include <memory>
 #include <set>
+#include <vector>
 
+#include "client/agent/local_documents.h"
 #include "client/agent/responses.h"
 #include "client/shell/output/errors.h"
 #include "protocol/base/text.h"
@@ -16,45 +18,69 @@ constexpr int64_t kSweepFailedMs = 600'000;
 constexpr int64_t kLookForSweepMs = 60'000;
 constexpr int kRemovalRetries = 2;
 
+bool is_entry_of(const std::string& entry, std::string_view node, std::string_view service_id) {
+  const std::string instance = unescape_name(entry).value_or("");
+  return is_instance_of(instance.substr(instance.find('/') + 1), node, service_id);
+}
+
 }  // namespace
 
 void FailedNodes::force_leave(const std::string& node, const Respond& respond) {
-  const http::Response unknown = text_response(500, fmt::format("agent: No node found with name '{}'", node));
+  const Respond without_body = [respond](http::Response response) {
+    respond(response.status == 200 ? http::Response{200, "", ""} : std::move(response));
+  };
+  deregister({node, ""}, without_body, [node, respond] {
+    respond(text_response(500, fmt::format("agent: No node found with name '{}'", node)));
+  });
+}
+
+void FailedNodes::deregister(const Deregister& removal, const Respond& respond,
+                             const std::function<void()>& on_unknown) {
+  const std::string& node = removal.node;
   const std::string name = "/" + to_lower(node);
-  if (node.empty() || node.find('/') != std::string::npos || !is_valid_path(name)) return respond(unknown);
+  if (node.empty() || node.find('/') != std::string::npos || !is_valid_path(name)) return on_unknown();
   if (connection_.is_cut_off()) return respond(no_leader_response());
-  remove(paths_.known_nodes + name, kRemovalRetries, [this, name, unknown, respond](ErrorCode err) {
-    if (err == ErrorCode::ok) return respond({200, "", ""});
+  const OnRemoved report = [this, name, on_unknown, respond](ErrorCode err) {
+    if (err == ErrorCode::ok) return respond(json_response("true"));
     if (err == ErrorCode::no_auth) return respond(denied_response());
     if (err != ErrorCode::no_node && err != ErrorCode::not_empty)
       return respond(text_response(500, fmt::format("The node may remain: {}. Try again", name_of(err))));
     // A running agent has no copy if it is of an earlier release, and otherwise keeps restoring it.
-    zk_.exists(paths_.nodes + name, false, [unknown, respond](const client::Outcome<client::Stat>& live) {
-      respond(live ? http::Response{200, "", ""} : unknown);
+    zk_.exists(paths_.nodes + name, false, [on_unknown, respond](const client::Outcome<client::Stat>& live) {
+      live ? respond(json_response("true")) : on_unknown();
     });
-  });
+  };
+  remove(paths_.known_nodes + name, removal.service_id, kRemovalRetries, report);
 }
 
-void FailedNodes::remove(const std::string& path, int attempts, const OnRemoved& done) {
-  const OnRemoved finish = [this, path, attempts, done](ErrorCode err) {
+void FailedNodes::remove(const std::string& path, const std::string& service_id, int attempts,
+                         const OnRemoved& done) {
+  const OnRemoved finish = [this, path, service_id, attempts, done](ErrorCode err) {
     if (attempts == 0 || (err != ErrorCode::not_empty && err != ErrorCode::connection_loss)) return done(err);
-    remove(path, attempts - 1,
+    remove(path, service_id, attempts - 1,
            [done](ErrorCode last) { done(last == ErrorCode::no_node ? ErrorCode::ok : last); });
   };
-  const auto take = [this, path, finish](const client::Outcome<client::Children>& entries) {
-    if (!entries) return finish(entries.err);
-    if (entries.value.names.empty()) return remove_copy(zk_, path, finish);
+  const OnRemoved after_entries = [this, path, service_id, finish](ErrorCode err) {
+    err == ErrorCode::ok&& service_id.empty() ? remove_copy(zk_, path, finish) : finish(err);
+  };
+  const auto take = [this, path, service_id,
+                     after_entries](const client::Outcome<client::Children>& children) {
+    std::vector<std::string> entries;
+    for (const std::string& entry : children.value.names) {
+      if (service_id.empty() || is_entry_of(entry, last_component(path), service_id))
+        entries.push_back(entry);
+    }
+    if (entries.empty()) return after_entries(children.err);
     struct Progress {
       size_t outstanding = 0;
       ErrorCode err = ErrorCode::ok;
     };
-    const auto progress = std::make_shared<Progress>(Progress{entries.value.names.size()});
-    const OnRemoved count = [this, path, finish, progress](ErrorCode err) {
+    const auto progress = std::make_shared<Progress>(Progress{entries.size()});
+    const OnRemoved count = [after_entries, progress](ErrorCode err) {
       if (err != ErrorCode::ok) progress->err = err;
-      if (--progress->outstanding > 0) return;
-      progress->err == ErrorCode::ok ? remove_copy(zk_, path, finish) : finish(progress->err);
+      if (--progress->outstanding == 0) after_entries(progress->err);
     };
-    for (const std::string& entry : entries.value.names)
+    for (const std::string& entry : entries)
       remove_entry(zk_, paths_, fmt::format("{}/{}", path, entry), count);
   };
   zk_.freshly([&] { zk_.children(path, false, take); });
@@ -99,7 +125,7 @@ void FailedNodes::examine(const std::string& node, int64_t now_ms) {
       return zk_.create(path + "/failed", std::to_string(now_ms), {}, [](const auto&) {});
     if (!mark || parse_number(mark.value.data).value_or(mark.value.stat.ctime) > now_ms - kKeepFailedMs)
       return;
-    remove(path, kRemovalRetries, [node](ErrorCode err) {
+    remove(path, "", kRemovalRetries, [node](ErrorCode err) {
       if (err == ErrorCode::ok)
         client::shell::print_notice(
             fmt::format("the node {} is removed: it has been dead for 72 hours", node));

@@ -1,6 +1,7 @@
-// FailedNodes: removes the copies that a dead agent has left (known_copies.h), on `force-leave` or after 72
-// hours. A removal needs no proof that the agent is dead: one that runs writes its copies again, and they are
-// hidden behind its originals meanwhile.
+// FailedNodes: removes the copies that a dead agent has left (known_copies.h), on `force-leave`, on
+// `catalog/deregister` or after 72 hours. A removal needs no proof that the agent is dead: one that runs
+// writes its copies again, and they are hidden behind its originals meanwhile. So a host that has just died
+// can be removed before its session expires.
 //
 //   <base>-known/sweep               its mtime is the time of the last sweep
 //   <base>-known/nodes/NODE/failed   when a sweep first found the node dead; its return removes this
@@ -11,10 +12,12 @@
 // Owner: the agent. Thread: the client's executor, which must have stopped before it is destroyed.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "client/agent/port/connection.h"
 #include "client/agent/port/known_copies.h"
+#include "client/agent/requests.h"
 
 namespace paddock::agent {
 
@@ -24,11 +27,14 @@ class FailedNodes {
   FailedNodes(Connection& connection, const std::string& base) : connection_(connection), paths_(base) {}
 
   void force_leave(const std::string& node, const Respond& respond);
+  // Calls `on_unknown` instead of `respond` if no agent has or had this node.
+  void deregister(const Deregister& removal, const Respond& respond, const std::function<void()>& on_unknown);
   void tick();
 
  private:
   // `done` gets no_node if the node has no copy. `attempts`: how many more may follow this one.
-  void remove(const std::string& path, int attempts, const OnRemoved& done);
+  // With a `service_id`, the node and its other services stay.
+  void remove(const std::string& path, const std::string& service_id, int attempts, const OnRemoved& done);
   void sweep(int64_t now_ms);
   void examine(const std::string& node, int64_t now_ms);
 

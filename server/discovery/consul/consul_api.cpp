@@ -144,8 +144,8 @@ int64_t ConsulApi::index_of(const Selection& selection) const {
   if (selection.reads_one_service()) return catalog_.index_of(selection.name);
   if (selection.reads_one_node()) return catalog_.index_of_node(selection.name);
   if (selection.endpoint == Endpoint::members) return catalog_.index_of(kNodesService);
-  return selection.endpoint == Endpoint::health_state ? catalog_.index_of_all()
-                                                      : catalog_.index_of_registrations();
+  const bool reads_health = selection.endpoint == Endpoint::health_state || selection.filter_reads_health;
+  return reads_health ? catalog_.index_of_all() : catalog_.index_of_registrations();
 }
 
 bool ConsulApi::has_news(const Query& query) const {
@@ -218,7 +218,7 @@ std::shared_ptr<const std::string> ConsulApi::body_of(const Selection& selection
     return known->second.text;
   auto text = std::make_shared<const std::string>(render(selection, catalog_, agent_, ensemble_));
   // Replaced entries stay in the count, which only empties the cache earlier.
-  size_t bytes = sizeof(Selection) * 4 + selection.name.size() + text->size();
+  size_t bytes = sizeof(Selection) * 4 + selection.name.size() + selection.filter.size() + text->size();
   for (const std::string& tag : selection.tags) bytes += sizeof(std::string) + tag.size();
   for (const auto& [key, value] : selection.node_meta)
     bytes += 3 * sizeof(std::string) + key.size() + value.size();

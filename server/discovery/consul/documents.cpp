@@ -110,10 +110,43 @@ std::string leader_address(const EnsembleInfo& ensemble) {
   return ensemble.leader ? join_host_port(ensemble.leader->host, ensemble.leader->port) : "";
 }
 
+// The checks that no znode lists.
+const services::AgentCheck& serf_check(bool has_failed) {
+  static const services::AgentCheck alive{
+      "serfHealth", "Serf Health Status", "passing", "", "Agent alive and reachable", "", true};
+  static const services::AgentCheck failed{
+      alive.id, alive.name, "critical", "", "Agent not live or unreachable", "", true};
+  return has_failed ? failed : alive;
+}
+
+services::AgentCheck session_check(const Instance& instance) {
+  const std::string status(services::health_name(instance.record.healthy));
+  return {"service:" + instance.id, "Service check", status, "", instance.record.reason, "session"};
+}
+
+FilterEntry filter_entry(const Instance& instance, const services::AgentCheck& check) {
+  FilterEntry entry;
+  entry.node = instance.node_name();
+  entry.check_id = check.id;
+  entry.check_name = check.name;
+  entry.check_type = check.type;
+  entry.status = check.status;
+  entry.notes = check.notes;
+  entry.output = check.output;
+  if (check.is_of_node) return entry;
+  entry.service = instance.service;
+  entry.service_id = service_id(instance);
+  entry.tags = instance.record.tags;
+  return entry;
+}
+
 class DocumentWriter {
  public:
   DocumentWriter(const Selection& selection, const Catalog& catalog, const AgentInfo& agent)
-      : selection_(selection), catalog_(catalog), agent_(agent) {}
+      : selection_(selection),
+        catalog_(catalog),
+        agent_(agent),
+        filter_(parse_filter(selection.filter, selection.endpoint).value()) {}
 
   std::string write(const EnsembleInfo& ensemble) {
     switch (selection_.endpoint) {
@@ -126,7 +159,11 @@ class DocumentWriter {
       case Endpoint::agent_self:
         agent_self(ensemble);
         break;
-      case Endpoint::agent_registrations:
+      case Endpoint::wan_members:
+        wan_members(ensemble);
+        break;
+      case Endpoint::agent_services:
+      case Endpoint::agent_checks:
         json_.raw("{}");  // no instance is registered with a particular server
         break;
       case Endpoint::datacenters:
@@ -163,6 +200,40 @@ class DocumentWriter {
   }
 
  private:
+  // For a list of nodes or instances.
+  bool passes_filter(const Instance& instance) const {
+    if (filter_.is_empty()) return true;
+    const services::ServiceRecord& record = instance.record;
+    const services::AgentRegistration& details = details_of(instance);
+    const std::string id = record.agent ? details.node_id : node_id(record.address);
+    FilterEntry::TextMap node_addresses;
+    if (record.agent) node_addresses = {{"lan", details.node_address}, {"wan", details.node_address}};
+    const services::AgentCheck implied =
+        record.agent ? serf_check(instance.has_failed) : session_check(instance);
+    FilterEntry::List all_checks = {filter_entry(instance, implied)};
+    for (const services::AgentCheck& one : record.checks) all_checks.push_back(filter_entry(instance, one));
+
+    FilterEntry entry;
+    entry.node = instance.node_name();
+    entry.node_id = id;
+    entry.node_address = record.agent ? details.node_address : record.address;
+    entry.datacenter = agent_.datacenter;
+    entry.node_addresses = &node_addresses;
+    entry.node_meta = &details.node_meta;
+    entry.service = instance.service;
+    entry.service_id = service_id(instance);
+    entry.address = record.address;
+    entry.port = record.port;
+    entry.tags = record.tags;
+    entry.meta = &record.metadata;
+    entry.addresses = &details.tagged_addresses;
+    entry.passing_weight = details.passing_weight;
+    entry.warning_weight = details.warning_weight;
+    entry.enables_tag_override = details.enables_tag_override;
+    entry.checks = &all_checks;
+    return filter_.accepts(entry);
+  }
+
   void peers(const EnsembleInfo& ensemble) {
     json_.open('[');
     for (const ServerAddress& voter : ensemble.voters) json_.string(join_host_port(voter.host, voter.port));
@@ -198,8 +269,11 @@ class DocumentWriter {
   // Consul always lists itself. The name has no instances here, so that nobody routes to a server.
   void service_names() {
     json_.open('{');
-    const bool is_filtered = !selection_.node_meta.empty();
-    if (!is_filtered && !catalog_.services().contains("consul")) json_.raw(R"("consul":[])");
+    Instance built_in;
+    built_in.service = built_in.id = "consul";
+    if (!catalog_.services().contains("consul") && has_node_meta(built_in) && passes_filter(built_in))
+      json_.raw(R"("consul":[])");
+    const bool is_filtered = !selection_.node_meta.empty() || !filter_.is_empty();
     for (const auto& entry : catalog_.services()) {
       is_filtered ? selected_tags(*entry.second) : json_.key(entry.second->name).strings(entry.second->tags);
     }
@@ -210,7 +284,7 @@ class DocumentWriter {
     std::set<std::string> tags;
     bool has_instances = false;
     for (const InstancePtr& instance : service.instances) {
-      if (!has_node_meta(*instance)) continue;
+      if (!has_node_meta(*instance) || !passes_filter(*instance)) continue;
       has_instances = true;
       tags.insert(instance->record.tags.begin(), instance->record.tags.end());
     }
@@ -241,23 +315,50 @@ class DocumentWriter {
 
   void nodes() {
     json_.open('[');
-    for (const auto& entry : selected_nodes()) node(*entry.second);
+    for (const auto& entry : selected_nodes()) {
+      if (passes_filter(*entry.second)) node(*entry.second);
+    }
     json_.close(']');
   }
 
   // Status 1 is "alive", and 4 is "failed". There is no gossip, and so no port.
+  void member(std::string_view name, std::string_view address, const FilterEntry::TextMap& tags,
+              bool has_failed) {
+    FilterEntry entry;
+    entry.node = name;
+    entry.address = address;
+    entry.meta = &tags;
+    entry.member_status = has_failed ? 4 : 1;
+    if (!filter_.accepts(entry)) return;
+    json_.open('{');
+    json_.key("Name").string(name);
+    json_.key("Addr").string(address);
+    json_.key("Tags").object(tags);
+    json_.raw(R"("Port":0)");
+    json_.key("Status").number(entry.member_status);
+    json_.close('}');
+  }
+
   void members() {
     json_.open('[');
     for (const InstancePtr& node : agent_nodes()) {
       const services::AgentRegistration& details = details_of(*node);
-      json_.open('{');
-      json_.key("Name").string(node->node_name());
-      json_.key("Addr").string(node->record.address);
-      json_.key("Tags").object(
-          member_tags({agent_.datacenter, details.node, details.version}, details.node_id, false));
-      json_.raw(R"("Port":0)");
-      json_.key("Status").number(node->has_failed ? 4 : 1);
-      json_.close('}');
+      member(node->node_name(), node->record.address,
+             member_tags({agent_.datacenter, details.node, details.version}, details.node_id, false),
+             node->has_failed);
+    }
+    json_.close(']');
+  }
+
+  // consul_exporter fails the whole scrape if two members have the same name.
+  void wan_members(const EnsembleInfo& ensemble) {
+    json_.open('[');
+    for (const ServerAddress& voter : ensemble.voters) {
+      const bool shares_host = std::ranges::count(ensemble.voters, voter.host, &ServerAddress::host) > 1;
+      const std::string name = shares_host ? fmt::format("{}-{}", voter.host, voter.port) : voter.host;
+      FilterEntry::TextMap tags = member_tags(agent_, node_id(name), true);
+      tags.erase("paddock_version");  // that of another server is not known
+      member(fmt::format("{}.{}", name, agent_.datacenter), voter.host, tags, voter.is_dead);
     }
     json_.close(']');
   }
@@ -283,6 +384,7 @@ class DocumentWriter {
     node(*described);
     json_.key("Services").open(is_list ? '[' : '{');
     for (const Instance* instance : instances) {
+      if (!passes_filter(*instance)) continue;
       if (!is_list) json_.key(service_id(*instance));
       service(*instance);
     }
@@ -362,7 +464,11 @@ class DocumentWriter {
     json_.close('}');
   }
 
-  void check(const Instance& instance, const services::AgentCheck& one) {
+  void check(const Instance& instance, const services::AgentCheck& one, std::string_view state) {
+    if (state != "any" && state != one.status) return;
+    // An instance that the filter has selected keeps all its checks.
+    const bool is_filtered = !filter_.is_empty() && selection_.endpoint != Endpoint::health_service;
+    if (is_filtered && !filter_.accepts(filter_entry(instance, one))) return;
     json_.open('{');
     json_.key("Node").string(instance.node_name());
     json_.key("CheckID").string(one.id);
@@ -373,7 +479,9 @@ class DocumentWriter {
     json_.key("Output").string(one.output);
     if (one.is_of_node) {
       json_.raw(R"("ServiceID":"","ServiceName":"","ServiceTags":[])");
-      return close_with_indexes(instance.create_index, instance.modify_index);
+      const bool is_serf = &one == &serf_check(instance.has_failed);
+      return close_with_indexes(instance.create_index,
+                                is_serf ? instance.create_index : instance.modify_index);
     }
     json_.key("ServiceID").string(service_id(instance));
     json_.key("ServiceName").string(instance.service);
@@ -382,35 +490,18 @@ class DocumentWriter {
   }
 
   void checks_with(const Instance& instance, std::string_view state) {
-    const services::ServiceRecord& record = instance.record;
-    for (const services::AgentCheck& one : record.checks) {
-      if (!one.is_of_node && (state == "any" || state == one.status)) check(instance, one);
+    for (const services::AgentCheck& one : instance.record.checks) {
+      if (!one.is_of_node) check(instance, one, state);
     }
-    const std::string_view status = services::health_name(record.healthy);
-    if (record.agent || (state != "any" && state != status)) return;
-    check(instance,
-          {"service:" + instance.id, "Service check", std::string(status), "", record.reason, "session"});
+    if (!instance.record.agent) check(instance, session_check(instance), state);
   }
 
   void checks(const Instance& instance) { checks_with(instance, "any"); }
 
-  void agent_check(const Instance& instance, std::string_view state) {
-    const std::string_view status = services::health_name(!instance.has_failed);
-    if (state != "any" && state != status) return;
-    json_.open('{');
-    json_.key("Node").string(instance.node_name());
-    json_.raw(R"("CheckID":"serfHealth","Name":"Serf Health Status","Type":"","Notes":"")");
-    json_.key("Status").string(status);
-    json_.key("Output").string(instance.has_failed ? "Agent not live or unreachable"
-                                                   : "Agent alive and reachable");
-    json_.raw(R"("ServiceID":"","ServiceName":"","ServiceTags":[])");
-    close_with_indexes(instance.create_index, instance.create_index);
-  }
-
   void node_checks(const Instance& instance, std::string_view state) {
-    if (instance.record.agent) agent_check(instance, state);
+    if (instance.record.agent) check(instance, serf_check(instance.has_failed), state);
     for (const services::AgentCheck& one : instance.record.checks) {
-      if (one.is_of_node && (state == "any" || state == one.status)) check(instance, one);
+      if (one.is_of_node) check(instance, one, state);
     }
   }
 
@@ -430,6 +521,7 @@ class DocumentWriter {
   }
 
   void health_entry(const Instance& instance) {
+    if (!passes_filter(instance)) return;
     json_.open('{');
     json_.key("Node");
     node(instance);
@@ -443,6 +535,7 @@ class DocumentWriter {
   }
 
   void catalog_entry(const Instance& instance) {
+    if (!passes_filter(instance)) return;
     json_.open('{');
     node_members(instance);
     json_.key("NodeMeta").object(details_of(instance).node_meta);
@@ -462,6 +555,7 @@ class DocumentWriter {
   const Selection& selection_;
   const Catalog& catalog_;
   const AgentInfo& agent_;
+  const Filter filter_;
   JsonWriter json_;
 };
 

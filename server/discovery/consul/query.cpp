@@ -8,7 +8,9 @@
 
 #include "protocol/base/result.h"
 #include "protocol/base/text.h"
+#include "protocol/config/text_file.h"
 #include "protocol/services/agent_details.h"
+#include "protocol/services/instance_fields.h"
 
 namespace paddock::catalog {
 namespace {
@@ -17,10 +19,10 @@ struct Route {
   std::string_view path;  // a name follows if it ends with '/'
   Endpoint endpoint;
 };
-constexpr auto kRoutes = std::to_array<Route>({{"/v1/agent/checks", Endpoint::agent_registrations},
+constexpr auto kRoutes = std::to_array<Route>({{"/v1/agent/checks", Endpoint::agent_checks},
                                                {"/v1/agent/members", Endpoint::members},
                                                {"/v1/agent/self", Endpoint::agent_self},
-                                               {"/v1/agent/services", Endpoint::agent_registrations},
+                                               {"/v1/agent/services", Endpoint::agent_services},
                                                {"/v1/catalog/datacenters", Endpoint::datacenters},
                                                {"/v1/catalog/node/", Endpoint::catalog_node},
                                                {"/v1/catalog/node-services/", Endpoint::node_services},
@@ -37,8 +39,8 @@ constexpr auto kRoutes = std::to_array<Route>({{"/v1/agent/checks", Endpoint::ag
 http::Response unsupported(int status, std::string_view what) {
   std::string text = fmt::format(
       "{} is not supported. This port serves Consul's service catalog for reading only. For registration, "
-      "keys "
-      "and sessions, run 'paddock agent' on the client's host and use its port. 'paddock service register' "
+      "deregistration, keys and sessions, run 'paddock agent' on the client's host and use its port. "
+      "'paddock service register' "
       "also registers an instance.\n\n"
       "The supported requests are:",
       what);
@@ -54,11 +56,11 @@ http::Response unsupported(int status, std::string_view what) {
 Status read_selection(const http::Target& target, Selection& selection) {
   // Ignoring one of these would return more than the client has asked for.
   for (const auto& [name, value] : target.parameters) {
-    const bool narrows =
-        name == "filter" || name == "ns" || name == "partition" || name == "peer" || name == "sameness-group";
+    const bool narrows = name == "ns" || name == "partition" || name == "peer" || name == "sameness-group";
     if (narrows && !value.empty())
       return make_fault(
-          "The parameter '{}' is not supported. Select instances with 'tag', 'passing' and 'node-meta'.",
+          "The parameter '{}' is not supported. Select instances with 'filter', 'tag', 'passing' and "
+          "'node-meta'.",
           name);
   }
   if (selection.reads_one_service() && selection.name.empty()) return make_fault("Missing service name");
@@ -69,7 +71,11 @@ Status read_selection(const http::Target& target, Selection& selection) {
       selection.node_meta[pair.substr(0, colon)] = colon == std::string::npos ? "" : pair.substr(colon + 1);
   }
   if (selection.endpoint == Endpoint::members && !target.parameter("wan").value_or("").empty())
-    return make_fault("The parameter 'wan' is not supported: there is only one datacenter");
+    selection.endpoint = Endpoint::wan_members;
+  selection.filter = filter_text(target);
+  const Result<Filter> filter = parse_filter(selection.filter, selection.endpoint);
+  if (!filter) return filter.fault();
+  selection.filter_reads_health = filter->depends_on_key(services::kStatusKey);
   if (selection.endpoint == Endpoint::health_state) {
     const std::string& state = selection.name;
     if (state != "any" && state != "passing" && state != "warning" && state != "critical")
@@ -128,8 +134,69 @@ std::optional<double> unit_ms(std::string_view unit) {
 }  // namespace
 
 bool Selection::operator<(const Selection& other) const {
-  return std::tie(endpoint, name, tags, only_passing, node_meta) <
-         std::tie(other.endpoint, other.name, other.tags, other.only_passing, other.node_meta);
+  return std::tie(endpoint, name, tags, only_passing, node_meta, filter) <
+         std::tie(other.endpoint, other.name, other.tags, other.only_passing, other.node_meta, other.filter);
+}
+
+std::string filter_text(const http::Target& target) {
+  for (const auto& [name, value] : target.parameters) {
+    if (name == "filter" && !value.empty()) return value;
+  }
+  return {};
+}
+
+Result<Filter> parse_filter(std::string_view text, Endpoint endpoint) {
+  switch (endpoint) {
+    case Endpoint::nodes:
+      return Filter::parse(text, FilterSchema::node);
+    case Endpoint::agent_services:
+    case Endpoint::catalog_node:
+    case Endpoint::node_services:
+      return Filter::parse(text, FilterSchema::service);
+    case Endpoint::agent_checks:
+    case Endpoint::health_checks:
+    case Endpoint::health_node:
+    case Endpoint::health_state:
+      return Filter::parse(text, FilterSchema::check);
+    case Endpoint::services:
+    case Endpoint::catalog_service:
+      return Filter::parse(text, FilterSchema::catalog_entry);
+    case Endpoint::health_service:
+      return Filter::parse(text, FilterSchema::health_entry);
+    case Endpoint::members:
+    case Endpoint::wan_members:
+      return Filter::parse(text, FilterSchema::member);
+    case Endpoint::leader:
+    case Endpoint::peers:
+    case Endpoint::agent_self:
+    case Endpoint::datacenters:
+      break;
+  }
+  return Filter();
+}
+
+bool take_go_escape(std::string_view& rest, std::string& text) {
+  constexpr std::string_view kLetters = "abfnrtv\\\"";
+  constexpr std::string_view kMeanings = "\a\b\f\n\r\t\v\\\"";
+  const char letter = rest.empty() ? '\0' : rest.front();
+  if (const size_t simple = kLetters.find(letter); simple != std::string_view::npos) {
+    rest.remove_prefix(1);
+    text += kMeanings[simple];
+    return true;
+  }
+  const bool is_unicode = letter == 'u' || letter == 'U';
+  const bool is_hex = is_unicode || letter == 'x';
+  if (is_hex) rest.remove_prefix(1);
+  const size_t count = letter == 'U' ? 8 : letter == 'u' ? 4 : is_hex ? 2 : 3;
+  const std::string_view digits = rest.substr(0, count);
+  uint32_t code = 0;
+  const char* end = std::from_chars(digits.data(), digits.data() + digits.size(), code, is_hex ? 16 : 8).ptr;
+  if (static_cast<size_t>(end - digits.data()) != count || code > (is_unicode ? 0x10ffffU : 0xffU) ||
+      (code >= 0xd800 && code <= 0xdfff))
+    return false;
+  rest.remove_prefix(count);
+  is_unicode ? config::append_utf8(text, code) : text.push_back(static_cast<char>(code));
+  return true;
 }
 
 std::optional<bool> parse_go_flag(std::string_view text) {

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "server/discovery/consul/filter.h"
 #include "server/http/messages.h"
 
 namespace paddock::catalog {
@@ -21,9 +22,11 @@ enum class Endpoint : uint8_t {
   leader,
   peers,
   agent_self,
-  agent_registrations,
+  agent_services,
+  agent_checks,
+  wan_members,
   datacenters,
-  // These follow Catalog::index_of_registrations().
+  // These follow Catalog::index_of_registrations(), unless Selection::filter_reads_health is set.
   services,
   nodes,
   // This one follows Catalog::index_of_all().
@@ -47,6 +50,8 @@ struct Selection {
   std::vector<std::string> tags = {};  // in lower case
   bool only_passing = false;
   std::map<std::string, std::string> node_meta = {};  // a node needs all of these
+  std::string filter = {};                            // valid for the endpoint
+  bool filter_reads_health = false;                   // through the metadata, where Spring Cloud keeps it
 
   bool reads_catalog() const { return endpoint >= Endpoint::services; }
   bool reads_one_service() const { return endpoint >= Endpoint::catalog_service; }
@@ -66,6 +71,13 @@ struct Query {
 std::variant<Query, http::Response> parse_query(std::string_view method, const http::Target& target,
                                                 std::string_view datacenter);
 
+// The `filter` parameter; empty if there is none.
+std::string filter_text(const http::Target& target);
+// As in Consul, an endpoint that has no selectors ignores the text.
+Result<Filter> parse_filter(std::string_view text, Endpoint endpoint);
+
+// Moves one of Go's escapes from `rest`, which begins after the backslash, to `text`. False if it is invalid.
+bool take_go_escape(std::string_view& rest, std::string& text);
 // As Go's strconv.ParseBool. A parameter without a value is true.
 std::optional<bool> parse_go_flag(std::string_view text);
 // A duration as Go writes it: "10s", "1m30s", "1.5h". Rounds up, and saturates at a year.

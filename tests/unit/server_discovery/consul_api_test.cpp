@@ -183,4 +183,29 @@ TEST_CASE("a cancelled query gets no reply and frees its place") {
   CHECK(scene.api.waiting() == 0);
 }
 
+TEST_CASE("the list of services has only the tags of the instances that pass the filter") {
+  ApiScene scene;
+  scene.put("web", "1", instance_text("10.0.0.1", kTagged));
+  scene.put("web", "2", instance_text("10.0.0.2", R"(,"payload":{"tags":["b"]})"));
+  const auto body = [&](const char* filter) {
+    scene.get("/v1/catalog/services", {{"stale", ""}, {"filter", filter}});
+    REQUIRE(scene.responses.back().status == 200);
+    return *scene.responses.back().shared_body;
+  };
+  CHECK(body("b in ServiceTags") == R"({"web":["b"]})");
+  CHECK(body("b not in ServiceTags") == R"({"consul":[],"web":["V1.2"]})");
+  CHECK(body("b in ServiceTags and `V1.2` in ServiceTags") == "{}");
+}
+
+TEST_CASE("a change of Spring's status wakes only the lists of services whose filter reads it") {
+  ApiScene scene;
+  scene.put("web", "1", instance_text("a", R"(,"payload":{"instance_status":"UP"})"));
+  for (const char* filter : {"ServiceMeta.instance_status == UP", "ServiceMeta.zone != b"})
+    CHECK(scene.get("/v1/catalog/services",
+                    {{"stale", ""}, {"index", std::to_string(scene.zxid)}, {"filter", filter}}));
+  scene.publish(scene.put("web", "1", instance_text("a", R"(,"payload":{"instance_status":"DOWN"})")));
+  REQUIRE(scene.responses.size() == 1);
+  CHECK(*scene.responses[0].shared_body == "{}");
+}
+
 }  // namespace paddock::catalog
