@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "protocol/base/text.h"
 #include "protocol/services/service_record.h"
 
@@ -25,9 +23,8 @@ std::string VoterMonitor::answer(std::string_view question, Now) {
   if (question != kQuestion) return {};
   std::string text = fmt::format("{}=up", host_->server().self.value);
   if (host_->server().epoch != epoch_) return text;
-  const int64_t limit_ms = std::max<int64_t>(services::kPresenceTimeoutMs, 2 * pings_.interval_ms);
   for (const auto& [id, voter] : voters_) {
-    const bool is_dead = voter.silent_samples * kSampleEveryMs >= limit_ms;
+    const bool is_dead = voter.silent_samples * kSampleEveryMs >= services::kPresenceTimeoutMs;
     if (is_dead || voter.answered >= 0) text += fmt::format(",{}={}", id.value, is_dead ? "down" : "up");
   }
   return text;
@@ -36,9 +33,9 @@ std::string VoterMonitor::answer(std::string_view question, Now) {
 void VoterMonitor::tick(Now now) {
   const replica::ServerState& server = host_->server();
   if (std::exchange(epoch_, server.epoch) != server.epoch || !server.is_leader) voters_.clear();
-  if (!server.is_leader || !pings_.answered || now.monotonic < next_sample_) return;
+  if (!server.is_leader || !pings_ || now.monotonic < next_sample_) return;
   next_sample_ = now.monotonic.plus_ms(kSampleEveryMs);
-  const std::map<ServerId, int64_t> answered = pings_.answered();
+  const std::map<ServerId, int64_t> answered = pings_();
   std::map<ServerId, Voter> before = std::exchange(voters_, {});
   for (const auto& [id, member] : host_->membership().members) {
     if (member.observer || id == server.self) continue;

@@ -24,12 +24,9 @@
 
 namespace paddock::catalog {
 
-struct VoterPings {
-  // For each follower of this leader, how many pings it has answered on its connection. A connection alone
-  // proves nothing, because that of a hung follower lasts for syncLimit.
-  std::function<std::map<ServerId, int64_t>()> answered = {};
-  int64_t interval_ms = 0;  // the longest time between two pings
-};
+// For each follower of this leader, how many pings it has answered on its connection. It gets several a
+// second. A connection alone proves nothing, because that of a hung follower lasts for syncLimit.
+using VoterPings = std::function<std::map<ServerId, int64_t>()>;
 
 class VoterMonitor final : public replica::FrontEnd {
  public:

@@ -29,21 +29,19 @@ discovery::DiscoveryOptions within_descriptor_limit(discovery::DiscoveryOptions 
   return options;
 }
 
-catalog::VoterPings voter_pings(const Settings& settings, replica::Replica& replica) {
-  const auto answered = [&replica] {
+catalog::VoterPings voter_pings(replica::Replica& replica) {
+  return [&replica] {
     std::map<ServerId, int64_t> counts;
     const zab::EngineMetrics metrics = replica.engine().status().metrics();
     for (const zab::EngineMetrics::Peer& peer : metrics.peers)
       counts[peer.server] = peer.round_trips_us.count();
     return counts;
   };
-  return {answered, settings.replica.engine.tick_ms / 2};
 }
 
 class ClosedDiscoveryPort final : public FrontEndPort {
  public:
-  ClosedDiscoveryPort(const Settings& settings, replica::Replica& replica)
-      : monitor_(voter_pings(settings, replica)) {
+  explicit ClosedDiscoveryPort(replica::Replica& replica) : monitor_(voter_pings(replica)) {
     replica.attach(replica::FrontEndId::discovery, monitor_);
   }
 
@@ -69,7 +67,7 @@ class DiscoveryPort final : public FrontEndPort {
         feed_({options_.base_path,
                admits_anonymous_,
                {host_name_, std::max<int32_t>(settings.clients.port, 0)},
-               voter_pings(settings, replica)},
+               voter_pings(replica)},
               [this] { return server_ && server_->is_backlogged(); }) {
     replica.attach(replica::FrontEndId::discovery, feed_);
   }
@@ -146,7 +144,7 @@ class DiscoveryPort final : public FrontEndPort {
 
 std::unique_ptr<FrontEndPort> make_discovery_port(boost::asio::io_context& io, const Settings& settings,
                                                   replica::Replica& replica, std::function<void()> step) {
-  if (!settings.discovery.is_enabled()) return std::make_unique<ClosedDiscoveryPort>(settings, replica);
+  if (!settings.discovery.is_enabled()) return std::make_unique<ClosedDiscoveryPort>(replica);
   return std::make_unique<DiscoveryPort>(io, settings, replica, std::move(step));
 }
 

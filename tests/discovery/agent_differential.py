@@ -326,7 +326,7 @@ class Differential(AgentCase):
                 {"Name": "other", "Meta": {"env": "live"}}), 1):
             self.same("PUT", "agent/service/register",
                       {"Name": "api", "ID": f"api{number}", "Address": f"10.0.0.{number}", "Port": 80 + number} | fields)
-        for api in (side.api for side in self.sides):
+        for api in *(side.api for side in self.sides), Api(self.server.http_port):
             self.wait_equal(lambda api=api: [len(api.ok("GET", f"{path}?node-meta=rack:r1"))
                                              for path in ("health/state/any", "catalog/service/api", "catalog/service/other")], [4, 3, 1])
 

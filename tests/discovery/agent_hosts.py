@@ -105,7 +105,7 @@ class DeadHosts(AgentCase):
             self.assertEqual((self.port.instances("web"), members(other)), ({"b/web": "passing"}, {"b": 1}))
 
     def test_catalog_deregister_need_not_wait_until_the_host_is_known_to_be_dead(self):
-        host, other = self.host(), self.agent("b")
+        other, host = self.agent("b"), self.host()
         host.kill()
         self.assertIs(other.ok("PUT", "catalog/deregister", {"Node": "Host"}), True)
         self.wait_equal(lambda: (self.port.instances("web"), members(other)), ({}, {"b": 1}))
@@ -252,6 +252,7 @@ class DeadServers(AgentCase):
         asked, hung = (member for member in ensemble if member.number != leader)
         asked.kill()
         ensemble.start(self.add_ports(asked).number)
+        self.expect(asked, {1, 2, 3})
         hung.pause()
         self.expect(asked, {leader, asked.number})
         hung.resume()

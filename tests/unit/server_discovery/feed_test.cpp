@@ -220,7 +220,7 @@ TEST_CASE("the catalog is current as of the start of a read that a quorum has co
 TEST_CASE("a leader reports a voter as dead after ten silent samples, and not after its own pause") {
   FeedScene scene;
   std::map<ServerId, int64_t> pings = {{ServerId{2}, 5}};
-  VoterMonitor monitor({[&] { return pings; }, 1000});
+  VoterMonitor monitor([&] { return pings; });
   monitor.attached(scene);
   scene.elect(1);
   Instant time;
