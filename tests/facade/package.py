@@ -110,7 +110,7 @@ class Package(InstalledCase):
         self.assertTrue(any("paddock::v1::connect" in line for line in defined))
         self.assertEqual([line for line in defined if not re.match(r"\w+ \w (\w+( name)? for )?(paddock::v1::|PADDOCK_1$)", line)], [])
         self.assertNotRegex(run("nm", "--dynamic", "--demangle", self.library), "boost|fmt::|nlohmann")
-        self.assertNotRegex(run("objdump", "-p", self.library), "NEEDED +lib(boost|fmt)")
+        self.assertNotRegex(run("objdump", "-p", self.library), "NEEDED +lib(boost|fmt|re2|absl)")
         included = {name for header in self.prefix.rglob("*.h") for name in re.findall(r"#include (.*)", header.read_text())}
         self.assertEqual({name for name in included if not re.fullmatch(r"<\w+>", name)}, {"<paddock/paddock.h>"})
 
