@@ -28,10 +28,12 @@ size_t transferred(ssize_t result, DetachedStream::Error& error) {
   return 0;
 }
 
-// TLS makes a record and a system call of each write, so short buffers are joined with their neighbours.
+// TLS makes a record of each write, so short buffers are joined with their neighbours.
 size_t write_records(TlsSession& tls, std::span<const std::string_view> buffers,
                      DetachedStream::Error& error) {
   std::array<char, 16 << 10> record;
+  size_t total = 0;
+  for (const std::string_view buffer : buffers) total += buffer.size();
   size_t written = 0;
   size_t offset = 0;  // in the first buffer
   while (!buffers.empty()) {
@@ -44,7 +46,7 @@ size_t write_records(TlsSession& tls, std::span<const std::string_view> buffers,
         size += buffers[i].copy(record.data() + size, record.size() - size);
       bytes = {record.data(), size};
     }
-    const size_t count = tls.write_some(bytes, error);
+    const size_t count = tls.write_some(bytes, error, total - written - bytes.size());
     written += count;
     if (count < bytes.size()) break;
     for (offset += count; !buffers.empty() && offset >= buffers.front().size(); buffers = buffers.subspan(1))

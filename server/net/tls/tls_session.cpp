@@ -119,7 +119,8 @@ size_t TlsSession::read_some(char* to, size_t space, boost::system::error_code& 
   return count;
 }
 
-size_t TlsSession::write_some(std::string_view bytes, boost::system::error_code& error) {
+size_t TlsSession::write_some(std::string_view bytes, boost::system::error_code& error,
+                              size_t following_bytes) {
   size_t count = 0;
   write_awaits_ = Awaits::output;
   while (count < bytes.size()) {
@@ -127,7 +128,11 @@ size_t TlsSession::write_some(std::string_view bytes, boost::system::error_code&
     // With a CBC cipher, OpenSSL can send much of a longer buffer without reporting it. It then rejects a
     // retry that offers less than that.
     const size_t record = std::min<size_t>(bytes.size() - count, SSL3_RT_MAX_PLAIN_LENGTH);
+    // A handshake waits for the peer's response, so its records are never held.
+    const size_t following = bytes.size() - count - record + following_bytes;
+    if (following > 0 && is_secured()) socket_.expect_output(following);
     const int result = SSL_write(ssl_.get(), bytes.data() + count, clamp(record));
+    socket_.expect_output(0);
     if (result <= 0) {
       if (!blocked(result, write_awaits_, error)) look_for_alert();
       break;

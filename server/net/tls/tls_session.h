@@ -41,8 +41,9 @@ class TlsSession {
   void shake_hands(boost::system::error_code& error);
   // As many bytes as there are, up to `space`. would_block: none now.
   size_t read_some(char* to, size_t space, boost::system::error_code& error);
-  // What would_block left unwritten must be the beginning of what the next call writes.
-  size_t write_some(std::string_view bytes, boost::system::error_code& error);
+  // What would_block left unwritten must be the beginning of what the next call writes. With
+  // `following_bytes`, the caller promises to write that much more at once if this call takes everything.
+  size_t write_some(std::string_view bytes, boost::system::error_code& error, size_t following_bytes = 0);
 
   // What the socket must be ready for, for reading (or writing) to go on; nothing: it can go on now.
   enum class Awaits { nothing, input, output };

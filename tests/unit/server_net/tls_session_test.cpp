@@ -18,7 +18,8 @@ namespace {
 // A client and a server whose encrypted bytes the test carries, in pieces of its choice.
 class RelayedTls {
  public:
-  explicit RelayedTls(const std::string& protocol) {
+  // With SOCK_SEQPACKET, each read of the relay returns what one system call of the server has sent.
+  explicit RelayedTls(const std::string& protocol, int server_socket_type = SOCK_STREAM) {
     const tests::Authority authority;
     tests::TemporaryDirectory directory;
     TlsOptions options;
@@ -28,8 +29,8 @@ class RelayedTls {
     options.protocols = {protocol};
     const auto context = TlsContext::load(options);
     REQUIRE(context.ok());
-    connect(client_, client_relay_);
-    connect(server_, server_relay_);
+    connect(client_, client_relay_, SOCK_STREAM);
+    connect(server_, server_relay_, server_socket_type);
     client_.secure((*context)->get(), TlsSession::Side::client);
     server_.secure((*context)->get(), TlsSession::Side::server);
     for (int flight = 0; flight < 3; ++flight) {
@@ -61,9 +62,15 @@ class RelayedTls {
       text.remove_prefix(server_.write_some(text, error_));
       REQUIRE((!error_ || error_ == boost::asio::error::would_block));
       stalls += error_ ? 1 : 0;
-      client_relay_.write_some(read_all(server_relay_), error_);
-      for (std::string piece; !(piece = read_all(client_)).empty();) received += piece;
+      received += read_on_client();
     }
+    return received;
+  }
+  // The relay reads once, at most 64 KiB.
+  std::string read_on_client() {
+    client_relay_.write_some(read_all(server_relay_), error_);
+    std::string received;
+    for (std::string piece; !(piece = read_all(client_)).empty();) received += piece;
     return received;
   }
   std::string close_notify() {
@@ -74,9 +81,9 @@ class RelayedTls {
   DetachedStream& server() { return server_; }
 
  private:
-  static void connect(DetachedStream& one, DetachedStream& other) {
+  static void connect(DetachedStream& one, DetachedStream& other, int type) {
     std::array<int, 2> ends{};
-    REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()) == 0);
+    REQUIRE(::socketpair(AF_UNIX, type | SOCK_NONBLOCK, 0, ends.data()) == 0);
     one = DetachedStream(ends[0], false, nullptr);
     other = DetachedStream(ends[1], false, nullptr);
   }
@@ -92,6 +99,16 @@ class RelayedTls {
   DetachedStream server_;
   DetachedStream::Error error_;
 };
+
+std::string counting_text(size_t size) {
+  std::string text;
+  for (int number = 0; text.size() < size; ++number) text += std::to_string(number);
+  return text;
+}
+
+void set_send_buffer(const DetachedStream& stream, int bytes) {
+  REQUIRE(::setsockopt(stream.descriptor(), SOL_SOCKET, SO_SNDBUF, &bytes, sizeof bytes) == 0);
+}
 
 }  // namespace
 
@@ -158,11 +175,8 @@ TEST_CASE("TlsSession: a close_notify that arrives with the data is noticed with
 
 TEST_CASE("TlsSession: a full socket delays output, and a closed one is an error") {
   RelayedTls tls(GENERATE("TLSv1.2", "TLSv1.3"));
-  const int buffer_bytes = 4096;
-  REQUIRE(::setsockopt(tls.server().descriptor(), SOL_SOCKET, SO_SNDBUF, &buffer_bytes,
-                       sizeof buffer_bytes) == 0);
-  std::string text;
-  for (int number = 0; text.size() < 200'000; ++number) text += std::to_string(number);
+  set_send_buffer(tls.server(), 4096);
+  const std::string text = counting_text(200'000);
   int stalls = 0;
   CHECK(tls.send_to_slow_client(text, stalls) == text);
   CHECK(stalls > 0);
@@ -172,6 +186,48 @@ TEST_CASE("TlsSession: a full socket delays output, and a closed one is an error
   CHECK(tls.server().write_some("more", error) == 0);
   CHECK(error == boost::asio::error::connection_aborted);
   CHECK(tls.server().tls()->reason() == "Broken pipe");
+}
+
+TEST_CASE("TlsSession: the records of a large response leave in one system call") {
+  RelayedTls tls(GENERATE("TLSv1.2", "TLSv1.3"), SOCK_SEQPACKET);
+  set_send_buffer(tls.server(), 100'000);
+  const std::string body = counting_text(60'000);
+  const std::array<std::string_view, 4> parts{"header", body, "stat", ""};
+  const std::string response = "header" + body + "stat";
+  DetachedStream::Error error;
+  REQUIRE(tls.server().write_some(parts, error) == response.size());
+  CHECK((tls.read_on_client() == response));
+}
+
+// A Unix socket does not report its queue as TCP does, so it is offered batches that do not fit.
+TEST_CASE("TlsSession: a batch that the socket takes in part is completed by retries of any length") {
+  RelayedTls tls(GENERATE("TLSv1.2", "TLSv1.3"));
+  set_send_buffer(tls.server(), GENERATE(20'000, 45'000, 100'000));
+  const std::string text = counting_text(2'000'000);
+  std::mt19937 random(1);
+  std::string received;
+  int stalls = 0;
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::string_view offered = rest.substr(0, (16 << 10) + random() % 200'000);
+    DetachedStream::Error error;
+    const size_t count = tls.server().write_some(offered, error);
+    rest.remove_prefix(count);
+    if (count < offered.size()) {
+      REQUIRE(error == boost::asio::error::would_block);
+      if (++stalls % 3 != 0) received += tls.read_on_client();
+    } else if (rest.empty() || random() % 2 == 0) {
+      // A complete write needs no further call to arrive.
+      for (std::string piece; !(piece = tls.read_on_client()).empty();) received += piece;
+      REQUIRE(received.size() == text.size() - rest.size());
+    }
+  }
+  CHECK(stalls > 0);
+  CHECK((received == text));
+
+  tls.disconnect();
+  DetachedStream::Error error;
+  CHECK(tls.server().write_some(text, error) < text.size());
+  CHECK(error == boost::asio::error::connection_aborted);
 }
 
 }  // namespace paddock::net
