@@ -33,6 +33,14 @@ bool is_disk_test(const LogWork& work) {
   return write != nullptr && write->is_disk_test;
 }
 
+// The flush that is due after the last write then stores the commit point too. The empty group that follows
+// leaves the record unchanged, which saves a sync.
+void record_commit_point(EndRecord& record, Zxid commit) {
+  LogExtent extent = record.latest();
+  extent.commit = std::max(extent.commit, std::min(commit, extent.last));
+  record.advance(extent);
+}
+
 }  // namespace
 
 LogThread::LogThread(Env& env, std::unique_ptr<Wal> wal, const Base& base, Zxid noted, Options options,
@@ -67,6 +75,9 @@ void LogThread::submit(std::vector<LogWork> work, CommitPoint commit, bool may_w
   {
     std::lock_guard guard(mutex_);
     wanted_.commit = std::max(wanted_.commit, commit.committed);
+    // With work outstanding, the commit point may refer to a log that a truncation or a snapshot will leave.
+    if (work.empty() && sleeping_ && pending_.empty() && !staged_ && !fatal_.met())
+      record_commit_point(wal_->end_record(), wanted_.commit);
     if (may_wait && may_write_inline(work)) {
       group_since_.reset();
       work_off(work, wanted_);

@@ -2,8 +2,10 @@
 #include "server/store/log/end_record.h"
 
 #include <catch2/catch.hpp>
+#include <thread>
 
 #include "server/store/log/wal_renewal.h"
+#include "server/store/scrub/store_parts.h"
 #include "store_driver.h"
 #include "tests/disks/faulty_env.h"
 #include "wal_history_script.h"
@@ -106,6 +108,37 @@ TEST_CASE("a log that release 0.1.0 has opened and cut is accepted") {
   REQUIRE(log.record.ends_with(kUnfinishedSegment));  // that release deletes such files
   REQUIRE((log.env.remove(log.record).ok() && log.env.remove(log.newest).ok()));
   CHECK(log.recover()->last == Zxid{14});
+}
+
+TEST_CASE("one flush of the end record covers a lone write and its commit point") {
+  FaultyEnv env;
+  StoreOptions options = small_options();
+  options.repairs = true;
+  StoreDriver driver(env, options);
+  REQUIRE(driver.open());
+  driver.submit_to(1);
+  REQUIRE(driver.wait());
+  LogThread& log = driver.store().parts().log;
+  EndRecord* record = nullptr;
+  log.maintain([&](Wal& wal, Zxid) {
+    record = &wal.end_record();
+    return ok_status();
+  });
+  const uint64_t syncs = log.syncs();
+  // A follower can learn of commits that it has not logged yet.
+  driver.store().submit({}, {Zxid{GENERATE(1, 5)}});
+  const LogExtent flushed = record->latest();
+  REQUIRE(record->flush().ok());
+  CHECK(flushed.commit == Zxid{1});
+
+  const auto crashed = env.after_crash(Fate::lose_all());
+  StoreDriver restarted(*crashed, options);
+  REQUIRE(restarted.open());
+  CHECK(restarted.recovered.commit_point == Zxid{1});
+
+  // The empty group still confirms the write, and leaves nothing to flush.
+  while (log.syncs() == syncs) std::this_thread::yield();
+  CHECK(record->latest() == flushed);
 }
 
 TEST_CASE("a standalone store records its end when it stops, and does not start with less") {
