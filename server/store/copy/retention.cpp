@@ -3,7 +3,8 @@
 namespace paddock::store {
 namespace {
 
-// Files expire in batches, because cp and rsync report an error if a file vanishes while they run.
+// Files expire in batches, because cp and rsync report an error if a file vanishes while they run. The
+// last batch of an idle server has nothing to wait for.
 constexpr std::chrono::minutes kBatchAge = Retention::kDuration * 3 / 2;
 
 }  // namespace
@@ -16,7 +17,8 @@ void SupersededFiles::add(Entry file) {
 bool SupersededFiles::has_expired(Retention::Time now, uint64_t room) const {
   if (files_.empty()) return false;
   const Retention::Time oldest = files_.front().since;
-  return room == 0 || bytes_ > room || oldest <= expired_through_ || now - oldest >= kBatchAge;
+  return room == 0 || bytes_ > room || oldest <= expired_through_ || now - oldest >= kBatchAge ||
+         now - files_.back().since > Retention::kDuration;
 }
 
 std::optional<SupersededFiles::Entry> SupersededFiles::take_expired(Retention::Time now, uint64_t room) {

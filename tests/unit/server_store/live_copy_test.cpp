@@ -411,6 +411,23 @@ TEST_CASE("superseded files stay for ten minutes, unless the disk lacks room or 
   CHECK(remaining(".manifest") == 0);
 }
 
+TEST_CASE("superseded files expire ten minutes after the last one, and in batches while more follow") {
+  const auto second = [](int count) { return Retention::Time(std::chrono::seconds(count)); };
+  SupersededFiles files;
+  files.add({"first", 1, second(0)});
+  files.add({"second", 1, second(30)});
+  CHECK_FALSE(files.has_expired(second(630), UINT64_MAX));
+  const bool is_idle = GENERATE(true, false);
+  if (!is_idle) {
+    files.add({"third", 1, second(500)});
+    CHECK_FALSE(files.has_expired(second(899), UINT64_MAX));
+  }
+  std::vector<std::string> expired;
+  while (const auto file = files.take_expired(second(is_idle ? 631 : 900), UINT64_MAX))
+    expired.push_back(file->path);
+  CHECK(expired == std::vector<std::string>{"first", "second"});
+}
+
 TEST_CASE("an idle log gives up its superseded segments") {
   RunningStore store;
   store.work(12);
