@@ -118,6 +118,14 @@ class DeadHosts(AgentCase):
         self.assertEqual(self.spawn("rm", [cases.options.shell.resolve(), "-s", self.servers, "rm", "/services/web/1"]).wait(PATIENCE_S), 0)
         self.assertIs(agent.ok("PUT", "catalog/deregister", {"Node": "10.0.0.1"}), True)
 
+    def test_catalog_deregister_does_not_confirm_the_removal_of_a_dead_hosts_instance_that_its_agent_did_not_register(self):
+        host, other = self.host(), self.agent("b")
+        self.zk.create("/services/db/1", b'{"name": "db", "id": "1", "address": "Host", "port": 5432}', makepath=True)
+        self.kill(host)
+        for service, status in ("1", 409), ("unknown", 200), ("web", 200), ("web", 200):
+            self.assertEqual(other.call("PUT", "catalog/deregister", {"Node": "Host", "ServiceID": service}).status, status, service)
+        self.assertEqual(list(self.port.ok("GET", "catalog/node/host")["Services"]), ["1"])
+
     def test_a_clean_stop_and_a_deregistration_leave_nothing_and_never_look_like_a_failure(self):
         host, other = self.host(options=()), self.agent("b")
         for number in range(200):

@@ -159,9 +159,10 @@ class Agent {
     const Respond judge = [this, id = removal.service_id, respond](http::Response listing) {
       if (listing.status != 200) return respond(std::move(listing));
       if (!lists_service(*listing.shared_body, id)) return respond(json_response("true"));
-      respond(text_response(409, fmt::format("No agent has registered the instances of this node. Stop their "
-                                             "programs, or remove them with 'paddock rm {}/NAME/ID'",
-                                             options_.registrar.base)));
+      respond(
+          text_response(409, fmt::format("The node has an instance that no agent has registered. Stop its "
+                                         "program, or remove it with 'paddock rm {}/NAME/ID'",
+                                         options_.registrar.base)));
     };
     failed_nodes_.deregister(removal, respond, [this, node = removal.node, judge] {
       catalog_.query({"/v1/catalog/node/" + node, {}}, judge);

@@ -61,16 +61,18 @@ void FailedNodes::remove(const std::string& path, const std::string& service_id,
            [done](ErrorCode last) { done(last == ErrorCode::no_node ? ErrorCode::ok : last); });
   };
   const OnRemoved after_entries = [this, path, service_id, finish](ErrorCode err) {
-    err == ErrorCode::ok&& service_id.empty() ? remove_copy(zk_, path, finish) : finish(err);
+    if (err != ErrorCode::ok || !service_id.empty()) return finish(err);
+    remove_copy(zk_, path, finish);
   };
   const auto take = [this, path, service_id,
                      after_entries](const client::Outcome<client::Children>& children) {
+    if (!children) return after_entries(children.err);
     std::vector<std::string> entries;
     for (const std::string& entry : children.value.names) {
       if (service_id.empty() || is_entry_of(entry, last_component(path), service_id))
         entries.push_back(entry);
     }
-    if (entries.empty()) return after_entries(children.err);
+    if (entries.empty()) return after_entries(service_id.empty() ? ErrorCode::ok : ErrorCode::no_node);
     struct Progress {
       size_t outstanding = 0;
       ErrorCode err = ErrorCode::ok;

@@ -27,13 +27,13 @@ class FailedNodes {
   FailedNodes(Connection& connection, const std::string& base) : connection_(connection), paths_(base) {}
 
   void force_leave(const std::string& node, const Respond& respond);
-  // Calls `on_unknown` instead of `respond` if no agent has or had this node.
+  // Calls `on_unknown` instead of `respond` if no agent has this node, and no copy was there to remove.
   void deregister(const Deregister& removal, const Respond& respond, const std::function<void()>& on_unknown);
   void tick();
 
  private:
   // `done` gets no_node if the node has no copy. `attempts`: how many more may follow this one.
-  // With a `service_id`, the node and its other services stay.
+  // With a `service_id`, the node and its other services stay, and no_node refers to that service.
   void remove(const std::string& path, const std::string& service_id, int attempts, const OnRemoved& done);
   void sweep(int64_t now_ms);
   void examine(const std::string& node, int64_t now_ms);
