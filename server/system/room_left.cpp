@@ -81,6 +81,11 @@ void for_each_limit(const fs::path& root, Visit visit) {
       const int64_t limit = size_in(group / files.limit).value_or(0);
       if (limit >= kSmallestLimit) visit(group, files, limit);
     }
+    // In the first version, a container cannot see the groups above its own, such as a task of ECS. Only
+    // this line has their limit.
+    const std::string details = config::text_of_kernel_file(group / "memory.stat");
+    const int64_t inherited = size_named(details, "hierarchical_memory_limit").value_or(0);
+    if (inherited >= kSmallestLimit) visit(group, kGroupFiles[1], inherited);
   }
 }
 

@@ -51,6 +51,14 @@ TEST_CASE("cached files do not count as used memory") {
   CHECK(machine_memory(container.root.path()) == 4000 * kMebibyte);
 }
 
+TEST_CASE("the limit of an enclosing group applies although the container cannot see that group") {
+  const Container container(true);
+  container.root.write(container.limit, GENERATE(mebibytes(512), std::string("9223372036854771712\n")));
+  container.root.write(container.group + "memory.stat", "hierarchical_memory_limit " + mebibytes(128));
+  CHECK(control_group_memory_limit(container.root.path()) == 128 * kMebibyte);
+  CHECK(container.left() == 128 * kMebibyte - kOwnBytes);
+}
+
 TEST_CASE("an impossible amount of memory limits nothing") {
   const Container container(GENERATE(true, false));
   const std::string text = GENERATE(as<std::string>(), "", "max", "0", "-1", "536870912x",
