@@ -409,7 +409,7 @@ void Service::departed(const Departure& departure) {
 // --- The host
 
 Output Service::take_output(Now now) {
-  return {impl_->gate.take_outputs(now), impl_->remarks.take(), impl_->past_reads.take(),
+  return {impl_->gate.take_outputs(now, impl_->is_draining), impl_->remarks.take(), impl_->past_reads.take(),
           impl_->operator_questions.take()};
 }
 

@@ -542,6 +542,13 @@ void ClientServer::close(ConnectionId connection) {
   keep->leave();
 }
 
+void ClientServer::reset(ConnectionId connection) {
+  const auto found = impl_->connections_.find(connection);
+  if (found == impl_->connections_.end()) return;
+  const auto keep = found->second;
+  keep->reset();
+}
+
 uint16_t ClientServer::secure_port() const {
   return impl_->listeners_.secure_port();
 }

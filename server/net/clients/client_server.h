@@ -201,6 +201,8 @@ class ClientServer {
   bool is_parting() const;
   // Drops output that is still queued.
   void close(ConnectionId connection);
+  // Also drops what the kernel has yet to send. The client gets a TCP reset.
+  void reset(ConnectionId connection);
   // The limits of `options` from now on, for whoever comes: max_per_address, max_total,
   // max_connects_per_second, max_handshakes and max_event_bytes. The rest stays as it is.
   void adjust(const ClientServerOptions& options);

@@ -108,6 +108,8 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   void leave();
   // As leave(), but lets the peer read what has been sent.
   void finish();
+  // As leave(), but also discards what the kernel has yet to send.
+  void reset() { leave(Wire::Ending::reset); }
   // See ClientServer::part().
   [[nodiscard]] bool part(bool whatever_comes);
   bool wants_to_resume() const;

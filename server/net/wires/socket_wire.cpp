@@ -1,6 +1,7 @@
 #include "server/net/wires/socket_wire.h"
 
 #include <sys/epoll.h>
+#include <sys/socket.h>
 
 #include <array>
 #include <boost/asio/error.hpp>
@@ -138,6 +139,10 @@ void SocketWire::close(Ending ending) {
   may_have_input_ = false;
   output_.clear();
   if (ending == Ending::gently) stream_.close_gently();
+  if (ending == Ending::reset) {
+    const linger discard{1, 0};
+    ::setsockopt(stream_.descriptor(), SOL_SOCKET, SO_LINGER, &discard, sizeof discard);
+  }
   stream_.close();
 }
 

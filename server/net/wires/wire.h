@@ -40,8 +40,9 @@ class Wire {
  public:
   using Error = boost::system::error_code;
   enum class Parting : uint8_t { refused, asked, done };
-  // Gently: the client can still read what the socket has taken. Unsent output is dropped in both cases.
-  enum class Ending : uint8_t { abruptly, gently };
+  // Unsent output is always dropped. Gently: the client can still read what the socket has taken. Reset: the
+  // kernel discards that too.
+  enum class Ending : uint8_t { abruptly, gently, reset };
 
   Wire() = default;
   Wire(const Wire&) = delete;

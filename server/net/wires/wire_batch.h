@@ -35,7 +35,7 @@ struct WireMessage {
     credit,      // the worker may read `count` more bytes
     confirm,     // from now on, report all output that the socket takes
     part,        // if `flag` (whatever comes) is set, or the loop has consumed all input: `count` bytes
-    close,       // `flag`: gently
+    close,       // `count`: the Wire::Ending
     // From the worker
     input,   // `count` bytes of the batch
     ended,   // no input follows

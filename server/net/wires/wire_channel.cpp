@@ -230,7 +230,7 @@ void RelayWire::close(Ending ending) {
   WireChannel* const channel = std::exchange(channel_, nullptr);
   if (channel == nullptr) return;
   channel->wires_[slot_] = nullptr;
-  channel->stage({.kind = MessageKind::close, .flag = ending == Ending::gently, .slot = slot_});
+  channel->stage({.kind = MessageKind::close, .slot = slot_, .count = static_cast<uint64_t>(ending)});
   wants_input_ = false;
   blocked_ = false;
   unreported_ = 0;

@@ -47,8 +47,8 @@ class WireWorker::Socket final : public WireListener {
     tell(Kind::parted, 0, is_quiet && wire_.part(whatever_comes) == Wire::Parting::done);
   }
 
-  void close(bool gently) {
-    wire_.close(gently ? Wire::Ending::gently : Wire::Ending::abruptly);
+  void close(Wire::Ending ending) {
+    wire_.close(ending);
     tell(Kind::closed);
   }
 
@@ -75,7 +75,7 @@ class WireWorker::Socket final : public WireListener {
   void on_lost() override { lose(false); }
 
   void lose(bool is_late) {
-    wire_.close(Wire::Ending::abruptly);
+    wire_.close(is_late ? Wire::Ending::reset : Wire::Ending::abruptly);
     tell(Kind::lost, 0, is_late);
   }
 
@@ -161,7 +161,7 @@ void WireWorker::execute(WireBatch& batch) {
         socket->part(message.flag, message.count);
         break;
       case Kind::close:
-        socket->close(message.flag);
+        socket->close(static_cast<Wire::Ending>(message.count));
         socket.reset();
         break;
       default:

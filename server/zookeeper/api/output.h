@@ -24,6 +24,7 @@ struct ClientOutput {
   int32_t valid_ms = 0;     // the bytes must not be written later than this after take_output(); 0: no limit
   bool is_partial = false;  // the next piece of a stream waits for Service::client_has_room()
   znode::SharedParts shared = {};
+  bool reset = false;  // with `close`: discard all output that cannot leave at once, also in the kernel
 
   // Copies the shared parts into `bytes`, for a receiver that has no socket.
   void flatten() {

@@ -128,6 +128,7 @@ struct ClientConnection {
   size_t event_bytes = 0;       // of `output`
   size_t last_output_size = 0;  // the initial capacity of the next batch
   bool due = false;
+  bool is_cut_off = false;                 // it closes with ClientOutput::reset
   bool awaits_room = false;                // a piece of the stream was taken; `due` stays set meanwhile
   std::unique_ptr<ResponseStream> stream;  // while `output` lacks values
   ConnectionCounters counters;

@@ -186,6 +186,7 @@ ClientOutput ClientTable::take_output(ClientConnection& connection, std::optiona
                       std::exchange(connection.event_bytes, 0), valid_ms.value_or(0)};
   if (connection.shared.bytes > 0) output.shared = std::exchange(connection.shared, {}).parts;
   count_output(connection);
+  output.reset = output.close && (connection.is_cut_off || !valid_ms);
   if (output.close) forget(output.connection);
   return output;
 }

@@ -66,7 +66,7 @@ void ResponseGate::touches_reported(Now now) {
   host_.confirm_touches(now);
 }
 
-std::vector<ClientOutput> ResponseGate::take_outputs(Now now) {
+std::vector<ClientOutput> ResponseGate::take_outputs(Now now, bool is_stopping) {
   // A learner's backing is no later than the last answer to a PING that its leader has received.
   if (first_report_sent_ && !first_report_received_ && server_.has_leader &&
       host_.backed_at() >= first_report_sent_) {
@@ -77,6 +77,9 @@ std::vector<ClientOutput> ResponseGate::take_outputs(Now now) {
   return clients_.take_outputs([&](ClientConnection& connection) -> std::optional<int32_t> {
     const int32_t timeout_ms = connection.timeout_ms;
     if (timeout_ms <= 0) return 0;
+    if (connection.stage == ClientConnection::Stage::closing && !server_.has_leader && !is_stopping &&
+        !is_exempt(connection))
+      connection.is_cut_off = true;
     if (is_too_old(backing_ms, timeout_ms)) return std::nullopt;
     const std::optional<int64_t> timer_ms = timer_age_ms(connection, now);
     if (!timer_ms) return std::nullopt;
@@ -96,6 +99,7 @@ void ResponseGate::close_endangered(Now now) {
     const int64_t age_ms = std::max(backing_ms, std::min(earlier_ms, ms_since(connection.joined_at, now)));
     if (age_ms * 3 <= int64_t{connection.timeout_ms} * 2) return;
     clients_.close(connection);
+    connection.is_cut_off = true;
     ++closed.connections;
     closed.unconfirmed_ms = std::max(closed.unconfirmed_ms, age_ms);
   });

@@ -23,6 +23,8 @@
 // 6. Some clients notice only a closed connection. The session of a live client lasts for a full timeout
 //    after the last confirmation that covers its touches. Its connection is closed after two thirds of that
 //    time, which leaves the client a third to resume the session elsewhere.
+// 7. On a slow link, queued responses could arrive after the session has expired. A connection is therefore
+//    reset if it closes while its output must wait, or while the server has no leader.
 //
 // Example, with a timeout of 30 s. The leader is paused at 0 s, and its successor starts the session's timer
 // at 2 s. The old leader rejoins at 18 s and reads a ping. A response would be trusted until 38 s, but the
@@ -61,7 +63,8 @@ class ResponseGate {
   }
 
   // The output that may be sent now. The rest waits, or is dropped if its connection is closing.
-  std::vector<ClientOutput> take_outputs(Now now);
+  // `is_stopping`: the server gives up its role on purpose, so its last responses are still delivered.
+  std::vector<ClientOutput> take_outputs(Now now, bool is_stopping);
   // Call it at every tick (invariant 6).
   void close_endangered(Now now);
 
