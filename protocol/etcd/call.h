@@ -102,7 +102,7 @@ struct CallOutput {
 
 // The transport reports drained output once this much has accumulated for a call or a connection.
 inline constexpr size_t kCallDrainStep = size_t{8} << 10;
-inline constexpr size_t kConnectionDrainStep = size_t{256} << 10;
+inline constexpr size_t kConnectionDrainStep = size_t{32} << 10;
 
 // Collects the service's outputs, and counts the bytes that clients have not yet taken. The service owns it
 // and uses it on one thread. Output for a connection that has closed is dropped.
@@ -119,6 +119,10 @@ class Outbox {
 
   // Above `max_bytes` of unsent output on all connections, every call gets the small window.
   explicit Outbox(size_t max_bytes = SIZE_MAX) : max_bytes_(max_bytes) {}
+  void set_max_bytes(size_t bytes) { max_bytes_ = bytes; }
+  size_t unsent_bytes() const { return unsent_; }
+  // Producers should then keep to room() as closely as they can.
+  bool is_full() const { return unsent_ > max_bytes_; }
 
   // Requires every event, before the service acts on it.
   void observe(const CallEvent& event);

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -34,10 +35,11 @@ class JsonSplitter {
   bool escaped_ = false;
 };
 
+struct FieldType;
 struct MessageType;
 
 // Converts one response, which may arrive in parts that are cut anywhere. It buffers only an incomplete
-// top-level field. The elements of a repeated field must be adjacent.
+// number or text, and no key or value. The elements of a repeated field must be adjacent.
 class ResponseToJson {
  public:
   explicit ResponseToJson(Method method);
@@ -49,15 +51,26 @@ class ResponseToJson {
 
  private:
   ResponseToJson(const MessageType& type, int depth) : type_(&type), depth_(depth) {}
+  void convert_part(std::string_view part, std::string& out);
   size_t convert_fields(std::string_view bytes, std::string& out);
   void write_field(uint32_t number, uint64_t varint, std::string_view bytes, bool is_varint,
                    std::string& out);
+  const FieldType* find_field(uint32_t number) const;
+  void write_name(const FieldType& field, std::string& out);
+  ResponseToJson nested_converter(const FieldType& field) const;
+  bool begin_partial_field(uint32_t number, size_t length, std::string& out);
+  std::string_view continue_partial_field(std::string_view part, std::string& out);
 
   const MessageType* type_;
   int depth_ = 0;
   std::string incomplete_;
   uint32_t open_array_ = 0;  // the field whose JSON array is not yet closed
   bool has_fields_ = false;
+  // A field whose JSON has begun: its missing bytes, and its converter or the bytes that base64 has left
+  // over.
+  size_t partial_left_ = 0;
+  std::unique_ptr<ResponseToJson> partial_message_;
+  std::string partial_bytes_;
 };
 
 }  // namespace paddock::etcd

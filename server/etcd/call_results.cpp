@@ -10,6 +10,13 @@
 namespace paddock::etcd {
 namespace {
 
+// Whether the call's sort is large and will still grow.
+bool needs_sort_memory(const Call& call) {
+  constexpr size_t kSmallSortBytes = 4096;
+  if (call.listing) return call.listing->next_sort_bytes() > kSmallSortBytes;
+  return call.sort_bytes() > kSmallSortBytes && !call.done && !call.response->is_measured();
+}
+
 Outcome compacted_while_sending(bool was_applied = false) {
   const std::string subject = was_applied ? "the request was applied, but its revision" : "the revision";
   return {Error::timeout, "etcdserver: " + subject + " was compacted while the response was being sent"};
@@ -142,6 +149,7 @@ void Calls::respond(Call& call, int64_t base) {
 }
 
 void Calls::continue_response(Call& call, Budget& budget) {
+  if (needs_sort_memory(call) && waits_to_sort(call)) return;
   if (call.listing) return continue_listing(call, budget);
   if (call.comparisons) return continue_comparisons(call, budget);
   Response& response = *call.response;
@@ -149,18 +157,16 @@ void Calls::continue_response(Call& call, Budget& budget) {
     if (response.reads_history() && !call.is_write) return end(call, {Error::compacted});
     return end(call, compacted_while_sending(call.is_write));
   }
-  const size_t sorted_before = response.sort_bytes();
+  const size_t sorted_before = call.sort_bytes();
   // A caller inside the server gets the response in one piece.
   const bool is_measured = call.done && response.measure(budget);
   const Response::Progress progress =
       call.done ? Response::Progress::more : response.send(host_.outbox(), call.id, budget);
   budget.spend();
-  sort_bytes_ += response.sort_bytes() - sorted_before;
+  sort_bytes_ += call.sort_bytes() - sorted_before;
   if (is_measured) return reply(call, response.whole());
   hold_revision(call, response.oldest(), progress);
-  // A write has happened, so its response is not given up.
-  if (progress == Response::Progress::more && !call.is_write && response.sort_bytes() > sorted_before &&
-      sort_bytes_ > host_.options().max_pending_bytes) {
+  if (progress == Response::Progress::more && call.sort_bytes() > sorted_before && is_sort_too_large(call)) {
     return end(call, {Error::too_many_requests});
   }
   follow_progress(call, progress, response.size());
@@ -193,10 +199,6 @@ void Calls::continue_listing(Call& call, Budget& budget) {
   const Response::Progress progress = listing.send(host_.outbox(), call.id, budget);
   budget.spend();
   sort_bytes_ += listing.sort_bytes() - sorted_before;
-  if (progress == Response::Progress::more && listing.sort_bytes() > sorted_before &&
-      sort_bytes_ > host_.options().max_pending_bytes) {
-    return end(call, {Error::too_many_requests});
-  }
   hold_revision(call, listing.oldest(), progress);
   follow_progress(call, progress, listing.size());
 }
@@ -205,12 +207,64 @@ void Calls::follow_progress(Call& call, Response::Progress progress, size_t resp
   switch (progress) {
     case Response::Progress::more:
       call.stage = Stage::responding;
+      call.deadline = host_.now().monotonic.plus_ms(host_.options().request_timeout_ms);
       return responding_.push_back(call.id);
     case Response::Progress::blocked:
       call.stage = Stage::blocked;
       return blocked_[call.id.connection].push_back(call.id);
     case Response::Progress::done:
       release(call, false, response_bytes);
+  }
+}
+
+// Sorts that wait may hold this much, and those that are being sent as much again.
+size_t Calls::sort_budget() const {
+  return std::min(host_.options().max_pending_bytes, host_.memory().buffer_bytes) / 2;
+}
+
+bool Calls::waits_to_sort(Call& call) {
+  if (call.id == sorter_ || (unsorted_.empty() && sort_bytes_ <= sort_budget())) return false;
+  call.stage = Stage::unsorted;
+  unsorted_bytes_ += call.sort_bytes();
+  unsorted_.push_back(call.id);
+  return true;
+}
+
+bool Calls::can_begin_sort() const {
+  const Call* const sorter = find(sorter_);
+  return (sorter == nullptr || !needs_sort_memory(*sorter)) && sort_bytes_ - unsorted_bytes_ <= sort_budget();
+}
+
+void Calls::begin_sort() {
+  sorter_ = unsorted_.front();
+  unsorted_.pop_front();
+  if (Call* call = find(sorter_)) {
+    unsorted_bytes_ -= call->sort_bytes();
+    follow_progress(*call, Response::Progress::more, 0);
+  }
+}
+
+// No wait helps a transaction that sorts the keyspace a hundred times.
+bool Calls::is_sort_too_large(const Call& call) {
+  if (call.sort_bytes() > host_.options().max_pending_bytes) return true;
+  if (!host_.memory().refuses(call.sort_bytes(), MemoryUse::kSmallCallPercent)) return false;
+  host_.note_refusal(call.id);
+  return true;
+}
+
+// A client that has stopped reading gives up its memory to those that wait.
+void Calls::end_stalled_sorts() {
+  std::erase_if(unsorted_, [this](CallId id) { return find(id) == nullptr; });
+  std::vector<CallId> stalled;
+  for (const auto& [id, call] : calls_) {
+    if (call->stage == Stage::unsorted && call->hold) call->hold->note_progress();
+    if (call->stage == Stage::blocked && call->sort_bytes() > 0 && host_.now().monotonic >= call->deadline)
+      stalled.push_back(id);
+  }
+  for (const CallId id : stalled) {
+    if (unsorted_.empty() || sort_bytes_ - unsorted_bytes_ <= sort_budget()) return;
+    host_.note_refusal(id);
+    finish(id, {Error::too_many_requests});
   }
 }
 

@@ -13,6 +13,11 @@ namespace {
 // The transport numbers its connections from 1.
 constexpr uint64_t kInternalConnection = 0;
 constexpr size_t kCallOverheadBytes = 512;
+constexpr size_t kSmallCallBytes = 4096;
+
+bool is_large_write(const Call& call) {
+  return call.bytes > kSmallCallBytes && call.is_write && !call.done;
+}
 
 bool streams_requests(Method method) {
   return method == Method::watch || method == Method::lease_keep_alive;
@@ -81,7 +86,7 @@ bool Calls::open(CallEvent&& event) {
   // Watchers of a leader that has died reconnect during the election, and "no leader" would be fatal to them.
   if (call.require_leader && has_been_leaderless(host_.options().no_leader_grace_ms / 2)) {
     end(call, {Error::no_leader});
-  } else if (pending_bytes_ > host_.options().max_pending_bytes) {
+  } else if (pending_bytes_ > MemoryUse::kMinAssuredBytes && !has_room_for(call)) {
     end(call, {Error::too_many_requests});
   } else if (streams_requests(call.method)) {
     call.stage = Stage::open;
@@ -89,6 +94,17 @@ bool Calls::open(CallEvent&& event) {
   } else if (call.extension != nullptr || check(call)) {
     start(call);
   }
+  return false;
+}
+
+// The transport makes large requests wait. It cannot hold back what fits into a stream's first window.
+bool Calls::has_room_for(const Call& call) {
+  const bool is_small = call.bytes <= kSmallCallBytes;
+  const size_t max_bytes = host_.options().max_pending_bytes;
+  if (pending_bytes_ > max_bytes + (is_small ? max_bytes / 4 : 0)) return false;
+  const int64_t percent = is_small ? MemoryUse::kSmallCallPercent : MemoryUse::kLargeCallPercent;
+  if (!host_.memory().refuses(pending_bytes_, percent)) return true;
+  host_.note_refusal(call.id);
   return false;
 }
 
@@ -217,6 +233,12 @@ void Calls::submit(Call& call) {
     // Only the leader knows for certain whether the alarm of another server is still raised.
     if (host_.is_short_of_memory() && !host_.store().header().has_memory_alarm() && adds_data(call.request))
       return end(call, {Error::no_space});
+    // A submitted write takes its memory twice, and small writes could not pass it.
+    if (is_large_write(call) && call.stage != Stage::queued &&
+        (!queued_.empty() || submitted_bytes_ >= host_.options().max_submitted_bytes)) {
+      call.stage = Stage::queued;
+      return queued_.push_back(call.id);
+    }
     const std::optional<Operation> operation = call.operation ? call.operation : operation_of(call.method);
     std::string proposal = encode_proposal(operation.value_or(Operation::put), call.identity, call.message);
     if (proposal.size() > replica.max_request_bytes()) return end(call, {Error::request_too_large});
@@ -224,6 +246,11 @@ void Calls::submit(Call& call) {
   }
   call.stage = Stage::submitted;
   tickets_[call.ticket] = &call;
+  if (is_large_write(call)) submitted_bytes_ += call.bytes;
+}
+
+void Calls::extend_queued_deadline(Call& call) const {
+  call.deadline = std::max(call.deadline, last_large_write_.plus_ms(host_.options().request_timeout_ms));
 }
 
 Error Calls::check_permissions(const Call& call, const Request& request) const {
@@ -263,6 +290,7 @@ Call* Calls::take_ticket(replica::Ticket ticket) {
   Call* call = found->second;
   tickets_.erase(found);
   call->ticket = 0;
+  if (is_large_write(*call)) submitted_bytes_ -= call->bytes;
   return call;
 }
 
@@ -271,6 +299,7 @@ bool Calls::applied(replica::Ticket ticket, const txn::Txn& txn, int64_t base) {
   if (call == nullptr) return false;
   const auto* refusal = std::get_if<txn::ErrorTxn>(&txn.body);
   const ErrorCode code = refusal != nullptr ? static_cast<ErrorCode>(refusal->err) : ErrorCode::ok;
+  if (is_large_write(*call) && code != kRefusalNotReady) last_large_write_ = host_.now().monotonic;
   if (code == kRefusalNotReady) {
     park(*call, Stage::parked);
   } else if (code != ErrorCode::ok) {
@@ -355,6 +384,7 @@ void Calls::tick() {
   note_leader();
   if (calls_.empty() && parked_.empty() && confirming_.empty()) return;
   expire_calls();
+  if (!unsorted_.empty()) end_stalled_sorts();
   retry_parked();
   // Without a leader no round ends, and calls keep timing out.
   while (!confirming_.empty() && find(confirming_.front().second) == nullptr) confirming_.pop_front();
@@ -367,8 +397,9 @@ void Calls::expire_calls() {
   const bool is_broken = !host_.store().problem().empty();
   std::vector<std::pair<CallId, Outcome>> expired;
   for (const auto& [id, call] : calls_) {
-    const bool is_waiting =
-        call->stage == Stage::parked || call->stage == Stage::confirming || call->stage == Stage::submitted;
+    if (call->stage == Stage::queued) extend_queued_deadline(*call);
+    const bool is_waiting = call->stage == Stage::parked || call->stage == Stage::queued ||
+                            call->stage == Stage::confirming || call->stage == Stage::submitted;
     // A write that may have reached the old leader waits for its true answer.
     if (is_waiting && ends_calls && call->require_leader &&
         (!call->is_write || (leaderless_since_ && call->received >= *leaderless_since_))) {
@@ -394,7 +425,15 @@ void Calls::work(Budget& budget) {
       if (call != nullptr && (call->operation || check(*call))) start(*call);
     }
   }
+  while (can_submit_queued()) {
+    Call* call = find(queued_.front());
+    queued_.pop_front();
+    if (call == nullptr) continue;
+    extend_queued_deadline(*call);
+    start(*call);
+  }
   if (!sweeping_.empty()) check_sweeping();
+  while (!unsorted_.empty() && can_begin_sort()) begin_sort();
   while (!responding_.empty() && !budget.is_spent()) {
     Call* call = find(responding_.front());
     responding_.pop_front();
@@ -414,8 +453,8 @@ std::unique_ptr<Call> Calls::release(Call& call, bool has_failed, size_t respons
   std::unique_ptr<Call> owned = std::move(found->second);
   calls_.erase(found);
   pending_bytes_ -= call.bytes;
-  if (call.response) sort_bytes_ -= call.response->sort_bytes();
-  if (call.listing) sort_bytes_ -= call.listing->sort_bytes();
+  sort_bytes_ -= call.sort_bytes();
+  if (call.stage == Stage::unsorted) unsorted_bytes_ -= call.sort_bytes();
   if (has_failed && !call.done) ++failed_[static_cast<size_t>(call.method)];
   if (streams_requests(call.method)) {
     stream_ended_(call.id);
@@ -479,9 +518,9 @@ void Calls::disconnected(uint64_t connection) {
 }
 
 bool Calls::is_idle() const {
-  return tickets_.empty() && std::none_of(confirming_.begin(), confirming_.end(), [this](const auto& entry) {
-           return find(entry.second) != nullptr;
-         });
+  return tickets_.empty() && queued_.empty() &&
+         std::none_of(confirming_.begin(), confirming_.end(),
+                      [this](const auto& entry) { return find(entry.second) != nullptr; });
 }
 
 void Calls::add_to(ServiceStats& stats) const {

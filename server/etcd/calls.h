@@ -8,6 +8,9 @@
 // 2. A write is submitted again only after the leader has refused it as not ready, so it is applied at most
 //    once. A write whose result cannot be known ends with status Unavailable.
 // 3. A call that waits for the store, the leader or a quorum ends after ServiceOptions::request_timeout_ms.
+//    For a write that is queued behind others, that time begins again whenever one of them is applied.
+// 4. Large writes and large sorts wait for memory in the order of their arrival, and small calls pass them.
+//    One sort can always finish, so partial sorts cannot wait for each other.
 #pragma once
 
 #include <array>
@@ -36,11 +39,13 @@ struct Call {
     parked,      // until the store or the leader is ready
     delayed,     // by a rate limit
     confirming,  // waits for a read round
+    queued,      // a large write, behind others
     submitted,   // has a ticket
     sweeping,    // a physical compaction
     responding,
-    blocked,  // its response waits for room
-    open,     // a stream, or the call of an extension
+    unsorted,  // waits for the memory to sort
+    blocked,   // its response waits for room
+    open,      // a stream, or the call of an extension
   };
 
   CallId id;
@@ -67,6 +72,12 @@ struct Call {
   std::unique_ptr<LeaseListing> listing;           // instead of `response`
   std::optional<RevisionHold> hold;
   Completion done;  // only of a call from an extension
+
+  size_t sort_bytes() const {
+    if (listing) return listing->sort_bytes();
+    // A write has happened, so its response neither waits nor is given up.
+    return response && !is_write ? response->sort_bytes() : 0;
+  }
 };
 
 class Calls {
@@ -104,10 +115,12 @@ class Calls {
   void tick();
   void work(Budget& budget);
   bool has_work() const {
-    return !responding_.empty() || !internal_.empty() || (is_woken_ && !parked_.empty());
+    return !responding_.empty() || !internal_.empty() || (is_woken_ && !parked_.empty()) ||
+           can_submit_queued() || (!unsorted_.empty() && can_begin_sort());
   }
 
   bool is_idle() const;
+  size_t bytes() const { return pending_bytes_ + sort_bytes_; }
   void add_to(ServiceStats& stats) const;
 
  private:
@@ -116,6 +129,7 @@ class Calls {
   Call* find(CallId id) const;
   Call* take_ticket(replica::Ticket ticket);
   Call& add(CallId id, Method method, std::string message);
+  bool has_room_for(const Call& call);
   bool check(Call& call);
   void start(Call& call);
   void park(Call& call, Stage stage);
@@ -124,6 +138,10 @@ class Calls {
   Error check_permissions(const Call& call, const Request& request) const;
   replica::RequestInfo info_of_call(const Call& call, std::string_view key, size_t bytes) const;
   void submit(Call& call);
+  bool can_submit_queued() const {
+    return !queued_.empty() && submitted_bytes_ < host_.options().max_submitted_bytes;
+  }
+  void extend_queued_deadline(Call& call) const;
   void note_leader();
   bool has_been_leaderless(int64_t ms) const;
   void expire_calls();
@@ -138,6 +156,12 @@ class Calls {
   void begin_listing(Call& call, std::string head, int64_t lease);
   void continue_listing(Call& call, Budget& budget);
   void follow_progress(Call& call, Response::Progress progress, size_t response_bytes);
+  size_t sort_budget() const;
+  bool waits_to_sort(Call& call);
+  bool can_begin_sort() const;
+  void begin_sort();
+  bool is_sort_too_large(const Call& call);
+  void end_stalled_sorts();
   void check_sweeping();
   void hold_revision(Call& call, Position oldest, Response::Progress progress);
   void audit(const Call& call, replica::AuditRecord::Result result, int64_t base = 0);
@@ -159,7 +183,11 @@ class Calls {
   boost::unordered_flat_map<uint64_t, std::shared_ptr<const insight::Requester>>
       requesters_;  // by connection
   size_t pending_bytes_ = 0;
-  size_t sort_bytes_ = 0;  // of all responses
+  size_t sort_bytes_ = 0;       // of all responses
+  size_t unsorted_bytes_ = 0;   // the part of it that waiting calls hold
+  CallId sorter_;               // the call that may sort beyond the budget
+  size_t submitted_bytes_ = 0;  // of the large writes that have a ticket
+  Instant last_large_write_;    // when one was applied
   uint32_t last_internal_ = 0;
   std::optional<Instant> leaderless_since_;
   Instant last_sweep_;
@@ -170,6 +198,8 @@ class Calls {
   std::vector<CallId> parked_;  // and the delayed ones
   std::vector<CallId> sweeping_;
   std::deque<std::pair<uint64_t, CallId>> confirming_;  // by round
+  std::deque<CallId> queued_;
+  std::deque<CallId> unsorted_;
   std::deque<CallId> responding_;
   std::unordered_map<uint64_t, std::vector<CallId>> blocked_;  // by connection
 

@@ -40,6 +40,7 @@ class Housekeeping {
   bool is_refused() const { return is_refused_; }
 
   void note_memory(MemoryUse memory);
+  const MemoryUse& memory() const { return memory_; }
   bool is_near_memory_limit() const { return is_near_memory_limit_; }
   void add_to(ServiceStats& stats) const;
 

@@ -36,9 +36,11 @@ struct ServiceOptions {
   size_t max_txn_ops = 128;
   // The keys that the range comparisons of a write may visit. The leader cannot evaluate a write in slices.
   int64_t max_compared_keys = 50'000;
-  // Four limits of this size: on the unanswered requests, the watchers, the ranges being sorted, and the
-  // unsent responses.
+  // Four limits of this size, however much memory is free: on the unanswered requests, the ranges being
+  // sorted, the unsent responses, and the watchers if no memory limit is known.
   size_t max_pending_bytes = size_t{256} << 20;
+  // Further large writes wait while so many bytes of them are on their way to the leader.
+  size_t max_submitted_bytes = SIZE_MAX;
 
   // The history that auto-compaction keeps. 0 turns a rule off. With both, a revision is kept if either
   // rule keeps it.

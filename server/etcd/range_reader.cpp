@@ -58,6 +58,19 @@ void RangeReader::append(std::string& out, std::string_view encoded) const {
   encode(kv, out);
 }
 
+// Returns true when the KeyValue is complete. Requires: `max_bytes` is not 0.
+bool RangeReader::append_part(std::string& out, std::string_view encoded, size_t max_bytes) {
+  if (offset_ == 0 && (encoded.size() <= max_bytes || request_.keys_only)) {
+    append(out, encoded);
+    return true;
+  }
+  if (offset_ == 0) append_field_head(out, field_, encoded.size());
+  const std::string_view part = encoded.substr(offset_, max_bytes);
+  out += part;
+  offset_ = offset_ + part.size() == encoded.size() ? 0 : offset_ + part.size();
+  return offset_ == 0;
+}
+
 KeyRange RangeReader::rest(bool descending) const {
   if (resume_.empty()) return {request_.key, request_.range_end};
   return descending ? KeyRange{request_.key, resume_} : KeyRange{resume_, request_.range_end};
@@ -161,12 +174,13 @@ void RangeReader::sort(Budget& budget) {
   enter(Phase::measured);
 }
 
-bool RangeReader::write(const Index& index, std::string& out, size_t limit, Budget& budget) {
+bool RangeReader::write(const Index& index, std::string& out, size_t limit, Budget& budget, bool cuts) {
   const auto write_one = [&](std::string_view encoded) {
     const size_t before = out.size();
-    append(out, encoded);
+    const bool is_complete = append_part(out, encoded, cuts ? limit - before : SIZE_MAX);
     budget.spend_bytes(out.size() - before);
-    ++written_;
+    if (is_complete) ++written_;
+    return is_complete;
   };
   if (is_sorted()) {
     for (; written_ < selected_ && out.size() < limit && !budget.is_spent(); budget.spend()) {
@@ -175,8 +189,7 @@ bool RangeReader::write(const Index& index, std::string& out, size_t limit, Budg
   } else if (written_ < selected_) {
     scan(index, budget, [&](const Key&, const Version& version) {
       if (written_ == selected_ || out.size() >= limit) return false;
-      if (passes_filters(version)) write_one(version.encoded());
-      return true;
+      return !passes_filters(version) || write_one(version.encoded());
     });
   }
   return written_ == selected_;

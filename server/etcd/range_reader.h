@@ -31,7 +31,8 @@ class RangeReader {
   size_t sort_bytes() const { return entries_.capacity() * sizeof(Entry); }
 
   // Appends KeyValues until `out` has at least `limit` bytes. Returns true when all are written.
-  bool write(const Index& index, std::string& out, size_t limit, Budget& budget);
+  // With `cuts`, it stops at the limit even inside a KeyValue.
+  bool write(const Index& index, std::string& out, size_t limit, Budget& budget, bool cuts = false);
 
  private:
   enum class Phase : uint8_t { select, count, sort, measured };
@@ -48,6 +49,7 @@ class RangeReader {
   KeyValue without_value(std::string_view encoded) const;
   size_t size_of(std::string_view encoded) const;
   void append(std::string& out, std::string_view encoded) const;
+  bool append_part(std::string& out, std::string_view encoded, size_t max_bytes);
   KeyRange rest(bool descending) const;
   template <class Visit>
   bool scan(const Index& index, Budget& budget, Visit visit);
@@ -64,6 +66,7 @@ class RangeReader {
   int64_t count_ = 0;
   int64_t selected_ = 0;
   int64_t written_ = 0;
+  size_t offset_ = 0;  // in a KeyValue that was cut
   size_t size_ = 0;
   bool has_more_ = false;
   std::vector<Entry> entries_;  // a heap with the last entry on top; in order from `unsorted_` on

@@ -179,11 +179,11 @@ bool Response::measure(Budget& budget) {
   return true;
 }
 
-bool Response::write(std::string& out, size_t limit, Budget& budget) {
+bool Response::write(std::string& out, size_t limit, Budget& budget, bool cuts) {
   for (; written_ < parts_.size(); ++written_) {
     const Part& part = parts_[written_];
     out += part.bytes;
-    if (part.kind == Part::Kind::keys && !readers_[part.number].write(index_, out, limit, budget))
+    if (part.kind == Part::Kind::keys && !readers_[part.number].write(index_, out, limit, budget, cuts))
       return false;
   }
   return true;
@@ -198,7 +198,8 @@ Response::Progress Response::send(Outbox& outbox, CallId call, Budget& budget) {
 
   std::string piece;
   piece.reserve(std::min(size_ - sent_, limit + limit / 16));
-  const bool is_complete = write(piece, limit, budget);
+  // Otherwise each of many readers would get a copy of one large value.
+  const bool is_complete = write(piece, limit, budget, /*cuts=*/outbox.is_full());
   const bool is_first = sent_ == 0;
   sent_ += piece.size();
   if (is_first && is_complete) {
@@ -237,7 +238,7 @@ std::string Response::whole() {
   measure(budget);
   std::string response;
   response.reserve(size_);
-  write(response, SIZE_MAX, budget);
+  write(response, SIZE_MAX, budget, /*cuts=*/false);
   return response;
 }
 

@@ -49,6 +49,7 @@ class Response {
   Progress send(Outbox& outbox, CallId call, Budget& budget);
   // Returns true when the size is known. send() calls it too. Requires: is_intact().
   bool measure(Budget& budget);
+  bool is_measured() const { return measured_ > readers_.size(); }
   // The whole response at once, for a caller inside the server. Requires: it is not a stream.
   std::string whole();
   size_t size() const { return size_; }
@@ -78,7 +79,7 @@ class Response {
   Error add(const DeleteRangeRequest& deletion, const ResponseHeader* header);
   Error add(const TxnRequest& txn, const ResponseHeader* header);
   const Change* take_change();
-  bool write(std::string& out, size_t limit, Budget& budget);
+  bool write(std::string& out, size_t limit, Budget& budget, bool cuts);
   Progress send_stream_piece(Outbox& outbox, CallId call, size_t limit, Budget& budget);
 
   const Index& index_;

@@ -67,9 +67,13 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
 
   bool note_memory(MemoryUse memory) {
     housekeeping_.note_memory(memory);
+    measured_bytes_ = held_bytes();
+    outbox_.set_max_bytes(std::min(options_.max_pending_bytes, memory.buffer_bytes));
     return housekeeping_.is_near_memory_limit();
   }
 
+  size_t buffered_bytes() const { return held_bytes() + outbox_.unsent_bytes(); }
+  std::vector<std::string> take_refused() { return std::exchange(refused_, {}); }
   std::vector<Job> take_jobs() { return std::exchange(jobs_, {}); }
 
   void job_done(uint64_t id, std::string result, Now now) {
@@ -211,6 +215,8 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
   }
 
  private:
+  size_t held_bytes() const { return calls_.bytes() + watches_.bytes(); }
+
   void set_time(Now now) {
     now_ = now;
     store_.leases().advance(now.monotonic, replica_->server().can_submit);
@@ -281,6 +287,17 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
            replica_->server().full_disk || store_.header().has_memory_alarm();
   }
 
+  MemoryUse memory() const override {
+    MemoryUse use = housekeeping_.memory();
+    use.resident_bytes += static_cast<int64_t>(held_bytes()) - static_cast<int64_t>(measured_bytes_);
+    return use;
+  }
+
+  void note_refusal(CallId call) override {
+    const Caller* const caller = caller_of(call);
+    refused_.push_back(caller != nullptr ? caller->address : std::string());
+  }
+
   const Caller* caller_of(CallId call) const override { return calls_.caller_of(call); }
   void finish(CallId call, Outcome outcome) override { calls_.finish(call, std::move(outcome)); }
   Error authorize(CallId call, const Request& request) override { return calls_.authorize(call, request); }
@@ -318,6 +335,8 @@ class Service::Impl final : public replica::FrontEnd, private StreamHost, privat
   Watches watches_;
   KeepAlives keep_alives_;
   Calls calls_;
+  size_t measured_bytes_ = 0;  // held_bytes() at the last measurement
+  std::vector<std::string> refused_;
   bool holds_clients_ = false;
   int64_t transactions_ = 0;
   uint64_t last_job_ = 0;
@@ -343,6 +362,14 @@ Outbox& Service::outbox() {
 
 bool Service::note_memory(MemoryUse memory) {
   return impl_->note_memory(memory);
+}
+
+size_t Service::buffered_bytes() const {
+  return impl_->buffered_bytes();
+}
+
+std::vector<std::string> Service::take_refused() {
+  return impl_->take_refused();
 }
 
 std::vector<Job> Service::take_jobs() {

@@ -48,6 +48,10 @@ class Service {
 
   // Call it whenever the memory may have changed noticeably. Returns whether this server is near its limit.
   bool note_memory(MemoryUse memory);
+  // An estimate of the memory of calls, watchers and unsent responses.
+  size_t buffered_bytes() const;
+  // The client address of each refusal for lack of memory since the last call.
+  std::vector<std::string> take_refused();
 
   std::vector<Job> take_jobs();
   void job_done(uint64_t id, std::string result, Now now);

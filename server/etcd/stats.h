@@ -1,7 +1,9 @@
 // The figures of the etcd service on one server, for metrics and health checks.
 #pragma once
 
+#include <algorithm>
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -15,12 +17,27 @@ struct MemoryUse {
   // The shares of the limit at which the server raises and clears NOSPACE. ZooKeeper's writes fail from 85 %.
   static constexpr int64_t kFullPercent = 75;
   static constexpr int64_t kRecoveredPercent = 70;
+  // From these shares on, new watchers and calls are refused. Watchers stop short of NOSPACE, because that
+  // alarm would stop the writes on all servers.
+  static constexpr int64_t kWatcherPercent = 73;
+  static constexpr int64_t kLargeCallPercent = 80;
+  static constexpr int64_t kSmallCallPercent = 90;
+  static constexpr size_t kMinAssuredBytes = size_t{8} << 20;
 
   int64_t resident_bytes = 0;
-  int64_t limit_bytes = 0;  // 0: none
+  int64_t limit_bytes = 0;         // 0: none
+  size_t buffer_bytes = SIZE_MAX;  // clients wait while one kind of buffer holds more
 
   bool reaches(int64_t percent) const {
     return limit_bytes > 0 && resident_bytes >= limit_bytes / 100 * percent;
+  }
+  int64_t room_below(int64_t percent) const {
+    return limit_bytes > 0 ? limit_bytes / 100 * percent - resident_bytes : INT64_MAX / 2;
+  }
+  // Whether watchers or calls that hold `bytes` must not grow. They keep 1/16 of the limit, so that a full
+  // server still serves reads, watches and deletions.
+  bool refuses(size_t bytes, int64_t percent) const {
+    return bytes > std::max(static_cast<size_t>(limit_bytes / 16), kMinAssuredBytes) && reaches(percent);
   }
 };
 

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "server/etcd/extension.h"
+#include "server/etcd/stats.h"
 #include "server/insight/sample.h"
 
 namespace paddock::etcd {
@@ -18,6 +19,10 @@ class StreamHost : public ExtensionHost {
   virtual Error authorize(CallId call, const Request& request) = 0;
   // Reports a request or a delivery to the load statistics.
   virtual void observe(CallId call, std::string_view key, insight::Kind kind, size_t bytes) = 0;
+  // The last measurement, with what calls and watchers have taken or freed since.
+  virtual MemoryUse memory() const = 0;
+  // Has the host log and count a refusal for lack of memory. Call it before the call ends.
+  virtual void note_refusal(CallId call) = 0;
 
  protected:
   ~StreamHost() = default;

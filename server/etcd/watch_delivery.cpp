@@ -11,6 +11,8 @@ namespace {
 // A response ends with the revision that reaches this size. A larger revision is a LargeRevision. It is below
 // the 256 KiB from which each allocation maps new pages (server/system/process.cpp).
 constexpr size_t kEventBatchBytes = size_t{224} << 10;
+// From this share of the memory limit on, watchers that catch up get small responses.
+constexpr int64_t kSmallBatchPercent = 50;
 // Smaller events are cheaper to copy than to count in advance.
 constexpr size_t kMinReservedEventBytes = 1024;
 constexpr int64_t kUnitsPerEvent = 2;
@@ -102,6 +104,9 @@ void Watches::read_batch(const Watcher& watcher, Budget& budget) {
   batch.until = watcher.until;
   // A fragment may be smaller than a batch.
   const size_t limit = std::min(kEventBatchBytes, host_.options().max_request_bytes / 2);
+  // A full outbox alone proves nothing, because it counts shared events once for each watcher.
+  const bool is_tight = host_.outbox().is_full() && host_.memory().reaches(kSmallBatchPercent);
+  const size_t wanted = is_tight ? std::min(limit, Outbox::kSmallCallWindow) : limit;
   std::string events;
   EventCursor cursor{watcher.next};
   // Where the current revision began.
@@ -112,7 +117,7 @@ void Watches::read_batch(const Watcher& watcher, Budget& budget) {
   const EventVisitor add = [&](const Event& event) {
     const size_t size = event_size(event);
     if (event.kv.mod_revision != batch.revision) {
-      is_full = batch.count > 0 && events.size() + size > limit;
+      is_full = batch.count > 0 && events.size() + size > wanted;
       if (is_full) return false;
       size_before = events.size();
       count_before = batch.count;
@@ -126,7 +131,7 @@ void Watches::read_batch(const Watcher& watcher, Budget& budget) {
       const Index& index = host_.store().index();
       const auto changes =
           static_cast<size_t>(index.log_from(watcher.until) - index.log_from(cursor.position));
-      events.reserve(std::min(limit, changes * (size + size / 16)));
+      events.reserve(std::min(wanted, changes * (size + size / 16)));
     }
     append_event(events, event);
     ++batch.count;

@@ -225,6 +225,12 @@ bool Watches::take_request(WatchStream& stream) {
   return true;
 }
 
+bool Watches::is_full() const {
+  const MemoryUse memory = host_.memory();
+  if (memory.limit_bytes == 0) return watcher_bytes_ > host_.options().max_pending_bytes;
+  return memory.refuses(watcher_bytes_, MemoryUse::kWatcherPercent);
+}
+
 // Empty if the watcher may be created.
 std::string Watches::why_refused(const WatchStream& stream, const WatchCreateRequest& request) {
   if (request.start_revision < 0) return std::string(text_of(Error::compacted));
@@ -234,14 +240,16 @@ std::string Watches::why_refused(const WatchStream& stream, const WatchCreateReq
   if (request.watch_id != 0 && stream.watchers.contains(request.watch_id)) {
     return "mvcc: duplicate watch ID provided on the WatchStream";
   }
-  return watcher_bytes_ > host_.options().max_pending_bytes ? rpc_text_of(Error::too_many_requests) : "";
+  if (!is_full()) return "";
+  host_.note_refusal(stream.call);
+  return rpc_text_of(Error::too_many_requests);
 }
 
 void Watches::create(WatchStream& stream, WatchCreateRequest request) {
   if (request.key.empty()) request.key = kZeroByte;
   host_.observe(stream.call, request.key, insight::Kind::read, request.key.size() + request.range_end.size());
   // A client that reconnects must not be refused because of its own former watchers.
-  while (!closed_.empty() && watcher_bytes_ > host_.options().max_pending_bytes) free_closed_watcher();
+  while (!closed_.empty() && is_full()) free_closed_watcher();
   if (std::string reason = why_refused(stream, request); !reason.empty()) {
     return respond(
         stream,

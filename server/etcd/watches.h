@@ -86,6 +86,7 @@ class Watches {
   bool has_work() const {
     return !closed_.empty() || ((!queue_.empty() || scan_.has_work()) && host_.can_serve());
   }
+  size_t bytes() const { return watcher_bytes_; }
   void add_to(ServiceStats& stats) const;
 
  private:
@@ -117,6 +118,7 @@ class Watches {
   void end(WatchStream& stream, Outcome outcome);
 
   void create(WatchStream& stream, WatchCreateRequest request);
+  bool is_full() const;
   std::string why_refused(const WatchStream& stream, const WatchCreateRequest& request);
   void cancel(Watcher& watcher, int64_t compact_revision, std::string reason = {});
   void authorize_again(WatchStream& stream);

@@ -1,6 +1,8 @@
 #include "server/http/connection.h"
 
+#include <linux/sockios.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 
 #include <utility>
 
@@ -13,6 +15,8 @@ namespace {
 constexpr size_t kReadBytes = 64 << 10;
 // One connection writes this much before the others have their turn.
 constexpr size_t kWriteBytes = 128 << 10;
+// A client may take nothing for this long while others wait for the memory of its response.
+constexpr int64_t kContestedStallMs = 5000;
 
 bool must_retry(const boost::system::error_code& error) {
   return error == boost::asio::error::would_block || error == boost::asio::error::interrupted;
@@ -142,15 +146,26 @@ void Connection::await_room() {
   await_input();
 }
 
+// The kernel reports room only after many kilobytes, which can take long on a slow link.
+int64_t Connection::stalled_ms() {
+  int bytes = 0;
+  ::ioctl(stream_.socket().native_handle(), SIOCOUTQ, &bytes);
+  if (bytes < std::exchange(kernel_bytes_, bytes)) awaits_room_since_ = worker_.state().now;
+  return worker_.state().now.ms() - awaits_room_since_.ms();
+}
+
 void Connection::tick() {
   const Instant now = worker_.state().now;
   const Limits& limits = responder_->limits;
   if (!session_) return now >= first_bytes_due_ ? close() : void();
   if (session_->tick()) flush_soon();
-  const bool is_stalled =
-      awaits_room_ && limits.idle_timeout_ms > 0 && now >= awaits_room_since_.plus_ms(limits.idle_timeout_ms);
+  if (awaits_room_ && limits.idle_timeout_ms > 0) {
+    const int64_t ms = stalled_ms();
+    if (ms >= limits.idle_timeout_ms) return close();
+    if (ms >= kContestedStallMs && responder_->delays_others()) return close(std::string(kStalledReader));
+  }
   // A connection that is not being read would not notice that its client has gone.
-  if (is_stalled || (!reading_ && !limits.serves_half_closed && stream_.is_hung_up())) close();
+  if (!reading_ && !limits.serves_half_closed && stream_.is_hung_up()) close();
 }
 
 void Connection::drain() {

@@ -16,6 +16,10 @@ namespace paddock::http {
 
 class Worker;
 
+inline constexpr std::string_view kStalledReader =
+    "it has stopped reading a large response, and other clients wait for that memory; request less, or give "
+    "the server more memory";
+
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
   Connection(Worker& worker, net::Stream stream, std::unique_ptr<Responder> responder);
@@ -43,6 +47,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void await_room();
   void receive(std::string_view bytes);
   bool write(std::string_view bytes);
+  int64_t stalled_ms();
   void finish();
 
   Worker& worker_;
@@ -52,7 +57,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::string first_bytes_;
   Instant first_bytes_due_;
   std::string unsent_;
-  Instant awaits_room_since_;
+  Instant awaits_room_since_;  // or since the client last took something
+  int kernel_bytes_ = 0;       // of output, at the last tick
   bool input_ended_ = false;
   bool reading_ = false;  // a wait for input is pending, here or in the worker's queue
   bool awaits_room_ = false;

@@ -58,9 +58,13 @@ class Exchange {
   // The client sends nothing more (Limits::serves_half_closed). It may be called repeatedly.
   virtual void end_input() {}
   // False while the protocol has paused the request or the client does not read the response.
-  bool wants_input() const { return !paused_ && output_.size() < kPauseInputBytes; }
+  bool wants_input() const { return !paused_ && !awaits_memory_ && output_.size() < kPauseInputBytes; }
   // The size of a message that has been announced and has not arrived completely, or 0.
   virtual size_t announced_bytes() const { return 0; }
+  // That message is large, and has its turn on the connection. It may then have to wait for other
+  // connections.
+  virtual void claim_memory(size_t /*bytes*/) {}
+  bool awaits_memory() const { return awaits_memory_; }
 
   // ---- Time and shutdown
   // When expire() has something to do.
@@ -101,6 +105,7 @@ class Exchange {
   Instant deadline_ = kNever;
   Instant body_deadline_ = kNever;
   bool paused_ = false;
+  bool awaits_memory_ = false;
   bool ended_ = false;
   bool broken_ = false;
 
@@ -131,6 +136,8 @@ class Responder {
   virtual std::unique_ptr<Exchange> start(uint32_t stream, Version version) = 0;
   // True if no client waits for a response, so that the connection may be closed in favor of a new one.
   virtual bool is_idle() const { return false; }
+  // True if others wait for the memory of its response, so that its client must keep reading.
+  virtual bool delays_others() const { return false; }
 
   ThreadState& thread;
   const Limits& limits;

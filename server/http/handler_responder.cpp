@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <exception>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -51,22 +52,31 @@ class HandlerResponder final : public Responder {
   Result<std::unique_ptr<Session>> open_session(std::string_view) override {
     return make_http1_session(*this);
   }
-  void begin_head() override { request_due = thread.now.plus_ms(limits.idle_timeout_ms); }
+  void begin_head() override {
+    fields_.clear();
+    request_due = thread.now.plus_ms(limits.idle_timeout_ms);
+  }
   void add_field(std::string_view name, std::string_view value) override { fields_.emplace(name, value); }
   std::unique_ptr<Exchange> start(uint32_t stream, Version version) override;
   bool is_idle() const override { return !is_busy; }
+  bool delays_others() const override { return sends_large_body && port.traffic->responses.has_waiting(); }
+
+  const std::string& address() const { return address_; }
+  // Of the current request. It has no body or target.
+  Request make_request() const;
+  std::string_view target() const { return fields_.find(":path")->second; }
 
   const HandlerPort& port;
   const bool is_secured;
   Instant request_due;
   bool is_busy = false;
+  bool sends_large_body = false;
 
  private:
   std::string field(std::string_view name) const {
     const auto found = fields_.lower_bound(name);
     return found != fields_.end() && found->first == name ? found->second : "";
   }
-  Request make_request() const;
   std::optional<Response> own_response(const Request& request, Version version) const;
 
   std::multimap<std::string, std::string, std::less<>> fields_;
@@ -87,19 +97,17 @@ class HandlerExchange final : public Exchange {
         request_(std::move(request)),
         own_response_(std::move(own_response)),
         is_head_(request_.method == "HEAD"),
+        is_repeatable_(request_.method == "GET" && content_length == 0),
         is_upload_(std::ranges::count(responder.port.options.upload_paths, request_.target.path) > 0) {
     deadline_ = responder.request_due;
     is_upload_ ? dispatch() : check_size(content_length);
   }
 
   ~HandlerExchange() override {
-    responder_.is_busy = false;
-    Traffic& traffic = *handle_.traffic;
-    if (sent_body_ && --traffic.body_readers[sent_body_.get()] == 0) {
-      traffic.body_readers.erase(sent_body_.get());
-      traffic.pending_bytes -= sent_body_->size();
-    }
-    if (traffic.worker == nullptr) return;  // the handler may be gone
+    responder_.is_busy = responder_.sends_large_body = false;
+    responses().release(claim_);
+    if (sent_body_) responses().end_sending(*sent_body_);
+    if (handle_.traffic->worker == nullptr) return;  // the handler may be gone
     if (abandoned_) abandoned_();
     break_upload();
   }
@@ -152,6 +160,8 @@ class HandlerExchange final : public Exchange {
 
   Instant after_ms(int64_t ms) const { return responder_.thread.now.plus_ms(ms); }
 
+  ResponseQueue& responses() const { return handle_.traffic->responses; }
+
   void check_size(uint64_t bytes) {
     if (bytes > HttpServer::kMostBodyBytes) respond(plain_text(413, "body limit exceeded"));
   }
@@ -167,12 +177,40 @@ class HandlerExchange final : public Exchange {
     if (own_response_) return respond(std::move(*own_response_));
     phase_ = Phase::handling;
     responder_.is_busy = true;
+    if (is_upload_ || claim_expected()) call_handler();
+  }
+
+  // Returns false if the exchange waits.
+  bool claim_expected() {
+    if (claim_.is_granted) return true;
+    claim_.bytes = responses().expected_bytes(responder_.target());
+    if (claim_.bytes == 0 || responses().try_grant(claim_)) return true;
+    wait_for_memory();
+    return false;
+  }
+
+  // It needs no deadline, because the readers before it must make progress.
+  void wait_for_memory() {
+    deadline_ = kNever;
+    abandoned_ = nullptr;
+    responder_.is_busy = false;  // waiting clients must not take the connections of probes
+    responses().wait(claim_, [handle = handle_] {
+      handle.post([](HandlerExchange* self) {
+        if (self == nullptr || self->phase_ != Phase::handling) return;
+        self->responder_.is_busy = true;
+        self->make_ ? self->take_reply(std::exchange(self->make_, nullptr)) : self->call_handler();
+      });
+    });
+  }
+
+  void call_handler() {
     paused_ = is_upload_;  // which also delays "100 Continue" until the handler asks for the body
     deadline_ = is_upload_ ? kNever : after_ms(HttpServer::kReplyMs);
     request_.body = std::exchange(body_, {});
     request_.hold = [this](std::function<void()> abandoned) {
       deadline_ = kNever;
       abandoned_ = std::move(abandoned);
+      responses().release(claim_);
     };
     if (is_upload_) {
       request_.upload = [handle = handle_](std::function<void(Chunk)> deliver) {
@@ -186,9 +224,39 @@ class HandlerExchange final : public Exchange {
     }
     responder_.port.handler(std::move(request_), [handle = handle_](AnswerMaker make) {
       handle.post([make = std::move(make)](HandlerExchange* self) {
-        if (self != nullptr && self->phase_ == Phase::handling) self->respond(made_by(make));
+        if (self != nullptr && self->phase_ == Phase::handling) self->take_reply(make);
       });
     });
+  }
+
+  void take_reply(const AnswerMaker& make) {
+    if (!is_upload_ && !claim_expected()) {
+      make_ = make;
+      return;
+    }
+    Response response = made_by(make);
+    // A shared body is not remembered, because further clients get it without a copy.
+    responses().remember(responder_.target(), response.body.size());
+    const size_t bytes = response.shared_body ? response.shared_body->size() : response.body.size();
+    if (bytes <= HttpServer::kShortBytes || is_head_ || claim_.is_granted)
+      return respond(std::move(response));
+    claim_ = {bytes, response.shared_body};
+    if (responses().try_grant(claim_)) return respond(std::move(response));
+    if (is_repeatable_) return repeat_later();
+    // The request may have had an effect. Later ones for its target wait before they have any.
+    if (responses().used_bytes() > HttpServer::kMostPendingBytes)
+      response = plain_text(503, "too many large responses are waiting to be read; try again");
+    respond(std::move(response));
+  }
+
+  // For a response whose size was not known in advance. Keeping it would take the memory that it waits for.
+  void repeat_later() {
+    request_ = responder_.make_request();
+    request_.target = *parse_target(responder_.target());
+    std::erase_if(request_.target.parameters, [&](const auto& parameter) {
+      return abandoned_ && parameter.first == responder_.port.options.long_poll_parameter;
+    });
+    wait_for_memory();
   }
 
   void break_upload() {
@@ -214,20 +282,16 @@ class HandlerExchange final : public Exchange {
     abandoned_ = nullptr;
     upload_reader_ = nullptr;
     if (response.pieces && !is_head_) {
+      responses().release(claim_);
       pieces_ = std::move(response.pieces);
       set_head(response);
       return on_taken(0);
     }
-    Traffic& traffic = *handle_.traffic;
     sent_body_ = response.shared_body;
     if (!sent_body_) sent_body_ = std::make_shared<const std::string>(std::move(response.body));
-    const bool is_free = traffic.pending_bytes == 0 || sent_body_->size() <= HttpServer::kShortBytes ||
-                         traffic.body_readers.contains(sent_body_.get());
-    if (!is_free && traffic.pending_bytes + sent_body_->size() > HttpServer::kMostPendingBytes) {
-      response = plain_text(503, "too many large responses are waiting to be read; try again");
-      sent_body_ = std::make_shared<const std::string>(response.body);
-    }
-    if (traffic.body_readers[sent_body_.get()]++ == 0) traffic.pending_bytes += sent_body_->size();
+    responder_.sends_large_body = sent_body_->size() > HttpServer::kShortBytes;
+    responses().begin_sending(*sent_body_);
+    responses().release(claim_);
     set_head(response);
     output_.push_borrowed(*sent_body_);
     ended_ = true;
@@ -273,6 +337,7 @@ class HandlerExchange final : public Exchange {
   Request request_;  // until dispatch()
   std::optional<Response> own_response_;
   const bool is_head_;
+  const bool is_repeatable_;
   const bool is_upload_;
   bool is_complete_ = false;  // the request
   bool is_upload_broken_ = false;
@@ -281,6 +346,8 @@ class HandlerExchange final : public Exchange {
   std::function<void()> abandoned_;
   std::shared_ptr<const std::string> sent_body_;  // counted in Traffic
   Chunks pieces_;
+  ResponseQueue::Claim claim_;
+  AnswerMaker make_;  // a reply that waits for memory
 };
 
 std::unique_ptr<Exchange> HandlerResponder::start(uint32_t stream, Version version) {
@@ -292,7 +359,6 @@ std::unique_ptr<Exchange> HandlerResponder::start(uint32_t stream, Version versi
     response = plain_text(400, target.fault().message);
   }
   const auto length = static_cast<uint64_t>(parse_number(field("content-length")).value_or(0));
-  fields_.clear();
   return std::make_unique<HandlerExchange>(*this, stream, std::move(request), std::move(response), length);
 }
 
@@ -337,6 +403,10 @@ std::optional<Response> HandlerResponder::own_response(const Request& request, V
 }
 
 }  // namespace
+
+const std::string& client_address(const Responder& responder) {
+  return static_cast<const HandlerResponder&>(responder).address();
+}
 
 std::unique_ptr<Responder> make_handler_responder(const HandlerPort& port, uint64_t id, net::Stream& stream) {
   return std::make_unique<HandlerResponder>(port, id, stream);

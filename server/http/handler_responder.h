@@ -5,22 +5,21 @@
 // connection or the server has gone. They therefore name their exchange by number, and are posted.
 #pragma once
 
-#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
 
 #include "server/http/http_server.h"
+#include "server/http/response_queue.h"
 #include "server/http/worker.h"
 
 namespace paddock::http {
 
 // The state that all ports of one HttpServer share.
 struct Traffic {
-  std::mutex mutex;                                   // guards `worker` for other threads than the server's
-  Worker* worker = nullptr;                           // null once the server's thread has ended
-  size_t pending_bytes = 0;                           // of the bodies that are being sent
-  std::map<const std::string*, size_t> body_readers;  // how many exchanges send each of them
+  std::mutex mutex;          // guards `worker` for other threads than the server's
+  Worker* worker = nullptr;  // null once the server's thread has ended
+  ResponseQueue responses;
 };
 
 struct HandlerPort {
@@ -32,5 +31,7 @@ struct HandlerPort {
 
 // For the connection `id` on `stream`. `port` must outlive it.
 std::unique_ptr<Responder> make_handler_responder(const HandlerPort& port, uint64_t id, net::Stream& stream);
+// Requires: `responder` was made by the function above.
+const std::string& client_address(const Responder& responder);
 
 }  // namespace paddock::http

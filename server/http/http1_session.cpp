@@ -92,7 +92,9 @@ class Http1Session final : public Session {
     close_if_drained();
   }
 
-  bool wants_input() const override { return !closing_ && input_.size() < kReadAheadBytes; }
+  bool wants_input() const override {
+    return !closing_ && input_.size() < kReadAheadBytes && !(exchange_ && exchange_->awaits_memory());
+  }
   bool is_finished() const override { return closing_ && own_output_.empty(); }
 
  private:

@@ -4,7 +4,8 @@
 // window is returned only while its exchange wants input. A request that is larger than the initial window
 // waits for its turn, because clients interleave their streams and would otherwise fill the memory with
 // halves of requests. Of ten requests of 2 MiB, for example, eight get a window for their whole size at once
-// (kAdmittedBytes). The other two stop after 64 KiB, until one of the eight streams closes.
+// (kAdmittedBytes). The other two stop after 64 KiB, until one of the eight streams closes. The exchange
+// can extend the wait while memory is short (Exchange::claim_memory()).
 //
 // Output: streams with a backlog take turns frame by frame. gRPC clients send a PING after each response to
 // estimate the bandwidth. Its acknowledgement waits for the next response or tick, which saves a system call.
@@ -103,7 +104,8 @@ class Http2Session final : public Session {
     size_t withheld_window = 0;
     size_t admitted_bytes = 0;
     bool awaits_admission = false;
-    bool is_head = false;  // the method is HEAD
+    bool needs_window = false;  // for admitted_bytes
+    bool is_head = false;       // the method is HEAD
     bool request_ended = false;
     bool responding = false;  // the headers are submitted
     bool deferred = false;    // nghttp2 waits for output
@@ -131,6 +133,7 @@ class Http2Session final : public Session {
   int write_data(Stream& stream, const uint8_t* frame_header, size_t size);
 
   void admit_large_requests();
+  void widen_window(Stream& stream);
   void return_window(Stream& stream);
   void advance(Stream& stream);
   void submit_response(Stream& stream);
@@ -352,12 +355,21 @@ void Http2Session::admit_large_requests() {
     if (stream.admitted_bytes == 0) continue;
     admitted_bytes_ += stream.admitted_bytes;
     stream.exchange->extend_body_timeout(body_due());
-    nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, stream.id,
-                                          static_cast<int32_t>(stream.admitted_bytes + kStreamWindow));
+    stream.exchange->claim_memory(stream.admitted_bytes);
+    stream.needs_window = true;
+    widen_window(stream);
   }
 }
 
+void Http2Session::widen_window(Stream& stream) {
+  if (!stream.needs_window || stream.exchange->awaits_memory()) return;
+  stream.needs_window = false;
+  nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, stream.id,
+                                        static_cast<int32_t>(stream.admitted_bytes + kStreamWindow));
+}
+
 void Http2Session::return_window(Stream& stream) {
+  widen_window(stream);
   if (stream.withheld_window == 0 || stream.request_ended || stream.awaits_admission) return;
   if (!stream.exchange->wants_input()) return;
   nghttp2_session_consume_stream(session_, stream.id, std::exchange(stream.withheld_window, 0));

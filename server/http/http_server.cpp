@@ -42,6 +42,7 @@ struct HttpServer::Impl {
   };
 
   ~Impl() { stop(); }
+  Worker::Hooks hooks();
   void stop();
   Status open(Port& port);
   void open_later();
@@ -60,10 +61,19 @@ struct HttpServer::Impl {
   uint64_t last_connection = 0;
   size_t max_connections = kMostConnections;
   const std::shared_ptr<Traffic> traffic = std::make_shared<Traffic>();
-  const std::shared_ptr<Worker> worker = std::make_shared<Worker>(
-      io, Worker::Hooks{.on_closed = [this](uint64_t id) { connections.erase(id); }});
+  const std::shared_ptr<Worker> worker = std::make_shared<Worker>(io, hooks());
   std::thread thread;
 };
+
+Worker::Hooks HttpServer::Impl::hooks() {
+  Worker::Hooks all{.on_closed = [this](uint64_t id) { connections.erase(id); }};
+  all.on_problem = [this](const Responder& responder, std::string_view, const std::string& reason) {
+    if (reason == kStalledReader && remark_pace.allows())
+      remark(fmt::format("closed the connection of {}: {}", client_address(responder), reason));
+  };
+  all.on_tick = [this] { traffic->responses.admit(); };
+  return all;
+}
 
 void HttpServer::Impl::stop() {
   io.stop();
@@ -185,6 +195,10 @@ void HttpServer::listen(const HttpPort& port, Handler handler, OnOpened on_opene
                                            std::make_unique<net::Listener>(impl_->io, port.kind, shortage)});
   const Status opened = impl_->open(added);
   added.on_opened(opened ? Result<uint16_t>(added.listener->port()) : Result<uint16_t>(opened.fault()));
+}
+
+void HttpServer::limit_responses(size_t bytes) {
+  ResponseQueue::set_max_bytes(std::min(bytes, kMostPendingBytes));
 }
 
 void HttpServer::set_max_connections(size_t count) {

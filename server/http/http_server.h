@@ -7,6 +7,7 @@
 // 1. A request is limited in its size and in the time to arrive, and each part of a response in the time to
 //    be read. Connections are limited in number, and unsent responses in bytes.
 // 2. A request whose handler does not reply in time gets status 503. Request::hold() lifts this limit.
+// 3. A large response waits for memory (response_queue.h). The handler may then get a GET request twice.
 #pragma once
 
 #include <cstdint>
@@ -44,6 +45,8 @@ struct HttpPort {
   // Requests with Request::is_rebound reach the handler instead of being refused.
   bool accepts_any_host = false;
   net::PortKind kind = net::PortKind::admin;
+  // A held request that reaches the handler again lacks this parameter, because it has waited already.
+  std::string long_poll_parameter = "index";
 };
 
 // To be called once, from any thread.
@@ -73,6 +76,8 @@ class HttpServer {
   HttpServer& operator=(const HttpServer&) = delete;
 
   void listen(const HttpPort& port, Handler handler, OnOpened on_opened);
+  // Lowers kMostPendingBytes for every HttpServer of the process. Any thread.
+  static void limit_responses(size_t bytes);
   // Instead of kMostConnections. Call it before start().
   void set_max_connections(size_t count);
   void start();

@@ -73,6 +73,7 @@ void Worker::arm_tick() {
     self->ticking_ = false;
     self->read_clock();
     self->for_each_connection(&Connection::tick);
+    self->hooks_.on_tick();
     self->arm_tick();
   });
 }

@@ -36,6 +36,8 @@ class Worker : public std::enable_shared_from_this<Worker> {
     // If it is true, the round ends with `report`, which is never called from within a public method.
     std::function<bool()> has_report = [] { return false; };
     std::function<void()> report{};
+    // Four times a second, while there are connections.
+    std::function<void()> on_tick = [] {};
   };
 
   // Any thread.

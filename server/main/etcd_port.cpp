@@ -104,9 +104,17 @@ bool EtcdPort::has_keyspace() const {
 
 void EtcdPort::note_memory(etcd::MemoryUse use) {
   if (!has_keyspace()) return;
+  if (server_) server_->limit_memory(use.buffer_bytes, use.room_below(etcd::MemoryUse::kLargeCallPercent));
   const bool is_near = service_.note_memory(use);
   if (!std::exchange(was_near_memory_limit_, is_near) && is_near)
     logging::warn("etcd_memory_limit", {{"bytes", use.resident_bytes}, {"limit", use.limit_bytes}});
+}
+
+std::vector<std::string> EtcdPort::take_refused() {
+  std::vector<std::string> addresses = service_.take_refused();
+  if (!server_) return addresses;
+  for (std::string& address : server_->take_refused()) addresses.push_back(std::move(address));
+  return addresses;
 }
 
 void EtcdPort::log_changes() {

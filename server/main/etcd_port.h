@@ -28,6 +28,9 @@ class EtcdPort final : public FrontEndPort {
 
   etcd::Service& service() { return service_; }
   bool has_keyspace() const;
+  bool has_port() const { return server_.has_value(); }
+  // The client address of each refusal for lack of memory since the last call.
+  std::vector<std::string> take_refused();
   // Call it after each measurement.
   void note_memory(etcd::MemoryUse use);
   // Must be called before start().

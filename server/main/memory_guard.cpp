@@ -1,8 +1,12 @@
 #include "server/main/memory_guard.h"
 
+#include <algorithm>
 #include <chrono>
+#include <string>
 #include <utility>
 #include <variant>
+
+#include "server/http/http_server.h"
 
 namespace paddock {
 namespace {
@@ -23,6 +27,7 @@ void MemoryGuard::describe(reports::ServerReport& report) const {
 }
 
 void MemoryGuard::begin_batch(Now now) {
+  if (parts_.etcd.has_port()) follow_etcd();
   measure(now.monotonic);
   if (backlog_.has_deltas()) backlog_.deltas_left(parts_.store.unwritten_deltas());
   // Rewriting a few nodes makes the log long while the delta stays small.
@@ -50,6 +55,14 @@ bool MemoryGuard::is_overrun() const {
   return is_stuck_ || (backlog_.bytes() - backlog_.largest_delta_bytes()) / 2 > max_backlog_bytes_;
 }
 
+void MemoryGuard::follow_etcd() {
+  const size_t bytes = parts_.etcd.service().buffered_bytes();
+  gauge_.note_written(bytes - std::min(bytes, etcd_bytes_));
+  etcd_bytes_ = bytes;
+  for (const std::string& address : parts_.etcd.take_refused())
+    parts_.zookeeper.client_refused({znode::OwnLimit::memory, gauge_.limit_bytes() >> 20}, address);
+}
+
 void MemoryGuard::measure(Instant now) {
   const size_t history_bytes = parts_.history != nullptr ? parts_.history->memory_bytes() : 0;
   const znode::Tree& tree = parts_.replica.state().tree();
@@ -59,14 +72,26 @@ void MemoryGuard::measure(Instant now) {
   if (!gauge_.update(now, contents)) return;
   max_backlog_bytes_ = MemoryBudget(gauge_.enforced_limit_bytes()).disk_backlog;
   parts_.replica.set_short_of_memory(gauge_.refuses_growth());
-  parts_.etcd.note_memory({gauge_.data_bytes(), gauge_.limit_bytes()});
   if (parts_.history != nullptr && gauge_.must_drop_history()) parts_.history->drop_for_memory();
-  const int64_t other_bytes = gauge_.data_bytes() - static_cast<int64_t>(parts_.clients.response_bytes());
-  parts_.clients.limit_responses(response_budget(gauge_.limit_bytes(), other_bytes));
-  const auto list_bytes = static_cast<int64_t>(parts_.zookeeper.list_cache_bytes());
-  parts_.zookeeper.limit_list_cache(
-      list_cache_budget(gauge_.limit_bytes(), gauge_.committed_bytes() - list_bytes));
+  share_free_memory();
   compactor_.check(gauge_.data_bytes() + contents.reserved_bytes, gauge_.limit_bytes());
+}
+
+void MemoryGuard::share_free_memory() {
+  const int64_t limit = gauge_.limit_bytes();
+  const size_t buffer_bytes = buffer_budget(limit, gauge_.data_bytes());
+  parts_.etcd.note_memory({gauge_.data_bytes(), limit, buffer_bytes});
+  http::HttpServer::limit_responses(buffer_bytes);
+
+  const size_t response_bytes = parts_.clients.response_bytes();
+  const int64_t other_bytes = gauge_.data_bytes() - static_cast<int64_t>(response_bytes);
+  const size_t ceiling =
+      response_ceiling(gauge_.enforced_limit_bytes(), other_bytes, parts_.etcd.has_keyspace());
+  parts_.clients.limit_responses(response_budget(limit, other_bytes), ceiling);
+  parts_.zookeeper.limit_changed_values(ceiling > 0 ? ceiling : SIZE_MAX);
+
+  const auto list_bytes = static_cast<int64_t>(parts_.zookeeper.list_cache_bytes());
+  parts_.zookeeper.limit_list_cache(list_cache_budget(limit, gauge_.committed_bytes() - list_bytes));
 }
 
 // The end of a session deletes any number of nodes in one step, which cannot wait. Its delta names them all

@@ -1,7 +1,8 @@
 // MemoryGuard keeps the process below its memory limit while clients write. It tells the front ends when to
 // refuse growth (server/system/memory_gauge.h), gives the change history its room, and delays writes while
 // the disks are behind (server/system/memory_budget.h). Without a limit it does none of this. It also fits
-// the unsent responses and the cached child lists to the free memory, and compacts the tree after deletions.
+// the buffers of all ports and the cached child lists to the free memory, and compacts the tree after
+// deletions.
 //
 // Owner: Host. Threads: the loop thread.
 //
@@ -63,7 +64,9 @@ class MemoryGuard {
   void describe(reports::ServerReport& report) const;
 
  private:
+  void follow_etcd();
   void measure(Instant now);
+  void share_free_memory();
   int64_t reserve_for_ephemerals(const znode::Tree& tree);
   void pace_writes(bool is_history_behind, Now now);
   void arm_timer();
@@ -73,6 +76,7 @@ class MemoryGuard {
   TreeCompactor compactor_{parts_.io, parts_.replica};
   DiskBacklog backlog_;
   size_t max_backlog_bytes_ = SIZE_MAX;
+  size_t etcd_bytes_ = 0;  // its buffers, at the last batch
   size_t sampled_ephemerals_ = 0;
   size_t mean_path_bytes_ = 0;  // of those
   bool delays_writes_ = false;

@@ -24,7 +24,6 @@ MemoryBudget::MemoryBudget(int64_t limit_bytes)
       large_frames(share_of(limit_bytes, 64)),
       read_ahead(share_of(limit_bytes, 64)),
       client_output(share_of(limit_bytes, 512)),
-      etcd_requests(share_of(limit_bytes, 16)),
       history_write(share_of(limit_bytes, 256)),
       history_caches(share_of(limit_bytes, 16)) {}
 
@@ -34,9 +33,20 @@ size_t response_budget(int64_t limit_bytes, int64_t other_bytes) {
   return static_cast<size_t>(std::max({free_bytes, limit_bytes / 128, kSmallestResponseBudget}));
 }
 
+size_t response_ceiling(int64_t limit_bytes, int64_t other_bytes, bool has_keyspace) {
+  const int64_t free_bytes = limit_bytes / 100 * (has_keyspace ? 73 : 80) - other_bytes;
+  return static_cast<size_t>(std::clamp(free_bytes, limit_bytes / 32, limit_bytes / 2));
+}
+
+size_t buffer_budget(int64_t limit_bytes, int64_t used_bytes) {
+  if (limit_bytes == 0) return SIZE_MAX;
+  const int64_t free_bytes = limit_bytes / 10 * 7 - used_bytes;
+  return static_cast<size_t>(std::max({free_bytes / 3, limit_bytes / 64, kSmallestResponseBudget}));
+}
+
 size_t list_cache_budget(int64_t limit_bytes, int64_t other_bytes) {
   if (limit_bytes == 0) return SIZE_MAX;
-  return static_cast<size_t>(std::max<int64_t>(limit_bytes / 10 * 6 - other_bytes, 0));
+  return static_cast<size_t>(std::max(limit_bytes / 100 * 68 - other_bytes, limit_bytes / 64));
 }
 
 void DiskBacklog::logged(DiskSeq seq, size_t bytes) {

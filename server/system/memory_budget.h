@@ -1,6 +1,6 @@
 // The shares of paddock.maxMemoryMiB that a server's queues may take, and the count of what waits for its
 // disks. A server refuses growth at 85 % of the limit (memory_gauge.h), so the queues that can fill at the
-// same time must fit into the rest. Pure.
+// same time must fit into the rest. The functions below give clients the memory that is free. Pure.
 #pragma once
 
 #include <cstddef>
@@ -24,7 +24,6 @@ struct MemoryBudget {
   size_t large_frames;   // large requests of ZooKeeper's clients, until they are submitted
   size_t read_ahead;     // the input of all clients that wait
   size_t client_output;  // the unsent responses of one connection
-  size_t etcd_requests;  // etcd refuses growth at 75 %, which leaves room for larger queues
   size_t history_write;  // one write to the history's files
   size_t history_caches;
 };
@@ -33,7 +32,17 @@ struct MemoryBudget {
 // cause a warning or a refusal. `other_bytes`: all other memory in use. SIZE_MAX without a limit.
 size_t response_budget(int64_t limit_bytes, int64_t other_bytes);
 
-// The bound on the cache of child lists. It gives way to all other memory, before health would warn.
+// What those responses may take before a client that still reads is disconnected. No wait can bound them if
+// their values change before they are sent. They stop before writes would be refused. 0 without a limit.
+size_t response_ceiling(int64_t limit_bytes, int64_t other_bytes, bool has_keyspace);
+
+// The bound on each other kind of client buffer: etcd's large requests, its sorting, its unsent responses,
+// and those of the HTTP ports. Clients wait above it. `used_bytes` includes the buffers, so that all kinds
+// together stay below the warning. SIZE_MAX without a limit.
+size_t buffer_budget(int64_t limit_bytes, int64_t used_bytes);
+
+// The bound on the cache of child lists. It gives way to other memory before health would warn, but always
+// keeps 1/64 of the limit, because a list costs the loop ten times as much without it.
 // `other_bytes`: all other memory in use. SIZE_MAX without a limit.
 size_t list_cache_budget(int64_t limit_bytes, int64_t other_bytes);
 

@@ -351,6 +351,10 @@ void Service::limit_list_cache(size_t bytes) {
   impl_->reads.limit_cache(bytes);
 }
 
+void Service::limit_changed_values(size_t bytes) {
+  impl_->clients.set_max_changed_bytes(bytes);
+}
+
 bool Service::is_keeper_client(ConnectionId connection) const {
   const ClientConnection* const found = impl_->clients.find(connection);
   return found != nullptr && found->dialect == Dialect::keeper;

@@ -76,6 +76,8 @@ class Service {
   // The cache of child lists (znode/reads/child_lists.h). Set its limit regularly, even if it is SIZE_MAX.
   size_t list_cache_bytes() const;
   void limit_list_cache(size_t bytes);
+  // The memory that is free for values that change before they are sent. SIZE_MAX: there is no limit.
+  void limit_changed_values(size_t bytes);
   // Whether the connection may send a multiRead above jute.maxbuffer.
   bool is_keeper_client(ConnectionId connection) const;
   // Whether a frame of `bytes` fits the budget for large requests.

@@ -34,13 +34,7 @@ void fit_queues_to_memory(Settings& settings) {
   shrink_queue(settings.clients.read_ahead_bytes, budget.read_ahead);
   shrink_queue(settings.clients.max_output_bytes, budget.client_output);
 
-  etcd::ServiceOptions& service = settings.etcd.service;
-  shrink_queue(service.max_pending_bytes, budget.etcd_requests, service.max_request_bytes);
-  if (settings.etcd.port) {
-    etcd::port::Limits& port = settings.etcd.port->limits;
-    shrink_queue(port.max_request_bytes_per_connection, budget.etcd_requests, port.max_message_bytes);
-    shrink_queue(port.max_incomplete_bytes, budget.etcd_requests, port.max_message_bytes);
-  }
+  settings.etcd.service.max_submitted_bytes = 2 * replica.write_window_bytes;
 }
 
 }  // namespace paddock

@@ -13,9 +13,9 @@ constexpr size_t kMaxUnacknowledgedBytes = 4 << 20;
 
 }  // namespace
 
-CallWorker::CallWorker(boost::asio::io_context& io, const Limits& limits,
+CallWorker::CallWorker(boost::asio::io_context& io, const Limits& limits, std::shared_ptr<PortMemory> memory,
                        std::function<void(WorkerReport&&)> on_report)
-    : report_(std::move(on_report)), calls_{limits} {
+    : report_(std::move(on_report)), calls_{.limits = limits, .memory = std::move(memory)} {
   http::Worker::Hooks hooks{[this](uint64_t id) { report_closed(id); }};
   hooks.on_problem = [this](const http::Responder& from, std::string_view action, const std::string& reason) {
     remark(*static_cast<const ConnectionState&>(from).caller, action, reason);
@@ -23,7 +23,14 @@ CallWorker::CallWorker(boost::asio::io_context& io, const Limits& limits,
   hooks.is_congested = [this] {
     return calls_.events.size() >= kEventsPerRound || unacknowledged_.load() >= kMaxUnacknowledgedBytes;
   };
-  hooks.has_report = [this] { return !calls_.events.empty() || !remark_.empty(); };
+  hooks.has_report = [this] {
+    return !calls_.events.empty() || !remark_.empty() || !calls_.refused.empty() ||
+           calls_.large_requests.has_granted();
+  };
+  hooks.on_tick = [this] {
+    calls_.large_requests.tick(http_->state().now, calls_.memory->budget_bytes);
+    if (calls_.large_requests.has_granted()) http_->schedule_round_end();
+  };
   hooks.report = [this] { report(); };
   http_ = std::make_shared<http::Worker>(io, std::move(hooks));
 }
@@ -44,11 +51,23 @@ void CallWorker::remark(const etcd::Caller& caller, std::string_view action, con
     remark_ = fmt::format("{} from {} port {}: {}", action, caller.address, caller.port, reason);
 }
 
+// A claim is released with its exchange, so the connection exists.
+void CallWorker::resume_granted() {
+  while (calls_.large_requests.has_granted()) {
+    const etcd::CallId call = calls_.large_requests.take_granted();
+    http::Connection& connection = *http_->find(call.connection);
+    static_cast<ConnectionState&>(connection.responder()).resume(*connection.session(), call.stream);
+    connection.flush_soon();
+  }
+}
+
 void CallWorker::report() {
+  resume_granted();
   WorkerReport batch;
   batch.events.reserve(std::min(calls_.events.size(), kEventsPerRound));
   batch.events.swap(calls_.events);
   batch.remark.swap(remark_);
+  batch.refused.swap(calls_.refused);
   for (const etcd::CallEvent& event : batch.events) batch.weight += sizeof event + event.message.size();
   unacknowledged_ += batch.weight;
   report_(std::move(batch));

@@ -23,14 +23,15 @@ namespace paddock::etcd::port {
 
 struct WorkerReport {
   std::vector<etcd::CallEvent> events;
-  std::string remark;  // for the log; at most one a second
-  size_t weight = 0;   // to be passed to CallWorker::acknowledge()
+  std::string remark;                // for the log; at most one a second
+  std::vector<std::string> refused;  // see CallState
+  size_t weight = 0;                 // to be passed to CallWorker::acknowledge()
 };
 
 class CallWorker {
  public:
   // Any thread. `on_report` is called on the worker's thread, never from within one of its public methods.
-  CallWorker(boost::asio::io_context& io, const Limits& limits,
+  CallWorker(boost::asio::io_context& io, const Limits& limits, std::shared_ptr<PortMemory> memory,
              std::function<void(WorkerReport&&)> on_report);
   ~CallWorker() { close(); }
 
@@ -50,6 +51,7 @@ class CallWorker {
 
  private:
   void report();
+  void resume_granted();
 
   const std::function<void(WorkerReport&&)> report_;
   CallState calls_;

@@ -13,6 +13,13 @@ namespace {
 
 using http::kNever;
 
+// Small requests pass the limits of the thread, so that some clients cannot lock out all others.
+constexpr size_t kSmallRequest = 2048;
+
+size_t large_share(size_t bytes) {
+  return bytes > kSmallRequest ? bytes : 0;
+}
+
 // Up to eight digits and a unit. Rounds up, so that a timeout never becomes "none".
 int64_t grpc_timeout_ms(std::string_view text) {
   if (text.size() < 2 || text.size() > 9) return -1;
@@ -109,6 +116,13 @@ void ConnectionState::deliver(http::Session& session, etcd::CallOutput&& output)
   session.advance(stream);
 }
 
+void ConnectionState::resume(http::Session& session, uint32_t stream) {
+  auto& exchange = static_cast<Exchange&>(*session.exchange(stream));
+  exchange.awaits_memory_ = false;
+  exchange.extend_body_timeout(thread.now.plus_ms(limits.body_timeout_ms));
+  session.advance(stream);
+}
+
 std::unique_ptr<http::Exchange> ConnectionState::start(uint32_t stream, http::Version version) {
   const RequestHead& head = head_;
   std::unique_ptr<Exchange> exchange;
@@ -158,17 +172,39 @@ void Exchange::end_request() {
   if (!ended_) on_body_end();
 }
 
+void Exchange::claim_memory(size_t bytes) {
+  if (claim_ || ended_) return;
+  claim_ = std::make_unique<RequestQueue::Claim>();
+  claim_->call = {connection_.id, stream_};
+  CallState& thread = connection_.calls;
+  awaits_memory_ = !thread.large_requests.request(*claim_, bytes, thread.memory->budget_bytes);
+}
+
+void Exchange::release_claim() {
+  if (!claim_) return;
+  connection_.calls.large_requests.release(*claim_);
+  claim_.reset();
+  awaits_memory_ = false;
+}
+
 bool Exchange::hold_incomplete(size_t bytes) {
   if (ended_) return false;
   bytes += token_.size();
+  if (bytes == incomplete_bytes_) return true;
   CallState& thread = connection_.calls;
   const bool grows = bytes > incomplete_bytes_;
+  // A sender that makes progress keeps its turn.
+  if (claim_ && bytes / kSmallRequest != incomplete_bytes_ / kSmallRequest) claim_->deadline.reset();
+  thread.memory->note_resize(large_share(incomplete_bytes_), large_share(bytes));
   thread.incomplete_bytes = thread.incomplete_bytes - incomplete_bytes_ + bytes;
   connection_.request_bytes = connection_.request_bytes - incomplete_bytes_ + bytes;
   request_bytes_ = request_bytes_ - incomplete_bytes_ + bytes;
   incomplete_bytes_ = bytes;
-  // Small requests pass the thread's limit, so that some clients cannot lock out all others.
-  constexpr size_t kSmallRequest = 2048;
+  const bool has_turn = claim_ && claim_->stage == net::FrameBudget::Stage::arriving;
+  if (grows && bytes > kSmallRequest && !has_turn && thread.memory->refuses(thread.incomplete_bytes)) {
+    thread.refused.push_back(connection_.caller->address);
+    end(etcd::Error::too_many_requests);
+  }
   const bool thread_is_full =
       thread.incomplete_bytes > limits().max_incomplete_bytes && bytes > kSmallRequest;
   if (grows && (thread_is_full || connection_.request_bytes > limits().max_request_bytes_per_connection)) {
@@ -188,6 +224,8 @@ void Exchange::open(etcd::Method method, std::string message) {
   long_lived_ = etcd::info_of(method).streaming == etcd::Streaming::both || method == etcd::Method::observe ||
                 method == etcd::Method::lock || method == etcd::Method::campaign;
   if (long_lived_ && stopping_) return end(etcd::Error::stopped);
+  if (long_lived_ || awaits_memory_) release_claim();
+  if (claim_) connection_.calls.large_requests.received(*claim_);
   in_service_ = true;
   body_deadline_ = kNever;
   etcd::CallEvent& event = connection_.add_event(etcd::CallEvent::Kind::open, stream_);
@@ -217,6 +255,7 @@ void Exchange::half_close() {
 void Exchange::deliver(etcd::CallOutput&& output) {
   using Kind = etcd::CallOutput::Kind;
   if (!in_service_) return connection_.note_drained(output.size());
+  release_claim();
   const bool last = output.last;
   const etcd::GrpcCode code = output.code;
   std::string error = std::move(output.error);
@@ -278,6 +317,8 @@ void Exchange::leave_service(etcd::GrpcCode code) {
     connection_.add_event(etcd::CallEvent::Kind::cancel, stream_).code = code;
   PADDOCK_CHECK(request_bytes_ <= connection_.request_bytes, "a call holds more than its connection");
   connection_.request_bytes -= std::exchange(request_bytes_, 0);
+  release_claim();
+  connection_.calls.memory->note_resize(large_share(incomplete_bytes_), 0);
   connection_.calls.incomplete_bytes -= std::exchange(incomplete_bytes_, 0);
 }
 

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "protocol/etcd/call.h"
+#include "server/etcd/port/request_queue.h"
 #include "server/etcd/port/server_options.h"
 #include "server/http/session.h"
 
@@ -28,6 +29,9 @@ struct CallState {
   std::vector<etcd::CallEvent> events{};  // for the service
   size_t incomplete_bytes = 0;
   size_t json_stream_bytes = 0;
+  std::shared_ptr<PortMemory> memory = std::make_shared<PortMemory>();
+  RequestQueue large_requests{};
+  std::vector<std::string> refused{};  // the address of each call that failed for lack of memory
 };
 
 // The parts of a request's head that matter here.
@@ -61,6 +65,8 @@ class ConnectionState final : public http::Responder {
 
   // `session` is this connection's.
   void deliver(http::Session& session, etcd::CallOutput&& output);
+  // For a call that RequestQueue::take_granted() has returned.
+  void resume(http::Session& session, uint32_t stream);
   etcd::CallEvent& add_event(etcd::CallEvent::Kind kind, uint32_t stream);
   void note_drained(size_t bytes);
 
@@ -79,6 +85,8 @@ class Exchange : public http::Exchange {
 
   void receive(std::string_view body) override;
   void end_request() override;
+  // Ignored if it has a claim.
+  void claim_memory(size_t bytes) final;
   void expire() override;
   // Ends the call with Unavailable, now or once its request has arrived.
   void stop_if_long_lived() override;
@@ -117,14 +125,16 @@ class Exchange : public http::Exchange {
 
   void deliver(etcd::CallOutput&& output);
   void on_taken(size_t credit) override { release(credit); }
+  void release_claim();
   void leave_service(etcd::GrpcCode code);
 
   ConnectionState& connection_;
   const uint32_t stream_;
   std::string token_;
   int64_t timeout_ms_;
-  size_t request_bytes_ = 0;     // this exchange's share of ConnectionState::request_bytes
-  size_t incomplete_bytes_ = 0;  // and of CallState::incomplete_bytes
+  size_t request_bytes_ = 0;                    // this exchange's share of ConnectionState::request_bytes
+  size_t incomplete_bytes_ = 0;                 // and of CallState::incomplete_bytes
+  std::unique_ptr<RequestQueue::Claim> claim_;  // of a large request, until its response begins
   size_t unsent_credit_ = 0;
   size_t drained_credit_ = 0;  // not yet reported for the call
   bool in_service_ = false;

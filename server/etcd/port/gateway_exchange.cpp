@@ -2,16 +2,24 @@
 // etcd3gw parse every chunk as a document. A chunk begins with its size, so a message that the service sends
 // in parts is collected first. That happens only while nothing else waits for the client, so a client that
 // does not read holds one message and one window. Limits::max_json_stream_bytes bounds their sum.
+//
+// Watchers share an event, but each has its own JSON. If no memory is free for that, the event is converted
+// piece by piece as the client reads, and takes several chunks.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "protocol/etcd/json.h"
 #include "server/etcd/port/exchange.h"
 
 namespace paddock::etcd::port {
 namespace {
+
+constexpr size_t kLargeJsonRequest = 64 << 10;
+constexpr size_t kJsonPieceBytes = 16 << 10;
 
 class GatewayExchange final : public Exchange {
  public:
@@ -28,6 +36,8 @@ class GatewayExchange final : public Exchange {
       open(method_, {});
     } else if (head.content_length > max_json_bytes()) {
       end_too_large(head.content_length);
+    } else if (head.content_length > kLargeJsonRequest) {
+      claim_memory(head.content_length);
     }
   }
 
@@ -54,6 +64,9 @@ class GatewayExchange final : public Exchange {
     if (json_.size() + body.size() > max_json_bytes()) return end_too_large(json_.size() + body.size());
     json_ += body;
     hold_incomplete(json_.size());
+    // Without Content-Length, the size is not known.
+    if (json_.size() > kLargeJsonRequest && streaming_ != etcd::Streaming::both)
+      claim_memory(limits().max_message_bytes);
   }
 
   void on_body_end() override {
@@ -80,20 +93,45 @@ class GatewayExchange final : public Exchange {
   }
 
   void on_output(etcd::CallOutput&& output) override {
-    const bool wrapped = streaming_ != etcd::Streaming::none;
-    if (output.kind == etcd::CallOutput::Kind::message) {
-      converter_.emplace(method_);
-      remaining_ = output.size() + output.remaining;
-      if (wrapped) text_ = "{\"result\":";
+    const bool is_large_event = method_ == etcd::Method::watch && output.shared.size() > kJsonPieceBytes;
+    if (!unconverted_.empty() || (is_large_event && calls_.memory->refuses(calls_.json_stream_bytes))) {
+      unconverted_.push_back(std::move(output));
+      return convert_next_piece();
     }
-    text_credit_ += output.size();
-    bool valid = converter_ && output.size() <= remaining_ && converter_->convert(output.head, text_) &&
-                 converter_->convert(output.shared.view(), text_);
-    remaining_ -= output.size();
+    begin_output(output);
+    convert(output.head, output.shared.view());
+  }
+
+  void convert_next_piece() {
+    while (!unconverted_.empty() && output_.empty() && !has_ended()) {
+      const etcd::CallOutput& output = unconverted_.front();
+      const std::string_view piece = output.shared.view().substr(converted_bytes_, kJsonPieceBytes);
+      if (converted_bytes_ == 0) begin_output(output);
+      convert(converted_bytes_ == 0 ? std::string_view(output.head) : std::string_view(), piece);
+      converted_bytes_ += piece.size();
+      if (converted_bytes_ < output.shared.size()) continue;
+      converted_bytes_ = 0;
+      unconverted_.erase(unconverted_.begin());
+    }
+  }
+
+  void begin_output(const etcd::CallOutput& output) {
+    if (output.kind != etcd::CallOutput::Kind::message) return;
+    converter_.emplace(method_);
+    remaining_ = output.size() + output.remaining;
+    if (is_stream()) text_ = "{\"result\":";
+  }
+
+  void convert(std::string_view head, std::string_view rest) {
+    const size_t size = head.size() + rest.size();
+    text_credit_ += size;
+    bool valid = converter_ && size <= remaining_ && converter_->convert(head, text_) &&
+                 converter_->convert(rest, text_);
+    remaining_ -= size;
     if (valid && remaining_ == 0) {
       valid = converter_->finish(text_);
       converter_.reset();
-      if (wrapped) text_ += "}\n";
+      if (is_stream()) text_ += "}\n";
     }
     if (!valid) return end(etcd::GrpcCode::internal, "the response cannot be converted to JSON");
     if (!text_.empty() && (remaining_ == 0 || !collects_message())) {
@@ -106,19 +144,23 @@ class GatewayExchange final : public Exchange {
 
   void on_taken(size_t credit) override {
     release(credit);
+    convert_next_piece();
     update_credit();
   }
 
   bool collects_message() const {
-    return has_message_chunks_ && !is_inside_message_ &&
+    return has_message_chunks_ && !is_inside_message_ && unconverted_.empty() &&
+           !calls_.memory->refuses(calls_.json_stream_bytes) &&
            calls_.json_stream_bytes - held_bytes_ <= limits().max_json_stream_bytes;
   }
 
   // The rest of a message, or of a field that the converter keeps, arrives only if its credit is returned.
   void update_credit() {
     if (output_.empty() && text_credit_ > 0) release(std::exchange(text_credit_, 0));
-    if (!has_message_chunks_) return;
-    calls_.json_stream_bytes -= std::exchange(held_bytes_, text_.size() + output_.size());
+    if (!is_stream()) return;
+    const size_t held = text_.size() + output_.size();
+    if (std::max(held, held_bytes_) > kJsonPieceBytes) calls_.memory->note_resize(held_bytes_, held);
+    calls_.json_stream_bytes -= std::exchange(held_bytes_, held);
     calls_.json_stream_bytes += held_bytes_;
   }
 
@@ -149,9 +191,11 @@ class GatewayExchange final : public Exchange {
   std::string json_;                               // the request that is arriving
   std::optional<etcd::ResponseToJson> converter_;  // of the response that is arriving
   size_t remaining_ = 0;
-  std::string text_;        // of that response; not yet in the output
-  size_t text_credit_ = 0;  // not yet released
-  size_t held_bytes_ = 0;   // this exchange's share of CallState::json_stream_bytes
+  std::vector<etcd::CallOutput> unconverted_;
+  size_t converted_bytes_ = 0;  // of the first one's shared bytes
+  std::string text_;            // of that response; not yet in the output
+  size_t text_credit_ = 0;      // not yet released
+  size_t held_bytes_ = 0;       // this exchange's share of CallState::json_stream_bytes
   bool has_output_ = false;
   bool is_inside_message_ = false;  // the output ends with a part of a message
 };

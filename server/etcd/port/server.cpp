@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/asio/post.hpp>
 #include <utility>
 
@@ -22,12 +23,11 @@ Server::Server(net::IoThreads& threads, ServerOptions options, EventHandler on_e
     : threads_(threads),
       options_(std::move(options)),
       on_events_(std::move(on_events)),
-      on_remark_(std::move(on_remark)) {
+      on_remark_(std::move(on_remark)),
+      memory_(std::make_shared<PortMemory>()) {
   while (listeners_.size() < options_.listeners.size())
     listeners_.push_back(std::make_unique<net::Listener>(threads.loop(), net::PortKind::etcd));
   Limits limits = options_.limits;
-  limits.max_incomplete_bytes = std::max(limits.max_incomplete_bytes / std::max<size_t>(threads.size(), 1),
-                                         limits.max_request_bytes_per_connection);
   limits.max_json_stream_bytes /= std::max<size_t>(threads.size(), 1);
   if (threads.size() == 0) add_lane(threads.loop(), limits);
   for (size_t i = 0; i < threads.size(); ++i) add_lane(threads.at(i), limits);
@@ -38,7 +38,7 @@ void Server::add_lane(boost::asio::io_context& io, const Limits& limits) {
   Lane& lane = lanes_.emplace_back();
   if (&io == &threads_.loop()) {
     lane.worker = std::make_shared<CallWorker>(
-        io, limits, [this, index](WorkerReport&& report) { receive(index, report); });
+        io, limits, memory_, [this, index](WorkerReport&& report) { receive(index, report); });
     return;
   }
   lane.reports = std::make_shared<net::Mailbox<WorkerReport>>(
@@ -46,7 +46,8 @@ void Server::add_lane(boost::asio::io_context& io, const Limits& limits) {
         for (WorkerReport& report : reports) receive(index, report);
       });
   lane.worker = std::make_shared<CallWorker>(
-      io, limits, [reports = lane.reports](WorkerReport&& report) { reports->send(std::move(report)); });
+      io, limits, memory_,
+      [reports = lane.reports](WorkerReport&& report) { reports->send(std::move(report)); });
   lane.outputs = std::make_shared<net::Mailbox<etcd::CallOutput>>(
       threads_.loop(), io, [weak = std::weak_ptr(lane.worker)](std::vector<etcd::CallOutput>& outputs) {
         if (const auto worker = weak.lock()) worker->deliver(outputs);
@@ -141,6 +142,7 @@ void Server::accept(boost::asio::ip::tcp::socket socket, const ListenerOptions& 
 
 void Server::receive(size_t lane, WorkerReport& report) {
   if (!report.remark.empty()) remark(report.remark);
+  for (std::string& address : report.refused) refused_.push_back(std::move(address));
   for (const etcd::CallEvent& event : report.events) {
     if (event.kind != etcd::CallEvent::Kind::disconnected) continue;
     --connections_;
@@ -148,6 +150,12 @@ void Server::receive(size_t lane, WorkerReport& report) {
   }
   if (!report.events.empty()) on_events_(report.events);
   lanes_[lane].worker->acknowledge(report.weight);
+}
+
+void Server::limit_memory(size_t budget_bytes, int64_t free_bytes) {
+  // Half, so that requests wait before a fixed limit refuses them.
+  memory_->budget_bytes = std::min(budget_bytes, options_.limits.max_incomplete_bytes / 2) / lanes_.size();
+  memory_->free_bytes = free_bytes;
 }
 
 void Server::remark(std::string_view text) {

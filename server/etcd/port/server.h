@@ -9,8 +9,10 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <unordered_set>
+#include <utility>
 #include <vector>
 
 #include "protocol/base/result.h"
@@ -25,6 +27,7 @@
 namespace paddock::etcd::port {
 
 class CallWorker;
+struct PortMemory;
 struct WorkerReport;
 
 class Server {
@@ -48,6 +51,11 @@ class Server {
   bool has_clients() const { return connections_ > status_connections_.size(); }
   // Null without TLS.
   net::TlsContexts* tls() const { return tls_.get(); }
+
+  // Large requests wait while they hold `budget_bytes`. Those that cannot wait may take `free_bytes` more.
+  void limit_memory(size_t budget_bytes, int64_t free_bytes);
+  // The client address of each refusal for lack of memory since the last call.
+  std::vector<std::string> take_refused() { return std::exchange(refused_, {}); }
 
   // Sends the service's outputs and clears the vector.
   void send(std::vector<etcd::CallOutput>& outputs);
@@ -73,6 +81,8 @@ class Server {
   const ServerOptions options_;
   const EventHandler on_events_;
   const RemarkHandler on_remark_;
+  const std::shared_ptr<PortMemory> memory_;
+  std::vector<std::string> refused_;
   std::vector<std::unique_ptr<net::Listener>> listeners_;
   std::shared_ptr<net::TlsContexts> tls_;
   std::vector<Lane> lanes_;  // a connection's lane is its id modulo their number

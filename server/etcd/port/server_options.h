@@ -16,7 +16,7 @@ struct Limits : http::Limits {
   size_t max_message_bytes = size_t{2} << 20;  // of one request, as protobuf
   // The requests of one connection that are arriving or wait for their response. More get "too many
   // requests".
-  size_t max_request_bytes_per_connection = size_t{64} << 20;
+  size_t max_request_bytes_per_connection = size_t{256} << 20;
   // The incomplete requests of all connections of one thread.
   size_t max_incomplete_bytes = size_t{256} << 20;
   // The unsent messages of all JSON streams of one thread. Above it, a message may take several chunks.

@@ -604,7 +604,8 @@ size_t ClientServer::response_room() const {
   return impl_->output_budget_.room();
 }
 
-void ClientServer::limit_responses(size_t bytes) {
+void ClientServer::limit_responses(size_t bytes, size_t ceiling) {
+  impl_->output_budget_.set_ceiling(ceiling);
   impl_->output_budget_.set_max_bytes(std::min(bytes, impl_->options_.response_bytes));
 }
 

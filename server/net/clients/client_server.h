@@ -220,7 +220,8 @@ class ClientServer {
   size_t max_response_bytes() const;
   size_t response_room() const;
   // The bound follows the free memory. It stays at or below ClientServerOptions::response_bytes.
-  void limit_responses(size_t bytes);
+  // Clients that still read are disconnected only if the responses also exceed `ceiling`.
+  void limit_responses(size_t bytes, size_t ceiling = 0);
   ClientServerCounters counters() const;
   ThreadUsage thread_usage() const;
   size_t handshakes() const;                             // under way

@@ -2,7 +2,7 @@
 // claims the length of such a frame before it allocates the buffer, and is not read until the claim is
 // granted. The rest of the frame waits in the client's socket.
 //
-// Owner: ClientServer. Threads: the loop thread.
+// Owner: ClientServer, or a thread of the etcd port, whose frames are requests. Threads: the owner's.
 //
 // Invariants
 // 1. Claims are granted in the order of their arrival.
@@ -36,6 +36,10 @@ class FrameBudget {
   using Stage = Claim::Stage;
 
   explicit FrameBudget(size_t bytes) : max_bytes_(bytes) {}
+  void set_max_bytes(size_t bytes) {
+    max_bytes_ = bytes;
+    grant();
+  }
 
   // Requires: `claim` is empty.
   void request(Claim& claim, size_t bytes) {
@@ -91,7 +95,7 @@ class FrameBudget {
     }
   }
 
-  const size_t max_bytes_;
+  size_t max_bytes_;
   size_t counted_bytes_ = 0;
   std::deque<Claim*> waiting_;
   std::vector<Claim*> arriving_;

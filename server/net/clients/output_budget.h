@@ -53,6 +53,7 @@ class OutputBudget {
 
   size_t max_bytes() const { return max_bytes_; }
   void set_max_bytes(size_t bytes) { max_bytes_ = bytes; }
+  void set_ceiling(size_t bytes) { ceiling_ = bytes; }
   size_t used_bytes() const { return copied_bytes_ + handler_.held_output_bytes(); }
 
   // The bytes that responses may add before the first rule applies. Callers need no other check until then.
@@ -63,12 +64,16 @@ class OutputBudget {
   }
   // How much must be freed before a response of this size is made. 0: it need not wait.
   size_t excess_for(size_t response_bytes) const;
-  // How much of the changed values must be freed now.
+  // How much of the changed values stalled readers must give up, and how much any reader must.
   size_t outdated_excess() const;
+  size_t urgent_excess() const {
+    return std::min(outdated_excess(), std::max(used_bytes(), ceiling_) - ceiling_);
+  }
 
  private:
   const ClientHandler& handler_;
   size_t max_bytes_;
+  size_t ceiling_ = 0;       // see ClientServer::limit_responses()
   size_t copied_bytes_ = 0;  // of all accounts
 };
 

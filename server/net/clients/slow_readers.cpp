@@ -29,8 +29,12 @@ void SlowReaders::poll() {
   const auto now = Clock::now();
   if (const size_t excess = budget_.outdated_excess(); excess > 0 && now >= next_outdated_check_) {
     next_outdated_check_ = now + kOutdatedInterval;
-    close_readers(excess, now, "too many values have changed before they were sent",
-                  [](const Connection& connection) { return connection.shared_bytes(); });
+    retry_outputs(now);
+    const size_t urgent = budget_.urgent_excess();
+    close_readers(urgent > 0 ? urgent : excess, now, "too many values have changed before they were sent",
+                  [&](const Connection& connection) {
+                    return urgent > 0 || is_stalled(connection, now) ? connection.shared_bytes() : 0;
+                  });
   }
   if (now < next_look_) return;
   next_look_ = now + kSlowReaderInterval;
@@ -41,15 +45,23 @@ void SlowReaders::poll() {
   relieve_waiting(now);
 }
 
+void SlowReaders::retry_outputs(Clock::time_point now) {
+  if (now < next_retry_) return;
+  if (now >= next_retry_ + kStall) retrying_since_ = now;
+  next_retry_ = now + kOutputRetryInterval;
+  for (const auto& [id, connection] : all_) connection->retry_output();
+}
+
+bool SlowReaders::is_stalled(const Connection& connection, Clock::time_point now) const {
+  return now - retrying_since_ >= kOutputRetryInterval && now - connection.written_at() >= kStall;
+}
+
 void SlowReaders::relieve_waiting(Clock::time_point now) {
   const auto waiting =
       std::ranges::find_if(parked_, [](const auto& connection) { return connection->deferred_bytes() > 0; });
   if (waiting == parked_.end()) return waiting_since_.reset();
   if (!waiting_since_) waiting_since_ = now;
-  if (now >= next_retry_) {
-    next_retry_ = now + kOutputRetryInterval;
-    for (const auto& [id, connection] : all_) connection->retry_output();
-  }
+  retry_outputs(now);
   const size_t excess = budget_.excess_for((*waiting)->deferred_bytes());
   if (excess == 0 || now - *waiting_since_ < 2 * kOutputRetryInterval) return;
   if (waiting_pace_.allows()) {
@@ -62,7 +74,7 @@ void SlowReaders::relieve_waiting(Clock::time_point now) {
   const bool counts_shared = handler_.outdated_output_bytes() > budget_.used_bytes() / 4;
   close_readers(excess, now, "other clients wait for that memory", [&](const Connection& connection) {
     const size_t bytes = connection.copied_bytes() + (counts_shared ? connection.shared_bytes() : 0);
-    return now - connection.written_at() >= kStall && bytes > OutputBudget::kFloorBytes ? bytes : 0;
+    return is_stalled(connection, now) && bytes > OutputBudget::kFloorBytes ? bytes : 0;
   });
 }
 

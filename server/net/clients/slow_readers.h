@@ -3,7 +3,8 @@
 // * A client that takes nothing while more of its requests arrive may be blocked in a send, as kazoo is. It
 //   would wait for the server forever, so its connection is read beyond its own limit.
 // * While a request waits for the budget, connections that have taken nothing for kStall are closed.
-// * If responses keep too many changed values in memory, their connections are closed at once.
+// * If responses keep too many changed values in memory, such connections are closed too. Those that still
+//   read are closed only if no memory is free.
 //
 // Owner: ClientServer. Threads: the loop thread.
 #pragma once
@@ -37,6 +38,8 @@ class SlowReaders {
   uint64_t closed() const { return closed_; }
 
  private:
+  void retry_outputs(Clock::time_point now);
+  bool is_stalled(const Connection& connection, Clock::time_point now) const;
   void relieve_waiting(Clock::time_point now);
   // Closes connections until they have held `excess` bytes. `held_bytes(connection)` is 0 for those to spare.
   template <class HeldBytes>
@@ -50,6 +53,7 @@ class SlowReaders {
   Clock::time_point next_look_;
   Clock::time_point next_outdated_check_;
   Clock::time_point next_retry_;
+  Clock::time_point retrying_since_;
   std::optional<Clock::time_point> waiting_since_;  // requests have waited for the budget ever since
   RemarkPace closing_pace_;
   RemarkPace waiting_pace_;

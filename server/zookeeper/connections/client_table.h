@@ -69,6 +69,9 @@ class ClientTable {
   // As Service::set_response_room().
   void set_room(size_t bytes) { room_ = bytes; }
   size_t room() const { return room_; }
+  // As Service::limit_changed_values().
+  void set_max_changed_bytes(size_t bytes) { max_changed_bytes_ = bytes; }
+  size_t max_changed_bytes() const { return max_changed_bytes_; }
   // The next piece of its stream will be in the next take_outputs().
   void continue_stream(ClientConnection& connection);
   // Ends its requests and responses. Existing output is still sent, unless it is being streamed.
@@ -132,6 +135,7 @@ class ClientTable {
   size_t output_bytes_ = 0;
   size_t promised_bytes_ = 0;
   size_t room_ = SIZE_MAX;
+  size_t max_changed_bytes_ = SIZE_MAX;
   std::vector<ConnectionId> due_;
   size_t held_ = 0;  // the first of them: their output may not be sent yet
 };

@@ -44,7 +44,7 @@ size_t ResponseEstimate::bytes_of(client::OpCode type, std::string_view body) {
 
 size_t ResponseEstimate::value_bytes(znode::NodeIndex node) const {
   const size_t bytes = node == znode::kNoNode ? 0 : tree.data(node).size();
-  return bytes < znode::kMinSharedBytes ? bytes : 0;
+  return bytes < znode::kMinSharedBytes || counts_shared ? bytes : 0;
 }
 
 size_t ResponseEstimate::list_bytes(client::OpCode type, std::string_view body) const {

@@ -19,6 +19,8 @@ struct ResponseEstimate {
   SessionId session;
   // Up to this sum, each value counts as the largest one that is copied, which saves its lookup.
   size_t guess_bytes = 0;
+  // Shared values count too, because they tend to change before they are sent.
+  bool counts_shared = false;
 
   // 0 for a request that is no read. The names of a list count as long as its first one.
   size_t bytes_of(client::OpCode type, std::string_view body);

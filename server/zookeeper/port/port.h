@@ -38,8 +38,8 @@ class Port final : private net::ClientHandler {
   Service& service() { return service_; }
   net::ClientServer& sockets() { return sockets_; }
   void send(ClientOutput output) {
-    sockets_.send(output.connection, std::move(output.bytes), output.close && !output.reset, output.event_bytes,
-                  output.valid_ms, std::move(output.shared));
+    sockets_.send(output.connection, std::move(output.bytes), output.close && !output.reset,
+                  output.event_bytes, output.valid_ms, std::move(output.shared));
     if (output.reset) sockets_.reset(output.connection);
     if (output.is_partial) sockets_.await_room(output.connection);
   }

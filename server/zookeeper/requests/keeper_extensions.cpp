@@ -15,7 +15,6 @@ namespace keeper = client::keeper;
 
 // Streams may keep this many times paddock.maxAnswerBytes of values that have changed since their request.
 constexpr size_t kCopiedValuesFactor = 4;
-constexpr size_t kMemoryPerCopiedValues = 32;  // they take at most this fraction of paddock.maxMemoryMiB
 
 // The node that the request reads, if it is one of the two that are not stored. Otherwise empty.
 std::string_view discovery_path(OpCode type, std::string_view body) {
@@ -101,9 +100,8 @@ void KeeperExtensions::read(ClientConnection& connection, const Asked& asked,
 // The oldest stream belongs to the slowest reader, and is likely to hold the most copies.
 void KeeperExtensions::preserve_streams(const txn::Txn& txn) {
   const size_t max_bytes = parts_.options.answers.max_bytes;
-  size_t max_copied_bytes = kCopiedValuesFactor * max_bytes;
-  if (const auto limit = static_cast<size_t>(parts_.options.limits.memory_bytes); limit > 0)
-    max_copied_bytes = std::min(max_copied_bytes, limit / kMemoryPerCopiedValues);
+  const size_t max_copied_bytes =
+      std::min(kCopiedValuesFactor * max_bytes, parts_.clients.max_changed_bytes());
   parts_.pinned_values.copy_changed(txn);
   while (parts_.pinned_values.copied_bytes() > max_copied_bytes) {
     ClientConnection* oldest = nullptr;
@@ -113,7 +111,10 @@ void KeeperExtensions::preserve_streams(const txn::Txn& txn) {
         oldest = &connection;
     });
     if (oldest == nullptr) return;
-    parts_.refusals.report({OwnLimit::response_bytes, static_cast<int64_t>(max_bytes)}, oldest->address());
+    parts_.refusals.report(max_copied_bytes < kCopiedValuesFactor * max_bytes
+                               ? ExceededLimit{OwnLimit::memory, parts_.options.limits.memory_bytes >> 20}
+                               : ExceededLimit{OwnLimit::response_bytes, static_cast<int64_t>(max_bytes)},
+                           oldest->address());
     parts_.clients.close(*oldest);
   }
 }

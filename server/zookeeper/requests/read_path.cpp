@@ -199,6 +199,8 @@ size_t ReadPath::response_bytes(const ClientConnection& connection, OpCode type,
                                 size_t guess_bytes) const {
   ResponseEstimate estimate{parts_.state.tree(), child_lists_, connection.session};
   estimate.guess_bytes = guess_bytes;
+  estimate.counts_shared =
+      parts_.outdated->load(std::memory_order_relaxed) > parts_.clients.max_changed_bytes() / 4;
   return std::min(estimate.bytes_of(type, body), parts_.options.answers.max_bytes);
 }
 
