@@ -1,6 +1,8 @@
 #!/usr/bin/python3
 """Unsent responses share the tree's values and are bounded: response_memory.py SERVER [--directory DIR] [test names]."""
 import os
+import select
+import signal
 import socket
 import ssl
 import struct
@@ -9,6 +11,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import cases
+from harness.ensemble import Ensemble
 from harness.greed import multi
 from harness.http import ask
 from harness.jute import Writer
@@ -180,9 +183,32 @@ class ResponseMemory(cases.ServerCase):
         with self.assertRaises(Closed):
             for _ in range(200):
                 stalled.pipeline([("setData", set_body("/hot", b"y" * 900_000)), ("getData", path_body("/hot"))])
-        self.server.wait_logged("connection is closed: too many values have changed")
+        self.server.wait_logged("a large read of 127.0.0.1 waits")
+        self.server.wait_logged("connection is closed: (other clients wait|too many values have changed)")
         self.write("setData", set_body("/hot", b"z" * 900_000))
         self.assertLess(anonymous_peak_mib(self.server), 100)
+
+    def check_reset_when_cut_off(self, settings):
+        ensemble = Ensemble(self.directory, [cases.options.server] * 3, {"maxSessionTimeout": TIMEOUT_MS, **settings})
+        self.addCleanup(ensemble.kill)
+        ensemble.start()
+        reader = self.writer = self.connect(ensemble[1].address)
+        self.write("create", create_body("/value", b"x" * 500_000))
+        reader.submit("multiRead", multi("getData", [path_body("/value")] * 2))
+        self.wait_for_backlog([reader])
+        for other in (2, 3):
+            ensemble[other].process.send_signal(signal.SIGSTOP)
+        # An orderly close could not pass the response, which the client does not read.
+        errors = select.poll()
+        errors.register(reader.wire.socket, select.POLLERR)
+        self.assertTrue(errors.poll(60_000))
+        self.assertRaises(Closed, reader.wire.frame)
+
+    def test_a_server_that_is_cut_off_discards_its_queued_responses(self):
+        self.check_reset_when_cut_off(NO_THREADS)
+
+    def test_it_discards_them_on_io_threads_and_without_transparent_failover(self):
+        self.check_reset_when_cut_off({"paddock.transparentFailover": "false", **THREADS})
 
     def check_sending_before_reading(self, settings):
         """kazoo does not read while it sends."""

@@ -137,28 +137,61 @@ TEST_CASE("small responses that a client does not read stay within the limit of 
       calls, [](const Exchange* call) { return call->is_over && call->code == GrpcCode::ok; }));
 }
 
-TEST_CASE("sorted ranges that clients do not read take bounded memory") {
+TEST_CASE("sorted ranges wait for memory, and get that of clients that do not read") {
   ClusterOptions options{.voters = 1};
   options.service.max_pending_bytes = 100'000;
   Cluster cluster(options);
   Node& node = cluster.leader();
-  const std::string value(2000, 'x');
-  for (int i = 0; i < 500; ++i) node.put(fmt::format("k{:03}", i), value);
+  const std::string value(500, 'x');
+  for (int i = 0; i < 1500; ++i) node.put(fmt::format("k{:04}", i), value);
   const std::string request =
       encode(RangeRequest{.key = "k", .range_end = "l", .sort_target = SortTarget::mod});
   std::vector<Exchange*> ranges;
-  while (ranges.size() < 20) {
+  while (ranges.size() < 12) {
     ranges.push_back(&node.open(Method::range, request));
-    ranges.back()->is_stalled = true;
+    ranges.back()->is_stalled = ranges.size() <= 2;
     cluster.run();
   }
-  CHECK_FALSE(ranges.front()->is_over);
-  CHECK(ranges.back()->failed_with(Error::too_many_requests));
-  CHECK(node.get("k000") == value);
-  for (Exchange* range : ranges) node.cancel(*range);
-  const Exchange& later = node.open(Method::range, request);
+  CHECK(std::ranges::none_of(ranges, [](const Exchange* range) { return range->is_over; }));
+  CHECK(node.get("k0000") == value);
+  node.cancel(*ranges[2]);
+  cluster.pass(options.service.request_timeout_ms + 1000);
+  CHECK(ranges[0]->failed_with(Error::too_many_requests) != ranges[1]->failed_with(Error::too_many_requests));
+  CHECK(node.service().take_refused().size() == 1);
+  for (size_t i = 3; i < ranges.size(); ++i) CHECK(ranges[i]->response<RangeResponse>().kvs.size() == 1500);
+}
+
+TEST_CASE("large writes queue in order while a small one passes them") {
+  ClusterOptions options;
+  options.service.max_submitted_bytes = 1;
+  Cluster cluster(options);
+  Node& node = cluster.follower();
+  const int64_t base = node.put("first", "");
+  const std::string value(10'000, 'x');
+  std::vector<Exchange*> puts;
+  while (puts.size() < 5) puts.push_back(&node.open(Method::put, encode(PutRequest{"large", value})));
+  node.cancel(*puts[1]);
+  CHECK(node.put("small", "") == base + 2);
+  for (size_t i = 2; i < puts.size(); ++i)
+    CHECK(puts[i]->response<PutResponse>().header.revision == base + 1 + static_cast<int64_t>(i));
+  CHECK(node.service().is_idle());
+}
+
+TEST_CASE("a response is the same if a full outbox has its values cut into pieces") {
+  Cluster cluster({.voters = 1});
+  Node& node = cluster.leader();
+  for (size_t i = 0; i < 8; ++i)
+    node.put(fmt::format("k{}", i * 3 % 8), fmt::format("{:.^{}}", i, 1 + i * 40'001));
+  const RangeRequest range =
+      GENERATE(RangeRequest{.key = "k5"}, RangeRequest{.key = "k", .range_end = "l"},
+               RangeRequest{.key = "k", .range_end = "l", .limit = 5, .sort_order = SortOrder::descend},
+               RangeRequest{.key = "k", .range_end = "l", .sort_target = SortTarget::mod});
+  const std::string whole = node.call(Method::range, range).messages.at(0);
+  node.service().note_memory({.buffer_bytes = 0});
+  node.open(Method::range, encode(RangeRequest{.key = "k", .range_end = "l"})).is_stalled = true;
   cluster.run();
-  CHECK(later.response<RangeResponse>().kvs.size() == 500);
+  REQUIRE(node.service().outbox().is_full());
+  CHECK((node.call(Method::range, range).messages.at(0) == whole));
 }
 
 TEST_CASE("the quota raises NOSPACE, and a deletion with a compaction frees the space at once") {

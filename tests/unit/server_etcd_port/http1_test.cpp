@@ -139,6 +139,19 @@ TEST_CASE("a message leaves in several chunks only while other streams hold too 
   CHECK((std::accumulate(chunks.begin(), chunks.end(), std::string()) == whole));
 }
 
+TEST_CASE("without free memory, a shared event is converted as its client reads") {
+  LargeWatch watch;
+  const std::string whole = watch.finish_message().at(0);
+  watch.shared.memory->free_bytes = INT32_MIN;
+  const size_t of_others = watch.shared.json_stream_bytes = 100 << 20;
+  watch.outbox.send(watch.call, {}, Bytes(std::string(watch.message)));
+  watch.connection.deliver(*watch.session, std::move(watch.outbox.outputs().back()));
+  watch.outbox.outputs().clear();
+  CHECK(watch.shared.json_stream_bytes - of_others < 32 << 10);
+  const std::vector<std::string> chunks = watch.finish_message();
+  CHECK((std::accumulate(chunks.begin(), chunks.end(), std::string()) == whole + whole));
+}
+
 TEST_CASE("a stream that ends inside a large message sends only its error") {
   LargeWatch watch;
   watch.send_part();

@@ -211,6 +211,36 @@ TEST_CASE("more large requests than a connection may hold take turns and all suc
   for (const auto& entry : pair.client.calls) CHECK(pair.client.status(entry.first) == "0");
 }
 
+TEST_CASE("large requests wait for memory, but not for a stalled sender, and small ones pass") {
+  Http2Pair pair;
+  pair.shared.memory->budget_bytes = 1;
+  const std::string large = framed(std::string(200'000, 'x'));
+  pair.call(kPut, large.substr(0, 1000), {}, false);
+  const int32_t first = pair.call(kPut, large);
+  const int32_t second = pair.call(kPut, large);
+  pair.call(kPut, framed("small"));
+  CHECK(pair.count(Kind::open) == 1);
+  for (const int64_t ms : {0, 1000}) pair.shared.large_requests.tick(pair.thread.now.plus_ms(ms), 1);
+  pair.exchange();
+  CHECK(pair.events.back().call == call_id(first));
+  pair.pass_time(2 * pair.shared.limits.body_timeout_ms);
+  CHECK(pair.client.calls[second].request_sent == NGHTTP2_INITIAL_WINDOW_SIZE);
+  pair.outbox.reply(call_id(first), "");
+  pair.exchange();
+  CHECK(pair.count(Kind::open) == 3);
+}
+
+TEST_CASE("the first bytes of waiting requests are refused only when no memory is free") {
+  Http2Pair pair;
+  pair.shared.memory->budget_bytes = 1;
+  pair.shared.memory->free_bytes = 100'000;
+  const std::string large = framed(std::string(200'000, 'x'));
+  pair.call(kPut, large);
+  CHECK(pair.client.status(pair.call(kPut, large)).empty());
+  CHECK(pair.client.status(pair.call(kPut, large)) == "8 etcdserver: too many requests");
+  CHECK(pair.shared.refused == std::vector<std::string>{"10.0.0.1"});
+}
+
 TEST_CASE("incomplete requests beyond the memory limit are rejected") {
   Limits limits;
   limits.max_incomplete_bytes = 100'000;

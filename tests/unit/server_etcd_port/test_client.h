@@ -146,6 +146,8 @@ struct SessionUnderTest {
   std::string produce() {
     for (etcd::CallOutput& output : outbox.outputs()) connection.deliver(*session, std::move(output));
     outbox.outputs().clear();
+    while (shared.large_requests.has_granted())
+      connection.resume(*session, shared.large_requests.take_granted().stream);
     std::string out;
     session->produce(out, SIZE_MAX);
     collect_events();

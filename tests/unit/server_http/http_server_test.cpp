@@ -1,6 +1,7 @@
 // The server beside a client that behaves as it likes.
 #include "server/http/http_server.h"
 
+#include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/read.hpp>
@@ -98,6 +99,39 @@ TEST_CASE("a shared body counts once, however many clients have not taken it") {
     std::string status(12, ' ');
     boost::asio::read(socket, boost::asio::buffer(status));
     CHECK(status == "HTTP/1.1 200");
+  }
+}
+
+TEST_CASE("a large response waits for the memory of a stalled reader, and a short one passes") {
+  constexpr size_t kBytes = http::HttpServer::kMostPendingBytes / 2 + 1;
+  std::atomic<int> built = 0;
+  Served served([&](const http::Request& asked, const http::Reply& reply) {
+    if (asked.target.path == "/short") return echo(asked, reply);
+    if (asked.target.parameter("index")) asked.hold([] {});
+    reply([&, end = asked.target.parameter("index") ? "held" : "direct"] {
+      ++built;
+      return http::Response{200, "text/plain", std::string(kBytes, 'x') + end};
+    });
+  }, 600'000);
+  const auto send = [&](const std::string& line) {
+    tcp::socket socket = served.connect();
+    boost::asio::write(socket, boost::asio::buffer(request(line)));
+    return socket;
+  };
+  tcp::socket stalled = send("GET /large");
+  stalled.wait(tcp::socket::wait_read);
+
+  SECTION("before it is built, if its size is known") {
+    tcp::socket waiting = send("POST /large");
+    CHECK(served.ask(request("GET /short")).ends_with("GET /short "));
+    stalled.close();
+    CHECK(Served::rest_of(waiting).size() > kBytes);
+    CHECK(built == 2);
+  }
+  SECTION("and is built again otherwise, without a second long poll") {
+    CHECK(served.ask(request("GET /other?index=1")).ends_with("xdirect"));
+    CHECK(built == 3);
+    CHECK(Served::rest_of(stalled).size() < kBytes);
   }
 }
 

@@ -142,6 +142,17 @@ TEST_CASE("copies count against the budget until they are read, and shared value
   fixture.until([&] { return fixture.server->response_bytes() == 0; });
 }
 
+TEST_CASE("changed values below the ceiling cost only stalled readers their connections") {
+  RespondingServer fixture(0U);
+  OutputBudget budget(fixture, 16 << 20);
+  budget.set_ceiling(40 << 20);
+  fixture.outdated = 30 << 20;
+  CHECK(budget.outdated_excess() == 10 << 20);
+  CHECK(budget.urgent_excess() == 0);
+  fixture.held = 11 << 20;
+  CHECK(budget.urgent_excess() == 1 << 20);
+}
+
 TEST_CASE("too many changed values close the connection that shares them, and no other") {
   RespondingServer fixture(GENERATE(0U, 2U));
   auto stalled = fixture.connect_with_session();

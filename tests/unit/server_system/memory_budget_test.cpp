@@ -25,9 +25,24 @@ TEST_CASE("unsent responses get the free memory below the warning, and a little 
   CHECK(response_budget(0, kLimit) == SIZE_MAX);
 }
 
-TEST_CASE("cached child lists get only the memory that is free below 60 % of the limit") {
-  CHECK(list_cache_budget(1000, 450) == 150);
-  CHECK(list_cache_budget(1000, 900) == 0);
+TEST_CASE("changed values may use the memory up to where writes would be refused") {
+  CHECK(response_ceiling(3200, 0, false) == 1600);
+  CHECK(response_ceiling(3200, 2000, false) == 560);
+  CHECK(response_ceiling(3200, 2000, true) == 336);
+  CHECK(response_ceiling(3200, 3000, false) == 100);
+  CHECK(response_ceiling(0, 3000, false) == 0);
+}
+
+TEST_CASE("each kind of buffer gets a third of the free memory, and a little on a full server") {
+  constexpr int64_t kLimit = 640'000'000;
+  CHECK(buffer_budget(kLimit, kLimit / 10) == kLimit / 5);
+  CHECK(buffer_budget(kLimit, kLimit) == kLimit / 64);
+  CHECK(buffer_budget(0, kLimit) == SIZE_MAX);
+}
+
+TEST_CASE("cached child lists get the free memory below the warning, and 1/64 of a full server") {
+  CHECK(list_cache_budget(6400, 4000) == 352);
+  CHECK(list_cache_budget(6400, 6000) == 100);
   CHECK(list_cache_budget(0, 900) == SIZE_MAX);
 }
 
