@@ -34,10 +34,12 @@ struct PortMemory {
     free_bytes.fetch_add(static_cast<int64_t>(before) - static_cast<int64_t>(after),
                          std::memory_order_relaxed);
   }
-  // Whether buffers of one thread that hold `bytes` must not grow. A full server still gives them a few budgets.
+  // Whether buffers of one thread that hold `bytes` must not grow. A full server still gives them a few
+  // budgets.
   bool refuses(size_t bytes) const {
- constexpr size_t kMaxAssuredBytes = 16 << 20;
- return (bytes > kMaxAssuredBytes || bytes / 4 > budget_bytes) && free_bytes < 0; }
+    constexpr size_t kMaxAssuredBytes = 16 << 20;
+    return (bytes > kMaxAssuredBytes || bytes / 4 > budget_bytes) && free_bytes < 0;
+  }
 };
 
 class RequestQueue {
