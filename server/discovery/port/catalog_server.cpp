@@ -175,7 +175,8 @@ class CatalogServer::Impl {
 
   const DiscoveryOptions options_;
   std::optional<DnsServer> dns_;
-  http::HttpServer http_;  // before everything that uses its io_context
+  // Before everything that uses its io_context.
+  http::HttpServer http_{[](std::string_view remark) { logging::warn("client", {{"remark", remark}}); }};
   boost::asio::steady_timer timer_{http_.context()};
   std::optional<Instant> armed_for_;
   catalog::Catalog catalog_;
