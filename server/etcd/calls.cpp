@@ -194,7 +194,11 @@ void Calls::start(Call& call) {
   if (!call.is_admitted && call.method != Method::probe) {
     const bool is_retry = call.stage == Stage::delayed;
     const replica::RequestInfo info = info_of_call(call, first_key(call.request), call.message.size());
-    if (!host_.replica().admit(info, is_retry, host_.now())) return park(call, Stage::delayed);
+    if (!host_.replica().admit(info, is_retry, host_.now())) {
+      // Any output ends a large request's turn in the transport, so a throttled client delays no other.
+      if (!is_retry && call.bytes > kSmallCallBytes) host_.outbox().resume(call.id);
+      return park(call, Stage::delayed);
+    }
     call.is_admitted = true;
     if (is_retry) call.deadline = host_.now().monotonic.plus_ms(host_.options().request_timeout_ms);
   }

@@ -215,7 +215,12 @@ TEST_CASE("a rate limit delays etcd's calls and rejects none") {
                                                 "test", cluster.ensemble().now().monotonic);
   const Exchange* last = nullptr;
   for (int i = 0; i < 40; ++i) last = &node.open(Method::put, encode(PutRequest{"/slow/a"}));
+  // The transport needs an output to let the next large request in.
+  Exchange& large = node.open(Method::put, encode(PutRequest{"/slow/b", std::string(100'000, 'x')}));
+  large.is_paused = true;
   CHECK(node.put("/fast", "1") < 10);
+  CHECK_FALSE(large.is_paused);
+  node.cancel(large);
   cluster.pass(8000);
   CHECK_FALSE(last->is_over);
   cluster.pass(6000);
