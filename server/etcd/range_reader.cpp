@@ -60,15 +60,18 @@ void RangeReader::append(std::string& out, std::string_view encoded) const {
 
 // Returns true when the KeyValue is complete. Requires: `max_bytes` is not 0.
 bool RangeReader::append_part(std::string& out, std::string_view encoded, size_t max_bytes) {
-  if (offset_ == 0 && (encoded.size() <= max_bytes || request_.keys_only)) {
+  if (cut_bytes_ == 0 && (encoded.size() <= max_bytes || request_.keys_only)) {
     append(out, encoded);
     return true;
   }
-  if (offset_ == 0) append_field_head(out, field_, encoded.size());
-  const std::string_view part = encoded.substr(offset_, max_bytes);
+  if (cut_bytes_ == 0) {
+    append_field_head(out, field_, encoded.size());
+    cut_bytes_ = encoded.size();
+  }
+  const std::string_view part = encoded.substr(encoded.size() - cut_bytes_, max_bytes);
   out += part;
-  offset_ = offset_ + part.size() == encoded.size() ? 0 : offset_ + part.size();
-  return offset_ == 0;
+  cut_bytes_ -= part.size();
+  return cut_bytes_ == 0;
 }
 
 KeyRange RangeReader::rest(bool descending) const {

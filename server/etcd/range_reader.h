@@ -33,6 +33,8 @@ class RangeReader {
   // Appends KeyValues until `out` has at least `limit` bytes. Returns true when all are written.
   // With `cuts`, it stops at the limit even inside a KeyValue.
   bool write(const Index& index, std::string& out, size_t limit, Budget& budget, bool cuts = false);
+  // The rest of a KeyValue that was cut, or 0.
+  size_t cut_bytes() const { return cut_bytes_; }
 
  private:
   enum class Phase : uint8_t { select, count, sort, measured };
@@ -66,7 +68,7 @@ class RangeReader {
   int64_t count_ = 0;
   int64_t selected_ = 0;
   int64_t written_ = 0;
-  size_t offset_ = 0;  // in a KeyValue that was cut
+  size_t cut_bytes_ = 0;
   size_t size_ = 0;
   bool has_more_ = false;
   std::vector<Entry> entries_;  // a heap with the last entry on top; in order from `unsorted_` on

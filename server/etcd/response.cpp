@@ -216,19 +216,26 @@ Response::Progress Response::send(Outbox& outbox, CallId call, Budget& budget) {
   return is_complete ? Progress::done : Progress::more;
 }
 
-// Each piece is a message of its own. Only the last one has the header and the count.
+// Each piece is a message of its own, unless it continues a KeyValue. Only the last one has the header and
+// the count.
 Response::Progress Response::send_stream_piece(Outbox& outbox, CallId call, size_t limit, Budget& budget) {
   std::string keys;
-  const bool is_last = readers_.front().write(index_, keys, limit, budget);
+  RangeReader& reader = readers_.front();
+  if (reader.cut_bytes() > 0) {
+    reader.write(index_, keys, std::min(limit, reader.cut_bytes()), budget, /*cuts=*/true);
+    if (!keys.empty()) outbox.continue_message(call, std::move(keys));
+    return Progress::more;
+  }
+  const bool is_last = reader.write(index_, keys, limit, budget, /*cuts=*/outbox.is_full());
   if (keys.empty() && !is_last) return Progress::more;
   const std::string_view head = is_last ? std::string_view(parts_.front().bytes) : std::string_view();
   const std::string_view tail = is_last ? std::string_view(parts_.back().bytes) : std::string_view();
   const size_t size = head.size() + keys.size() + tail.size();
   std::string message;
   message.reserve(field_size(size));
-  append_field_head(message, kStreamRangeResponse, size);
+  append_field_head(message, kStreamRangeResponse, size + reader.cut_bytes());
   message.append(head).append(keys).append(tail);
-  outbox.send(call, std::move(message));
+  outbox.begin_message(call, field_size(size + reader.cut_bytes()), std::move(message));
   if (is_last) outbox.finish(call);
   return is_last ? Progress::done : Progress::more;
 }

@@ -17,10 +17,11 @@ struct MemoryUse {
   // The shares of the limit at which the server raises and clears NOSPACE. ZooKeeper's writes fail from 85 %.
   static constexpr int64_t kFullPercent = 75;
   static constexpr int64_t kRecoveredPercent = 70;
-  // From these shares on, new watchers and calls are refused. Watchers stop short of NOSPACE, because that
-  // alarm would stop the writes on all servers.
+  // From these shares on, new watchers and calls are refused. All but small calls stop short of NOSPACE,
+  // because that alarm would stop the writes on all servers. Requests that wait leave room for admitted ones.
+  static constexpr int64_t kWaitingRequestPercent = 66;
   static constexpr int64_t kWatcherPercent = 73;
-  static constexpr int64_t kLargeCallPercent = 80;
+  static constexpr int64_t kLargeCallPercent = 72;
   static constexpr int64_t kSmallCallPercent = 90;
   static constexpr size_t kMinAssuredBytes = size_t{8} << 20;
 

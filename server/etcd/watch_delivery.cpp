@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "protocol/etcd/codec.h"
+#include "server/etcd/fields.h"
 #include "server/etcd/watches.h"
 
 namespace paddock::etcd {
@@ -12,7 +13,7 @@ namespace {
 // the 256 KiB from which each allocation maps new pages (server/system/process.cpp).
 constexpr size_t kEventBatchBytes = size_t{224} << 10;
 // From this share of the memory limit on, watchers that catch up get small responses.
-constexpr int64_t kSmallBatchPercent = 50;
+constexpr int64_t kSmallBatchPercent = 58;
 // Smaller events are cheaper to copy than to count in advance.
 constexpr size_t kMinReservedEventBytes = 1024;
 constexpr int64_t kUnitsPerEvent = 2;
@@ -21,6 +22,32 @@ constexpr int64_t kChangesPerEvent = 16;
 constexpr int64_t kUnitsPerSpan = 4;
 // The size of a fragment without its events.
 constexpr size_t kFragmentHeadBytes = 64;
+
+// Appends up to `count` bytes from `offset` of what append_event() would, and copies no more than that.
+void append_event_part(std::string& out, const Event& event, size_t offset, size_t count) {
+  constexpr uint32_t kResponseEvents = 11;
+  constexpr uint32_t kEventType = 1;
+  constexpr uint32_t kEventKv = 2;
+  constexpr uint32_t kEventPrevKv = 3;
+  const std::string deleted = event.kv.encoded.empty() ? encode(event.kv) : std::string();
+  const std::string_view kv = event.kv.encoded.empty() ? std::string_view(deleted) : event.kv.encoded;
+  const std::string_view prev = event.prev_kv ? event.prev_kv->encoded : std::string_view();
+  std::string kv_head;
+  append_number_field(kv_head, kEventType, static_cast<int64_t>(event.type));
+  append_field_head(kv_head, kEventKv, kv.size());
+  std::string prev_head;
+  if (event.prev_kv) append_field_head(prev_head, kEventPrevKv, prev.size());
+  std::string head;
+  append_field_head(head, kResponseEvents, kv_head.size() + kv.size() + prev_head.size() + prev.size());
+  head += kv_head;
+  for (const std::string_view whole : {std::string_view(head), kv, std::string_view(prev_head), prev}) {
+    const size_t skipped = std::min(offset, whole.size());
+    const std::string_view part = whole.substr(skipped, count);
+    out += part;
+    offset -= skipped;
+    count -= part.size();
+  }
+}
 
 void spend_on_event(Budget& budget, size_t bytes) {
   budget.spend(kUnitsPerEvent);
@@ -77,6 +104,11 @@ void Watches::deliver(Watcher& watcher, Budget& budget) {
     stream.large->hold = std::make_unique<RevisionHold>(host_.holds(), revision - 1);
 }
 
+// A full outbox alone proves nothing, because it counts shared events once for each watcher.
+bool Watches::is_tight() const {
+  return host_.outbox().is_full() && host_.memory().reaches(kSmallBatchPercent);
+}
+
 // A shorter distance is not worth waiting for the WatchScan.
 bool Watches::is_far_behind(Position next, Position until) const {
   const Index& index = host_.store().index();
@@ -104,9 +136,7 @@ void Watches::read_batch(const Watcher& watcher, Budget& budget) {
   batch.until = watcher.until;
   // A fragment may be smaller than a batch.
   const size_t limit = std::min(kEventBatchBytes, host_.options().max_request_bytes / 2);
-  // A full outbox alone proves nothing, because it counts shared events once for each watcher.
-  const bool is_tight = host_.outbox().is_full() && host_.memory().reaches(kSmallBatchPercent);
-  const size_t wanted = is_tight ? std::min(limit, Outbox::kSmallCallWindow) : limit;
+  const size_t wanted = is_tight() ? std::min(limit, Outbox::kSmallCallWindow) : limit;
   std::string events;
   EventCursor cursor{watcher.next};
   // Where the current revision began.
@@ -124,6 +154,10 @@ void Watches::read_batch(const Watcher& watcher, Budget& budget) {
       revision_before = std::exchange(batch.revision, event.kv.mod_revision);
       batch.next = cursor.position;
     } else if (events.size() - size_before + size > limit) {
+      is_full = batch.is_before_large = true;
+      return false;
+    }
+    if (wanted < limit && size > 2 * wanted) {
       is_full = batch.is_before_large = true;
       return false;
     }
@@ -229,12 +263,20 @@ void Watches::continue_message(Watcher& watcher, LargeRevision& large, Budget& b
   }
   std::string part = large.has_begun ? std::string() : head_of(watcher, large.revision, false);
   const size_t message_size = part.size() + large.size;
+  const bool cuts = is_tight();
+  const size_t limit = cuts ? Outbox::kSmallCallWindow : kEventBatchBytes;
   for_each_event(index, watcher.filter, large.cursor, until, budget, [&](const Event& event) {
-    if (budget.is_spent() || part.size() >= kEventBatchBytes) return false;
+    if (budget.is_spent() || part.size() >= limit) return false;
     const size_t before = part.size();
-    append_event(part, event);
-    ++events_sent_;
+    if (cuts || large.event_offset > 0) {
+      append_event_part(part, event, large.event_offset, limit - before);
+      large.event_offset = (large.event_offset + part.size() - before) % event_size(event);
+    } else {
+      append_event(part, event);
+    }
     spend_on_event(budget, part.size() - before);
+    if (large.event_offset > 0) return false;
+    ++events_sent_;
     return true;
   });
   if (!std::exchange(large.has_begun, true)) {

@@ -41,6 +41,7 @@ struct LargeRevision {
   size_t size = 0;
   std::string events{};  // of the fragment that is being filled
   std::unique_ptr<RevisionHold> hold{};
+  size_t event_offset = 0;  // in the event at the cursor, if it was cut
 };
 
 struct WatchStream {
@@ -128,6 +129,7 @@ class Watches {
   using EventVisitor = std::function<bool(const Event&)>;
   void read_found(const Watcher& watcher, EventCursor& cursor, Budget& budget,
                   const EventVisitor& visit) const;
+  bool is_tight() const;
   bool is_far_behind(Position next, Position until) const;
   void continue_fragments(Watcher& watcher, LargeRevision& large, Budget& budget);
   void continue_message(Watcher& watcher, LargeRevision& large, Budget& budget);

@@ -193,8 +193,9 @@ bool Exchange::hold_incomplete(size_t bytes) {
   if (bytes == incomplete_bytes_) return true;
   CallState& thread = connection_.calls;
   const bool grows = bytes > incomplete_bytes_;
-  // A sender that makes progress keeps its turn.
-  if (claim_ && bytes / kSmallRequest != incomplete_bytes_ / kSmallRequest) claim_->deadline.reset();
+  // Only a fast sender keeps its turn, because others wait for it.
+  constexpr size_t kProgressBytes = 128 << 10;
+  if (claim_ && bytes / kProgressBytes != incomplete_bytes_ / kProgressBytes) claim_->deadline.reset();
   thread.memory->note_resize(large_share(incomplete_bytes_), large_share(bytes));
   thread.incomplete_bytes = thread.incomplete_bytes - incomplete_bytes_ + bytes;
   connection_.request_bytes = connection_.request_bytes - incomplete_bytes_ + bytes;

@@ -5,7 +5,8 @@
 // Owner: CallState. Threads: one, except for PortMemory.
 //
 // Invariants
-// 1. Those of net::FrameBudget: claims are granted in order, and a stalled sender soon stops counting.
+// 1. Those of net::FrameBudget: claims are granted in order, and a slow sender soon stops counting.
+//    That takes a few seconds if the free memory could not hold all admitted requests.
 // 2. A claim that has waited is returned by take_granted() once, unless it is released first.
 #pragma once
 
@@ -14,6 +15,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <utility>
 
 #include "protocol/base/time.h"
@@ -56,13 +58,21 @@ class RequestQueue {
     budget_.request(claim, bytes);
     budget_.begin_reading(claim);
     claim.is_queued = claim.is_waiting();
-    if (claim.is_queued) queued_.push_back(&claim);
+    if (claim.is_queued) {
+ queued_.push_back(&claim);
+ } else {
+ admitted_bytes_ += bytes;
+}
     return !claim.is_queued;
   }
   // The request is complete, and counts until release(). Requires: it is not queued.
   void received(Claim& claim) { budget_.received(claim); }
   void release(Claim& claim) {
-    if (std::exchange(claim.is_queued, false)) std::erase(queued_, &claim);
+    if (std::exchange(claim.is_queued, false)) {
+ std::erase(queued_, &claim);
+} else {
+ admitted_bytes_ -= claim.bytes;
+}
     budget_.release(claim);
   }
 
@@ -72,18 +82,34 @@ class RequestQueue {
     Claim& claim = *queued_.front();
     queued_.pop_front();
     claim.is_queued = false;
+    admitted_bytes_ += claim.bytes;
     budget_.begin_reading(claim);
     return claim.call;
   }
-  void tick(Instant now, size_t max_bytes) {
-    if (!budget_.has_waiting()) return;
-    budget_.set_max_bytes(max_bytes);
-    budget_.tick(net::FrameBudget::Clock::time_point(std::chrono::nanoseconds(now.ns)));
+  // Returns the first call in the queue if requests have been waiting for a second.
+  std::optional<etcd::CallId> tick(Instant now, const PortMemory& memory) {
+    constexpr int64_t kLongWaitMs = 1000;
+    constexpr int64_t kOvercommittedPatienceMs = 1500;
+    if (!budget_.has_waiting()) {
+      waiting_since_.reset();
+      return std::nullopt;
+    }
+    const Instant since = waiting_since_.value_or(now);
+    waiting_since_ = since;
+    budget_.set_max_bytes(memory.budget_bytes);
+    if (static_cast<int64_t>(admitted_bytes_) < memory.free_bytes / 2 || now >= next_check_) {
+      next_check_ = now.plus_ms(kOvercommittedPatienceMs);
+      budget_.tick(net::FrameBudget::Clock::time_point(std::chrono::nanoseconds(now.ns)));
+    }
+    return now >= since.plus_ms(kLongWaitMs) ? std::optional(queued_.front()->call) : std::nullopt;
   }
 
  private:
   net::FrameBudget budget_{SIZE_MAX};
   std::deque<Claim*> queued_;
+  size_t admitted_bytes_ = 0;  // including those of slow senders
+  Instant next_check_;
+  std::optional<Instant> waiting_since_;
 };
 
 }  // namespace paddock::etcd::port

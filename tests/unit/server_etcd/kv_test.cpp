@@ -194,6 +194,38 @@ TEST_CASE("a response is the same if a full outbox has its values cut into piece
   CHECK((node.call(Method::range, range).messages.at(0) == whole));
 }
 
+TEST_CASE("streams deliver large values whole, but hold only pieces while memory is short") {
+  Cluster cluster({.voters = 1});
+  Node& node = cluster.leader();
+  const std::string value = fmt::format("{:.^700000}", "middle");
+  const int64_t first = node.put("k1", "small");
+  for (const char* key : {"k1", "k2", "k2", "k3"}) node.put(key, value);
+  node.call(Method::delete_range, DeleteRangeRequest{"k1"});
+  const RangeRequest range{.key = "k", .range_end = "l"};
+  const WatchCreateRequest watch{.key = "k", .range_end = "l", .start_revision = first, .prev_kv = true};
+  const std::vector<std::string> events = events_of(node.watch(watch));
+  REQUIRE(events.size() == 6);
+  node.service().note_memory({.resident_bytes = 650 << 20, .limit_bytes = 1000 << 20, .buffer_bytes = 0});
+  node.open(Method::range, encode(range)).is_stalled = true;
+  cluster.run();
+
+  const size_t before = node.service().outbox().unsent_bytes();
+  node.open(Method::range_stream, encode(range)).is_stalled = true;
+  Exchange& stalled = node.open(Method::watch);
+  stalled.is_stalled = true;
+  node.send(stalled, encode(WatchRequest{watch}));
+  cluster.run();
+  CHECK(node.service().outbox().unsent_bytes() - before < 100'000);
+
+  CHECK((events_of(node.watch(watch)) == events));
+  std::string values;
+  for (const std::string& message : node.call(Method::range_stream, range).messages) {
+    const auto piece = parsed<RangeStreamResponse>(message);
+    for (const KeyValue& kv : piece.range_response.kvs) values += kv.value;
+  }
+  CHECK((values == value + value));
+}
+
 TEST_CASE("the quota raises NOSPACE, and a deletion with a compaction frees the space at once") {
   ClusterOptions options;
   options.service.quota_bytes = 100'000;

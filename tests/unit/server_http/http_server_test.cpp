@@ -195,8 +195,8 @@ TEST_CASE("a long answer that nobody reads holds up no other") {
     boost::asio::write(slow.back(), boost::asio::buffer(request("GET /long")));
   }
   CHECK(served.ask(request("GET /short")).ends_with("short"));
-  CHECK(served.ask(request("GET /long")).starts_with("HTTP/1.1 503"));
   CHECK(Served::rest_of(slow.front()).size() > long_text.size());
+  CHECK(served.ask(request("GET /long")).starts_with("HTTP/1.1 200"));
 }
 
 TEST_CASE("an answer that takes many writes arrives whole and in order") {
