@@ -29,7 +29,8 @@ CallWorker::CallWorker(boost::asio::io_context& io, const Limits& limits, std::s
   };
   hooks.on_tick = [this] {
     if (const auto call = calls_.large_requests.tick(http_->state().now, *calls_.memory)) {
-      remark(*static_cast<ConnectionState&>(http_->find(call->connection)->responder()).caller, "delayed a large request",
+      remark(*static_cast<ConnectionState&>(http_->find(call->connection)->responder()).caller,
+             "delayed a large request",
              "other requests take the free memory; send fewer at once, or give the server more memory");
     }
     if (calls_.large_requests.has_granted() || !remark_.empty()) http_->schedule_round_end();

@@ -59,20 +59,20 @@ class RequestQueue {
     budget_.begin_reading(claim);
     claim.is_queued = claim.is_waiting();
     if (claim.is_queued) {
- queued_.push_back(&claim);
- } else {
- admitted_bytes_ += bytes;
-}
+      queued_.push_back(&claim);
+    } else {
+      admitted_bytes_ += bytes;
+    }
     return !claim.is_queued;
   }
   // The request is complete, and counts until release(). Requires: it is not queued.
   void received(Claim& claim) { budget_.received(claim); }
   void release(Claim& claim) {
     if (std::exchange(claim.is_queued, false)) {
- std::erase(queued_, &claim);
-} else {
- admitted_bytes_ -= claim.bytes;
-}
+      std::erase(queued_, &claim);
+    } else {
+      admitted_bytes_ -= claim.bytes;
+    }
     budget_.release(claim);
   }
 

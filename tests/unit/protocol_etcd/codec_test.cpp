@@ -97,7 +97,7 @@ TEST_CASE("every method is found by its paths") {
 }
 
 TEST_CASE("stalled connections together shrink the window of every call, until they end") {
-  Outbox outbox(Outbox::kCallWindow);
+  Outbox outbox(2 * (Outbox::kCallWindow - kConnectionDrainStep));
   const Bytes window(std::string(Outbox::kCallWindow, 'x'));
   for (uint64_t connection = 1; connection <= 4; ++connection) outbox.observe({.call = {connection, 1}});
   for (uint64_t connection = 1; connection <= 3; ++connection) outbox.send({connection, 1}, {}, window);

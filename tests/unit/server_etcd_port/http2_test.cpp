@@ -221,7 +221,8 @@ TEST_CASE("large requests wait for memory, but not for a stalled sender, and sma
   pair.call(kPut, framed("small"));
   CHECK(pair.count(Kind::open) == 1);
   CHECK_FALSE(pair.shared.large_requests.tick(pair.thread.now, *pair.shared.memory));
-  CHECK(pair.shared.large_requests.tick(pair.thread.now.plus_ms(1000), *pair.shared.memory) == call_id(first));
+  CHECK(pair.shared.large_requests.tick(pair.thread.now.plus_ms(1000), *pair.shared.memory) ==
+        call_id(first));
   pair.exchange();
   CHECK(pair.events.back().call == call_id(first));
   pair.pass_time(2 * pair.shared.limits.body_timeout_ms);
