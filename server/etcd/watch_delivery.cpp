@@ -80,7 +80,7 @@ void Watches::catch_up(Watcher& watcher, Position next) {
 void Watches::deliver(Watcher& watcher, Budget& budget) {
   if (is_swept(watcher.next)) return cancel(watcher, host_.store().header().compact_revision);
   if (!batch_ || batch_->from != watcher.next || batch_->until != watcher.until ||
-      batch_->filter != watcher.filter) {
+      batch_->filter != watcher.filter || (watcher.fragment && batch_->is_before_large && is_tight())) {
     read_batch(watcher, budget);
   }
   WatchStream& stream = *watcher.stream;
@@ -157,7 +157,8 @@ void Watches::read_batch(const Watcher& watcher, Budget& budget) {
       is_full = batch.is_before_large = true;
       return false;
     }
-    if (wanted < limit && size > 2 * wanted) {
+    // Fragments are not cut, so their watchers do better to share the event.
+    if (wanted < limit && size > 2 * wanted && !watcher.fragment) {
       is_full = batch.is_before_large = true;
       return false;
     }
