@@ -1,6 +1,6 @@
 paddock_room(client/shell PCH paddock_pch_asio
   LINKS client client/cli client/recipes client/session client/bench client/four_letter protocol/base protocol/config protocol/errands protocol/jute
-  protocol/client protocol/http protocol/quorum protocol/reports protocol/services paddock_asio paddock_url
+  client/tree protocol/client protocol/http protocol/quorum protocol/reports protocol/services paddock_asio paddock_url
   nlohmann_json::nlohmann_json edit)
 paddock_large_units(client_shell)
 target_link_libraries(client_shell PRIVATE protocol_version)

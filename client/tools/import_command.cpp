@@ -11,6 +11,7 @@
 #include "client/tools/file_commands.h"
 #include "client/tools/source_tree.h"
 #include "client/tools/stopped_store.h"
+#include "client/wire.h"
 #include "protocol/jute/codec.h"
 #include "server/recovery/restored_state.h"
 #include "server/store/directory/seeding.h"
@@ -69,17 +70,14 @@ class TreeImport {
   // Frees the source's nodes as it goes, so that the data is in memory only once.
   Status load() {
     znode::SnapshotLoader loader(state_);
-    for (const auto& [bytes, number] : source_.acls) {
-      if (const auto list = jute::decoded<znode::AclView>(bytes)) loader.acl(number, *list);
-    }
-    for (; !source_.nodes.empty(); source_.nodes.pop_front()) {
-      const SourceNode& node = source_.nodes.front();
-      if (node.is_ephemeral()) {
-        ++ephemerals_;
-      } else if (Status added = add(node, loader); !added) {
-        return added;
-      }
-    }
+    for (const std::vector<OwnedAcl>& acl : source_.nodes.acls())
+      loader.acl(source_.nodes.number_of(acl), wire::to_records(acl));
+    const tree::Error error = source_.nodes.drain([&](tree::Node&& node) {
+      if (node.is_ephemeral()) ++ephemerals_;
+      const Status added = node.is_ephemeral() ? ok_status() : add(node, loader);
+      return added ? tree::Error() : tree::failure(added.fault().message);
+    });
+    if (error) return Fault{error->message};
     for (const char* const path : {"/zookeeper", "/zookeeper/quota"}) {
       if (state_.tree().find(path) != znode::kNoNode) continue;
       if (Status added = loader.node(path, "", kOpenAclId, {}); !added) return added;
@@ -87,8 +85,8 @@ class TreeImport {
     return loader.finish(source_.last_zxid);
   }
 
-  Status add(const SourceNode& node, znode::SnapshotLoader& loader) {
-    const std::string_view path = node.path.view();
+  Status add(const tree::Node& node, znode::SnapshotLoader& loader) {
+    const std::string_view path = node.path;
     const Stat& stat = node.stat;
     const int64_t counter = shell::sequence_counter(stat, source_.rule);
     if (counter > INT32_MAX) {
@@ -99,9 +97,10 @@ class TreeImport {
       shell_.complain(problem);
     }
     ++nodes_;
-    largest_bytes_ = std::max(largest_bytes_, path.size() + node.data.size());
+    largest_bytes_ = std::max(largest_bytes_, path.size() + node.bytes().size());
     return loader.node(path == "/" ? std::string_view() : path,
-                       node.is_null ? jute::Buffer() : jute::Buffer(node.data.view()), node.acl,
+                       node.data ? jute::Buffer(node.bytes()) : jute::Buffer(),
+                       node.acl.empty() ? kOpenAclId : source_.nodes.number_of(node.acl),
                        {.czxid = stat.czxid,
                         .mzxid = stat.mzxid,
                         .ctime = stat.ctime,

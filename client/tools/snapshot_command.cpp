@@ -116,7 +116,7 @@ ExitCode show_drawing(Shell& shell, const TreeOnDisk& tree, const std::string& p
     shell.out().show(shell::draw_tree(path, nodes), {});
     return ExitCode::ok;
   }
-  for (const shell::Found& node : nodes) {
+  for (const tree::Node& node : nodes) {
     shell.out().row(
         {}, {{"path", node.path}, {"children", node.stat.num_children}, {"bytes", node.stat.data_length}});
   }
@@ -127,7 +127,7 @@ std::vector<OwnedAcl> acl_of(const TreeOnDisk& tree, znode::NodeIndex node) {
   return wire::from_records(tree.state->acls().list(tree.state->tree().acl(node)));
 }
 
-std::string plain_node(const shell::Found& node, const jute::Buffer& data) {
+std::string plain_node(const tree::Node& node, const jute::Buffer& data) {
   const std::string_view bytes = data.view();
   const std::string text = data.is_null()          ? "null"
                            : shell::is_utf8(bytes) ? std::string(bytes)
@@ -137,7 +137,7 @@ std::string plain_node(const shell::Found& node, const jute::Buffer& data) {
 
 ExitCode show_nodes(Shell& shell, const TreeOnDisk& tree, const std::string& path, const TreeLimits& limits) {
   const znode::Tree& nodes = tree.state->tree();
-  for (const shell::Found& found : nodes_of(nodes, path, limits)) {
+  for (const tree::Node& found : nodes_of(nodes, path, limits)) {
     if (shell::interrupt::requested()) return shell.interrupted();
     const znode::NodeIndex node = nodes.find(found.path);
     const jute::Buffer data = nodes.data(node);

@@ -3,43 +3,15 @@
 #include <algorithm>
 #include <functional>
 
-#include "znode/nodes/tree_walk.h"
-
 namespace paddock::client::tools {
 namespace {
 
-using shell::Found;
 using Row = std::pair<std::string, int64_t>;
 
-// Leaves out what lies too deep, and behind the first children of each node. `nodes` in tree order.
-std::vector<Found> limited(const std::string& root, std::vector<Found> nodes, const TreeLimits& limits) {
-  std::vector<Found> kept;
-  std::vector<size_t> open;          // in `kept`, the nodes that the next may lie below, by depth
-  std::vector<size_t> shown;         // so many children of each
-  size_t left_out_depth = SIZE_MAX;  // below a node of that depth, which was left out, nothing is shown
-  for (Found& node : nodes) {
-    const size_t depth = shell::depth_below(root, node.path);
-    if (depth > left_out_depth) continue;
-    left_out_depth = SIZE_MAX;
-    if (depth > limits.depth) continue;
-    open.resize(std::min(open.size(), depth));
-    shown.resize(open.size());
-    if (depth > 0 && ++shown.back() > limits.children) {
-      ++kept[open.back()].left_out;
-      left_out_depth = depth;
-      continue;
-    }
-    open.push_back(kept.size());
-    shown.push_back(0);
-    kept.push_back(std::move(node));
-  }
-  return kept;
-}
-
 // The `rows` largest that are not 0.
-std::vector<Row> largest(const std::vector<Found>& nodes, size_t rows, int32_t Stat::*field) {
+std::vector<Row> largest(const tree::Nodes& nodes, size_t rows, int32_t Stat::*field) {
   std::vector<Row> all;
-  for (const Found& node : nodes) {
+  for (const tree::Node& node : nodes) {
     if (node.stat.*field > 0) all.emplace_back(node.path, node.stat.*field);
   }
   rows = std::min(rows, all.size());
@@ -53,20 +25,25 @@ std::vector<Row> largest(const std::vector<Found>& nodes, size_t rows, int32_t S
 
 }  // namespace
 
-std::vector<Found> nodes_of(const znode::Tree& tree, const std::string& path, const TreeLimits& limits) {
-  std::vector<Found> nodes;
-  znode::for_each_below(tree, tree.find(path), [&](znode::NodeIndex node) {
-    nodes.push_back({tree.path(node), tree.stat(node), 0});
-  });
-  std::sort(nodes.begin(), nodes.end(),
-            [](const Found& a, const Found& b) { return shell::tree_less(a.path, b.path); });
-  return limited(path, std::move(nodes), limits);
+tree::Nodes nodes_of(const znode::Tree& tree, const std::string& path, const TreeLimits& limits) {
+  tree::Nodes nodes;
+  const tree::Reader read = [&](std::vector<tree::Visit>& batch) {
+    for (tree::Visit& visit : batch) {
+      const znode::NodeIndex node = tree.find(visit.node.path);
+      visit.node.stat = tree.stat(node);
+      for (auto child = tree.first_child(node); child != znode::kNoNode; child = tree.next_sibling(child))
+        visit.children.emplace_back(tree.name(child));
+    }
+    return tree::Error();
+  };
+  tree::walk({path}, read, tree::append_to(nodes), limits);
+  return nodes;
 }
 
-TreeSummary summary_of(const std::vector<Found>& nodes, size_t rows) {
+TreeSummary summary_of(const tree::Nodes& nodes, size_t rows) {
   TreeSummary summary;
   summary.nodes = nodes.size();
-  for (const Found& node : nodes) {
+  for (const tree::Node& node : nodes) {
     summary.ephemerals += shell::is_ephemeral(node.stat) ? 1 : 0;
     summary.data_bytes += node.stat.data_length;
   }

@@ -11,14 +11,10 @@
 
 namespace paddock::client::tools {
 
-struct TreeLimits {
-  size_t depth = SIZE_MAX;     // 0: the node itself
-  size_t children = SIZE_MAX;  // of each node, the first ones by name
-};
+using TreeLimits = tree::WalkLimits;
 
 // `path` and what is below it. Requires: it is there.
-std::vector<shell::Found> nodes_of(const znode::Tree& tree, const std::string& path,
-                                   const TreeLimits& limits = {});
+tree::Nodes nodes_of(const znode::Tree& tree, const std::string& path, const TreeLimits& limits = {});
 
 struct TreeSummary {
   size_t nodes = 0;
@@ -30,6 +26,6 @@ struct TreeSummary {
 };
 
 // `rows`: how many of the largest.
-TreeSummary summary_of(const std::vector<shell::Found>& nodes, size_t rows);
+TreeSummary summary_of(const tree::Nodes& nodes, size_t rows);
 
 }  // namespace paddock::client::tools

@@ -53,7 +53,7 @@ endfunction()
 
 # These modules parse configuration, render reports or wait for a server.
 set(lightly_optimized client client_agent client_agent_port client_cli client_four_letter client_recipes client_shell client_tools
-  client_init paddock_shared protocol_config protocol_gssapi protocol_http protocol_reports
+  client_init client_tree paddock_shared protocol_config protocol_gssapi protocol_http protocol_reports
   server_config server_config_settings server_confinement server_console server_etcd_entry)
 # These serve monitoring and logins, or read whole logs.
 set(moderately_optimized protocol_sasl server_admin server_admin_service server_inspect server_logging)

@@ -13,7 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (!nodes.ok()) return 0;
   std::set<std::string> seen;
   Json written = Json::array();
-  for (const TreeNode& node : *nodes) {
+  for (const client::tree::Node& node : *nodes) {
     PADDOCK_CHECK(node.path.empty() || seen.contains(node.path.substr(0, node.path.rfind('/'))),
                   "{} comes before its parent", node.path);
     seen.insert(node.path);

@@ -24,6 +24,7 @@ if(TARGET paddockd)
   paddock_shell_test(shell_minimum_hold minimum_hold.py $<TARGET_FILE:paddockd>)
   paddock_shell_test(shell_copies copies.py $<TARGET_FILE:paddockd>)
   paddock_shell_test(shell_tree_outcomes tree_outcomes.py $<TARGET_FILE:paddockd>)
+  paddock_shell_test(shell_tree_rules tree_rules.py $<TARGET_FILE:paddockd> Rules)
   paddock_shell_test(shell_signals signals.py $<TARGET_FILE:paddockd>)
   paddock_shell_test(shell_terminal terminal.py $<TARGET_FILE:paddockd>)
   paddock_shell_test(shell_transcripts transcripts.py $<TARGET_FILE:paddockd>)
@@ -32,7 +33,7 @@ if(TARGET paddockd)
   paddock_shell_test(shell_advice advice.py $<TARGET_FILE:paddockd> Logins Hints)
   # Not quick: the shell gives its probes two seconds, which a very busy machine can exceed.
   paddock_shell_test(shell_diagnoses advice.py $<TARGET_FILE:paddockd> FailedConnections)
-  paddock_quick(shell_signals shell_transcripts shell_advice shell_minimum_hold shell_profiles)
+  paddock_quick(shell_signals shell_transcripts shell_advice shell_minimum_hold shell_profiles shell_tree_rules)
   foreach(name transcripts options)
     paddock_asan_test(sanitized_shell_${name} paddock
       "${CMAKE_SOURCE_DIR}/tests/harness/in_directory" "${CMAKE_BINARY_DIR}/black-box/sanitized_shell_${name}"

@@ -7,7 +7,7 @@
 
 namespace paddock::client::shell {
 
-ExitCode download_backup(Shell& shell, AdminPort& port, BackupFolder* folder, StoredTree& tree,
+ExitCode download_backup(Shell& shell, AdminPort& port, BackupFolder* folder, tree::SnapshotReader& tree,
                          BackupDownload& download) {
   download = {};
   BlockCutter cutter([&](std::string_view block) {

@@ -8,7 +8,7 @@
 
 #include "client/shell/backups/admin_port.h"
 #include "client/shell/backups/backup_folder.h"
-#include "client/shell/backups/stored_tree.h"
+#include "client/tree/snapshot.h"
 
 namespace paddock::client::shell {
 
@@ -20,7 +20,7 @@ struct BackupDownload {
 
 // Feeds the snapshot to `tree`, and stores its blocks in `folder` unless that is null. The caller lists the
 // backup with BackupFolder::add(). A write fault is not an error here: `tree` is complete all the same.
-ExitCode download_backup(Shell& shell, AdminPort& port, BackupFolder* folder, StoredTree& tree,
+ExitCode download_backup(Shell& shell, AdminPort& port, BackupFolder* folder, tree::SnapshotReader& tree,
                          BackupDownload& download);
 
 // "2026-12-23 02:00:05 (zxid 0x100004f2a)"

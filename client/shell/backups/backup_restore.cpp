@@ -17,6 +17,7 @@
 #include "client/shell/output/progress.h"
 #include "client/shell/trees/subtree.h"
 #include "client/shell/trees/zk_past.h"
+#include "client/tree/plan.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -38,6 +39,13 @@ const char* consequences_of(RestoreScope scope) {
   }
   return "The backup replaces the whole tree. All sessions expire, and no client is served until it is done";
 }
+
+// The paths are in tree order.
+struct RestoreForecast {
+  std::vector<std::string> created, changed, deleted;
+  bool replaces_etcd = false;
+  bool is_empty() const { return created.empty() && changed.empty() && deleted.empty() && !replaces_etcd; }
+};
 
 // The changes of `all` that `known` does not have.
 RestoreForecast further_changes(const RestoreForecast& all, const RestoreForecast& known) {
@@ -139,7 +147,8 @@ class RestoreFromBackup {
 
   ExitCode look_at_present() {
     changes_.reset();
-    StoredTree now(true);
+    tree::PackedNodes nodes;
+    tree::SnapshotReader now(tree::keep_hashes_in(nodes));
     const ExitCode code = download_backup(shell_, port_, keeps_present_ ? &folder_ : nullptr, now, present_);
     if (code != ExitCode::ok && port_.is_out_of_service()) {
       shell_.complain("The restore therefore cannot show its changes or save the present tree");
@@ -147,7 +156,15 @@ class RestoreFromBackup {
     }
     if (code != ExitCode::ok) return code;
     if (present_.write_fault) give_up_keeping(*present_.write_fault);
-    changes_ = forecast(then_, now);
+    RestoreForecast& changes = changes_.emplace();
+    changes.replaces_etcd = then_.etcd_hash() != now.etcd_hash();
+    const tree::Source present = [&](const tree::Take& take) { return nodes.drain(take); };
+    tree::compare(wanted_, present, {.acls = true, .types = true}, [&](const tree::Step& step) {
+      (!step.present ? changes.created
+       : step.wanted ? changes.changed
+                     : changes.deleted)
+          .push_back(step.path());
+    });
     if (scope_ == RestoreScope::znodes) changes_->replaces_etcd = false;
     if (scope_ == RestoreScope::etcd) changes_ = RestoreForecast{{}, {}, {}, changes_->replaces_etcd};
     return ExitCode::ok;
@@ -247,7 +264,7 @@ class RestoreFromBackup {
         shell_.complain("To try the same backup again: --at " + choice_.name());
       return code;
     }
-    const uint64_t nodes = scope_ == RestoreScope::znodes ? then_.by_path().size() : choice_.backup().nodes;
+    const uint64_t nodes = scope_ == RestoreScope::znodes ? wanted_.size() : choice_.backup().nodes;
     const std::string zxid = hex_text(restored.zxid);
     if (scope_ == RestoreScope::etcd) {
       shell_.out().show(fmt::format("Restored etcd's keyspace; it is at revision {}", restored.revision),
@@ -269,7 +286,8 @@ class RestoreFromBackup {
   BackupFolder folder_;
   BackupChoice choice_;
   AdminPort port_;
-  StoredTree then_{true};
+  tree::PackedNodes wanted_;
+  tree::SnapshotReader then_{tree::keep_hashes_in(wanted_)};
 
   std::optional<RestoreForecast> changes_;  // nothing: the server does not serve, so its tree is unknown
   BackupDownload present_;

@@ -54,9 +54,8 @@ ExitCode set_acl(Shell& shell, const Arguments& arguments) {
   if (const ExitCode code = check_digests(shell, arguments, *acl); code != ExitCode::ok) return code;
   std::vector<std::string> paths = {arguments.at(0)};
   if (arguments.has("-R")) {
-    auto found = list_subtree(shell.zk(), paths.front());
-    if (!found) return shell.refuse(found.err, failed_path(found, paths.front()));
-    paths = std::move(found.value);
+    paths.clear();
+    if (const auto error = list_paths(shell.zk(), arguments.at(0), paths)) return report_error(shell, error);
   }
   const auto outcomes = shell.zk().call_each<Stat>(
       paths.size(),

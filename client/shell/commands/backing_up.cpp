@@ -122,7 +122,7 @@ ExitCode check_backups(Shell& shell, const BackupFolder& folder) {
 }
 
 ExitCode take_backup(Shell& shell, AdminPort& port, BackupFolder& folder, BackupDownload& taken) {
-  StoredTree tree(false);
+  tree::SnapshotReader tree;
   const ExitCode code = download_backup(shell, port, &folder, tree, taken);
   if (code != ExitCode::ok || taken.write_fault) return code;
   if (const Status added = folder.add(taken.backup); !added.ok()) {

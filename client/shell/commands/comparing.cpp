@@ -4,19 +4,15 @@
 #include "client/shell/shell.h"
 #include "client/shell/trees/endpoint.h"
 #include "client/shell/trees/subtree.h"
-#include "client/shell/trees/tree_comparison.h"
 #include "client/shell/trees/zk_past.h"
+#include "client/tree/plan.h"
 
 namespace paddock::client::shell {
 namespace {
 
 constexpr FlagSpec kVersionsFlag{"--versions", "", "also compare the versions and sequence counters"};
 
-Result<Place> place_of(Shell& shell, const std::string& text) {
-  return Place::parse(text, shell.here());
-}
-
-ExitCode read_tree(Shell& shell, const Arguments& arguments, const Place& place, const TakeNode& take) {
+ExitCode read_tree(Shell& shell, const Arguments& arguments, const Place& place, const tree::Take& take) {
   Endpoint end(shell, place);
   if (const ExitCode code = end.open(); code != ExitCode::ok) return code;
   if (arguments.has(kVersionsFlag.name) && place.kind != Place::Kind::snapshot) {
@@ -24,38 +20,33 @@ ExitCode read_tree(Shell& shell, const Arguments& arguments, const Place& place,
       return shell.wrong_usage("diff: --versions needs two servers, because files have no versions");
     if (const ExitCode code = end.probe_counters(); code != ExitCode::ok) return code;
   }
-  return end.source(true, arguments.has("-a"))->read(take);
+  return report_error(shell, end.source({.acls = arguments.has("-a")})(take));
 }
 
-// As the source of a present tree has it: without ephemeral nodes, and the server's own.
-ExitCode read_past(Shell& shell, const Arguments& arguments, const Place& place, const TakeNode& take) {
+ExitCode read_past(Shell& shell, const Arguments& arguments, const Place& place, const tree::Take& take) {
   if (place.kind != Place::Kind::here) return shell.wrong_usage("--at: LEFT must be a node of this server");
-  PastPoint point;
-  PastTree tree;
-  if (const ExitCode code = point_of(shell, arguments, point); code != ExitCode::ok) return code;
-  if (const ExitCode code = tree_at(shell, point, place.path, tree); code != ExitCode::ok) return code;
-  if (tree.nodes.empty()) return shell.refuse(ErrorCode::no_node, place.path);
-  for (PastFound& found : tree.nodes) {
-    if (found.node.purged) return shell.fail(ExitCode::refused, "That value was purged from the history: " + found.path);
-    if (found.node.presence == Presence::hidden) return shell.refuse(ErrorCode::no_auth, found.path);
-    if (!is_part_of_tree(place.path, found.path, found.node.stat)) continue;
-    const std::string below = found.path.substr(place.path == "/" ? 0 : place.path.size());
-    const Stat& stat = found.node.stat;
-    const ExitCode code =
-        take({below == "/" ? "" : below, found.node.data.value_or(""), !found.node.data,
-              arguments.has("-a") ? found.node.acl : std::vector<OwnedAcl>(),
-              NodeVersions{stat.version, stat.aversion, sequence_counter(stat, CounterRule::zookeeper)}});
-    if (code != ExitCode::ok) return code;
+  tree::Nodes nodes;
+  if (const ExitCode code = list_nodes(shell, arguments, place.path, nodes); code != ExitCode::ok)
+    return code;
+  for (; !nodes.empty(); nodes.pop_front()) {
+    tree::Node& node = nodes.front();
+    if (node.state == tree::State::purged)
+      return shell.fail(ExitCode::refused, "That value was purged from the history: " + node.path);
+    if (node.state == tree::State::hidden) return shell.refuse(ErrorCode::no_auth, node.path);
+    if (!tree::is_part_of_tree("", place.path, node)) continue;
+    node.path = tree::path_below(place.path, node.path);
+    node.counter = sequence_counter(node.stat, CounterRule::zookeeper);
+    if (const tree::Error error = take(std::move(node))) return report_error(shell, error);
   }
   return ExitCode::ok;
 }
 
-void show(Shell& shell, const Difference& difference) {
-  const std::string path = difference.path.empty() ? "/" : difference.path;
-  const auto [mark, colour, word] =
-      difference.kind == Difference::Kind::only_left    ? std::tuple("--", "red", "left")
-      : difference.kind == Difference::Kind::only_right ? std::tuple("++", "green", "right")
-                                                        : std::tuple("+-", "yellow", "both");
+// The step would turn the right side into the left one.
+void show_difference(Shell& shell, const tree::Step& step) {
+  const std::string path = step.path().empty() ? "/" : step.path();
+  const auto [mark, colour, word] = step.present == nullptr  ? std::tuple("--", "red", "left")
+                                    : step.wanted == nullptr ? std::tuple("++", "green", "right")
+                                                             : std::tuple("+-", "yellow", "both");
   std::string text = fmt::format("{} {}", mark, path);
   Json row = {{"in", word}, {"path", path}};
   const auto add = [&](const char* name, int64_t left, int64_t right) {
@@ -63,43 +54,39 @@ void show(Shell& shell, const Difference& difference) {
     text += fmt::format(" ({}: {} and {})", name, left, right);
     row[name] = {left, right};
   };
-  if (difference.versions) {
-    const auto& [left, right] = *difference.versions;
-    add("version", left.version, right.version);
-    add("aversion", left.acl_version, right.acl_version);
-    add("counter", left.counter, right.counter);
+  if (step.kind == tree::Step::Kind::change && step.wanted->has_stat) {
+    add("version", step.wanted->stat.version, step.present->stat.version);
+    add("aversion", step.wanted->stat.aversion, step.present->stat.aversion);
+    add("counter", step.wanted->counter, step.present->counter);
   }
   shell.out().row(text, row, {colour});
 }
 
 ExitCode diff(Shell& shell, const Arguments& arguments) {
   if (const ExitCode code = check_places(shell, arguments, PathUse::read); code != ExitCode::ok) return code;
-  const auto left = place_of(shell, arguments.at(0));
+  const auto left = Place::parse(arguments.at(0), shell.here());
   if (!left) return shell.wrong_usage(left.fault().message);
   const bool is_past = arguments.has(kAtFlag.name);
   if (arguments.count() < 2 && !is_past)
     return shell.wrong_usage("diff: RIGHT can be omitted only with --at");
-  const auto right = place_of(shell, arguments.at(arguments.count() - 1));
+  const auto right = Place::parse(arguments.at(arguments.count() - 1), shell.here());
   if (!right) return shell.wrong_usage(right.fault().message);
-  const bool has_versions = arguments.has(kVersionsFlag.name);
-  TreeComparison comparison;
-  const auto take_left = [&](TreeNode node) {
-    if (!has_versions) node.versions.reset();
-    comparison.add_left(std::move(node));
-    return ExitCode::ok;
+  const tree::Aspects aspects{.acls = arguments.has("-a"), .versions = arguments.has(kVersionsFlag.name)};
+  tree::PackedNodes nodes;
+  ExitCode code = (is_past ? read_past : read_tree)(shell, arguments, *left, [&](tree::Node&& node) {
+    node.has_stat = aspects.versions;
+    if (node.state != tree::State::omitted) nodes.add(node);
+    return tree::Error();
+  });
+  if (code != ExitCode::ok) return code;
+  const tree::Source other = [&](const tree::Take& take) {
+    return reported(read_tree(shell, arguments, *right, take));
   };
-  const auto take_right = [&](const TreeNode& node) {
-    comparison.add_right(node);
-    return ExitCode::ok;
-  };
-  const ExitCode read =
-      is_past ? read_past(shell, arguments, *left, take_left) : read_tree(shell, arguments, *left, take_left);
-  if (read != ExitCode::ok) return read;
-  if (const ExitCode code = read_tree(shell, arguments, *right, take_right); code != ExitCode::ok)
-    return code;
-  const std::vector<Difference> differences = comparison.finish();
-  for (const Difference& difference : differences) show(shell, difference);
-  return differences.empty() ? ExitCode::ok : ExitCode::refused;
+  const tree::Error error = tree::compare(nodes, other, aspects, [&](const tree::Step& step) {
+    show_difference(shell, step);
+    code = ExitCode::refused;
+  });
+  return error ? report_error(shell, error) : code;
 }
 
 }  // namespace
@@ -115,8 +102,7 @@ Family comparing_commands() {
                         {kAtFlag.name, kAtFlag.value,
                          "read LEFT at this time or zxid; RIGHT defaults to its current state"}},
               .examples = {"diff /app zk://10.0.0.1:2181/app", "diff json:app.json /app",
-                           "diff snapshot:diverged-100000007.snapshot /",
-                           "diff --at \"1 hour ago\" /app"},
+                           "diff snapshot:diverged-100000007.snapshot /", "diff --at \"1 hour ago\" /app"},
               .least = 1,
               .most = 2,
               .paths = 2,

@@ -65,14 +65,14 @@ ExitCode delete_subtree(Shell& shell, std::string_view command, const std::strin
   if (path == "/") {
     return shell.wrong_usage(fmt::format("{}: will not delete the whole tree; name a node below /", command));
   }
-  auto found = list_subtree(shell.zk(), path);
-  if (!found) return shell.refuse(found.err, failed_path(found, path));
-  std::reverse(found.value.begin(), found.value.end());
+  std::vector<std::string> paths;
+  if (const auto error = list_paths(shell.zk(), path, paths)) return report_error(shell, error);
+  std::reverse(paths.begin(), paths.end());
   // "/app/$NAME" with an unset variable ends with a slash.
   const bool may_be_accident = typed.ends_with('/');
   const auto point = may_be_accident ? current_restore_point(shell, path) : std::nullopt;
   size_t deleted = 0;
-  const ExitCode code = delete_nodes(shell, found.value, deleted);
+  const ExitCode code = delete_nodes(shell, paths, deleted);
   if (may_be_accident && deleted > 0) report_deletion(shell, command, path, deleted, point);
   return code;
 }

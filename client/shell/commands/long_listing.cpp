@@ -8,7 +8,6 @@
 #include "client/shell/output/json_forms.h"
 #include "client/shell/output/text_forms.h"
 #include "client/shell/shell.h"
-#include "client/shell/trees/etcd_paths.h"
 #include "client/shell/trees/subtree.h"
 #include "client/shell/trees/zk_past.h"
 
@@ -46,34 +45,22 @@ ExitCode read_children_now(Shell& shell, const std::string& path, bool watch, Lo
   return ExitCode::ok;
 }
 
-ExitCode read_subtree_now(Shell& shell, const std::string& path, LongListing& listing) {
-  note_walk_lacks_etcd(shell, path);
-  auto found = walk(shell.zk(), path);
-  if (!found) return shell.refuse(found.err, failed_path(found, path));
-  for (Found& node : found.value) listing.nodes.push_back({std::move(node.path), node.stat});
-  return ExitCode::ok;
-}
-
-ExitCode read_listing_at(Shell& shell, const Arguments& arguments, const std::string& path,
-                         LongListing& listing) {
-  PastPoint point;
-  if (const ExitCode code = point_of(shell, arguments, point); code != ExitCode::ok) return code;
-  PastTree tree;
+ExitCode read_listing(Shell& shell, const Arguments& arguments, const std::string& path,
+                      LongListing& listing) {
+  tree::Nodes nodes;
   if (arguments.has("-R")) {
-    if (const ExitCode code = tree_at(shell, point, path, tree); code != ExitCode::ok) return code;
-    if (tree.nodes.empty()) return shell.refuse(ErrorCode::no_node, path);
+    if (const ExitCode code = list_nodes(shell, arguments, path, nodes); code != ExitCode::ok) return code;
   } else {
+    PastPoint point;
+    if (const ExitCode code = point_of(shell, arguments, point); code != ExitCode::ok) return code;
     Children children;
     if (const ExitCode code = children_at(shell, point, path, children); code != ExitCode::ok) return code;
     listing.own_stat = children.stat;
     const auto paths = sorted_child_paths(path, std::move(children.names));
-    if (const ExitCode code = nodes_at(shell, point, paths, tree.nodes); code != ExitCode::ok) return code;
+    if (const ExitCode code = nodes_at(shell, point, paths, nodes); code != ExitCode::ok) return code;
   }
-  for (PastFound& found : tree.nodes) {
-    const bool has_stat = found.node.presence == Presence::present || found.node.purged;
-    listing.nodes.push_back(
-        {std::move(found.path), has_stat ? std::optional(found.node.stat) : std::nullopt});
-  }
+  for (tree::Node& node : nodes)
+    listing.nodes.push_back({std::move(node.path), node.has_stat ? std::optional(node.stat) : std::nullopt});
   return ExitCode::ok;
 }
 
@@ -107,9 +94,9 @@ void show_listing(Output& out, const std::vector<ListedNode>& nodes, bool full_p
 ExitCode list_long(Shell& shell, const Arguments& arguments, const std::string& path) {
   LongListing listing;
   const bool recursive = arguments.has("-R");
-  const ExitCode code = arguments.has(kAtFlag.name) ? read_listing_at(shell, arguments, path, listing)
-                        : recursive                 ? read_subtree_now(shell, path, listing)
-                                    : read_children_now(shell, path, arguments.has("-w"), listing);
+  const ExitCode code = recursive || arguments.has(kAtFlag.name)
+                            ? read_listing(shell, arguments, path, listing)
+                            : read_children_now(shell, path, arguments.has("-w"), listing);
   if (code != ExitCode::ok) return code;
   show_listing(shell.out(), listing.nodes, recursive);
   if (arguments.has("-s") && listing.own_stat) {

@@ -1,9 +1,6 @@
 // cd, pwd and tree: where one stands, and what it looks like there.
-#include <map>
-
 #include "client/shell/output/json_forms.h"
 #include "client/shell/shell.h"
-#include "client/shell/trees/etcd_paths.h"
 #include "client/shell/trees/subtree.h"
 #include "client/shell/trees/tree_drawing.h"
 #include "client/shell/trees/zk_past.h"
@@ -34,56 +31,20 @@ ExitCode pwd(Shell& shell, const Arguments&) {
   return ExitCode::ok;
 }
 
-// The same as walk() finds in a present tree. Nodes are in tree order, so what is below one comes right
-// behind it.
-std::vector<Found> within_limits(const PastTree& tree, const std::string& root, const WalkLimits& limits) {
-  std::vector<Found> all;
-  std::map<std::string, size_t, std::less<>> places;
-  std::map<std::string, size_t, std::less<>> children;
-  for (const auto& [path, node] : tree.nodes) {
-    if (depth_below(root, path) > limits.depth) continue;
-    if (path != root) {
-      const auto parent = places.find(parent_path(path));
-      if (parent == places.end()) continue;  // it was left out
-      if (++children[parent->first] > limits.children) {
-        ++all[parent->second].left_out;
-        continue;
-      }
-    }
-    places.emplace(path, all.size());
-    all.push_back({path, node.stat, 0});
-  }
-  return all;
-}
-
-Outcome<std::vector<Found>> walk_past(Shell& shell, const Arguments& arguments, const std::string& path,
-                                      const WalkLimits& limits, ExitCode& told) {
-  PastPoint point;
-  PastTree tree;
-  told = point_of(shell, arguments, point);
-  if (told == ExitCode::ok) told = tree_at(shell, point, path, tree);
-  if (told == ExitCode::ok && tree.nodes.empty()) return {ErrorCode::no_node, {}};
-  return {ErrorCode::ok, within_limits(tree, path, limits)};
-}
-
 ExitCode tree(Shell& shell, const Arguments& arguments) {
   const std::string path = arguments.count() ? arguments.at(0) : shell.here();
   const auto depth = arguments.count_of("-d", INT32_MAX);
   if (!depth) return shell.wrong_usage(depth.fault().message);
   const auto children = arguments.count_of("-n", kChildrenShown);
   if (!children) return shell.wrong_usage(children.fault().message);
-  const WalkLimits limits{*depth, *children};
-  if (!arguments.has(kAtFlag.name)) note_walk_lacks_etcd(shell, path);
-  ExitCode told = ExitCode::ok;
-  const auto found = arguments.has(kAtFlag.name) ? walk_past(shell, arguments, path, limits, told)
-                                                 : walk(shell.zk(), path, limits);
-  if (told != ExitCode::ok) return told;
-  if (!found) return shell.refuse(found.err, failed_path(found, path));
+  tree::Nodes nodes;
+  if (const ExitCode code = list_nodes(shell, arguments, path, nodes, {*depth, *children}); code != ExitCode::ok)
+    return code;
   if (shell.out().format() == Format::plain) {
-    shell.out().show(draw_tree(path, found.value), {});
+    shell.out().show(draw_tree(path, nodes), {});
     return ExitCode::ok;
   }
-  for (const Found& node : found.value) {
+  for (const tree::Node& node : nodes) {
     shell.out().row("", {{"path", node.path},
                          {"depth", depth_below(path, node.path)},
                          {"children", node.stat.num_children},

@@ -50,9 +50,9 @@ std::string other_quota(Shell& shell, const std::string& path) {
     if (shell.zk().get(limits_path(ancestor)))
       return fmt::format("{} has a parent {} which has a quota", path, ancestor);
   }
-  const auto below = list_subtree(shell.zk(), kQuotaRoot + path);
-  if (!below) return std::string();
-  for (const std::string& node : below.value) {
+  std::vector<std::string> below;
+  if (list_paths(shell.zk(), kQuotaRoot + path, below)) return std::string();
+  for (const std::string& node : below) {
     if (!node.ends_with("/zookeeper_limits") || node == limits_path(path)) continue;
     const std::string_view child = parent_path(node).substr(std::string_view(kQuotaRoot).size());
     return fmt::format("{} has a child {} which has a quota", path, child);

@@ -14,11 +14,10 @@
 namespace paddock::client::shell {
 namespace {
 
-ExitCode list_recursively(Shell& shell, const std::string& path) {
-  note_walk_lacks_etcd(shell, path);
-  const auto found = list_subtree(shell.zk(), path);
-  if (!found) return shell.refuse(found.err, failed_path(found, path));
-  for (const std::string& node : found.value) shell.out().row(node, {{"path", node}});
+ExitCode list_recursively(Shell& shell, const Arguments& arguments, const std::string& path) {
+  tree::Nodes nodes;
+  if (const ExitCode code = list_nodes(shell, arguments, path, nodes); code != ExitCode::ok) return code;
+  for (const tree::Node& node : nodes) shell.out().row(node.path, {{"path", node.path}});
   return ExitCode::ok;
 }
 
@@ -38,23 +37,16 @@ ExitCode show_children(Shell& shell, const Arguments& arguments, Children childr
 ExitCode list_past(Shell& shell, const Arguments& arguments, const std::string& path) {
   PastPoint point;
   if (const ExitCode code = point_of(shell, arguments, point); code != ExitCode::ok) return code;
-  if (!arguments.has("-R")) {
-    Children children;
-    const ExitCode code = children_at(shell, point, path, children);
-    return code == ExitCode::ok ? show_children(shell, arguments, std::move(children)) : code;
-  }
-  PastTree tree;
-  if (const ExitCode code = tree_at(shell, point, path, tree); code != ExitCode::ok) return code;
-  if (tree.nodes.empty()) return shell.refuse(ErrorCode::no_node, path);
-  for (const PastFound& found : tree.nodes) shell.out().row(found.path, {{"path", found.path}});
-  return ExitCode::ok;
+  Children children;
+  const ExitCode code = children_at(shell, point, path, children);
+  return code == ExitCode::ok ? show_children(shell, arguments, std::move(children)) : code;
 }
 
 ExitCode ls(Shell& shell, const Arguments& arguments) {
   const std::string path = arguments.count() ? arguments.at(0) : shell.here();
   if (arguments.has("-l")) return list_long(shell, arguments, path);
+  if (arguments.has("-R")) return list_recursively(shell, arguments, path);
   if (arguments.has(kAtFlag.name)) return list_past(shell, arguments, path);
-  if (arguments.has("-R")) return list_recursively(shell, path);
   const bool watch = arguments.has("-w");
   auto children = shell.zk().call<Children>(
       [=](Client& client, Callback<Children> done) { client.children(path, watch, std::move(done)); });

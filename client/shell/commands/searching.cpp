@@ -24,11 +24,10 @@ ExitCode find(Shell& shell, const Arguments& arguments) {
   if (!bytes) return shell.wrong_usage(bytes.fault().message);
   const std::string glob = arguments.has("-name") ? arguments.text("-name") : "*";
   const int flags = arguments.has("-i") ? FNM_CASEFOLD : 0;
-  note_walk_lacks_etcd(shell, path);
-  const auto found = walk(shell.zk(), path, {*depth, SIZE_MAX});
-  if (!found) return shell.refuse(found.err, failed_path(found, path));
+  tree::Nodes nodes;
+  if (const ExitCode code = list_nodes(shell, arguments, path, nodes, {*depth}); code != ExitCode::ok) return code;
   bool any = false;
-  for (const Found& node : found.value) {
+  for (const tree::Node& node : nodes) {
     const std::string name(last_component(node.path));
     const bool matches = ::fnmatch(glob.c_str(), name.c_str(), flags) == 0 &&
                          (!arguments.has("-e") || is_ephemeral(node.stat)) &&
@@ -43,18 +42,17 @@ ExitCode find(Shell& shell, const Arguments& arguments) {
 }
 
 // What `grep` says about one node; true: something.
-bool search_node(Shell& shell, const Arguments& arguments, const Pattern& pattern, const Found& node,
-                 const NodeData& data) {
+bool search_node(Shell& shell, const Arguments& arguments, const Pattern& pattern, const tree::Node& node) {
   const bool list = arguments.has("-l");
-  if (list || !is_utf8(data.data)) {
-    if (!pattern.matches(data.data)) return false;
+  if (list || !is_utf8(node.bytes())) {
+    if (!pattern.matches(node.bytes())) return false;
     const std::string text = list ? node.path : node.path + ": binary data matches";
     shell.out().row(text, {{"path", node.path}});
     return true;
   }
   bool any = false;
   size_t number = 0;
-  for (const std::string_view line : lines_of(data.data)) {
+  for (const std::string_view line : lines_of(node.bytes())) {
     ++number;
     if (!pattern.matches(line)) continue;
     any = true;
@@ -72,14 +70,15 @@ ExitCode grep(Shell& shell, const Arguments& arguments) {
   const auto pattern = Pattern::compile(arguments.at(0), arguments.has("-F"), arguments.has("-i"));
   if (!pattern) return shell.wrong_usage("grep: " + pattern.fault().message);
   note_walk_lacks_etcd(shell, path);
-  const auto found = walk(shell.zk(), path);
-  if (!found) return shell.refuse(found.err, failed_path(found, path));
-  bool any = false;
-  const ErrorCode err = read_each(shell.zk(), found.value, [&](const Found& node, const NodeData& data) {
-    any = search_node(shell, arguments, pattern.value(), node, data) || any;
-    return true;
+  TreeSession session(shell.zk());
+  bool exists = false, any = false;
+  const tree::Error error = tree::read_trees(session, {path}, {}, [&](tree::Node&& node) {
+    exists = true;
+    any = search_node(shell, arguments, pattern.value(), node) || any;
+    return tree::Error();
   });
-  if (err != ErrorCode::ok) return shell.refuse(err, path);
+  if (error) return report_error(shell, error);
+  if (!exists) return shell.refuse(ErrorCode::no_node, path);
   return any ? ExitCode::ok : ExitCode::refused;
 }
 
@@ -89,10 +88,9 @@ ExitCode du(Shell& shell, const Arguments& arguments) {
   if (!depth) return shell.wrong_usage(depth.fault().message);
   const auto limit = arguments.count_of("-n", kRowsOfUsage);
   if (!limit) return shell.wrong_usage(limit.fault().message);
-  note_walk_lacks_etcd(shell, path);
-  const auto found = walk(shell.zk(), path);
-  if (!found) return shell.refuse(found.err, failed_path(found, path));
-  std::vector<Usage> rows = usage_of(path, found.value, *depth);
+  tree::Nodes nodes;
+  if (const ExitCode code = list_nodes(shell, arguments, path, nodes); code != ExitCode::ok) return code;
+  std::vector<Usage> rows = usage_of(path, nodes, *depth);
   const size_t left_out = rows.size() > *limit ? rows.size() - *limit : 0;
   rows.resize(rows.size() - left_out);
   for (const Usage& row : rows) {

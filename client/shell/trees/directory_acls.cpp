@@ -25,7 +25,7 @@ Status DirectoryAcls::load() {
   if (!input) return input.fault();
   auto nodes = read_json_tree(input->get(), {.acls_only = true});
   if (!nodes) return make_fault("{}, {}", file_.string(), nodes.fault().message);
-  for (TreeNode& node : nodes.value()) acls_[node.path] = std::move(node.acl);
+  for (size_t i = 0; i < nodes->size(); ++i) acls_[std::string(nodes->path(i))] = nodes->at(i).acl;
   return ok_status();
 }
 

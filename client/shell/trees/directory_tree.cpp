@@ -29,25 +29,23 @@ bool write_bytes(const fs::path& file, std::string_view bytes) {
 }
 
 // What a node's file or folder says, without its children.
-std::optional<TreeNode> node_at(const fs::path& file) {
+std::optional<tree::Node> node_at(const fs::path& file) {
   std::error_code err;
   const bool folder = fs::is_directory(file, err);
   if (!folder && !fs::exists(file, err)) return std::nullopt;
-  TreeNode node;
+  tree::Node node;
   const auto data = read_file(folder ? file / kData : file);
-  node.null = !data;
   if (data) node.data = *data;
   return node;
 }
 
 // As node_at(), for a source. Data that cannot be read is an error, because it would be copied as null.
-Result<TreeNode> source_node_at(const fs::path& file, size_t max_data) {
+Result<tree::Node> source_node_at(const fs::path& file, size_t max_data) {
   std::error_code err;
   const bool folder = fs::is_directory(file, err);
   const fs::path data_file = folder ? file / kData : file;
-  TreeNode node;
-  node.null = folder && fs::symlink_status(data_file, err).type() == fs::file_type::not_found;
-  if (node.null) return node;
+  tree::Node node;
+  if (folder && fs::symlink_status(data_file, err).type() == fs::file_type::not_found) return node;
   // Opening a named pipe would block.
   if (fs::is_other(data_file, err)) return make_fault("{} is not a regular file", data_file.string());
   auto data = read_file(data_file, max_data);
@@ -105,50 +103,51 @@ std::string node_name_of(std::string_view file_name) {
   return name;
 }
 
-ExitCode DirectorySource::read(const TakeNode& take) {
+tree::Error DirectorySource::operator()(const tree::Take& take) {
   std::error_code err;
   if (!fs::is_directory(folder_, err)) {
-    return shell_.fail(ExitCode::refused, fmt::format("{} is not a directory", folder_));
+    return tree::failure(fmt::format("{} is not a directory", folder_));
   }
   if (acl_) {
     if (const Status loaded = acls_.load(); !loaded) {
-      return shell_.fail(ExitCode::refused, loaded.fault().message);
+      return tree::failure(loaded.fault().message);
     }
   }
   return read_node(folder_, "", take);
 }
 
-ExitCode DirectorySource::read_node(const fs::path& file, const std::string& path, const TakeNode& take) {
+tree::Error DirectorySource::read_node(const fs::path& file, const std::string& path, const tree::Take& take) {
   std::error_code err;
   const bool folder = fs::is_directory(file, err);
+  // A link to a folder may lead back to where we are.
+  if (folder && !path.empty() && fs::is_symlink(file, err))
+    return take({.path = path, .state = tree::State::omitted});
   auto node = source_node_at(file, shell_.options().max_data);
-  if (!node) return shell_.fail(ExitCode::refused, node.fault().message);
+  if (!node) return tree::failure(node.fault().message);
   node->path = path;
   if (acl_) node->acl = acls_.of(path);
-  if (const ExitCode code = take(std::move(*node)); code != ExitCode::ok || !folder) return code;
+  if (tree::Error error = take(std::move(*node)); error || !folder) return error;
   return read_children(file, path + '/', take);
 }
 
-ExitCode DirectorySource::read_children(const fs::path& folder, const std::string& path,
-                                        const TakeNode& take) {
+tree::Error DirectorySource::read_children(const fs::path& folder, const std::string& path,
+                                        const tree::Take& take) {
   std::vector<std::string> names;
   std::error_code err;
   for (fs::directory_iterator entry(folder, err), end; !err && entry != end; entry.increment(err)) {
     const std::string name = entry->path().filename().string();
-    std::error_code ignored;
-    // A link to a folder may lead back to where we are.
-    const bool loops = entry->is_symlink(ignored) && entry->is_directory(ignored);
-    if (!name.starts_with('.') && !loops) names.push_back(name);
+    if (!name.starts_with('.')) names.push_back(name);
   }
-  if (err) return shell_.fail(ExitCode::refused, fmt::format("{}: {}", folder.string(), err.message()));
+  if (err) return tree::failure(fmt::format("{}: {}", folder.string(), err.message()));
   std::sort(names.begin(), names.end());
   for (const std::string& name : names) {
     const std::string whole = path + node_name_of(name);
-    const ExitCode code =
-        goes_on(name) ? read_children(folder / name, whole, take) : read_node(folder / name, whole, take);
-    if (code != ExitCode::ok) return code;
+    const bool is_piece = goes_on(name) && !fs::is_symlink(folder / name, err);
+    tree::Error error =
+        is_piece ? read_children(folder / name, whole, take) : read_node(folder / name, whole, take);
+    if (error) return error;
   }
-  return ExitCode::ok;
+  return {};
 }
 
 bool DirectorySink::make_folder(const fs::path& file) {
@@ -168,15 +167,15 @@ bool DirectorySink::make_way(const fs::path& file) {
   return make_way(above) && (fs::is_directory(above, err) || fs::create_directory(above, err));
 }
 
-bool DirectorySink::write_node(const fs::path& file, const TreeNode& node) {
+bool DirectorySink::write_node(const fs::path& file, const tree::Node& node) {
   std::error_code err;
   const bool root = node.path.empty();
-  if (node.null || root) {
-    if (node.null && fs::is_regular_file(file, err)) fs::remove(file, err);
+  if (!node.data || root) {
+    if (!node.data && fs::is_regular_file(file, err)) fs::remove(file, err);
     if (!make_folder(file)) return false;
   }
   const fs::path data = fs::is_directory(file, err) ? file / kData : file;
-  if (!node.null) return write_bytes(data, node.data);
+  if (node.data) return write_bytes(data, *node.data);
   fs::remove(data, err);
   return !err;
 }
@@ -186,9 +185,10 @@ ExitCode DirectorySink::fail(const fs::path& file) {
                      fmt::format("cannot write {}: {}", file.string(), std::strerror(errno)));
 }
 
-ExitCode DirectorySink::put(TreeNode node) {
+ExitCode DirectorySink::put(const tree::Node& node) {
   const fs::path file = file_of(folder_, node.path);
   std::error_code err;
+  if (node.state == tree::State::omitted) return ExitCode::ok;
   if (node.path.empty() && !options_.overwrite && fs::exists(file, err) && !fs::is_empty(file, err)) {
     return shell_.fail(ExitCode::refused, fmt::format("{} already exists (--overwrite)", file.string()));
   }
@@ -199,7 +199,7 @@ ExitCode DirectorySink::put(TreeNode node) {
   }
   if (!node.path.empty() && !make_way(file)) return fail(file);
   const auto before = node_at(file);
-  const bool same = before && before->data == node.data && before->null == node.null;
+  const bool same = before && before->data == node.data;
   if (!same && !write_node(file, node)) return fail(file);
   ++(!before ? counts_.created : same ? counts_.unchanged : counts_.changed);
   put_.insert(file);

@@ -15,7 +15,7 @@
 
 #include "client/shell/shell.h"
 #include "client/shell/trees/directory_acls.h"
-#include "client/shell/trees/tree_node.h"
+#include "client/tree/apply.h"
 
 namespace paddock::client::shell {
 
@@ -24,16 +24,17 @@ namespace paddock::client::shell {
 std::string file_name_of(std::string_view node_name);
 std::string node_name_of(std::string_view file_name);
 
-class DirectorySource : public TreeSource {
+// A tree::Source.
+class DirectorySource {
  public:
   DirectorySource(Shell& shell, std::string folder, bool acl = false)
       : shell_(shell), folder_(std::move(folder)), acl_(acl), acls_(folder_) {}
-  ExitCode read(const TakeNode& take) override;
+  tree::Error operator()(const tree::Take& take);
 
  private:
-  ExitCode read_node(const std::filesystem::path& file, const std::string& path, const TakeNode& take);
+  tree::Error read_node(const std::filesystem::path& file, const std::string& path, const tree::Take& take);
   // `path`: what their paths begin with, the slash included.
-  ExitCode read_children(const std::filesystem::path& folder, const std::string& path, const TakeNode& take);
+  tree::Error read_children(const std::filesystem::path& folder, const std::string& path, const tree::Take& take);
 
   Shell& shell_;
   const std::string folder_;
@@ -47,19 +48,19 @@ struct DirectorySinkOptions {
   bool acl = false;
 };
 
-class DirectorySink : public TreeSink {
+class DirectorySink {
  public:
   DirectorySink(Shell& shell, std::string folder, const DirectorySinkOptions& options)
       : shell_(shell), folder_(std::move(folder)), options_(options), acls_(folder_) {}
 
-  ExitCode put(TreeNode node) override;
-  ExitCode finish() override;
-  const PutCounts& counts() const override { return counts_; }
+  ExitCode put(const tree::Node& node);
+  ExitCode finish();
+  const tree::Report& counts() const { return counts_; }
 
  private:
   // The folder of a node, made of its file if it has none yet.
   bool make_folder(const std::filesystem::path& file);
-  bool write_node(const std::filesystem::path& file, const TreeNode& node);
+  bool write_node(const std::filesystem::path& file, const tree::Node& node);
   // The folders that a long name goes on in.
   bool make_way(const std::filesystem::path& file);
   ExitCode delete_rest();
@@ -70,7 +71,7 @@ class DirectorySink : public TreeSink {
   const DirectorySinkOptions options_;
   DirectoryAcls acls_;
   std::set<std::filesystem::path> put_;
-  PutCounts counts_;
+  tree::Report counts_;
 };
 
 }  // namespace paddock::client::shell

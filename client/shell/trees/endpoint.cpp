@@ -1,10 +1,14 @@
 #include "client/shell/trees/endpoint.h"
 
+#include <cerrno>
+#include <cstring>
+
+#include "client/shell/input/interrupt.h"
 #include "client/shell/trees/directory_tree.h"
 #include "client/shell/trees/etcd_paths.h"
 #include "client/shell/trees/json_tree.h"
-#include "client/shell/trees/snapshot_source.h"
-#include "client/shell/trees/zk_tree.h"
+#include "client/shell/trees/zk_past.h"
+#include "client/tree/snapshot.h"
 
 namespace paddock::client::shell {
 
@@ -28,44 +32,82 @@ ExitCode Endpoint::open() {
 }
 
 ExitCode Endpoint::probe_counters() {
-  const auto traits = probe_server(connection());
+  const auto traits = probe_server(seat().zk);
   counters_ = traits.value.rule;
   return traits ? ExitCode::ok : shell_.refuse(traits.err, place_.path);
 }
 
 Seat Endpoint::seat() {
   if (elsewhere_) return {*elsewhere_, "", place_.path};
-  const auto servers = parse_connect_string(shell_.options().servers);
-  return {shell_.zk(), servers ? servers->chroot : "", place_.path};
+  return {shell_.zk(), chroot_of(shell_), place_.path};
 }
 
-std::unique_ptr<TreeSource> Endpoint::source(bool recursive, bool acl, JsonTreeRules rules) {
-  rules.max_data = shell_.options().max_data;
+tree::Source Endpoint::source(const SourceOptions& options) {
   switch (place_.kind) {
-    case Place::Kind::json:
-      return std::make_unique<JsonSource>(shell_, place_.path, std::move(rules));
+    case Place::Kind::json: {
+      JsonTreeRules rules = options.rules;
+      rules.max_data = shell_.options().max_data;
+      return json_source(place_.path, rules);
+    }
     case Place::Kind::directory:
-      return std::make_unique<DirectorySource>(shell_, place_.path, acl);
+      return DirectorySource(shell_, place_.path, options.acls);
     case Place::Kind::snapshot:
-      return std::make_unique<SnapshotSource>(shell_, place_.path, acl);
+      return [this](const tree::Take& take) { return read_snapshot(take); };
     default:
-      if (recursive && !elsewhere_) note_walk_lacks_etcd(shell_, place_.path);
-      return std::make_unique<ZkSource>(shell_, connection(), place_.path,
-                                        ZkTreeOptions{recursive, acl, counters_});
+      return [this, options](const tree::Take& take) { return read_server(options, take); };
   }
 }
 
-std::unique_ptr<TreeSink> Endpoint::sink(const SinkOptions& options) {
-  switch (place_.kind) {
-    case Place::Kind::json:
-      return std::make_unique<JsonSink>(shell_, place_.path);
-    case Place::Kind::directory:
-      return std::make_unique<DirectorySink>(
-          shell_, place_.path, DirectorySinkOptions{options.overwrite, options.delete_rest, options.acl});
-    default:
-      return std::make_unique<ZkSink>(shell_, connection(), place_.path,
-                                      ZkSinkOptions{options.overwrite, options.delete_rest, options.acl});
+// The listing comes first, so that an unreadable node stops a copy before it has written anything.
+tree::Error Endpoint::read_server(const SourceOptions& options, const tree::Take& take) {
+  const Seat from = seat();
+  if (options.recursive && !elsewhere_) note_walk_lacks_etcd(shell_, from.path);
+  TreeSession session(from.zk);
+  tree::PackedNodes listed;
+  size_t omitted = 0;
+  const tree::Reader reader = tree::server_reader(session, {.acls = options.acls});
+  const tree::Take add = [&](tree::Node&& node) {
+    if (!tree::is_part_of_tree("", from.path, node) && node.path != from.path) {
+      node.state = tree::State::omitted;
+      ++omitted;
+    }
+    listed.add(node);
+    return tree::Error();
+  };
+  tree::Error error = tree::walk({from.path}, reader, add, {options.recursive ? SIZE_MAX : 0});
+  if (error) return error;
+  if (omitted > 0) shell_.complain(fmt::format("{} ephemeral or system nodes are left out", omitted));
+  bool exists = false;
+  error = tree::read_values(session, listed, false, [&](tree::Node&& node) {
+    node.path = tree::path_below(from.path, node.path);
+    node.counter = sequence_counter(node.stat, counters_);
+    exists = exists || node.path.empty();
+    return exists ? take(std::move(node)) : tree::Error();
+  });
+  return error || exists ? error : tree::Failure{ErrorCode::no_node, from.path};
+}
+
+tree::Error Endpoint::read_snapshot(const tree::Take& take) {
+  const auto input = open_input(place_.path);
+  if (!input) return tree::failure(input.fault().message);
+  const auto fail = [this](const std::string& why) { return tree::failure(place_.path + ": " + why); };
+  tree::Error error;
+  tree::SnapshotReader reader([&](tree::Node&& node) {
+    if (!tree::is_part_of_tree("", "/", node)) node.state = tree::State::omitted;
+    if (node.path == "/") node.path.clear();
+    if (!error) error = take(std::move(node));
+  });
+  std::string piece(size_t{1} << 20, '\0');
+  for (size_t size = piece.size(); size == piece.size();) {
+    if (interrupt::requested()) return reported(shell_.interrupted());
+    size = std::fread(piece.data(), 1, piece.size(), input->get());
+    if (std::ferror(input->get()) != 0) return fail(std::strerror(errno));
+    if (const Status added = reader.add({piece.data(), size}); !added.ok())
+      return fail(added.fault().message);
+    if (error) return error;
   }
+  const Status complete = reader.finish();
+  return complete.ok() ? tree::Error() : fail(complete.fault().message);
 }
 
 }  // namespace paddock::client::shell

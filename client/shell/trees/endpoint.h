@@ -1,22 +1,22 @@
-// Endpoint: a Place opened: its source, its sink, and the connection that they need.
+// Endpoint: an opened Place, with the connection that it needs. Owner: one command, on the shell's thread.
+//
+// Failure: a function that returns an exit code has printed the error.
 #pragma once
 
-#include <memory>
 #include <optional>
 
-#include "client/shell/shell.h"
 #include "client/shell/trees/json_tree_parser.h"
 #include "client/shell/trees/place.h"
 #include "client/shell/trees/same_tree.h"
 #include "client/shell/trees/sequence_counter.h"
-#include "client/shell/trees/tree_node.h"
+#include "client/shell/trees/subtree.h"
 
 namespace paddock::client::shell {
 
-struct SinkOptions {
-  bool overwrite = false;
-  bool delete_rest = false;
-  bool acl = false;
+struct SourceOptions {
+  bool recursive = true;
+  bool acls = false;  // the ACLs are required; a source may deliver them anyway
+  JsonTreeRules rules = {};
 };
 
 // Checks the arguments that are plain paths with Shell::check_path().
@@ -26,18 +26,18 @@ class Endpoint {
  public:
   Endpoint(Shell& shell, Place place) : shell_(shell), place_(std::move(place)) {}
 
-  // Connects, where that is needed; complains if it cannot.
+  // Connects if necessary. The other functions require that it has succeeded.
   ExitCode open();
-  // Requires: open() was well; it is a node.
+  // Requires: the place is a node.
   Seat seat();
-  // Makes source() derive sequence counters by this server's rule. Requires the same as seat().
+  // Makes source() derive sequence counters by this server's rule. Requires: the place is a node.
   ExitCode probe_counters();
-  // Requires: open() was well.
-  std::unique_ptr<TreeSource> source(bool recursive, bool acl, JsonTreeRules rules = {});
-  std::unique_ptr<TreeSink> sink(const SinkOptions& options);
+  // The endpoint must outlive the source.
+  tree::Source source(const SourceOptions& options);
 
  private:
-  Connection& connection() { return elsewhere_ ? *elsewhere_ : shell_.zk(); }
+  tree::Error read_server(const SourceOptions& options, const tree::Take& take);
+  tree::Error read_snapshot(const tree::Take& take);
 
   Shell& shell_;
   const Place place_;

@@ -8,26 +8,22 @@
 
 namespace paddock::client::shell {
 
-Json tree_node_json(const TreeNode& node) {
+Json tree_node_json(const tree::Node& node) {
   Json object;
   put_text(object, "path", node.path);
-  put_data(object, node.data, node.null);
+  put_data(object, node.bytes(), !node.data);
   if (!node.acl.empty()) object["acl"] = acl_json(node.acl);
   return object;
 }
 
-ExitCode JsonSource::read(const TakeNode& take) {
-  const auto input = open_input(file_);
-  if (!input) return shell_.fail(ExitCode::refused, input.fault().message);
-  auto nodes = read_json_tree(input->get(), rules_);
-  if (!nodes) {
-    const std::string name = file_ == "-" ? "standard input" : file_;
-    return shell_.fail(ExitCode::refused, fmt::format("{}, {}", name, nodes.fault().message));
-  }
-  for (TreeNode& node : *nodes) {
-    if (const ExitCode code = take(std::move(node)); code != ExitCode::ok) return code;
-  }
-  return ExitCode::ok;
+tree::Source json_source(const std::string& file, const JsonTreeRules& rules) {
+  return [file, rules](const tree::Take& take) {
+    const auto input = open_input(file);
+    if (!input) return tree::failure(input.fault().message);
+    auto nodes = read_json_tree(input->get(), rules);
+    if (nodes) return nodes->drain(take);
+    return tree::failure(fmt::format("{}, {}", file == "-" ? "standard input" : file, nodes.fault().message));
+  };
 }
 
 JsonSink::JsonSink(Shell& shell, std::string file)
@@ -52,7 +48,8 @@ bool JsonSink::write(const std::string& text) {
   return output_ != nullptr && std::fwrite(text.data(), 1, text.size(), output_) == text.size();
 }
 
-ExitCode JsonSink::put(TreeNode node) {
+ExitCode JsonSink::put(const tree::Node& node) {
+  if (node.state == tree::State::omitted) return ExitCode::ok;
   if (!write((counts_.created == 0 ? "[\n" : ",\n") + tree_node_json(node).dump())) return fail();
   ++counts_.created;
   return ExitCode::ok;

@@ -14,34 +14,24 @@
 
 #include "client/shell/shell.h"
 #include "client/shell/trees/json_tree_parser.h"
-#include "client/shell/trees/tree_node.h"
+#include "client/tree/apply.h"
 
 namespace paddock::client::shell {
 
 // --- Pure
-Json tree_node_json(const TreeNode& node);
+Json tree_node_json(const tree::Node& node);
 
 // `file`: "-" for standard input or output.
-class JsonSource : public TreeSource {
- public:
-  JsonSource(Shell& shell, std::string file, JsonTreeRules rules = {})
-      : shell_(shell), file_(std::move(file)), rules_(std::move(rules)) {}
-  ExitCode read(const TakeNode& take) override;
-
- private:
-  Shell& shell_;
-  const std::string file_;
-  const JsonTreeRules rules_;
-};
+tree::Source json_source(const std::string& file, const JsonTreeRules& rules = {});
 
 // The file is replaced when all is written.
-class JsonSink : public TreeSink {
+class JsonSink {
  public:
   JsonSink(Shell& shell, std::string file);
-  ~JsonSink() override;
-  ExitCode put(TreeNode node) override;
-  ExitCode finish() override;
-  const PutCounts& counts() const override { return counts_; }
+  ~JsonSink();
+  ExitCode put(const tree::Node& node);
+  ExitCode finish();
+  const tree::Report& counts() const { return counts_; }
 
  private:
   bool write(const std::string& text);
@@ -51,7 +41,7 @@ class JsonSink : public TreeSink {
   const std::string file_;
   const std::string temporary_;  // empty: standard output
   std::FILE* output_ = nullptr;  // of the temporary file
-  PutCounts counts_;
+  tree::Report counts_;
 };
 
 }  // namespace paddock::client::shell

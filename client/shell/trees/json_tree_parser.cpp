@@ -6,7 +6,6 @@
 #include <istream>
 #include <optional>
 #include <span>
-#include <unordered_map>
 #include <unordered_set>
 
 #include "client/shell/output/table.h"
@@ -126,7 +125,7 @@ class JsonTreeBuilder final : public nlohmann::json_sax<Json> {
  public:
   JsonTreeBuilder(JsonInput& input, const JsonTreeRules& rules) : input_(input), rules_(rules) {}
 
-  Result<std::vector<TreeNode>> finish() {
+  Result<tree::PackedNodes> finish() {
     if (const auto& fault = input_.fault(); fault && (!fault_ || is_syntax_error_)) fail(fault->message);
     if (!fault_) check_structure();
     if (fault_) return *fault_;
@@ -141,12 +140,12 @@ class JsonTreeBuilder final : public nlohmann::json_sax<Json> {
 
   bool start_object(size_t) override {
     if (level_ == Level::acl) {
-      nodes_.back().acl.emplace_back();
+      node_.acl.emplace_back();
       acl_fields_.clear();
       return enter(Level::acl_entry);
     }
     if (level_ != Level::list) return wrong_type();
-    nodes_.emplace_back();
+    node_ = {};
     lines_.push_back(input_.line());
     node_fields_.clear();
     return enter(Level::node);
@@ -179,18 +178,16 @@ class JsonTreeBuilder final : public nlohmann::json_sax<Json> {
     if (!bytes) return fail(fmt::format(R"("{}" is not valid base64)", key_));
     if (bytes->size() > rules_.max_data) return fail(data_too_large("a value", rules_.max_data).message);
     if (field_ == "perms") return set_permissions(*bytes);
-    TreeNode& node = nodes_.back();
     if (level_ == Level::node) {
-      (field_ == "path" ? node.path : node.data) = std::move(*bytes);
+      (field_ == "path" ? node_.path : node_.data.emplace()) = std::move(*bytes);
     } else {
-      (field_ == "scheme" ? node.acl.back().scheme : node.acl.back().id) = std::move(*bytes);
+      (field_ == "scheme" ? node_.acl.back().scheme : node_.acl.back().id) = std::move(*bytes);
     }
     return true;
   }
 
   bool null() override {
     if (level_ != Level::node || key_ != "data") return wrong_type();
-    nodes_.back().null = true;
     return true;
   }
 
@@ -198,7 +195,7 @@ class JsonTreeBuilder final : public nlohmann::json_sax<Json> {
     if (level_ != Level::acl_entry || field_ != "perms" || number != static_cast<int32_t>(number)) {
       return wrong_type();
     }
-    nodes_.back().acl.back().perms = static_cast<int32_t>(number);
+    node_.acl.back().perms = static_cast<int32_t>(number);
     return true;
   }
   bool number_unsigned(uint64_t number) override {
@@ -245,7 +242,7 @@ class JsonTreeBuilder final : public nlohmann::json_sax<Json> {
   bool set_permissions(std::string_view letters) {
     const auto perms = parse_permissions(letters);
     if (!perms) return fail(fmt::format(R"("perms" is {}; use the letters cdrwa)", excerpt_of(letters)));
-    nodes_.back().acl.back().perms = *perms;
+    node_.acl.back().perms = *perms;
     return true;
   }
 
@@ -253,12 +250,12 @@ class JsonTreeBuilder final : public nlohmann::json_sax<Json> {
     for (const JsonField& field : kAclFields) {
       if (!has(acl_fields_, field.name)) return fail(fmt::format(R"(an ACL entry lacks "{}")", field.name));
     }
-    if (nodes_.back().acl.back().scheme.empty()) return fail(R"("scheme" is empty)");
+    if (node_.acl.back().scheme.empty()) return fail(R"("scheme" is empty)");
     return enter(Level::acl);
   }
 
   bool end_node() {
-    const std::string& path = nodes_.back().path;
+    const std::string& path = node_.path;
     const auto reject = [&](std::string_view cause) {
       return fail_at(lines_.back(), fmt::format("the node {} {}", excerpt_of(path), cause));
     };
@@ -271,41 +268,40 @@ class JsonTreeBuilder final : public nlohmann::json_sax<Json> {
     if (!rules_.acls_only && !has(node_fields_, "data")) {
       return reject(R"(lacks the field "data"; write "data":null for a node without data)");
     }
+    nodes_.add(node_);
     return enter(Level::list);
   }
 
   bool check_structure() {
-    if (nodes_.empty() && !rules_.acls_only)
+    if (nodes_.size() == 0 && !rules_.acls_only)
       return fail(R"(the list is empty; a tree has at least the root "")");
-    std::unordered_map<std::string_view, size_t> positions;
     for (size_t i = 0; i < nodes_.size(); ++i) {
-      const auto [first, is_new] = positions.emplace(nodes_[i].path, i);
-      if (is_new) continue;
-      return fail_at(lines_[i], fmt::format("the node {} is already in line {}", excerpt_of(nodes_[i].path),
-                                            lines_[first->second]));
+      const size_t first = nodes_.find(nodes_.path(i)).value_or(i);
+      if (first == i) continue;
+      return fail_at(lines_[i], fmt::format("the node {} is already in line {}", excerpt_of(nodes_.path(i)),
+                                            lines_[first]));
     }
-    return rules_.acls_only || check_parents(positions);
+    return rules_.acls_only || check_parents();
   }
 
-  bool check_parents(const std::unordered_map<std::string_view, size_t>& positions) {
-    std::unordered_set<std::string> at_destination;
-    bool parents_come_first = true;
+  bool check_parents() {
+    std::unordered_set<std::string_view> at_destination;
+    bool needs_sorting = false;
+    std::string_view path;
     for (size_t i = 0; i < nodes_.size(); ++i) {
-      const std::string& path = nodes_[i].path;
+      const std::string_view previous = std::exchange(path, nodes_.path(i));
+      const std::string_view parent = path.substr(0, path.rfind('/'));
       if (path.empty()) continue;
-      const std::string parent = path.substr(0, path.rfind('/'));
-      if (const auto found = positions.find(parent); found != positions.end()) {
-        parents_come_first = parents_come_first && found->second < i;
+      if (const auto found = nodes_.find(parent)) {
+        needs_sorting =
+            needs_sorting || *found > i || (rules_.for_server && !is_at_or_below(previous, parent));
       } else if (at_destination.insert(parent).second &&
-                 !(rules_.destination_has && rules_.destination_has(parent))) {
+                 !(rules_.destination_has && rules_.destination_has(std::string(parent)))) {
         return fail_at(lines_[i], fmt::format("the parent {} of the node {} is missing", excerpt_of(parent),
                                               excerpt_of(path)));
       }
     }
-    if (!parents_come_first) {
-      std::sort(nodes_.begin(), nodes_.end(),
-                [](const TreeNode& a, const TreeNode& b) { return tree_less(a.path, b.path); });
-    }
+    if (needs_sorting || !at_destination.empty()) nodes_.sort();
     return true;
   }
 
@@ -316,7 +312,8 @@ class JsonTreeBuilder final : public nlohmann::json_sax<Json> {
   std::string_view field_;  // the field that it gives: "data"
   Fields node_fields_;
   Fields acl_fields_;
-  std::vector<TreeNode> nodes_;
+  tree::Node node_;
+  tree::PackedNodes nodes_;
   std::vector<size_t> lines_;  // where each of nodes_ starts
   std::optional<Fault> fault_;
   bool is_syntax_error_ = false;
@@ -324,7 +321,7 @@ class JsonTreeBuilder final : public nlohmann::json_sax<Json> {
 
 }  // namespace
 
-Result<std::vector<TreeNode>> read_json_tree(std::FILE* input, const JsonTreeRules& rules) {
+Result<tree::PackedNodes> read_json_tree(std::FILE* input, const JsonTreeRules& rules) {
   JsonInput buffer(input, rules.max_data);
   std::istream stream(&buffer);
   JsonTreeBuilder builder(buffer, rules);
@@ -332,12 +329,16 @@ Result<std::vector<TreeNode>> read_json_tree(std::FILE* input, const JsonTreeRul
   return builder.finish();
 }
 
-Result<std::vector<TreeNode>> parse_json_tree(std::string_view text, const JsonTreeRules& rules) {
+Result<std::vector<tree::Node>> parse_json_tree(std::string_view text, const JsonTreeRules& rules) {
   std::string bytes(text);
   const InputFile input(::fmemopen(bytes.data(), bytes.size(), "rb"),
                         [](std::FILE* file) { std::fclose(file); });
   if (!input) return make_fault("cannot read: {}", std::strerror(errno));
-  return read_json_tree(input.get(), rules);
+  const auto packed = read_json_tree(input.get(), rules);
+  if (!packed) return packed.fault();
+  std::vector<tree::Node> nodes(packed->size());
+  for (size_t i = 0; i < nodes.size(); ++i) nodes[i] = packed->at(i);
+  return nodes;
 }
 
 }  // namespace paddock::client::shell

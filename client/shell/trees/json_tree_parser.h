@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "client/shell/input/file_bytes.h"
-#include "client/shell/trees/tree_node.h"
+#include "client/tree/source.h"
 
 namespace paddock::client::shell {
 
@@ -21,7 +21,8 @@ struct JsonTreeRules {
   size_t max_data = kDefaultMaxData;
   // The input is the ACL list of a directory: its entries have no data and need no parents.
   bool acls_only = false;
-  // The nodes will be created on a server, so their names must be valid there.
+  // The nodes will be created on a server, so their names must be valid there, and each subtree must
+  // come in one piece.
   bool for_server = false;
   // Says whether the destination already has a parent that the input lacks. Null: the input needs all
   // parents.
@@ -29,7 +30,7 @@ struct JsonTreeRules {
 };
 
 // Returns the nodes with every parent before its children. The input is UTF-8 or UTF-16.
-Result<std::vector<TreeNode>> read_json_tree(std::FILE* input, const JsonTreeRules& rules);
-Result<std::vector<TreeNode>> parse_json_tree(std::string_view text, const JsonTreeRules& rules = {});
+Result<tree::PackedNodes> read_json_tree(std::FILE* input, const JsonTreeRules& rules);
+Result<std::vector<tree::Node>> parse_json_tree(std::string_view text, const JsonTreeRules& rules = {});
 
 }  // namespace paddock::client::shell

@@ -4,7 +4,7 @@
 //   zk://HOST:PORT[,...]/app a node of another one
 //   json:FILE                a file (json_tree.h); json:- is standard input or output
 //   dir:FOLDER               a folder of files (directory_tree.h)
-//   snapshot:FILE            a ZooKeeper snapshot (snapshot_source.h); only diff reads it
+//   snapshot:FILE            a ZooKeeper snapshot (client/tree/snapshot.h); only diff reads it
 #pragma once
 
 #include <string>

@@ -12,7 +12,7 @@ struct Line {
   std::string text;
 };
 
-std::vector<Line> lines_of(const std::string& root, const std::vector<Found>& nodes) {
+std::vector<Line> lines_of(const std::string& root, const tree::Nodes& nodes) {
   std::vector<Line> lines;
   // What was left out of a node comes behind everything that is below it.
   std::vector<Line> pending;
@@ -22,7 +22,7 @@ std::vector<Line> lines_of(const std::string& root, const std::vector<Found>& no
       pending.pop_back();
     }
   };
-  for (const Found& node : nodes) {
+  for (const tree::Node& node : nodes) {
     const size_t depth = depth_below(root, node.path);
     settle(depth);
     lines.push_back({depth, depth == 0 ? root : std::string(last_component(node.path))});
@@ -34,7 +34,7 @@ std::vector<Line> lines_of(const std::string& root, const std::vector<Found>& no
 
 }  // namespace
 
-std::string draw_tree(const std::string& root, const std::vector<Found>& nodes) {
+std::string draw_tree(const std::string& root, const tree::Nodes& nodes) {
   const std::vector<Line> lines = lines_of(root, nodes);
   // From the end: at each level, whether a later line continues it.
   std::vector<std::string> drawn(lines.size());

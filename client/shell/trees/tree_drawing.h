@@ -14,6 +14,6 @@ namespace paddock::client::shell {
 //   ├── a
 //   │   └── b
 //   └── (+3 more)
-std::string draw_tree(const std::string& root, const std::vector<Found>& nodes);
+std::string draw_tree(const std::string& root, const tree::Nodes& nodes);
 
 }  // namespace paddock::client::shell

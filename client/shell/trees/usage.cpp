@@ -4,10 +4,10 @@
 
 namespace paddock::client::shell {
 
-std::vector<Usage> usage_of(const std::string& root, const std::vector<Found>& nodes, size_t depth) {
+std::vector<Usage> usage_of(const std::string& root, const tree::Nodes& nodes, size_t depth) {
   std::vector<Usage> all;
   std::vector<size_t> open;  // the rows that the next node may belong to, by depth
-  for (const Found& node : nodes) {
+  for (const tree::Node& node : nodes) {
     const size_t level = depth_below(root, node.path);
     open.resize(std::min(open.size(), level));
     if (level <= depth) {

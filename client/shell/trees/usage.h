@@ -18,6 +18,6 @@ struct Usage {
 
 // One for `root` and one for each node up to `depth` levels below it, each with all that is below it; the
 // root first, then by size. `nodes`: the whole subtree.
-std::vector<Usage> usage_of(const std::string& root, const std::vector<Found>& nodes, size_t depth);
+std::vector<Usage> usage_of(const std::string& root, const tree::Nodes& nodes, size_t depth);
 
 }  // namespace paddock::client::shell

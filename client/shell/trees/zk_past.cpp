@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
-#include <span>
+#include <unordered_map>
 #include <utility>
 
 #include "client/shell/input/interrupt.h"
@@ -12,6 +12,7 @@
 #include "client/shell/output/text_forms.h"
 #include "client/shell/trees/etcd_paths.h"
 #include "client/shell/trees/subtree.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -68,9 +69,25 @@ ExitCode refuse_absent(Shell& shell, const std::string& path) {
   return shell.refuse(ErrorCode::no_node, path);
 }
 
-// Reads the nodes of one level, and leaves out those that did not exist.
-ExitCode read_level(Shell& shell, const PastPoint& point, const std::vector<std::string>& paths,
-                    std::vector<PastFound>& found, Progress& progress) {
+void take_version(tree::Node& node, NodeVersion& version) {
+  if (version.presence == Presence::absent) node.state = tree::State::absent;
+  if (version.presence == Presence::hidden)
+    node.state = version.purged ? tree::State::purged : tree::State::hidden;
+  node.has_stat = node.has_type = version.presence == Presence::present || version.purged;
+  node.is_masked = !version.acl_is_whole && std::ranges::count(version.acl, "digest", &OwnedAcl::scheme) > 0;
+  node.data = std::move(version.data);
+  node.acl.swap(version.acl);
+  node.stat = version.stat;
+  node.type = version.owner;
+  node.counter = version.creations;
+  node.later_changes = version.later_changes;
+}
+
+ExitCode read_past_nodes(Shell& shell, const PastPoint& point, std::vector<tree::Visit>& batch,
+                         Progress& progress) {
+  std::vector<std::string> paths;
+  paths.reserve(batch.size());
+  for (const tree::Visit& visit : batch) paths.push_back(visit.node.path);
   // The server looks up every path of a request, but large values let it answer only a few.
   size_t most = kMostPastPaths;
   for (size_t first = 0; first < paths.size();) {
@@ -80,35 +97,26 @@ ExitCode read_level(Shell& shell, const PastPoint& point, const std::vector<std:
     const size_t asked = query.paths.size();
     PastView view;
     if (const ExitCode code = ask_past(shell, std::move(query), view); code != ExitCode::ok) return code;
-    if (view.nodes.empty()) return shell.refuse(ErrorCode::marshalling_error, paths[first]);
+    if (view.nodes.empty() || view.nodes.size() > asked)
+      return shell.refuse(ErrorCode::marshalling_error, paths[first]);
     most = view.nodes.size() < asked ? view.nodes.size() : most + most / 2 + 1;
-    for (NodeVersion& node : view.nodes) {
-      if (node.presence != Presence::absent) found.push_back({paths[first], std::move(node)});
-      ++first;
-    }
+    for (NodeVersion& version : view.nodes) take_version(batch[first++].node, version);
     progress.add(view.nodes.size());
     if (interrupt::requested()) return shell.interrupted();
   }
   return ExitCode::ok;
 }
 
-ExitCode list_one(Shell& shell, const PastPoint& point, const std::string& parent,
-                  std::vector<std::string>& found) {
-  Children children;
-  if (const ExitCode code = children_at(shell, point, parent, children); code != ExitCode::ok) return code;
-  for (const std::string& name : children.names) found.push_back(join_path(parent, name));
-  return ExitCode::ok;
-}
-
-// Finds the paths of the children of `parents`, with many parents in each request.
-ExitCode list_level(Shell& shell, const PastPoint& point, std::span<const PastFound> level,
-                    std::vector<std::string>& found) {
+// Lists many parents in each request.
+ExitCode list_past_children(Shell& shell, const PastPoint& point, std::vector<tree::Visit>& batch) {
   std::vector<std::string> parents;
   std::vector<size_t> bytes;  // estimated size of the children's paths
-  for (const auto& [path, node] : level) {
-    if ((node.presence != Presence::present && !node.purged) || node.stat.num_children <= 0) continue;
-    parents.push_back(path);
-    bytes.push_back(static_cast<size_t>(node.stat.num_children) * (path.size() + kUsualNameBytes));
+  std::unordered_map<std::string_view, std::vector<std::string>*> lists;
+  for (auto& [node, children, levels] : batch) {
+    if (levels == 0 || !node.has_stat || node.stat.num_children <= 0) continue;
+    parents.push_back(node.path);
+    bytes.push_back(static_cast<size_t>(node.stat.num_children) * (node.path.size() + kUsualNameBytes));
+    lists[node.path] = &children;
   }
   bool knows_families = true;
   for (size_t first = 0; first < parents.size();) {
@@ -123,13 +131,19 @@ ExitCode list_level(Shell& shell, const PastPoint& point, std::span<const PastFo
       query.paths = paths_at_once(parents, first, count);
       const Outcome<PastView> view = try_past(shell, std::move(query));
       knows_families = view.err != ErrorCode::bad_arguments;  // earlier servers do not
-      found.insert(found.end(), view.value.names.begin(), view.value.names.end());
+      for (const std::string& path : view.value.names) {
+        const auto list = path.starts_with('/') ? lists.find(parent_path(path)) : lists.end();
+        if (list == lists.end()) return shell.refuse(ErrorCode::marshalling_error, parents[first]);
+        list->second->emplace_back(last_component(path));
+      }
       first += view.value.nodes.size();
       if (!view.value.nodes.empty()) continue;
     }
     // This request has pages for many children, and reports why it fails.
-    if (const ExitCode code = list_one(shell, point, parents[first++], found); code != ExitCode::ok)
+    Children children;
+    if (const ExitCode code = children_at(shell, point, parents[first], children); code != ExitCode::ok)
       return code;
+    *lists[parents[first++]] = std::move(children.names);
   }
   return ExitCode::ok;
 }
@@ -260,12 +274,16 @@ ExitCode children_at(Shell& shell, const PastPoint& point, const std::string& pa
 }
 
 ExitCode nodes_at(Shell& shell, const PastPoint& point, const std::vector<std::string>& paths,
-                  std::vector<PastFound>& found) {
+                  tree::Nodes& found) {
   Progress progress("read", paths.size());
-  return read_level(shell, point, paths, found, progress);
+  const tree::Reader read = [&](auto& batch) {
+    return reported(read_past_nodes(shell, point, batch, progress));
+  };
+  return report_error(shell, tree::walk(paths, read, tree::append_to(found)));
 }
 
-ExitCode tree_at(Shell& shell, const PastPoint& point, const std::string& root, PastTree& tree) {
+ExitCode tree_at(Shell& shell, const PastPoint& point, const std::string& root, PastTree& tree,
+                 const tree::WalkLimits& limits) {
   if (const ExitCode code = check_history_covers(shell, root); code != ExitCode::ok) return code;
   PastView view;
   PastQuery query;
@@ -274,19 +292,13 @@ ExitCode tree_at(Shell& shell, const PastPoint& point, const std::string& root, 
   if (const ExitCode code = ask_past(shell, std::move(query), view); code != ExitCode::ok) return code;
   tree.zxid = view.zxid;
   const PastPoint fixed{tree.zxid, 0};
-  std::vector<std::string> level = {root};
   Progress progress("read", 0);
-  while (!level.empty()) {
-    const size_t known = tree.nodes.size();
-    if (const ExitCode code = read_level(shell, fixed, level, tree.nodes, progress); code != ExitCode::ok)
-      return code;
-    level.clear();
-    if (const ExitCode code = list_level(shell, fixed, std::span(tree.nodes).subspan(known), level);
-        code != ExitCode::ok)
-      return code;
-  }
-  std::sort(tree.nodes.begin(), tree.nodes.end(),
-            [](const PastFound& a, const PastFound& b) { return tree_less(a.path, b.path); });
+  const tree::Reader read = [&](std::vector<tree::Visit>& batch) {
+    const ExitCode code = read_past_nodes(shell, fixed, batch, progress);
+    return reported(code == ExitCode::ok ? list_past_children(shell, fixed, batch) : code);
+  };
+  if (const auto error = tree::walk({root}, read, tree::append_to(tree.nodes), limits))
+    return report_error(shell, error);
   const bool is_past = point.zxid != 0 || point.ms != 0;
   if (is_past && (root == "/" || tree.nodes.empty())) note_history_lacks_etcd(shell, root);
   return ExitCode::ok;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "client/shell/shell.h"
+#include "client/tree/source.h"
 #include "client/versions.h"
 
 namespace paddock::client::shell {
@@ -40,18 +41,15 @@ ExitCode node_at(Shell& shell, const PastPoint& point, const std::string& path, 
 // The names are sorted.
 ExitCode children_at(Shell& shell, const PastPoint& point, const std::string& path, Children& children);
 
-struct PastFound {
-  std::string path;
-  NodeVersion node;  // present or hidden
-};
 struct PastTree {
-  int64_t zxid = 0;              // the point, which stays the same while the tree is read
-  std::vector<PastFound> nodes;  // in tree order; what is below an unreadable node is not known
+  int64_t zxid = 0;   // the point, which stays the same while the tree is read
+  tree::Nodes nodes;  // in tree order; what is below an unreadable node is not known
 };
 // Appends those of `paths` that existed to `found`, in their order.
 ExitCode nodes_at(Shell& shell, const PastPoint& point, const std::vector<std::string>& paths,
-                  std::vector<PastFound>& found);
+                  tree::Nodes& found);
 // The node and everything below it, as it was.
-ExitCode tree_at(Shell& shell, const PastPoint& point, const std::string& root, PastTree& tree);
+ExitCode tree_at(Shell& shell, const PastPoint& point, const std::string& root, PastTree& tree,
+                 const tree::WalkLimits& limits = {});
 
 }  // namespace paddock::client::shell

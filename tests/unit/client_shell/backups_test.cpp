@@ -6,7 +6,8 @@
 
 #include "client/shell/backups/backup_folder.h"
 #include "client/shell/backups/block_cutter.h"
-#include "client/shell/backups/stored_tree.h"
+#include "client/tree/plan.h"
+#include "client/tree/snapshot.h"
 #include "protocol/base/random.h"
 #include "tests/files/temporary_directory.h"
 
@@ -148,7 +149,8 @@ std::string snapshot_of(const std::vector<std::pair<std::string, std::string>>& 
 }
 
 TEST_CASE("two snapshots tell what a restore would do") {
-  StoredTree then(true), now(true);
+  tree::PackedNodes wanted, present;
+  tree::SnapshotReader then(tree::keep_hashes_in(wanted)), now(tree::keep_hashes_in(present));
   for (const char byte :
        snapshot_of({{"", ""}, {"/a", "old"}, {"/b", "same"}, {"/c", "gone"}, {"/mine", ""}}, 7))
     REQUIRE(then.add({&byte, 1}).ok());
@@ -156,21 +158,24 @@ TEST_CASE("two snapshots tell what a restore would do") {
   CHECK(then.nodes() == 5);
   REQUIRE(now.add(snapshot_of({{"", ""}, {"/a", "new"}, {"/b", "same"}, {"/d", ""}})).ok());
   REQUIRE(now.finish().ok());
-  const RestoreForecast told = forecast(then, now);
-  CHECK(told.created == std::vector<std::string>{"/c"});
-  CHECK(told.changed == std::vector<std::string>{"/a"});
-  CHECK(told.deleted == std::vector<std::string>{"/d"});
-  CHECK(forecast(now, now).is_empty());
+  const auto steps_to = [&](tree::PackedNodes& goal) {
+    std::string steps;
+    const tree::Source source = [&](const tree::Take& take) { return tree::PackedNodes(present).drain(take); };
+    tree::compare(goal, source, {.acls = true}, [&](const tree::Step& step) { steps += step_text(step) + '\n'; });
+    return steps;
+  };
+  CHECK(steps_to(wanted) == "~ /a\n+ /c\n- /d (created since)\n");
+  CHECK(steps_to(present).empty());
 }
 
 TEST_CASE("a snapshot that breaks off is none, nor is anything else") {
   const std::string whole = snapshot_of({{"", ""}, {"/a", "x"}});
   for (size_t size = 0; size < whole.size(); ++size) {
-    StoredTree tree(false);
+    tree::SnapshotReader tree;
     REQUIRE(tree.add(whole.substr(0, size)).ok());
     CHECK_FALSE(tree.finish().ok());
   }
-  CHECK_FALSE(StoredTree(false).add("<html>").ok());
+  CHECK_FALSE(tree::SnapshotReader().add("<html>").ok());
 }
 
 }  // namespace

@@ -8,8 +8,8 @@
 namespace paddock::client::shell {
 namespace {
 
-Found node(const std::string& path, int32_t bytes = 0, size_t left_out = 0) {
-  Found found{path, {}, left_out};
+tree::Node node(const std::string& path, int32_t bytes = 0, uint32_t left_out = 0) {
+  tree::Node found{.path = path, .left_out = left_out};
   found.stat.data_length = bytes;
   return found;
 }
@@ -40,7 +40,7 @@ TEST_CASE("the order of a tree keeps what is below a node together") {
 }
 
 TEST_CASE("use is counted for each node with all that is below it, the largest first") {
-  const std::vector<Found> nodes = {node("/r", 1), node("/r/a", 10), node("/r/a/x", 5), node("/r/b", 100)};
+  const tree::Nodes nodes = {node("/r", 1), node("/r/a", 10), node("/r/a/x", 5), node("/r/b", 100)};
   CHECK(usage_of("/r", nodes, 1) == std::vector<Usage>{{"/r", 116, 4}, {"/r/b", 100, 1}, {"/r/a", 15, 2}});
   CHECK(usage_of("/r", nodes, 0) == std::vector<Usage>{{"/r", 116, 4}});
 }

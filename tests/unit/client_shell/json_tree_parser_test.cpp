@@ -62,7 +62,7 @@ TEST_CASE("a JSON tree is read in any order and in the encodings of editors") {
   const std::string text = R"([{"data":null,"path":"/a"},{"path":"","data":"x"}])";
   std::string utf16;
   for (const char c : text) utf16 += {c, '\0'};
-  const std::vector<TreeNode> expected = {{"", "x", false, {}}, {"/a", "", true, {}}};
+  const std::vector<tree::Node> expected = {{"", "x"}, {"/a", std::nullopt}};
   for (const std::string& saved : {text, "\xef\xbb\xbf" + text, utf16, "\xff\xfe" + utf16}) {
     CHECK(parse_json_tree(saved).value() == expected);
   }

@@ -13,27 +13,27 @@ namespace {
 
 const std::string kBinary("\0\xff\n", 3);
 
-const std::vector<TreeNode> kTree = {{"", "root", false, {}},          {"/.hidden", "x", false, {}},
-                                     {"/a", "inner", false, {}},       {"/a/%25", kBinary, false, {}},
-                                     {"/a/leaf", "", false, {}},       {"/b", "", true, {}},
-                                     {"/b/below-null", "y", false, {}}};
+const std::vector<tree::Node> kTree = {{"", "root"},          {"/.hidden", "x"},
+                                     {"/a", "inner"},       {"/a/%25", kBinary},
+                                     {"/a/leaf", ""},       {"/b", std::nullopt},
+                                     {"/b/below-null", "y"}};
 
 // A shell without a server, in a folder of its own.
 class Trees {
  public:
   std::string at(const std::string& name) const { return folder_.at(name); }
-  static ExitCode put_all(TreeSink& sink, const std::vector<TreeNode>& nodes) {
-    for (const TreeNode& node : nodes) {
+  static ExitCode put_all(auto& sink, const std::vector<tree::Node>& nodes) {
+    for (const tree::Node& node : nodes) {
       if (const ExitCode code = sink.put(node); code != ExitCode::ok) return code;
     }
     return sink.finish();
   }
-  static std::vector<TreeNode> read_all(TreeSource&& source) {
-    std::vector<TreeNode> nodes;
-    CHECK(source.read([&](TreeNode node) {
+  static std::vector<tree::Node> read_all(const tree::Source& source) {
+    std::vector<tree::Node> nodes;
+    CHECK_FALSE(source([&](tree::Node&& node) {
       nodes.push_back(std::move(node));
-      return ExitCode::ok;
-    }) == ExitCode::ok);
+      return tree::Error();
+    }).has_value());
     return nodes;
   }
 
@@ -68,7 +68,7 @@ TEST_CASE_METHOD(Trees,
   REQUIRE(put_all(first, kTree) == ExitCode::ok);
   DirectorySink refused(shell, at("tree"), {});
   CHECK(put_all(refused, kTree) == ExitCode::refused);
-  const std::vector<TreeNode> smaller = {kTree[0], {"/a", "", true, {}}, {"/b", "now a leaf", false, {}}};
+  const std::vector<tree::Node> smaller = {kTree[0], {"/a", std::nullopt}, {"/b", "now a leaf"}};
   DirectorySink mirror(shell, at("tree"), {true, true});
   REQUIRE(put_all(mirror, smaller) == ExitCode::ok);
   CHECK(read_all(DirectorySource(shell, at("tree"))) == smaller);
@@ -80,40 +80,40 @@ TEST_CASE_METHOD(Trees, "files of people become nodes, their hidden files do not
   std::filesystem::create_directories(at("conf/.git"));
   std::ofstream(at("conf/app.yml")) << "port: 1\n";
   CHECK(read_all(DirectorySource(shell, at("conf"))) ==
-        std::vector<TreeNode>{{"", "", true, {}}, {"/app.yml", "port: 1\n", false, {}}});
+        std::vector<tree::Node>{{"", std::nullopt}, {"/app.yml", "port: 1\n"}});
 }
 
 TEST_CASE_METHOD(Trees, "a tree survives its way through JSON, with its ACLs") {
-  std::vector<TreeNode> tree = kTree;
+  std::vector<tree::Node> tree = kTree;
   tree[2].acl = {{kPermRead, "digest", "u:hash="}, {kPermAll, "world", "anyone"}};
   JsonSink sink(shell, at("tree.json"));
   REQUIRE(put_all(sink, tree) == ExitCode::ok);
-  CHECK(read_all(JsonSource(shell, at("tree.json"))) == tree);
+  CHECK(read_all(json_source(at("tree.json"))) == tree);
   CHECK_FALSE(std::filesystem::exists(at("tree.json.part")));
 }
 
 TEST_CASE_METHOD(Trees, "names and ACLs survive that are no text, are long, or hold what separates others") {
   const std::vector<OwnedAcl> open = {{kPermAll, "world", "anyone"}};
-  std::vector<TreeNode> tree = kTree;
-  for (TreeNode& node : tree) node.acl = open;
+  std::vector<tree::Node> tree = kTree;
+  for (tree::Node& node : tree) node.acl = open;
   tree[0].acl = {{kPermRead, "x509", "CN=a,O=b:c"}, {0, "world", "anyone"}};
   tree[2].acl = {{kPermAll, "digest", "m\xfcller:x"}, {kPermAll | 64, "\xff", ""}, {-1, "ip", "::1"}};
   const std::string dots = '/' + std::string(600, '.');
   for (const std::string& path :
        {"/long" + std::string(300, '%'), "/long" + std::string(300, '%') + dots, dots,
         "/n" + std::string(300, 'n') + "/leaf", std::string("/\xed\xa0\x80")}) {
-    if (path.ends_with("/leaf")) tree.push_back({path.substr(0, path.size() - 5), "above", false, open});
-    tree.push_back({path, kBinary, false, {{kPermRead, "digest", path}}});
+    if (path.ends_with("/leaf")) tree.push_back({path.substr(0, path.size() - 5), "above", open});
+    tree.push_back({path, kBinary, {{kPermRead, "digest", path}}});
   }
-  const auto by_path = [](const TreeNode& a, const TreeNode& b) { return a.path < b.path; };
+  const auto by_path = [](const tree::Node& a, const tree::Node& b) { return a.path < b.path; };
   std::sort(tree.begin(), tree.end(), by_path);
   JsonSink json(shell, at("odd.json"));
   REQUIRE(put_all(json, tree) == ExitCode::ok);
-  CHECK(read_all(JsonSource(shell, at("odd.json"))) == tree);
+  CHECK(read_all(json_source(at("odd.json"))) == tree);
   DirectorySink folder(shell, at("odd"), {false, false, true});
   REQUIRE(put_all(folder, tree) == ExitCode::ok);
   const auto read_folder = [&](bool acl) {
-    std::vector<TreeNode> nodes = read_all(DirectorySource(shell, at("odd"), acl));
+    std::vector<tree::Node> nodes = read_all(DirectorySource(shell, at("odd"), acl));
     std::sort(nodes.begin(), nodes.end(), by_path);
     return nodes;
   };
@@ -124,7 +124,7 @@ TEST_CASE_METHOD(Trees, "names and ACLs survive that are no text, are long, or h
   CHECK(again.counts().unchanged == tree.size());
   CHECK(again.counts().deleted == 0);
   CHECK(read_folder(true) == tree);
-  for (TreeNode& node : tree) node.acl.clear();
+  for (tree::Node& node : tree) node.acl.clear();
   CHECK(read_folder(false) == tree);
 }
 

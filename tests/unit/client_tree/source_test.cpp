@@ -1,10 +1,11 @@
-#include "client/tools/source_tree.h"
+#include "client/tree/source.h"
 
+#include <algorithm>
 #include <catch2/catch.hpp>
 #include <string>
 #include <vector>
 
-namespace paddock::client::tools {
+namespace paddock::client::tree {
 
 TEST_CASE("an import allocates memory for the data of its nodes by the megabyte, and not by the node") {
   constexpr size_t kNodes = 30'000;
@@ -36,4 +37,22 @@ TEST_CASE("an import copies empty data, and data that is larger than a block") {
   CHECK(before.view() == "before");
 }
 
-}  // namespace paddock::client::tools
+TEST_CASE("a walk delivers a tree of many batches in tree order, and fills its batches") {
+  size_t batches = 0;
+  const Reader read = [&](std::vector<Visit>& batch) {
+    ++batches;
+    for (Visit& visit : batch) {
+      visit.children = {"b", "gone", "a-b", "a"};
+      if (visit.node.path.ends_with("gone")) visit.node.state = State::absent;
+    }
+    return Error();
+  };
+  Nodes nodes;
+  REQUIRE_FALSE(walk({"/"}, read, append_to(nodes), {.depth = 8}).has_value());
+  CHECK(nodes.size() == 9841);
+  CHECK(std::is_sorted(nodes.begin(), nodes.end(),
+                       [](const Node& a, const Node& b) { return tree_less(a.path, b.path); }));
+  CHECK(batches <= 22);
+}
+
+}  // namespace paddock::client::tree

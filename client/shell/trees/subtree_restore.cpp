@@ -1,0 +1,151 @@
+#include "client/shell/trees/subtree_restore.h"
+
+#include <algorithm>
+
+#include "client/shell/backups/flags.h"
+#include "client/shell/commands/consent.h"
+#include "client/shell/trees/sequence_counter.h"
+#include "client/shell/trees/subtree.h"
+#include "client/shell/trees/zk_past.h"
+#include "client/tree/apply.h"
+#include "protocol/base/paths.h"
+
+namespace paddock::client::shell {
+namespace {
+
+constexpr size_t kStepsShown = 20;  // of each kind
+// A counter that is only this far behind is advanced even if the node never had sequential children.
+constexpr int64_t kFewCreations = 1000;
+
+// Only the history reveals the types of nodes, and reads them all at one zxid.
+ExitCode read_present_subtree(Shell& shell, const SubtreeRestore& restore, PastTree& present) {
+  TreeSession session(shell.zk());
+  if (!restore.is_from_history) {
+    if (const tree::Error error = tree::sync(session)) return report_error(shell, error);
+    PastQuery query;
+    query.paths = {restore.root};
+    if (const auto view = try_past(shell, query); !view || view.value.reach != PastReach::reached) {
+      tree::sync(session);  // Apache ZooKeeper closes the connection, which may fail one more request
+      const tree::Error error = tree::read_trees(
+          session, {restore.root}, {.acls = true, .allows_hidden = true}, tree::append_to(present.nodes));
+      for (tree::Node& node : present.nodes)
+        node.counter = sequence_counter(node.stat, CounterRule::zookeeper);
+      return report_error(shell, error);
+    }
+  }
+  return tree_at(shell, {}, restore.root, present);
+}
+
+// Numbers matter only where there were sequential nodes, which only the history knows.
+ExitCode drop_idle_counters(Shell& shell, tree::Plan& plan) {
+  for (tree::Counter& counter : std::exchange(plan.counters, {})) {
+    PastQuery query;
+    query.task = PastTask::names;
+    query.paths = {counter.path};
+    PastView view;
+    bool is_used = counter.missing <= kFewCreations;
+    for (view.more = true; view.more && !is_used;) {
+      if (const ExitCode code = ask_past(shell, query, view); code != ExitCode::ok) return code;
+      is_used = std::any_of(view.names.begin(), view.names.end(), has_sequence_suffix);
+      if (!view.names.empty()) query.after = view.names.back();
+    }
+    if (is_used) plan.counters.push_back(std::move(counter));
+  }
+  return ExitCode::ok;
+}
+
+void show_subtree_plan(Shell& shell, const tree::Plan& plan, size_t most) {
+  using StepKind = tree::Step::Kind;
+  for (const StepKind kind : {StepKind::create, StepKind::change, StepKind::replace, StepKind::remove}) {
+    size_t count = 0;
+    for (const tree::Step& step : plan.steps) {
+      if (step.kind == kind && ++count <= most) shell.complain(tree::step_text(step));
+    }
+    if (count > most)
+      shell.complain(fmt::format("  and {} more like these (--all shows them)", count - most));
+  }
+  const auto reverts = [](const tree::Step& step) { return step.later_changes > 0; };
+  shell.complain(fmt::format("{} to create, {} to change, {} to delete; {} of them overwrite later changes",
+                             plan.count(StepKind::create),
+                             plan.count(StepKind::change) + plan.count(StepKind::replace),
+                             plan.count(StepKind::remove), std::ranges::count_if(plan.steps, reverts)));
+  if (const size_t count = plan.count(tree::Skip::Reason::unreadable); count > 0)
+    shell.complain(
+        fmt::format("{} nodes are left out: you may not read them, or not their whole ACLs", count));
+  size_t held = 0;
+  for (const tree::Skip& skip : plan.skips) {
+    if (skip.reason != tree::Skip::Reason::held || ++held <= most) shell.complain(tree::skip_text(skip));
+  }
+  if (held == 0) return;
+  shell.complain(fmt::format("Held keys that are left alone: {}. {} restores them too, and can break locks",
+                             held, kIncludeHeldFlag.name));
+}
+
+ExitCode show_subtree_problems(Shell& shell, const tree::Report& report, const std::string& at) {
+  ExitCode code = ExitCode::ok;
+  for (const tree::Skip& skip : report.skips) {
+    if (skip.reason == tree::Skip::Reason::denied) {
+      code = shell.refuse(ErrorCode::no_auth, skip.path);
+    } else {
+      shell.complain(tree::skip_text(skip));
+    }
+  }
+  for (const auto& [path, next, missing] : report.short_counters) {
+    shell.complain(fmt::format(
+        "{}: new sequential nodes there may get numbers below {:010}, because its counter is {} short", path,
+        next, missing));
+  }
+  if (!report.error) return code;
+  code = report_error(shell, report.error);
+  shell.complain("The restore is incomplete. To finish it, run the same command again with --at " + at);
+  if (report.closed.count > 0) {
+    shell.complain(fmt::format("Until then only you may create children of up to {} nodes, such as {}",
+                               report.closed.count, report.closed.first));
+  }
+  return code;
+}
+
+}  // namespace
+
+ExitCode check_restorable(Shell& shell, const std::string& root) {
+  if (!tree::is_system_path(chroot_of(shell), root)) return ExitCode::ok;
+  return shell.wrong_usage("restore: /zookeeper belongs to the servers and cannot be restored");
+}
+
+ExitCode restore_subtree(Shell& shell, const Arguments& arguments, const SubtreeRestore& restore) {
+  const std::string& root = restore.root;
+  if (restore.wanted.empty()) return shell.refuse(ErrorCode::no_node, root);
+  PastTree present;
+  if (const ExitCode code = read_present_subtree(shell, restore, present); code != ExitCode::ok) return code;
+  if (const std::string parent(parent_path(root));
+      present.nodes.empty() && shell.zk().exists(parent).err == ErrorCode::no_node) {
+    shell.complain(fmt::format("The parent of {} is also missing: restore it, or create it first", root));
+    return shell.refuse(ErrorCode::no_node, parent);
+  }
+  tree::Policy policy{.root = root, .chroot = chroot_of(shell), .is_restore = true, .now_ms = clock_ms()};
+  policy.overwrites = policy.deletes = !arguments.has("--missing");
+  policy.includes_held = arguments.has(kIncludeHeldFlag.name);
+  tree::Plan plan = tree::make_plan(restore.wanted, present.nodes, policy);
+  if (restore.is_from_history) {
+    if (const ExitCode code = drop_idle_counters(shell, plan); code != ExitCode::ok) return code;
+  }
+  show_subtree_plan(shell, plan, arguments.has("--all") ? SIZE_MAX : kStepsShown);
+  // An age means another point a minute later.
+  if (const std::string given = arguments.text(kAtFlag.name); !given.starts_with("0x") && given != restore.at)
+    shell.complain("That point is --at " + restore.at);
+  const bool has_work = !plan.steps.empty() || !plan.counters.empty();
+  if (has_work && !is_agreed(shell, arguments)) return shell.fail(ExitCode::refused, "Nothing was changed");
+  TreeSession session(shell.zk());
+  const tree::Report report = tree::apply_plan(session, plan, policy);
+  const ExitCode code = show_subtree_problems(shell, report, restore.at);
+  if (report.error) return code;
+  Json result = {{"created", report.created}, {"changed", report.changed}, {"deleted", report.deleted}};
+  if (has_work) result["acls"] = report.acls;
+  if (const size_t held = plan.count(tree::Skip::Reason::held); held > 0) result["held"] = held;
+  const std::string summary = fmt::format("{} created, {} changed, {} deleted; {} ACLs changed",
+                                          report.created, report.changed, report.deleted, report.acls);
+  shell.out().show(has_work ? summary : "Nothing has to be done", result);
+  return code;
+}
+
+}  // namespace paddock::client::shell

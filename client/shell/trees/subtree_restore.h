@@ -1,0 +1,25 @@
+// Returns a subtree of the shell's server to a wanted state: shows the plan, asks, and applies it.
+//
+// Failure: the error is printed. After an interruption, the same command takes the remaining steps.
+#pragma once
+
+#include <string>
+
+#include "client/shell/shell.h"
+#include "client/tree/node.h"
+
+namespace paddock::client::shell {
+
+struct SubtreeRestore {
+  std::string root;
+  tree::Nodes wanted = {};  // with absolute paths, in tree order
+  std::string at = {};      // the value of --at that selects the same state again
+  bool is_from_history = true;
+};
+
+// Reports a root that belongs to the servers.
+ExitCode check_restorable(Shell& shell, const std::string& root);
+// Reads --at, --missing, --include-held, --all and --yes. Requires: the session has logged in.
+ExitCode restore_subtree(Shell& shell, const Arguments& arguments, const SubtreeRestore& restore);
+
+}  // namespace paddock::client::shell

@@ -1,0 +1,579 @@
+#include "client/tree/apply.h"
+
+#include <algorithm>
+#include <span>
+#include <unordered_set>
+#include <utility>
+
+#include "client/helpers.h"
+#include "protocol/base/paths.h"
+
+namespace paddock::client::tree {
+namespace {
+
+constexpr size_t kBatchBytes = 4 << 20;
+constexpr int64_t kCreationsAtOnce = 500;
+constexpr size_t kCreatedPathsAtOnceBytes = 128 << 10;  // one transaction, well below jute.maxbuffer
+constexpr int64_t kMostCreations = 20'000'000;
+constexpr size_t kDefaultMaxRequestBytes = 0xfffff;  // jute.maxbuffer
+constexpr size_t kAlwaysAcceptedBytes = 1024;
+constexpr size_t kSetDataOverheadBytes = 20;  // the header, two lengths and the version
+constexpr int32_t kImpossibleVersion = -2;
+
+// A step and how far it has come.
+struct Task : Step {
+  explicit Task(const Step& step) : Step(step) {
+    if (present != nullptr) expect(present->stat);
+  }
+  void expect(const Stat& stat) {
+    czxid = stat.czxid;
+    version = stat.version;
+    aversion = stat.aversion;
+  }
+  size_t bytes() const { return path().size() + (wanted != nullptr ? wanted->bytes().size() : 0); }
+
+  int64_t czxid = 0;  // what the plan saw, updated by the writer's own requests
+  int32_t version = 0;
+  int32_t aversion = 0;
+  bool is_due = true;  // in the current round
+  bool is_removed = false;
+  bool is_created = false;
+  bool starts_empty = false;
+  bool starts_closed = false;
+};
+
+Request multi_of(std::vector<TxnOp> ops) {
+  return {.op = OpCode::multi, .ops = std::move(ops)};
+}
+
+// As far as whoami tells, which leaves out the hashes of digests.
+bool grants(const std::vector<OwnedAcl>& acl, const std::vector<OwnedAcl>& identities, int32_t perms) {
+  for (const OwnedAcl& entry : acl) {
+    const auto matches = [&](const OwnedAcl& own) {
+      return entry.scheme == own.scheme && (entry.id == own.id || entry.id.starts_with(own.id + ':'));
+    };
+    if (entry.scheme == "world" || std::ranges::any_of(identities, matches)) perms &= ~entry.perms;
+  }
+  return perms == 0;
+}
+
+class Writer {
+ public:
+  Writer(Session& session, const Policy& policy, Report& report)
+      : session_(session), policy_(policy), report_(report) {}
+
+  // A quota may refuse a step until later steps have made room, and either the present ACL or the wanted one
+  // may forbid it. So a refused step is tried again: first for quotas, then with the wanted ACLs.
+  Error write(const Plan& plan, bool is_last) {
+    is_last_ = is_last;
+    if (is_last) tasks_.swap(unfinished_);
+    tasks_.reserve(tasks_.size() + plan.steps.size());
+    for (const Step& step : plan.steps) tasks_.emplace_back(step);
+    for (const Counter& counter : plan.counters) counters_.emplace(counter.path, &counter);
+    has_met_quota_ = false;
+    Error error = take_steps(Round::first);
+    if (!error && has_met_quota_) error = take_steps(Round::quotas);
+    if (!error) error = set_acls();
+    if (!error && (!postponed_.empty() || !counters_.empty())) error = take_steps(Round::last);
+    if (!error) error = set_acls();
+    for (Task* const task : select([](const Task& one) { return one.is_closed || one.sets_acl; })) {
+      if (task->is_closed && is_last) report_.closed.add(task->path());
+      task->wanted = &unfinished_nodes_.emplace_back(Node{task->path(), {}, acl_of(*task)});
+      task->present = nullptr;
+      task->sets_data = false;
+      unfinished_.push_back(*task);
+    }
+    tasks_.clear();
+    postponed_.clear();
+    return error;
+  }
+
+ private:
+  using Kind = Step::Kind;
+  using Tasks = std::vector<Task*>;
+  enum class Round { first, quotas, last };
+
+  // Unwanted nodes are deleted last: the server may delete a container that is empty for a moment.
+  Error take_steps(Round round) {
+    round_ = round;
+    for (Task& task : tasks_) task.is_due = round == Round::first || postponed_.contains(task.path());
+    postponed_.clear();
+    Error error = check_replacements();
+    if (!error) error = remove(true);
+    if (!error) error = create();
+    if (!error) error = advance_counters();
+    if (!error)
+      error = each(OpCode::set_data, "changed",
+                   select([](const Task& task) { return task.is_due && task.sets_data; }));
+    return error ? error : remove(false);
+  }
+
+  template <class Predicate>
+  Tasks select(const Predicate& is_wanted) {
+    Tasks chosen;
+    for (Task *task = tasks_.data(), *end = task + tasks_.size(); task != end; ++task) {
+      if (is_wanted(*task)) chosen.push_back(task);
+    }
+    return chosen;
+  }
+
+  const std::vector<OwnedAcl>& acl_of(const Task& task) const {
+    return policy_.acls && !task.wanted->acl.empty() ? task.wanted->acl : open_acl();
+  }
+
+  Request request_for(OpCode op, const Task& task) const {
+    Request request{op, task.path(), {}, op == OpCode::set_acl ? task.aversion : task.version};
+    if (!policy_.is_restore) request.version = -1;
+    const bool creates = op == OpCode::create;
+    if (op == OpCode::set_data || (creates && !task.starts_empty)) request.data = task.wanted->data;
+    if (op == OpCode::set_acl || (creates && policy_.acls)) request.acl = acl_of(task);
+    if (creates && task.starts_closed) request.acl = closed_acl(acl_of(task), admitted_, task.starts_empty);
+    if (creates && policy_.is_restore) request.type = task.wanted->type;
+    return request;
+  }
+
+  void succeed(OpCode op, Task& task) {
+    if (op == OpCode::create) {
+      task.is_created = true;
+      task.is_closed = task.starts_closed;
+      task.sets_data = task.starts_empty;
+      ++(task.kind == Kind::create ? report_.created : report_.changed);
+    } else if (op == OpCode::set_data) {
+      task.sets_data = false;
+      if (!task.is_created) ++report_.changed;
+    } else if (op == OpCode::set_acl) {
+      if (task.sets_acl) ++report_.acls;
+      task.is_closed = task.sets_acl = false;
+    } else {
+      task.is_removed = true;
+      if (task.kind == Kind::remove) ++report_.deleted;
+    }
+  }
+
+  // Sends one request for each task, in their order, one batch at a time.
+  Error each(OpCode op, std::string_view label, const Tasks& all) {
+    const auto progress = session_.progress(label, all.size());
+    for (size_t next = 0; next < all.size();) {
+      Tasks batch;
+      for (size_t bytes = 0; next < all.size() && batch.size() < kBatchNodes && bytes < kBatchBytes;) {
+        if (policy_.is_restore && op == OpCode::create && creation_bytes(*all[next]) > accepted_bytes_) break;
+        bytes += batch.emplace_back(all[next++])->bytes();
+      }
+      progress(std::max<size_t>(batch.size(), 1));
+      if (Error error = batch.empty() ? create_large(*all[next++]) : send(op, std::move(batch))) return error;
+    }
+    return {};
+  }
+
+  Error send(OpCode op, Tasks batch) {
+    Error error = op == OpCode::create || !policy_.is_restore ? Error() : drop_changed(op, batch);
+    if (error) return error;
+    std::vector<Request> requests;
+    requests.reserve(batch.size());
+    for (const Task* const task : batch) requests.push_back(request_for(op, *task));
+    const std::vector<Response> responses = session_.send(std::move(requests));
+    for (size_t i = 0; i < batch.size(); ++i) {
+      const ErrorCode err = responses[i].err;
+      if (settle(op, *batch[i], responses[i])) continue;
+      // An oversized request closes the connection, which also fails the requests around it.
+      const size_t bytes = op == OpCode::create || op == OpCode::set_data ? batch[i]->bytes() : 0;
+      if (!error || (error->err == ErrorCode::connection_loss && bytes > error->bytes))
+        error = Failure{err, batch[i]->path(), bytes};
+    }
+    return error;
+  }
+
+  // A version alone is not enough: a node that is deleted and created again starts at version 0.
+  Error drop_changed(OpCode op, Tasks& batch) {
+    std::vector<Request> reads(batch.size() + 1);
+    reads[0] = {OpCode::sync, "/"};
+    for (size_t i = 0; i < batch.size(); ++i) reads[i + 1].path = batch[i]->path();
+    const std::vector<Response> found = session_.send(std::move(reads));
+    if (found[0].err != ErrorCode::ok) return Failure{found[0].err, batch[0]->path()};
+    for (size_t i = 0; i < batch.size(); ++i) {
+      Task& task = *batch[i];
+      const ErrorCode err = found[i + 1].err;
+      const Stat& stat = found[i + 1].stat;
+      if (err != ErrorCode::ok && err != ErrorCode::no_node && err != ErrorCode::no_auth)
+        return Failure{err, task.path()};
+      // The wanted ACL need not let this session read.
+      if ((err == ErrorCode::no_auth && (task.is_created || round_ == Round::last)) || is_gone(op, err))
+        continue;
+      const bool is_same_node = err == ErrorCode::ok && stat.czxid == task.czxid;
+      const bool opens = op == OpCode::set_acl && task.is_closed;
+      if (is_same_node && (opens || (stat.version == task.version && stat.aversion == task.aversion)))
+        continue;
+      task.is_closed = task.is_closed && is_same_node;
+      task.sets_acl = false;
+      skip(ErrorCode::bad_version, task.path());
+      batch[i] = nullptr;
+    }
+    std::erase(batch, nullptr);
+    return {};
+  }
+
+  bool is_gone(OpCode op, ErrorCode err) const {
+    return !policy_.is_restore && op == OpCode::remove && err == ErrorCode::no_node;
+  }
+
+  // False if the error stops the writer.
+  bool settle(OpCode op, Task& task, const Response& response) {
+    if (response.err == ErrorCode::ok || is_gone(op, response.err)) {
+      task.expect(response.stat);
+      succeed(op, task);
+    } else if (op != OpCode::set_acl && may_pass_later(response.err, task.path())) {
+      postponed_.insert(task.path());
+    } else if (skip(response.err, task.path())) {
+      task.is_closed = task.is_closed && op != OpCode::set_acl;
+      task.sets_acl = false;
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  // The error is a refusal, or may follow from one at a parent or a child.
+  bool may_pass_later(ErrorCode err, std::string_view path) {
+    if (round_ == Round::last || !policy_.is_restore) return false;
+    if (err == ErrorCode::quota_exceeded) {
+      has_met_quota_ = true;
+      return round_ == Round::first;
+    }
+    if (err == ErrorCode::no_node) return postponed_.contains(path) || postponed_.contains(parent_path(path));
+    return err == ErrorCode::no_auth || err == ErrorCode::not_empty;
+  }
+
+  // False unless the error concerns only this node. The writer continues after such an error, because a
+  // second run would stop at the same node, and would never open the closed ones.
+  bool skip(ErrorCode err, const std::string& path) {
+    const bool lacks_parent = err == ErrorCode::no_node || err == ErrorCode::no_children_for_ephemerals;
+    if (!policy_.is_restore && err == ErrorCode::no_auth) return false;
+    const bool exists = err == ErrorCode::node_exists;
+    if (!policy_.is_restore && ((lacks_parent && path == policy_.root) || (exists && !policy_.overwrites)))
+      return false;
+    if (!lacks_parent && !exists && err != ErrorCode::no_auth && err != ErrorCode::bad_version &&
+        err != ErrorCode::not_empty)
+      return false;
+    const bool follows = err == ErrorCode::no_node && skipped_.contains(parent_path(path));
+    if ((skipped_.insert(path).second && !follows) || (err == ErrorCode::no_auth && policy_.is_restore))
+      report_.skips.push_back(
+          {err == ErrorCode::no_auth ? Skip::Reason::denied : Skip::Reason::changed, path});
+    return true;
+  }
+
+  // A subtree is replaced only if every deletion and creation in it is permitted. The probes are transactions
+  // that always fail, and the server checks permissions before versions.
+  Error check_replacements() {
+    for (Task* const top : select([](const Task& task) { return task.kind == Kind::replace; })) {
+      if (!top->is_due || top->is_removed || top->is_below_replaced) continue;
+      const auto is_outside = [](const Task& task) { return !task.is_below_replaced; };
+      const std::span subtree(top, std::find_if(top + 1, tasks_.data() + tasks_.size(), is_outside));
+      std::vector<Request> probes;
+      for (const Task& task : subtree) {
+        if (task.present == nullptr) continue;
+        const TxnOp fail{OpCode::check, task.path(), {}, kImpossibleVersion, {}};
+        probes.push_back(multi_of({{OpCode::remove, task.path(), {}, kImpossibleVersion, {}}, fail}));
+        if (task.wanted != nullptr)
+          probes.push_back(multi_of({{OpCode::create, task.path(), "", -1, {}}, fail}));
+      }
+      bool is_denied = false;
+      for (const Response& response : session_.send(std::move(probes))) {
+        if (is_unanswered(response.err)) return Failure{response.err, top->path()};
+        is_denied = is_denied || response.err == ErrorCode::no_auth;
+      }
+      if (!is_denied) continue;
+      if (round_ == Round::last) skip(ErrorCode::no_auth, top->path());
+      for (Task& task : subtree) {
+        task.is_due = false;
+        postponed_.insert(task.path());
+      }
+    }
+    return {};
+  }
+
+  static bool is_unanswered(ErrorCode err) {
+    return err == ErrorCode::connection_loss || err == ErrorCode::session_expired ||
+           err == ErrorCode::operation_timeout || err == ErrorCode::marshalling_error;
+  }
+
+  Error remove(bool for_replacement) {
+    const Tasks all = select([for_replacement](const Task& task) {
+      if (!task.is_due || task.is_removed) return false;
+      if (task.kind == Kind::replace) return for_replacement;
+      return task.kind == Kind::remove && task.is_below_replaced == for_replacement;
+    });
+    return each(OpCode::remove, "deleted", Tasks(all.rbegin(), all.rend()));
+  }
+
+  Error create() {
+    const Tasks all = select([](const Task& task) {
+      return task.is_due && !task.is_created &&
+             (task.kind == Kind::create || (task.kind == Kind::replace && task.is_removed));
+    });
+    for (Task* const task : all) {
+      if (Error error = choose_acl(*task)) return error;
+    }
+    return each(OpCode::create, "created", all);
+  }
+
+  // A node starts closed if its ACL might keep this session from filling it. In a restore, other clients must
+  // also stay out until its sequence counter has caught up.
+  Error choose_acl(Task& task) {
+    const int32_t needed = (task.is_parent ? kPermCreate : 0) | (task.starts_empty ? kPermWrite : 0);
+    const auto must_close = [&] {
+      if (!policy_.is_restore) return needed != 0 && !grants(acl_of(task), identities_, needed);
+      return task.starts_empty || counters_.contains(task.path()) ||
+             (task.is_parent && acl_of(task) != open_acl());
+    };
+    if (!must_close()) return {};
+    if (!std::exchange(has_identities_, true)) {
+      // ZooKeeper before 3.7 lacks whoami. A copy then tries with the wanted ACL.
+      Response own = session_.send({Request{OpCode::who_am_i}}).front();
+      if (own.err != ErrorCode::ok && policy_.is_restore) return Failure{own.err, task.path()};
+      admitted_ = identities_ = std::move(own.acl);
+      std::erase_if(admitted_, [](const OwnedAcl& identity) { return identity.scheme != "ip"; });
+      // A login is preferred, because an address stands for every program on its host.
+      for (const auto& [perms, scheme, id] : identities_) {
+        if (policy_.is_restore && (scheme == "digest" || scheme == "sasl" || scheme == "x509"))
+          admitted_ = {{0, "auth", ""}};
+      }
+    }
+    task.starts_closed = !admitted_.empty() && must_close();
+    return {};
+  }
+
+  // An upper bound: it includes a TTL and the entries of a closed ACL.
+  size_t creation_bytes(const Task& task) const {
+    size_t bytes = policy_.chroot.size() + task.bytes() + kSetDataOverheadBytes + 12;
+    for (const auto* acl : {&acl_of(task), &admitted_}) {
+      for (const OwnedAcl& entry : *acl) bytes += 12 + entry.scheme.size() + entry.id.size();
+    }
+    return bytes;
+  }
+
+  // A create request is longer than a setData request with the same value, and may exceed jute.maxbuffer. The
+  // server then closes the connection without a response. Only in that case the node is created empty,
+  // because other clients can see it before it is filled.
+  Error create_large(Task& task) {
+    const size_t bytes = creation_bytes(task);
+    const size_t set_bytes = policy_.chroot.size() + task.bytes() + kSetDataOverheadBytes;
+    const bool just_fits = set_bytes <= kDefaultMaxRequestBytes && bytes > kDefaultMaxRequestBytes;
+    if (bytes < refused_bytes_ && !just_fits && !task.starts_empty) {
+      Error error = send(OpCode::create, {&task});
+      if (!error) accepted_bytes_ = bytes;
+      if (!error || error->err != ErrorCode::connection_loss ||
+          session_.send({{OpCode::sync, "/"}, {OpCode::exists, task.path()}})[1].err != ErrorCode::no_node)
+        return error;
+      refused_bytes_ = bytes;
+    }
+    // A value that is too large for any request must not leave an empty node.
+    if (set_bytes > accepted_bytes_) {
+      const ErrorCode err =
+          session_.send({{OpCode::set_data, task.path(), task.wanted->data, kImpossibleVersion}})[0].err;
+      if (is_unanswered(err)) return Failure{err, task.path(), task.bytes()};
+      accepted_bytes_ = set_bytes;
+    }
+    task.starts_empty = true;
+    const Error error = choose_acl(task);
+    return error ? error : send(OpCode::create, {&task});
+  }
+
+  // The next sequence number of a node is the number of children that it has ever had.
+  Error advance_counters() {
+    size_t total = 0;
+    for (const auto& [path, counter] : counters_) total += static_cast<size_t>(counter->missing);
+    const auto progress = session_.progress("numbers passed", total);
+    for (const auto& [path, counter] : std::exchange(counters_, {})) {
+      if (counter->missing > kMostCreations) {
+        report_.short_counters.push_back(*counter);
+        continue;
+      }
+      const TxnOp create{OpCode::create, join_path(counter->path, scratch_name_), "", -1, {}};
+      const TxnOp remove{OpCode::remove, create.path, {}, -1, {}};
+      const int64_t at_once = std::clamp(static_cast<int64_t>(kCreatedPathsAtOnceBytes / create.path.size()),
+                                         int64_t{1}, kCreationsAtOnce);
+      const bool waits = postponed_.contains(path);
+      ErrorCode err = ErrorCode::ok;
+      for (int64_t left = counter->missing; !waits && left > 0 && err == ErrorCode::ok; left -= at_once) {
+        std::vector<TxnOp> ops;
+        for (int64_t i = std::min(left, at_once); i > 0; --i) ops.insert(ops.end(), {create, remove});
+        progress(ops.size() / 2);
+        err = session_.send({multi_of(std::move(ops))})[0].err;
+      }
+      if (waits || may_pass_later(err, path)) {
+        counters_.emplace(path, counter);
+      } else if (err != ErrorCode::ok && !skip(err, counter->path)) {
+        return Failure{err, counter->path};
+      }
+    }
+    return {};
+  }
+
+  // A parent waits for the last batch, because its ACL may forbid the remaining steps. Children are opened
+  // first, so that a client that is let in finds the complete subtree.
+  Error set_acls() {
+    const auto is_ready = [this](const Task& task) {
+      if (is_last_ || acl_of(task) == open_acl()) return true;
+      return !task.is_parent && (task.present == nullptr || task.present->stat.num_children == 0);
+    };
+    const Tasks closed = select([&](const Task& task) { return task.is_closed && is_ready(task); });
+    if (Error error = each(OpCode::set_acl, "opened", Tasks(closed.rbegin(), closed.rend()))) return error;
+    return each(OpCode::set_acl, "changed",
+                select([&](const Task& task) { return task.sets_acl && is_ready(task); }));
+  }
+
+  Session& session_;
+  const Policy& policy_;
+  Report& report_;
+  const std::string scratch_name_ = "paddock-" + make_guid();
+  std::vector<Task> tasks_;       // of the current plan, parents first
+  std::vector<Task> unfinished_;  // of earlier plans; only their ACLs remain to be set
+  Nodes unfinished_nodes_;
+  std::map<std::string_view, const Counter*> counters_;  // that have not been advanced yet
+  std::unordered_set<std::string_view> postponed_;
+  PathSet skipped_;
+  Round round_ = Round::first;
+  bool is_last_ = true;
+  bool has_met_quota_ = false;
+  bool has_identities_ = false;
+  std::vector<OwnedAcl> identities_;
+  std::vector<OwnedAcl> admitted_;                // to closed nodes
+  size_t accepted_bytes_ = kAlwaysAcceptedBytes;  // the server has answered a request of this size
+  size_t refused_bytes_ = SIZE_MAX;
+};
+
+// Cuts a source into batches, and reads the part of the destination that each one needs for its plan.
+class Copier {
+ public:
+  Copier(Session& session, const Policy& policy) : session_(session), policy_(policy) {}
+
+  Report run(const Source& source) && {
+    report_.error = source([this](Node&& node) { return add(std::move(node)); });
+    if (!report_.error && previous_ != nullptr) report_.error = write(batch_, true);
+    report_.closed = {};
+    if (report_.error) session_.clean_up([this] { writer_.write({}, true); });
+    return std::move(report_);
+  }
+
+ private:
+  struct Batch {
+    Nodes nodes;
+    size_t bytes = 0;
+    bool fills(size_t batches) const {
+      return nodes.size() >= batches * kBatchNodes || bytes >= batches * kBatchBytes;
+    }
+  };
+
+  Error add(Node&& node) {
+    if (node.state == State::omitted) return {};
+    node.path = path_in(policy_.root, node.path);
+    if (previous_ != nullptr && is_at_or_below(node.path, previous_->path)) previous_->is_parent = true;
+    if (Error error = batch_.fills(1) ? write(batch_, false) : Error()) return error;
+    batch_.bytes += node.bytes().size();
+    previous_ = &batch_.nodes.emplace_back(std::move(node));
+    return {};
+  }
+
+  Error write(Batch& batch, bool is_last) {
+    Nodes wanted = std::exchange(batch, {}).nodes, present;
+    sort_nodes(wanted);
+    Error error = std::exchange(has_started_, true) ? Error() : create_ancestors();
+    if (!error) error = read_present(wanted, present);
+    if (!error && policy_.deletes) error = find_unwanted(wanted, present);
+    if (!error && is_last) error = read_unwanted(present);
+    if (error) return error;
+    const Plan plan = make_plan(wanted, present, policy_, context_);
+    for (const Skip& skip : plan.skips) {
+      if (skip.reason == Skip::Reason::unreadable) return Failure{ErrorCode::no_auth, skip.path};
+    }
+    report_.unchanged += plan.unchanged;
+    report_.skips.insert(report_.skips.end(), plan.skips.begin(), plan.skips.end());
+    return writer_.write(plan, is_last);
+  }
+
+  // Ends with a sync, because a server that lags would make nodes look unchanged.
+  Error create_ancestors() {
+    const std::string& root = policy_.root;
+    for (size_t end = root.find('/', 1); end != std::string::npos; end = root.find('/', end + 1)) {
+      const ErrorCode err = session_.send({{OpCode::create, root.substr(0, end), ""}})[0].err;
+      if (err != ErrorCode::ok && err != ErrorCode::node_exists) return Failure{err, root.substr(0, end)};
+    }
+    return sync(session_);
+  }
+
+  Error read_present(const Nodes& wanted, Nodes& present) {
+    std::vector<Node*> all, with_acl;
+    for (const Node& node : wanted) {
+      if (!policy_.overwrites && node.path.size() > 1) continue;
+      if (!childless_.empty() && is_at_or_below(node.path, childless_)) continue;
+      all.push_back(&present.emplace_back());
+      all.back()->path = node.path;
+      if (policy_.acls) with_acl.push_back(all.back());
+    }
+    if (Error error = fetch(session_, OpCode::get_acl, with_acl)) return error;
+    if (Error error = fetch(session_, OpCode::get_data, all)) return error;
+    for (Node* const node : with_acl) {
+      if (node->acl.empty()) node->acl = open_acl();  // ClickHouse Keeper
+    }
+    const auto top = std::find_if(all.begin(), all.end(), [&](const Node* node) {
+      return node->stat.num_children == 0 && is_at_or_below(wanted.back().path, node->path);
+    });
+    if (top != all.end()) childless_ = (*top)->path;
+    std::erase_if(present, [](const Node& node) { return node.state == State::absent; });
+    return {};
+  }
+
+  Error find_unwanted(const Nodes& wanted, const Nodes& present) {
+    std::vector<Visit> parents;
+    for (const Node& node : present) {
+      if (node.state == State::readable && node.stat.num_children > 0)
+        parents.push_back({{node.path}, {}, 1});
+    }
+    if (Error error = server_reader(session_)(parents)) return error;
+    for (const Visit& parent : parents) {
+      for (const std::string& name : parent.children) unwanted_.insert(join_path(parent.node.path, name));
+    }
+    for (const Node& node : wanted) unwanted_.erase(node.path);
+    return {};
+  }
+
+  Error read_unwanted(Nodes& present) {
+    std::vector<std::string> roots;
+    while (!unwanted_.empty()) roots.push_back(std::move(unwanted_.extract(unwanted_.begin()).value()));
+    std::sort(roots.begin(), roots.end(), tree_less);
+    Nodes known = std::exchange(present, {});
+    Error error = walk(std::move(roots), server_reader(session_), [&](Node&& node) {
+      for (; !known.empty() && tree_less(known.front().path, node.path); known.pop_front())
+        present.push_back(std::move(known.front()));
+      present.push_back(std::move(node));
+      return Error();
+    });
+    for (Node& node : known) present.push_back(std::move(node));
+    return error;
+  }
+
+  Session& session_;
+  const Policy& policy_;
+  Report report_;
+  Writer writer_{session_, policy_, report_};
+  PlanContext context_;
+  Batch batch_;
+  Node* previous_ = nullptr;
+  bool has_started_ = false;
+  std::string childless_;                     // the destination had nothing below this path
+  std::unordered_set<std::string> unwanted_;  // present children that the source has not delivered so far
+};
+
+}  // namespace
+
+Report apply_plan(Session& session, const Plan& plan, const Policy& policy) {
+  Report report;
+  report.error = Writer(session, policy, report).write(plan, true);
+  return report;
+}
+
+Report copy_tree(Session& session, const Source& source, const Policy& policy) {
+  return Copier(session, policy).run(source);
+}
+
+}  // namespace paddock::client::tree

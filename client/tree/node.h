@@ -1,0 +1,80 @@
+// Node: a znode as all tree commands see it, whether it comes from a server, its history or a file. Pure.
+//
+// A path is absolute, except in a Source (source.h). In tree order, a node is followed by its descendants,
+// and siblings are sorted by name: /a, /a/b, /a-b.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "client/acl.h"
+#include "protocol/base/error_code.h"
+
+namespace paddock::client::tree {
+
+enum class State : uint8_t {
+  readable,
+  absent,
+  hidden,   // an ACL hides its data and its children
+  purged,   // its data was purged from the change history
+  omitted,  // it exists, but is not part of the source's tree
+};
+
+struct Node {
+  std::string path;
+  std::optional<std::string> data = {};  // none: null
+  std::vector<OwnedAcl> acl = {};        // empty: unknown
+  Stat stat = {};
+  int64_t type = 0;           // 0, or the mark of a container or a TTL (protocol/client/owner.h)
+  int64_t counter = 0;        // the number of its next sequential child, if the source knows it
+  int32_t later_changes = 0;  // writes since the point in the history at which it was read
+  uint32_t left_out = 0;      // children that a listing with a limit has not visited
+  State state = State::readable;
+  bool has_stat = false;   // files have none
+  bool has_type = false;   // only the history and snapshots reveal it
+  bool is_masked = false;  // `acl` lacks the hashes of its digests
+  bool is_parent = false;  // set in a stream, where its children may come in a later batch
+
+  std::string_view bytes() const { return data ? std::string_view(*data) : std::string_view(); }
+  bool is_ephemeral() const;
+  friend bool operator==(const Node&, const Node&) = default;
+};
+using Nodes = std::deque<Node>;
+
+// Why an operation has stopped: a response of a server, a message, or a callback's own exit code.
+struct Failure {
+  ErrorCode err = ErrorCode::ok;
+  std::string path = {};
+  size_t bytes = 0;  // of the path and data of a failed write
+  std::string message = {};
+  int exit_code = 0;
+};
+using Error = std::optional<Failure>;
+// Receives a node. An error stops the sender, which returns it.
+using Take = std::function<Error(Node&&)>;
+
+inline Error failure(std::string message) {
+  return Failure{.message = std::move(message)};
+}
+
+std::string join_path(const std::string& parent, const std::string& name);
+// Convert between an absolute path and one relative to `root`, which is "" for the root and "/a" below it.
+std::string path_in(std::string_view root, std::string_view relative);
+std::string path_below(std::string_view root, std::string_view path);
+// Whether `path`, as a session with `chroot` sees it, is the servers' /zookeeper or lies below it.
+bool is_system_path(std::string_view chroot, std::string_view path);
+// False for ephemeral nodes and for /zookeeper, unless the tree begins there.
+bool is_part_of_tree(std::string_view chroot, std::string_view root, const Node& node);
+bool tree_less(std::string_view a, std::string_view b);
+void sort_nodes(Nodes& nodes);
+
+// A server replaces the hash of a digest with "x" for a client without the ADMIN permission.
+bool has_masked_digest(const std::vector<OwnedAcl>& acl);
+const std::vector<OwnedAcl>& open_acl();
+
+}  // namespace paddock::client::tree

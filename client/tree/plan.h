@@ -1,0 +1,116 @@
+// Plan: the steps that turn a present tree into a wanted one, and the nodes that they leave alone. Pure.
+//
+// Invariants
+// 1. Every difference between the trees is a step, or lies at or below a skip.
+// 2. After an interrupted run, the next plan holds the remaining steps.
+//
+// Lifetime: a plan points into both trees, which must outlive it.
+#pragma once
+
+#include <list>
+#include <set>
+
+#include "client/tree/source.h"
+
+namespace paddock::client::tree {
+
+struct Policy {
+  std::string root = "/";
+  std::string chroot = {};
+  // A restore also brings back types and sequence counters, and can be resumed. A copy does neither.
+  bool is_restore = false;
+  bool acls = true;
+  bool overwrites = true;  // otherwise a restore keeps existing nodes, and a copy fails at them
+  bool deletes = true;
+  bool includes_held = false;  // a copy then also includes the agents' records
+  int64_t now_ms = 0;          // since 1970; decides whether a TTL node is about to expire
+};
+
+struct Step {
+  // `replace` deletes the node and creates it again. ZooKeeper has no other way to change its type.
+  enum class Kind : uint8_t { create, change, replace, remove };
+  Kind kind = Kind::create;
+  const Node* wanted = nullptr;   // null for `remove`
+  const Node* present = nullptr;  // null for `create`
+  bool sets_data = false;         // for `change`
+  bool sets_acl = false;
+  bool is_closed = false;  // for `change`: the node still has the closed_acl() of an earlier run
+  bool is_below_replaced = false;
+  bool is_parent = false;     // it is to have children
+  int32_t later_changes = 0;  // how many writes to the data or the ACL it reverts
+
+  const std::string& path() const { return (wanted != nullptr ? wanted : present)->path; }
+};
+
+// New sequential nodes below `path` must get numbers from `next` on.
+struct Counter {
+  std::string path;
+  int64_t next = 0;
+  int64_t missing = 0;  // child creations that are still needed after all steps
+};
+
+struct Skip {
+  enum class Reason {
+    unreadable,
+    purged,
+    occupied,
+    held,
+    sessions,
+    undeletable,  // the node is not wanted, but has a descendant that stays
+    other_type,   // the node has another type, and such a descendant
+    above_lock,   // as the last two, because of `held` or `sessions`
+    changed,      // from the writer
+    denied,       // from the writer
+  };
+  Reason reason = Reason::unreadable;
+  std::string path;
+};
+
+struct Plan {
+  std::vector<Step> steps;  // in tree order
+  std::vector<Counter> counters;
+  std::vector<Skip> skips;
+  size_t unchanged = 0;       // nodes that already have the wanted data
+  std::list<Node> stand_ins;  // steps create these in place of held keys that are needed as parents
+
+  size_t count(Step::Kind kind) const;
+  size_t count(Skip::Reason reason) const;
+};
+
+using PathSet = std::set<std::string, std::less<>>;
+
+// What the plan of one batch passes on to those of later batches.
+struct PlanContext {
+  PathSet left_alone;  // with their descendants
+  PathSet records;     // directories of the agents' records
+  PathSet reported;    // those of `records` that have a skip
+  PathSet key_bases;   // parents of a wanted node "kv"
+};
+
+// Both trees are in tree order. A batch may lack the parents that earlier batches had, but a node to delete
+// comes with all its descendants.
+Plan make_plan(const Nodes& wanted, const Nodes& present, const Policy& policy, PlanContext& context);
+Plan make_plan(const Nodes& wanted, const Nodes& present, const Policy& policy);
+
+// What a comparison covers besides the data. Each applies only if both nodes know it.
+struct Aspects {
+  bool acls = false;
+  bool types = false;
+  bool versions = false;  // and sequence counters
+  bool nulls = false;     // null differs from empty data
+};
+// Shows a step for every difference, in tree order. Nothing is skipped, because nothing is written.
+Error compare(PackedNodes& wanted, const Source& present, const Aspects& aspects,
+              const std::function<void(const Step&)>& show);
+
+// The ACL of a node while it is filled: `acl`, but only `writer` may create children. The next plan
+// recognizes an unfinished node by it. `awaits_data` marks a node that gets its data by a second request.
+std::vector<OwnedAcl> closed_acl(std::vector<OwnedAcl> acl, const std::vector<OwnedAcl>& writer,
+                                 bool awaits_data = false);
+
+// "+ /app/db", "~ /app/web (changed 2 times since)", "- /app/new (created since)"
+std::string step_text(const Step& step);
+// "/app/leader is left out: an ephemeral node has that path now"
+std::string skip_text(const Skip& skip);
+
+}  // namespace paddock::client::tree

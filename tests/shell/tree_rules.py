@@ -1,0 +1,44 @@
+#!/usr/bin/python3
+"""cp and mirror skip what they must not write, and say so: tree_rules.py SERVER --shell build/bin/paddock."""
+import base64
+import itertools
+import json
+import os
+import random
+import re
+import tempfile
+from pathlib import Path
+from urllib.parse import unquote
+
+from shell_case import main  # isort: skip
+from harness.wire import OPEN_ACL
+from tree_case import HELD, OWNER, PRIVATE, READABLE, SESSION, Node, TreeCase, Trees
+
+EPHEMERAL = Node(b"session", is_ephemeral=True)
+MASKED = (31, "digest", "app:x")
+MANY = {f"/n{i:04}": b"" for i in range(1100)}  # more than one batch
+
+
+class Rules(TreeCase):
+    def assert_exits(self, code, words, *messages):
+        got, _, err = self.run_shell(*words)
+        self.assertEqual(got, code, err)
+        for message in messages:
+            self.assertIn(message, err)
+
+    def test_a_protected_parent_gets_its_acl_after_the_last_batch_and_after_a_failure(self):
+        acl = [(1, "world", "anyone")]
+        self.trees.put("/s", {"": Node(b"", acl), **MANY})
+        self.trees.put("/existing", {"": b"", "/unwanted": b""})
+        for target in ("/new", "/existing"):
+            self.out(*OWNER, "mirror", "-a", "/s", target)
+            self.assertEqual(self.trees.read(target), self.trees.read("/s"))
+        nodes = json.loads(self.out("cp", "-r", "-a", "/s", "json:-"))
+        nodes[0]["acl"] = [{"scheme": "digest", "id": PRIVATE[0][2], "perms": "cdrwa"}]
+        nodes[-1]["acl"][0]["scheme"] = "unknown"
+        self.assertEqual(self.run_shell("cp", "-r", "-a", "json:-", "/failed", text=json.dumps(nodes))[0], 1)
+        self.assertEqual(self.trees.read("/failed")[""].acl, PRIVATE)
+
+
+if __name__ == "__main__":
+    main()

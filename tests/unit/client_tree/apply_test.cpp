@@ -1,0 +1,74 @@
+#include "client/tree/apply.h"
+
+#include <fmt/format.h>
+
+#include <catch2/catch.hpp>
+
+#include "protocol/base/paths.h"
+
+namespace paddock::client::tree {
+namespace {
+
+// A server that checks versions, but no ACLs.
+class FakeSession : public Session {
+ public:
+  std::map<std::string, Node> nodes;
+  std::vector<OwnedAcl> identities = {{0, "ip", "10.0.0.1"}};
+  std::function<void(const Request&)> before = [](const Request&) {};
+
+  std::vector<Response> send(std::vector<Request> requests) override {
+    std::vector<Response> responses(requests.size());
+    for (size_t i = 0; i < requests.size(); ++i) responses[i] = respond(requests[i]);
+    return responses;
+  }
+  void clean_up(const std::function<void()>& work) override { work(); }
+  std::function<void(size_t)> progress(std::string_view, size_t) override {
+    return [](size_t) {};
+  }
+
+  Report mirror(const Nodes& wanted, const Error& ending = {}) {
+    PackedNodes packed;
+    for (const Node& node : wanted) packed.add(node);
+    const Source source = [&](const Take& take) {
+      const Error error = packed.drain(take);
+      return error ? error : ending;
+    };
+    return copy_tree(*this, source, {.root = "/t"});
+  }
+
+ private:
+  Response respond(const Request& request) {
+    before(request);
+    const OpCode op = request.op;
+    if (op == OpCode::sync || op == OpCode::who_am_i) return {.err = ErrorCode::ok, .acl = identities};
+    if (op == OpCode::create) {
+      const bool is_new = nodes.emplace(request.path, Node{request.path, request.data, request.acl}).second;
+      return {is_new ? ErrorCode::ok : ErrorCode::node_exists};
+    }
+    if (!nodes.contains(request.path)) return {ErrorCode::no_node};
+    Node& node = nodes[request.path];
+    if (request.version != -1 && request.version != node.stat.version) return {ErrorCode::bad_version};
+    if (op == OpCode::set_data) node.data = request.data;
+    if (op == OpCode::set_acl) node.acl = request.acl;
+    Response response{ErrorCode::ok, node.stat, node.data, node.acl};
+    for (const auto& [path, child] : nodes) {
+      if (parent_path(path) == request.path) response.names.emplace_back(last_component(path));
+    }
+    response.stat.num_children = static_cast<int32_t>(response.names.size());
+    if (op == OpCode::remove) nodes.erase(request.path);
+    return response;
+  }
+};
+
+TEST_CASE_METHOD(FakeSession, "a copy writes while it reads, and deletes nothing if its source fails") {
+  mirror({{"", ""}, {"/unwanted", ""}});
+  Nodes wanted = {Node{"", ""}};
+  for (size_t i = 0; i < kBatchNodes; ++i) wanted.push_back({fmt::format("/{:04}", i), ""});
+  const Report report = mirror(wanted, failure("truncated"));
+  CHECK(report.error.has_value());
+  CHECK(report.created == kBatchNodes - 1);
+  CHECK(nodes.contains("/t/unwanted"));
+}
+
+}  // namespace
+}  // namespace paddock::client::tree
