@@ -467,6 +467,7 @@ class Copier {
   Error add(Node&& node) {
     if (node.state == State::omitted) return {};
     node.path = path_in(policy_.root, node.path);
+    node.is_masked = policy_.acls && has_masked_digest(node.acl);
     if (previous_ != nullptr && is_at_or_below(node.path, previous_->path)) previous_->is_parent = true;
     if (Error error = batch_.fills(1) ? write(batch_, false) : Error()) return error;
     batch_.bytes += node.bytes().size();

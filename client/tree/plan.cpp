@@ -196,7 +196,8 @@ class Planner {
     if (wanted.state == State::hidden || is_hidden) return skip(Reason::unreadable, pair, true);
     if (policy_.is_restore && present != nullptr && present->is_ephemeral())
       return skip(Reason::occupied, pair, true);
-    if (is_masked(wanted)) return skip(Reason::unreadable, pair, present == nullptr);
+    if (is_masked(wanted))
+      return skip(policy_.is_restore ? Reason::unreadable : Reason::masked, pair, present == nullptr);
     if (pair.is_held) return plan_held(pair);
     if (present == nullptr) {
       Step& step = add(Kind::create, pair);
@@ -377,6 +378,8 @@ std::string skip_text(const Skip& skip) {
   switch (skip.reason) {
     case Reason::unreadable:
       return path + " is left out: you may not read it, or not its whole ACL";
+    case Reason::masked:
+      return path + " is left out: the digests in its ACL are masked";
     case Reason::purged:
       return path + " is left out: its value was purged";
     case Reason::occupied:

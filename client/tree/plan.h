@@ -1,5 +1,10 @@
 // Plan: the steps that turn a present tree into a wanted one, and the nodes that they leave alone. Pure.
 //
+// These rules apply to every write to a server. The writer (apply.h) enforces the last three.
+//
+//   The wanted ACL has masked digests     skip the node: nobody could authenticate to it again
+//   An ACL hides the node                 skip it and its descendants
+//
 // Invariants
 // 1. Every difference between the trees is a step, or lies at or below a skip.
 // 2. After an interrupted run, the next plan holds the remaining steps.
@@ -52,6 +57,7 @@ struct Counter {
 struct Skip {
   enum class Reason {
     unreadable,
+    masked,
     purged,
     occupied,
     held,

@@ -26,6 +26,14 @@ class Rules(TreeCase):
         for message in messages:
             self.assertIn(message, err)
 
+    def test_masked_acls_do_not_lock_the_owner_out(self):
+        self.trees.put("/app", {"": Node(b"good", READABLE)})
+        self.assert_exits(0, ("cp", "-a", "/app", "json:f"), "masked digests")
+        self.out(*OWNER, "set", "/app", "bad")
+        self.assert_exits(1, (*OWNER, "mirror", "-a", "json:f", "/app"), "/app is left out", "omit -a")
+        self.out(*OWNER, "mirror", "json:f", "/app")
+        self.assertEqual(self.trees.read("/app"), {"": Node(b"good", READABLE)})
+
     def test_a_protected_parent_gets_its_acl_after_the_last_batch_and_after_a_failure(self):
         acl = [(1, "world", "anyone")]
         self.trees.put("/s", {"": Node(b"", acl), **MANY})

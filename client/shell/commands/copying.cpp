@@ -25,15 +25,37 @@ bool overlap(const Place& from, const Place& to) {
 }
 
 // An export skips nothing.
-tree::Report export_tree(const tree::Source& source, bool acls, auto&& sink) {
+tree::Report export_tree(Shell& shell, const tree::Source& source, bool acls, auto&& sink) {
+  tree::Tally masked;
   tree::Error error = source([&](tree::Node&& node) {
+    const bool is_written = node.state != tree::State::omitted;
     if (!acls) node.acl.clear();
+    if (is_written && tree::has_masked_digest(node.acl)) masked.add(tree::path_in("/", node.path));
     return reported(sink.put(node));
   });
   if (!error) error = reported(sink.finish());
+  if (!error && masked.count > 0) {
+    shell.complain(
+        fmt::format("Warning: the ACLs of {} nodes, such as {}, have masked digests, so -a cannot load them "
+                    "again. Export with a login that has ADMIN on them (--digest)",
+                    masked.count, masked.first));
+  }
   tree::Report report = sink.counts();
   report.error = std::move(error);
   return report;
+}
+
+// Names each skip, and the ways out.
+ExitCode show_copy_skips(Shell& shell, const std::vector<tree::Skip>& skips) {
+  using Why = tree::Skip::Reason;
+  ExitCode code = skips.empty() ? ExitCode::ok : ExitCode::refused;
+  for (const tree::Skip& skip : skips) shell.complain(tree::skip_text(skip));
+  const auto has = [&](Why reason) { return std::ranges::count(skips, reason, &tree::Skip::reason) > 0; };
+  if (has(Why::masked))
+    shell.complain("To copy masked ACLs, read the source with a login that has ADMIN. Or omit -a");
+  return code == ExitCode::refused
+             ? shell.fail(code, fmt::format("The copy is incomplete: {} skipped", skips.size()))
+             : code;
 }
 
 ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, tree::Policy policy) {
@@ -73,12 +95,17 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
     policy.root = to.path;
     report = tree::copy_tree(session, source, policy);
   } else if (to.kind == Place::Kind::json) {
-    report = export_tree(source, policy.acls, JsonSink(shell, to.path));
+    report = export_tree(shell, source, policy.acls, JsonSink(shell, to.path));
   } else {
-    report = export_tree(source, policy.acls,
+    report = export_tree(shell, source, policy.acls,
                          DirectorySink(shell, to.path, {policy.overwrites, policy.deletes, policy.acls}));
   }
-  for (const auto& skip : report.skips) shell.complain(skip.path + " stays: it has ephemeral nodes below it");
+  std::erase_if(report.skips, [&](const tree::Skip& skip) {
+    if (skip.reason != tree::Skip::Reason::undeletable) return false;
+    shell.complain(skip.path + " stays: it has ephemeral nodes below it");
+    return true;
+  });
+  const ExitCode code = show_copy_skips(shell, report.skips);
   if (report.closed.count > 0) {
     shell.complain(fmt::format("{} nodes, such as {}, still have a temporary ACL. mirror -a completes them",
                                report.closed.count, report.closed.first));
@@ -89,15 +116,16 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
         "Sequence counters and versions are not copied, so sequential nodes may get used numbers again. "
         "`paddock import` keeps them");
   }
-  if (to.kind == Place::Kind::json && to.path == "-") return ExitCode::ok;  // the result is the tree
+  if (to.kind == Place::Kind::json && to.path == "-") return code;  // the result is the tree
   Json result = {{"created", report.created},
                  {"changed", report.changed},
                  {"unchanged", report.unchanged},
                  {"deleted", report.deleted}};
+  if (!report.skips.empty()) result["skipped"] = report.skips.size();
   shell.out().show(fmt::format("{} created, {} changed, {} unchanged, {} deleted", report.created,
                                report.changed, report.unchanged, report.deleted),
                    result);
-  return ExitCode::ok;
+  return code;
 }
 
 ExitCode copy_command(Shell& shell, const Arguments& arguments, bool recursive, tree::Policy policy) {
