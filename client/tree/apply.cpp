@@ -7,11 +7,13 @@
 
 #include "client/helpers.h"
 #include "protocol/base/paths.h"
+#include "protocol/services/consul_locks.h"
 
 namespace paddock::client::tree {
 namespace {
 
 constexpr size_t kBatchBytes = 4 << 20;
+constexpr size_t kLateBatches = 16;  // the size of Copier::late_, in batches
 constexpr int64_t kCreationsAtOnce = 500;
 constexpr size_t kCreatedPathsAtOnceBytes = 128 << 10;  // one transaction, well below jute.maxbuffer
 constexpr int64_t kMostCreations = 20'000'000;
@@ -449,6 +451,7 @@ class Copier {
 
   Report run(const Source& source) && {
     report_.error = source([this](Node&& node) { return add(std::move(node)); });
+    for (Node& node : late_.nodes) batch_.nodes.push_back(std::move(node));
     if (!report_.error && previous_ != nullptr) report_.error = write(batch_, true);
     report_.closed = {};
     if (report_.error) session_.clean_up([this] { writer_.write({}, true); });
@@ -468,10 +471,18 @@ class Copier {
     if (node.state == State::omitted) return {};
     node.path = path_in(policy_.root, node.path);
     node.is_masked = policy_.acls && has_masked_digest(node.acl);
-    if (previous_ != nullptr && is_at_or_below(node.path, previous_->path)) previous_->is_parent = true;
-    if (Error error = batch_.fills(1) ? write(batch_, false) : Error()) return error;
-    batch_.bytes += node.bytes().size();
-    previous_ = &batch_.nodes.emplace_back(std::move(node));
+    if (!late_top_.empty() && !is_at_or_below(node.path, late_top_)) late_top_.clear();
+    if (previous_ != nullptr && is_at_or_below(node.path, previous_->path)) {
+      previous_->is_parent = true;
+      if (late_top_.empty() && may_hold_records(previous_->path)) late_top_ = previous_->path;
+    }
+    if (const bool is_late_full = late_.fills(kLateBatches); is_late_full || batch_.fills(1)) {
+      if (Error error = write(batch_, false)) return error;
+      if (Error error = is_late_full ? write(late_, false) : Error()) return error;
+    }
+    Batch& batch = late_top_.empty() ? batch_ : late_;
+    batch.bytes += node.bytes().size();
+    previous_ = &batch.nodes.emplace_back(std::move(node));
     return {};
   }
 
@@ -543,9 +554,14 @@ class Copier {
     while (!unwanted_.empty()) roots.push_back(std::move(unwanted_.extract(unwanted_.begin()).value()));
     std::sort(roots.begin(), roots.end(), tree_less);
     Nodes known = std::exchange(present, {});
-    Error error = walk(std::move(roots), server_reader(session_), [&](Node&& node) {
+    Error error = read_trees(session_, std::move(roots), {.allows_hidden = true}, [&](Node&& node) {
       for (; !known.empty() && tree_less(known.front().path, node.path); known.pop_front())
         present.push_back(std::move(known.front()));
+      // The plan needs only the data of locks and of the agents' records.
+      const std::string_view directory = parent_path(node.path);
+      if (!consul_locks::is_held(node.bytes()) && !consul_locks::is_session(node.bytes()) &&
+          !directory.ends_with("/nodes"))
+        node.data.reset();
       present.push_back(std::move(node));
       return Error();
     });
@@ -559,6 +575,8 @@ class Copier {
   Writer writer_{session_, policy_, report_};
   PlanContext context_;
   Batch batch_;
+  Batch late_;  // the nodes below each `late_top_`; see may_hold_records()
+  std::string late_top_;
   Node* previous_ = nullptr;
   bool has_started_ = false;
   std::string childless_;                     // the destination had nothing below this path

@@ -309,6 +309,11 @@ Plan make_plan(const Nodes& wanted, const Nodes& present, const Policy& policy) 
   return make_plan(wanted, present, policy, context);
 }
 
+bool may_hold_records(std::string_view path) {
+  return path.ends_with(services::kKnownSuffix) ||
+         std::ranges::count(consul_locks::kStateDirectories, last_component(path)) > 0;
+}
+
 Error compare(PackedNodes& wanted, const Source& present, const Aspects& aspects,
               const std::function<void(const Step&)>& show) {
   PackedNodes different;  // present nodes without their data, and absent ones

@@ -3,6 +3,7 @@
 // These rules apply to every write to a server. The writer (apply.h) enforces the last three.
 //
 //   The wanted ACL has masked digests     skip the node: nobody could authenticate to it again
+//   A Consul session holds the key        skip it, in either tree, and the agents' records of sessions
 //   An ACL hides the node                 skip it and its descendants
 //
 // Invariants
@@ -97,6 +98,8 @@ struct PlanContext {
 // comes with all its descendants.
 Plan make_plan(const Nodes& wanted, const Nodes& present, const Policy& policy, PlanContext& context);
 Plan make_plan(const Nodes& wanted, const Nodes& present, const Policy& policy);
+// Only other nodes show whether its children are the agents' records, so they belong in a late batch.
+bool may_hold_records(std::string_view path);
 
 // What a comparison covers besides the data. Each applies only if both nodes know it.
 struct Aspects {

@@ -34,6 +34,18 @@ class Rules(TreeCase):
         self.out(*OWNER, "mirror", "json:f", "/app")
         self.assertEqual(self.trees.read("/app"), {"": Node(b"good", READABLE)})
 
+    def test_locks_and_the_records_of_sessions_stay_unless_they_are_included(self):
+        common = {"": b"", "/delays": b"", "/kv": b"", "/sessions": b""}
+        self.trees.put("/old", {**common, "/delays/old": b"", "/kv/leader": b"free"})
+        self.trees.put("/old/kv", MANY)
+        self.trees.put("/consul", {**common, "/delays/new": b"", "/kv/leader": HELD, "/kv/new": HELD, "/sessions/1": SESSION})
+        expected = self.trees.read("/consul") | {"/kv" + path: Node() for path in MANY}
+        self.assert_exits(1, ("mirror", "/old", "/consul"), "--include-held",
+                          *(f"/consul/{path} is left alone" for path in ("delays", "kv/leader", "kv/new", "sessions")))
+        self.assertEqual(self.trees.read("/consul"), expected)
+        self.out("mirror", "--include-held", "/old", "/consul")
+        self.assertEqual(self.trees.read("/consul"), self.trees.read("/old"))
+
     def test_a_protected_parent_gets_its_acl_after_the_last_batch_and_after_a_failure(self):
         acl = [(1, "world", "anyone")]
         self.trees.put("/s", {"": Node(b"", acl), **MANY})

@@ -12,6 +12,8 @@ namespace paddock::client::shell {
 namespace {
 
 constexpr FlagSpec kAclFlag{"-a", "", "also copy the ACLs"};
+constexpr FlagSpec kCopyHeldFlag{"--include-held", "",
+                                 "also write Consul's held keys and sessions; this can break locks"};
 constexpr std::string_view kOverlap = "one of the two paths is inside the other";
 
 bool is_node(const Place& place) {
@@ -53,6 +55,8 @@ ExitCode show_copy_skips(Shell& shell, const std::vector<tree::Skip>& skips) {
   const auto has = [&](Why reason) { return std::ranges::count(skips, reason, &tree::Skip::reason) > 0; };
   if (has(Why::masked))
     shell.complain("To copy masked ACLs, read the source with a login that has ADMIN. Or omit -a");
+  if (has(Why::held) || has(Why::sessions))
+    shell.complain("--include-held also writes Consul's keys and sessions, and can break locks");
   return code == ExitCode::refused
              ? shell.fail(code, fmt::format("The copy is incomplete: {} skipped", skips.size()))
              : code;
@@ -141,7 +145,7 @@ ExitCode copy_command(Shell& shell, const Arguments& arguments, bool recursive, 
   const bool same_node = !recursive && from->path != to->path;
   if (overlap(*from, *to) && !same_node) return shell.wrong_usage(kOverlap);
   policy.acls = arguments.has(kAclFlag.name);
-  policy.includes_held = true;
+  policy.includes_held = arguments.has(kCopyHeldFlag.name);
   return copy(shell, *from, *to, recursive, std::move(policy));
 }
 
@@ -178,7 +182,7 @@ Family copying_commands() {
                .name = "mirror",
                .parameters = "FROM TO",
                .summary = "make TO equal to the subtree FROM by creating, changing and deleting nodes",
-               .flags = {{"--keep", "", "do not delete nodes that FROM lacks"}, kAclFlag},
+               .flags = {{"--keep", "", "do not delete nodes that FROM lacks"}, kAclFlag, kCopyHeldFlag},
                .examples = {"mirror /app zk://10.0.0.1:2181/app", "mirror /app dir:backup",
                             "mirror json:app.json /app"},
                .least = 2,
