@@ -194,8 +194,7 @@ class Planner {
     if (wanted.state == State::purged)
       return skip(Reason::purged, pair, is_hidden || !is_persistent(present));
     if (wanted.state == State::hidden || is_hidden) return skip(Reason::unreadable, pair, true);
-    if (policy_.is_restore && present != nullptr && present->is_ephemeral())
-      return skip(Reason::occupied, pair, true);
+    if (present != nullptr && present->is_ephemeral()) return skip(Reason::occupied, pair, true);
     if (is_masked(wanted))
       return skip(policy_.is_restore ? Reason::unreadable : Reason::masked, pair, present == nullptr);
     if (pair.is_held) return plan_held(pair);

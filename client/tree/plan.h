@@ -4,6 +4,7 @@
 //
 //   The wanted ACL has masked digests     skip the node: nobody could authenticate to it again
 //   A Consul session holds the key        skip it, in either tree, and the agents' records of sessions
+//   An ephemeral node has the path        skip it, and do not delete its ancestors
 //   An ACL hides the node                 skip it and its descendants
 //
 // Invariants

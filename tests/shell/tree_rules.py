@@ -46,6 +46,17 @@ class Rules(TreeCase):
         self.out("mirror", "--include-held", "/old", "/consul")
         self.assertEqual(self.trees.read("/consul"), self.trees.read("/old"))
 
+    def test_an_ephemeral_node_keeps_its_data_until_its_session_ends(self):
+        self.trees.put("", {"/s": b"", "/s/a": b"old", "/s/a/b": b"", "/t": b""})
+        client = Trees(self.server)
+        self.addCleanup(client.close)
+        client.put("/t", {"/a": EPHEMERAL})
+        self.assert_exits(1, ("mirror", "/s", "/t"), "/t/a is left out: an ephemeral node")
+        self.assertEqual(self.trees.read("/t/a"), {"": EPHEMERAL})
+        client.call("closeSession")
+        self.out("mirror", "/s", "/t")
+        self.assertEqual(self.trees.read("/t"), self.trees.read("/s"))
+
     def test_a_protected_parent_gets_its_acl_after_the_last_batch_and_after_a_failure(self):
         acl = [(1, "world", "anyone")]
         self.trees.put("/s", {"": Node(b"", acl), **MANY})

@@ -57,6 +57,8 @@ ExitCode show_copy_skips(Shell& shell, const std::vector<tree::Skip>& skips) {
     shell.complain("To copy masked ACLs, read the source with a login that has ADMIN. Or omit -a");
   if (has(Why::held) || has(Why::sessions))
     shell.complain("--include-held also writes Consul's keys and sessions, and can break locks");
+  if (has(Why::occupied) || has(Why::undeletable))
+    shell.complain("Stop the clients that use these nodes, and run the command again");
   return code == ExitCode::refused
              ? shell.fail(code, fmt::format("The copy is incomplete: {} skipped", skips.size()))
              : code;
@@ -104,11 +106,6 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
     report = export_tree(shell, source, policy.acls,
                          DirectorySink(shell, to.path, {policy.overwrites, policy.deletes, policy.acls}));
   }
-  std::erase_if(report.skips, [&](const tree::Skip& skip) {
-    if (skip.reason != tree::Skip::Reason::undeletable) return false;
-    shell.complain(skip.path + " stays: it has ephemeral nodes below it");
-    return true;
-  });
   const ExitCode code = show_copy_skips(shell, report.skips);
   if (report.closed.count > 0) {
     shell.complain(fmt::format("{} nodes, such as {}, still have a temporary ACL. mirror -a completes them",
