@@ -468,7 +468,6 @@ class Copier {
   };
 
   Error add(Node&& node) {
-    if (node.state == State::omitted) return {};
     node.path = path_in(policy_.root, node.path);
     node.is_masked = policy_.acls && has_masked_digest(node.acl);
     if (!late_top_.empty() && !is_at_or_below(node.path, late_top_)) late_top_.clear();

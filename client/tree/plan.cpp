@@ -191,6 +191,10 @@ class Planner {
     const Node& wanted = *pair.wanted;
     const Node* const present = pair.present;
     const bool is_hidden = present != nullptr && present->state != State::readable;
+    if (wanted.state == State::omitted) {
+      if (policy_.deletes && is_persistent(present)) skip(Reason::omitted, pair, true);
+      return;
+    }
     if (wanted.state == State::purged)
       return skip(Reason::purged, pair, is_hidden || !is_persistent(present));
     if (wanted.state == State::hidden || is_hidden) return skip(Reason::unreadable, pair, true);
@@ -386,6 +390,8 @@ std::string skip_text(const Skip& skip) {
       return path + " is left out: the digests in its ACL are masked";
     case Reason::purged:
       return path + " is left out: its value was purged";
+    case Reason::omitted:
+      return path + " is not deleted: a source omits ephemeral nodes, /zookeeper and links";
     case Reason::occupied:
       return path + " is left out: an ephemeral node has that path now";
     case Reason::held:

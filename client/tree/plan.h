@@ -6,6 +6,7 @@
 //   A Consul session holds the key        skip it, in either tree, and the agents' records of sessions
 //   An ephemeral node has the path        skip it, and do not delete its ancestors
 //   An ACL hides the node                 skip it and its descendants
+//   The source omits the node             do not delete it
 //
 // Invariants
 // 1. Every difference between the trees is a step, or lies at or below a skip.
@@ -61,6 +62,7 @@ struct Skip {
     unreadable,
     masked,
     purged,
+    omitted,
     occupied,
     held,
     sessions,

@@ -57,6 +57,17 @@ class Rules(TreeCase):
         self.out("mirror", "/s", "/t")
         self.assertEqual(self.trees.read("/t"), self.trees.read("/s"))
 
+    def test_mirror_never_deletes_what_its_source_omits(self):
+        self.trees.put("", {"/s": b"", "/s/a": EPHEMERAL, "/t": b"", "/t/a": b"", "/t/a/b": Node(b"", PRIVATE)})
+        self.out(*OWNER, "cp", "-r", "-a", "/t", "dir:saved")
+        (self.directory / "links").mkdir()
+        (self.directory / "links" / "a").symlink_to("../saved")
+        for source in ("dir:links", "/s"):
+            self.assert_exits(1, (*OWNER, "mirror", source, "/t"), "/t/a is not deleted")
+            self.assert_exits(0, ("mirror", "-a", source, "dir:saved"), "saved/a is not deleted")
+        self.assertIn("/a/b", self.trees.read("/t"))
+        self.out(*OWNER, "diff", "-a", "dir:saved", "/t")
+
     def test_a_protected_parent_gets_its_acl_after_the_last_batch_and_after_a_failure(self):
         acl = [(1, "world", "anyone")]
         self.trees.put("/s", {"": Node(b"", acl), **MANY})

@@ -59,6 +59,8 @@ ExitCode show_copy_skips(Shell& shell, const std::vector<tree::Skip>& skips) {
     shell.complain("--include-held also writes Consul's keys and sessions, and can break locks");
   if (has(Why::occupied) || has(Why::undeletable))
     shell.complain("Stop the clients that use these nodes, and run the command again");
+  if (has(Why::omitted))
+    shell.complain("To change a node that the source omits or that the servers own, name it directly");
   return code == ExitCode::refused
              ? shell.fail(code, fmt::format("The copy is incomplete: {} skipped", skips.size()))
              : code;

@@ -8,6 +8,7 @@
 #include "client/shell/input/file_bytes.h"
 #include "client/shell/output/json_forms.h"
 #include "client/shell/trees/json_tree.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::client::shell {
 namespace fs = std::filesystem;
@@ -17,7 +18,7 @@ const std::vector<OwnedAcl> kOpen = {{kPermAll, "world", "anyone"}};
 
 }  // namespace
 
-Status DirectoryAcls::load() {
+Status DirectoryAcls::load(std::string_view top) {
   std::error_code err;
   known_ = fs::exists(file_, err);
   if (!known_) return ok_status();
@@ -25,7 +26,9 @@ Status DirectoryAcls::load() {
   if (!input) return input.fault();
   auto nodes = read_json_tree(input->get(), {.acls_only = true});
   if (!nodes) return make_fault("{}, {}", file_.string(), nodes.fault().message);
-  for (size_t i = 0; i < nodes->size(); ++i) acls_[std::string(nodes->path(i))] = nodes->at(i).acl;
+  for (size_t i = 0; i < nodes->size(); ++i) {
+    if (is_at_or_below(nodes->path(i), top)) acls_[std::string(nodes->path(i))] = nodes->at(i).acl;
+  }
   return ok_status();
 }
 

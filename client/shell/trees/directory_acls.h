@@ -17,8 +17,8 @@ class DirectoryAcls {
  public:
   explicit DirectoryAcls(const std::filesystem::path& folder) : file_(folder / ".acl") {}
 
-  // What the file says, if there is one. A fault: it cannot be read.
-  Status load();
+  // What the file says about the subtree at `top`, if there is one. A fault: it cannot be read.
+  Status load(std::string_view top = {});
   // Replaces the file.
   Status save() const;
 

@@ -185,10 +185,20 @@ ExitCode DirectorySink::fail(const fs::path& file) {
                      fmt::format("cannot write {}: {}", file.string(), std::strerror(errno)));
 }
 
+ExitCode DirectorySink::keep(const fs::path& file, const std::string& path) {
+  std::error_code err;
+  if (!options_.delete_rest || !fs::exists(file, err)) return ExitCode::ok;
+  shell_.complain(tree::skip_text({tree::Skip::Reason::omitted, file.string()}));
+  omitted_.insert(file);
+  if (!make_way(file)) return fail(file);
+  const Status kept = options_.acl ? acls_.load(path) : ok_status();
+  return kept ? ExitCode::ok : shell_.fail(ExitCode::refused, kept.fault().message);
+}
+
 ExitCode DirectorySink::put(const tree::Node& node) {
   const fs::path file = file_of(folder_, node.path);
   std::error_code err;
-  if (node.state == tree::State::omitted) return ExitCode::ok;
+  if (node.state == tree::State::omitted) return keep(file, node.path);
   if (node.path.empty() && !options_.overwrite && fs::exists(file, err) && !fs::is_empty(file, err)) {
     return shell_.fail(ExitCode::refused, fmt::format("{} already exists (--overwrite)", file.string()));
   }
@@ -221,7 +231,7 @@ ExitCode DirectorySink::delete_rest() {
   std::error_code err;
   for (fs::recursive_directory_iterator entry(folder_, err), end; !err && entry != end;
        entry.increment(err)) {
-    const bool hidden = entry->path().filename().string().starts_with('.');
+    const bool hidden = entry->path().filename().string().starts_with('.') || omitted_.contains(entry->path());
     if (hidden || put_.contains(entry->path())) {
       if (hidden) entry.disable_recursion_pending();
       continue;

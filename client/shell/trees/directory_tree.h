@@ -63,6 +63,7 @@ class DirectorySink {
   bool write_node(const std::filesystem::path& file, const tree::Node& node);
   // The folders that a long name goes on in.
   bool make_way(const std::filesystem::path& file);
+  ExitCode keep(const std::filesystem::path& file, const std::string& path);
   ExitCode delete_rest();
   ExitCode fail(const std::filesystem::path& file);
 
@@ -71,6 +72,7 @@ class DirectorySink {
   const DirectorySinkOptions options_;
   DirectoryAcls acls_;
   std::set<std::filesystem::path> put_;
+  std::set<std::filesystem::path> omitted_;  // by the source, so they are not deleted
   tree::Report counts_;
 };
 
