@@ -158,7 +158,7 @@ class Writer {
     for (size_t next = 0; next < all.size();) {
       Tasks batch;
       for (size_t bytes = 0; next < all.size() && batch.size() < kBatchNodes && bytes < kBatchBytes;) {
-        if (policy_.is_restore && op == OpCode::create && creation_bytes(*all[next]) > accepted_bytes_) break;
+        if (op == OpCode::create && creation_bytes(*all[next]) > accepted_bytes_) break;
         bytes += batch.emplace_back(all[next++])->bytes();
       }
       progress(std::max<size_t>(batch.size(), 1));

@@ -7,6 +7,7 @@
 //   An ephemeral node has the path        skip it, and do not delete its ancestors
 //   An ACL hides the node                 skip it and its descendants
 //   The source omits the node             do not delete it
+//   A value just fits jute.maxbuffer      create the node empty, and then set its data
 //
 // Invariants
 // 1. Every difference between the trees is a step, or lies at or below a skip.

@@ -57,6 +57,16 @@ class Rules(TreeCase):
         self.out("mirror", "/s", "/t")
         self.assertEqual(self.trees.read("/t"), self.trees.read("/s"))
 
+    def test_a_value_that_just_fits_a_lowered_limit_is_copied_and_a_larger_one_leaves_no_node(self):
+        server = self.start_server("small", **{"jute.maxbuffer": 4096})
+        trees = Trees(server)
+        self.addCleanup(trees.close)
+        self.trees.put("", {"/a": Node(b"x" * 4074, [(1, "world", "anyone")]), "/b": b"x" * 5000})
+        self.out("cp", "-a", "/a", f"zk://127.0.0.1:{server.port}/a")
+        self.assertEqual(trees.read("/a"), self.trees.read("/a"))
+        self.assert_exits(3, ("cp", "/b", f"zk://127.0.0.1:{server.port}/b"), "jute.maxbuffer")
+        self.assertEqual(trees.read("/b"), {})
+
     def test_mirror_never_deletes_what_its_source_omits(self):
         self.trees.put("", {"/s": b"", "/s/a": EPHEMERAL, "/t": b"", "/t/a": b"", "/t/a/b": Node(b"", PRIVATE)})
         self.out(*OWNER, "cp", "-r", "-a", "/t", "dir:saved")
