@@ -159,8 +159,11 @@ class Planner {
 
   bool is_covered(const Pair& pair) {
     if (pair.is_record || top_of(context_.left_alone, pair.path) != nullptr) return false;
-    return !is_system(pair.path) ||
-           (pair.wanted != nullptr && (!policy_.is_restore || is_system(policy_.root)));
+    if (!is_system(pair.path) || is_system(policy_.root)) return true;
+    // In the source of a copy, it was an ordinary node.
+    if (!policy_.is_restore && pair.wanted != nullptr && pair.wanted->state != State::omitted)
+      skip(Reason::system, pair, true);
+    return false;
   }
 
   bool is_left_closed(const Pair& pair, bool awaits_data) const {
@@ -265,6 +268,9 @@ class Planner {
   }
 
   void plan_unwanted(Pair& pair) {
+    if (is_system(pair.path)) return skip(Reason::system, pair, true);
+    // Below a chroot too, because an export of "/" may lack it.
+    if (!policy_.is_restore && pair.path == "/zookeeper") return skip(Reason::omitted, pair, true);
     if (pair.present->state != State::readable) return skip(Reason::unreadable, pair, true);
     if (pair.is_held) return skip(Reason::held, pair);
     if (pair.is_undeletable) return skip(pair.is_above_lock ? Reason::above_lock : Reason::undeletable, pair);
@@ -392,6 +398,8 @@ std::string skip_text(const Skip& skip) {
       return path + " is left out: its value was purged";
     case Reason::omitted:
       return path + " is not deleted: a source omits ephemeral nodes, /zookeeper and links";
+    case Reason::system:
+      return path + " is left alone: it belongs to the servers";
     case Reason::occupied:
       return path + " is left out: an ephemeral node has that path now";
     case Reason::held:

@@ -7,6 +7,7 @@
 //   An ephemeral node has the path        skip it, and do not delete its ancestors
 //   An ACL hides the node                 skip it and its descendants
 //   The source omits the node             do not delete it
+//   /zookeeper                            never delete it; below a chroot it is an ordinary node
 //   A value just fits jute.maxbuffer      create the node empty, and then set its data
 //
 // Invariants
@@ -64,6 +65,7 @@ struct Skip {
     masked,
     purged,
     omitted,
+    system,
     occupied,
     held,
     sessions,

@@ -67,6 +67,15 @@ class Rules(TreeCase):
         self.assert_exits(3, ("cp", "/b", f"zk://127.0.0.1:{server.port}/b"), "jute.maxbuffer")
         self.assertEqual(trees.read("/b"), {})
 
+    def test_mirror_never_deletes_the_servers_nodes(self):
+        self.trees.put("", {"/a": b"", "/a/zookeeper": b"", "/zookeeper/quota/a": b""})
+        (self.directory / "empty").mkdir()
+        self.assert_exits(1, ("-s", self.address + "/a", "mirror", "dir:empty", "/"), "/zookeeper is not deleted")
+        self.out("mirror", "dir:empty", "/")
+        self.assert_exits(1, ("mirror", "dir:empty", "/zookeeper/quota"), "belongs to the servers")
+        self.assert_exits(1, ("-s", self.address + "/zookeeper/quota", "mirror", "dir:empty", "/"), "belongs to the servers")
+        self.assertEqual((self.trees.read("/a"), self.trees.read("/zookeeper/quota/a")), ({}, {"": Node()}))
+
     def test_mirror_never_deletes_what_its_source_omits(self):
         self.trees.put("", {"/s": b"", "/s/a": EPHEMERAL, "/t": b"", "/t/a": b"", "/t/a/b": Node(b"", PRIVATE)})
         self.out(*OWNER, "cp", "-r", "-a", "/t", "dir:saved")

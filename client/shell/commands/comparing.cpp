@@ -28,12 +28,13 @@ ExitCode read_past(Shell& shell, const Arguments& arguments, const Place& place,
   tree::Nodes nodes;
   if (const ExitCode code = list_nodes(shell, arguments, place.path, nodes); code != ExitCode::ok)
     return code;
+  const std::string chroot = chroot_of(shell);
   for (; !nodes.empty(); nodes.pop_front()) {
     tree::Node& node = nodes.front();
     if (node.state == tree::State::purged)
       return shell.fail(ExitCode::refused, "That value was purged from the history: " + node.path);
     if (node.state == tree::State::hidden) return shell.refuse(ErrorCode::no_auth, node.path);
-    if (!tree::is_part_of_tree("", place.path, node)) continue;
+    if (!tree::is_part_of_tree(chroot, place.path, node)) continue;
     node.path = tree::path_below(place.path, node.path);
     node.counter = sequence_counter(node.stat, CounterRule::zookeeper);
     if (const tree::Error error = take(std::move(node))) return report_error(shell, error);

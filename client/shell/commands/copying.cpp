@@ -59,7 +59,7 @@ ExitCode show_copy_skips(Shell& shell, const std::vector<tree::Skip>& skips) {
     shell.complain("--include-held also writes Consul's keys and sessions, and can break locks");
   if (has(Why::occupied) || has(Why::undeletable))
     shell.complain("Stop the clients that use these nodes, and run the command again");
-  if (has(Why::omitted))
+  if (has(Why::omitted) || has(Why::system))
     shell.complain("To change a node that the source omits or that the servers own, name it directly");
   return code == ExitCode::refused
              ? shell.fail(code, fmt::format("The copy is incomplete: {} skipped", skips.size()))
@@ -101,6 +101,7 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
   if (is_node(to)) {
     TreeSession session(destination.seat().zk);
     policy.root = to.path;
+    policy.chroot = destination.seat().chroot;
     report = tree::copy_tree(session, source, policy);
   } else if (to.kind == Place::Kind::json) {
     report = export_tree(shell, source, policy.acls, JsonSink(shell, to.path));

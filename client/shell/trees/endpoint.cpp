@@ -67,7 +67,7 @@ tree::Error Endpoint::read_server(const SourceOptions& options, const tree::Take
   size_t omitted = 0;
   const tree::Reader reader = tree::server_reader(session, {.acls = options.acls});
   const tree::Take add = [&](tree::Node&& node) {
-    if (!tree::is_part_of_tree("", from.path, node) && node.path != from.path) {
+    if (!tree::is_part_of_tree(from.chroot, from.path, node) && node.path != from.path) {
       node.state = tree::State::omitted;
       ++omitted;
     }
