@@ -125,7 +125,6 @@ class Writer {
 
   Request request_for(OpCode op, const Task& task) const {
     Request request{op, task.path(), {}, op == OpCode::set_acl ? task.aversion : task.version};
-    if (!policy_.is_restore) request.version = -1;
     const bool creates = op == OpCode::create;
     if (op == OpCode::set_data || (creates && !task.starts_empty)) request.data = task.wanted->data;
     if (op == OpCode::set_acl || (creates && policy_.acls)) request.acl = acl_of(task);
@@ -168,7 +167,7 @@ class Writer {
   }
 
   Error send(OpCode op, Tasks batch) {
-    Error error = op == OpCode::create || !policy_.is_restore ? Error() : drop_changed(op, batch);
+    Error error = op == OpCode::create ? Error() : drop_changed(op, batch);
     if (error) return error;
     std::vector<Request> requests;
     requests.reserve(batch.size());

@@ -9,6 +9,7 @@
 //   The source omits the node             do not delete it
 //   /zookeeper                            never delete it; below a chroot it is an ordinary node
 //   A value just fits jute.maxbuffer      create the node empty, and then set its data
+//   A node changes meanwhile              check its version, and skip it
 //
 // Invariants
 // 1. Every difference between the trees is a step, or lies at or below a skip.

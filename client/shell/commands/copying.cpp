@@ -57,7 +57,7 @@ ExitCode show_copy_skips(Shell& shell, const std::vector<tree::Skip>& skips) {
     shell.complain("To copy masked ACLs, read the source with a login that has ADMIN. Or omit -a");
   if (has(Why::held) || has(Why::sessions))
     shell.complain("--include-held also writes Consul's keys and sessions, and can break locks");
-  if (has(Why::occupied) || has(Why::undeletable))
+  if (has(Why::occupied) || has(Why::undeletable) || has(Why::changed))
     shell.complain("Stop the clients that use these nodes, and run the command again");
   if (has(Why::omitted) || has(Why::system))
     shell.complain("To change a node that the source omits or that the servers own, name it directly");

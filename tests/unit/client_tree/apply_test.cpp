@@ -70,5 +70,20 @@ TEST_CASE_METHOD(FakeSession, "a copy writes while it reads, and deletes nothing
   CHECK(nodes.contains("/t/unwanted"));
 }
 
+TEST_CASE_METHOD(FakeSession, "a copy skips a node that is written or created again meanwhile") {
+  mirror({{"", ""}, {"/changed", "theirs"}, {"/unwanted", ""}});
+  const bool is_created_again = GENERATE(false, true);
+  before = [&](const Request& request) {
+    if (is_created_again && request.op == OpCode::exists) ++nodes[request.path].stat.czxid;
+    if (!is_created_again && (request.op == OpCode::set_data || request.op == OpCode::remove))
+      ++nodes[request.path].stat.version;
+  };
+  const Report report = mirror({{"", ""}, {"/changed", "ours"}});
+  REQUIRE(report.skips.size() == 2);
+  CHECK(skip_text(report.skips[0]) == "/t/changed has changed meanwhile, and stays as it is");
+  CHECK(nodes["/t/changed"].bytes() == "theirs");
+  CHECK(nodes.contains("/t/unwanted"));
+}
+
 }  // namespace
 }  // namespace paddock::client::tree
