@@ -335,8 +335,7 @@ class Writer {
       std::erase_if(admitted_, [](const OwnedAcl& identity) { return identity.scheme != "ip"; });
       // A login is preferred, because an address stands for every program on its host.
       for (const auto& [perms, scheme, id] : identities_) {
-        if (policy_.is_restore && (scheme == "digest" || scheme == "sasl" || scheme == "x509"))
-          admitted_ = {{0, "auth", ""}};
+        if (scheme == "digest" || scheme == "sasl" || scheme == "x509") admitted_ = {{0, "auth", ""}};
       }
     }
     task.starts_closed = !admitted_.empty() && must_close();

@@ -10,6 +10,7 @@
 //   /zookeeper                            never delete it; below a chroot it is an ordinary node
 //   A value just fits jute.maxbuffer      create the node empty, and then set its data
 //   A node changes meanwhile              check its version, and skip it
+//   A protected parent needs children     admit the login until they exist, or else the IP address
 //
 // Invariants
 // 1. Every difference between the trees is a step, or lies at or below a skip.

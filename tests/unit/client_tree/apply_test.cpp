@@ -85,5 +85,20 @@ TEST_CASE_METHOD(FakeSession, "a copy skips a node that is written or created ag
   CHECK(nodes.contains("/t/unwanted"));
 }
 
+TEST_CASE_METHOD(FakeSession, "a copy admits its address to a protected parent only if it has no login") {
+  const bool has_login = GENERATE(false, true);
+  if (has_login) identities.push_back({0, "digest", "ann"});
+  const std::vector<OwnedAcl> acl = {{kPermAll, "digest", "bob:hash"}};
+  std::vector<OwnedAcl> meanwhile;
+  before = [&](const Request& request) {
+    if (request.op == OpCode::create && request.path == "/t/child") meanwhile = nodes["/t"].acl;
+  };
+  mirror({{"", "", acl}, {"/child", ""}});
+  REQUIRE(meanwhile.size() == 2);
+  CHECK(meanwhile[1].scheme == (has_login ? "auth" : "ip"));
+  CHECK((meanwhile[1].perms & kPermRead) == 0);
+  CHECK(nodes["/t"].acl == acl);
+}
+
 }  // namespace
 }  // namespace paddock::client::tree
