@@ -235,7 +235,7 @@ class Writer {
 
   // The error is a refusal, or may follow from one at a parent or a child.
   bool may_pass_later(ErrorCode err, std::string_view path) {
-    if (round_ == Round::last || !policy_.is_restore) return false;
+    if (round_ == Round::last) return false;
     if (err == ErrorCode::quota_exceeded) {
       has_met_quota_ = true;
       return round_ == Round::first;
@@ -248,7 +248,6 @@ class Writer {
   // second run would stop at the same node, and would never open the closed ones.
   bool skip(ErrorCode err, const std::string& path) {
     const bool lacks_parent = err == ErrorCode::no_node || err == ErrorCode::no_children_for_ephemerals;
-    if (!policy_.is_restore && err == ErrorCode::no_auth) return false;
     const bool exists = err == ErrorCode::node_exists;
     if (!policy_.is_restore && ((lacks_parent && path == policy_.root) || (exists && !policy_.overwrites)))
       return false;
@@ -492,9 +491,6 @@ class Copier {
     if (!error && is_last) error = read_unwanted(present);
     if (error) return error;
     const Plan plan = make_plan(wanted, present, policy_, context_);
-    for (const Skip& skip : plan.skips) {
-      if (skip.reason == Skip::Reason::unreadable) return Failure{ErrorCode::no_auth, skip.path};
-    }
     report_.unchanged += plan.unchanged;
     report_.skips.insert(report_.skips.end(), plan.skips.begin(), plan.skips.end());
     return writer_.write(plan, is_last);

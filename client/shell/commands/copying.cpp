@@ -51,7 +51,13 @@ tree::Report export_tree(Shell& shell, const tree::Source& source, bool acls, au
 ExitCode show_copy_skips(Shell& shell, const std::vector<tree::Skip>& skips) {
   using Why = tree::Skip::Reason;
   ExitCode code = skips.empty() ? ExitCode::ok : ExitCode::refused;
-  for (const tree::Skip& skip : skips) shell.complain(tree::skip_text(skip));
+  for (const tree::Skip& skip : skips) {
+    if (skip.reason == Why::denied || skip.reason == Why::unreadable) {
+      code = shell.refuse(ErrorCode::no_auth, skip.path);
+    } else {
+      shell.complain(tree::skip_text(skip));
+    }
+  }
   const auto has = [&](Why reason) { return std::ranges::count(skips, reason, &tree::Skip::reason) > 0; };
   if (has(Why::masked))
     shell.complain("To copy masked ACLs, read the source with a login that has ADMIN. Or omit -a");
@@ -115,6 +121,7 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
                                report.closed.count, report.closed.first));
   }
   if (report.error) return report_error(shell, report.error);
+  if (code == ExitCode::not_permitted) return code;
   if (recursive && (has_sequential || lost_children > 0)) {
     shell.complain(
         "Sequence counters and versions are not copied, so sequential nodes may get used numbers again. "
