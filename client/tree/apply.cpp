@@ -134,6 +134,7 @@ class Writer {
   }
 
   void succeed(OpCode op, Task& task) {
+    if (std::exchange(task.exposes, false)) report_.exposed.add(task.path());
     if (op == OpCode::create) {
       task.is_created = true;
       task.is_closed = task.starts_closed;
@@ -513,7 +514,7 @@ class Copier {
       if (!childless_.empty() && is_at_or_below(node.path, childless_)) continue;
       all.push_back(&present.emplace_back());
       all.back()->path = node.path;
-      if (policy_.acls) with_acl.push_back(all.back());
+      if (policy_.acls || adds_readers(node.acl, open_acl())) with_acl.push_back(all.back());
     }
     if (Error error = fetch(session_, OpCode::get_acl, with_acl)) return error;
     if (Error error = fetch(session_, OpCode::get_data, all)) return error;

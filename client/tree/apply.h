@@ -29,6 +29,7 @@ struct Report {
   size_t created = 0, changed = 0, unchanged = 0, deleted = 0, acls = 0;
   std::vector<Skip> skips;
   std::vector<Counter> short_counters;  // too far behind to catch up
+  Tally exposed;                        // Step::exposes
   Tally closed;                         // nodes that still have a closed_acl()
   Error error;
 };

@@ -12,6 +12,12 @@ bool is_masked_entry(const OwnedAcl& entry) {
   return entry.scheme == "digest" && entry.id.ends_with(":x");
 }
 
+bool covers(const OwnedAcl& a, const OwnedAcl& b) {
+  if (a.scheme != b.scheme) return a.scheme == "world";
+  const size_t user = a.id.find(':') + 1;
+  return is_masked_entry(a) || is_masked_entry(b) ? b.id.starts_with(a.id.substr(0, user)) : a.id == b.id;
+}
+
 }  // namespace
 
 // ClickHouse Keeper shows the mark of a container as its owner.
@@ -61,6 +67,16 @@ bool has_masked_digest(const std::vector<OwnedAcl>& acl) {
     is_masked = is_masked || is_masked_entry(entry);
   }
   return is_masked;
+}
+
+bool adds_readers(const std::vector<OwnedAcl>& before, const std::vector<OwnedAcl>& after) {
+  for (const OwnedAcl& reader : after) {
+    bool is_new = !before.empty() && (reader.perms & kPermRead) != 0;
+    for (const OwnedAcl& old : before)
+      is_new = is_new && !((old.perms & kPermRead) != 0 && covers(old, reader));
+    if (is_new) return true;
+  }
+  return false;
 }
 
 const std::vector<OwnedAcl>& open_acl() {

@@ -75,6 +75,8 @@ void sort_nodes(Nodes& nodes);
 
 // A server replaces the hash of a digest with "x" for a client without the ADMIN permission.
 bool has_masked_digest(const std::vector<OwnedAcl>& acl);
+// Whether `after` lets somebody read whom `before` does not. False if `before` is unknown.
+bool adds_readers(const std::vector<OwnedAcl>& before, const std::vector<OwnedAcl>& after);
 const std::vector<OwnedAcl>& open_acl();
 
 }  // namespace paddock::client::tree

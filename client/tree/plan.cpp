@@ -208,6 +208,7 @@ class Planner {
     if (present == nullptr) {
       Step& step = add(Kind::create, pair);
       step.later_changes = wanted.later_changes;
+      step.exposes = !policy_.acls && adds_readers(wanted.acl, open_acl());
     } else if (!policy_.is_restore || !policy_.overwrites || !plan_replacement(pair)) {
       plan_change(pair);
     }
@@ -263,6 +264,7 @@ class Planner {
     step.sets_data = sets_data;
     step.sets_acl = sets_acl;
     step.is_closed = is_closed;
+    step.exposes = sets_acl ? adds_readers(present.acl, wanted.acl) : adds_readers(wanted.acl, present.acl);
     // A node that was deleted and created again has changed, although no write to it is counted.
     if ((sets_data && !is_unfilled) || sets_acl) step.later_changes = std::max(1, wanted.later_changes);
   }

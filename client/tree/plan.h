@@ -49,6 +49,7 @@ struct Step {
   bool is_closed = false;  // for `change`: the node still has the closed_acl() of an earlier run
   bool is_below_replaced = false;
   bool is_parent = false;     // it is to have children
+  bool exposes = false;       // it makes protected data readable by others
   int32_t later_changes = 0;  // how many writes to the data or the ACL it reverts
 
   const std::string& path() const { return (wanted != nullptr ? wanted : present)->path; }

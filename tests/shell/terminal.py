@@ -272,6 +272,16 @@ class Terminal(ShellCase):
         self.assertIn("standalone", log.read_text())
         self.assertNotIn("\x1b", log.read_text())
 
+    def test_a_copy_to_a_znode_that_looks_like_a_file_asks_first(self):
+        self.out("create", "/a", "x")
+        self.start()
+        for answer, result in (("no", "Nothing was changed"), ("yes", "1 created")):
+            self.enter(f"cp /a ./{answer}.json")
+            self.wait_for(f"write json:./{answer}.json\nCopy to that znode?")
+            self.enter(answer)
+            self.wait_for(result)
+        self.assertEqual(self.out("ls", "/"), "[a, yes.json, zookeeper]\n")
+
     def test_long_work_shows_how_far_it_is_and_leaves_no_trace(self):
         nodes = [{"path": "", "data": ""}] + [{"path": f"/n{i}", "data": "x"} for i in range(200000)]
         (self.directory / "tree.json").write_text(json.dumps(nodes))

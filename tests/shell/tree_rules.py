@@ -101,5 +101,42 @@ class Rules(TreeCase):
         self.assertEqual(self.trees.read("/failed")[""].acl, PRIVATE)
 
 
+class Warnings(TreeCase):
+    def warning(self, *words):
+        code, _, err = self.run_shell(*OWNER, *words)
+        self.assertEqual(code, 0, err)
+        return err
+
+    def test_a_copy_says_when_others_can_read_protected_data(self):
+        self.trees.put("", {"/secret": Node(b"x", PRIVATE), "/public": Node(b"y", READABLE)})
+        for place in ("json:f", "dir:d"):
+            self.warning("cp", "-a", "/secret", place)
+        for source in ("/secret", "json:f", "dir:d"):
+            for present, is_exposed in (({}, True), ({"": b""}, True), ({"": Node(b"", PRIVATE)}, False)):
+                self.trees.replace("/t", present)
+                self.assertEqual("readable by others" in self.warning("mirror", source, "/t"), is_exposed, (source, present))
+                self.assertEqual(self.warning("mirror", "-a", source, "/t"), "")
+                self.assertEqual(self.trees.read("/t"), {"": Node(b"x", PRIVATE)})
+        self.assertEqual(self.warning("cp", "/public", "/copy"), "")
+        self.assertIn("readable by others", self.warning("mirror", "-a", "/public", "/secret"))
+
+    def test_an_export_says_when_all_users_can_read_protected_data(self):
+        self.trees.put("/secret", {"": Node(b"x", PRIVATE)})
+        self.addCleanup(os.umask, os.umask(0o022))
+        with tempfile.TemporaryDirectory(dir="/tmp") as shared:
+            Path(shared).chmod(0o755)
+            self.assertIn("umask 077", self.warning("cp", "/secret", f"json:{shared}/f"))
+            os.umask(0o077)
+            self.assertEqual(self.warning("cp", "/secret", f"json:{shared}/f"), "")
+
+    def test_a_destination_that_looks_like_a_file_or_a_server_gets_its_spelling(self):
+        self.trees.put("/a", {"": b"x"})
+        for typed, meant in (("./s.json", "json:./s.json"), ("S.JSON", "json:S.JSON"), ("zk2:2181/app", "zk://zk2:2181/app"),
+                             ("a:1,b:2/app", "zk://a:1,b:2/app"), ("./saved", "dir:./saved"), ("JSON:f", "json:f")):
+            self.assertIn(f"write {meant}\n", self.warning("cp", "/a", typed))
+            self.assertEqual(self.trees.read("/" + typed.removeprefix("./")), {"": Node(b"x")})
+        self.assertEqual(self.warning("-c", "cp a b\ncp a /c.json\ncp a v1.2\ncd a\ncp . ../d"), "")
+
+
 if __name__ == "__main__":
     main()

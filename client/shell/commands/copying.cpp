@@ -1,5 +1,7 @@
 // cp and mirror: trees from one place to another.
 #include <algorithm>
+#include <cctype>
+#include <filesystem>
 
 #include "client/shell/output/progress.h"
 #include "client/shell/trees/directory_tree.h"
@@ -26,11 +28,79 @@ bool overlap(const Place& from, const Place& to) {
          (is_at_or_below(to.path, from.path) || is_at_or_below(from.path, to.path));
 }
 
+// The spelling of the location that the user has probably meant, or nothing.
+std::string intended_location(const std::string& typed, bool is_at_root) {
+  std::string lower = typed;
+  for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const std::string first = lower.substr(0, lower.find('/'));
+  if (const size_t colon = first.find(':'); colon != std::string::npos) {
+    const std::string prefix = first.substr(0, colon), rest = typed.substr(colon + 1);
+    if (prefix == "json" || prefix == "file") return "json:" + rest;
+    if (prefix == "dir") return "dir:" + rest;
+    if (rest.starts_with("//")) return "zk:" + rest;
+    if (first.ends_with(':')) return "zk://" + prefix + ":2181" + rest;
+    if (first[first.find_last_not_of("0123456789")] == ':') return "zk://" + typed;
+  }
+  if (first.find_first_not_of("0123456789.") == std::string::npos && std::ranges::count(first, '.') == 3)
+    return "zk://" + typed;
+  for (const char* suffix :
+       {".json", ".yaml", ".yml", ".txt", ".xml", ".bak", ".dump", ".tar", ".gz", ".tgz", ".zip"}) {
+    if (lower.ends_with(suffix)) return "json:" + typed;
+  }
+  if (typed == "-") return "json:-";
+  // After cd, "./" and "../" are the usual way to name a znode.
+  const bool is_local =
+      first == "~" || (is_at_root && (first == "." || first == ".." || typed.ends_with('/')));
+  return is_local ? "dir:" + typed : "";
+}
+
+bool is_world_readable(const std::string& name) {
+  using std::filesystem::perms;
+  std::error_code err;
+  std::filesystem::path path = std::filesystem::canonical(name, err);
+  for (perms needed = perms::others_read; !err; needed = perms::others_exec, path = path.parent_path()) {
+    if ((std::filesystem::status(path, err).permissions() & needed) == perms::none) break;
+    if (!path.has_relative_path()) return true;
+  }
+  return false;
+}
+
+// Scripts only get the warning, because they may mean that znode.
+bool confirm_destination(Shell& shell, const std::string& typed, const Place& to) {
+  if (to.kind != Place::Kind::here || typed.starts_with('/')) return true;
+  const std::string intended = intended_location(typed, shell.here() == "/");
+  if (intended.empty()) return true;
+  shell.complain(fmt::format("Warning: {} is the znode {} on this server. For {}, write {}", typed, to.path,
+                             intended.starts_with("zk:") ? "another server" : "an export", intended));
+  if (!shell.options().interactive || shell.options().zkcli_paths) return true;
+  std::string answer;
+  return shell.read_line("Copy to that znode? Type yes: ", answer) && answer == "yes";
+}
+
+void warn_of_exposed_nodes(Shell& shell, const tree::Tally& exposed, bool copies_acls) {
+  if (exposed.count == 0) return;
+  shell.complain(fmt::format("Warning: protected data is now readable by others in {} nodes, such as {}. {}",
+                             exposed.count, exposed.first,
+                             copies_acls
+                                 ? "-a has replaced their ACLs; setAcl protects them again"
+                                 : "To copy the ACLs too, use mirror -a, or cp with -a and --overwrite"));
+}
+
+void warn_of_readable_export(Shell& shell, const Place& to, size_t protected_nodes) {
+  if (protected_nodes == 0 || to.path == "-" || !is_world_readable(to.path)) return;
+  shell.complain(
+      fmt::format("Warning: {} is readable by all users of this machine, and holds {} nodes that ACLs "
+                  "protect. Use chmod go-rwx, and export with umask 077",
+                  to.path, protected_nodes));
+}
+
 // An export skips nothing.
-tree::Report export_tree(Shell& shell, const tree::Source& source, bool acls, auto&& sink) {
+tree::Report export_tree(Shell& shell, const tree::Source& source, const Place& to, bool acls, auto&& sink) {
   tree::Tally masked;
+  tree::Tally secrets;
   tree::Error error = source([&](tree::Node&& node) {
     const bool is_written = node.state != tree::State::omitted;
+    if (is_written && tree::adds_readers(node.acl, tree::open_acl())) secrets.add(node.path);
     if (!acls) node.acl.clear();
     if (is_written && tree::has_masked_digest(node.acl)) masked.add(tree::path_in("/", node.path));
     return reported(sink.put(node));
@@ -42,6 +112,7 @@ tree::Report export_tree(Shell& shell, const tree::Source& source, bool acls, au
                     "again. Export with a login that has ADMIN on them (--digest)",
                     masked.count, masked.first));
   }
+  if (sink.counts().created + sink.counts().changed > 0) warn_of_readable_export(shell, to, secrets.count);
   tree::Report report = sink.counts();
   report.error = std::move(error);
   return report;
@@ -81,7 +152,7 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
   if (recursive && is_node(from) && is_node(to) && other_servers &&
       overlap(source_end.seat(), destination.seat()))
     return shell.wrong_usage(kOverlap);
-  SourceOptions options{.recursive = recursive, .acls = policy.acls};
+  SourceOptions options{.recursive = recursive, .acls = policy.acls, .prefers_acls = true};
   options.rules.for_server = is_node(to);
   // A mirror would delete a parent that the file lacks.
   if (is_node(to) && !policy.deletes) {
@@ -110,11 +181,12 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
     policy.chroot = destination.seat().chroot;
     report = tree::copy_tree(session, source, policy);
   } else if (to.kind == Place::Kind::json) {
-    report = export_tree(shell, source, policy.acls, JsonSink(shell, to.path));
+    report = export_tree(shell, source, to, policy.acls, JsonSink(shell, to.path));
   } else {
-    report = export_tree(shell, source, policy.acls,
+    report = export_tree(shell, source, to, policy.acls,
                          DirectorySink(shell, to.path, {policy.overwrites, policy.deletes, policy.acls}));
   }
+  warn_of_exposed_nodes(shell, report.exposed, policy.acls);
   const ExitCode code = show_copy_skips(shell, report.skips);
   if (report.closed.count > 0) {
     shell.complain(fmt::format("{} nodes, such as {}, still have a temporary ACL. mirror -a completes them",
@@ -151,6 +223,8 @@ ExitCode copy_command(Shell& shell, const Arguments& arguments, bool recursive, 
         "Only diff reads snapshot:FILE. `paddock snapshot -l FILE PATH` shows its nodes");
   const bool same_node = !recursive && from->path != to->path;
   if (overlap(*from, *to) && !same_node) return shell.wrong_usage(kOverlap);
+  if (!confirm_destination(shell, arguments.at(1), *to))
+    return shell.fail(ExitCode::refused, "Nothing was changed");
   policy.acls = arguments.has(kAclFlag.name);
   policy.includes_held = arguments.has(kCopyHeldFlag.name);
   return copy(shell, *from, *to, recursive, std::move(policy));

@@ -50,7 +50,9 @@ tree::Source Endpoint::source(const SourceOptions& options) {
       return json_source(place_.path, rules);
     }
     case Place::Kind::directory:
-      return DirectorySource(shell_, place_.path, options.acls);
+      return DirectorySource(
+          shell_, place_.path,
+          options.acls || (options.prefers_acls && DirectoryAcls(place_.path).load().ok()));
     case Place::Kind::snapshot:
       return [this](const tree::Take& take) { return read_snapshot(take); };
     default:
@@ -65,7 +67,7 @@ tree::Error Endpoint::read_server(const SourceOptions& options, const tree::Take
   TreeSession session(from.zk);
   tree::PackedNodes listed;
   size_t omitted = 0;
-  const tree::Reader reader = tree::server_reader(session, {.acls = options.acls});
+  const tree::Reader reader = tree::server_reader(session, {.acls = options.acls || options.prefers_acls});
   const tree::Take add = [&](tree::Node&& node) {
     if (!tree::is_part_of_tree(from.chroot, from.path, node) && node.path != from.path) {
       node.state = tree::State::omitted;

@@ -15,7 +15,8 @@ namespace paddock::client::shell {
 
 struct SourceOptions {
   bool recursive = true;
-  bool acls = false;  // the ACLs are required; a source may deliver them anyway
+  bool acls = false;          // the ACLs are required; a source may deliver them anyway
+  bool prefers_acls = false;  // they are wanted if they can be read
   JsonTreeRules rules = {};
 };
 
