@@ -138,5 +138,85 @@ class Warnings(TreeCase):
         self.assertEqual(self.warning("-c", "cp a b\ncp a /c.json\ncp a v1.2\ncd a\ncp . ../d"), "")
 
 
+def random_tree(rng, acls):
+    tree = {"": Node(rng.choice((b"", b"root")))}
+    for _ in range(rng.randrange(25)):
+        parent = rng.choice([path for path, node in tree.items() if not node.is_ephemeral and path.count("/") < 3])
+        data = rng.choice((None, b"", b"one", b"one", b"two", b"\xff\0", HELD))
+        tree.setdefault(f"{parent}/{rng.choice(('a', 'a-b', '.c', '%', 'zookeeper'))}",
+                        Node(data, rng.choice([OPEN_ACL] * 12 + acls), rng.random() < 0.1))
+    return tree
+
+
+def read_json(file):
+    def node(one):
+        text = one.get("data")
+        data = base64.b64decode(one["base64"]) if "base64" in one else None if text is None else text.encode()
+        return Node(data, [(sum(1 << "rwcda".index(letter) for letter in entry["perms"]), entry["scheme"], entry["id"])
+                           for entry in one.get("acl", ())])
+    return {one["path"]: node(one) for one in json.loads(file.read_text())}
+
+
+def read_directory(top):
+    acls, tree = read_json(top / ".acl"), {}
+    for file in (top, *top.rglob("[!.]*")):
+        path, data = unquote(str(file).removeprefix(str(top))), file / ".data" if file.is_dir() else file
+        tree[path] = Node(data.read_bytes() if data.exists() else None, acls.get(path, Node()).acl)
+    return tree
+
+
+class RandomMirrors(TreeCase):
+    """PADDOCK_SEEDS sets the number of seeds."""
+
+    def place(self, kind, name, tree):
+        """Stores `tree`. Returns its name for the shell, and a function that reads it."""
+        trees = self.other if kind == "other" else self.trees
+        trees.put("/" + name, tree)
+        if kind in ("here", "other"):
+            return self.other_address * (kind == "other") + "/" + name, lambda: trees.read("/" + name)
+        self.out(*(OWNER if name.startswith("t") else ()), "cp", "-r", "-a", "/" + name, f"{kind}:{name}")
+        return f"{kind}:{name}", lambda: (read_json if kind == "json" else read_directory)(self.directory / name)
+
+    def check(self, seed, source_kind, target_kind):
+        name = f"{seed}{source_kind}{target_kind}"
+        rng = random.Random(name)
+        with_acls = rng.random() < 0.5
+        source, read_source = self.place(source_kind, "s" + name, random_tree(rng, [READABLE, [(19, "world", "anyone")]]))
+        target, read_target = self.place(target_kind, "t" + name, random_tree(rng, [READABLE, PRIVATE]))
+        wanted, before = read_source(), read_target()
+        code, _, err = self.run_shell("mirror", *["-a"] * with_acls, source, target)
+        after = read_target()
+        skips = re.findall(rf"^(?:Insufficient permission : )?/?t{name}(\S*)", err, re.MULTILINE)
+        is_server = target_kind in ("here", "other")
+        self.assertIn(code, (1, 4) if skips and is_server else (0,), err)
+        if not is_server:
+            skips = [unquote(path) for path in skips]
+            self.assertTrue(all(wanted[path].is_ephemeral for path in skips), err)
+
+        def content(node):
+            if node is None or node.is_ephemeral:
+                return None
+            return node.data, with_acls and [entry if is_server or entry not in PRIVATE else MASKED for entry in node.acl]
+
+        for path in wanted.keys() | after.keys():
+            if not any((path + "/").startswith(skip + "/") for skip in skips):
+                self.assertEqual(content(after.get(path)), content(wanted.get(path)), f"{path}\n{err}")
+        for path, node in before.items() if is_server else ():
+            if node.is_ephemeral or node.data == HELD or wanted.get(path, Node()).is_ephemeral:
+                self.assertEqual(after.get(path), node, f"{path}\n{err}")
+        if is_server:
+            self.assertEqual([path for path, node in after.items() if MASKED in node.acl], [])
+            self.assertNotIn("", skips, "a skip of the root would excuse every difference")
+
+    def test_every_difference_after_a_mirror_lies_at_or_below_a_reported_skip(self):
+        server = self.start_server("other")
+        self.other, self.other_address = Trees(server), f"zk://127.0.0.1:{server.port}"
+        self.addCleanup(self.other.close)
+        kinds = ("here", "other", "json", "dir")
+        for case in itertools.product(range(int(os.environ.get("PADDOCK_SEEDS", "8"))), kinds, kinds):
+            with self.subTest(case):
+                self.check(*case)
+
+
 if __name__ == "__main__":
     main()
