@@ -76,6 +76,8 @@ class Connection {
   const std::string& servers() const { return servers_text_; }
 
  private:
+  friend class TreeSession;  // stores its responses in place, with run_each()
+
   static constexpr size_t kBatch = 1000;
   using Clock = std::chrono::steady_clock;
 

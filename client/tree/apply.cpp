@@ -79,6 +79,7 @@ class Writer {
     if (!error && (!postponed_.empty() || !counters_.empty())) error = take_steps(Round::last);
     if (!error) error = set_acls();
     for (Task* const task : select([](const Task& one) { return one.is_closed || one.sets_acl; })) {
+      if (task->sets_data && !task->is_closed) continue;  // the wanted ACL is not meant for the old data
       if (task->is_closed && is_last) report_.closed.add(task->path());
       task->wanted = &unfinished_nodes_.emplace_back(Node{task->path(), {}, acl_of(*task)});
       task->present = nullptr;
@@ -543,19 +544,34 @@ class Copier {
     return {};
   }
 
+  // The plan needs only the data of locks and of the agents' records. Sizes are unknown before the read, so
+  // the number of requests in flight follows the values seen so far.
+  Error inspect(std::vector<Visit>& batch) {
+    for (size_t next = 0, window = 32; next < batch.size();) {
+      std::vector<Node*> nodes;
+      while (next < batch.size() && nodes.size() < window) nodes.push_back(&batch[next++].node);
+      if (Error error = fetch(session_, OpCode::get_data, nodes)) return error;
+      size_t bytes = 0;
+      for (Node* const node : nodes) {
+        const std::string_view data = node->bytes();
+        bytes += data.size();
+        const bool is_host = parent_path(node->path).ends_with("/nodes");
+        if (!consul_locks::is_held(data) && !consul_locks::is_session(data) && !is_host) node->data.reset();
+      }
+      if (bytes < kBatchBytes) window *= 4;
+    }
+    return server_reader(session_, {.allows_hidden = true})(batch);
+  }
+
   Error read_unwanted(Nodes& present) {
     std::vector<std::string> roots;
     while (!unwanted_.empty()) roots.push_back(std::move(unwanted_.extract(unwanted_.begin()).value()));
     std::sort(roots.begin(), roots.end(), tree_less);
+    const Reader read = [this](std::vector<Visit>& batch) { return inspect(batch); };
     Nodes known = std::exchange(present, {});
-    Error error = read_trees(session_, std::move(roots), {.allows_hidden = true}, [&](Node&& node) {
+    Error error = walk(std::move(roots), read, [&](Node&& node) {
       for (; !known.empty() && tree_less(known.front().path, node.path); known.pop_front())
         present.push_back(std::move(known.front()));
-      // The plan needs only the data of locks and of the agents' records.
-      const std::string_view directory = parent_path(node.path);
-      if (!consul_locks::is_held(node.bytes()) && !consul_locks::is_session(node.bytes()) &&
-          !directory.ends_with("/nodes"))
-        node.data.reset();
       present.push_back(std::move(node));
       return Error();
     });

@@ -7,7 +7,7 @@
 //   An ephemeral node has the path        skip it, and do not delete its ancestors
 //   An ACL hides the node                 skip it and its descendants
 //   The source omits the node             do not delete it
-//   /zookeeper                            never delete it; below a chroot it is an ordinary node
+//   /zookeeper                            never delete it; below a chroot, write it like any node
 //   A value just fits jute.maxbuffer      create the node empty, and then set its data
 //   A node changes meanwhile              check its version, and skip it
 //   A protected parent needs children     admit the login until they exist, or else the IP address

@@ -62,30 +62,27 @@ Error list_batch(Session& session, const ListOptions& options, std::vector<Visit
   return {};
 }
 
+template <class T>
+void store_outcome(Outcome<T>& outcome, Response& response) {
+  response.err = outcome.err;
+  if constexpr (requires { outcome.value.stat; }) response.stat = outcome.value.stat;
+  if constexpr (std::is_same_v<T, Stat>) response.stat = outcome.value;
+  if constexpr (std::is_same_v<T, Children>) response.names.swap(outcome.value.names);
+  if constexpr (std::is_same_v<T, NodeData>) {
+    if (!outcome.value.null) response.data.emplace(std::move(outcome.value.data));
+  } else if constexpr (std::is_same_v<T, std::pair<std::vector<OwnedAcl>, Stat>>) {
+    response.stat = outcome.value.second;
+    response.acl.swap(outcome.value.first);
+  } else if constexpr (std::is_same_v<T, std::vector<Identity>>) {
+    for (const Identity& one : outcome.value) response.acl.push_back({0, one.scheme, one.user});
+  }
+}
+
 }  // namespace
 
-void start(Client& client, Request& request, std::shared_ptr<Response> result, Callback<Nothing> done) {
-  auto store = [result = std::move(result), done = std::move(done)]<class T>(Outcome<T>&& outcome) {
-    Response& response = *result;
-    [[maybe_unused]] T& value = outcome.value;
-    if constexpr (std::is_same_v<T, Stat>) {
-      response.stat = value;
-    } else if constexpr (std::is_same_v<T, Created>) {
-      response.stat = value.stat;
-    } else if constexpr (std::is_same_v<T, NodeData>) {
-      response.stat = value.stat;
-      if (!value.null) response.data.emplace(std::move(value.data));
-    } else if constexpr (std::is_same_v<T, Children>) {
-      response.stat = value.stat;
-      response.names.swap(value.names);
-    } else if constexpr (std::is_same_v<T, std::pair<std::vector<OwnedAcl>, Stat>>) {
-      response.stat = value.second;
-      response.acl.swap(value.first);
-    } else if constexpr (std::is_same_v<T, std::vector<Identity>>) {
-      for (const Identity& identity : value) response.acl.push_back({0, identity.scheme, identity.user});
-    }
-    response.err = outcome.err;
-    done({});
+void start(Client& client, Request& request, std::shared_ptr<Response> response, const Completion& complete) {
+  auto store = [response = std::move(response), done = complete](auto&& outcome) {
+    done([&] { store_outcome(outcome, *response); });
   };
   std::string& path = request.path;
   switch (request.op) {

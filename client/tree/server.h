@@ -29,8 +29,10 @@ struct Response {
   std::vector<std::string> names = {};
 };
 
-// Consumes `request`, and fills in `result` before it calls `done`.
-void start(Client& client, Request& request, std::shared_ptr<Response> result, Callback<Nothing> done);
+// Runs `store` under the lock that protects the response.
+using Completion = std::function<void(const std::function<void()>& store)>;
+// Consumes `request`. Call it on the client's thread.
+void start(Client& client, Request& request, std::shared_ptr<Response> response, const Completion& complete);
 
 class Session {
  public:

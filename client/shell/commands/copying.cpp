@@ -77,43 +77,31 @@ bool confirm_destination(Shell& shell, const std::string& typed, const Place& to
   return shell.read_line("Copy to that znode? Type yes: ", answer) && answer == "yes";
 }
 
-void warn_of_exposed_nodes(Shell& shell, const tree::Tally& exposed, bool copies_acls) {
-  if (exposed.count == 0) return;
-  shell.complain(fmt::format("Warning: protected data is now readable by others in {} nodes, such as {}. {}",
-                             exposed.count, exposed.first,
-                             copies_acls
-                                 ? "-a has replaced their ACLs; setAcl protects them again"
-                                 : "To copy the ACLs too, use mirror -a, or cp with -a and --overwrite"));
-}
-
-void warn_of_readable_export(Shell& shell, const Place& to, size_t protected_nodes) {
-  if (protected_nodes == 0 || to.path == "-" || !is_world_readable(to.path)) return;
-  shell.complain(
-      fmt::format("Warning: {} is readable by all users of this machine, and holds {} nodes that ACLs "
-                  "protect. Use chmod go-rwx, and export with umask 077",
-                  to.path, protected_nodes));
+std::string tally_text(const tree::Tally& nodes) {
+  return nodes.count == 1 ? nodes.first : fmt::format("{} and {} more", nodes.first, nodes.count - 1);
 }
 
 // An export skips nothing.
 tree::Report export_tree(Shell& shell, const tree::Source& source, const Place& to, bool acls, auto&& sink) {
   tree::Tally masked;
-  tree::Tally secrets;
+  bool has_secrets = false;
   tree::Error error = source([&](tree::Node&& node) {
     const bool is_written = node.state != tree::State::omitted;
-    if (is_written && tree::adds_readers(node.acl, tree::open_acl())) secrets.add(node.path);
+    if (is_written && tree::adds_readers(node.acl, tree::open_acl())) has_secrets = true;
     if (!acls) node.acl.clear();
     if (is_written && tree::has_masked_digest(node.acl)) masked.add(tree::path_in("/", node.path));
     return reported(sink.put(node));
   });
   if (!error) error = reported(sink.finish());
   if (!error && masked.count > 0) {
-    shell.complain(
-        fmt::format("Warning: the ACLs of {} nodes, such as {}, have masked digests, so -a cannot load them "
-                    "again. Export with a login that has ADMIN on them (--digest)",
-                    masked.count, masked.first));
+    shell.complain("Warning: -a cannot load the masked digests of " + tally_text(masked) +
+                   ". Export with a login that has ADMIN there (--digest)");
   }
-  if (sink.counts().created + sink.counts().changed > 0) warn_of_readable_export(shell, to, secrets.count);
   tree::Report report = sink.counts();
+  if (has_secrets && report.created + report.changed > 0 && is_world_readable(to.path)) {
+    shell.complain("Warning: all users of this machine can read data that ACLs protect in " + to.path +
+                   ". Use chmod go-rwx, and export with umask 077");
+  }
   report.error = std::move(error);
   return report;
 }
@@ -186,12 +174,13 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
     report = export_tree(shell, source, to, policy.acls,
                          DirectorySink(shell, to.path, {policy.overwrites, policy.deletes, policy.acls}));
   }
-  warn_of_exposed_nodes(shell, report.exposed, policy.acls);
-  const ExitCode code = show_copy_skips(shell, report.skips);
-  if (report.closed.count > 0) {
-    shell.complain(fmt::format("{} nodes, such as {}, still have a temporary ACL. mirror -a completes them",
-                               report.closed.count, report.closed.first));
+  if (report.exposed.count > 0) {
+    shell.complain("Warning: protected data is now readable by others in " + tally_text(report.exposed) +
+                   (policy.acls ? ". -a has replaced the ACLs" : ". To copy the ACLs too, use -a"));
   }
+  const ExitCode code = show_copy_skips(shell, report.skips);
+  if (report.closed.count > 0)
+    shell.complain("A temporary ACL remains on " + tally_text(report.closed) + ". mirror -a replaces it");
   if (report.error) return report_error(shell, report.error);
   if (code == ExitCode::not_permitted) return code;
   if (recursive && (has_sequential || lost_children > 0)) {

@@ -33,6 +33,9 @@ std::string hex_text(int64_t number) {
 }
 
 bool is_utf8(std::string_view bytes) {
+  const char* ascii = bytes.data();
+  for (const char* const end = ascii + bytes.size(); ascii != end && *ascii >= ' ' && *ascii <= '~';) ++ascii;
+  bytes.remove_prefix(static_cast<size_t>(ascii - bytes.data()));
   while (!bytes.empty()) {
     const size_t length = sequence_length(bytes);
     if (length == 0) return false;

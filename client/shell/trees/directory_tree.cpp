@@ -120,8 +120,10 @@ tree::Error DirectorySource::read_node(const fs::path& file, const std::string& 
   std::error_code err;
   const bool folder = fs::is_directory(file, err);
   // A link to a folder may lead back to where we are.
-  if (folder && !path.empty() && fs::is_symlink(file, err))
+  if (folder && !path.empty() && fs::is_symlink(file, err)) {
+    shell_.complain(file.string() + " is left out: it is a link to a directory");
     return take({.path = path, .state = tree::State::omitted});
+  }
   auto node = source_node_at(file, shell_.options().max_data);
   if (!node) return tree::failure(node.fault().message);
   node->path = path;

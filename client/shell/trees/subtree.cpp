@@ -26,18 +26,12 @@ std::vector<tree::Response> TreeSession::send(std::vector<tree::Request> request
   const size_t count = requests.size();
   if (interrupt::requested()) return std::vector<tree::Response>(count);
   const auto calls = std::make_shared<Calls>(Calls{std::move(requests), std::vector<tree::Response>(count)});
-  const auto answered =
-      zk_.call_each<Nothing>(count, [calls](Client& client, size_t i, Callback<Nothing> done) {
-        tree::start(client, calls->requests[i], {calls, &calls->responses[i]}, std::move(done));
-      });
-  if (std::all_of(answered.begin(), answered.end(), [](const auto& one) { return one.err == ErrorCode::ok; }))
-    return std::move(calls->responses);
-  // The client's thread may still write the other responses.
-  std::vector<tree::Response> responses(count);
-  for (size_t i = 0; i < count; ++i) {
-    if (answered[i]) responses[i] = std::move(calls->responses[i]);
-  }
-  return responses;
+  const auto start = [calls](Client& client, size_t i, const tree::Completion& complete) {
+    tree::start(client, calls->requests[i], {calls, &calls->responses[i]}, complete);
+  };
+  if (zk_.run_each(count, start)) return std::move(calls->responses);
+  const std::scoped_lock guard(zk_.lock_);  // more responses may still arrive
+  return calls->responses;
 }
 
 void TreeSession::clean_up(const std::function<void()>& work) {
