@@ -32,6 +32,7 @@ struct Task : Step {
     version = stat.version;
     aversion = stat.aversion;
   }
+  bool had_children() const { return present != nullptr && present->stat.num_children > 0; }
   size_t bytes() const { return path().size() + (wanted != nullptr ? wanted->bytes().size() : 0); }
 
   int64_t czxid = 0;  // what the plan saw, updated by the writer's own requests
@@ -40,6 +41,7 @@ struct Task : Step {
   bool is_due = true;  // in the current round
   bool is_removed = false;
   bool is_created = false;
+  bool has_new_acl = false;
   bool starts_empty = false;
   bool starts_closed = false;
 };
@@ -67,7 +69,6 @@ class Writer {
   // A quota may refuse a step until later steps have made room, and either the present ACL or the wanted one
   // may forbid it. So a refused step is tried again: first for quotas, then with the wanted ACLs.
   Error write(const Plan& plan, bool is_last) {
-    is_last_ = is_last;
     if (is_last) tasks_.swap(unfinished_);
     tasks_.reserve(tasks_.size() + plan.steps.size());
     for (const Step& step : plan.steps) tasks_.emplace_back(step);
@@ -75,12 +76,11 @@ class Writer {
     has_met_quota_ = false;
     Error error = take_steps(Round::first);
     if (!error && has_met_quota_) error = take_steps(Round::quotas);
-    if (!error) error = set_acls();
+    if (!error) error = set_acls(is_last && (policy_.is_restore || postponed_.empty()));
     if (!error && (!postponed_.empty() || !counters_.empty())) error = take_steps(Round::last);
-    if (!error) error = set_acls();
-    for (Task* const task : select([](const Task& one) { return one.is_closed || one.sets_acl; })) {
-      if (task->sets_data && !task->is_closed) continue;  // the wanted ACL is not meant for the old data
-      if (task->is_closed && is_last) report_.closed.add(task->path());
+    if (!error) error = set_acls(is_last);
+    for (Task* const task : select([](const Task& one) { return one.is_closed; })) {
+      if (is_last) report_.closed.add(task->path());
       task->wanted = &unfinished_nodes_.emplace_back(Node{task->path(), {}, acl_of(*task)});
       task->present = nullptr;
       task->sets_data = false;
@@ -102,6 +102,7 @@ class Writer {
     for (Task& task : tasks_) task.is_due = round == Round::first || postponed_.contains(task.path());
     postponed_.clear();
     Error error = check_replacements();
+    if (!error) error = protect();
     if (!error) error = remove(true);
     if (!error) error = create();
     if (!error) error = advance_counters();
@@ -129,24 +130,30 @@ class Writer {
     const bool creates = op == OpCode::create;
     if (op == OpCode::set_data || (creates && !task.starts_empty)) request.data = task.wanted->data;
     if (op == OpCode::set_acl || (creates && policy_.acls)) request.acl = acl_of(task);
-    if (creates && task.starts_closed) request.acl = closed_acl(acl_of(task), admitted_, task.starts_empty);
+    if (task.starts_closed && policy_.is_restore) {
+      request.acl = closed_acl(acl_of(task), admitted_, task.starts_empty);
+    } else if (task.starts_closed) {
+      for (const OwnedAcl& own : admitted_) request.acl.push_back({kPermAll, own.scheme, own.id});
+    }
     if (creates && policy_.is_restore) request.type = task.wanted->type;
     return request;
   }
 
   void succeed(OpCode op, Task& task) {
     if (std::exchange(task.exposes, false)) report_.exposed.add(task.path());
+    if (op == OpCode::create || op == OpCode::set_acl) {
+      task.has_new_acl = true;
+      task.is_closed = std::exchange(task.starts_closed, false);
+    }
     if (op == OpCode::create) {
       task.is_created = true;
-      task.is_closed = task.starts_closed;
       task.sets_data = task.starts_empty;
       ++(task.kind == Kind::create ? report_.created : report_.changed);
     } else if (op == OpCode::set_data) {
       task.sets_data = false;
       if (!task.is_created) ++report_.changed;
     } else if (op == OpCode::set_acl) {
-      if (task.sets_acl) ++report_.acls;
-      task.is_closed = task.sets_acl = false;
+      if (std::exchange(task.sets_acl, false)) ++report_.acls;
     } else {
       task.is_removed = true;
       if (task.kind == Kind::remove) ++report_.deleted;
@@ -200,8 +207,7 @@ class Writer {
       if (err != ErrorCode::ok && err != ErrorCode::no_node && err != ErrorCode::no_auth)
         return Failure{err, task.path()};
       // The wanted ACL need not let this session read.
-      if ((err == ErrorCode::no_auth && (task.is_created || round_ == Round::last)) || is_gone(op, err))
-        continue;
+      if ((err == ErrorCode::no_auth && task.has_new_acl) || is_gone(op, err)) continue;
       const bool is_same_node = err == ErrorCode::ok && stat.czxid == task.czxid;
       const bool opens = op == OpCode::set_acl && task.is_closed;
       if (is_same_node && (opens || (stat.version == task.version && stat.aversion == task.aversion)))
@@ -228,6 +234,7 @@ class Writer {
       postponed_.insert(task.path());
     } else if (skip(response.err, task.path())) {
       task.is_closed = task.is_closed && op != OpCode::set_acl;
+      task.sets_data = task.sets_data && postponed_.contains(task.path());
       task.sets_acl = false;
     } else {
       return false;
@@ -304,7 +311,31 @@ class Writer {
       if (task.kind == Kind::replace) return for_replacement;
       return task.kind == Kind::remove && task.is_below_replaced == for_replacement;
     });
-    return each(OpCode::remove, "deleted", Tasks(all.rbegin(), all.rend()));
+    const auto is_refusal = [](const Skip& one) {
+      return one.reason == Skip::Reason::denied || one.reason == Skip::Reason::unreadable;
+    };
+    if (policy_.is_restore || all.empty() ||
+        (postponed_.empty() && std::ranges::none_of(report_.skips, is_refusal)))
+      return each(OpCode::remove, "deleted", Tasks(all.rbegin(), all.rend()));
+    // A node that was renamed in the source would lose its only copy.
+    for (const Task* const task : all) {
+      postponed_.insert(task->path());
+      if (round_ == Round::last && !postponed_.contains(parent_path(task->path())))
+        report_.skips.push_back({Skip::Reason::kept, task->path()});
+    }
+    return {};
+  }
+
+  // Sets a narrower ACL before the data that it protects. A restore does so only if that ACL permits its
+  // remaining steps, because the next plan would not recognize a temporary one on an existing node.
+  Error protect() {
+    Tasks all;
+    for (Task* const task : select([](const Task& one) { return one.sets_data && one.sets_acl; })) {
+      if (!adds_readers(task->wanted->acl, task->present->acl)) continue;
+      if (Error error = choose_acl(*task)) return error;
+      if (!policy_.is_restore || !std::exchange(task->starts_closed, false)) all.push_back(task);
+    }
+    return each(OpCode::set_acl, "changed", all);
   }
 
   Error create() {
@@ -321,11 +352,13 @@ class Writer {
   // A node starts closed if its ACL might keep this session from filling it. In a restore, other clients must
   // also stay out until its sequence counter has caught up.
   Error choose_acl(Task& task) {
-    const int32_t needed = (task.is_parent ? kPermCreate : 0) | (task.starts_empty ? kPermWrite : 0);
+    const int32_t needed = (task.is_parent ? kPermCreate : 0) | (task.had_children() ? kPermDelete : 0) |
+                           (task.starts_empty || task.sets_data ? kPermWrite : 0);
     const auto must_close = [&] {
-      if (!policy_.is_restore) return needed != 0 && !grants(acl_of(task), identities_, needed);
-      return task.starts_empty || counters_.contains(task.path()) ||
-             (task.is_parent && acl_of(task) != open_acl());
+      if (counters_.contains(task.path())) return true;
+      if (!policy_.is_restore || task.kind == Kind::change)
+        return needed != 0 && !grants(acl_of(task), identities_, needed);
+      return task.starts_empty || (task.is_parent && acl_of(task) != open_acl());
     };
     if (!must_close()) return {};
     if (!std::exchange(has_identities_, true)) {
@@ -410,17 +443,19 @@ class Writer {
     return {};
   }
 
-  // A parent waits for the last batch, because its ACL may forbid the remaining steps. Children are opened
-  // first, so that a client that is let in finds the complete subtree.
-  Error set_acls() {
-    const auto is_ready = [this](const Task& task) {
-      if (is_last_ || acl_of(task) == open_acl()) return true;
-      return !task.is_parent && (task.present == nullptr || task.present->stat.num_children == 0);
+  // A parent stays closed until the last batch, because its ACL may forbid the remaining steps. Children are
+  // opened first, so that a client that is let in finds the complete subtree.
+  Error set_acls(bool is_last) {
+    const auto is_ready = [is_last](const Task& task) {
+      return is_last || (!task.is_parent && !task.had_children());
     };
     const Tasks closed = select([&](const Task& task) { return task.is_closed && is_ready(task); });
     if (Error error = each(OpCode::set_acl, "opened", Tasks(closed.rbegin(), closed.rend()))) return error;
-    return each(OpCode::set_acl, "changed",
-                select([&](const Task& task) { return task.sets_acl && is_ready(task); }));
+    const Tasks changed = select([](const Task& task) { return task.sets_acl; });
+    for (Task* const task : changed) {
+      if (!is_ready(*task)) choose_acl(*task);
+    }
+    return each(OpCode::set_acl, "changed", changed);
   }
 
   Session& session_;
@@ -434,7 +469,6 @@ class Writer {
   std::unordered_set<std::string_view> postponed_;
   PathSet skipped_;
   Round round_ = Round::first;
-  bool is_last_ = true;
   bool has_met_quota_ = false;
   bool has_identities_ = false;
   std::vector<OwnedAcl> identities_;
@@ -498,14 +532,17 @@ class Copier {
     return writer_.write(plan, is_last);
   }
 
-  // Ends with a sync, because a server that lags would make nodes look unchanged.
+  // Begins with a sync, because a server that lags would make nodes look unchanged.
   Error create_ancestors() {
+    if (Error error = sync(session_)) return error;
     const std::string& root = policy_.root;
     for (size_t end = root.find('/', 1); end != std::string::npos; end = root.find('/', end + 1)) {
+      // A server checks the permission to create before it checks whether the node exists.
+      if (session_.send({{OpCode::exists, root.substr(0, end)}})[0].err != ErrorCode::no_node) continue;
       const ErrorCode err = session_.send({{OpCode::create, root.substr(0, end), ""}})[0].err;
       if (err != ErrorCode::ok && err != ErrorCode::node_exists) return Failure{err, root.substr(0, end)};
     }
-    return sync(session_);
+    return {};
   }
 
   Error read_present(const Nodes& wanted, Nodes& present) {

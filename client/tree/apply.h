@@ -5,7 +5,9 @@
 //    version are read again directly before the write, and the write itself checks the version.
 // 2. A step that fails for one node becomes a skip, and the other steps continue.
 // 3. A node is deleted for replacement only after the server has confirmed the permission to create it.
-// 4. A copy deletes nothing until it has read its whole source.
+// 4. A copy deletes nothing until it has read its whole source, and nothing after a missing permission.
+//
+// A node is closed while it has a temporary ACL that admits this session. In a restore that is closed_acl().
 //
 // Failure: a restore leaves its closed nodes closed, for the next plan. A copy sets their final ACLs.
 #pragma once
@@ -30,7 +32,7 @@ struct Report {
   std::vector<Skip> skips;
   std::vector<Counter> short_counters;  // too far behind to catch up
   Tally exposed;                        // Step::exposes
-  Tally closed;                         // nodes that still have a closed_acl()
+  Tally closed;                         // nodes that still have a temporary ACL
   Error error;
 };
 

@@ -399,7 +399,7 @@ std::string skip_text(const Skip& skip) {
     case Reason::purged:
       return path + " is left out: its value was purged";
     case Reason::omitted:
-      return path + " is not deleted: a source omits ephemeral nodes, /zookeeper and links";
+      return path + " is not deleted: a source omits ephemeral nodes, /zookeeper, dot files and links";
     case Reason::system:
       return path + " is left alone: it belongs to the servers";
     case Reason::occupied:
@@ -417,6 +417,8 @@ std::string skip_text(const Skip& skip) {
       return path + " is not deleted: it contains a Consul lock or session";
     case Reason::changed:
       return path + " has changed meanwhile, and stays as it is";
+    case Reason::kept:
+      return path + " is not deleted, because a permission is missing for another node";
     case Reason::denied:
       break;
   }

@@ -76,6 +76,7 @@ struct Skip {
     other_type,   // the node has another type, and such a descendant
     above_lock,   // as the last two, because of `held` or `sessions`
     changed,      // from the writer
+    kept,         // from the writer: not deleted, because another step was denied
     denied,       // from the writer
   };
   Reason reason = Reason::unreadable;

@@ -13,6 +13,7 @@ READABLE = [*PRIVATE, (1, "world", "anyone")]
 HELD = b"#consul 0 1 0 session\nvalue"
 SESSION = b'{"lockDelayNs":0,"ttlMs":10000}'
 NO_NODE = -101
+SESSION_TIMEOUT_MS = 600_000  # an idle Session sends no pings
 
 
 class Node(NamedTuple):
@@ -25,7 +26,7 @@ class Trees(Session):
     """A session of the super user. A tree maps relative paths to Nodes, or to their data."""
 
     def __init__(self, server):
-        super().__init__(("127.0.0.1", server.port), timeout_ms=60000)
+        super().__init__(("127.0.0.1", server.port), timeout_ms=SESSION_TIMEOUT_MS)
         self.call("auth", Writer().int(0).text("digest").buffer(b"super:test").bytes())
 
     def each(self, op, bodies):
@@ -64,3 +65,6 @@ class TreeCase(ShellCase):
         super().setUp()
         self.trees = Trees(self.server)
         self.addCleanup(self.trees.close)
+
+    def start_server(self, name, **settings):
+        return super().start_server(name, maxSessionTimeout=SESSION_TIMEOUT_MS, **settings)

@@ -100,6 +100,47 @@ class Rules(TreeCase):
         self.assertEqual(self.run_shell("cp", "-r", "-a", "json:-", "/failed", text=json.dumps(nodes))[0], 1)
         self.assertEqual(self.trees.read("/failed")[""].acl, PRIVATE)
 
+    def test_mirror_keeps_the_node_of_a_dot_file(self):
+        self.trees.put("/t", {"": b"", "/.env": b"x"})
+        (self.directory / "conf").mkdir()
+        (self.directory / "conf" / ".env").touch()
+        self.assert_exits(1, ("mirror", "dir:conf", "/t"), "/t/.env is not deleted")
+        self.out("deleteall", "/t/.env")
+        self.out("mirror", "dir:conf", "/t")
+
+    def test_mirror_deletes_nothing_if_it_may_not_create(self):
+        self.trees.put("", {"/s": b"", "/s/new": b"", "/t": Node(b"", [(11, "world", "anyone")]), "/t/old": b""})
+        self.assert_exits(4, ("mirror", "/s", "/t"), "/t/new", "/t/old is not deleted")
+        self.assertIn("/old", self.trees.read("/t"))
+
+    def test_a_secret_is_written_only_after_its_acl(self):
+        self.trees.put("", {"/s": Node(b"secret", [(17, *PRIVATE[0][1:])]), "/fixed": Node(b"", [(15, "world", "anyone")]),
+                            "/open": b""})
+        self.assert_exits(4, (*OWNER, "mirror", "-a", "/s", "/fixed"))
+        self.assertEqual(self.trees.read("/fixed")[""].data, b"")
+        self.out(*OWNER, "mirror", "-a", "/s", "/open")
+        self.assertEqual(self.trees.read("/open"), self.trees.read("/s"))
+
+    def test_a_restore_does_not_write_a_secret_whose_acl_it_may_not_set(self):
+        self.trees.put("/s", {"": Node(b"secret", PRIVATE)})
+        point = hex(self.trees.last_zxid)
+        self.out(*OWNER, "-c", "set /s public\nsetAcl /s world:anyone:cdrw")
+        self.assert_exits(4, (*OWNER, "restore", "--yes", "--at", point, "/s"))
+        self.assertEqual(self.trees.read("/s")[""].data, b"public")
+
+    def test_mirror_replaces_a_temporary_or_forbidding_acl_above_many_nodes(self):
+        self.trees.put("/s", {"": Node(b"", PRIVATE), **MANY})
+        self.out(*OWNER, "cp", "-r", "-a", "/s", "json:f")
+        for target, acl in (("/interrupted", [*PRIVATE, (31, "ip", "127.0.0.1")]), ("/forbidding", [(17, "world", "anyone")])):
+            self.trees.put(target, {"": Node(b"", acl)})
+            self.out("mirror", "-a", "json:f", target)
+            self.assertEqual(self.trees.read(target), self.trees.read("/s"))
+
+    def test_a_copy_needs_no_permission_on_existing_ancestors(self):
+        self.trees.put("/apps", {"": Node(b"", PRIVATE), "/web": b"", "/web/a": b"x"})
+        self.out("cp", "/apps/web/a", "/apps/web/old/a")
+        self.assertEqual(self.trees.read("/apps/web/old/a"), {"": Node(b"x")})
+
 
 class Warnings(TreeCase):
     def warning(self, *words):
@@ -132,7 +173,8 @@ class Warnings(TreeCase):
     def test_a_destination_that_looks_like_a_file_or_a_server_gets_its_spelling(self):
         self.trees.put("/a", {"": b"x"})
         for typed, meant in (("./s.json", "json:./s.json"), ("S.JSON", "json:S.JSON"), ("zk2:2181/app", "zk://zk2:2181/app"),
-                             ("a:1,b:2/app", "zk://a:1,b:2/app"), ("./saved", "dir:./saved"), ("JSON:f", "json:f")):
+                             ("a:1,b:2/app", "zk://a:1,b:2/app"), ("./saved", "dir:./saved"), ("JSON:f", "json:f"),
+                             ("zk:/zk2/app", "zk://zk2/app"), ("zk2.example.com/app", "zk://zk2.example.com/app")):
             self.assertIn(f"write {meant}\n", self.warning("cp", "/a", typed))
             self.assertEqual(self.trees.read("/" + typed.removeprefix("./")), {"": Node(b"x")})
         self.assertEqual(self.warning("-c", "cp a b\ncp a /c.json\ncp a v1.2\ncd a\ncp . ../d"), "")
@@ -182,7 +224,7 @@ class RandomMirrors(TreeCase):
         rng = random.Random(name)
         with_acls = rng.random() < 0.5
         source, read_source = self.place(source_kind, "s" + name, random_tree(rng, [READABLE, [(19, "world", "anyone")]]))
-        target, read_target = self.place(target_kind, "t" + name, random_tree(rng, [READABLE, PRIVATE]))
+        target, read_target = self.place(target_kind, "t" + name, random_tree(rng, [READABLE, PRIVATE] * (seed % 2)))
         wanted, before = read_source(), read_target()
         code, _, err = self.run_shell("mirror", *["-a"] * with_acls, source, target)
         after = read_target()

@@ -38,13 +38,16 @@ std::string intended_location(const std::string& typed, bool is_at_root) {
     if (prefix == "json" || prefix == "file") return "json:" + rest;
     if (prefix == "dir") return "dir:" + rest;
     if (rest.starts_with("//")) return "zk:" + rest;
+    if (prefix == "zk" && rest.find_first_of("0123456789") != 0)
+      return (rest.starts_with('/') ? "zk:/" : "zk://") + rest;
     if (first.ends_with(':')) return "zk://" + prefix + ":2181" + rest;
     if (first[first.find_last_not_of("0123456789")] == ':') return "zk://" + typed;
   }
-  if (first.find_first_not_of("0123456789.") == std::string::npos && std::ranges::count(first, '.') == 3)
+  const bool is_number = first.find_first_not_of("0123456789.") == std::string::npos;
+  if (const auto dots = std::ranges::count(first, '.'); is_number ? dots == 3 : dots >= 2 && first != lower)
     return "zk://" + typed;
   for (const char* suffix :
-       {".json", ".yaml", ".yml", ".txt", ".xml", ".bak", ".dump", ".tar", ".gz", ".tgz", ".zip"}) {
+       {".json", ".jsonl", ".yaml", ".yml", ".txt", ".xml", ".bak", ".dump", ".tar", ".gz", ".tgz", ".zip"}) {
     if (lower.ends_with(suffix)) return "json:" + typed;
   }
   if (typed == "-") return "json:-";
@@ -182,7 +185,9 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
   if (report.closed.count > 0)
     shell.complain("A temporary ACL remains on " + tally_text(report.closed) + ". mirror -a replaces it");
   if (report.error) return report_error(shell, report.error);
-  if (code == ExitCode::not_permitted) return code;
+  const std::string summary = fmt::format("{} created, {} changed, {} unchanged, {} deleted", report.created,
+                                          report.changed, report.unchanged, report.deleted);
+  if (code == ExitCode::not_permitted) return shell.fail(code, "The copy is incomplete: " + summary);
   if (recursive && (has_sequential || lost_children > 0)) {
     shell.complain(
         "Sequence counters and versions are not copied, so sequential nodes may get used numbers again. "
@@ -194,9 +199,7 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
                  {"unchanged", report.unchanged},
                  {"deleted", report.deleted}};
   if (!report.skips.empty()) result["skipped"] = report.skips.size();
-  shell.out().show(fmt::format("{} created, {} changed, {} unchanged, {} deleted", report.created,
-                               report.changed, report.unchanged, report.deleted),
-                   result);
+  shell.out().show(summary, result);
   return code;
 }
 

@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "client/shell/input/file_bytes.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::client::shell {
 namespace fs = std::filesystem;
@@ -138,7 +139,13 @@ tree::Error DirectorySource::read_children(const fs::path& folder, const std::st
   std::error_code err;
   for (fs::directory_iterator entry(folder, err), end; !err && entry != end; entry.increment(err)) {
     const std::string name = entry->path().filename().string();
-    if (!name.starts_with('.')) names.push_back(name);
+    std::error_code ignored;
+    if (!name.starts_with('.')) {
+      names.push_back(name);
+    } else if (name != kData && name != ".acl" && is_valid_path(path + name) &&
+               !fs::exists(folder / file_name_of(name), ignored)) {
+      if (tree::Error error = take({.path = path + name, .state = tree::State::omitted})) return error;
+    }
   }
   if (err) return tree::failure(fmt::format("{}: {}", folder.string(), err.message()));
   std::sort(names.begin(), names.end());

@@ -31,7 +31,7 @@ class Trees {
   static std::vector<tree::Node> read_all(const tree::Source& source) {
     std::vector<tree::Node> nodes;
     CHECK_FALSE(source([&](tree::Node&& node) {
-      nodes.push_back(std::move(node));
+      if (node.state != tree::State::omitted) nodes.push_back(std::move(node));
       return tree::Error();
     }).has_value());
     return nodes;

@@ -96,7 +96,7 @@ TEST_CASE_METHOD(FakeSession, "a copy admits its address to a protected parent o
   mirror({{"", "", acl}, {"/child", ""}});
   REQUIRE(meanwhile.size() == 2);
   CHECK(meanwhile[1].scheme == (has_login ? "auth" : "ip"));
-  CHECK((meanwhile[1].perms & kPermRead) == 0);
+  CHECK(meanwhile[0] == acl[0]);
   CHECK(nodes["/t"].acl == acl);
 }
 
