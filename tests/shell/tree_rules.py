@@ -122,7 +122,7 @@ class Rules(TreeCase):
         self.assertEqual(self.trees.read("/open"), self.trees.read("/s"))
 
     def test_a_restore_does_not_write_a_secret_whose_acl_it_may_not_set(self):
-        self.trees.put("/s", {"": Node(b"secret", PRIVATE)})
+        self.trees.put("/s", {"": Node(b"secret", [(31, "ip", "127.0.0.1")])})
         point = hex(self.trees.last_zxid)
         self.out(*OWNER, "-c", "set /s public\nsetAcl /s world:anyone:cdrw")
         self.assert_exits(4, (*OWNER, "restore", "--yes", "--at", point, "/s"))
