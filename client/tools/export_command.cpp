@@ -4,6 +4,7 @@
 #include "client/tools/file_commands.h"
 #include "server/inspect/data_place.h"
 #include "server/inspect/overlay_env.h"
+#include "server/recovery/ownership.h"
 #include "server/store/directory/survey.h"
 #include "server/store/java/java_export.h"
 #include "server/store/java/java_process.h"
@@ -33,6 +34,7 @@ ExitCode run_export(Shell& shell, const Arguments& arguments) {
   if (Status unused = store::expect_no_java_server(source.data_dir, source.data_log_dir); !unused.ok()) {
     return shell.fail(ExitCode::refused, unused.fault().message);
   }
+  recovery::keep_owners({arguments.at(1)});
   inspect::OverlayEnv unchanged;
   const auto made = store::export_to_java(unchanged, source, {}, store::posix_env(), arguments.at(1));
   if (!made.ok()) return refuse(made.fault());

@@ -17,6 +17,7 @@
 #include "client/tools/file_commands.h"
 #include "client/tools/held_history.h"
 #include "client/tools/history_files.h"
+#include "server/recovery/ownership.h"
 #include "server/recovery/recovery_request.h"
 #include "server/store/directory/survey.h"
 
@@ -246,6 +247,7 @@ ExitCode recover_local(Shell& shell, const Arguments& arguments, int64_t bump) {
                                     "earlier, stop it and name its DATADIR",
                                     held.where));
     }
+    recovery::keep_owners({held.data_dir});
     const auto is_running = recovery::is_server_running(held.data_dir);
     if (!is_running.ok()) return shell.fail(ExitCode::refused, is_running.fault().message);
     if (*is_running) directories.insert(held.data_dir);
@@ -285,6 +287,7 @@ ExitCode run_histories(Shell& shell, const Arguments& arguments) {
   if (arguments.count() > most) {
     return shell.wrong_usage(fmt::format("histories {}: unexpected argument '{}'", what, arguments.at(most)));
   }
+  if (names_directory(arguments)) recovery::keep_owners(place_of(arguments));
   if (what == "continue") return go_on(shell, arguments);
   if (arguments.count() < 2) return shell.wrong_usage(fmt::format("histories {}: DATADIR is missing", what));
   if (Status stopped = expect_stopped(place_of(arguments)); !stopped.ok()) {

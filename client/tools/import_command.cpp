@@ -13,6 +13,7 @@
 #include "client/tools/stopped_store.h"
 #include "client/wire.h"
 #include "protocol/jute/codec.h"
+#include "server/recovery/ownership.h"
 #include "server/recovery/restored_state.h"
 #include "server/store/directory/seeding.h"
 #include "server/store/directory/survey.h"
@@ -40,6 +41,7 @@ class TreeImport {
       return shell_.wrong_usage("import: name the source with -s HOST:PORT");
     if (!shell::chroot_of(shell_).empty())
       return shell_.wrong_usage("import: -s has a chroot, but the import copies the whole tree");
+    recovery::keep_owners(place_);
     if (const Status vacant = store::expect_seedable(store::posix_env(), place_); !vacant)
       return refuse(vacant.fault());
     ExitCode code = shell_.ensure_session();

@@ -16,6 +16,7 @@
 #include "client/tools/stopped_store.h"
 #include "protocol/config/duration.h"
 #include "server/etcd/transfer/restored_header.h"
+#include "server/recovery/ownership.h"
 #include "server/recovery/restored_locks.h"
 #include "server/recovery/restored_state.h"
 #include "server/store/directory/seeding.h"
@@ -55,6 +56,7 @@ class OfflineRestore {
     if (!delay_ms) return shell_.wrong_usage(delay_ms.fault().message);
     lock_delay_ms_ = delay_ms->value_or(etcd::kDefaultLockDelayMs);
     if (place_.data_dir.empty()) return shell_.wrong_usage("--data-dir: the name is empty");
+    recovery::keep_owners(place_);
     if (const Status vacant = store::expect_seedable(store::posix_env(), place_); !vacant) {
       return refuse(vacant.fault());
     }

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <vector>
 
+#include "protocol/config/owned_files.h"
 #include "server/store/snapshot/state_stream.h"
 #include "server/store/space_budget.h"
 
@@ -70,21 +71,10 @@ Result<recovery::Context> context_for_seeding(const store::DataDirs& place, cons
 }
 
 void give_to_owner(const store::DataDirs& dirs, const store::StoreDirectories& store) {
-  namespace fs = std::filesystem;
   struct stat owner {};
   if (geteuid() != 0 || stat(dirs.data_dir.c_str(), &owner) != 0 || owner.st_uid == 0) return;
-  const auto give = [&](const fs::path& path) {
-    std::ignore = lchown(path.c_str(), owner.st_uid, owner.st_gid);
-  };
-  for (const fs::path top : {store.data, store.log, dirs.java().data}) {
-    std::error_code error;
-    if (fs::is_symlink(top, error)) continue;
-    give(top);
-    for (fs::recursive_directory_iterator entry(top, error), end; !error && entry != end;
-         entry.increment(error)) {
-      give(entry->path());
-    }
-  }
+  for (const std::string& top : {store.data, store.log, dirs.java().data})
+    owned_files::chown_tree(top, owner.st_uid, owner.st_gid);
 }
 
 std::vector<std::string> entries_with_prefix(const std::string& directory, std::string_view prefix) {

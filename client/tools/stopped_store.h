@@ -16,8 +16,8 @@ using recovery::options_for_any_tree;
 // amount unless `state` fits, together with the checkpoint that the server will make of it.
 Result<recovery::Context> context_for_seeding(const store::DataDirs& place, const znode::State& state);
 
-// If root runs the command, gives the server's files to the owner of its dataDir, so that the server can
-// write them. Errors are ignored: the server reports a file that it cannot use.
+// If root runs the command, gives the server's files to the owner of its dataDir, also those that root
+// has copied there. Errors are ignored: the server reports a file that it cannot use.
 void give_to_owner(const store::DataDirs& dirs, const store::StoreDirectories& store);
 
 // The names in `directory` that begin with `prefix`; none if it cannot be read.

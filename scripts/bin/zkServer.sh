@@ -137,6 +137,18 @@ is_listening() {  # pid
   [[ -n $inodes ]] && grep -qsE "^ *[0-9]+: [^ ]+ [^ ]+ 0A( +[^ ]+){5} +($inodes) " "/proc/$1/net/tcp" "/proc/$1/net/tcp6"
 }
 
+# Root writes into another user's dataDir as that user, who can then replace the file, and gains nothing by making it a link.
+write_pid() {  # pid
+  local as_owner
+  if [[ $EUID == 0 && ! -O $data && $(dirname "$ZOOPIDFILE") -ef $data ]]; then
+    rm -f "$ZOOPIDFILE"
+    as_owner=(setpriv --reuid "$(stat -L -c %u "$data")" --regid "$(stat -L -c %g "$data")" --clear-groups)
+    (cd "$data" && echo -n "$1" | "${as_owner[@]}" tee -- "${ZOOPIDFILE##*/}") &>/dev/null || (set -C && echo -n "$1" >"$ZOOPIDFILE")
+  else
+    echo -n "$1" >"$ZOOPIDFILE"
+  fi
+}
+
 start() {
   choose_pid_file
   mkdir -p "$ZOO_LOG_DIR"
@@ -148,7 +160,7 @@ start() {
   fi
   nohup "$paddockd" "${defines[@]}" "$config" >"$daemon_out" 2>&1 </dev/null &
   pid=$!
-  if ! echo -n "$pid" >"$ZOOPIDFILE"; then
+  if ! write_pid "$pid"; then
     kill "$pid"
     echo FAILED TO WRITE PID
     report_unwritable_directories

@@ -8,15 +8,17 @@
 #include <cstring>
 #include <filesystem>
 
+#include "protocol/config/owned_files.h"
+
 namespace paddock::config {
 namespace {
 
 Status failed(const char* what, const std::string& path) {
-  return make_fault("cannot {} {}: {}", what, path, std::strerror(errno));
+  return make_fault("cannot {} {}: {}", what, path, owned_files::error_text(errno));
 }
 
 Status write_durably(const std::string& path, std::string_view text) {
-  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+  const int file = owned_files::open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
   if (file < 0) return failed("create", path);
   bool done = true;
   while (done && !text.empty()) {
@@ -45,7 +47,7 @@ Status sync_directory_of(const std::string& path) {
 Status write_atomically(const std::string& path, std::string_view text) {
   const std::string aside = path + ".tmp";
   if (auto written = write_durably(aside, text); !written) return written;
-  if (std::rename(aside.c_str(), path.c_str()) != 0) return failed("replace", path);
+  if (owned_files::rename(aside, path) != 0) return failed("replace", path);
   return sync_directory_of(path);
 }
 

@@ -90,6 +90,7 @@ const std::vector<std::string>& served_calls() {
       "mkdirat", "newfstatat", "open", "openat", "pipe2", "pread64", "preadv", "pwrite64", "pwritev", "read",
       "readlink", "readlinkat", "readv", "rename", "renameat", "renameat2", "rmdir", "stat", "statfs",
       "statx", "sync_file_range", "truncate", "umask", "unlink", "unlinkat", "write", "writev",
+      "fchown",  // for protocol/config/owned_files.h
       // Connections
       "accept", "accept4", "bind", "connect", "epoll_create1", "epoll_ctl", "epoll_pwait", "epoll_pwait2",
       "epoll_wait", "eventfd2", "getpeername", "getsockname", "getsockopt", "listen", "poll", "ppoll",

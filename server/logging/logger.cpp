@@ -14,6 +14,8 @@
 #include <deque>
 #include <mutex>
 
+#include "protocol/config/owned_files.h"
+
 namespace paddock::logging {
 namespace {
 
@@ -91,9 +93,10 @@ class DescriptorSink : public spdlog::sinks::base_sink<spdlog::details::null_mut
 Status start(const Options& options) {
   int descriptor = STDERR_FILENO;
   if (!options.file.empty()) {
-    descriptor = ::open(options.file.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
+    descriptor = owned_files::open(options.file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
     if (descriptor < 0) {
-      return make_fault("paddock.log.file: cannot write {}: {}", options.file, std::strerror(errno));
+      return make_fault("paddock.log.file: cannot write {}: {}", options.file,
+                        owned_files::error_text(errno));
     }
   }
   log_started = true;

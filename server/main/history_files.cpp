@@ -5,6 +5,7 @@
 #include <system_error>
 #include <utility>
 
+#include "protocol/config/owned_files.h"
 #include "server/logging/logger.h"
 #include "server/store/directory/base.h"
 #include "server/store/env.h"
@@ -49,8 +50,7 @@ std::unique_ptr<history::SegmentSet> open_history(const Settings& settings,
   const store::StoreDirectories store = settings.store.dirs().store();
   const std::string folder = store::kChangeHistoryDirectory.in(store.data);
   if (settings.history.hours == 0) {
-    std::error_code ignored;
-    std::filesystem::remove_all(folder, ignored);
+    owned_files::remove_tree(folder);
     return nullptr;
   }
   const auto off = [](const Fault& fault) {

@@ -44,6 +44,7 @@
 #include "server/net/polling_loop.h"
 #include "server/net/threads/mailbox.h"
 #include "server/recovery/accepted_copy.h"
+#include "server/recovery/ownership.h"
 #include "server/store/directory/plan.h"
 #include "server/system/build_features.h"
 #include "server/system/clock.h"
@@ -536,6 +537,7 @@ int start(const config::CommandLine& command_line, const EtcdStart& etcd = {}, b
     logging::print_to_terminal(config.fault().message + "\nTry paddockd --help.");
     return kBadInvocation;
   }
+  recovery::keep_owners({config->data_dir, config->data_log_dir});
   auto log = log_options(*config);
   if (auto started = log ? logging::start(*log) : Status(log.fault()); !started) {
     logging::print_to_terminal(started.fault().message);

@@ -9,12 +9,14 @@
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
+#include <random>
 #include <sstream>
 #include <system_error>
 #include <thread>
 #include <tuple>
 #include <utility>
 
+#include "protocol/config/owned_files.h"
 #include "server/store/directory/layout.h"
 #include "server/store/env.h"
 
@@ -57,7 +59,7 @@ class RequestFile {
 };
 
 Fault request_fault(const std::string& path) {
-  return make_fault("{}: {}", path, std::generic_category().message(errno));
+  return make_fault("{}: {}", path, owned_files::error_text(errno));
 }
 
 // The server must be able to write the file, whoever creates it. Nobody may who cannot write the directory.
@@ -80,7 +82,7 @@ class TakenRequest final : public IncomingRequest {
                             ::flock(file_.fd(), LOCK_SH | LOCK_NB) == 0;
     const auto parsed = has_sender ? parse_request(file_.read_from(0)) : std::nullopt;
     if (parsed) request_ = *parsed;
-    return file_.is_at(path) && ::unlink(path.c_str()) == 0 && parsed;
+    return file_.is_at(path) && owned_files::remove(path) == 0 && parsed;
   }
 
   const Request& request() const override { return request_; }
@@ -143,18 +145,18 @@ Result<Response> send_request(const std::string& data_dir, const Request& reques
   const std::string path = store::kRecoveryRequestFile.in(store::DataDirs{data_dir}.store().data);
   const std::string text = fmt::format("{} {:d} {} {}\n", kRequestWord, request.is_confirmed,
                                        request.last.value, request.extra_revisions);
-  std::string temporary = path + ".XXXXXX";
-  const RequestFile file(::mkostemp(temporary.data(), O_CLOEXEC));
+  const std::string temporary = fmt::format("{}.{:06x}", path, std::random_device()() & 0xffffff);
+  const RequestFile file(owned_files::open(temporary, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (file.fd() < 0) return request_fault(path);
   if (!share_with_server(file.fd(), store::DataDirs{data_dir}.store().data) || !file.append(text) ||
-      ::flock(file.fd(), LOCK_SH) != 0 || std::rename(temporary.c_str(), path.c_str()) != 0) {
+      ::flock(file.fd(), LOCK_SH) != 0 || owned_files::rename(temporary, path) != 0) {
     const Fault fault = request_fault(path);
-    ::unlink(temporary.c_str());
+    owned_files::remove(temporary);
     return fault;
   }
   const auto deadline = std::chrono::steady_clock::now() + kTakeTimeout;
   while (file.is_at(path)) {
-    if (std::chrono::steady_clock::now() >= deadline && ::unlink(path.c_str()) == 0) {
+    if (std::chrono::steady_clock::now() >= deadline && owned_files::remove(path) == 0) {
       return make_fault(
           "The server that uses {} has not taken the request, and nothing was changed. If it is still "
           "starting, repeat the command later. If it runs release 0.3.0 or earlier, stop it first",

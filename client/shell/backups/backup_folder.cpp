@@ -15,6 +15,7 @@
 
 #include "client/shell/input/file_bytes.h"
 #include "protocol/base/text.h"
+#include "protocol/config/owned_files.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -27,7 +28,16 @@ constexpr const char* kOrder = "/ORDER";
 constexpr std::string_view kUnfinished = ".part";
 
 Fault file_fault(const std::string& path) {
-  return make_fault("{}: {}", path, std::strerror(errno));
+  return make_fault("{}: {}", path, owned_files::error_text(errno));
+}
+
+// A copy by root, or a restore by root with release 0.4.0, leaves such files.
+Fault with_owner_advice(const Fault& fault, const std::string& path, const std::string& folder) {
+  struct stat file {};
+  struct stat top {};
+  const bool is_roots = ::lstat(path.c_str(), &file) == 0 && file.st_uid == 0 && ::geteuid() != 0;
+  if (!is_roots || ::stat(folder.c_str(), &top) != 0 || top.st_uid != ::geteuid()) return fault;
+  return make_fault("{}. It belongs to root. As root, run: chown -R {}:{} {}", fault.message, top.st_uid, top.st_gid, folder);
 }
 
 int64_t milliseconds_of(const timespec& time) {
@@ -36,7 +46,7 @@ int64_t milliseconds_of(const timespec& time) {
 
 class Descriptor {
  public:
-  Descriptor(const std::string& path, int flags) : number_(::open(path.c_str(), flags | O_CLOEXEC, 0600)) {}
+  Descriptor(const std::string& path, int flags) : number_(owned_files::open(path, flags | O_CLOEXEC, 0600)) {}
   ~Descriptor() {
     if (number_ >= 0) ::close(number_);
   }
@@ -65,18 +75,16 @@ Status write_file(const std::string& path, std::string_view bytes, bool is_synce
     const Descriptor file(unfinished, O_WRONLY | O_CREAT | O_TRUNC);
     if (file.get() < 0 || !write_all(file.get(), bytes) || (is_synced && ::fsync(file.get()) != 0)) {
       const Fault fault = file_fault(unfinished);
-      ::unlink(unfinished.c_str());
+      owned_files::remove(unfinished);
       return fault;
     }
   }
-  if (::rename(unfinished.c_str(), path.c_str()) != 0) return file_fault(path);
+  if (owned_files::rename(unfinished, path) != 0) return file_fault(path);
   return ok_status();
 }
 
 Status make_folder(const std::string& path) {
-  std::error_code error;
-  fs::create_directories(path, error);
-  return error ? make_fault("{}: {}", path, error.message()) : ok_status();
+  return owned_files::make_directories(path) == 0 ? ok_status() : file_fault(path);
 }
 
 }  // namespace
@@ -86,12 +94,13 @@ BackupFolder::~BackupFolder() {
 }
 
 Status BackupFolder::begin_writing() {
+  owned_files::keep_owner(path_);
   for (const char* const part : {kBlocks, kBackups}) {
     if (Status done = make_folder(path_ + part); !done.ok()) return done;
   }
   const std::string path = path_ + "/LOCK";
-  lock_ = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  if (lock_ < 0) return file_fault(path);
+  lock_ = owned_files::open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+  if (lock_ < 0) return with_owner_advice(file_fault(path), path, path_);
   if (::flock(lock_, LOCK_EX | LOCK_NB) == 0) return ok_status();
   return errno == EWOULDBLOCK ? make_fault("{}: another paddock process is writing to it", path_)
                               : file_fault(path);
@@ -160,7 +169,7 @@ Result<std::vector<std::string>> BackupFolder::names(int64_t now_ms) const {
 Result<Backup> BackupFolder::read(const std::string& name) const {
   const std::string path = path_ + kBackups + "/" + name;
   const auto text = read_file(path);
-  if (!text.ok()) return text.fault();
+  if (!text.ok()) return with_owner_advice(text.fault(), path, path_);
   auto backup = decode_backup(*text);
   if (!backup.ok()) return make_fault("{}: {}", path, backup.fault().message);
   backup->is_pre_restore = parse_backup_name(name).value_or(Backup()).is_pre_restore;
@@ -181,7 +190,8 @@ Result<bool> BackupFolder::put(std::string_view block, Backup& backup) {
   if (there.ok() && *there == block) return false;
   if (Status done = make_folder(fs::path(path).parent_path().string()); !done.ok()) return done.fault();
   // All are synced together (add()).
-  if (Status done = write_file(path, block, false); !done.ok()) return done.fault();
+  if (Status done = write_file(path, block, false); !done.ok())
+    return with_owner_advice(done.fault(), fs::path(path).parent_path(), path_);
   if (!there.ok()) unlisted_.push_back(path);
   return true;
 }
@@ -202,7 +212,7 @@ Status BackupFolder::add(const Backup& backup) {
 }
 
 void BackupFolder::discard() {
-  for (const std::string& path : unlisted_) ::unlink(path.c_str());
+  for (const std::string& path : unlisted_) owned_files::remove(path);
   unlisted_.clear();
 }
 
@@ -217,7 +227,7 @@ int64_t BackupFolder::exchange_last_run(int64_t now_ms) {
 
 Status BackupFolder::remove(const std::string& name) const {
   const std::string path = path_ + kBackups + "/" + name;
-  return ::unlink(path.c_str()) == 0 ? ok_status() : file_fault(path);
+  return owned_files::remove(path) == 0 ? ok_status() : file_fault(path);
 }
 
 Status BackupFolder::sweep() const {
@@ -237,7 +247,7 @@ Status BackupFolder::sweep() const {
       useless.push_back(entry->path());
   }
   for (const fs::path& path : useless) {
-    if (!error) fs::remove(path, error);
+    if (!error && owned_files::remove(path) != 0 && errno != ENOENT) return file_fault(path);
   }
   return error ? make_fault("{}{}: {}", path_, kBlocks, error.message()) : ok_status();
 }

@@ -21,6 +21,7 @@
 #include "server/main/commands/etcd_restored.h"
 #include "server/main/commands/etcd_stamps.h"
 #include "server/main/startup/recorded_id.h"
+#include "server/recovery/ownership.h"
 #include "server/system/image.h"
 #include "server/system/version.h"
 
@@ -219,6 +220,8 @@ Result<EtcdStart> prepare_data_dir(const etcd_entry::Flags& given, std::vector<s
   if (!flags) return flags.fault();
   if (auto chosen = choose_data_dir(*flags, environment, start.notices); !chosen) return chosen.fault();
   const etcd_entry::MemberLayout layout{etcd_entry::data_dir_of(*flags)};
+  recovery::keep_owners({layout.data_dir});
+  recovery::keep_owners({layout.member(), flags->text("wal-dir")});
   const auto member = EtcdMemberDir::open(layout, flags->text("wal-dir"), moves);
   if (!member) return member.fault();
   const auto restored = RestoredDirectory::inspect(*member);

@@ -1,23 +1,27 @@
 #include "server/main/commands/etcd_earlier_layout.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
 #include <sstream>
 #include <tuple>
 
+#include "protocol/config/owned_files.h"
 #include "protocol/config/text_file.h"
 #include "server/config/atomic_file.h"
 #include "server/config/config.h"
 #include "server/main/commands/etcd_files.h"
 #include "server/main/commands/etcd_quarantine.h"
 #include "server/main/commands/etcd_stamps.h"
+#include "server/recovery/ownership.h"
 #include "server/store/directory/directory_lock.h"
 #include "server/store/directory/place_file.h"
 #include "server/system/image.h"
@@ -119,20 +123,6 @@ Status expect_movable(const std::string& from, const std::string& to) {
   return ok_status();
 }
 
-Status copy_content(const std::string& from, const std::string& to) {
-  constexpr size_t kPieceBytes = 1 << 20;
-  const auto source = store::posix_env().open(from, store::Env::Open::existing);
-  if (!source) return source.fault();
-  const auto target = store::posix_env().open(to, store::Env::Open::create_new);
-  if (!target) return target.fault();
-  for (uint64_t offset = 0;; offset += kPieceBytes) {
-    const auto piece = (*source)->read_at(offset, kPieceBytes);
-    if (!piece) return piece.fault();
-    if (piece->empty()) return (*target)->sync_data();
-    if (Status written = (*target)->write_at(offset, *piece); !written) return written;
-  }
-}
-
 // Keeps owners, permissions and times, where this user may set them.
 Status copy_tree(const std::string& from, const std::string& to) {
   store::Env& env = store::posix_env();
@@ -140,8 +130,8 @@ Status copy_tree(const std::string& from, const std::string& to) {
   std::error_code error;
   if (lstat(from.c_str(), &about) != 0) return make_fault("{}: {}", from, std::strerror(errno));
   if (S_ISLNK(about.st_mode)) {
-    fs::copy_symlink(from, to, error);
-    return error ? make_fault("cannot create {}: {}", to, error.message()) : ok_status();
+    if (owned_files::symlink(fs::read_symlink(from, error), to) == 0) return ok_status();
+    return make_fault("cannot create {}: {}", to, owned_files::error_text(errno));
   }
   Status done = S_ISDIR(about.st_mode) ? env.make_directories(to) : copy_content(from, to);
   if (done && S_ISDIR(about.st_mode)) {
@@ -152,16 +142,18 @@ Status copy_tree(const std::string& from, const std::string& to) {
     }
     if (done) done = env.sync_directory(to);
   }
-  std::ignore = lchown(to.c_str(), about.st_uid, about.st_gid);
-  std::ignore = chmod(to.c_str(), about.st_mode & ALLPERMS);
-  fs::last_write_time(to, fs::last_write_time(from, error), error);
+  if (const int copy = owned_files::open(to, O_RDONLY | O_CLOEXEC); copy >= 0) {
+    if (about.st_uid != 0) std::ignore = fchown(copy, about.st_uid, about.st_gid);
+    fchmod(copy, about.st_mode & ALLPERMS);
+    futimens(copy, std::array{about.st_atim, about.st_mtim}.data());
+    close(copy);
+  }
   return done;
 }
 
 void remove_scrap(const MemberLayout& layout) {
-  std::error_code absent;
   for (const std::string& directory : {layout.data_dir, layout.member()})
-    fs::remove_all(directory + kScrapName, absent);
+    owned_files::remove_tree(directory + kScrapName);
 }
 
 // rename(2) crosses neither a mount nor a subvolume.
@@ -271,17 +263,6 @@ bool is_only_volume(const MemberLayout& layout) {
          mounts.holding(layout.member()).point != outer.point;
 }
 
-// The server must be able to replace the files that root has written.
-void give_to_user(const std::string& path, const struct stat& owner) {
-  struct stat about {};
-  if (stat(path.c_str(), &about) != 0) return;
-  if (about.st_uid == 0) std::ignore = lchown(path.c_str(), owner.st_uid, owner.st_gid);
-  for (const std::string& name : names_in_directory(path)) {
-    const std::string inner = fmt::format("{}/{}", path, name);
-    if (std::error_code unknown; !fs::is_symlink(inner, unknown)) give_to_user(inner, owner);
-  }
-}
-
 }  // namespace
 
 Result<bool> find_earlier_layout(const MemberLayout& layout, std::vector<std::string>& notices) {
@@ -381,6 +362,8 @@ Result<std::string> roll_back_layout(const std::string& directory) {
   if (const MemberLayout parent{named.parent_path()};
       parent.member() == named && is_present(parent.database()))
     layout = parent;
+  recovery::keep_owners({layout.data_dir});
+  recovery::keep_owners({layout.member()});
   const auto found = inspect_member(layout);
   if (!found) return found.fault();
   const bool holds_data = found->has_store && !has_earlier_files(layout);
@@ -420,9 +403,9 @@ Result<std::string> roll_back_layout(const std::string& directory) {
   if (done) done = stamp_for_earlier_release(earlier);
   if (done && stays) done = remove_durably(layout.database());
   for (const std::string& path : {earlier.snap(), earlier.wal(), entry_files(earlier.data_dir).directory}) {
-    if (owner.st_uid != 0) give_to_user(path, owner);
+    if (owner.st_uid != 0) owned_files::chown_tree(path, owner.st_uid, owner.st_gid);
   }
-  if (stays) std::ignore = lchown(earlier.member().c_str(), owner.st_uid, owner.st_gid);
+  if (stays) owned_files::chown_tree(earlier.member(), owner.st_uid, owner.st_gid);
   if (!done) return done.fault();
   lines.push_back(stays ? fmt::format("The data stays in the volume. Start release 0.3.0 with --data-dir={}",
                                       store::shell_word(earlier.data_dir))

@@ -11,6 +11,7 @@
 #include <sstream>
 
 #include "protocol/base/text.h"
+#include "protocol/config/owned_files.h"
 #include "protocol/config/text_file.h"
 #include "protocol/reports/port_report.h"
 #include "server/config/atomic_file.h"
@@ -28,6 +29,14 @@ std::string how_to_move_from_etcd() {
       "members, run `{}` into a new data directory for each, and start Paddock on those. "
       "`paddock etcd import` loads a snapshot into a separate cluster instead",
       etcd_restore_command());
+}
+
+// Some file systems have no permissions, so errors are ignored.
+void restrict_mode(const std::string& path, mode_t mode) {
+  const int file = owned_files::open(path, O_RDONLY | O_CLOEXEC);
+  if (file < 0) return;
+  fchmod(file, mode);
+  close(file);
 }
 
 }  // namespace
@@ -109,6 +118,24 @@ Status rename_if_there(const std::string& from, const std::string& to) {
   return store::move_durably(env, from, to);
 }
 
+Status copy_content(const std::string& from, const std::string& to) {
+  // Env would open the source for writing too, and it may be read-only.
+  const int source = owned_files::open(from, O_RDONLY | O_CLOEXEC);
+  if (source < 0) return store::system_fault(errno, "open", from);
+  const auto target = store::posix_env().open(to, store::Env::Open::create_new);
+  Status done = target ? ok_status() : target.fault();
+  std::string piece(size_t{1} << 20, '\0');
+  for (uint64_t offset = 0; done;) {
+    const ssize_t count = read(source, piece.data(), piece.size());
+    if (count < 0) done = store::system_fault(errno, "read", from);
+    if (count <= 0) break;
+    done = (*target)->write_at(offset, {piece.data(), static_cast<size_t>(count)});
+    offset += static_cast<uint64_t>(count);
+  }
+  close(source);
+  return done ? (*target)->sync_data() : done;
+}
+
 Status remove_durably(const std::string& path) {
   if (!is_present(path)) return ok_status();
   const Status removed = store::posix_env().remove(path);
@@ -120,7 +147,6 @@ Status make_private_directory(const std::string& path) {
 }
 
 Status provide_certificate(const etcd_entry::AutoCertificate& wanted) {
-  using std::filesystem::perms;
   // A restart ends the warning of `paddock health`.
   constexpr int kRenewalDays = reports::kCertificateWarningSeconds / 86'400;
   const auto certificate = config::read_text(wanted.certificate_file());
@@ -129,10 +155,9 @@ Status provide_certificate(const etcd_entry::AutoCertificate& wanted) {
   const auto made = net::make_self_signed(wanted.hosts, wanted.years * 365);
   if (!made) return made.fault();
   Status done = make_private_directory(wanted.directory);
-  std::error_code unsupported;
-  std::filesystem::permissions(wanted.directory, perms::owner_all, unsupported);
+  restrict_mode(wanted.directory, S_IRWXU);
   if (done) done = config::write_atomically(wanted.key_file(), made->key);
-  std::filesystem::permissions(wanted.key_file(), perms::owner_read | perms::owner_write, unsupported);
+  restrict_mode(wanted.key_file(), S_IRUSR | S_IWUSR);
   return done ? config::write_atomically(wanted.certificate_file(), made->certificate) : done;
 }
 

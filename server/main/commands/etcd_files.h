@@ -42,6 +42,8 @@ Status expect_readable(const std::string& path);
 
 Status rename_if_there(const std::string& from, const std::string& to);
 Status remove_durably(const std::string& path);
+// Creates `to`, and syncs its data.
+Status copy_content(const std::string& from, const std::string& to);
 // Only the owner may enter it, as with etcd's directories. An existing directory keeps its permissions.
 Status make_private_directory(const std::string& path);
 

@@ -4,6 +4,7 @@
 
 #include <filesystem>
 
+#include "protocol/config/owned_files.h"
 #include "server/config/atomic_file.h"
 #include "server/main/commands/etcd_files.h"
 #include "server/main/commands/etcd_stamps.h"
@@ -68,8 +69,7 @@ std::string unused_quarantine_name(const MemberLayout& layout, const std::string
 Result<std::string> quarantine_member(const MemberLayout& layout, const DataDirs& place) {
   const EntryFiles entry = entry_files(place.data_dir);
   if (!is_present(place.store().data) && !is_present(entry.config())) {
-    std::error_code absent;
-    std::filesystem::remove_all(entry.directory, absent);  // it holds only notes
+    owned_files::remove_tree(entry.directory);  // it holds only notes
     return std::string();
   }
   const std::string name = unused_quarantine_name(layout, place.log_dir);

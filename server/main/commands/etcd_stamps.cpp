@@ -50,9 +50,7 @@ Status keep_restored_database(const MemberLayout& layout) {
     if (fs::equivalent(database, kept, error)) return ok_status();
     kept = fmt::format("{}.{}", layout.restored_database(), number);
   }
-  fs::create_hard_link(database, kept, error);
-  if (error) fs::copy_file(database, kept, error);
-  return error ? make_fault("cannot copy {} to {}: {}", database, kept, error.message()) : ok_status();
+  return store::posix_env().link(database, kept) ? ok_status() : copy_content(database, kept);
 }
 
 std::string stamp_file(const std::string& store) {

@@ -7,6 +7,7 @@
 #include "server/logging/logger.h"
 #include "server/main/startup/recorded_id.h"
 #include "server/main/startup/start_checks.h"
+#include "server/recovery/ownership.h"
 #include "server/store/directory/survey.h"
 #include "server/store/java/java_export.h"
 #include "server/system/start_patience.h"
@@ -40,6 +41,8 @@ Result<std::string> run_export(const std::vector<std::string>& arguments) {
   if (arguments.size() != 2) return make_fault("--export needs ZOO_CFG or DATADIR, and a target directory");
   auto source = source_of(arguments[0]);
   if (!source) return source.fault();
+  recovery::keep_owners(source->store.dirs());
+  recovery::keep_owners({arguments[1]});
   source->store.lock_patience = {kStartPatience, [](std::string_view what) {
                                    logging::print_to_terminal(fmt::format("{}; waiting", what));
                                  }};
