@@ -13,7 +13,7 @@ paddock_headers(server/replica/api front_end.h LINKS protocol/base protocol/memb
   server/replica/api/audit_record)
 
 paddock_room(server/logging LINKS protocol/base)
-target_link_libraries(server_logging PRIVATE spdlog::spdlog)
+target_link_libraries(server_logging PRIVATE protocol_config spdlog::spdlog)
 paddock_room(server/zab LINKS protocol/base protocol/jute protocol/membership protocol/quorum protocol/txn server/store/contract)
 paddock_room(server/history LINKS protocol/base protocol/jute protocol/client protocol/txn znode server/store/contract
   server/store/env server/store/little_endian server/store/space_budget snappy)
@@ -26,6 +26,7 @@ paddock_room(server/etcd LINKS protocol/base protocol/config protocol/etcd proto
   OpenSSL::Crypto crypt)
 paddock_room(server/store LINKS protocol/base protocol/jute protocol/client protocol/quorum protocol/txn znode
   server/etcd_entry/member_layout leveldb::leveldb ZLIB::ZLIB)
+target_link_libraries(server_store PRIVATE protocol_config)
 # In a larger unit the compiler does not inline the hash, which then takes seven times as long.
 set_source_files_properties("${CMAKE_SOURCE_DIR}/server/store/checksum.cpp" PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 paddock_room(server/inspect LINKS protocol/base protocol/jute protocol/client protocol/quorum protocol/txn znode

@@ -11,6 +11,8 @@
 #include <cerrno>
 #include <cstring>
 
+#include "protocol/config/owned_files.h"
+
 namespace paddock::store {
 namespace {
 
@@ -133,7 +135,7 @@ class PosixFile final : public File {
 
   bool open_direct() {
     if (direct_fd_ == kUnopened)
-      direct_fd_ = ::open(path_.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_DIRECT);
+      direct_fd_ = owned_files::open(path_, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_DIRECT);
     return direct_fd_ >= 0;
   }
 
@@ -155,18 +157,18 @@ class PosixEnv final : public Env {
     int flags = O_RDWR | O_CLOEXEC | O_NOFOLLOW;
     if (how != Open::existing) flags |= O_CREAT;
     if (how == Open::create_new) flags |= O_EXCL;
-    const int fd = uninterrupted([&] { return ::open(path.c_str(), flags, 0600); });
+    const int fd = uninterrupted([&] { return owned_files::open(path, flags, 0600); });
     if (fd < 0) return errno_fault("open", path);
     return std::unique_ptr<File>(std::make_unique<PosixFile>(fd, path));
   }
 
   Status make_directories(const std::string& path) override {
     if (path.empty() || path == "/") return ok_status();
-    if (::mkdir(path.c_str(), 0700) == 0) return sync_directory(parent_of(path));
+    if (owned_files::mkdir(path, 0700) == 0) return sync_directory(parent_of(path));
     if (errno == EEXIST) return is_directory(path);
     if (errno != ENOENT) return errno_fault("create directory", path);
     if (Status made = make_directories(parent_of(path)); !made.ok()) return made;
-    if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) return errno_fault("create directory", path);
+    if (owned_files::mkdir(path, 0700) != 0 && errno != EEXIST) return errno_fault("create directory", path);
     return sync_directory(parent_of(path));
   }
 
@@ -196,17 +198,17 @@ class PosixEnv final : public Env {
   }
 
   Status rename(const std::string& from, const std::string& to) override {
-    if (::rename(from.c_str(), to.c_str()) != 0) return errno_fault("rename", from);
+    if (owned_files::rename(from, to) != 0) return errno_fault("rename", from);
     return ok_status();
   }
 
   Status remove(const std::string& path) override {
-    if (::remove(path.c_str()) != 0) return errno_fault("remove", path);
+    if (owned_files::remove(path) != 0) return errno_fault("remove", path);
     return ok_status();
   }
 
   Status link(const std::string& from, const std::string& to) override {
-    if (::link(from.c_str(), to.c_str()) != 0) return errno_fault("link", from);
+    if (owned_files::link(from, to) != 0) return errno_fault("link", from);
     return ok_status();
   }
 
@@ -220,7 +222,7 @@ class PosixEnv final : public Env {
   }
 
   Result<std::unique_ptr<File>> lock(const std::string& path) override {
-    const int fd = uninterrupted([&] { return ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600); });
+    const int fd = uninterrupted([&] { return owned_files::open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600); });
     if (fd < 0) return errno_fault("open", path);
     auto file = std::make_unique<PosixFile>(fd, path);
     if (uninterrupted([&] { return ::flock(file->fd(), LOCK_EX | LOCK_NB); }) == 0) {
@@ -244,8 +246,8 @@ class PosixEnv final : public Env {
 }  // namespace
 
 Fault system_fault(int error_number, std::string_view what, const std::string& path) {
-  return {fmt::format("{}: cannot {}: {}", path, what, std::strerror(error_number)), FaultKind::system,
-          error_number};
+  return {fmt::format("{}: cannot {}: {}", path, what, owned_files::error_text(error_number)),
+          FaultKind::system, error_number};
 }
 
 Result<std::string> file_birth(const std::string& path) {

@@ -16,6 +16,7 @@
 
 #include "client/helpers.h"
 #include "protocol/base/text.h"
+#include "protocol/config/owned_files.h"
 #include "protocol/config/text_file.h"
 
 namespace paddock::agent {
@@ -56,11 +57,12 @@ Result<std::vector<std::string>> files_in(const std::string& directory, std::str
 }
 
 Result<std::unique_ptr<DataDirectory>> DataDirectory::open(const std::string& path) {
-  std::error_code error;
-  if (std::filesystem::create_directories(path, error)) ::chmod(path.c_str(), S_IRWXU);
-  if (error) return make_fault("cannot create {}: {}", path, error.message());
-  const int descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  owned_files::keep_owner(path);
+  const bool is_new = ::access(path.c_str(), F_OK) != 0;
+  if (owned_files::make_directories(path) != 0) return system_fault("create", path);
+  const int descriptor = owned_files::open(path + "/.", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (descriptor < 0) return system_fault("open", path);
+  if (is_new) ::fchmod(descriptor, S_IRWXU);
   auto directory = std::make_unique<DataDirectory>(path, descriptor);
   if (::flock(descriptor, LOCK_EX | LOCK_NB) != 0)
     return errno == EWOULDBLOCK ? make_fault("another agent is using {}", path) : system_fault("lock", path);
@@ -118,8 +120,8 @@ Status DataDirectory::remove(const std::string& id) const {
 
 Status DataDirectory::replace(const std::string& name, std::string_view text, bool is_durable) const {
   constexpr const char* kTemporary = "temporary";
-  const int file = ::openat(descriptor_, kTemporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW,
-                            S_IRUSR | S_IWUSR);
+  const int file = owned_files::open(
+      path_ + "/" + kTemporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
   const bool is_written = file >= 0 && write_all(file, text) && (!is_durable || ::fsync(file) == 0) &&
                           ::renameat(descriptor_, kTemporary, descriptor_, name.c_str()) == 0 &&
                           (!is_durable || ::fsync(descriptor_) == 0);

@@ -8,11 +8,13 @@
 #include <cstring>
 #include <filesystem>
 
+#include "protocol/config/owned_files.h"
+
 namespace paddock {
 namespace {
 
 int open_for_appending(const std::string& path) {
-  return ::open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
+  return owned_files::open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
 }
 
 bool is_open_under(const std::string& path, int descriptor) {
@@ -25,10 +27,9 @@ bool is_open_under(const std::string& path, int descriptor) {
 }  // namespace
 
 Result<AppendFile> AppendFile::open(const std::string& path) {
-  std::error_code ignored;  // opening tells
-  std::filesystem::create_directories(std::filesystem::absolute(path).parent_path(), ignored);
+  owned_files::make_directories(std::filesystem::absolute(path).parent_path());  // opening reports a failure
   const int descriptor = open_for_appending(path);
-  if (descriptor < 0) return make_fault("cannot write {}: {}", path, std::strerror(errno));
+  if (descriptor < 0) return make_fault("cannot write {}: {}", path, owned_files::error_text(errno));
   return AppendFile(path, descriptor);
 }
 
