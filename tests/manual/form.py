@@ -18,7 +18,7 @@ LINK = re.compile(r"docs/([\w-]+\.md)(?:#([\w-]+))?")
 # The pages that messages, alerts and shipped files name, with the sections that their readers need.
 # Released programs keep printing their links, so do not remove a page from this table.
 REMEDIES = {
-    "backup.md": ["schedule-backups", "recover-from-the-loss-of-all-disks", "on-kubernetes"],
+    "backup.md": ["schedule-backups", "copy-backups-off-the-machine", "recover-from-the-loss-of-all-disks", "on-kubernetes"],
     "clickhouse.md": ["mixed-ensembles"],
     "corruption.md": ["memory-corruption", "replicas-that-differ"],
     "etcd-members.md": ["add-a-member", "remove-or-replace-a-member"],

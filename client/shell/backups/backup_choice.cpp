@@ -27,8 +27,38 @@ bool is_from_file(const Arguments& arguments) {
          std::filesystem::is_regular_file(arguments.text(kFromFlag.name), unknown);
 }
 
+bool looks_remote(std::string_view directory) {
+  const std::string_view first = directory.substr(0, directory.find('/'));
+  const size_t colon = first.find(':');
+  if (colon == std::string_view::npos || colon == 0) return false;
+  const auto is_digit = [&](size_t at) { return at < first.size() && first[at] >= '0' && first[at] <= '9'; };
+  // Scripts name their directories after the time, as in 2026-12-26T18:30.
+  const bool is_time =
+      is_digit(colon - 1) && is_digit(colon + 1) && is_digit(colon + 2) && !is_digit(colon + 3);
+  return !is_time || first.find('@') < colon;
+}
+
+ExitCode expect_local(Shell& shell, const std::string& directory, ExitCode refusal) {
+  if (!looks_remote(directory)) return ExitCode::ok;
+  constexpr std::string_view kAdvice =
+      "Copy backups between machines with rclone or rsync (docs/backup.md#copy-backups-off-the-machine)";
+  std::error_code unknown;
+  if (!std::filesystem::is_directory(directory, unknown)) {
+    return shell.fail(
+        refusal, fmt::format("{0} looks like a remote location, but backups need a local directory. {1}. "
+                             "For a local directory of that name, write ./{0}",
+                             directory, kAdvice));
+  }
+  shell.complain(fmt::format("warning: {} is the local directory {}, so its backups are on this machine. {}",
+                             directory, std::filesystem::canonical(directory, unknown).string(), kAdvice));
+  return ExitCode::ok;
+}
+
 ExitCode BackupChoice::choose(const Arguments& arguments) {
   if (file_converter != nullptr && is_from_file(arguments)) return open_file(arguments);
+  if (const ExitCode code = expect_local(shell_, arguments.text(kFromFlag.name), ExitCode::refused);
+      code != ExitCode::ok)
+    return code;
   const auto catalog = folder_.catalog(clock_ms());
   const auto names = folder_.names(clock_ms());
   if (!catalog.ok() || !names.ok())

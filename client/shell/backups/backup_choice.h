@@ -26,6 +26,11 @@ void set_file_converter(FileConverter converter);
 
 bool is_from_file(const Arguments& arguments);
 
+// Whether `directory` reads as a URL, or as HOST:PATH does for scp and rclone.
+bool looks_remote(std::string_view directory);
+// Refuses such a name with `refusal`, or only warns if the directory exists.
+ExitCode expect_local(Shell& shell, const std::string& directory, ExitCode refusal);
+
 class BackupChoice {
  public:
   // Both must outlive it.

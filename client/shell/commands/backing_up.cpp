@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "client/shell/backups/admin_discovery.h"
+#include "client/shell/backups/backup_choice.h"
 #include "client/shell/backups/backup_download.h"
 #include "client/shell/backups/flags.h"
 #include "client/shell/ensemble/attendance.h"
@@ -133,6 +134,10 @@ ExitCode take_backup(Shell& shell, AdminPort& port, BackupFolder& folder, Backup
 }
 
 ExitCode backup(Shell& shell, const Arguments& arguments) {
+  const ExitCode refusal = arguments.has("--list") || arguments.has("--check") ? ExitCode::refused : ExitCode::usage;
+  // An unset variable would otherwise create /blocks and /backups.
+  if (arguments.at(0).empty()) return shell.fail(refusal, "backup: DIR is empty");
+  if (const ExitCode code = expect_local(shell, arguments.at(0), refusal); code != ExitCode::ok) return code;
   BackupFolder folder(arguments.at(0));
   if (arguments.has("--list")) return list_backups(shell, folder);
   if (arguments.has("--check")) return check_backups(shell, folder);
