@@ -11,6 +11,8 @@
 
 #include "client/shell/commands/purging.h"
 #include "client/shell/ensemble/attendance.h"
+#include "client/shell/history/authors.h"
+#include "client/shell/history/deletion_point.h"
 #include "client/shell/input/interrupt.h"
 #include "client/shell/input/when.h"
 #include "client/shell/output/json_forms.h"
@@ -109,14 +111,6 @@ std::string difference_of(const NodeChange& change) {
   if (change.before.purged || change.after.purged)
     return value_text(change.before) + " -> " + value_text(change.after);
   return difference_text(change.before.data, change.after.data);
-}
-
-std::string author_of(const NodeChange& change) {
-  std::string text =
-      change.session == 0 ? "an unknown session" : fmt::format("session {}", hex_text(change.session));
-  if (change.address) text += fmt::format(" of {}", *change.address);
-  if (!change.user.empty()) text += fmt::format(" ({})", change.user);
-  return text;
 }
 
 Json json_of(const NodeVersion& version) {
@@ -281,8 +275,11 @@ ExitCode list_changes(Shell& shell, const Arguments& arguments, const std::strin
   std::vector<NodeChange>& changes = found.changes;
   if (changes.size() > *most) changes.resize(*most);
   if (const ExitCode code = complete_data(shell, changes); code != ExitCode::ok) return code;
+  complete_authors(shell, changes);
+  if (interrupt::requested()) return shell.interrupted();
   for (const NodeChange& change : changes) show_change(shell, change);
   shell.out().flush();
+  suggest_undelete(shell, changes);
   if (found.hidden)
     shell.complain("Changes are left out: later ACLs do not let you read the node as it was then");
   if (changes.empty() && !found.hidden) shell.complain("Nothing has changed there since the history begins");
@@ -359,7 +356,7 @@ void show_change(Shell& shell, const NodeChange& change) {
   const std::string_view kind = kind_of(change);
   const std::string time = exact_time_text(change.time_ms);
   const std::string plain = fmt::format("{} {} {} {} {} by {}", time, hex_text(change.zxid), kind,
-                                        change.path, difference_of(change), author_of(change));
+                                        change.path, difference_of(change), author_text(change));
   Json document = {{"path", change.path},
                    {"change", kind},
                    {"zxid", hex_text(change.zxid)},

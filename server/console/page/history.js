@@ -22,6 +22,12 @@ function lockNotice(...versions) {
   return holder && h('p', {class: 'soft'}, `This change cannot be undone here: ${holder}.`);
 }
 
+// Only the client's own server records its address and user. A session id begins with that server's id.
+function originOf({address, session}) {
+  const server = !address && /^0x([0-9a-f]{1,2})[0-9a-f]{14}$/.exec(session);
+  return server && `of server ${parseInt(server[1], 16)}`;
+}
+
 function entry(one, node, path, again) {
   const kind = kindOf(one);
   const isCut = [one.before, one.after].some((version) => version && version.stat.dataLength > (fromBase64(version.data)?.length ?? 0));
@@ -30,7 +36,7 @@ function entry(one, node, path, again) {
   const isEmpty = !one.before?.data && !one.after?.data;
   const shownDifference = isPurged ? h('p', {class: 'soft'}, 'The value was purged.') : isEmpty && kind !== 'ACL set' ? h('p', {class: 'soft'}, 'No data.') : kind === 'ACL set' ? difference(bytesOf(acl(one.before)), bytesOf(acl(one.after)))
                                              : difference(fromBase64(one.before?.data), fromBase64(one.after?.data));
-  const author = [one.address && shown(one.address), one.user && shown(one.user), h('span', {class: one.address ? 'more' : null}, 'session ', shown(one.session))].filter(Boolean);
+  const author = [one.address && shown(one.address), one.user && shown(one.user), h('span', {class: one.address ? 'more' : null}, 'session ', shown(one.session)), originOf(one)].filter(Boolean);
   // Where the data is long the page has its beginning alone.
   const back = one.before && !isCut && !isPurged && kind !== 'ACL set' && (lockNotice(one.before, node) || h('button', {type: 'button', class: 'quiet',
     onclick: () => change(node ? 'back' : 'revive', path, {...node, target: one.before}, again)}, 'Undo this change …'));
