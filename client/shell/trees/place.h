@@ -5,6 +5,7 @@
 //   json:FILE                a file (json_tree.h); json:- is standard input or output
 //   dir:FOLDER               a folder of files (directory_tree.h)
 //   snapshot:FILE            a ZooKeeper snapshot (client/tree/snapshot.h); only diff reads it
+//   backup:DIR[@WHEN][:PATH] a subtree of a backup; it can only be read
 #pragma once
 
 #include <string>
@@ -15,10 +16,12 @@
 namespace paddock::client::shell {
 
 struct Place {
-  enum class Kind { here, elsewhere, json, directory, snapshot };
+  enum class Kind { here, elsewhere, json, directory, snapshot, backup };
   Kind kind = Kind::here;
   std::string servers;  // elsewhere: a connect string without chroot
   std::string path;     // of the node, of the file or of the folder
+  std::string backups = {};  // backup: the directory; `path` is the node
+  std::string when = {};  // backup: a value of --at, or empty for the latest
 
   // `working`: the node that relative paths begin at.
   static Result<Place> parse(std::string_view text, std::string_view working);
