@@ -100,7 +100,7 @@ ExitCode show_histories(Shell& shell, const Arguments& arguments) {
   if (shell.out().format() == shell::Format::json) {
     for (const Json& row : rows) shell.out().row("", row);
   } else {
-    shell.out().raw(shell::table_text(rows));
+    shell.out().raw(shell::table_text(rows) + '\n');
   }
   const bool several = std::ranges::any_of(numbers, [](int number) { return number > 0; });
   return several ? ExitCode::refused : ExitCode::ok;
