@@ -72,8 +72,9 @@ void ask_members_for_authors(Shell& shell, Unattributed& open) {
   for (const HostPort& server : all_servers(shell))
     servers.push_back(
         std::make_unique<Connection>(ConnectString{{server}, ""}, options, [](const Event&) {}));
+  // The list of changes is useful without the authors, so it does not wait for the whole timeout.
   const auto deadline =
-      std::chrono::steady_clock::now() + std::chrono::milliseconds(options.connect_timeout_ms);
+      std::chrono::steady_clock::now() + std::chrono::milliseconds(options.connect_timeout_ms / 4);
   while (!servers.empty() && !open.empty() && !interrupt::requested()) {
     const auto ready = std::ranges::find_if(servers, [](const auto& server) {
       return server->state() == SessionState::connected || server->ended();

@@ -1,0 +1,165 @@
+#!/usr/bin/python3
+"""What root writes into another user's data or backup directory belongs to that user, and passes through no link (docs/backup.md).
+
+  run_as_root.py SERVER --shell PADDOCK [--directory DIR] [test names]
+"""
+import os
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import cases
+from harness.servers import free_port
+
+USER, GROUP = 4711, 4712
+LINK_REFUSAL = "root follows no symbolic link"
+SCRIPTS = Path(__file__).resolve().parents[2] / "scripts/bin"
+
+
+def contents(directory):
+    return {path: (path.lstat().st_uid, path.is_file() and path.read_bytes()) for path in [directory, *directory.rglob("*")]}
+
+
+class RunAsRoot(cases.ServerCase):
+    def setUp(self):
+        if os.geteuid() != 0:
+            self.skipTest("needs root")
+        super().setUp()
+        self.directory.chmod(0o755)
+        self.paddockd = Path(cases.options.server).resolve()
+        self.server = self.make_server({"admin.enableServer": "true", "admin.serverPort": free_port(), "admin.rateLimiterIntervalInMS": 0,
+                                        "admin.serverAddress": "127.0.0.1", "preAllocSize": 1024})
+        self.server.directory.mkdir()
+
+    def users_directory(self, name):
+        path = self.directory / name
+        path.mkdir(0o700)
+        os.chown(path, USER, GROUP)
+        return path
+
+    def assert_users(self, directory):
+        paths = list(directory.rglob("*"))
+        self.assertTrue(paths)
+        self.assertEqual([path for path in paths if (path.lstat().st_uid, path.lstat().st_gid) != (USER, GROUP)], [])
+
+    def execute(self, program, *words, code=0, as_user=False):
+        """Returns both outputs. The user may be unable to reach the build directory by its path."""
+        person = {"user": USER, "group": GROUP, "extra_groups": []} if as_user else {}
+        with open(program, "rb") as file:
+            done = subprocess.run([program, *map(str, words)], executable=f"/proc/self/fd/{file.fileno()}", pass_fds=[file.fileno()],
+                                  cwd=self.directory, env={}, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                  text=True, timeout=300, check=False, **person)
+        self.assertEqual(done.returncode, code, done.stdout)
+        return done.stdout
+
+    def paddock(self, *words, **more):
+        return self.execute(cases.options.shell, "-s", f"127.0.0.1:{self.server.port}", "-t", "60", *words, **more)
+
+    def start(self):
+        self.server.start().wait_listening(("127.0.0.1", self.server.settings["admin.serverPort"]))
+
+    def run_until(self, text, *command):
+        log = self.directory / "output"
+        with open(log, "w") as output, subprocess.Popen(command, stdout=output, stderr=output, env={}) as process:
+            try:
+                self.wait_for(text, lambda: text in log.read_text() or process.poll() is not None, 120)
+            finally:
+                process.kill()
+        self.assertIn(text, log.read_text())
+
+    def test_nightly_backups_continue_after_a_backup_and_a_restore_by_root(self):
+        self.start()
+        backups = self.users_directory("backups")
+        (self.directory / "named").symlink_to(backups)
+        self.paddock("backup", "named/")
+        self.paddock("backup", "backups/by/hand")
+        self.paddock("create", "/mistake")
+        self.assertIn("The present tree is kept", self.paddock("restore", "--from", backups, "--yes"))
+        self.assert_users(backups)
+        self.paddock("create", "/work")
+        self.paddock("backup", "--keep", "30", "backups", as_user=True)
+        self.assertEqual(self.paddock("backup", "--check", "backups", as_user=True), "3 backups, 0 of them damaged\n")
+
+        os.chown(next(backups.glob("backups/*-pre-restore")), 0, 0)
+        advice = re.search(r"As root, run: (.*)", self.paddock("backup", "--keep", "30", "backups", as_user=True, code=1))
+        subprocess.run(advice[1].split(), cwd=self.directory, check=True)
+        self.paddock("backup", "--keep", "30", "backups", as_user=True)
+
+    def test_a_backup_changes_nothing_through_a_link(self):
+        self.start()
+        outside = self.directory / "outside"
+        outside.mkdir()
+        (outside / "file").write_text("root's")
+        before = contents(outside)
+        for name, target in (("blocks", outside), ("backups", outside), ("LOCK", outside / "new")):
+            with self.subTest(name):
+                backups = self.users_directory(name)
+                (backups / name).symlink_to(target)
+                self.assertIn(LINK_REFUSAL, self.paddock("backup", "--keep", "1", backups, code=1))
+                (backups / name).unlink()
+                self.paddock("backup", backups)
+        for link in (os.symlink, os.link):
+            link(outside / "file", backups / "ORDER.part")
+            self.paddock("backup", backups)
+        self.assertEqual(contents(outside), before)
+
+    def test_the_server_and_the_offline_commands_leave_only_files_of_the_owner(self):
+        home = self.users_directory("home")
+        data, log = self.users_directory("home/data"), self.users_directory("home/log")
+        self.server.settings |= {"dataDir": data, "dataLogDir": log, "paddock.log.file": data / "server.log"}
+        self.start()
+        self.paddock("backup", "backups")
+        self.paddock("import", "--data-dir", home / "imported")
+        self.assertEqual(self.server.terminate(), 0)
+        self.assert_users(home)
+        self.execute(self.paddockd, "--export", self.server.directory / "zoo.cfg", self.users_directory("home/exported"))
+        self.assert_users(home)
+        for words in (["export", data, home / "copy"], ["histories", "continue", "--yes", data], ["histories", "aside", "--yes", data, "old"],
+                      ["restore", "--from", "backups", "--data-dir", data], ["histories", "back", "--yes", data, "old"]):
+            self.paddock(*words, "--log-dir", log)
+            self.assert_users(home)
+
+    def test_a_store_may_be_a_link_only_to_a_directory_of_the_same_user(self):
+        data = self.server.settings["dataDir"] = self.users_directory("data")
+        disk = self.directory / "disk"
+        disk.mkdir()
+        (data / "paddock").symlink_to(disk)
+        self.assertNotEqual(self.server.start(wait=False).wait(120), 0)
+        self.assertIn(LINK_REFUSAL, self.server.log_tail())
+        self.assertEqual(contents(disk), {disk: (0, False)})
+        os.chown(disk, USER, GROUP)
+        self.assertEqual(self.server.start().terminate(), 0)
+        self.assert_users(disk)
+
+    def test_the_etcd_entry_point_and_its_rollback_leave_only_files_of_the_owner(self):
+        data = self.users_directory("data")
+        client, peer = (f"http://127.0.0.1:{free_port()}" for _ in range(2))
+        self.run_until("event=recovered", self.paddockd, "--etcd", f"--data-dir={data}", f"--listen-client-urls={client}",
+                       f"--advertise-client-urls={client}", f"--listen-peer-urls={peer}")
+        self.assert_users(data)
+        self.execute(self.paddockd, "--etcd-rollback", data)
+        self.assert_users(data)
+
+    def test_the_pid_file_of_the_start_script_belongs_to_the_owner(self):
+        data = self.server.settings["dataDir"] = self.users_directory("data")
+        (data / "zookeeper_server.pid").symlink_to(self.directory / "outside")
+        self.server.write_config(self.directory / "zoo.cfg")
+        scripts = shutil.copytree(SCRIPTS, self.directory / "bin")
+        (scripts / "paddockd").symlink_to(self.paddockd)
+
+        def script(action):
+            subprocess.run([scripts / "zkServer.sh", action, self.directory / "zoo.cfg"], check=True,
+                           env={"PATH": os.environ["PATH"], "ZOO_LOG_DIR": str(self.directory)})
+        self.addCleanup(script, "stop")
+        script("start")
+        self.assertEqual((data / "zookeeper_server.pid").lstat().st_uid, USER)
+        self.assertFalse((self.directory / "outside").exists())
+
+
+if __name__ == "__main__":
+    cases.parse(("--shell", {"type": Path, "required": True}))
+    cases.options.shell = cases.options.shell.resolve()
+    cases.run()
