@@ -137,7 +137,7 @@ class FromBackup(UndeleteCase):
         self.assertEqual(holder.call("create", create_body("/app/released", flags=EPHEMERAL))[1], 0)
         tree = self.export("/app")
         self.back_up()
-        self.paddock(*AS_ANN, text="deleteall /app\ncreate -p /app/new\nset /app-other new\n")
+        self.paddock(*AS_ANN, text="create -s /app/queue/job-\ndeleteall /app\ncreate -p /app/new\nset /app-other new\n")
         self.assertEqual(holder.call("create", create_body("/app/held", flags=EPHEMERAL))[1], 0)
         self.restore("--subtree", "/app", "--missing")
         self.assertEqual(self.paddock("ls", "/app"), "[held, new, queue, secret]\n")
@@ -145,7 +145,18 @@ class FromBackup(UndeleteCase):
         self.assertEqual(self.export("/app"), tree)
         self.assertEqual(holder.call("exists", path_body("/app/held"))[1], 0)
         self.assertEqual(self.paddock("get", "/app-other"), "new\n")
-        self.assertGreater(int(self.paddock("create", "-s", "/app/queue/job-")[-11:]), 0)
+        self.assertGreater(int(self.paddock("create", "-s", "/app/queue/job-")[-11:]), 1 if self.history_hours else 0)
+
+    def test_a_held_consul_key_is_restored_only_on_request(self):
+        held = "#consul 0 1 0 session\nvalue"
+        self.paddock("create", "/app/leader", "free")
+        self.back_up()
+        self.paddock("set", "/app/leader", held)
+        self.restore("--subtree", "/app")
+        self.assertIn("/app/leader is left alone", self.messages)
+        self.assertEqual(self.paddock("get", "/app/leader"), held + "\n")
+        self.restore("--subtree", "/app", "--include-held")
+        self.assertEqual(self.paddock("get", "/app/leader"), "free\n")
 
     def test_diff_cp_and_restore_read_the_chosen_backup(self):
         tree, first = self.export("/app"), self.back_up()

@@ -300,7 +300,9 @@ class RestoreFromBackup {
 
 ExitCode restore_from_backup(Shell& shell, const Arguments& arguments) {
   if (arguments.count() > 0 || arguments.has("--missing"))
-    return shell.wrong_usage("restore --from restores the whole tree, and takes neither PATH nor --missing");
+    return shell.wrong_usage(
+        "restore --from restores the whole tree, and takes neither PATH nor --missing. "
+        "For a part of it, use --subtree PATH");
   const bool is_znodes_only = arguments.has(kZnodesOnlyFlag.name);
   if (is_znodes_only && arguments.has(kBumpRevisionFlag.name))
     return shell.wrong_usage("--znodes-only leaves etcd's revision as it is, and takes no --bump-revision");

@@ -15,7 +15,8 @@ constexpr FlagSpec kVersionsFlag{"--versions", "", "also compare the versions an
 ExitCode read_tree(Shell& shell, const Arguments& arguments, const Place& place, const tree::Take& take) {
   Endpoint end(shell, place);
   if (const ExitCode code = end.open(); code != ExitCode::ok) return code;
-  if (arguments.has(kVersionsFlag.name) && place.kind != Place::Kind::snapshot) {
+  if (arguments.has(kVersionsFlag.name) && place.kind != Place::Kind::snapshot &&
+      place.kind != Place::Kind::backup) {
     if (place.kind == Place::Kind::json || place.kind == Place::Kind::directory)
       return shell.wrong_usage("diff: --versions needs two servers, because files have no versions");
     if (const ExitCode code = end.probe_counters(); code != ExitCode::ok) return code;
@@ -24,6 +25,12 @@ ExitCode read_tree(Shell& shell, const Arguments& arguments, const Place& place,
 }
 
 ExitCode read_past(Shell& shell, const Arguments& arguments, const Place& place, const tree::Take& take) {
+  if (Place chosen = place; place.kind == Place::Kind::backup) {
+    chosen.when = arguments.text(kAtFlag.name);
+    if (chosen.when.empty() || !place.when.empty())
+      return shell.wrong_usage("diff: select the backup with either --at WHEN or @WHEN");
+    return read_tree(shell, arguments, chosen, take);
+  }
   if (place.kind != Place::Kind::here) return shell.wrong_usage("--at: LEFT must be a node of this server");
   tree::Nodes nodes;
   if (const ExitCode code = list_nodes(shell, arguments, place.path, nodes); code != ExitCode::ok)
@@ -70,7 +77,9 @@ ExitCode diff(Shell& shell, const Arguments& arguments) {
   const bool is_past = arguments.has(kAtFlag.name);
   if (arguments.count() < 2 && !is_past)
     return shell.wrong_usage("diff: RIGHT can be omitted only with --at");
-  const auto right = Place::parse(arguments.at(arguments.count() - 1), shell.here());
+  const bool is_lone_backup = arguments.count() < 2 && left->kind == Place::Kind::backup;
+  const auto right =
+      Place::parse(is_lone_backup ? left->path : arguments.at(arguments.count() - 1), shell.here());
   if (!right) return shell.wrong_usage(right.fault().message);
   const tree::Aspects aspects{.acls = arguments.has("-a"), .versions = arguments.has(kVersionsFlag.name)};
   tree::PackedNodes nodes;
@@ -103,6 +112,7 @@ Family comparing_commands() {
                         {kAtFlag.name, kAtFlag.value,
                          "read LEFT at this time or zxid; RIGHT defaults to its current state"}},
               .examples = {"diff /app zk://10.0.0.1:2181/app", "diff json:app.json /app",
+                           "diff backup:/backups/paddock:/app /app",
                            "diff snapshot:diverged-100000007.snapshot /", "diff --at \"1 hour ago\" /app"},
               .least = 1,
               .most = 2,

@@ -213,6 +213,8 @@ ExitCode copy_command(Shell& shell, const Arguments& arguments, bool recursive, 
   if (from->kind == Place::Kind::snapshot || to->kind == Place::Kind::snapshot)
     return shell.wrong_usage(
         "Only diff reads snapshot:FILE. `paddock snapshot -l FILE PATH` shows its nodes");
+  if (to->kind == Place::Kind::backup)
+    return shell.wrong_usage("backup:DIR can only be read. 'paddock backup DIR' takes a backup");
   const bool same_node = !recursive && from->path != to->path;
   if (overlap(*from, *to) && !same_node) return shell.wrong_usage(kOverlap);
   if (!confirm_destination(shell, arguments.at(1), *to))
@@ -244,7 +246,8 @@ Family copying_commands() {
                          kAclFlag,
                          kCopyHeldFlag},
                .examples = {"cp /a /b", "cp -r /app json:app.json", "cp -r json:- /app",
-                            "cp -r dir:conf zk://10.0.0.1:2181/conf"},
+                            "cp -r dir:conf zk://10.0.0.1:2181/conf",
+                            "cp -r -a backup:/backups/paddock:/app /app-old"},
                .least = 2,
                .most = 2,
                .paths = 2,

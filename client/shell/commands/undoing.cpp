@@ -3,8 +3,10 @@
 #include <utility>
 
 #include "client/shell/backups/backup_restore.h"
+#include "client/shell/backups/backup_subtree.h"
 #include "client/shell/backups/flags.h"
 #include "client/shell/ensemble/attendance.h"
+#include "client/shell/history/deletion_point.h"
 #include "client/shell/shell.h"
 #include "client/shell/trees/subtree_restore.h"
 #include "client/shell/trees/zk_past.h"
@@ -18,27 +20,32 @@ ExitCode restore_at(Shell& shell, const Arguments& arguments) {
   PastTree then;
   if (const ExitCode code = shell.log_in(arguments); code != ExitCode::ok) return code;
   if (const ExitCode code = check_restorable(shell, root); code != ExitCode::ok) return code;
-  if (const ExitCode code = point_of(shell, arguments, point); code != ExitCode::ok) return code;
+  const bool has_point = arguments.has(kAtFlag.name);
+  const ExitCode found = has_point ? point_of(shell, arguments, point) : find_point_before_deletion(shell, root, point);
+  if (found != ExitCode::ok) return found;
   if (const ExitCode code = tree_at(shell, point, root, then); code != ExitCode::ok) return code;
+  if (has_point && !then.nodes.empty()) warn_if_within_deletion(shell, root, then.zxid);
   return restore_subtree(shell, arguments, {root, std::move(then.nodes), fmt::format("{:#x}", then.zxid)});
 }
 
 ExitCode restore(Shell& shell, const Arguments& arguments) {
   if (arguments.has(kLockDelayFlag.name) && !arguments.has(kDataDirFlag.name))
     return shell.wrong_usage("restore: --lock-delay needs --data-dir");
+  if (arguments.has(kFromFlag.name) && arguments.has(kSubtreeFlag.name))
+    return restore_subtree_from_backup(shell, arguments);
   if (arguments.has(kIncludeHeldFlag.name) && arguments.has(kFromFlag.name))
     return shell.wrong_usage(
-        "restore: --include-held applies to a subtree, and --from restores the whole tree");
+        "restore: --include-held applies to a subtree, and --from restores the whole tree; add --subtree PATH");
   if (arguments.has(kFromFlag.name)) return restore_from_backup(shell, arguments);
   for (const FlagSpec& flag :
-       {kZnodesOnlyFlag, kBumpRevisionFlag, kDataDirFlag, kLogDirFlag, kSkipHashCheckFlag}) {
+       {kSubtreeFlag, kZnodesOnlyFlag, kBumpRevisionFlag, kDataDirFlag, kLogDirFlag, kSkipHashCheckFlag}) {
     if (arguments.has(flag.name))
       return shell.wrong_usage(fmt::format("restore: {} needs --from", flag.name));
   }
-  if (arguments.count() == 0 || !arguments.has(kAtFlag.name)) {
+  if (arguments.count() == 0 || (!arguments.has(kAtFlag.name) && !arguments.has("--missing"))) {
     return shell.wrong_usage(fmt::format(
-        "restore: {} is missing. 'restore --at WHEN PATH' returns a subtree to a time or a zxid, and "
-        "'restore --from DIR' restores a backup",
+        "restore: {} is missing. 'restore --at WHEN PATH' returns a subtree to a time or a zxid, "
+        "'restore --missing PATH' undoes its deletion, and 'restore --from DIR' restores a backup",
         arguments.count() == 0 ? "PATH" : "--at"));
   }
   if (const ExitCode code = shell.ensure_session(); code != ExitCode::ok) return code;
@@ -52,25 +59,26 @@ Command restore_command() {
       .name = "restore",
       .parameters = "[PATH]",
       .summary =
-          "restore a subtree to a point in time, or the whole tree from a backup; shows the plan first",
+          "undo changes to a subtree, or restore it or the whole tree from a backup; shows the plan first",
       .flags =
           {{kAtFlag.name, kAtFlag.value,
             "the point in time: \"10 min ago\", 14:30, \"2026-11-22 14:30\", a zxid, or a backup's name"},
            kFromFlag,
+           kSubtreeFlag,
            kSkipHashCheckFlag,
            kZnodesOnlyFlag,
            kDataDirFlag,
            kLogDirFlag,
            kLockDelayFlag,
            kBumpRevisionFlag,
-           {"--missing", "", "only create deleted nodes; do not change existing ones"},
+           {"--missing", "", "only create deleted nodes; without --at, undo the deletion of PATH"},
            kIncludeHeldFlag,
            {"--all", "", "show every step, not only the first 20 of each kind"},
            {"--yes", "", "do not ask for confirmation"},
            kAdminFlag,
            kDigestFlag},
-      .examples = {"restore --at \"10 min ago\" /app", "restore --at 0x100004f2a --missing --yes /app",
-                   "restore --from /backups/paddock",
+      .examples = {"restore --missing /app", "restore --at \"10 min ago\" /app", "restore --at 0x100004f2a --missing --yes /app",
+                   "restore --from /backups/paddock", "restore --from /backups/paddock --subtree /app",
                    "restore --from /backups/paddock --data-dir /var/lib/paddock"},
       .least = 0,
       .most = 1,

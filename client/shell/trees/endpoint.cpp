@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "client/shell/backups/backup_subtree.h"
 #include "client/shell/input/interrupt.h"
 #include "client/shell/trees/directory_tree.h"
 #include "client/shell/trees/etcd_paths.h"
@@ -53,6 +54,8 @@ tree::Source Endpoint::source(const SourceOptions& options) {
       return DirectorySource(
           shell_, place_.path,
           options.acls || (options.prefers_acls && DirectoryAcls(place_.path).load().ok()));
+    case Place::Kind::backup:
+      return backup_source(shell_, place_);
     case Place::Kind::snapshot:
       return [this](const tree::Take& take) { return read_snapshot(take); };
     default:

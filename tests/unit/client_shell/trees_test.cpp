@@ -153,6 +153,11 @@ TEST_CASE("a place is a node here or elsewhere, a file or a folder") {
   CHECK(Place::parse("zk://h:1", "/x").value() == Place{Kind::elsewhere, "h:1", "/"});
   CHECK(Place::parse("json:-", "/x").value() == Place{Kind::json, "", "-"});
   CHECK(Place::parse("dir:a/b", "/x").value() == Place{Kind::directory, "", "a/b"});
+  CHECK(Place::parse("backup:a@b/", "/x").value() == Place{Kind::backup, "", "/", "a@b/"});
+  CHECK(Place::parse("backup:/d@14:30:/a@b:/c", "/x").value() == Place{Kind::backup, "", "/a@b:/c", "/d", "14:30"});
+  CHECK(Place::parse("backup:s3://d:/a", "/x").value() == Place{Kind::backup, "", "/a", "s3://d"});
+  for (const char* text : {"backup:", "backup::/a", "backup:d:", "backup:d@:/a", "backup:d:/a/"})
+    CHECK_FALSE(Place::parse(text, "/x").ok());
   CHECK_FALSE(Place::parse("zk:///a", "/x").ok());
   CHECK_FALSE(Place::parse("json:", "/x").ok());
   CHECK_FALSE(Place::parse("/a//b", "/x").ok());

@@ -1,0 +1,22 @@
+// One subtree of a backup, as a source for diff, cp and mirror, and for `restore --subtree`.
+//
+// The whole backup is verified before the first node is delivered, and only the subtree stays in memory.
+// Owner: the shell's thread. Failure: an error of the backup has been printed, and nothing was written.
+#pragma once
+
+#include "client/shell/shell.h"
+#include "client/shell/trees/place.h"
+#include "client/tree/source.h"
+
+namespace paddock::client::shell {
+
+inline constexpr FlagSpec kSubtreeFlag{"--subtree", "PATH",
+                                       "with --from: restore only this subtree; the rest stays as it is"};
+
+// Requires: `place` is a backup, and `shell` outlives the source.
+tree::Source backup_source(Shell& shell, const Place& place);
+
+// Requires: --from and --subtree are given.
+ExitCode restore_subtree_from_backup(Shell& shell, const Arguments& arguments);
+
+}  // namespace paddock::client::shell
