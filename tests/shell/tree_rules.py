@@ -10,7 +10,7 @@ import tempfile
 from pathlib import Path
 from urllib.parse import unquote
 
-from shell_case import main  # isort: skip
+from shell_case import Server, cases, free_port, main  # isort: skip
 from harness.wire import OPEN_ACL
 from tree_case import HELD, OWNER, PRIVATE, READABLE, SESSION, Node, TreeCase, Trees
 
@@ -212,8 +212,11 @@ class RandomMirrors(TreeCase):
 
     def place(self, kind, name, tree):
         """Stores `tree`. Returns its name for the shell, and a function that reads it."""
-        trees = self.other if kind == "other" else self.trees
+        trees = {"other": self.other, "backup": self.saved}.get(kind, self.trees)
         trees.put("/" + name, tree)
+        if kind == "backup":
+            self.out("-s", self.saved_address, "backup", name)
+            return f"backup:{name}:/{name}", lambda: trees.read("/" + name)
         if kind in ("here", "other"):
             return self.other_address * (kind == "other") + "/" + name, lambda: trees.read("/" + name)
         self.out(*(OWNER if name.startswith("t") else ()), "cp", "-r", "-a", "/" + name, f"{kind}:{name}")
@@ -254,8 +257,15 @@ class RandomMirrors(TreeCase):
         server = self.start_server("other")
         self.other, self.other_address = Trees(server), f"zk://127.0.0.1:{server.port}"
         self.addCleanup(self.other.close)
+        # Apache ZooKeeper 3.8 takes no backups, so they always come from Paddock.
+        admin = {"admin.enableServer": "true", "admin.serverPort": free_port(), "admin.rateLimiterIntervalInMS": 0}
+        server = Server(cases.options.shell.with_name("paddockd"), self.directory / "saved", free_port(), {"maxSessionTimeout": 60000, **admin})
+        self.addCleanup(server.kill)
+        server.start().wait_listening(("127.0.0.1", admin["admin.serverPort"]))
+        self.saved, self.saved_address = Trees(server), f"127.0.0.1:{server.port}"
+        self.addCleanup(self.saved.close)
         kinds = ("here", "other", "json", "dir")
-        for case in itertools.product(range(int(os.environ.get("PADDOCK_SEEDS", "8"))), kinds, kinds):
+        for case in itertools.product(range(int(os.environ.get("PADDOCK_SEEDS", "8"))), (*kinds, "backup"), kinds):
             with self.subTest(case):
                 self.check(*case)
 
