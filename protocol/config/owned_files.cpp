@@ -10,6 +10,7 @@
 #include <array>
 #include <atomic>
 #include <cerrno>
+#include <climits>
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
@@ -17,6 +18,7 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -36,6 +38,14 @@ struct Owner {
 std::atomic<bool> is_active = false;  // `owners` is not empty
 std::mutex owners_mutex;
 std::map<std::pair<dev_t, ino_t>, Owner> owners;
+std::set<std::pair<dev_t, ino_t>> trusted_targets;
+thread_local std::string refused_link;
+
+bool is_trusted_target(int directory) {
+  struct stat about {};
+  const std::lock_guard lock(owners_mutex);
+  return ::fstat(directory, &about) == 0 && trusted_targets.contains({about.st_dev, about.st_ino});
+}
 
 std::optional<Owner> named_owner(int directory) {
   struct stat about {};
@@ -97,14 +107,16 @@ class Entry {
     if (next < 0) return;
     if (name == "..") levels_.resize(levels_.size() < 2 ? 0 : levels_.size() - 2);
     const std::optional<Owner> named = named_owner(next);
-    levels_.push_back(named ? named : owner());
+    levels_.push_back(named || (outer && is_trusted_target(next)) ? named : owner());
   }
 
   int open_named_target(const std::string& name, uid_t user) const {
     const int target = ::openat(directory_, name.c_str(), kSearch);
     if (target < 0 && errno == ENOTDIR) return -1;
-    if (const auto named = named_owner(target); named && named->user == user) return target;
+    const auto named = named_owner(target);
+    if ((named && named->user == user) || is_trusted_target(target)) return target;
     close_quietly(target);
+    refused_link = name;
     errno = ELOOP;
     return -1;
   }
@@ -152,19 +164,51 @@ void keep_owner(const std::string& directory) {
   is_active = true;
 }
 
+void trust_link(const std::string& directory) {
+  if (!is_active) return;
+  const fs::path path = (fs::path(directory) / "").parent_path();
+  const int link = ::open(path.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC);
+  std::array<char, PATH_MAX> target{};
+  struct stat about {};
+  if (::fstat(link, &about) == 0 && S_ISLNK(about.st_mode) && about.st_uid == 0 &&
+      ::readlinkat(link, "", target.data(), target.size() - 1) > 0 &&
+      ::stat((path.parent_path() / target.data()).c_str(), &about) == 0) {
+    const std::lock_guard lock(owners_mutex);
+    trusted_targets.emplace(about.st_dev, about.st_ino);
+  }
+  close_quietly(link);
+}
+
 int open(const std::string& path, int flags, mode_t mode) {
   if (!is_active) return ::open(path.c_str(), flags, mode);
   const Entry entry(path);
   if (!entry.is_found()) return -1;
   if (!entry.owner()) return ::openat(entry.directory(), entry.name(), flags, mode);
-  // An existing name may be a hard link to somebody else's file, so it is neither emptied nor given away.
-  if ((flags & O_CREAT) != 0) {
-    if ((flags & O_TRUNC) != 0) ::unlinkat(entry.directory(), entry.name(), 0);
-    const int created = ::openat(entry.directory(), entry.name(), flags | O_EXCL, mode);
-    entry.give_away(created);
-    if (created >= 0 || errno != EEXIST || (flags & (O_EXCL | O_TRUNC)) != 0) return created;
+  refused_link = entry.name();
+  if ((flags & O_CREAT) == 0) return ::openat(entry.directory(), entry.name(), flags | O_NOFOLLOW, mode);
+  if ((flags & O_EXCL) == 0) {
+    const int file =
+        ::openat(entry.directory(), entry.name(), (flags & ~(O_CREAT | O_TRUNC)) | O_NOFOLLOW, mode);
+    if ((flags & O_TRUNC) == 0) {
+      if (file >= 0 || errno != ENOENT) return file;
+    } else {
+      // A hard link may lead to somebody else's file, so it is replaced, like a symbolic one.
+      struct stat about {};
+      if (::fstat(file, &about) == 0 && about.st_nlink == 1 && ::ftruncate(file, 0) == 0) return file;
+      close_quietly(file);
+      ::unlinkat(entry.directory(), entry.name(), 0);
+    }
   }
-  return ::openat(entry.directory(), entry.name(), (flags & ~O_CREAT) | O_NOFOLLOW, mode);
+  const int created = ::openat(entry.directory(), entry.name(), flags | O_EXCL, mode);
+  entry.give_away(created);
+  return created;
+}
+
+std::FILE* create_stream(const std::string& path) {
+  const int file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, DEFFILEMODE);
+  std::FILE* const stream = file < 0 ? nullptr : ::fdopen(file, "w");
+  if (stream == nullptr) close_quietly(file);
+  return stream;
 }
 
 int mkdir(const std::string& path, mode_t mode) {
@@ -219,8 +263,15 @@ int make_directories(const std::string& path) {
   return Entry(partial / ".").is_found() ? 0 : -1;
 }
 
-void remove_tree(const std::string& path) {
-  if (const Entry entry(path); entry.is_found()) visit_tree(entry.directory(), entry.name(), remove_at);
+int remove_tree(const std::string& path) {
+  const Entry entry(path);
+  if (!entry.is_found()) return -1;
+  int error = 0;
+  visit_tree(entry.directory(), entry.name(), [&](int directory, const char* name) {
+    if (remove_at(directory, name) != 0 && errno != ENOENT && error == 0) error = errno;
+  });
+  errno = error;
+  return error == 0 ? 0 : -1;
 }
 
 void chown_tree(const std::string& path, uid_t user, gid_t group) {
@@ -237,9 +288,8 @@ void chown_tree(const std::string& path, uid_t user, gid_t group) {
 
 std::string error_text(int error_number) {
   if (error_number != ELOOP || !is_active) return std::strerror(error_number);
-  return "root follows no symbolic link inside another user's directory. Remove the link, or run this "
-         "command "
-         "as the directory's owner";
+  return "root follows no symbolic link inside another user's directory, and '" + refused_link +
+         "' is one. Put its target in its place, or run this command as the directory's owner";
 }
 
 }  // namespace paddock::owned_files

@@ -20,6 +20,8 @@ inline void keep_owners(const store::DataDirs& dirs) {
     owned_files::keep_owner(pair.data);
     owned_files::keep_owner(pair.log);
   }
+  owned_files::trust_link(dirs.data_dir);
+  owned_files::trust_link(dirs.log_dir);
 }
 
 }  // namespace paddock::recovery

@@ -115,6 +115,7 @@ class RunAsRoot(cases.ServerCase):
         self.paddock("import", "--data-dir", home / "imported")
         self.assertEqual(self.server.terminate(), 0)
         self.assert_users(home)
+        (data / "server.log").unlink()
         self.execute(self.paddockd, "--export", self.server.directory / "zoo.cfg", self.users_directory("home/exported"))
         self.assert_users(home)
         for words in (["export", data, home / "copy"], ["histories", "continue", "--yes", data], ["histories", "aside", "--yes", data, "old"],
@@ -129,10 +130,37 @@ class RunAsRoot(cases.ServerCase):
         (data / "paddock").symlink_to(disk)
         self.assertNotEqual(self.server.start(wait=False).wait(120), 0)
         self.assertIn(LINK_REFUSAL, self.server.log_tail())
+        self.assertIn(LINK_REFUSAL, self.execute(self.paddockd, "--check", self.server.directory / "zoo.cfg", code=2))
         self.assertEqual(contents(disk), {disk: (0, False)})
         os.chown(disk, USER, GROUP)
         self.assertEqual(self.server.start().terminate(), 0)
         self.assert_users(disk)
+
+    def test_a_configured_directory_may_be_a_link_of_root_inside_the_data_directory(self):
+        data = self.users_directory("data")
+        (self.directory / "disk").mkdir()
+        (data / "log").symlink_to("../disk")
+        self.server.settings |= {"dataDir": data, "dataLogDir": data / "log"}
+        self.assertEqual(self.server.start().terminate(), 0)
+        os.lchown(data / "log", USER, GROUP)
+        self.assertNotEqual(self.server.start(wait=False).wait(120), 0)
+        self.assertIn("'log' is one", self.server.log_tail())
+
+    def test_exports_belong_to_the_owner_and_pass_through_no_link(self):
+        self.start()
+        backups = self.users_directory("backups")
+        self.paddock("create", "-p", "/app/a/b", "x")
+        for place in ("dir:backups/app", "json:backups/app.json"):
+            self.paddock("mirror", "-a", "/app", place)
+        self.assert_users(backups)
+        (backups / "app/a/b").chmod(0o600)
+        self.paddock("set", "/app/a/b", "y")
+        self.paddock("mirror", "/app", "dir:backups/app")
+        self.assertEqual((backups / "app/a/b").stat().st_mode & 0o777, 0o600)
+        (backups / "app/a").symlink_to((backups / "app/a").rename(self.directory / "outside"))
+        self.paddock("set", "/app/a/b", "z")
+        self.assertIn(LINK_REFUSAL, self.paddock("mirror", "/app", "dir:backups/app", code=1))
+        self.assertEqual((self.directory / "outside/b").read_text(), "y")
 
     def test_the_etcd_entry_point_and_its_rollback_leave_only_files_of_the_owner(self):
         data = self.users_directory("data")

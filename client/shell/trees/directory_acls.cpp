@@ -2,13 +2,13 @@
 
 #include <cerrno>
 #include <cstring>
-#include <fstream>
 #include <utility>
 
 #include "client/shell/input/file_bytes.h"
 #include "client/shell/output/json_forms.h"
 #include "client/shell/trees/json_tree.h"
 #include "protocol/base/paths.h"
+#include "protocol/config/owned_files.h"
 
 namespace paddock::client::shell {
 namespace fs = std::filesystem;
@@ -34,23 +34,22 @@ Status DirectoryAcls::load(std::string_view top) {
 
 Status DirectoryAcls::save() const {
   const fs::path temporary = file_.string() + ".part";
-  std::ofstream output(temporary, std::ios::binary | std::ios::trunc);
-  output << '[';
-  const char* separator = "\n";
-  for (const auto& [path, acl] : acls_) {
-    Json object;
-    put_text(object, "path", path);
-    object["acl"] = acl_json(acl);
-    output << std::exchange(separator, ",\n") << object.dump();
+  std::FILE* const output = owned_files::create_stream(temporary);
+  if (output != nullptr) {
+    std::fputc('[', output);
+    const char* separator = "\n";
+    for (const auto& [path, acl] : acls_) {
+      Json object;
+      put_text(object, "path", path);
+      object["acl"] = acl_json(acl);
+      std::fputs((std::exchange(separator, ",\n") + object.dump()).c_str(), output);
+    }
+    const bool is_written = std::fputs("\n]\n", output) >= 0 && std::ferror(output) == 0;
+    if (std::fclose(output) == 0 && is_written && owned_files::rename(temporary, file_) == 0) return ok_status();
   }
-  output << "\n]\n";
-  output.close();
-  std::error_code err;
-  if (output.good()) fs::rename(temporary, file_, err);
-  if (output.good() && !err) return ok_status();
-  const std::string reason = err ? err.message() : std::strerror(errno);
-  fs::remove(temporary, err);
-  return make_fault("cannot write {}: {}", file_.string(), reason);
+  const Fault fault = make_fault("cannot write {}: {}", file_.string(), owned_files::error_text(errno));
+  owned_files::remove(temporary);
+  return fault;
 }
 
 std::vector<OwnedAcl> DirectoryAcls::of(const std::string& path) const {

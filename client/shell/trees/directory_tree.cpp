@@ -8,6 +8,7 @@
 
 #include "client/shell/input/file_bytes.h"
 #include "protocol/base/paths.h"
+#include "protocol/config/owned_files.h"
 
 namespace paddock::client::shell {
 namespace fs = std::filesystem;
@@ -23,10 +24,10 @@ bool goes_on(const fs::path& file) {
 }
 
 bool write_bytes(const fs::path& file, std::string_view bytes) {
-  std::ofstream output(file, std::ios::binary | std::ios::trunc);
-  output.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-  output.close();
-  return output.good();
+  std::FILE* const output = owned_files::create_stream(file);
+  if (output == nullptr) return false;
+  const bool is_written = std::fwrite(bytes.data(), 1, bytes.size(), output) == bytes.size();
+  return std::fclose(output) == 0 && is_written;
 }
 
 // What a node's file or folder says, without its children.
@@ -162,10 +163,10 @@ tree::Error DirectorySource::read_children(const fs::path& folder, const std::st
 bool DirectorySink::make_folder(const fs::path& file) {
   std::error_code err;
   if (fs::is_directory(file, err)) return true;
-  if (!fs::exists(file, err)) return fs::create_directories(file, err) || fs::is_directory(file, err);
+  if (!fs::exists(file, err)) return owned_files::make_directories(file) == 0;
   const fs::path aside = file.parent_path() / ".data.moved";
-  fs::rename(file, aside, err);
-  return !err && fs::create_directory(file, err) && (fs::rename(aside, file / kData, err), !err);
+  return owned_files::rename(file, aside) == 0 && owned_files::mkdir(file, 0777) == 0 &&
+         owned_files::rename(aside, file / kData) == 0;
 }
 
 bool DirectorySink::make_way(const fs::path& file) {
@@ -173,25 +174,24 @@ bool DirectorySink::make_way(const fs::path& file) {
   if (!goes_on(above)) return make_folder(above);
   put_.insert(above);
   std::error_code err;
-  return make_way(above) && (fs::is_directory(above, err) || fs::create_directory(above, err));
+  return make_way(above) && (fs::is_directory(above, err) || owned_files::mkdir(above, 0777) == 0);
 }
 
 bool DirectorySink::write_node(const fs::path& file, const tree::Node& node) {
   std::error_code err;
   const bool root = node.path.empty();
   if (!node.data || root) {
-    if (!node.data && fs::is_regular_file(file, err)) fs::remove(file, err);
+    if (!node.data && fs::is_regular_file(file, err)) owned_files::remove(file);
     if (!make_folder(file)) return false;
   }
   const fs::path data = fs::is_directory(file, err) ? file / kData : file;
   if (node.data) return write_bytes(data, *node.data);
-  fs::remove(data, err);
-  return !err;
+  return owned_files::remove(data) == 0 || errno == ENOENT;
 }
 
 ExitCode DirectorySink::fail(const fs::path& file) {
   return shell_.fail(ExitCode::refused,
-                     fmt::format("cannot write {}: {}", file.string(), std::strerror(errno)));
+                     fmt::format("cannot write {}: {}", file.string(), owned_files::error_text(errno)));
 }
 
 ExitCode DirectorySink::keep(const fs::path& file, const std::string& path) {
@@ -205,6 +205,7 @@ ExitCode DirectorySink::keep(const fs::path& file, const std::string& path) {
 }
 
 ExitCode DirectorySink::put(const tree::Node& node) {
+  if (put_.empty()) owned_files::keep_owner(folder_);
   const fs::path file = file_of(folder_, node.path);
   std::error_code err;
   if (node.state == tree::State::omitted) return keep(file, node.path);
@@ -249,8 +250,8 @@ ExitCode DirectorySink::delete_rest() {
     entry.disable_recursion_pending();
   }
   for (const fs::path& path : rest) {
-    fs::remove_all(path, err);
-    if (err) return shell_.fail(ExitCode::refused, fmt::format("{}: {}", path.string(), err.message()));
+    if (owned_files::remove_tree(path) != 0)
+      return shell_.fail(ExitCode::refused, fmt::format("{}: {}", path.string(), owned_files::error_text(errno)));
     ++counts_.deleted;
   }
   return ExitCode::ok;

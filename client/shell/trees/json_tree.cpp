@@ -3,8 +3,10 @@
 #include <unistd.h>
 
 #include <cstring>
+#include <filesystem>
 
 #include "client/shell/output/json_forms.h"
+#include "protocol/config/owned_files.h"
 
 namespace paddock::client::shell {
 
@@ -44,7 +46,10 @@ bool JsonSink::write(const std::string& text) {
     shell_.out().raw(text);
     return true;
   }
-  if (output_ == nullptr) output_ = std::fopen(temporary_.c_str(), "we");
+  if (output_ == nullptr) {
+    owned_files::keep_owner(std::filesystem::path(file_).replace_filename("."));
+    output_ = owned_files::create_stream(temporary_);
+  }
   return output_ != nullptr && std::fwrite(text.data(), 1, text.size(), output_) == text.size();
 }
 

@@ -9,8 +9,10 @@
 #include <iterator>
 #include <vector>
 
+#include "protocol/config/owned_files.h"
 #include "server/inspect/data_place.h"
 #include "server/inspect/overlay_env.h"
+#include "server/recovery/ownership.h"
 #include "server/replica/wait_advice.h"
 #include "server/store/directory/epoch_file.h"
 #include "server/store/java/java_directory.h"
@@ -123,6 +125,12 @@ Status check_write_access(const std::string& path) {
 }
 
 Status check_write_access(const store::DataDirs& dirs) {
+  recovery::keep_owners(dirs);
+  for (const std::string& directory : dirs.store().distinct()) {
+    const int opened = owned_files::open(directory + "/.", O_PATH | O_CLOEXEC);
+    if (opened < 0 && errno == ELOOP) return store::system_fault(errno, "write", directory);
+    if (opened >= 0) ::close(opened);
+  }
   std::vector<std::string> paths;
   for (const std::string& directory : dirs.store().distinct())
     paths.insert(paths.end(), {directory, store::kLockFile.in(directory)});
