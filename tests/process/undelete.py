@@ -83,11 +83,16 @@ class Moment(UndeleteCase):
         self.paddock("restore", *AS_ANN, "--missing", "--yes", "/app")
         self.assertEqual(self.export("/app"), tree)
 
+    def test_a_node_that_cannot_be_restored_is_a_failure(self):
+        self.paddock(*AS_ANN, text="create /masked x auth::cdrwa,world:anyone:r\ndelete /masked\ncreate -e /lock\ndelete /lock\n")
+        self.assertEqual(self.paddock("restore", "--missing", "--yes", "/masked", code=4), "")
+        self.assertEqual(self.paddock("restore", "--missing", "--yes", "/lock", code=1), "")
+
     def test_a_deletion_that_begins_an_epoch_is_undone_below_a_chroot(self):
         tree = self.export("/app")
         session = Session(self.server.address)
         self.server.terminate()
-        session.move(self.server.start().address)
+        session = session.move(self.server.start().address)
         for path in ("/app/a/0", "/app/a/1", "/app/a/2", "/app/a"):
             self.assertEqual(session.call("delete", Writer().text(path).int(-1).bytes())[1], 0)
         self.paddock("restore", "--missing", "--yes", "/a", chroot="/app")
@@ -102,7 +107,7 @@ class Authors(UndeleteCase):
             for other in ensemble:
                 member.settings[f"server.{other.number}"] += f";127.0.0.1:{other.port}"
         ensemble.start()
-        down, self.server = ensemble.followers()
+        down, self.server = (ensemble[number] for number in ensemble.followers())
         self.paddock("create", *AS_ANN, "/app", "x", "auth::cdrwa,world:anyone:w", server=down)
         for member in ensemble:
             self.paddock("set", "--digest", f"user{member.number}:x", "/app", "y", server=member)
@@ -169,6 +174,8 @@ class FromBackup(UndeleteCase):
         self.assertEqual(self.export("/copy"), tree)
         self.paddock("cp", "backup:saved:/app", "/single")
         self.assertEqual(self.paddock("ls", "/single"), "[]\n")
+        self.paddock("restore", "--from", "saved", "--at", first, "--subtree", "/app", "--yes", code=4)
+        self.assertIn("Repeat it with a login", self.messages)
         self.restore("--at", first, "--subtree", "/secret", chroot="/app")
         self.assertEqual(self.export("/app"), tree)
 
@@ -193,7 +200,7 @@ class FromBackup(UndeleteCase):
         self.assertEqual(self.export("/"), tree)
 
     def test_a_remote_destination_is_refused_unless_it_is_a_local_directory(self):
-        for remote in ("s3://bucket/zk", "backup@localhost:/srv/zk", "localhost:zk"):
+        for remote in ("s3://bucket/zk", "backup@localhost:/srv/zk", "localhost:22/zk"):
             self.paddock("backup", remote, code=2)
             self.assertIn("rclone", self.messages)
             self.assertFalse((self.directory / remote.split("/")[0]).exists())

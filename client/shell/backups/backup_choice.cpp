@@ -33,9 +33,12 @@ bool looks_remote(std::string_view directory) {
   if (colon == std::string_view::npos || colon == 0) return false;
   const auto is_digit = [&](size_t at) { return at < first.size() && first[at] >= '0' && first[at] <= '9'; };
   // Scripts name their directories after the time, as in 2026-12-26T18:30.
-  const bool is_time =
-      is_digit(colon - 1) && is_digit(colon + 1) && is_digit(colon + 2) && !is_digit(colon + 3);
-  return !is_time || first.find('@') < colon;
+  if (!is_digit(colon - 2) || !is_digit(colon - 1) || !is_digit(colon + 1) || !is_digit(colon + 2) ||
+      is_digit(colon + 3))
+    return true;
+  const bool follows_name =
+      colon > 2 && std::string_view("T_- ").find(first[colon - 3]) == std::string_view::npos;
+  return follows_name || first.substr(colon - 2, 2) > "23" || first.find('@') < colon;
 }
 
 ExitCode expect_local(Shell& shell, const std::string& directory, ExitCode refusal) {

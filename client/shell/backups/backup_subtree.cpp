@@ -1,6 +1,7 @@
 #include "client/shell/backups/backup_subtree.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include "client/shell/backups/backup_choice.h"
@@ -96,6 +97,8 @@ ExitCode check_subtree_arguments(Shell& shell, const Arguments& arguments) {
 
 tree::Source backup_source(Shell& shell, const Place& place) {
   return [&shell, place](const tree::Take& take) {
+    if (std::error_code error; !std::filesystem::exists(place.backups, error) && !error)
+      return tree::failure(place.backups + " does not exist. Write backup:DIR:/PATH with a local directory");
     Arguments choice;
     choice.add(kFromFlag.name, place.backups);
     if (!place.when.empty()) choice.add(kAtFlag.name, place.when);

@@ -77,9 +77,13 @@ ExitCode diff(Shell& shell, const Arguments& arguments) {
   const bool is_past = arguments.has(kAtFlag.name);
   if (arguments.count() < 2 && !is_past)
     return shell.wrong_usage("diff: RIGHT can be omitted only with --at");
-  const bool is_lone_backup = arguments.count() < 2 && left->kind == Place::Kind::backup;
-  const auto right =
-      Place::parse(is_lone_backup ? left->path : arguments.at(arguments.count() - 1), shell.here());
+  std::string right_text = arguments.at(arguments.count() - 1);
+  if (arguments.count() < 2 && left->kind == Place::Kind::backup) {
+    if (!chroot_of(shell).empty())
+      return shell.wrong_usage("diff: name RIGHT, because a backup's paths have no chroot");
+    right_text = left->path;
+  }
+  const auto right = Place::parse(right_text, shell.here());
   if (!right) return shell.wrong_usage(right.fault().message);
   const tree::Aspects aspects{.acls = arguments.has("-a"), .versions = arguments.has(kVersionsFlag.name)};
   tree::PackedNodes nodes;

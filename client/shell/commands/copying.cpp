@@ -214,7 +214,9 @@ ExitCode copy_command(Shell& shell, const Arguments& arguments, bool recursive, 
     return shell.wrong_usage(
         "Only diff reads snapshot:FILE. `paddock snapshot -l FILE PATH` shows its nodes");
   if (to->kind == Place::Kind::backup)
-    return shell.wrong_usage("backup:DIR can only be read. 'paddock backup DIR' takes a backup");
+    return shell.wrong_usage(
+        "backup:DIR can only be read. 'paddock backup DIR' takes a backup. For a node of that name, write "
+        "its absolute path");
   const bool same_node = !recursive && from->path != to->path;
   if (overlap(*from, *to) && !same_node) return shell.wrong_usage(kOverlap);
   if (!confirm_destination(shell, arguments.at(1), *to))

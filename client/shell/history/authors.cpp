@@ -54,7 +54,9 @@ void ask_for_authors(Shell& shell, Connection& server, Unattributed& open) {
     if (!view || view.value.changes.empty()) return;
     before = std::clamp(view.value.changes.back().zxid, before, newest->first);
     for (const NodeChange& known : view.value.changes) {
-      if (!known.address || known.session == 0) continue;
+      // A guessed address may belong to another ensemble.
+      const auto same = open.find(known.zxid);
+      if (!known.address || same == open.end() || same->second->session != known.session) continue;
       while (const auto entry = open.extract(known.zxid)) {
         entry.mapped()->address = known.address;
         entry.mapped()->user = known.user;
@@ -96,7 +98,12 @@ std::string author_text(const NodeChange& change) {
   std::string text =
       change.session == 0 ? "an unknown session" : fmt::format("session {}", hex_text(change.session));
   if (change.address) text += fmt::format(" of {}", *change.address);
-  if (!change.user.empty()) text += fmt::format(" ({})", change.user);
+  // Each login of the super user adds an identity without a name.
+  constexpr std::string_view kNameless = ",super:,";
+  std::string user = "," + change.user + ",";
+  for (size_t at = 0; user != kNameless && (at = user.find(kNameless)) != std::string::npos;)
+    user.erase(at, kNameless.size() - 1);
+  if (!change.user.empty()) text += fmt::format(" ({})", user.substr(1, user.size() - 2));
   return text;
 }
 

@@ -9,6 +9,7 @@ namespace paddock::client::shell {
 namespace {
 
 constexpr size_t kMostRuns = 10;
+constexpr size_t kMostWrites = 100'000;  // between the last run and the one before it
 
 }  // namespace
 
@@ -26,16 +27,15 @@ bool DeletionSearch::add(const NodeChange& change) {
   if (!is_deletion(change)) {
     if (change.zxid == runs_.back().first.zxid) return true;
     is_in_run_ = false;
-    has_write_ = true;
+    ++writes_;
     // Session 0 means that the server hides the sessions.
     has_own_write_ = has_own_write_ || (change.session != 0 && is_by_deleter(change));
     const bool creates_root = change.path == root_ && change.before.stat.czxid != change.after.stat.czxid;
-    return !creates_root && change.time_ms >= horizon_ms_;
+    return !creates_root && (change.time_ms >= horizon_ms_ || (runs_.size() == 1 && writes_ < kMostWrites));
   }
   if (!is_in_run_ || change.session != runs_.back().first.session ||
       runs_.back().first.time_ms - change.time_ms > kDeletionPauseMs) {
-    if ((has_write_ || runs_.size() > 1) && change.time_ms < horizon_ms_) return false;
-    if (has_own_write_ && runs_.size() > 1) return false;
+    if (runs_.size() > 1 && (has_own_write_ || change.time_ms < horizon_ms_)) return false;
     begin_run(change);
   }
   runs_.back().first = change;
@@ -48,7 +48,7 @@ bool DeletionSearch::add(const NodeChange& change) {
 void DeletionSearch::begin_run(const NodeChange& change) {
   const size_t later = runs_.empty() ? 0 : runs_.back().deletions;
   if (runs_.size() == 1)
-    previous_ = {change.path, true, !has_write_ && change.time_ms >= horizon_ms_, has_own_write_};
+    previous_ = {change.path, true, writes_ == 0 && change.time_ms >= horizon_ms_, has_own_write_};
   if (!runs_.empty() && !has_own_write_ && is_by_deleter(change)) has_own_run_ = true;
   if (runs_.size() > 2) {
     const bool is_full = runs_.size() >= kMostRuns;

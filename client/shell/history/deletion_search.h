@@ -5,7 +5,7 @@
 // deletions may belong to the same mistake:
 //
 //   Between them and the last run   Ambiguous if
-//   a write of the same session     the last run has one node, and follows without a pause
+//   a write of the same session     the last run has one node
 //   otherwise                       they are the same session's, or at least as many as the last run's, or
 //                                   they directly precede it and are not one complete subtree
 #pragma once
@@ -48,8 +48,8 @@ class DeletionSearch {
   const std::string root_;
   std::vector<DeletionRun> runs_;
   bool is_in_run_ = false;
-  int64_t horizon_ms_ = 0;  // older changes begin no further run
-  bool has_write_ = false;  // before the last run
+  int64_t horizon_ms_ = 0;  // older changes begin no third run
+  size_t writes_ = 0;       // before the last run
   bool has_own_write_ = false;
   bool has_own_run_ = false;
 

@@ -105,6 +105,17 @@ ExitCode show_subtree_problems(Shell& shell, const tree::Report& report, const s
   return code;
 }
 
+ExitCode expect_complete(Shell& shell, const tree::Plan& plan, const tree::Report& report) {
+  if (plan.count(tree::Skip::Reason::unreadable) > 0) {
+    return shell.fail(ExitCode::not_permitted,
+                      "The restore is incomplete. Repeat it with a login that has READ and "
+                      "ADMIN on the skipped nodes (--digest or --profile)");
+  }
+  const size_t skipped = plan.count(tree::Skip::Reason::purged) + report.skips.size();
+  if (skipped == 0) return ExitCode::ok;
+  return shell.fail(ExitCode::refused, fmt::format("The restore is incomplete: {} skipped", skipped));
+}
+
 }  // namespace
 
 ExitCode check_restorable(Shell& shell, const std::string& root) {
@@ -115,6 +126,9 @@ ExitCode check_restorable(Shell& shell, const std::string& root) {
 ExitCode restore_subtree(Shell& shell, const Arguments& arguments, const SubtreeRestore& restore) {
   const std::string& root = restore.root;
   if (restore.wanted.empty()) return shell.refuse(ErrorCode::no_node, root);
+  if (restore.must_be_complete && restore.wanted.front().is_ephemeral())
+    return shell.fail(ExitCode::refused,
+                      root + " was an ephemeral node, which only its client can create again");
   PastTree present;
   if (const ExitCode code = read_present_subtree(shell, restore, present); code != ExitCode::ok) return code;
   if (const std::string parent(parent_path(root));
@@ -137,8 +151,10 @@ ExitCode restore_subtree(Shell& shell, const Arguments& arguments, const Subtree
   if (has_work && !is_agreed(shell, arguments)) return shell.fail(ExitCode::refused, "Nothing was changed");
   TreeSession session(shell.zk());
   const tree::Report report = tree::apply_plan(session, plan, policy);
-  const ExitCode code = show_subtree_problems(shell, report, restore.at);
+  ExitCode code = show_subtree_problems(shell, report, restore.at);
   if (report.error) return code;
+  if (code == ExitCode::ok && restore.must_be_complete) code = expect_complete(shell, plan, report);
+  if (code != ExitCode::ok && !has_work) return code;
   Json result = {{"created", report.created}, {"changed", report.changed}, {"deleted", report.deleted}};
   if (has_work) result["acls"] = report.acls;
   if (const size_t held = plan.count(tree::Skip::Reason::held); held > 0) result["held"] = held;

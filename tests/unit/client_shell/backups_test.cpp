@@ -4,6 +4,7 @@
 #include <fstream>
 #include <set>
 
+#include "client/shell/backups/backup_choice.h"
 #include "client/shell/backups/backup_folder.h"
 #include "client/shell/backups/block_cutter.h"
 #include "client/tree/plan.h"
@@ -176,6 +177,13 @@ TEST_CASE("a snapshot that breaks off is none, nor is anything else") {
     CHECK_FALSE(tree.finish().ok());
   }
   CHECK_FALSE(tree::SnapshotReader().add("<html>").ok());
+}
+
+TEST_CASE("a name with a host looks remote, and one with a time of day does not") {
+  for (const char* name : {"s3://b/zk", "u@h:/zk", "remote:", "nas1:22/zk", "nas01:22", "10.0.0.15:22/zk", "[::1]:zk"})
+    CHECK(looks_remote(name));
+  for (const char* name : {"zk", "./s3://b", "/srv/h:zk", "18:30", "zk-2026-12-26T18:30:05"})
+    CHECK_FALSE(looks_remote(name));
 }
 
 }  // namespace
