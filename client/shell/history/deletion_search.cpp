@@ -49,7 +49,9 @@ void DeletionSearch::begin_run(const NodeChange& change) {
   const size_t later = runs_.empty() ? 0 : runs_.back().deletions;
   if (runs_.size() == 1)
     previous_ = {change.path, true, writes_ == 0 && change.time_ms >= horizon_ms_, has_own_write_};
-  if (!runs_.empty() && !has_own_write_ && is_by_deleter(change)) has_own_run_ = true;
+  // After both a write and a pause, the same session is doing something else.
+  const bool is_unrelated = writes_ > 0 && change.time_ms < runs_.front().first.time_ms - kDeletionPauseMs;
+  if (!runs_.empty() && !has_own_write_ && !is_unrelated && is_by_deleter(change)) has_own_run_ = true;
   if (runs_.size() > 2) {
     const bool is_full = runs_.size() >= kMostRuns;
     const auto is_superseded = [&](const DeletionRun& run) {

@@ -41,7 +41,7 @@ TEST_CASE("the search for a deletion ends before the deleting session's last run
   CHECK(deletions_found_in("1-/a 1-/b 1- 2+ 2+/c 1-/c 1-") == "2");
   CHECK(deletions_found_in("1-/x 1-/y 1-/z 1~/a 1-/a 1-") == "2 5");
   CHECK(deletions_found_in("2-/x/y 2-/x 1-/a 1-/b 1-") == "3 5");
-  CHECK(deletions_found_in("3-/y ... 2-/x 2+/a ... 1-/a 1-") == "2 3");
+  CHECK(deletions_found_in("3-/y ... 1-/x 2+/a ... 1-/a 1-") == "2 3");
 }
 
 TEST_CASE("a deletion is ambiguous if earlier deletions may belong to it") {
