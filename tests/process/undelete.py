@@ -17,7 +17,8 @@ from harness.jute import Writer
 from harness.servers import free_port
 from harness.wire import Session, create_body, path_body
 
-SMALL_LOG = {"preAllocSize": 1024}
+SESSION_MS = 600000  # the sessions of the tests send no pings
+SETTINGS = {"preAllocSize": 1024, "maxSessionTimeout": SESSION_MS}
 AS_ANN = ("--digest", "ann:secret")
 EPHEMERAL = 1
 
@@ -39,7 +40,7 @@ class UndeleteCase(cases.ServerCase):
 class Moment(UndeleteCase):
     def setUp(self):
         super().setUp()
-        self.server = self.make_server(SMALL_LOG).start()
+        self.server = self.make_server(SETTINGS).start()
         self.paddock(text="".join(f"create -p /app/{group}/{number} value\n" for group in "abc" for number in range(3)))
 
     def test_the_command_that_history_prints_restores_the_whole_subtree(self):
@@ -90,7 +91,7 @@ class Moment(UndeleteCase):
 
     def test_a_deletion_that_begins_an_epoch_is_undone_below_a_chroot(self):
         tree = self.export("/app")
-        session = Session(self.server.address)
+        session = Session(self.server.address, SESSION_MS)
         self.server.terminate()
         session = session.move(self.server.start().address)
         for path in ("/app/a/0", "/app/a/1", "/app/a/2", "/app/a"):
@@ -101,7 +102,7 @@ class Moment(UndeleteCase):
 
 class Authors(UndeleteCase):
     def test_every_server_names_the_users_or_the_server_that_knows(self):
-        ensemble = Ensemble(self.directory, [cases.options.server] * 3, SMALL_LOG)
+        ensemble = Ensemble(self.directory, [cases.options.server] * 3, SETTINGS)
         self.addCleanup(ensemble.stop)
         for member in ensemble:
             for other in ensemble:
@@ -125,8 +126,8 @@ class FromBackup(UndeleteCase):
     def setUp(self):
         super().setUp()
         port = free_port()
-        self.server = self.make_server(SMALL_LOG | {"admin.enableServer": "true", "admin.serverPort": port, "admin.serverAddress": "127.0.0.1",
-                                                    "admin.rateLimiterIntervalInMS": 0, "paddock.history.hours": self.history_hours}).start()
+        self.server = self.make_server(SETTINGS | {"admin.enableServer": "true", "admin.serverPort": port, "admin.serverAddress": "127.0.0.1",
+                                                   "admin.rateLimiterIntervalInMS": 0, "paddock.history.hours": self.history_hours}).start()
         self.server.wait_listening(("127.0.0.1", port))
         self.paddock(*AS_ANN, text="create -p /app/queue\ncreate /app/secret old auth::cdrwa\ncreate /app-other old\n"
                                    "create -s /app/queue/job-\ndelete /app/queue/job-0000000000\n")
@@ -138,7 +139,7 @@ class FromBackup(UndeleteCase):
         return self.paddock("restore", *AS_ANN, "--from", "saved", "--yes", *words, **more)
 
     def test_one_subtree_returns_with_acls_and_counters_while_the_rest_and_held_locks_stay(self):
-        holder = Session(self.server.address)
+        holder = Session(self.server.address, SESSION_MS)
         self.assertEqual(holder.call("create", create_body("/app/released", flags=EPHEMERAL))[1], 0)
         tree = self.export("/app")
         self.back_up()
