@@ -171,6 +171,16 @@ class RunAsRoot(cases.ServerCase):
         self.execute(self.paddockd, "--etcd-rollback", data)
         self.assert_users(data)
 
+    def test_the_files_of_an_agent_belong_to_the_owner(self):
+        self.start()
+        home = self.users_directory("home")
+        agent = subprocess.Popen([cases.options.shell, "-s", f"127.0.0.1:{self.server.port}", "-t", "60", "agent",
+                                  "--listen", str(free_port()), "--data-dir", home / "agent"], env={})
+        self.addCleanup(agent.wait)
+        self.addCleanup(agent.kill)
+        self.wait_for("the agent stores its id", (home / "agent/node-id").exists, 120)
+        self.assert_users(home)
+
     def test_the_pid_file_of_the_start_script_belongs_to_the_owner(self):
         data = self.server.settings["dataDir"] = self.users_directory("data")
         (data / "zookeeper_server.pid").symlink_to(self.directory / "outside")
