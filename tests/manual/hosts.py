@@ -1,8 +1,8 @@
 """Hosts like an operator's, on which the manual's commands run as printed.
 
 Each has its own network, name, /etc, /usr/bin, /var/lib and /var/log, and the files of the Debian packages. Its own name resolves to 127.0.1.1, and
-the others' to an IPv4 and an IPv6 address. The service runs as the user paddock, so this needs real root, unlike tests/interop/machines.py. `ssh` and
-`systemctl` are in stand_ins. Call isolate() first; no process and no mount then outlives the test.
+the others' to an IPv4 and an IPv6 address. The service runs as the user paddock, so this needs real root, unlike tests/interop/machines.py. `apt`,
+`scp`, `ssh` and `systemctl` are in stand_ins. Call isolate() first; no process and no mount then outlives the test.
 """
 import os
 import shutil
@@ -19,27 +19,19 @@ REGISTRY = Path("/run/hosts")
 TIMEOUT_S = 300
 HAS_IPV6 = Path("/proc/net/if_inet6").exists()
 
-# The programs are mounted, because the user paddock may be unable to reach the build directory.
 BOOT = """
-for directory in /etc /usr/bin; do
+for directory in /etc /usr/bin /usr/local/bin; do
   mkdir -p "$LAYERS/upper$directory" "$LAYERS/work$directory"
   mount -t overlay -o "lowerdir=$directory,upperdir=$LAYERS/upper$directory,workdir=$LAYERS/work$directory" none $directory
 done
-rm -rf /etc/{paddock,hosts,nsswitch.conf} /usr/bin/{paddock,paddockd,ssh,systemctl}
-mkdir -p "$DISK"/var/{lib/home,lib/systemd,log} /etc/paddock /etc/systemd/system
-for program in paddock paddockd; do
-  touch /usr/bin/$program
-  mount --bind -o ro "$PROGRAMS/$program" /usr/bin/$program
-done
+rm -rf /etc/{paddock,hosts,nsswitch.conf} /usr/bin/{paddock,paddockd,apt,scp,ssh,systemctl}
+mkdir -p "$DISK"/var/{lib/home,lib/systemd,log} /etc/systemd/system
 cp "$STAND_INS"/* /usr/bin/
-cp "$CONF/zoo.cfg" /etc/paddock/
-cp --remove-destination "$CONF"/debian/*.{service,timer} /etc/systemd/system/
 ln -s "$LAYERS/hosts" /etc/hosts
 printf '%s: files\\n' hosts passwd group shadow >/etc/nsswitch.conf
 mount --bind "$DISK/var/log" /var/log
 mount --bind "$DISK/var/lib" /var/lib
 hostname "$NAME"
-sh "$CONF/debian/postinst" configure >&2
 echo booted
 exec sleep infinity
 """
@@ -66,11 +58,11 @@ def isolate():
 
 
 class Host:
-    def __init__(self, name, number, disk, programs):
+    def __init__(self, name, number, disk):
         self.name, self.disk, self.link = name, disk, f"port{number}"
         self.home = disk / "var/lib/home"  # where its commands start
         self.addresses = [f"10.9.0.{number}", *[f"fd00:9::{number}"] * HAS_IPV6]
-        places = {"NAME": name, "DISK": disk, "LAYERS": REGISTRY / name, "PROGRAMS": programs, "STAND_INS": STAND_INS, "CONF": TOP / "conf"}
+        places = {"NAME": name, "DISK": disk, "LAYERS": REGISTRY / name, "STAND_INS": STAND_INS}
         self.holder = subprocess.Popen(["unshare", "--mount", "--uts", "--net", "bash", "-ec", BOOT], stdout=subprocess.PIPE,
                                        env=places | {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin"})
         with self.holder.stdout as output:
@@ -92,6 +84,15 @@ class Host:
         assert code in (None, done.returncode), f"{self.name}: exit code {done.returncode} of\n{script}\n{done.stdout}"
         return done.stdout
 
+    def download(self, programs):
+        """Puts the two packages of the directory `programs` into its home."""
+        for name in ("paddock", "paddockd"):
+            (self.home / f"{name}_1.deb").write_text(f"{programs / name}\n{TOP / 'conf'}\n")
+
+    def install(self, programs):
+        self.download(programs)
+        self.run("apt install ./*.deb; rm ./*.deb")
+
     def log(self):
         return (self.disk / "var/log/paddockd.service.log").read_text()
 
@@ -103,11 +104,13 @@ class Hosts(dict):
         super().__init__()
         self.directory, self.programs, self.booted = directory, programs, 0
 
-    def boot(self, *names):
+    def boot(self, *names, has_packages=True):
         """New machines with new addresses, which all hosts can resolve."""
         for name in names:
             self.booted += 1
-            self[name] = Host(name, self.booted, self.directory / f"{self.booted}-{name}", self.programs)
+            self[name] = Host(name, self.booted, self.directory / f"{self.booted}-{name}")
+            if has_packages:
+                self[name].install(self.programs)
         for name in self:
             others = [f"{address} {other}\n" for other, host in self.items() if other != name for address in host.addresses]
             staged = REGISTRY / name / "hosts.new"
@@ -118,7 +121,7 @@ class Hosts(dict):
         """As a power failure: the host sends no further packet."""
         host = self.pop(name)
         ip(f"link del {host.link}")
-        host.run("systemctl crash paddockd")
+        host.run("cd /var/lib/systemd; shopt -s nullglob; for file in *.pid; do systemctl crash ${file%.pid}; done")
         host.holder.kill()
         host.holder.wait()
         shutil.rmtree(REGISTRY / name)

@@ -2,6 +2,7 @@
 """Follows docs/secure-ensemble.md on separate hosts: secure_ensemble.py SERVER --build BUILD-DIRECTORY --compiler CXX [test names]"""
 import json
 import re
+import select
 import shlex
 import subprocess
 import sys
@@ -14,39 +15,27 @@ from harness.java import SHORT_RUN
 from harness.servers import apache_classpath
 from manual.hosts import Hosts, isolate
 from manual.pages import TOP, blocks
-from manual.readme import commands_in
+from manual.transcripts import first_missing_line, steps
 
 PAGE = TOP / "docs/secure-ensemble.md"
 FIRST = ("zk1", "zk2", "zk3")
 AS_WEB = "paddock --profile prod/clients/web/web.profile"
 TIMEOUT_S = 120
 OF_THE_MACHINE = {"high_latency", "slow_response", "low_disk"}  # findings about the machine that runs the test
-
-# Writes until its input ends, and then prints the acknowledged writes that are missing, and the changes of its connection.
-WRITER = """
-import json, select, sys
-from kazoo.client import KazooClient
-from kazoo.retry import KazooRetry
-zk = KazooClient(sys.argv[1], timeout=40, use_ssl=True, ca="servers-ca.pem", certfile="client.pem", keyfile="client.pem")
-zk.start(120)
-states, written, retry = [], set(), KazooRetry(max_tries=-1, max_delay=1, ignore_expire=False)
-zk.add_listener(states.append)
-print("connected", flush=True)
-while not written or not select.select([sys.stdin], [], [], 0.1)[0]:
-    written.add(retry(zk.create, "/web/write-", sequence=True).removeprefix("/web/"))
-print(json.dumps({"missing": sorted(written - set(retry(zk.get_children, "/web"))), "states": states}))
-zk.stop()
-"""
+WRITER = Path(__file__).resolve().with_name("writer.py")
 
 
 class EnsembleCase(cases.ServerCase):
     """An operator's machine and three hosts with the packages. create() sets them up as the manual does."""
 
+    has_packages = True
+
     def setUp(self):
         super().setUp()
         self.hosts = Hosts(self.directory, Path(cases.options.server).resolve().parent)
         self.addCleanup(self.hosts.close)
-        self.hosts.boot("operator", *FIRST)
+        self.hosts.boot("operator")
+        self.hosts.boot(*FIRST, has_packages=self.has_packages)
         self.operator = self.hosts["operator"]
         self.exports = ""
         self.commands = []  # of the manual and of `paddock init`
@@ -54,22 +43,52 @@ class EnsembleCase(cases.ServerCase):
     def shell(self, script, **options):
         return self.operator.run(self.exports + script, **options)
 
-    def enter(self, script):
-        """Types each command, and then those that `paddock init` prints. Returns the output of the last typed one."""
-        output = ""
-        for command in re.findall(r"(?m)^[^#\n](?:.*\\\n)*.*", script):
-            self.commands.append(command)
-            if command.startswith("export "):
-                self.exports += command + "\n"
-            elif not ("install.sh --remove" in command and command.split("@")[-1] not in self.hosts):
-                output = self.shell(command, typed="yes\n")
-                if command.startswith("paddock init "):
-                    self.enter(output)
+    def spawn(self, host, script, user="root"):
+        process = subprocess.Popen(host.command(script, user), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        self.addCleanup(process.kill)
+        return process
+
+    def read_line(self, process):
+        self.assertTrue(select.select([process.stdout], [], [], TIMEOUT_S)[0], f"no output from {process.args}")
+        return process.stdout.readline()
+
+    def enter(self, command, **options):
+        """Types a command on the operator's machine, and then those that `paddock init` prints. Returns the output of the first."""
+        self.commands.append(command)
+        if command.startswith("export "):
+            self.exports += command + "\n"
+            return ""
+        output = self.shell(command, typed="yes\nyes\n", **options)  # a restore asks again if clients have written meanwhile
+        if command.startswith("paddock init "):
+            for printed in re.findall(r"(?m)^[^#\n](?:.*\\\n)*.*", output):
+                if "install.sh --remove" not in printed or printed.split("@")[-1] in self.hosts:
+                    self.enter(printed)
         return output
 
-    def replay(self, transcript):
-        for command, expected in commands_in(transcript):
-            self.assertEqual(self.enter(command).strip(), expected.strip())
+    def replay(self, transcript, host=None, code=0):
+        """Runs a `console` block, by default on the operator's machine, and returns the output.
+
+        Each command must work at the first attempt and print what the page shows. Only `health` is repeated, as by an operator who
+        waits for a server.
+        """
+        run = host.run if host else self.enter
+        outputs = []
+        for command, shown in steps(transcript):
+            is_health = "health" in command.split()
+            output = run(command, code=None if is_health else 1 if "diff" in command.split() else code)
+            deadline = time.monotonic() + TIMEOUT_S
+            while is_health and first_missing_line(shown, output) and time.monotonic() < deadline:
+                time.sleep(0.5)
+                output = self.shell(command, code=None)
+            self.assertIsNone(first_missing_line(shown, output), f"the manual shows this line for `{command}`, which printed:\n{output}")
+            outputs.append(output)
+        return "".join(outputs)
+
+    def follow(self, page, heading):
+        """Replays every block of a section."""
+        transcripts = blocks(page, heading)
+        self.assertTrue(transcripts, f"{page.name} has no commands under '{heading}'")
+        return "".join(self.replay(transcript) for transcript in transcripts)
 
     def wait_until(self, script, pattern):
         deadline = time.monotonic() + TIMEOUT_S
@@ -91,37 +110,41 @@ class EnsembleCase(cases.ServerCase):
             time.sleep(0.5)
 
     def create(self):
-        init, select = blocks(PAGE, "Create the ensemble")
-        export, health = select.splitlines()
-        self.replay(init)
-        self.enter(export)
-        self.assertEqual(health, "paddock health")
-        self.commands.append(health)
+        self.follow(PAGE, "Create the ensemble")
         self.wait_healthy()
-        for transcript in blocks(PAGE, "Admit an application"):
-            self.replay(transcript)
+        self.follow(PAGE, "Admit an application")
 
-    def start_writer(self, servers="zk1:2281,zk2:2281,zk3:2281"):
-        """Returns a function that stops it, checks that no write is lost, and returns the changes of its connection."""
-        script = f"cd prod/clients/web; exec {shlex.join([sys.executable, '-c', WRITER, servers])}"
-        writer = subprocess.Popen(self.operator.command(script), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-        self.addCleanup(writer.kill)
-        self.assertEqual(writer.stdout.readline(), "connected\n")
+    def start_writer(self, servers="zk1:2281,zk2:2281,zk3:2281", tls=("prod/admin/servers-ca.pem", "prod/admin/client.pem")):
+        self.shell("paddock create /writes")
+        self.writer = self.spawn(self.operator, f"exec {shlex.join([sys.executable, str(WRITER), servers, *tls])}")
+        self.check_writer()
 
-        def finish():
-            result = json.loads(writer.communicate(timeout=TIMEOUT_S)[0])
-            self.assertEqual(result["missing"], [])
-            self.assertNotIn("LOST", result["states"])
-            return result["states"]
-        return finish
+    def writer_report(self):
+        print(file=self.writer.stdin, flush=True)
+        return json.loads(self.read_line(self.writer))
+
+    def check_writer(self):
+        """It can write, and has lost neither a write nor its session. Returns the changes of its connection."""
+        report = self.writer_report()
+        self.assertEqual(report["lost"], [])
+        self.assertNotIn("LOST", report["states"])
+        return report["states"]
 
     def check_after_job(self, **members):
-        """Health is clean, a backup succeeds, and the ensemble survives the loss of its leader."""
+        """Health is clean, the next backup succeeds, and the ensemble survives the loss of its leader."""
         leader = self.hosts[self.wait_healthy(**members)]
-        leader.run("systemctl start paddock-backup; systemctl crash paddockd")
-        self.wait_until(f"{AS_WEB} create -s /web/failover-", "Created")
+        for host in {self.hosts["zk1"], leader}:
+            host.run("systemctl start paddock-backup")
+        leader.run("systemctl crash paddockd")
+        self.check_writer()
         leader.run("systemctl start paddockd")
         self.wait_healthy(**members)
+
+    def wait_for_certificate(self, name, port):
+        """Until the port presents the certificate that is now in `prod`."""
+        file = f"prod/servers/{name}/server.pem"
+        serial = self.shell(f"openssl x509 -noout -serial -in {file}")
+        self.wait_until(f"openssl s_client -connect {name}:{port} -cert {file} | openssl x509 -noout -serial", serial)
 
 
 class Setup(EnsembleCase):
@@ -213,27 +236,22 @@ class Clients(EnsembleCase):
 
 
 class Jobs(EnsembleCase):
-    def test_a_renewal_disconnects_nobody_and_a_backup_is_restored(self):
+    """The details and the rarer jobs. jobs.py has the ordinary ones."""
+
+    def test_a_renewal_disconnects_nobody_and_a_backup_survives_the_loss_of_all_hosts(self):
         missing.require("openssl")
         self.create()
-        finish = self.start_writer()
+        self.start_writer()
         self.shell("cp -r prod old")
         self.replay(*blocks(PAGE, "Renew certificates"))
         for name in FIRST:
             old, new = (self.shell(f"openssl x509 -noout -serial -in {each}/servers/{name}/server.pem") for each in ("old", "prod"))
             self.assertNotEqual(old, new)
             for port in (2281, 3888, 7000):
-                self.wait_until(f"openssl s_client -connect {name}:{port} -cert old/servers/{name}/server.pem | openssl x509 -noout -serial", new)
+                self.wait_for_certificate(name, port)
             self.assertEqual(self.hosts[name].log().count("event=start "), 1)
-        self.assertEqual(finish(), [])
+        self.assertEqual(self.check_writer(), [])
         self.shell("paddock --profile old/clients/web/web.profile get /web/greeting")
-
-        back_up, restore = blocks(PAGE, "Back up and restore")
-        self.enter(back_up)
-        self.shell("paddock deleteall /web")
-        self.enter(restore)
-        self.check_after_job()
-        self.assertEqual(self.shell(f"{AS_WEB} get --fresh /web/greeting"), "hello\n")
 
         self.hosts["zk1"].run(f"systemctl start paddock-backup; cp -a /var/lib/paddock-backups {shlex.quote(str(self.directory))}")
         for name in FIRST:
@@ -248,21 +266,9 @@ class Jobs(EnsembleCase):
         self.wait_healthy()
         self.assertEqual(self.shell(f"{AS_WEB} get --fresh /web/greeting"), "hello\n")
 
-    def test_the_ensemble_grows_and_shrinks_while_a_client_writes(self):
-        self.create()
-        finish = self.start_writer()
-        self.hosts.boot("zk4", "zk5", "zk6")
-        grow, observe = blocks(PAGE, "Add servers")
-        self.replay(grow)
-        self.enter(observe)
-        self.check_after_job(voters=5, observers=1)
-        self.enter(*blocks(PAGE, "Remove servers"))
-        self.hosts["zk4"].run("grep -r 'PRIVATE KEY' /etc/paddock || systemctl is-active paddockd", code=1)
-        self.check_after_job(observers=1)
-        finish()
-
     def test_a_removed_leader_joins_again_although_it_restarts_before_the_reconfig(self):
         self.create()
+        self.start_writer()
         name = self.wait_healthy()
         self.enter(f"paddock init prod --remove {name} 2>/dev/null")  # it warns of two voters
         install, reconfig = self.shell(f"paddock init prod {name}").splitlines()[-2:]
@@ -271,16 +277,6 @@ class Jobs(EnsembleCase):
         self.hosts[name].run("systemctl restart paddockd")
         self.shell(reconfig)
         self.check_after_job()
-
-    def test_a_dead_server_is_replaced_under_its_own_name_and_under_another(self):
-        self.create()
-        finish = self.start_writer("zk1:2281,zk3:2281")  # kazoo can spend its whole session timeout on a silent host
-        for commands, name in zip(blocks(PAGE, "Replace a dead server"), ("zk2", "zk7"), strict=True):
-            self.hosts.destroy("zk2")
-            self.hosts.boot(name)
-            self.enter(commands)
-            self.check_after_job()
-        finish()
 
 
 if __name__ == "__main__":

@@ -1,0 +1,335 @@
+#!/usr/bin/python3
+"""Does an operator's ordinary jobs with the commands of the manual, one after another, while a client writes.
+
+  jobs.py SERVER --commit PREVIOUS_RELEASE [--directory DIR] [test names]
+
+A job creates the situation that its section describes, replays the section, and checks the result. check_after_job() follows each.
+"""
+import base64
+import hashlib
+import re
+import shlex
+import sys
+import time
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from harness import cases, missing
+from harness.etcd import fetch
+from harness.java import SHORT_RUN
+from manual.hosts import isolate
+from manual.pages import TOP, blocks
+from manual.secure_ensemble import AS_WEB, FIRST, TIMEOUT_S, EnsembleCase
+from manual.transcripts import first_missing_line, scripts, steps
+
+SECURE, OPERATING, BACKUP, UNDO, SECURITY, UPGRADING, MIGRATING = (
+    TOP / f"docs/{name}.md" for name in ("secure-ensemble", "operating", "backup", "undo", "security", "upgrading", "migrating"))
+CRON = "Run a cron job on one of several hosts"
+PLAIN_SERVERS = "zk1:2181,zk2:2181,zk3:2181"
+# For the writer where zk2 is destroyed, because kazoo can spend its whole session timeout on a silent host.
+SURVIVORS = "zk1:2281,zk3:2281"
+
+# The command of the init script in Debian's package zookeeperd.
+ZOOKEEPER_UNIT = f"""User=zookeeper
+StateDirectory=zookeeper
+StateDirectoryMode=0750
+EnvironmentFile=/etc/zookeeper/conf/environment
+ExecStart=$JAVA -cp $CLASSPATH -Xmx256m {" ".join(SHORT_RUN)} \
+-Dzookeeper.log.dir=$ZOO_LOG_DIR -Dzookeeper.root.logger=$ZOO_LOG4J_PROP $ZOOMAIN $ZOOCFG
+"""
+
+
+class ShownOutput(unittest.TestCase):
+    def test_loops_and_continued_lines_are_one_command(self):
+        self.assertEqual(steps("$ for a in b; do\n  c\ndone\nd\n\ne\n$ f \\\n  g\n$ h\ni"),
+                         [("for a in b; do\n  c\ndone", "d\n\ne"), ("f \\\n  g", ""), ("h", "i")])
+
+    def test_figures_may_differ_but_not_names_words_or_the_order(self):
+        shown = "zk1:2281  leader  0x1f  ...\nRestored 6 nodes"
+        self.assertIsNone(first_missing_line(shown, "zk1:2281 follower 0x2 3.5\na warning\nRestored 70 nodes"))
+        for old, new in (("zk1", "zk2"), ("2281", "2181"), ("leader", "observer"), ("Restored", "Not Restored"), ("nodes", "nodes of 7")):
+            self.assertIsNotNone(first_missing_line(shown, shown.replace(old, new)), new)
+        self.assertEqual(first_missing_line("a\nb", "b\na"), "b")
+
+
+class JobCase(EnsembleCase):
+    voters, observers = 3, 0  # a job that changes the members sets them
+
+    def do(self, *jobs):
+        for job in jobs:
+            print(f"=== {job.__name__}", flush=True)
+            began = time.monotonic()
+            job()
+            self.check_after_job(voters=self.voters, observers=self.observers)
+            print(f"=== {job.__name__} passed in {time.monotonic() - began:.0f} s", flush=True)
+
+    def replace_machine(self, old, new):
+        self.hosts.destroy(old)
+        self.hosts.boot(new)
+
+    def leader_last(self):
+        leader = self.wait_healthy()
+        return sorted(FIRST, key=lambda name: name == leader)
+
+    def starts(self):
+        return [self.hosts[name].log().count("event=start ") for name in FIRST]
+
+    def assert_servers_run(self, programs):
+        for name in FIRST:
+            self.hosts[name].run(f"test /proc/$(cat /var/lib/systemd/paddockd.service.pid)/exe -ef {shlex.quote(str(programs))}/paddockd")
+
+
+class SecureEnsemble(JobCase):
+    def test_each_job_works_at_the_first_attempt_and_loses_no_write(self):
+        missing.require("openssl")
+        self.do(self.set_up, self.admit_an_application, self.run_a_cron_job, self.schedule_backups, self.restore_everything,
+                self.restore_one_subtree, self.undo_a_delete, self.change_a_setting, self.restart_all_servers, self.renew_certificates,
+                self.throttle_a_client, self.replace_a_dead_server, self.grow_to_five, self.add_an_observer, self.shrink_to_three,
+                self.replace_a_dead_server_under_another_name)
+
+    def assert_application_has_its_node(self):
+        self.assertEqual(self.shell(f"{AS_WEB} -c 'get --fresh /web/greeting' -c 'getAcl /web/greeting' -c 'getAcl /web'"),
+                         "hello\n" + "'x509,'CN=web\n: cdrwa\n" * 2)
+
+    def set_up(self):
+        self.follow(SECURE, "Create the ensemble")
+        self.start_writer(SURVIVORS)
+
+    def admit_an_application(self):
+        self.follow(SECURE, "Admit an application")
+        self.assert_application_has_its_node()
+
+    def run_a_cron_job(self):
+        self.hosts.boot("app1", "app2")
+        first, second = self.hosts["app1"], self.hosts["app2"]
+        for host in (first, second):
+            host.run("cd /usr/local/bin; cat >report; chmod +x report", typed="#!/bin/sh\necho $$\n")
+        distribute, crontab, holders = blocks(SECURE, CRON)
+        self.replay(distribute)
+        *_, user, command = crontab.split(maxsplit=6)
+        as_cron = f"exec env PATH=/usr/bin:/bin sh -c {shlex.quote('exec ' + command)}"
+        for early, late in ((first, second), (second, first)):
+            holder = self.spawn(early, as_cron, user)
+            report = Path(f"/proc/{int(self.read_line(holder))}")
+            self.wait_for("the report has ended", lambda report=report: not report.exists(), TIMEOUT_S)
+            self.assertIn(f"`{late.run(as_cron, user=user, code=124).strip()}`", SECURE.read_text())
+            self.replay(holders.replace("app1", early.name))
+            holder.terminate()  # instead of waiting for five minutes
+            self.assertEqual(holder.wait(TIMEOUT_S), 0)
+
+    def schedule_backups(self):
+        self.follow(BACKUP, "Schedule backups")
+        self.hosts["zk1"].run("systemctl is-enabled paddock-backup.timer")
+
+    def restore_everything(self):
+        self.shell("paddock delete /web/greeting")
+        output = self.follow(BACKUP, "Restore a backup")
+        saved, restored = (int(re.search(rf"{text}zxid (0x\w+)", output)[1], 16) for text in ("The backup of .*", "the tree begins at "))
+        report = self.writer_report()
+        self.assertTrue(report["lost"])
+        self.assertEqual(report["lost"], sorted(zxid for zxid in report["kept"] + report["lost"] if saved < zxid <= restored))
+        self.assertIn("LOST", report["states"])
+        self.assert_application_has_its_node()
+
+    def restore_one_subtree(self):
+        self.shell("paddock delete /web/greeting")
+        self.follow(BACKUP, "Restore one subtree")
+        self.assert_application_has_its_node()
+
+    def undo_a_delete(self):
+        self.follow(UNDO, "Undo a delete")
+        self.assert_application_has_its_node()
+
+    def change_a_setting(self):
+        self.follow(OPERATING, "Changing settings")
+        self.wait_for("zk1 applies it", lambda: "event=setting_changed key=maxClientCnxns" in self.hosts["zk1"].log(), TIMEOUT_S)
+
+    def restart_all_servers(self):
+        self.follow(OPERATING, "Stopping a server for maintenance")
+        self.follow(OPERATING, "Bootstrap and maintenance")
+        before = self.starts()
+        self.follow(OPERATING, "Rolling restart")
+        self.assertEqual(self.starts(), [count + 1 for count in before])
+
+    def renew_certificates(self):
+        before = self.starts()
+        self.shell("cp -r prod old")
+        self.follow(SECURE, "Renew certificates")
+        for name in FIRST:
+            self.shell(f"cmp -s {{old,prod}}/servers/{name}/server.pem", code=1)
+            self.wait_for_certificate(name, 2281)
+        self.assertEqual(self.starts(), before)
+        self.assert_application_has_its_node()
+
+    def throttle_a_client(self):
+        host = self.hosts["app1"]
+        flood = self.spawn(host, "until [ -e repaired ]; do echo get /web/greeting; done | paddock --profile /etc/web/web.profile --stop >/dev/null")
+        self.wait_until("paddock top --once -n 1", r"x509:CN=web +([6-9]\d|100) ")
+        find, limit, release = blocks(OPERATING, "Finding and throttling a client")
+        self.assertIn(f"\n{host.addresses[0]} ", self.replay(find))
+        self.replay(limit)
+        self.wait_until("paddock -o json limit list", '"delayed":[1-9]')
+        self.check_writer()
+        host.run("touch repaired")
+        self.replay(release)
+        self.assertEqual(flood.wait(TIMEOUT_S), 0)
+
+    def replace_a_dead_server(self):
+        self.replace_machine("zk2", "zk2")
+        self.replay(blocks(SECURE, "Replace a dead server")[0])
+
+    def grow_to_five(self):
+        self.hosts.boot("zk4", "zk5")
+        self.follow(SECURE, "Add servers")
+        self.voters = 5
+
+    def add_an_observer(self):
+        self.hosts.boot("zk6")
+        self.follow(SECURE, "Add an observer")
+        self.observers = 1
+
+    def shrink_to_three(self):
+        self.follow(SECURE, "Remove servers")
+        self.hosts["zk4"].run("grep -r 'PRIVATE KEY' /etc/paddock || systemctl is-active paddockd", code=1)
+        self.voters = 3
+
+    def replace_a_dead_server_under_another_name(self):
+        self.replace_machine("zk2", "zk7")
+        self.replay(blocks(SECURE, "Replace a dead server")[1])
+
+
+class PlainEnsemble(JobCase):
+    """The ensemble that operating.md configures by hand."""
+
+    def test_the_members_change_with_restarts_and_a_reload(self):
+        self.do(self.bootstrap, self.grow_to_five, self.shrink_to_three, self.replace_a_dead_server)
+
+    def test_the_members_change_with_reconfig(self):
+        self.bootstrap()
+        self.do(self.add_an_observer, self.remove_the_observer)
+
+    def bootstrap(self):
+        configuration, start = blocks(OPERATING, "Bootstrap")
+        self.shell("cat >zoo.cfg", typed=configuration + "\n")
+        self.replay(start)
+        self.start_writer(SURVIVORS.replace("2281", "2181"), tls=())
+
+    def grow_to_five(self):
+        self.hosts.boot("zk4", "zk5")
+        self.replay(blocks(OPERATING, "Adding and removing servers")[0])
+        self.voters = 5
+
+    def shrink_to_three(self):
+        self.replay(blocks(OPERATING, "Adding and removing servers")[1])
+        self.voters = 3
+
+    def replace_a_dead_server(self):
+        self.replace_machine("zk2", "zk7")
+        self.follow(OPERATING, "Replacing a machine or its disk")
+
+    def add_an_observer(self):
+        settings, add, _ = blocks(OPERATING, "Without restarts")
+        digest = base64.b64encode(hashlib.sha1(b"super:SECRET").digest()).decode()
+        self.shell("cat >>zoo.cfg", typed=settings.replace("HASH", digest) + "\n")
+        for name in FIRST:
+            self.shell(f"scp zoo.cfg root@{name}:/etc/paddock/; ssh root@{name} chown -R paddock: /etc/paddock")
+        self.replay(blocks(OPERATING, "Rolling restart")[0].replace("2281", "2181"))
+        self.hosts.boot("zk6")
+        self.replay(add)
+        self.observers = 1
+
+    def remove_the_observer(self):
+        for mistake in ("reconfig -remove 6", "--digest super reconfig -add 'server.8=zk8:2888:3888;2181' -remove 1,2"):
+            self.assertIn(f"| `{self.shell(f'paddock {mistake}', code=None).splitlines()[0]}` |", OPERATING.read_text())
+        self.replay(blocks(OPERATING, "Without restarts")[2])
+        self.observers = 0
+
+
+class Upgrade(JobCase):
+    """The previous release runs with certificates of the operator's own, as in security.md."""
+
+    has_packages = False
+
+    def test_an_ensemble_with_tls_is_upgraded_and_rolled_back(self):
+        missing.require("openssl")
+        self.do(self.set_up, self.upgrade, self.roll_back)
+
+    def set_up(self):
+        issue, install, settings, _ = scripts(SECURITY, "A first ensemble with TLS")
+        configuration, start = blocks(OPERATING, "Bootstrap")
+        self.shell(issue)
+        for name in FIRST:
+            self.hosts[name].install(cases.options.previous)
+            self.shell(f"scp {name}.pem ./*-ca.pem root@{name}:")
+            self.hosts[name].run(install.replace("zk1", name))
+            self.hosts[name].run("cat >/etc/paddock/backup.env", typed='PADDOCK_SERVER=\nBACKUP_OPTIONS="--admin 127.0.0.1:8080"\n')
+        self.shell("cat >zoo.cfg", typed=configuration.replace("clientPort=2181", settings) + "\n")
+        self.shell("printf '%s\\n' server=zk1:2281,zk2:2281,zk3:2281 ca=servers-ca.pem cert=admin.pem >admin.profile")
+        self.enter("export PADDOCK_PROFILE=$PWD/admin.profile")
+        self.replay(start.replace("2181", "2281"))
+        self.start_writer(tls=("servers-ca.pem", "admin.pem"))
+
+    def install_on_each(self, programs):
+        self.operator.download(programs)
+        replace, health = blocks(UPGRADING, "Rolling upgrade")
+        for name in self.leader_last():
+            self.replay(replace.replace("zk1", name))
+            self.replay(health)
+            self.check_writer()
+        self.assert_servers_run(programs)
+
+    def upgrade(self):
+        self.install_on_each(self.hosts.programs)
+
+    def roll_back(self):
+        self.install_on_each(cases.options.previous)
+
+
+class Migration(JobCase):
+    has_packages = False
+
+    def test_debians_zookeeper_is_replaced_in_place(self):
+        missing.require("/usr/share/zookeeper/bin/zkServer.sh", "java", "ps")
+        self.start_zookeeper()
+        self.do(self.migrate, self.remove_zookeeper)
+
+    def start_zookeeper(self):
+        members = "quorumListenOnAllIPs=true\n" + "".join(f"server.{n}={name}:2888:3888\n" for n, name in enumerate(FIRST, 1))
+        for number, name in enumerate(FIRST, 1):
+            self.hosts[name].run("cat >/etc/systemd/system/zookeeper.service", typed=ZOOKEEPER_UNIT)
+            self.hosts[name].run(f"""cd /etc/zookeeper/conf
+                sed -i 's|^dataDir=.*|dataDir=/var/lib/zookeeper|' zoo.cfg; cat >>zoo.cfg; echo {number} >myid
+                install -d -o zookeeper -g zookeeper /var/{{lib,log}}/zookeeper; ln -s $PWD/myid /var/lib/zookeeper/
+                systemctl enable --now zookeeper""", typed=members)
+        self.enter(f"export PADDOCK_SERVER={PLAIN_SERVERS}")
+        for name in FIRST:
+            self.shell(f"paddock -s {name}:2181 -t {TIMEOUT_S} ls /")
+        self.start_writer(PLAIN_SERVERS, tls=())
+
+    def migrate(self):
+        self.follow(MIGRATING, "Compare the replicas")
+        self.follow(MIGRATING, "If the data is not compared")
+        order = self.leader_last()  # health is clean only if it has compared the data
+        for name in FIRST:
+            self.hosts[name].download(self.hosts.programs)
+            self.replay(*blocks(MIGRATING, "Before you begin"), self.hosts[name])
+        replace, health = blocks(MIGRATING, "In place")
+        for name in order:
+            self.replay(replace, self.hosts[name])
+            self.replay(health)
+            self.check_writer()
+        self.assert_servers_run(self.hosts.programs)
+
+    def remove_zookeeper(self):
+        for name in FIRST:
+            self.hosts[name].run(*blocks(MIGRATING, "After the migration"))
+
+
+if __name__ == "__main__":
+    cases.parse(("--commit", {"required": True}))
+    # The first call may have to build that release, so it precedes the loss of the network.
+    if not cases.options.rest or any(name.startswith("Upgrade") for name in cases.options.rest):
+        cases.options.previous = fetch("paddock", cases.options.commit)
+    isolate()
+    cases.run()
