@@ -17,7 +17,7 @@ from harness import cases
 from harness.tree import read_tree
 from harness.wire import four_letter
 from machines import REPOSITORY, SETTINGS, Network
-from manual.pages import blocks
+from manual.transcripts import scripts
 from partition import enter_namespaces
 from witnesses import Witnesses
 
@@ -29,7 +29,7 @@ VOTERS = "".join(f"server.{n}=zk{n}:2888:3888\n" for n in (1, 2, 3))
 
 
 def with_super_user():
-    return SETTINGS + blocks(PAGE, "Under new names")[0].replace("HASH", HASH) + "\n"
+    return SETTINGS + scripts(PAGE, "Under new names")[0].replace("HASH", HASH) + "\n"
 
 
 class Guide(cases.ServerCase):
@@ -57,8 +57,8 @@ class Guide(cases.ServerCase):
 
     def prepare(self, *machines):
         """The chapters that come first."""
-        [for_all] = blocks(PAGE, "Compare the replicas")
-        [on_each] = blocks(PAGE, "Before you begin")
+        [for_all] = scripts(PAGE, "Compare the replicas")
+        [on_each] = scripts(PAGE, "Before you begin")
         for machine in machines:
             told = machine.run(on_each)
             self.assertNotIn("no server would start", told)
@@ -115,7 +115,7 @@ class InPlace(Guide):
         machines = self.start_apache("zk1", "zk2", "zk3")
         witnesses = self.witnesses(machines)
         self.prepare(*machines)
-        replace, look = blocks(PAGE, "In place")
+        replace, look = scripts(PAGE, "In place")
         for machine in self.leader_last(machines):
             self.assertRegex(machine.run(replace), r"(?m)^ready: .*Mode: \w+$")
             self.wait_healthy(machine, look)
@@ -123,9 +123,9 @@ class InPlace(Guide):
         for machine in machines:
             self.assertTrue((machine.root / "var/lib/zookeeper/version-2.imported").is_dir())
 
-        [give_back] = blocks(PAGE, "If a server does not become ready")
+        [give_back] = scripts(PAGE, "If a server does not become ready")
         stop, *_ = give_back.splitlines()
-        [export_and_start] = blocks(WAY_BACK, "One server")
+        [export_and_start] = scripts(WAY_BACK, "One server")
         for machine in self.leader_last(machines):
             machine.run(stop)
             machine.run(export_and_start)
@@ -137,7 +137,7 @@ class InPlace(Guide):
         machines = self.start_apache("zk1", "zk2", "zk3", settings=with_super_user())
         witnesses = self.witnesses(machines)
         self.prepare(*machines)
-        [replace] = blocks(PAGE, "Without systemd")
+        [replace] = scripts(PAGE, "Without systemd")
         for machine in self.leader_last(machines):
             machine.unpack_archive()
             self.assertRegex(machine.run(replace), r"(?m)^Mode: (leader|follower)$")
@@ -149,13 +149,13 @@ class InPlace(Guide):
         witnesses = self.witnesses(machines)
         self.prepare(*machines)
         first = next(self.leader_last(machines))
-        replace, _ = blocks(PAGE, "In place")
+        replace, _ = scripts(PAGE, "In place")
         *replace, _ = replace.splitlines()
         first.write("etc/zookeeper/conf/zoo.cfg", SETTINGS + VOTERS + "electionAlg=1\n")
         first.run("\n".join(replace))
         self.assertIn("electionAlg", first.run("! paddockd --probe ready /etc/paddock/zoo.cfg; cat /var/log/paddockd.log"))
         first.write("etc/zookeeper/conf/zoo.cfg", SETTINGS + VOTERS)
-        [give_back] = blocks(PAGE, "If a server does not become ready")
+        [give_back] = scripts(PAGE, "If a server does not become ready")
         first.run(give_back.replace("disable --now paddockd", "disable --now paddockd || true"))  # systemd does not mind one that has ended
         first.run("until zkServer.sh status; do sleep 0.2; done")
         self.watch_step(first, witnesses)
@@ -168,8 +168,8 @@ class OnNewMachines(Guide):
         addresses = [machine.address for machine in machines]
         witnesses = self.witnesses(machines)
         self.prepare(*machines)
-        fetch, stop, start = blocks(PAGE, "On new machines")
-        install, *_ = blocks(PAGE, "Before you begin")[0].splitlines()
+        fetch, stop, start = scripts(PAGE, "On new machines")
+        install, *_ = scripts(PAGE, "Before you begin")[0].splitlines()
         for number, old in enumerate(self.leader_last(machines), 1):
             [new] = self.add_machines(f"new{number}")
             new.run(install)
@@ -190,8 +190,8 @@ class OnNewMachines(Guide):
         new = self.add_machines("zk4", "zk5", "zk6")
         witnesses = self.witnesses([*old, *new])
         self.prepare(*old)
-        _, join, leave = blocks(PAGE, "Under new names")
-        install, *_ = blocks(PAGE, "Before you begin")[0].splitlines()
+        _, join, leave = scripts(PAGE, "Under new names")
+        install, *_ = scripts(PAGE, "Before you begin")[0].splitlines()
         for number, machine in enumerate(new, 4):
             machine.run(install)
             machine.run(join.replace("N=4 NEW=zk4", f"N={number} NEW={machine.name}").replace("SECRET", PASSWORD))
@@ -209,7 +209,7 @@ class OneServer(Guide):
         [machine] = self.start_apache("zk1", voters="")
         witnesses = self.witnesses([machine])
         self.prepare(machine)
-        replace, _ = blocks(PAGE, "In place")
+        replace, _ = scripts(PAGE, "In place")
         self.assertRegex(machine.run(replace), r"(?m)^ready: .*Mode: standalone$")
         witnesses.wait_progress()
         witnesses.signal()

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Follows docs/operating.md on three machines: its commands, as they stand there, and what it says between them. Likewise the
+"""Checks on three machines what docs/operating.md says between its commands, which tests/manual/jobs.py replays. Also runs the
 commands of docs/monitoring.md and docs/recovery.md, the first ensemble of docs/security.md, and the recovery of docs/backup.md.
 
   operating.py SERVER [--directory DIR] [test names]         SERVER: a paddockd
@@ -17,6 +17,7 @@ from harness import cases
 from harness.tree import read_tree
 from machines import REPOSITORY, SETTINGS, Network
 from manual.pages import blocks
+from manual.transcripts import scripts
 from partition import enter_namespaces
 from witnesses import Witnesses
 
@@ -74,16 +75,9 @@ class Operating(cases.ServerCase):
     def trees(self):
         return [read_tree((machine.address, 2181), ignore=("/zookeeper/config",)) for machine in self.machines]
 
-    def test_an_ensemble_is_bootstrapped_with_the_configuration_of_the_page(self):
-        configuration, commands = blocks(PAGE, "Bootstrap")
-        for number, machine in enumerate(self.machines, 1):
-            machine.write("etc/paddock/zoo.cfg", configuration + "\n")
-            machine.run(commands.replace("echo 1", f"echo {number}"))
-        self.wait_healthy()
-
     def test_a_first_ensemble_with_tls_is_backed_up_and_recovers_from_the_loss_of_all_disks(self):
         issue, install, settings, health = blocks(SECURITY, "A first ensemble with TLS")
-        configuration, start = blocks(PAGE, "Bootstrap")
+        configuration, _ = blocks(PAGE, "Bootstrap")
         [restore] = blocks(BACKUP, "Recover from the loss of all disks")
         _, timer = blocks(BACKUP, "Over TLS")
         first = self.machines[0]
@@ -92,7 +86,7 @@ class Operating(cases.ServerCase):
         for number, machine in enumerate(self.machines, 1):
             machine.run(here + install.replace("zk1", machine.name))
             machine.write("etc/paddock/zoo.cfg", configuration.replace("clientPort=2181", settings) + "\n")
-            machine.run(start.replace("echo 1", f"echo {number}"))
+            machine.run(f"echo {number} >/var/lib/paddock/myid; systemctl start paddockd")
         shell = health.removesuffix(" health")
         serving = f"{here}until [ $({health} | grep -cE ' (leader|follower) ') = 3 ]; do sleep 0.2; done\n"
         backups = self.directory.resolve() / "backups"
@@ -131,35 +125,25 @@ class Operating(cases.ServerCase):
         self.wait_healthy()
         witnesses = Witnesses(self, self.network.paddock / "paddock", [machine.address for machine in self.machines])
         witnesses.wait_progress()
-        [maintain] = blocks(PAGE, "Stopping a server for maintenance")
-        self.assertIn("zk1:2181 is drained: stop it now", self.machines[0].run(maintain))
-        self.wait_healthy()
         witnesses.signal()
 
         is_over = threading.Event()
         served = threading.Thread(target=self.network.serve_ssh, args=[is_over])
         served.start()
         try:
-            [restart] = blocks(PAGE, "Rolling restart")
+            [restart] = scripts(PAGE, "Rolling restart")
+            restart = f"export PADDOCK_SERVER={ALL}\n" + restart.replace("2281", "2181").replace("root@", "")
             self.assertTrue(restart.endswith(" balance"))
             told = self.machines[0].run(restart + " --yes || [ $? = 1 ]")  # clients go where they like
         finally:
             is_over.set()
             served.join()
-        self.assertEqual(re.findall(r"(zk\d):2181 is drained: stop it now", told), ["zk2", "zk3", "zk1"])
+        self.assertEqual(re.findall(r"(zk\d):2181 is drained: stop it now", told), ["zk1", "zk2", "zk3"])
         witnesses.signal()
         witnesses.finish()
         trees = self.trees()
         witnesses.check_tree(trees[0])
         self.assertEqual(trees, trees[:1] * 3)
-
-    def test_settings_change_while_a_server_runs(self):
-        self.start()
-        self.wait_healthy()
-        [change] = blocks(PAGE, "Changing settings")
-        self.configure(self.machines[0], more="maxClientCnxns=77\n")
-        self.assertNotIn("no server would start", self.machines[0].run(change))
-        self.wait_said(self.machines[0], "maxClientCnxns")
 
     def test_a_machine_is_replaced(self):
         self.start()

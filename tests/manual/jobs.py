@@ -164,7 +164,8 @@ class SecureEnsemble(JobCase):
 
     def throttle_a_client(self):
         host = self.hosts["app1"]
-        flood = self.spawn(host, "until [ -e repaired ]; do echo get /web/greeting; done | paddock --profile /etc/web/web.profile --stop >/dev/null")
+        reads = "until [ -e repaired ]; do printf '%-1000s\\n' 'get /web/greeting'; done"  # few of these long lines fit into the pipe
+        flood = self.spawn(host, f"{reads} | paddock --profile /etc/web/web.profile --stop >/dev/null")
         self.wait_until("paddock top --once -n 1", r"x509:CN=web +([6-9]\d|100) ")
         find, limit, release = blocks(OPERATING, "Finding and throttling a client")
         self.assertIn(f"\n{host.addresses[0]} ", self.replay(find))
@@ -295,7 +296,8 @@ class Migration(JobCase):
         self.do(self.migrate, self.remove_zookeeper)
 
     def start_zookeeper(self):
-        members = "quorumListenOnAllIPs=true\n" + "".join(f"server.{n}={name}:2888:3888\n" for n, name in enumerate(FIRST, 1))
+        # ZooKeeper 3.8.0 does not reliably form an ensemble from names that resolve to 127.0.1.1, even with quorumListenOnAllIPs.
+        members = "".join(f"server.{n}={self.hosts[name].addresses[0]}:2888:3888\n" for n, name in enumerate(FIRST, 1))
         for number, name in enumerate(FIRST, 1):
             self.hosts[name].run("cat >/etc/systemd/system/zookeeper.service", typed=ZOOKEEPER_UNIT)
             self.hosts[name].run(f"""cd /etc/zookeeper/conf
