@@ -1,8 +1,9 @@
 """Hosts like an operator's, on which the manual's commands run as printed.
 
-Each has its own network, name, /etc, /usr/bin, /var/lib and /var/log, and the files of the Debian packages. Its own name resolves to 127.0.1.1, and
-the others' to an IPv4 and an IPv6 address. The service runs as the user paddock, so this needs real root, unlike tests/interop/machines.py. `apt`,
-`scp`, `ssh` and `systemctl` are in stand_ins. Call isolate() first; no process and no mount then outlives the test.
+Each has its own network, name, processes, /etc, /usr/bin, /var/lib and /var/log, and the files of the Debian packages. Its own name resolves to
+127.0.1.1, and the others' to an IPv4 and an IPv6 address. Only the first host can use ssh, because it sees the processes of all. The service runs as
+the user paddock, so this needs real root, unlike tests/interop/machines.py. `apt`, `scp`, `ssh` and `systemctl` are in stand_ins. Call isolate()
+first; no process and no mount then outlives the test.
 """
 import os
 import shutil
@@ -33,7 +34,8 @@ mount --bind "$DISK/var/log" /var/log
 mount --bind "$DISK/var/lib" /var/lib
 hostname "$NAME"
 echo booted
-exec sleep infinity
+cat  # until the host is destroyed; meanwhile bash reaps the servers that have exited
+exit
 """
 
 
@@ -63,7 +65,8 @@ class Host:
         self.home = disk / "var/lib/home"  # where its commands start
         self.addresses = [f"10.9.0.{number}", *[f"fd00:9::{number}"] * HAS_IPV6]
         places = {"NAME": name, "DISK": disk, "LAYERS": REGISTRY / name, "STAND_INS": STAND_INS}
-        self.holder = subprocess.Popen(["unshare", "--mount", "--uts", "--net", "bash", "-ec", BOOT], stdout=subprocess.PIPE,
+        namespaces = ["--mount", "--uts", "--net", *["--pid", "--fork", "--mount-proc"] * (number > 1)]
+        self.holder = subprocess.Popen(["unshare", *namespaces, "bash", "-ec", BOOT], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                        env=places | {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin"})
         with self.holder.stdout as output:
             assert output.readline() == b"booted\n", f"{name} does not boot"
@@ -121,8 +124,7 @@ class Hosts(dict):
         """As a power failure: the host sends no further packet."""
         host = self.pop(name)
         ip(f"link del {host.link}")
-        host.run("cd /var/lib/systemd; shopt -s nullglob; for file in *.pid; do systemctl crash ${file%.pid}; done")
-        host.holder.kill()
+        host.holder.stdin.close()
         host.holder.wait()
         shutil.rmtree(REGISTRY / name)
 

@@ -104,18 +104,18 @@ class SecureEnsemble(JobCase):
         self.hosts.boot("app1", "app2")
         first, second = self.hosts["app1"], self.hosts["app2"]
         for host in (first, second):
-            host.run("cd /usr/local/bin; cat >report; chmod +x report", typed="#!/bin/sh\necho $$\n")
+            host.run("cd /usr/local/bin; cat >report; chmod +x report", typed="#!/bin/sh\necho $$ $HOLDER\n")
         distribute, crontab, holders = blocks(SECURE, CRON)
         self.replay(distribute)
         *_, user, command = crontab.split(maxsplit=6)
-        as_cron = f"exec env PATH=/usr/bin:/bin sh -c {shlex.quote('exec ' + command)}"
+        as_cron = f"exec env HOLDER=$$ PATH=/usr/bin:/bin sh -c {shlex.quote('exec ' + command)}"
         for early, late in ((first, second), (second, first)):
             holder = self.spawn(early, as_cron, user)
-            report = Path(f"/proc/{int(self.read_line(holder))}")
-            self.wait_for("the report has ended", lambda report=report: not report.exists(), TIMEOUT_S)
+            report_pid, holder_pid = map(int, self.read_line(holder).split())
+            early.run(f"while [ -e /proc/{report_pid} ]; do sleep 0.1; done")
             self.assertIn(f"`{late.run(as_cron, user=user, code=124).strip()}`", SECURE.read_text())
             self.replay(holders.replace("app1", early.name))
-            holder.terminate()  # instead of waiting for five minutes
+            early.run(f"kill {holder_pid}")  # instead of waiting for five minutes
             self.assertEqual(holder.wait(TIMEOUT_S), 0)
 
     def schedule_backups(self):

@@ -179,6 +179,7 @@ class Setup(EnsembleCase):
     def test_a_loopback_member_of_a_remote_server_does_not_get_the_login_of_a_profile(self):
         remote = "initLimit=10 syncLimit=5 standaloneEnabled=false 'server.1=0.0.0.0:2888:3888' 'server.2=127.0.0.1:2889:3889:observer;127.0.0.1:2181'"
         self.hosts["zk1"].run(f"printf '%s\\n' {remote} >>/etc/paddock/zoo.cfg; echo 1 >/var/lib/paddock/myid")
+        self.addCleanup(self.operator.run, "systemctl crash paddockd")
         for name in ("zk1", "operator"):
             self.hosts[name].run(f"systemctl start paddockd; paddock -t {TIMEOUT_S} ls /")
         self.shell("umask 077; printf '%s\\n' server=zk1:2181 digest=ann password=secret >p")
