@@ -24,7 +24,7 @@ from manual.secure_ensemble import AS_WEB, FIRST, TIMEOUT_S, EnsembleCase
 from manual.transcripts import first_missing_line, scripts, steps
 
 SECURE, OPERATING, BACKUP, UNDO, SECURITY, UPGRADING, MIGRATING = (
-    TOP / f"docs/{name}.md" for name in ("secure-ensemble", "operating", "backup", "undo", "security", "upgrading", "migrating"))
+    TOP / "docs" / f"{name}.md" for name in ("secure-ensemble", "operating", "backup", "undo", "security", "upgrading", "migrating"))
 CRON = "Run a cron job on one of several hosts"
 PLAIN_SERVERS = "zk1:2181,zk2:2181,zk3:2181"
 # For the writer where zk2 is destroyed, because kazoo can spend its whole session timeout on a silent host.
