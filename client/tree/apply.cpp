@@ -34,6 +34,12 @@ struct Task : Step {
   }
   bool had_children() const { return present != nullptr && present->stat.num_children > 0; }
   size_t bytes() const { return path().size() + (wanted != nullptr ? wanted->bytes().size() : 0); }
+  // Only one of the data and the ACL is written, and that combination has more readers than the data had.
+  bool is_left_exposed() const {
+    if (kind != Kind::change) return false;
+    if (!has_new_acl) return may_have_new_data && adds_readers(wanted->acl, present->acl);
+    return !has_new_data && wanted->data != present->data && adds_readers(present->acl, wanted->acl);
+  }
 
   int64_t czxid = 0;  // what the plan saw, updated by the writer's own requests
   int32_t version = 0;
@@ -42,6 +48,8 @@ struct Task : Step {
   bool is_removed = false;
   bool is_created = false;
   bool has_new_acl = false;
+  bool has_new_data = false;
+  bool may_have_new_data = false;  // also if the request was not answered
   bool starts_empty = false;
   bool starts_closed = false;
 };
@@ -79,6 +87,10 @@ class Writer {
     if (!error) error = set_acls(is_last && (policy_.is_restore || postponed_.empty()));
     if (!error && (!postponed_.empty() || !counters_.empty())) error = take_steps(Round::last);
     if (!error) error = set_acls(is_last);
+    if (policy_.is_restore) {
+      for (const Task* const task : select(std::mem_fn(&Task::is_left_exposed)))
+        report_.exposed.add(task->path());
+    }
     for (Task* const task : select([](const Task& one) { return one.is_closed; })) {
       if (is_last) report_.closed.add(task->path());
       task->wanted = &unfinished_nodes_.emplace_back(Node{task->path(), {}, acl_of(*task)});
@@ -140,7 +152,7 @@ class Writer {
   }
 
   void succeed(OpCode op, Task& task) {
-    if (std::exchange(task.exposes, false)) report_.exposed.add(task.path());
+    if (!policy_.is_restore && std::exchange(task.exposes, false)) report_.exposed.add(task.path());
     if (op == OpCode::create || op == OpCode::set_acl) {
       task.has_new_acl = true;
       task.is_closed = std::exchange(task.starts_closed, false);
@@ -151,6 +163,7 @@ class Writer {
       ++(task.kind == Kind::create ? report_.created : report_.changed);
     } else if (op == OpCode::set_data) {
       task.sets_data = false;
+      task.has_new_data = task.may_have_new_data = true;
       if (!task.is_created) ++report_.changed;
     } else if (op == OpCode::set_acl) {
       if (std::exchange(task.sets_acl, false)) ++report_.acls;
@@ -185,6 +198,7 @@ class Writer {
     for (size_t i = 0; i < batch.size(); ++i) {
       const ErrorCode err = responses[i].err;
       if (settle(op, *batch[i], responses[i])) continue;
+      if (op == OpCode::set_data && is_unanswered(err)) batch[i]->may_have_new_data = true;
       // An oversized request closes the connection, which also fails the requests around it.
       const size_t bytes = op == OpCode::create || op == OpCode::set_data ? batch[i]->bytes() : 0;
       if (!error || (error->err == ErrorCode::connection_loss && bytes > error->bytes))
@@ -326,14 +340,23 @@ class Writer {
     return {};
   }
 
-  // Sets a narrower ACL before the data that it protects. A restore does so only if that ACL permits its
-  // remaining steps, because the next plan would not recognize a temporary one on an existing node.
+  // The probe always fails, and the server checks the ACL and the permission before the version.
+  bool is_acl_refused(const Task& task) {
+    const ErrorCode err =
+        session_.send({{OpCode::set_acl, task.path(), {}, kImpossibleVersion, acl_of(task)}})[0].err;
+    return err == ErrorCode::no_auth || err == ErrorCode::invalid_acl;
+  }
+
+  // Sets a narrower ACL before the data that it protects, so that a refusal also keeps the data back. A
+  // restore defers an ACL that the server accepts but that forbids the remaining steps, because the next plan
+  // would not recognize a temporary one on an existing node.
   Error protect() {
     Tasks all;
     for (Task* const task : select([](const Task& one) { return one.sets_data && one.sets_acl; })) {
       if (!adds_readers(task->wanted->acl, task->present->acl)) continue;
       if (Error error = choose_acl(*task)) return error;
-      if (!policy_.is_restore || !std::exchange(task->starts_closed, false)) all.push_back(task);
+      const bool must_defer = policy_.is_restore && std::exchange(task->starts_closed, false);
+      if (!must_defer || is_acl_refused(*task)) all.push_back(task);
     }
     return each(OpCode::set_acl, "changed", all);
   }

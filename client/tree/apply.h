@@ -25,13 +25,16 @@ struct Tally {
   void add(const std::string& path) {
     if (count++ == 0) first = path;
   }
+  std::string text() const {
+    return count == 1 ? first : first + " and " + std::to_string(count - 1) + " more";
+  }
 };
 
 struct Report {
   size_t created = 0, changed = 0, unchanged = 0, deleted = 0, acls = 0;
   std::vector<Skip> skips;
   std::vector<Counter> short_counters;  // too far behind to catch up
-  Tally exposed;                        // Step::exposes
+  Tally exposed;                        // Step::exposes; in a restore, only if the step is half done
   Tally closed;                         // nodes that still have a temporary ACL
   Error error;
 };

@@ -122,11 +122,32 @@ class Rules(TreeCase):
         self.assertEqual(self.trees.read("/open"), self.trees.read("/s"))
 
     def test_a_restore_does_not_write_a_secret_whose_acl_it_may_not_set(self):
-        self.trees.put("/s", {"": Node(b"secret", [(31, "ip", "127.0.0.1")])})
+        for path, perms in (("/writable", 31), ("/read-only", 17)):
+            self.trees.put(path, {"": Node(b"secret", [(perms, "ip", "127.0.0.1")])})
+            point = hex(self.trees.last_zxid)
+            self.out("-c", f"setAcl {path} world:anyone:cdrw\nset {path} public")
+            self.assert_exits(4, ("restore", "--yes", "--at", point, path))
+            self.assertEqual(self.trees.read(path)[""].data, b"public")
+
+    def test_a_restore_that_stops_between_a_secret_and_its_acl_says_so(self):
+        server = self.start_server("quotas", enforceQuota="true")
+        trees, there = Trees(server), ("-s", f"127.0.0.1:{server.port}")
+        self.addCleanup(trees.close)
+        secret = Node(b"secret", [(17, "ip", "127.0.0.1")])
+        trees.put("/s", {"": b"", "/key": secret, "/large": b"x" * 100})
+        restore = (*there, "restore", "--yes", "--at", hex(trees.last_zxid), "/s")
+        self.out(*there, "-c", "setAcl /s/key world:anyone:cdrwa\nset /s/key public\nset /s/large x\nsetquota -B 10 /s/large")
+        self.assert_exits(1, restore, "readable by others in /s/key,")
+        self.assertEqual(trees.read("/s/key"), {"": Node(b"secret")})
+        self.out(*there, "delquota", "/s/large")
+        code, _, err = self.run_shell(*restore)
+        self.assertEqual((code, "Warning" in err, trees.read("/s/key")), (0, False, {"": secret}), err)
+
+    def test_a_restore_that_widens_an_acl_but_may_not_replace_the_secret_says_so(self):
+        self.trees.put("/s", {"": Node(b"public", [(17, "world", "anyone")])})
         point = hex(self.trees.last_zxid)
-        self.out(*OWNER, "-c", "set /s public\nsetAcl /s world:anyone:cdrw")
-        self.assert_exits(4, (*OWNER, "restore", "--yes", "--at", point, "/s"))
-        self.assertEqual(self.trees.read("/s")[""].data, b"public")
+        self.out("-c", "setAcl /s ip:127.0.0.1:rwa\nset /s secret\nsetAcl /s ip:127.0.0.1:ra")
+        self.assert_exits(4, ("restore", "--yes", "--at", point, "/s"), "readable by others in /s,")
 
     def test_mirror_replaces_a_temporary_or_forbidding_acl_above_many_nodes(self):
         self.trees.put("/s", {"": Node(b"", PRIVATE), **MANY})

@@ -80,10 +80,6 @@ bool confirm_destination(Shell& shell, const std::string& typed, const Place& to
   return shell.read_line("Copy to that znode? Type yes: ", answer) && answer == "yes";
 }
 
-std::string tally_text(const tree::Tally& nodes) {
-  return nodes.count == 1 ? nodes.first : fmt::format("{} and {} more", nodes.first, nodes.count - 1);
-}
-
 // An export skips nothing.
 tree::Report export_tree(Shell& shell, const tree::Source& source, const Place& to, bool acls, auto&& sink) {
   tree::Tally masked;
@@ -97,7 +93,7 @@ tree::Report export_tree(Shell& shell, const tree::Source& source, const Place& 
   });
   if (!error) error = reported(sink.finish());
   if (!error && masked.count > 0) {
-    shell.complain("Warning: -a cannot load the masked digests of " + tally_text(masked) +
+    shell.complain("Warning: -a cannot load the masked digests of " + masked.text() +
                    ". Export with a login that has ADMIN there (--digest)");
   }
   tree::Report report = sink.counts();
@@ -178,12 +174,12 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
                          DirectorySink(shell, to.path, {policy.overwrites, policy.deletes, policy.acls}));
   }
   if (report.exposed.count > 0) {
-    shell.complain("Warning: protected data is now readable by others in " + tally_text(report.exposed) +
+    shell.complain("Warning: protected data is now readable by others in " + report.exposed.text() +
                    (policy.acls ? ". -a has replaced the ACLs" : ". To copy the ACLs too, use -a"));
   }
   const ExitCode code = show_copy_skips(shell, report.skips);
   if (report.closed.count > 0)
-    shell.complain("A temporary ACL remains on " + tally_text(report.closed) + ". mirror -a replaces it");
+    shell.complain("A temporary ACL remains on " + report.closed.text() + ". mirror -a replaces it");
   if (report.error) return report_error(shell, report.error);
   const std::string summary = fmt::format("{} created, {} changed, {} unchanged, {} deleted", report.created,
                                           report.changed, report.unchanged, report.deleted);

@@ -95,6 +95,10 @@ ExitCode show_subtree_problems(Shell& shell, const tree::Report& report, const s
         "{}: new sequential nodes there may get numbers below {:010}, because its counter is {} short", path,
         next, missing));
   }
+  if (report.exposed.count > 0) {
+    shell.complain("Warning: protected data may now be readable by others in " + report.exposed.text() +
+                   ", because only the data or only the ACL was restored. Finish the restore, or use setAcl");
+  }
   if (!report.error) return code;
   code = report_error(shell, report.error);
   shell.complain("The restore is incomplete. To finish it, run the same command again with --at " + at);
