@@ -110,7 +110,7 @@ ExitCode show_summary(Shell& shell, const TreeOnDisk& tree, const std::string& p
 }
 
 ExitCode show_drawing(Shell& shell, const TreeOnDisk& tree, const std::string& path,
-                      const TreeLimits& limits) {
+                      const tree::WalkLimits& limits) {
   const auto nodes = nodes_of(tree.state->tree(), path, limits);
   if (shell.out().format() == shell::Format::plain) {
     shell.out().show(shell::draw_tree(path, nodes), {});
@@ -135,7 +135,7 @@ std::string plain_node(const tree::Node& node, const jute::Buffer& data) {
   return fmt::format("{}\n{}\n{}\n", node.path, shell::stat_text(node.stat), text);
 }
 
-ExitCode show_nodes(Shell& shell, const TreeOnDisk& tree, const std::string& path, const TreeLimits& limits) {
+ExitCode show_nodes(Shell& shell, const TreeOnDisk& tree, const std::string& path, const tree::WalkLimits& limits) {
   const znode::Tree& nodes = tree.state->tree();
   for (const tree::Node& found : nodes_of(nodes, path, limits)) {
     if (shell::interrupt::requested()) return shell.interrupted();

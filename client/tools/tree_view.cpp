@@ -1,7 +1,6 @@
 #include "client/tools/tree_view.h"
 
 #include <algorithm>
-#include <functional>
 
 namespace paddock::client::tools {
 namespace {
@@ -25,7 +24,7 @@ std::vector<Row> largest(const tree::Nodes& nodes, size_t rows, int32_t Stat::*f
 
 }  // namespace
 
-tree::Nodes nodes_of(const znode::Tree& tree, const std::string& path, const TreeLimits& limits) {
+tree::Nodes nodes_of(const znode::Tree& tree, const std::string& path, const tree::WalkLimits& limits) {
   tree::Nodes nodes;
   const tree::Reader read = [&](std::vector<tree::Visit>& batch) {
     for (tree::Visit& visit : batch) {

@@ -11,10 +11,8 @@
 
 namespace paddock::client::tools {
 
-using TreeLimits = tree::WalkLimits;
-
 // `path` and what is below it. Requires: it is there.
-tree::Nodes nodes_of(const znode::Tree& tree, const std::string& path, const TreeLimits& limits = {});
+tree::Nodes nodes_of(const znode::Tree& tree, const std::string& path, const tree::WalkLimits& limits = {});
 
 struct TreeSummary {
   size_t nodes = 0;

@@ -325,11 +325,8 @@ class Writer {
       if (task.kind == Kind::replace) return for_replacement;
       return task.kind == Kind::remove && task.is_below_replaced == for_replacement;
     });
-    const auto is_refusal = [](const Skip& one) {
-      return one.reason == Skip::Reason::denied || one.reason == Skip::Reason::unreadable;
-    };
     if (policy_.is_restore || all.empty() ||
-        (postponed_.empty() && std::ranges::none_of(report_.skips, is_refusal)))
+        (postponed_.empty() && std::ranges::none_of(report_.skips, &Skip::lacks_permission)))
       return each(OpCode::remove, "deleted", Tasks(all.rbegin(), all.rend()));
     // A node that was renamed in the source would lose its only copy.
     for (const Task* const task : all) {

@@ -81,6 +81,8 @@ struct Skip {
   };
   Reason reason = Reason::unreadable;
   std::string path;
+
+  bool lacks_permission() const { return reason == Reason::denied || reason == Reason::unreadable; }
 };
 
 struct Plan {

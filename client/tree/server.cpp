@@ -162,10 +162,9 @@ Error read_values(Session& session, PackedNodes& listed, bool allows_hidden, con
   return error ? error : flush();
 }
 
-Error read_trees(Session& session, std::vector<std::string> roots, const ListOptions& options,
-                 const Take& take) {
+Error read_tree(Session& session, const std::string& root, const ListOptions& options, const Take& take) {
   PackedNodes listed;
-  const Error error = walk(std::move(roots), server_reader(session, options), [&](Node&& node) {
+  const Error error = walk({root}, server_reader(session, options), [&](Node&& node) {
     listed.add(node);
     return Error();
   });

@@ -58,8 +58,7 @@ struct ListOptions {
 Reader server_reader(Session& session, const ListOptions& options = {});
 // Drains `listed`, and adds the data to its nodes. Only a few megabytes are in memory at a time.
 Error read_values(Session& session, PackedNodes& listed, bool allows_hidden, const Take& take);
-// Lists the subtrees, and then reads their data. It delivers nothing unless the listing succeeds.
-Error read_trees(Session& session, std::vector<std::string> roots, const ListOptions& options,
-                 const Take& take);
+// Lists the subtree, and then reads its data. It delivers nothing unless the listing succeeds.
+Error read_tree(Session& session, const std::string& root, const ListOptions& options, const Take& take);
 
 }  // namespace paddock::client::tree

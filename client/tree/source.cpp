@@ -36,16 +36,6 @@ Take append_to(Nodes& nodes) {
   };
 }
 
-Error collect(const Source& source, std::string_view root, Nodes& nodes) {
-  Error error = source([&](Node&& node) {
-    node.path = path_in(root, node.path);
-    if (node.state != State::omitted) nodes.push_back(std::move(node));
-    return Error();
-  });
-  sort_nodes(nodes);
-  return error;
-}
-
 // Each batch holds the first unread nodes in tree order, so few nodes wait to be delivered.
 Error walk(std::vector<std::string> roots, const Reader& read, const Take& take, const WalkLimits& limits) {
   struct Siblings {

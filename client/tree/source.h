@@ -17,8 +17,6 @@ using Source = std::function<Error(const Take&)>;
 
 // Appends each node to `nodes`.
 Take append_to(Nodes& nodes);
-// Reads all nodes that are not omitted, with absolute paths below `root`, in tree order.
-Error collect(const Source& source, std::string_view root, Nodes& nodes);
 
 struct Visit {
   Node node;

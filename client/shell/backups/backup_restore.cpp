@@ -51,7 +51,7 @@ struct RestoreForecast {
 RestoreForecast further_changes(const RestoreForecast& all, const RestoreForecast& known) {
   RestoreForecast further;
   for (const auto kind : {&RestoreForecast::created, &RestoreForecast::changed, &RestoreForecast::deleted})
-    std::ranges::set_difference(all.*kind, known.*kind, std::back_inserter(further.*kind), tree_less);
+    std::ranges::set_difference(all.*kind, known.*kind, std::back_inserter(further.*kind), tree::tree_less);
   further.replaces_etcd = all.replaces_etcd && !known.replaces_etcd;
   return further;
 }

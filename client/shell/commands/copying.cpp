@@ -108,14 +108,7 @@ tree::Report export_tree(Shell& shell, const tree::Source& source, const Place& 
 // Names each skip, and the ways out.
 ExitCode show_copy_skips(Shell& shell, const std::vector<tree::Skip>& skips) {
   using Why = tree::Skip::Reason;
-  ExitCode code = skips.empty() ? ExitCode::ok : ExitCode::refused;
-  for (const tree::Skip& skip : skips) {
-    if (skip.reason == Why::denied || skip.reason == Why::unreadable) {
-      code = shell.refuse(ErrorCode::no_auth, skip.path);
-    } else {
-      shell.complain(tree::skip_text(skip));
-    }
-  }
+  const ExitCode code = show_skips(shell, skips);
   const auto has = [&](Why reason) { return std::ranges::count(skips, reason, &tree::Skip::reason) > 0; };
   if (has(Why::masked))
     shell.complain("To copy masked ACLs, read the source with a login that has ADMIN. Or omit -a");
@@ -125,9 +118,8 @@ ExitCode show_copy_skips(Shell& shell, const std::vector<tree::Skip>& skips) {
     shell.complain("Stop the clients that use these nodes, and run the command again");
   if (has(Why::omitted) || has(Why::system))
     shell.complain("To change a node that the source omits or that the servers own, name it directly");
-  return code == ExitCode::refused
-             ? shell.fail(code, fmt::format("The copy is incomplete: {} skipped", skips.size()))
-             : code;
+  if (code != ExitCode::ok || skips.empty()) return code;
+  return shell.fail(ExitCode::refused, fmt::format("The copy is incomplete: {} skipped", skips.size()));
 }
 
 ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, tree::Policy policy) {

@@ -72,7 +72,7 @@ ExitCode grep(Shell& shell, const Arguments& arguments) {
   note_walk_lacks_etcd(shell, path);
   TreeSession session(shell.zk());
   bool exists = false, any = false;
-  const tree::Error error = tree::read_trees(session, {path}, {}, [&](tree::Node&& node) {
+  const tree::Error error = tree::read_tree(session, path, {}, [&](tree::Node&& node) {
     exists = true;
     any = search_node(shell, arguments, pattern.value(), node) || any;
     return tree::Error();

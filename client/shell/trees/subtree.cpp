@@ -52,6 +52,18 @@ ExitCode report_error(Shell& shell, const tree::Error& error) {
   return shell.refuse_write(error->err, error->path, error->bytes);
 }
 
+ExitCode show_skips(Shell& shell, const std::vector<tree::Skip>& skips) {
+  ExitCode code = ExitCode::ok;
+  for (const tree::Skip& skip : skips) {
+    if (skip.lacks_permission()) {
+      code = shell.refuse(ErrorCode::no_auth, skip.path);
+    } else {
+      shell.complain(tree::skip_text(skip));
+    }
+  }
+  return code;
+}
+
 tree::Error reported(ExitCode code) {
   return code == ExitCode::ok ? tree::Error() : tree::Failure{.exit_code = static_cast<int>(code)};
 }

@@ -2,12 +2,12 @@
 #pragma once
 
 #include "client/shell/shell.h"
+#include "client/tree/plan.h"
 #include "client/tree/server.h"
 
 namespace paddock::client::shell {
 
 using tree::join_path;
-using tree::tree_less;
 
 // How many levels `path` lies below `root`. Requires: it is at or below it.
 size_t depth_below(std::string_view root, std::string_view path);
@@ -27,6 +27,8 @@ class TreeSession final : public tree::Session {
 
 // Prints the error, if there is one, and returns its exit code.
 ExitCode report_error(Shell& shell, const tree::Error& error);
+// Prints the skips of a write. Only a missing permission gives an exit code other than ok.
+ExitCode show_skips(Shell& shell, const std::vector<tree::Skip>& skips);
 // The error for a failure that has been printed, or none for ExitCode::ok.
 tree::Error reported(ExitCode code);
 

@@ -26,8 +26,8 @@ ExitCode read_present_subtree(Shell& shell, const SubtreeRestore& restore, PastT
     query.paths = {restore.root};
     if (const auto view = try_past(shell, query); !view || view.value.reach != PastReach::reached) {
       tree::sync(session);  // Apache ZooKeeper closes the connection, which may fail one more request
-      const tree::Error error = tree::read_trees(
-          session, {restore.root}, {.acls = true, .allows_hidden = true}, tree::append_to(present.nodes));
+      const tree::Error error = tree::read_tree(session, restore.root, {.acls = true, .allows_hidden = true},
+                                                tree::append_to(present.nodes));
       for (tree::Node& node : present.nodes)
         node.counter = sequence_counter(node.stat, CounterRule::zookeeper);
       return report_error(shell, error);
@@ -82,14 +82,7 @@ void show_subtree_plan(Shell& shell, const tree::Plan& plan, size_t most) {
 }
 
 ExitCode show_subtree_problems(Shell& shell, const tree::Report& report, const std::string& at) {
-  ExitCode code = ExitCode::ok;
-  for (const tree::Skip& skip : report.skips) {
-    if (skip.reason == tree::Skip::Reason::denied) {
-      code = shell.refuse(ErrorCode::no_auth, skip.path);
-    } else {
-      shell.complain(tree::skip_text(skip));
-    }
-  }
+  ExitCode code = show_skips(shell, report.skips);
   for (const auto& [path, next, missing] : report.short_counters) {
     shell.complain(fmt::format(
         "{}: new sequential nodes there may get numbers below {:010}, because its counter is {} short", path,

@@ -31,9 +31,9 @@ TEST_CASE("a tree is drawn with its lines, and says what is not shown") {
 }
 
 TEST_CASE("the order of a tree keeps what is below a node together") {
-  CHECK(tree_less("/a", "/a/b"));
-  CHECK(tree_less("/a/b", "/a-b"));
-  CHECK_FALSE(tree_less("/a-b", "/a/z"));
+  CHECK(tree::tree_less("/a", "/a/b"));
+  CHECK(tree::tree_less("/a/b", "/a-b"));
+  CHECK_FALSE(tree::tree_less("/a-b", "/a/z"));
   CHECK(depth_below("/", "/") == 0);
   CHECK(depth_below("/", "/a/b") == 2);
   CHECK(depth_below("/a", "/a/b") == 1);

@@ -28,7 +28,7 @@ const std::vector<std::string> kPaths = {"/app",     "/app/b", "/app/a", "/app/a
 TEST_CASE("nodes come in the order of a tree that is written down, within their limits") {
   znode::State state({});
   fill(state, kPaths);
-  const auto drawn = [&](const TreeLimits& limits) {
+  const auto drawn = [&](const tree::WalkLimits& limits) {
     return shell::draw_tree("/app", nodes_of(state.tree(), "/app", limits));
   };
   CHECK(drawn({}) == "/app\n├── a\n│   ├── x\n│   └── y\n├── b\n└── c");
