@@ -126,19 +126,22 @@ bool Connection::run_each(size_t count, StartOne start) {
 
 bool Connection::run_batch(size_t begin, size_t end, const std::shared_ptr<StartOne>& start) {
   const auto missing = std::make_shared<size_t>(end - begin);
-  const Answered answered = [this, missing](const std::function<void()>& store) {
+  // It keeps `start` alive, which owns the storage of the answers.
+  const auto answered = std::make_shared<const Answered>([this, missing, start](const std::function<void()>& store) {
     const std::scoped_lock guard(lock_);
     store();
     if (--*missing == 0) changed_.notify_all();
-  };
+  });
   std::unique_lock lock(lock_);
   boost::asio::post(io_, [this, begin, end, start, answered, fresh = fresh_] {
     const auto start_all = [&] {
-      for (size_t i = begin; i < end; ++i) (*start)(*client_, i, answered);
+      for (size_t i = begin; i < end; ++i) (*start)(*client_, i, *answered);
     };
     fresh ? client_->freshly(start_all) : start_all();
   });
-  return wait(lock, [&] { return *missing == 0; });
+  if (wait(lock, [&] { return *missing == 0; })) return true;
+  abandoned_.push_back(answered);
+  return false;
 }
 
 Outcome<NodeData> Connection::get(const std::string& path, bool watch) {

@@ -88,7 +88,7 @@ class Connection {
   void on_state(SessionState state);
   Status wait_for_session(bool diagnoses);
   // call_each() without its types: every file of the shell would otherwise compile all of it anew. False:
-  // given up, and answers may still come.
+  // given up, and answers may still come. `start` and its `answered` stay valid until the last one has.
   bool run_each(size_t count, StartOne start);
   // Starts [begin, end) and waits for their answers. False: given up.
   bool run_batch(size_t begin, size_t end, const std::shared_ptr<StartOne>& start);
@@ -108,6 +108,7 @@ class Connection {
   bool given_up_ = false;
   bool fresh_ = false;
   std::vector<Login> logins_;
+  std::vector<std::shared_ptr<const Answered>> abandoned_;  // batches that may still get answers
 
   boost::asio::io_context io_;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_ =

@@ -88,9 +88,9 @@ class ImportReader {
       for (size_t i = 0; i < requests.size(); ++i) requests[i].path = nodes.path(next + i);
       progress(requests.size());
       for (const tree::Response& response : session_.send(std::move(requests))) {
-        const tree::Node node = nodes.at(next++);
-        if (response.err != ErrorCode::ok) return tree::Failure{response.err, node.path};
-        if (response.stat != node.stat) return tree::Failure{ErrorCode::no_node, node.path};
+        if (response.err != ErrorCode::ok) return tree::Failure{response.err, nodes.at(next).path};
+        if (response.stat != nodes.stat(next)) return tree::Failure{ErrorCode::no_node, nodes.at(next).path};
+        ++next;
       }
     }
     return {};

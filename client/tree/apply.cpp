@@ -137,8 +137,10 @@ class Writer {
     return policy_.acls && !task.wanted->acl.empty() ? task.wanted->acl : open_acl();
   }
 
-  Request request_for(OpCode op, const Task& task) const {
-    Request request{op, task.path(), {}, op == OpCode::set_acl ? task.aversion : task.version};
+  void prepare(OpCode op, const Task& task, Request& request) const {
+    request.op = op;
+    request.path = task.path();
+    request.version = op == OpCode::set_acl ? task.aversion : task.version;
     const bool creates = op == OpCode::create;
     if (op == OpCode::set_data || (creates && !task.starts_empty)) request.data = task.wanted->data;
     if (op == OpCode::set_acl || (creates && policy_.acls)) request.acl = acl_of(task);
@@ -148,7 +150,6 @@ class Writer {
       for (const OwnedAcl& own : admitted_) request.acl.push_back({kPermAll, own.scheme, own.id});
     }
     if (creates && policy_.is_restore) request.type = task.wanted->type;
-    return request;
   }
 
   void succeed(OpCode op, Task& task) {
@@ -191,9 +192,8 @@ class Writer {
   Error send(OpCode op, Tasks batch) {
     Error error = op == OpCode::create ? Error() : drop_changed(op, batch);
     if (error) return error;
-    std::vector<Request> requests;
-    requests.reserve(batch.size());
-    for (const Task* const task : batch) requests.push_back(request_for(op, *task));
+    std::vector<Request> requests(batch.size());
+    for (size_t i = 0; i < batch.size(); ++i) prepare(op, *batch[i], requests[i]);
     const std::vector<Response> responses = session_.send(std::move(requests));
     for (size_t i = 0; i < batch.size(); ++i) {
       const ErrorCode err = responses[i].err;

@@ -80,35 +80,35 @@ void store_outcome(Outcome<T>& outcome, Response& response) {
 
 }  // namespace
 
-void start(Client& client, Request& request, std::shared_ptr<Response> response, const Completion& complete) {
-  auto store = [response = std::move(response), done = complete](auto&& outcome) {
-    done([&] { store_outcome(outcome, *response); });
+void start(Client& client, Request& request, Response& response, const Completion& complete) {
+  // Two references fit into a std::function without an allocation.
+  const auto store = [&response, &complete](auto&& outcome) {
+    complete([&] { store_outcome(outcome, response); });
   };
   std::string& path = request.path;
   switch (request.op) {
     case OpCode::get_data:
-      return client.get(std::move(path), false, std::move(store));
+      return client.get(std::move(path), false, store);
     case OpCode::get_acl:
-      return client.get_acl(std::move(path), std::move(store));
+      return client.get_acl(std::move(path), store);
     case OpCode::get_children2:
-      return client.children(std::move(path), false, std::move(store));
+      return client.children(std::move(path), false, store);
     case OpCode::who_am_i:
-      return client.who_am_i(std::move(store));
+      return client.who_am_i(store);
     case OpCode::create:
-      return client.create(std::move(path), std::move(request.data), create_options(request),
-                           std::move(store));
+      return client.create(std::move(path), std::move(request.data), create_options(request), store);
     case OpCode::set_data:
-      return client.set(std::move(path), std::move(request.data), request.version, std::move(store));
+      return client.set(std::move(path), std::move(request.data), request.version, store);
     case OpCode::set_acl:
-      return client.set_acl(std::move(path), std::move(request.acl), request.version, std::move(store));
+      return client.set_acl(std::move(path), std::move(request.acl), request.version, store);
     case OpCode::remove:
-      return client.remove(std::move(path), request.version, std::move(store));
+      return client.remove(std::move(path), request.version, store);
     case OpCode::sync:
-      return client.sync(std::move(path), std::move(store));
+      return client.sync(std::move(path), store);
     case OpCode::multi:
-      return client.multi(std::move(request.ops), std::move(store));
+      return client.multi(std::move(request.ops), store);
     default:
-      return client.exists(std::move(path), false, std::move(store));
+      return client.exists(std::move(path), false, store);
   }
 }
 

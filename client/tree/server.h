@@ -31,8 +31,8 @@ struct Response {
 
 // Runs `store` under the lock that protects the response.
 using Completion = std::function<void(const std::function<void()>& store)>;
-// Consumes `request`. Call it on the client's thread.
-void start(Client& client, Request& request, std::shared_ptr<Response> response, const Completion& complete);
+// Consumes `request`. Call it on the client's thread. `response` and `complete` must outlive the request.
+void start(Client& client, Request& request, Response& response, const Completion& complete);
 
 class Session {
  public:

@@ -9,17 +9,25 @@
 namespace paddock::client::tree {
 namespace {
 
-// In a record, it is followed by the path, the data, and the stat if there is one.
+// In a record, it is followed by the path and by the parts that it announces, in this order.
 struct RecordHeader {
-  int64_t type;
-  int64_t counter;
   uint32_t path_size;
   uint32_t acl;
   State state;
-  bool has_data;
-  bool has_stat;
-  bool has_type;
+  bool has_type : 1;
+  bool has_data : 1;
+  bool has_numbers : 1;  // the type and the counter, which are mostly 0
+  bool has_stat : 1;
 };
+
+void append_raw(std::string& record, const auto& value) {
+  record.append(reinterpret_cast<const char*>(&value), sizeof value);
+}
+
+void pop_raw(std::string_view& record, auto& value) {
+  record.remove_suffix(sizeof value);
+  std::memcpy(&value, record.data() + record.size(), sizeof value);
+}
 
 RecordHeader header_of(std::string_view record) {
   RecordHeader header{};
@@ -48,6 +56,13 @@ Error walk(std::vector<std::string> roots, const Reader& read, const Take& take,
   std::list<Node> waiting;
   std::vector<Siblings> unread;  // the first ones last
   if (!roots.empty()) unread.push_back({"", std::move(roots), waiting.emplace(waiting.end()), limits.depth});
+  const auto deliver_until = [&](std::list<Node>::iterator end) -> Error {
+    for (auto node = waiting.begin(); node != end; node = waiting.erase(node)) {
+      if (node->path.empty()) continue;
+      if (Error error = take(std::move(*node))) return error;
+    }
+    return {};
+  };
   std::vector<Visit> batch;
   std::vector<std::list<Node>::iterator> positions;
   for (; !unread.empty(); batch.clear(), positions.clear()) {
@@ -62,10 +77,16 @@ Error walk(std::vector<std::string> roots, const Reader& read, const Take& take,
     if (Error error = read(batch)) return error;
     const ptrdiff_t older = std::ssize(unread);
     for (size_t i = 0; i < batch.size(); ++i) {
-      if (batch[i].node.state == State::absent) continue;
-      Node& node = *waiting.insert(positions[i], std::move(batch[i].node));
-      std::vector<std::string>& names = batch[i].children;
-      if (batch[i].levels == 0) continue;
+      auto& [read_node, names, levels] = batch[i];
+      if (read_node.state == State::absent) continue;
+      // A leaf need not wait unless an earlier node of the batch has unread children.
+      if (names.empty() && std::ssize(unread) == older) {
+        if (Error error = deliver_until(positions[i])) return error;
+        if (Error error = take(std::move(read_node))) return error;
+        continue;
+      }
+      Node& node = *waiting.insert(positions[i], std::move(read_node));
+      if (levels == 0) continue;
       if (names.size() > limits.children) {
         node.left_out = static_cast<uint32_t>(names.size() - limits.children);
         std::nth_element(names.begin(), names.end() - node.left_out, names.end());
@@ -74,14 +95,10 @@ Error walk(std::vector<std::string> roots, const Reader& read, const Take& take,
       if (names.empty()) continue;
       if (!std::is_sorted(names.begin(), names.end())) std::sort(names.begin(), names.end());
       unread.push_back(
-          {join_path(node.path, ""), std::move(names), waiting.emplace(positions[i]), batch[i].levels - 1});
+          {join_path(node.path, ""), std::move(names), waiting.emplace(positions[i]), levels - 1});
     }
     std::reverse(unread.begin() + older, unread.end());
-    const auto end = unread.empty() ? waiting.end() : unread.back().end;
-    for (auto node = waiting.begin(); node != end; node = waiting.erase(node)) {
-      if (node->path.empty()) continue;
-      if (Error error = take(std::move(*node))) return error;
-    }
+    if (Error error = deliver_until(unread.empty() ? waiting.end() : unread.back().end)) return error;
   }
   return {};
 }
@@ -111,11 +128,14 @@ uint32_t PackedNodes::number_of(const std::vector<OwnedAcl>& acl) {
 
 void PackedNodes::add(const Node& node) {
   const auto path_size = static_cast<uint32_t>(node.path.size());
-  const RecordHeader header{node.type,  node.counter,          path_size,     number_of(node.acl),
-                            node.state, node.data.has_value(), node.has_stat, node.has_type};
-  buffer_.assign(reinterpret_cast<const char*>(&header), sizeof header).append(node.path);
-  if (header.has_data) buffer_.append(*node.data);
-  if (header.has_stat) buffer_.append(reinterpret_cast<const char*>(&node.stat), sizeof(Stat));
+  const bool has_numbers = node.type != 0 || node.counter != 0;
+  buffer_.clear();
+  append_raw(buffer_, RecordHeader{path_size, number_of(node.acl), node.state, node.has_type,
+                                   node.data.has_value(), has_numbers, node.has_stat});
+  buffer_.append(node.path).append(node.bytes());
+  if (has_numbers) append_raw(buffer_, node.type);
+  if (has_numbers) append_raw(buffer_, node.counter);
+  if (node.has_stat) append_raw(buffer_, node.stat);
   records_.push_back(packer_.copy(buffer_));
   slots_.clear();
 }
@@ -125,19 +145,25 @@ std::string_view PackedNodes::path_of(const Bytes& record) {
   return {bytes.data() + sizeof(RecordHeader), header_of(bytes).path_size};
 }
 
+Stat PackedNodes::stat(size_t index) const {
+  std::string_view bytes = records_[index].view();
+  Stat stat{};
+  pop_raw(bytes, stat);
+  return stat;
+}
+
 Node PackedNodes::unpack(const Bytes& record) const {
-  const std::string_view bytes = record.view();
+  std::string_view bytes = record.view();
   const RecordHeader header = header_of(bytes);
-  const char* const data = bytes.data() + sizeof header + header.path_size;
-  const char* const end = bytes.data() + bytes.size() - (header.has_stat ? sizeof(Stat) : 0);
-  Node node{.path = {data - header.path_size, header.path_size},
-            .type = header.type,
-            .counter = header.counter,
+  Node node{.path = {bytes.data() + sizeof header, header.path_size},
             .state = header.state,
             .has_stat = header.has_stat,
             .has_type = header.has_type};
-  if (header.has_data) node.data.emplace(data, static_cast<size_t>(end - data));
-  if (header.has_stat) std::memcpy(&node.stat, end, sizeof(Stat));
+  bytes.remove_prefix(sizeof header + header.path_size);
+  if (header.has_stat) pop_raw(bytes, node.stat);
+  if (header.has_numbers) pop_raw(bytes, node.counter);
+  if (header.has_numbers) pop_raw(bytes, node.type);
+  if (header.has_data) node.data.emplace(bytes.data(), bytes.size());
   if (header.acl != 0) node.acl = acls_[header.acl - 1];
   return node;
 }

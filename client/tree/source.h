@@ -55,6 +55,8 @@ class PackedNodes {
   void add(const Node& node);
   size_t size() const { return records_.size(); }
   std::string_view path(size_t index) const { return path_of(records_[index]); }
+  // Requires: the node has one.
+  Stat stat(size_t index) const;
   Node at(size_t index) const { return unpack(records_[index]); }
   // The index of the first node with this path. The first call after a change builds a hash table.
   std::optional<size_t> find(std::string_view wanted);

@@ -27,7 +27,7 @@ std::vector<tree::Response> TreeSession::send(std::vector<tree::Request> request
   if (interrupt::requested()) return std::vector<tree::Response>(count);
   const auto calls = std::make_shared<Calls>(Calls{std::move(requests), std::vector<tree::Response>(count)});
   const auto start = [calls](Client& client, size_t i, const tree::Completion& complete) {
-    tree::start(client, calls->requests[i], {calls, &calls->responses[i]}, complete);
+    tree::start(client, calls->requests[i], calls->responses[i], complete);
   };
   if (zk_.run_each(count, start)) return std::move(calls->responses);
   const std::scoped_lock guard(zk_.lock_);  // more responses may still arrive
