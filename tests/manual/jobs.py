@@ -12,6 +12,7 @@ import shlex
 import sys
 import time
 import unittest
+from ipaddress import ip_address
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -113,7 +114,9 @@ class SecureEnsemble(JobCase):
             holder = self.spawn(early, as_cron, user)
             report_pid, holder_pid = map(int, self.read_line(holder).split())
             early.run(f"while [ -e /proc/{report_pid} ]; do sleep 0.1; done")
-            self.assertIn(f"`{late.run(as_cron, user=user, code=124).strip()}`", SECURE.read_text())
+            refusal = late.run(as_cron, user=user, code=124).strip()
+            self.assertTrue(refusal)
+            self.assertIn(f"`{refusal}`", SECURE.read_text())
             self.replay(holders.replace("app1", early.name))
             early.run(f"kill {holder_pid}")  # instead of waiting for five minutes
             self.assertEqual(holder.wait(TIMEOUT_S), 0)
@@ -168,7 +171,8 @@ class SecureEnsemble(JobCase):
         flood = self.spawn(host, f"{reads} | paddock --profile /etc/web/web.profile --stop >/dev/null")
         self.wait_until("paddock top --once -n 1", r"x509:CN=web +([6-9]\d|100) ")
         find, limit, release = blocks(OPERATING, "Finding and throttling a client")
-        self.assertIn(f"\n{host.addresses[0]} ", self.replay(find))
+        listed = re.findall(r"(?m)^(\d+(?:\.\d+){3}|fd00:[0-9a-f:]+) ", self.replay(find))
+        self.assertTrue(set(map(ip_address, listed)) & set(map(ip_address, host.addresses)), listed)
         self.replay(limit)
         self.wait_until("paddock -o json limit list", '"delayed":[1-9]')
         self.check_writer()

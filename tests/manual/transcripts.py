@@ -12,6 +12,7 @@ VARIABLE = [(re.compile(pattern), name) for pattern, name in (
     (r"\d{4}-\d\d-\d\d[ T][\d:.+]*\d|\d{8}T\d{6}Z-[0-9a-f]{16}", "TIME"),
     (r"0x[0-9a-f]+|(?<=version=)[0-9a-f]+", "ID"),
     (r"\b(leader|follower)\b", "VOTER"),
+    (r"\bfd00:[0-9a-f:]+", "N"),  # a client can connect with IPv6 where the page shows IPv4
     (r"(?<![^ (])\d+(\.\d+)*\b", "N"),
     (r"(?<=N backup)s", ""),
 )]
