@@ -1,6 +1,5 @@
 // cp and mirror: trees from one place to another.
 #include <algorithm>
-#include <cctype>
 #include <filesystem>
 
 #include "client/shell/output/progress.h"
@@ -9,6 +8,7 @@
 #include "client/shell/trees/json_tree.h"
 #include "client/tree/apply.h"
 #include "protocol/base/paths.h"
+#include "protocol/base/text.h"
 
 namespace paddock::client::shell {
 namespace {
@@ -30,8 +30,7 @@ bool overlap(const Place& from, const Place& to) {
 
 // The spelling of the location that the user has probably meant, or nothing.
 std::string intended_location(const std::string& typed, bool is_at_root) {
-  std::string lower = typed;
-  for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const std::string lower = to_lower(typed);
   const std::string first = lower.substr(0, lower.find('/'));
   if (const size_t colon = first.find(':'); colon != std::string::npos) {
     const std::string prefix = first.substr(0, colon), rest = typed.substr(colon + 1);
