@@ -98,7 +98,7 @@ struct Plan {
 
 using PathSet = std::set<std::string, std::less<>>;
 
-// What the plan of one batch passes on to those of later batches.
+// The plan of one batch passes this state to those of later batches.
 struct PlanContext {
   PathSet left_alone;  // with their descendants
   PathSet records;     // directories of the agents' records
@@ -113,7 +113,7 @@ Plan make_plan(const Nodes& wanted, const Nodes& present, const Policy& policy);
 // Only other nodes show whether its children are the agents' records, so they belong in a late batch.
 bool may_hold_records(std::string_view path);
 
-// What a comparison covers besides the data. Each applies only if both nodes know it.
+// A comparison can cover these besides the data. Each applies only if both nodes know it.
 struct Aspects {
   bool acls = false;
   bool types = false;

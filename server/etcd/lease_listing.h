@@ -33,7 +33,7 @@ class LeaseListing {
   size_t size() const { return size_; }
   // The memory of its copy of the leases.
   size_t sort_bytes() const { return leases_.capacity() * sizeof(leases_.front()); }
-  // What the next send() will add to that.
+  // The next send() adds this many bytes to that.
   size_t next_sort_bytes() const {
     return lease_ == 0 && !is_measured_ && leases_.empty()
                ? store_.leases().all().size() * sizeof(leases_.front())

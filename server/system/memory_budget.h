@@ -32,7 +32,7 @@ struct MemoryBudget {
 // cause a warning or a refusal. `other_bytes`: all other memory in use. SIZE_MAX without a limit.
 size_t response_budget(int64_t limit_bytes, int64_t other_bytes);
 
-// What those responses may take before a client that still reads is disconnected. No wait can bound them if
+// Above this size of those responses, even a client that reads is disconnected. No wait can bound them if
 // their values change before they are sent. They stop before writes would be refused. 0 without a limit.
 size_t response_ceiling(int64_t limit_bytes, int64_t other_bytes, bool has_keyspace);
 

@@ -7,7 +7,7 @@ from manual.pages import blocks
 STEP = re.compile(r"^\$ (.*; do\n(?:.*\n)*?done$|(?:.*\\\n)*.*)((?:\n(?!\$ ).*)*)", re.MULTILINE)
 QUESTION = "Go on? Type yes: yes"  # only a terminal shows it
 
-# What differs from run to run. A number that is part of a name stays, as in zk1:2281 or server.4.
+# These values differ from run to run. A number that is part of a name stays, as in zk1:2281 or server.4.
 VARIABLE = [(re.compile(pattern), name) for pattern, name in (
     (r"\d{4}-\d\d-\d\d[ T][\d:.+]*\d|\d{8}T\d{6}Z-[0-9a-f]{16}", "TIME"),
     (r"0x[0-9a-f]+|(?<=version=)[0-9a-f]+", "ID"),

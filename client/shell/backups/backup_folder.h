@@ -12,7 +12,7 @@
 // 3. A block that a new backup has in common with others is read and compared; one that has rotted is
 //    replaced.
 // 4. ORDER may be missing, incomplete or name removed backups. Earlier versions do not write it.
-// 5. What root writes belongs to the folder's owner, and passes through no link inside the folder.
+// 5. Root gives its files to the folder's owner, and writes through no link inside the folder.
 #pragma once
 
 #include <cstdint>

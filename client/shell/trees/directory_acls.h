@@ -17,7 +17,7 @@ class DirectoryAcls {
  public:
   explicit DirectoryAcls(const std::filesystem::path& folder) : file_(folder / ".acl") {}
 
-  // What the file says about the subtree at `top`, if there is one. A fault: it cannot be read.
+  // Reads the ACLs of the subtree at `top`, if the file exists. Fails if it cannot be read.
   Status load(std::string_view top = {});
   // Replaces the file.
   Status save() const;

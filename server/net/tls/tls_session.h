@@ -41,7 +41,7 @@ class TlsSession {
   void shake_hands(boost::system::error_code& error);
   // As many bytes as there are, up to `space`. would_block: none now.
   size_t read_some(char* to, size_t space, boost::system::error_code& error);
-  // What would_block left unwritten must be the beginning of what the next call writes. With
+  // After would_block, the next call must begin with the bytes that were not written. With
   // `following_bytes`, the caller promises to write that much more at once if this call takes everything.
   size_t write_some(std::string_view bytes, boost::system::error_code& error, size_t following_bytes = 0);
 
