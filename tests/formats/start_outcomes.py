@@ -26,7 +26,7 @@ ROLES = {"standalone": ("standalone/1", False, ""),
          "standalone with dataLogDir": ("ensemble/1", True, ""),
          "member": ("standalone/1", False, MEMBERS),
          "member with dataLogDir": ("ensemble/1", True, MEMBERS)}
-SMALL_FILES = ["FORMAT", "BASE", "epochs", "HISTORY", "PLACE", "ID", "LOCK", "SCRUB", "BACKUP"]
+SMALL_FILES = ["FORMAT", "BASE", "epochs", "HISTORY", "PLACE", "ID", "DIRECTORY_ID", "LOCK", "SCRUB", "BACKUP"]
 MARKS = ["DAMAGE", "RESTORING", "IMPORTING", "IMPORTED", "EXPORTED", "INITIALIZED"]
 # DATA and LOG are the paddock directories of dataDir and dataLogDir.
 CHANGES = [
@@ -38,7 +38,7 @@ CHANGES = [
     "remove DATA",
     "remove LOG",
     "remove DATA, remove LOG",
-    *(f"corrupt DATA/{name}" for name in ["FORMAT", "BASE", "epochs", "HISTORY", "PLACE", "checkpoint/CURRENT"]),
+    *(f"corrupt DATA/{name}" for name in ["FORMAT", "BASE", "epochs", "HISTORY", "PLACE", "DIRECTORY_ID", "checkpoint/CURRENT"]),
     "corrupt LOG/wal/END.log.new",
     *(f"add DATA/{name}" for name in [*MARKS, "FORMAT.new", "recovery-request", "../initialize", "snapshot.7",
                                       "checkpoint.7/CURRENT", "damaged-1/epochs"]),
