@@ -186,7 +186,9 @@ class SecureEnsemble(JobCase):
 
     def grow_to_five(self):
         self.hosts.boot("zk4", "zk5")
+        before = self.starts()
         self.follow(SECURE, "Add servers")
+        self.assertEqual(self.starts(), before)
         self.voters = 5
 
     def add_an_observer(self):

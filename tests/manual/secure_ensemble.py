@@ -73,7 +73,8 @@ class EnsembleCase(cases.ServerCase):
         """
         run = host.run if host else self.enter
         outputs = []
-        for command, shown in steps(transcript):
+        # `break` keeps an operator's terminal open, but would hide the failure from this test.
+        for command, shown in steps(transcript.replace("|| break", "|| exit")):
             is_health = "health" in command.split()
             output = run(command, code=None if is_health else 1 if "diff" in command.split() else code)
             deadline = time.monotonic() + TIMEOUT_S
