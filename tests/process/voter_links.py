@@ -281,10 +281,8 @@ class Hosts(LinkCase):
 
 
 class MixedCase(LinkCase):
-    def check_stays_clean(self, ensemble, checked):
-        """Watches three more rounds of probes, which take longer than a failure needs to count."""
-        self.wait_health(ensemble, lambda health: health.links("ok") == checked and not health.findings)
-        offsets = {member: len(member.log_path.read_text()) for member in ensemble}
+    def watch_probes(self, ensemble):
+        """Waits for three more rounds of probes, which take longer than a failure needs to count."""
         ages = []
 
         def count_rounds():
@@ -292,6 +290,11 @@ class MixedCase(LinkCase):
             ages.extend(map(int, re.findall(r"Peer probe: 2\telection\t\S+\topen\t(\d+)", ensemble[1].words("srvr more"))))
             return sum(later < earlier for earlier, later in itertools.pairwise(ages))
         ensemble.wait_for("three rounds", lambda: count_rounds() >= 3, PATIENCE_S)
+
+    def check_stays_clean(self, ensemble, checked):
+        self.wait_health(ensemble, lambda health: health.links("ok") == checked and not health.findings)
+        offsets = {member: len(member.log_path.read_text()) for member in ensemble}
+        self.watch_probes(ensemble)
         for member in ensemble:
             log = member.log_path.read_text()
             self.assertNotRegex(log[offsets[member]:], NOISE)
@@ -308,6 +311,18 @@ class Apache(MixedCase):
         ensemble.kill(3)
         ensemble.wait_leader()
         self.check_stays_clean(ensemble.start(), {(1, 2), (2, 1)})
+
+    def test_its_quorum_port_is_not_probed_while_it_may_still_try_to_lead(self):
+        ensemble = self.make(kinds=[cases.options.server, cases.options.server, APACHE], settings={"syncLimit": 25, "initLimit": 300}).start()
+        ensemble.make_lead(3)
+        ensemble[3].pause()
+        ensemble.wait_for("another leader", lambda: any("Mode: leader" in ensemble[number].words("srvr") for number in (1, 2)))
+        self.watch_probes(ensemble)
+
+        def result():
+            return re.search(r"Peer probe: 3\tquorum\t\S+\t(\w+)", ensemble[1].words("srvr more"))[1]
+        self.assertEqual(result(), "unknown")
+        ensemble.wait_for("a probe after initLimit", lambda: result() == "open", PATIENCE_S)
 
 
 class PreviousRelease(MixedCase):

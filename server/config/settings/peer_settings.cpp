@@ -114,6 +114,7 @@ Result<PeerSettings> peer_settings_of(const config::Config& config, std::vector<
     settings.bind_retries = *retries;
   settings.election.self = self.id;
   settings.shares_port = config.flag("paddock.sharedPeerPort", false);
+  settings.init_limit_ms = int64_t{config.tick_ms} * config.init_limit_ticks;
   settings.election.own = election_addresses(self, settings.shares_port);
   settings.election.listen_port = static_cast<int32_t>(*listen_port);
   settings.election.listen_on_all = config.flag("quorumListenOnAllIPs", false);

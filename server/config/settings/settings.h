@@ -37,6 +37,7 @@ struct PeerSettings {
   // electionPortBindRetry: seconds to wait until the own address is one of this machine. 0: no limit
   int64_t bind_retries = 3;
   bool shares_port = false;  // paddock.sharedPeerPort
+  int64_t init_limit_ms = 0;
 };
 
 // Of the history of every node.

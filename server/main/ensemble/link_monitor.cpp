@@ -43,10 +43,11 @@ std::string dialled_text(const std::vector<net::PeerAddress>& addresses) {
 }  // namespace
 
 LinkMonitor::LinkMonitor(boost::asio::io_context& io, net::ElectionMeshOptions options, bool shares_port,
-                         const net::ElectionMesh& mesh, const zab::Engine& engine)
+                         int64_t init_limit_ms, const net::ElectionMesh& mesh, const zab::Engine& engine)
     : io_(io),
       options_(std::move(options)),
       shares_port_(shares_port),
+      init_limit_ms_(init_limit_ms),
       mesh_(mesh),
       engine_(engine),
       resolver_(io.get_executor()) {}
@@ -71,6 +72,7 @@ void LinkMonitor::heard(ServerId id, const quorum::Notification& message) {
   Peer& peer = peers_[id];
   peer.was_heard = true;
   if (peer.answers_hello) return;
+  peer.votes_for_itself = message.leader == id;
   const auto summary = zab::decode_log_summary(message.extension);
   peer.answers_hello = message.version == quorum::kReachabilityProbe ||
                        (summary && summary->promises != zab::LogSummary::Promises::unreported);
@@ -93,6 +95,7 @@ void LinkMonitor::restart(Peer& peer, int64_t delay_ms) const {
 void LinkMonitor::tick(Instant now) {
   now_ = now;
   if (!first_tick_ || engine_.status().phase() == zab::Phase::broadcast) last_served_ = now;
+  if (!first_tick_ || last_served_ != now) last_without_leader_ = now;
   if (!first_tick_) first_tick_ = now;
   const zab::Configs& configs = engine_.status().configs();
   const auto is_probed = [&](ServerId id) {
@@ -156,7 +159,11 @@ void LinkMonitor::check_quorum_port(ServerId id, Peer& peer) {
   const bool serves = last_served_ == now_;
   if (serves && engine_.status().leader() == id) return record({}, check);
   // Without a leader, any peer may have opened this port.
-  if (!serves && (!peer.answers_hello || now_ < last_served_.plus_ms(kLinkIntervalMs))) {
+  const bool is_electing = !serves && (!peer.answers_hello || now_ < last_served_.plus_ms(kLinkIntervalMs));
+  // Apache ZooKeeper sends no vote when it joins an established leader, so only time can end this.
+  const bool may_try_to_lead = !peer.answers_hello && peer.votes_for_itself &&
+                               now_ < last_without_leader_.plus_ms(init_limit_ms_ + kLinkIntervalMs);
+  if (is_electing || may_try_to_lead) {
     check = {};
     check.due = now_.plus_ms(kAfterElectionMs);
   } else if (!check.probe) {

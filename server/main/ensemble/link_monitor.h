@@ -8,7 +8,8 @@
 // 2. A peer gets a hello only if its votes show a release of Paddock that answers it. Apache ZooKeeper also
 //    logs a connection without one. So the election port of any other peer is probed only if the mesh has no
 //    connection to it or its own line differs, and only until it is known to work.
-// 3. A leader's quorum port is not probed by its followers.
+// 3. A leader's quorum port is not probed by its followers. A peer that would log the probe can also have
+//    that port open after a lost election, so it is spared for initLimit if its last vote is for itself.
 // 4. At most one probe is in flight for each port.
 #pragma once
 
@@ -34,7 +35,7 @@ class LinkMonitor {
  public:
   // `options`: those of `mesh`.
   LinkMonitor(boost::asio::io_context& io, net::ElectionMeshOptions options, bool shares_port,
-              const net::ElectionMesh& mesh, const zab::Engine& engine);
+              int64_t init_limit_ms, const net::ElectionMesh& mesh, const zab::Engine& engine);
 
   // --- What the mesh reports
   void peer_up(ServerId id);
@@ -64,6 +65,7 @@ class LinkMonitor {
     bool is_connected = false;
     bool is_heard = false;  // on this connection
     bool answers_hello = false;
+    bool votes_for_itself = false;
     bool may_have_moved = false;  // its own line has another address, and ours has not responded since
     bool has_accepted = false;    // a connection without a hello
     bool was_heard = false;       // since the last failed probe
@@ -83,12 +85,14 @@ class LinkMonitor {
   boost::asio::io_context& io_;
   const net::ElectionMeshOptions options_;
   const bool shares_port_;
+  const int64_t init_limit_ms_;
   const net::ElectionMesh& mesh_;
   const zab::Engine& engine_;
   std::map<ServerId, Peer> peers_;  // the voters, and whoever is connected and may become one
   std::optional<Instant> first_tick_;
   Instant now_;          // of the last tick
   Instant last_served_;  // or the first tick
+  Instant last_without_leader_;
   errands::Resolver resolver_;
   Instant loopback_due_;
   std::optional<reports::LoopbackReport> loopback_;
