@@ -69,6 +69,25 @@ bool grants(const std::vector<OwnedAcl>& acl, const std::vector<OwnedAcl>& ident
   return perms == 0;
 }
 
+// The ACL entries that admit a session with these identities to a closed node.
+std::vector<OwnedAcl> temporary_entries(std::vector<OwnedAcl> identities) {
+  const auto has = [&](std::string_view scheme) {
+    return std::ranges::count(identities, scheme, &OwnedAcl::scheme) > 0;
+  };
+  // "auth" would reveal a password's hash to the node's owner, also later in the change history.
+  if (has("digest")) {
+    // No login matches this entry. The super user needs it only to mark the node as closed.
+    if (has("super")) return {{0, "digest", "super:-"}};
+    for (const OwnedAcl& own : identities) {
+      if ((own.scheme == "x509" || own.scheme == "sasl") && !own.id.empty()) return {own};
+    }
+  }
+  // A login is preferred, because an address stands for every program on its host.
+  if (has("digest") || has("sasl") || has("x509")) return {{0, "auth", ""}};
+  std::erase_if(identities, [](const OwnedAcl& own) { return own.scheme != "ip"; });
+  return identities;
+}
+
 class Writer {
  public:
   Writer(Session& session, const Policy& policy, Report& report)
@@ -385,12 +404,8 @@ class Writer {
       // ZooKeeper before 3.7 lacks whoami. A copy then tries with the wanted ACL.
       Response own = session_.send({Request{OpCode::who_am_i}}).front();
       if (own.err != ErrorCode::ok && policy_.is_restore) return Failure{own.err, task.path()};
-      admitted_ = identities_ = std::move(own.acl);
-      std::erase_if(admitted_, [](const OwnedAcl& identity) { return identity.scheme != "ip"; });
-      // A login is preferred, because an address stands for every program on its host.
-      for (const auto& [perms, scheme, id] : identities_) {
-        if (scheme == "digest" || scheme == "sasl" || scheme == "x509") admitted_ = {{0, "auth", ""}};
-      }
+      identities_ = std::move(own.acl);
+      admitted_ = temporary_entries(identities_);
     }
     task.starts_closed = !admitted_.empty() && must_close();
     return {};

@@ -130,8 +130,8 @@ void complete_authors(Shell& shell, std::vector<NodeChange>& changes) {
         server = fmt::format("{} ({})", member.id, member.host);
     }
     shell.complain(
-        fmt::format("No server that responded knows the user of session {}. It began on server {}; "
-                    "ask that server with -s",
+        fmt::format("No server has named the user of session {}. It began on server {}; "
+                    "ask that server with -s, as an administrator",
                     hex_text(session), server));
   }
 }

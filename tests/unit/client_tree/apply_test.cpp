@@ -85,9 +85,15 @@ TEST_CASE_METHOD(FakeSession, "a copy skips a node that is written or created ag
   CHECK(nodes.contains("/t/unwanted"));
 }
 
-TEST_CASE_METHOD(FakeSession, "a copy admits its address to a protected parent only if it has no login") {
-  const bool has_login = GENERATE(false, true);
-  if (has_login) identities.push_back({0, "digest", "ann"});
+TEST_CASE_METHOD(FakeSession, "a copy admits its password or its address to a parent only if it must") {
+  const auto [logins, admitted] = GENERATE(table<std::vector<OwnedAcl>, std::string>({
+      {{}, "ip:"},
+      {{{0, "digest", "ann"}}, "auth:"},
+      {{{0, "digest", "ann"}, {0, "x509", "CN=ann"}}, "x509:CN=ann"},
+      {{{0, "sasl", "ann"}, {0, "digest", "ann"}}, "sasl:ann"},
+      {{{0, "super", ""}, {0, "digest", "root"}}, "digest:super:-"},
+  }));
+  identities.insert(identities.end(), logins.begin(), logins.end());
   const std::vector<OwnedAcl> acl = {{kPermAll, "digest", "bob:hash"}};
   std::vector<OwnedAcl> meanwhile;
   before = [&](const Request& request) {
@@ -95,7 +101,7 @@ TEST_CASE_METHOD(FakeSession, "a copy admits its address to a protected parent o
   };
   mirror({{"", "", acl}, {"/child", ""}});
   REQUIRE(meanwhile.size() == 2);
-  CHECK(meanwhile[1].scheme == (has_login ? "auth" : "ip"));
+  CHECK((meanwhile[1].scheme + ":" + meanwhile[1].id).starts_with(admitted));
   CHECK(meanwhile[0] == acl[0]);
   CHECK(nodes["/t"].acl == acl);
 }
