@@ -557,13 +557,20 @@ bool has_role(const ServerReport& report) {
   return report.is_serving() && report.mode != "read-only";
 }
 
+// A standalone server has a role, but serves other data than the ensemble.
+bool serves_ensemble(const ServerReport& report) {
+  return has_role(report) && report.mode != "standalone";
+}
+
 // Followers keep their role for syncLimit after their leader has frozen, but no write succeeds.
 bool is_leader_unresponsive(const Reports& reports) {
   const auto is_confirmed = [](const ServerReport& report) {
-    return has_role(report) && report.quorum_silent_ms.value_or(kQuorumSilentMs) < kQuorumSilentMs;
+    return serves_ensemble(report) && report.quorum_silent_ms.value_or(kQuorumSilentMs) < kQuorumSilentMs;
   };
   if (std::ranges::any_of(reports, is_confirmed)) return false;
-  const auto knows = [](const ServerReport& report) { return has_role(report) && report.quorum_silent_ms; };
+  const auto knows = [](const ServerReport& report) {
+    return serves_ensemble(report) && report.quorum_silent_ms;
+  };
   if (std::ranges::any_of(reports, knows)) return true;
   // Apache ZooKeeper and older servers do not report the confirmation.
   const auto is_known = [](const ServerReport& report) { return report.source == Source::server; };
@@ -585,7 +592,9 @@ Finding unresponsive_leader() {
 
 std::optional<Finding> check_quorum(const Reports& reports, const zab::Membership& membership) {
   const VoterStates voters = voter_states(reports, membership);
-  const bool has_service = std::ranges::any_of(reports, has_role);
+  // A standalone server can have members too: a single server.N line, or those of the data's origin.
+  const bool is_alone = reports.size() == 1 || membership.voter_count() == 1;
+  const bool has_service = std::ranges::any_of(reports, is_alone ? has_role : serves_ensemble);
   if (!has_service && std::ranges::any_of(reports, &ServerReport::restoring)) return std::nullopt;
   if (!has_service && !membership.is_quorum(voters.running)) {
     return Finding{Condition::no_quorum,
@@ -846,11 +855,8 @@ void complete_from_leader(Reports& reports) {
 std::vector<Finding> check_ensemble(const Reports& received, const std::optional<zab::Membership>& known) {
   const Reports reports = cross_checked(received);
   const std::optional<zab::Membership> membership = membership_in_force(reports, known);
-  const auto is_member = [](const ServerReport& report) {
-    return has_role(report) && report.mode != "standalone";
-  };
   std::vector<Finding> findings;
-  if (!membership && std::ranges::any_of(reports, is_member)) findings.push_back(unknown_membership());
+  if (!membership && std::ranges::any_of(reports, serves_ensemble)) findings.push_back(unknown_membership());
   if (membership && membership->voter_count() > 0) {
     if (auto finding = check_quorum(reports, *membership)) findings.push_back(std::move(*finding));
     for (const Link& link : voter_links(reports, *membership))

@@ -140,6 +140,14 @@ TEST_CASE("without a quorum only the stopped voters are to be started") {
   CHECK(ensemble.findings().front().what == Condition::no_leader);
 }
 
+TEST_CASE("a standalone server does not hide that the ensemble has no quorum") {
+  Ensemble ensemble(3);
+  ensemble[1].mode = "standalone";
+  ensemble.stop(2);
+  ensemble.stop(3);
+  CHECK(ensemble.findings().front().what == Condition::no_quorum);
+}
+
 TEST_CASE("followers of a frozen leader are not reported as serving") {
   Ensemble ensemble(3);
   ensemble.stop(1, "no answer in time");
