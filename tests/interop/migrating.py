@@ -123,13 +123,9 @@ class InPlace(Guide):
         for machine in machines:
             self.assertTrue((machine.root / "var/lib/zookeeper/version-2.imported").is_dir())
 
-        [give_back] = scripts(PAGE, "If a server does not become ready")
-        stop, *_ = give_back.splitlines()
         [export_and_start] = scripts(WAY_BACK, "One server")
         for machine in self.leader_last(machines):
-            machine.run(stop)
             machine.run(export_and_start)
-            machine.run("until zkServer.sh status; do sleep 0.2; done")
             self.watch_step(machine, witnesses)
         self.end(witnesses, machines)
 
@@ -185,20 +181,24 @@ class OnNewMachines(Guide):
         self.assertEqual([machine.address for machine in machines], addresses)
         self.end(witnesses, machines)
 
+    def operate(self, machine, script):
+        """Runs the operator's commands on the machine that they change. tests/manual/jobs.py runs them from another host."""
+        local = 'ssh() { bash -c "${*:2}"; }; scp() { cp "$1" "${2#*:}"; }; cd /var/log; export PADDOCK_PASSWORD=SECRET\n'
+        machine.run((local + script).replace("ssh root@zk1 cat ", f"cat {self.network.directory}/zk1").replace("SECRET", PASSWORD))
+
     def test_under_new_names(self):
         old = self.start_apache("zk1", "zk2", "zk3", settings=with_super_user())
         new = self.add_machines("zk4", "zk5", "zk6")
         witnesses = self.witnesses([*old, *new])
         self.prepare(*old)
-        _, join, leave = scripts(PAGE, "Under new names")
+        _, _, join, _, leave = scripts(PAGE, "Under new names")
         install, *_ = scripts(PAGE, "Before you begin")[0].splitlines()
         for number, machine in enumerate(new, 4):
             machine.run(install)
-            machine.run(join.replace("N=4 NEW=zk4", f"N={number} NEW={machine.name}").replace("SECRET", PASSWORD))
+            self.operate(machine, join.replace("N=4 NEW=zk4", f"N={number} NEW={machine.name}"))
             self.watch_step(machine, witnesses)
         for machine in self.leader_last(old):
-            new[0].run(leave.replace("SECRET", PASSWORD).replace("-remove 1", f"-remove {machine.name[2:]}"))
-            machine.run("systemctl disable --now zookeeper")
+            self.operate(machine, leave.replace("zk1", machine.name).replace("-remove 1", f"-remove {machine.name[2:]}"))
             witnesses.wait_progress()
             witnesses.signal()
         self.end(witnesses, new)

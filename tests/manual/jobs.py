@@ -24,12 +24,14 @@ from manual.pages import TOP, blocks
 from manual.secure_ensemble import AS_WEB, FIRST, TIMEOUT_S, EnsembleCase
 from manual.transcripts import first_missing_line, scripts, steps
 
-SECURE, OPERATING, BACKUP, UNDO, SECURITY, UPGRADING, MIGRATING = (
-    TOP / "docs" / f"{name}.md" for name in ("secure-ensemble", "operating", "backup", "undo", "security", "upgrading", "migrating"))
+SECURE, OPERATING, BACKUP, UNDO, SECURITY, UPGRADING, MIGRATING, LEAVING = (
+    TOP / "docs" / f"{name}.md" for name in ("secure-ensemble", "operating", "backup", "undo", "security", "upgrading", "migrating", "leaving"))
 CRON = "Run a cron job on one of several hosts"
 PLAIN_SERVERS = "zk1:2181,zk2:2181,zk3:2181"
 # For the writer where zk2 is destroyed, because kazoo can spend its whole session timeout on a silent host.
 SURVIVORS = "zk1:2281,zk3:2281"
+JAAS = "/etc/zookeeper/conf/jaas.conf"
+SUPER_HASH = base64.b64encode(hashlib.sha1(b"super:SECRET").digest()).decode()
 
 # The command of the init script in Debian's package zookeeperd.
 ZOOKEEPER_UNIT = f"""User=zookeeper
@@ -142,6 +144,7 @@ class SecureEnsemble(JobCase):
 
     def undo_a_delete(self):
         self.follow(UNDO, "Undo a delete")
+        self.assertNotRegex(self.shell(f"{AS_WEB} history /web"), r"digest:super:\S+=")
         self.assert_application_has_its_node()
 
     def change_a_setting(self):
@@ -237,8 +240,7 @@ class PlainEnsemble(JobCase):
 
     def add_an_observer(self):
         settings, add, _ = blocks(OPERATING, "Without restarts")
-        digest = base64.b64encode(hashlib.sha1(b"super:SECRET").digest()).decode()
-        self.shell("cat >>zoo.cfg", typed=settings.replace("HASH", digest) + "\n")
+        self.shell("cat >>zoo.cfg", typed=settings.replace("HASH", SUPER_HASH) + "\n")
         for name in FIRST:
             self.shell(f"scp zoo.cfg root@{name}:/etc/paddock/; ssh root@{name} chown -R paddock: /etc/paddock")
         self.replay(blocks(OPERATING, "Rolling restart")[0].replace("2281", "2181"))
@@ -254,15 +256,23 @@ class PlainEnsemble(JobCase):
 
 
 class Upgrade(JobCase):
-    """The previous release runs with certificates of the operator's own, as in security.md."""
-
     has_packages = False
 
     def test_an_ensemble_with_tls_is_upgraded_and_rolled_back(self):
         missing.require("openssl")
         self.do(self.set_up, self.upgrade, self.roll_back)
 
+    def test_an_ensemble_that_init_has_made_is_rolled_back_and_upgraded(self):
+        for name in FIRST:
+            self.hosts[name].install(self.hosts.programs)
+        self.create()
+        self.start_writer()
+        for name in FIRST:
+            self.hosts[name].run(*blocks(UPGRADING, "To 0.4.0"))
+        self.do(self.roll_back, self.upgrade)
+
     def set_up(self):
+        """The previous release runs with certificates of the operator's own, as in security.md."""
         issue, install, settings, _ = scripts(SECURITY, "A first ensemble with TLS")
         configuration, start = blocks(OPERATING, "Bootstrap")
         self.shell(issue)
@@ -297,11 +307,37 @@ class Migration(JobCase):
     has_packages = False
 
     def test_debians_zookeeper_is_replaced_in_place(self):
-        missing.require("/usr/share/zookeeper/bin/zkServer.sh", "java", "ps")
         self.start_zookeeper()
         self.do(self.migrate, self.remove_zookeeper)
 
-    def start_zookeeper(self):
+    def test_the_servers_return_to_zookeeper_and_migrate_again(self):
+        self.start_zookeeper()
+        self.migrate()
+        for name in self.leader_last():
+            self.replay(*blocks(LEAVING, "One server"), self.hosts[name])
+            self.check_writer()
+        self.assertNotIn("paddock", self.shell("paddock health | grep ^zk"))
+        self.do(self.replace_in_place)
+
+    def test_debians_zookeeper_is_replaced_by_machines_with_new_names(self):
+        new = ("zk4", "zk5", "zk6")
+        self.hosts.boot(*new)
+        self.start_zookeeper(",".join(FIRST + new))
+        settings, restart, join, health, leave = blocks(MIGRATING, "Under new names")
+        for name in FIRST:
+            self.hosts[name].run("cat >>/etc/zookeeper/conf/zoo.cfg", typed=settings.replace("HASH", SUPER_HASH) + "\n")
+        self.replay(restart)
+        for number, name in enumerate(new, 4):
+            self.replay(join.replace("N=4 NEW=zk4", f"N={number} NEW={name}"))
+        leader = re.search(r"(?m)^(zk\d):2181 +leader", self.replay(health))[1]
+        for name in sorted(FIRST, key=lambda name: name == leader):
+            self.replay(leave.replace("zk1", name).replace("-remove 1", f"-remove {name[2:]}"))
+            self.check_writer()
+        self.enter(f"export PADDOCK_SERVER={','.join(new)}")
+        self.check_after_job(backup_host="zk4")
+
+    def start_zookeeper(self, writers_servers=PLAIN_SERVERS):
+        missing.require("/usr/share/zookeeper/bin/zkServer.sh", "java", "ps")
         # ZooKeeper 3.8.0 does not reliably form an ensemble from names that resolve to 127.0.1.1, even with quorumListenOnAllIPs.
         members = "".join(f"server.{n}={self.hosts[name].addresses[0]}:2888:3888\n" for n, name in enumerate(FIRST, 1))
         for number, name in enumerate(FIRST, 1):
@@ -313,11 +349,14 @@ class Migration(JobCase):
         self.enter(f"export PADDOCK_SERVER={PLAIN_SERVERS}")
         for name in FIRST:
             self.shell(f"paddock -s {name}:2181 -t {TIMEOUT_S} ls /")
-        self.start_writer(PLAIN_SERVERS, tls=())
+        self.start_writer(writers_servers, tls=())
 
     def migrate(self):
         self.follow(MIGRATING, "Compare the replicas")
         self.follow(MIGRATING, "If the data is not compared")
+        self.replace_in_place()
+
+    def replace_in_place(self):
         order = self.leader_last()  # health is clean only if it has compared the data
         for name in FIRST:
             self.hosts[name].download(self.hosts.programs)
@@ -331,6 +370,9 @@ class Migration(JobCase):
 
     def remove_zookeeper(self):
         for name in FIRST:
+            # The next start needs a file in ZooKeeper's directory.
+            self.hosts[name].run(f"cat >{JAAS}; echo java.security.auth.login.config={JAAS} >>/etc/paddock/zoo.cfg",
+                                 typed='Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_web="secret"; };')
             self.hosts[name].run(*blocks(MIGRATING, "After the migration"))
 
 

@@ -131,10 +131,10 @@ class EnsembleCase(cases.ServerCase):
         self.assertNotIn("LOST", report["states"])
         return report["states"]
 
-    def check_after_job(self, **members):
+    def check_after_job(self, backup_host="zk1", **members):
         """Health is clean, the next backup succeeds, and the ensemble survives the loss of its leader."""
         leader = self.hosts[self.wait_healthy(**members)]
-        for host in {self.hosts["zk1"], leader}:
+        for host in {self.hosts[backup_host], leader}:
             host.run("systemctl start paddock-backup")
         leader.run("systemctl crash paddockd")
         self.check_writer()
