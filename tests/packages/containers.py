@@ -425,13 +425,20 @@ class Etcd(ContainerCase):
                     self.assertEqual(self.exchange("new", **options), value)
                     self.assertEqual(self.owners("data"), {owner})
 
-    def test_data_that_root_has_written_on_bitnamis_volume_stays_roots(self):
-        volumes = {"/bitnami/etcd": self.bitnamis_volume()}
-        self.exchange("old", "--etcd", "--data-dir=/bitnami/etcd/data", entrypoint=["paddockd"], volumes=volumes)
-        self.output("paddockd", "--etcd-rollback", "/bitnami/etcd/data", volumes=volumes)
-        for _ in range(2):
-            self.assertEqual(self.exchange("old", volumes=volumes, **BITNAMI_ETCD), "old")
-            self.assertEqual((self.engine.volume("bitnami") / "data/member/paddock").stat().st_uid, 0)
+    def test_data_that_belongs_to_root_on_bitnamis_volume_stays_roots(self):
+        for directory_owner in (0, 1001):
+            with self.alone(directory_owner):
+                volumes, data = {"/bitnami/etcd": self.bitnamis_volume()}, self.engine.volume("bitnami") / "data"
+                self.exchange("old", "--etcd", "--data-dir=/bitnami/etcd/data", entrypoint=["paddockd"], volumes=volumes)
+                self.output("paddockd", "--etcd-rollback", "/bitnami/etcd/data", volumes=volumes)
+                self.assertEqual(self.owners("bitnami"), {1001})
+                # Releases up to 0.4.0 did not give root's files to the volume's owner.
+                for path in data.rglob("*"):
+                    os.lchown(path, 0, 0)
+                os.chown(data, directory_owner, 0)
+                for _ in range(2):
+                    self.assertEqual(self.exchange("old", volumes=volumes, **BITNAMI_ETCD), "old")
+                    self.assertEqual((data / "member/paddock").stat().st_uid, 0)
 
     def test_a_rollback_leaves_the_data_in_a_volume_at_member(self):
         volumes = {"/default.etcd/member": "data"}
