@@ -126,6 +126,7 @@ class Paddock:
         """Yields why the server has not started, or None."""
         with Paddockd(self.program, directory, settings["clientPort"], settings, defines, {"SSL_CERT_FILE": str(self.system_ca)}) as server:
             server.start(wait=False)
-            # The ports are reserved before the stores are read.
-            wait_until(lambda: not server.is_running or (server.words("srvr") and is_open()))
+            # The ports are reserved before the stores are read, and a standalone server responds before it accepts sessions.
+            state = "Mode: standalone" if "secureClientPort" in settings else "not currently serving"
+            wait_until(lambda: not server.is_running or (state in server.words("srvr") and is_open()))
             yield None if server.is_running else server.log_tail(1)
