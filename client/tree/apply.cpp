@@ -78,8 +78,9 @@ std::vector<OwnedAcl> temporary_entries(std::vector<OwnedAcl> identities) {
   if (has("digest")) {
     // No login matches this entry. The super user needs it only to mark the node as closed.
     if (has("super")) return {{0, "digest", "super:-"}};
+    // A SASL name would not do: a server without that provider accepts the login, but not the entry.
     for (const OwnedAcl& own : identities) {
-      if ((own.scheme == "x509" || own.scheme == "sasl") && !own.id.empty()) return {own};
+      if (own.scheme == "x509" && !own.id.empty()) return {own};
     }
   }
   // A login is preferred, because an address stands for every program on its host.

@@ -9,7 +9,8 @@
 //    logs a connection without one. So the election port of any other peer is probed only if the mesh has no
 //    connection to it or its own line differs, and only until it is known to work.
 // 3. A leader's quorum port is not probed by its followers. A peer that would log the probe can also have
-//    that port open after a lost election, so it is spared for initLimit if its last vote is for itself.
+//    that port open after a lost election. If its last vote is for itself, it is spared for initLimit after
+//    this server has found its leader.
 // 4. At most one probe is in flight for each port.
 #pragma once
 

@@ -90,7 +90,7 @@ TEST_CASE_METHOD(FakeSession, "a copy admits its password or its address to a pa
       {{}, "ip:"},
       {{{0, "digest", "ann"}}, "auth:"},
       {{{0, "digest", "ann"}, {0, "x509", "CN=ann"}}, "x509:CN=ann"},
-      {{{0, "sasl", "ann"}, {0, "digest", "ann"}}, "sasl:ann"},
+      {{{0, "sasl", "ann"}, {0, "digest", "ann"}}, "auth:"},
       {{{0, "super", ""}, {0, "digest", "root"}}, "digest:super:-"},
   }));
   identities.insert(identities.end(), logins.begin(), logins.end());
