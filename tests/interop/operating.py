@@ -34,8 +34,8 @@ PATIENCE_S = 120
 
 def recovery_commands(heading):
     """The page uses the package's dataDir, and these machines use ZooKeeper's."""
-    [commands] = blocks(RECOVERY, heading)
-    return commands.replace("/var/lib/paddock", "/var/lib/zookeeper")
+    [commands] = [script for script in scripts(RECOVERY, heading) if "paddock histories" in script]
+    return commands.removeprefix("ssh -t root@zk1 ").replace("/var/lib/paddock", "/var/lib/zookeeper")
 
 
 class Operating(cases.ServerCase):

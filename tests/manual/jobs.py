@@ -26,6 +26,7 @@ from manual.transcripts import first_missing_line, scripts, steps
 
 SECURE, OPERATING, BACKUP, UNDO, SECURITY, UPGRADING, MIGRATING, LEAVING = (
     TOP / "docs" / f"{name}.md" for name in ("secure-ensemble", "operating", "backup", "undo", "security", "upgrading", "migrating", "leaving"))
+RECOVERY = TOP / "docs/recovery.md"
 CRON = "Run a cron job on one of several hosts"
 PLAIN_SERVERS = "zk1:2181,zk2:2181,zk3:2181"
 # For the writer where zk2 is destroyed, because kazoo can spend its whole session timeout on a silent host.
@@ -207,6 +208,19 @@ class SecureEnsemble(JobCase):
     def replace_a_dead_server_under_another_name(self):
         self.replace_machine("zk2", "zk7")
         self.replay(blocks(SECURE, "Replace a dead server")[1])
+
+
+class Disaster(JobCase):
+    def test_the_secure_ensemble_continues_from_its_only_survivor(self):
+        self.create()
+        self.shell("paddock -s zk1:2281 get --fresh /web/greeting")  # the survivor must have this write
+        for name in ("zk2", "zk3"):
+            self.replace_machine(name, name)
+        self.shell("for name in zk2 zk3; do sh prod/servers/$name/install.sh root@$name; done")
+        self.follow(RECOVERY, "Force recovery from a survivor")
+        self.assertEqual(self.shell(f"{AS_WEB} -s zk3:2281 get /web/greeting"), "hello\n")
+        self.start_writer()
+        self.check_after_job()
 
 
 class PlainEnsemble(JobCase):
