@@ -87,7 +87,7 @@ TEST_CASE_METHOD(FakeSession, "a copy skips a node that is written or created ag
 
 TEST_CASE_METHOD(FakeSession, "a copy admits its password or its address to a parent only if it must") {
   const auto [logins, admitted] = GENERATE(table<std::vector<OwnedAcl>, std::string>({
-      {{}, "ip:"},
+      {std::vector<OwnedAcl>{}, "ip:"},
       {{{0, "digest", "ann"}}, "auth:"},
       {{{0, "digest", "ann"}, {0, "x509", "CN=ann"}}, "x509:CN=ann"},
       {{{0, "sasl", "ann"}, {0, "digest", "ann"}}, "auth:"},
