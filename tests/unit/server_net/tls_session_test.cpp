@@ -1,6 +1,7 @@
 #include "server/net/tls/tls_session.h"
 
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <array>
 #include <boost/asio/error.hpp>
@@ -18,8 +19,7 @@ namespace {
 // A client and a server whose encrypted bytes the test carries, in pieces of its choice.
 class RelayedTls {
  public:
-  // With SOCK_SEQPACKET, each read of the relay returns what one system call of the server has sent.
-  explicit RelayedTls(const std::string& protocol, int server_socket_type = SOCK_STREAM) {
+  explicit RelayedTls(const std::string& protocol) {
     const tests::Authority authority;
     tests::TemporaryDirectory directory;
     TlsOptions options;
@@ -30,7 +30,7 @@ class RelayedTls {
     const auto context = TlsContext::load(options);
     REQUIRE(context.ok());
     connect(client_, client_relay_, SOCK_STREAM);
-    connect(server_, server_relay_, server_socket_type);
+    connect(server_, server_relay_, SOCK_STREAM);
     client_.secure((*context)->get(), TlsSession::Side::client);
     server_.secure((*context)->get(), TlsSession::Side::server);
     for (int flight = 0; flight < 3; ++flight) {
@@ -40,6 +40,14 @@ class RelayedTls {
       client_relay_.write_some(read_all(server_relay_), error_);
     }
     REQUIRE(server_.tls()->is_secured());
+  }
+
+  // From now on, each read of the relay returns what one system call of the server has sent. The handshake
+  // needs a stream, because OpenSSL 3.5 reads the header of an unencrypted record by itself.
+  void keep_write_boundaries() {
+    DetachedStream server_end;
+    connect(server_end, server_relay_, SOCK_SEQPACKET);
+    REQUIRE(::dup2(server_end.descriptor(), server_.descriptor()) >= 0);
   }
 
   std::string record_of(std::string_view text) {
@@ -189,7 +197,8 @@ TEST_CASE("TlsSession: a full socket delays output, and a closed one is an error
 }
 
 TEST_CASE("TlsSession: the records of a large response leave in one system call") {
-  RelayedTls tls(GENERATE("TLSv1.2", "TLSv1.3"), SOCK_SEQPACKET);
+  RelayedTls tls(GENERATE("TLSv1.2", "TLSv1.3"));
+  tls.keep_write_boundaries();
   set_send_buffer(tls.server(), 100'000);
   const std::string body = counting_text(60'000);
   const std::array<std::string_view, 4> parts{"header", body, "stat", ""};
