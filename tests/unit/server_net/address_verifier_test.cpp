@@ -15,7 +15,7 @@ struct TwoClaimants : Loop {
     return options;
   }
   explicit TwoClaimants(int64_t claimed)
-      : id(claimed), member(*this, id, verifying()), other(*this, id, verifying()) {
+      : id(claimed), member(*this, id, on_shared_port(verifying())), other(*this, id, verifying()) {
     set_peer(verifier, id, member);
     set_peer(member, 2, verifier);
     set_peer(other, 2, verifier);

@@ -4,6 +4,7 @@
 #include <future>
 #include <memory>
 
+#include "loop.h"
 #include "protocol/errands/address_race.h"
 #include "protocol/errands/name_look_ups.h"
 #include "tests/names/names.h"
@@ -15,7 +16,7 @@ TEST_CASE("a dial that waits for a silent last good address follows the name whe
   using boost::asio::ip::tcp;
   boost::asio::io_context io;
   // With a full accept queue, the old address drops connection attempts.
-  tcp::acceptor old_host(io, {make_address("127.0.0.2"), 0});
+  tcp::acceptor old_host(io, {make_address("127.0.0.2"), port_free_on_all_addresses()});
   old_host.listen(0);
   const uint16_t port = old_host.local_endpoint().port();
   tcp::socket queued(io);

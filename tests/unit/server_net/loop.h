@@ -11,6 +11,14 @@
 
 namespace paddock::net {
 
+// For a test that listens on one port of several addresses. A port that the system chooses for 127.0.0.1 can
+// be in use on 127.0.0.2, for example by an earlier test's connection in TIME_WAIT.
+inline uint16_t port_free_on_all_addresses() {
+  boost::asio::io_context io;
+  const boost::asio::ip::tcp::socket socket(io, {boost::asio::ip::address_v4::any(), 0});
+  return socket.local_endpoint().port();
+}
+
 class Loop {
  public:
   using Tcp = boost::asio::ip::tcp;

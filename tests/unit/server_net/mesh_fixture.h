@@ -37,6 +37,12 @@ inline ElectionMeshOptions dialling_once() {
   return options;
 }
 
+// For a server whose port another one uses on a second address.
+inline ElectionMeshOptions on_shared_port(ElectionMeshOptions options = {}) {
+  options.own = {{"127.0.0.1", port_free_on_all_addresses()}};
+  return options;
+}
+
 // One server's mesh, with a handler that writes down what it hears.
 class MeshServer : public ElectionHandler {
  public:

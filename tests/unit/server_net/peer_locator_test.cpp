@@ -44,7 +44,7 @@ struct MovedMember : Loop {
   std::string fallback() const { return callee.mesh ? callee.mesh->fallback_address(ServerId{1})() : ""; }
 
   MeshServer callee{*this, 2};
-  MeshServer name_holder{*this, 1};  // only reserves the port
+  MeshServer name_holder{*this, 1, on_shared_port()};  // only reserves the port
   const int32_t port = name_holder.address().front().port;
   MeshServer member{*this, 1, listening_on("127.0.0.2", port)};
 };
