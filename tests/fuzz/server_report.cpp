@@ -1,6 +1,8 @@
 // Answers to `srvr`: whatever a server says, it is judged.
 #include "protocol/reports/server_report.h"
 
+#include <algorithm>
+
 #include "protocol/reports/health.h"
 #include "protocol/reports/replica_comparison.h"
 #include "protocol/reports/voters.h"
@@ -22,7 +24,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   std::vector<reports::Replica> replicas(reports.size());
   for (size_t i = 0; i < replicas.size(); ++i) {
     replicas[i].index = i;
-    replicas[i].digests = reports::parse_digests(text.substr(i * half));
+    // The leader's list of learners can add any number of reports.
+    replicas[i].digests = reports::parse_digests(text.substr(std::min(i * half, size)));
   }
   reports::parse_mismatch_count(text);
   reports::compare_replicas(reports, replicas);
