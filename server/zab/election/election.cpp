@@ -139,9 +139,11 @@ int64_t Election::next_round(int64_t step) const {
   return round_ > kLastRound - step ? kLastRound : (round_ / step + 1) * step;
 }
 
-void Election::enter_round(int64_t number) {
+void Election::enter_round(int64_t number, Instant now) {
   round_ = number;
   peers_.expire(&Peer::vote, &Peer::is_nominated);
+  // Rounds in quick succession keep postponing the timer that ends exclusions.
+  if (now >= exclusions_end_) peers_.expire(&Peer::exclusion);
 }
 
 // A nomination outlasts the vote. If the order of candidates could revert within a round, two voters whose
@@ -167,7 +169,7 @@ void Election::start_round(int64_t number, const Position& own, Instant now) {
   decided_.reset();
   is_withdrawn_ = awaits_epoch_ = false;
   peers_.expire(&Peer::role);
-  enter_round(number);
+  enter_round(number, now);
   cast(first_vote(), now);
   for (const auto& [from, ballot] : take_early_votes())
     decided_ ? notify(from) : take_vote(from, ballot, now);
@@ -264,7 +266,7 @@ void Election::take_vote(ServerId from, const Ballot& ballot, Instant now) {
 void Election::count(ServerId from, const Ballot& ballot, Instant now) {
   const Vote& theirs = ballot.vote;
   const bool is_new_round = theirs.round > round_;
-  if (is_new_round) enter_round(theirs.round);
+  if (is_new_round) enter_round(theirs.round, now);
   record_vote(from, ballot);
   const bool is_eligible = eligibility(ballot, now).may_get_vote();
   const Vote ours = counter_vote(theirs);
@@ -301,10 +303,12 @@ void Election::tick(Instant now) {
   if (now >= repeat_at_) {
     repeat_ms_ = std::min(repeat_ms_ * 2, kMaxRepeatMs);
     repeat_at_ = now.plus_ms(repeat_ms_);
-    if (exclude_blocking_candidate(now) || expire_exclusions(now)) {
+    if (exclude_blocking_candidate(now)) {
       start(position_, now);  // within a round, a vote can only get better
+    } else if (expire_exclusions(now)) {
+      recount(now);
     } else if (is_deadlocked()) {
-      enter_round(next_round(kStandBackRounds));
+      enter_round(next_round(kStandBackRounds), now);
       cast(first_vote(), now);
     } else {
       notify_voters();
@@ -352,6 +356,8 @@ void Election::decide_if_agreed(Instant now) {
   if (!settles_at_) settles_at_ = now.plus_ms(kSettleMs);
   const bool expects_votes = std::ranges::any_of(configs_.voters_except(self_), [this](ServerId id) {
     const Peer& peer = peers_.of(id);
+    // The electors may be about to adopt that vote. Each such desertion would start another round at once.
+    if (vote_.leader == self_ && peer.vote && is_better(peer.vote->vote, vote_)) return true;
     return !peer.vote && !peer.abstains && !peer.is_down && !peer.is_foreign;
   });
   if (expects_votes && now < *settles_at_) return;
@@ -507,20 +513,45 @@ bool Election::exclude_blocking_candidate(Instant now) {
   return true;
 }
 
+std::set<ServerId> Election::responding(Instant now) const {
+  return peers_.select([&](ServerId, const Peer& peer) {
+    return peer.heard_at && now <= peer.heard_at->plus_ms(2 * kMaxRepeatMs);
+  });
+}
+
+// This round began after the exclusion, so a voter that has decided in it is making a new attempt.
+bool Election::is_tried_by_others(ServerId candidate) const {
+  return std::ranges::any_of(peers_, [&](const auto& entry) {
+    const std::optional<Ballot>& role = entry.second.role;
+    return role && role->state == PeerState::following && role->vote.leader == candidate &&
+           role->vote.round == round_;
+  });
+}
+
 // Every exclusion ends, because the excluded server may be the only one that can lead. It ends early if no
 // quorum without that server responds. Returns true if any has ended.
 bool Election::expire_exclusions(Instant now) {
   constexpr int64_t kResponseMs = 1000;
-  const std::set<ServerId> responding = peers_.select([&](ServerId, const Peer& peer) {
-    return peer.heard_at && now <= peer.heard_at->plus_ms(2 * kMaxRepeatMs);
-  });
   const std::set<ServerId> ended = peers_.select([&](ServerId id, const Peer& peer) {
     if (!peer.exclusion) return false;
+    // Voters that try a candidate in turn never give it a quorum. A first failure does not suggest that.
+    if (peer.exclusion_count + peer.split_votes > 1 && is_tried_by_others(id)) return true;
     return now >= exclusions_end_ ||
-           (now >= peer.exclusion->since.plus_ms(kResponseMs) && !is_quorum_without(id, responding));
+           (now >= peer.exclusion->since.plus_ms(kResponseMs) && !is_quorum_without(id, responding(now)));
   });
   for (const ServerId id : ended) peers_[id].exclusion.reset();
   return !ended.empty();
+}
+
+// The round continues. A new one would end the attempts of the voters that already wait for the candidate,
+// and they would exclude it in turn.
+void Election::recount(Instant now) {
+  const Vote before = vote_;
+  for (const ServerId id : responding(now)) {
+    const std::optional<Ballot> ballot = peers_.of(id).vote;
+    if (votes() && ballot && ballot->looking() && !peers_.of(id).abstains) count(id, *ballot, now);
+  }
+  if (vote_ == before) notify_voters();
 }
 
 }  // namespace paddock::zab

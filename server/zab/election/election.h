@@ -121,7 +121,7 @@ class Election {
   void notify_voters();
   // Rounds
   int64_t next_round(int64_t step) const;
-  void enter_round(int64_t number);
+  void enter_round(int64_t number, Instant now);
   void record_vote(ServerId from, const Ballot& ballot);
   void start_round(int64_t number, const Position& own, Instant now);
   std::map<ServerId, Ballot> take_early_votes();
@@ -142,7 +142,10 @@ class Election {
   bool is_quorum_without(ServerId candidate, std::set<ServerId> voters) const;
   void exclude(const Peer::Exclusion& exclusion, int64_t attempt_ms);
   bool exclude_blocking_candidate(Instant now);
+  std::set<ServerId> responding(Instant now) const;
+  bool is_tried_by_others(ServerId candidate) const;
   bool expire_exclusions(Instant now);
+  void recount(Instant now);
 
   const Configs& configs_;
   Peers& peers_;

@@ -624,6 +624,20 @@ TEST_CASE("a leader that could not be joined is excluded, but not for ever") {
   CHECK(seat->connect_timeout_ms() == 4000);
 }
 
+TEST_CASE("an exclusion ends although new rounds begin faster than votes are repeated") {
+  Seat seat(1);
+  seat.start(1, z1);
+  for (const int64_t id : {2, 3}) seat.hear(id, PeerState::looking, 3, z2, 1, 2);
+  seat->exclude_leader(2000, at_ms(0));
+  seat->withdraw();
+  seat.start(1, z1);
+  for (int64_t ms = 100; ms <= 6000; ms += 100) {
+    seat.pass_ms(100);
+    seat.hear(3, PeerState::looking, 3, z2, seat->round() + 1, 2);
+    CHECK(seat.said().at(3).leader == ServerId{ms < 6000 ? 1 : 3});
+  }
+}
+
 TEST_CASE("a named successor that could not be joined is not tried again because another voter still waits") {
   Seat seat(1);
   seat.start(1, z1);
