@@ -356,8 +356,8 @@ void Election::decide_if_agreed(Instant now) {
   if (!settles_at_) settles_at_ = now.plus_ms(kSettleMs);
   const bool expects_votes = std::ranges::any_of(configs_.voters_except(self_), [this](ServerId id) {
     const Peer& peer = peers_.of(id);
-    // The electors may be about to adopt that vote. Each such desertion would start another round at once.
-    if (vote_.leader == self_ && peer.vote && is_better(peer.vote->vote, vote_)) return true;
+    // The electors may be about to adopt the excluded candidate, which would void the result in every round.
+    if (peer.exclusion) return true;
     return !peer.vote && !peer.abstains && !peer.is_down && !peer.is_foreign;
   });
   if (expects_votes && now < *settles_at_) return;
@@ -519,13 +519,14 @@ std::set<ServerId> Election::responding(Instant now) const {
   });
 }
 
-// This round began after the exclusion, so a voter that has decided in it is making a new attempt.
+// This round began after the exclusion, so a voter that has decided in it is making a new attempt. If
+// such voters are a quorum with this server, it stays free to elect another with them when they fail.
 bool Election::is_tried_by_others(ServerId candidate) const {
-  return std::ranges::any_of(peers_, [&](const auto& entry) {
-    const std::optional<Ballot>& role = entry.second.role;
-    return role && role->state == PeerState::following && role->vote.leader == candidate &&
-           role->vote.round == round_;
+  const std::set<ServerId> trying = peers_.select([&](ServerId, const Peer& peer) {
+    return peer.role && peer.role->state == PeerState::following && peer.role->vote.leader == candidate &&
+           peer.role->vote.round == round_;
   });
+  return !trying.empty() && !is_quorum_without(candidate, trying);
 }
 
 // Every exclusion ends, because the excluded server may be the only one that can lead. It ends early if no
