@@ -221,8 +221,10 @@ void Learners::respond(LinkId link, PacketType type, Zxid zxid, const Bytes& dat
 
 // The first message that a learner counts from is its ACK of NEWLEADER (quorum_confirmation.h).
 Bytes Learners::encode_with_confirmation(const Progress& learner, PacketType type, Zxid zxid) const {
-  const bool has_answered = learner.stage() >= Progress::Stage::synced;
-  if (!learner.features().confirmation || !confirmed_at() || !has_answered) return encode_packet(type, zxid);
+  // Until the broadcast, the confirmation is that of the previous role. If this role then tracks none, a
+  // learner that had received it would see it age, and withhold all responses.
+  if (!learner.is_active() || !learner.features().confirmation || !confirmed_at())
+    return encode_packet(type, zxid);
   const int64_t age_ms = (context_.now.ns - confirmed_at()->ns) / 1'000'000 + 1;
   const quorum::LeaderWord word{static_cast<int64_t>(learner.pings.answered()), age_ms,
                                 all_use_confirmation()};

@@ -137,6 +137,30 @@ TEST_CASE("with a follower of another kind from the beginning everything is as i
   CHECK_FALSE(leader->status().confirmed_at());
 }
 
+TEST_CASE("a new leader does not pass on the quorum confirmation of its previous role") {
+  Follower server(5);
+  server.ping(0, 10);
+  server.down(server.link());
+  server.persist();
+  server.elect(1);
+  const auto link = BackedLeader::link;
+  for (const int64_t id : {2, 3}) {
+    const int32_t version = id == 2 ? quorum::kProtocolJava : quorum::kProtocolBacked;
+    server.up(link(id));
+    server.say(link(id), PacketType::follower_info, Zxid::of(kEpoch, 0),
+               jute::encoded(quorum::LearnerInfo{id, version, 0}));
+  }
+  server.persist();
+  for (const int64_t id : {2, 3})
+    server.say(link(id), PacketType::ack_epoch, o(1), std::string_view("\0\0\0\2", 4));
+  server.persist();
+  server.say(link(3), PacketType::ack, Zxid::of(kEpoch + 1, 0));
+  server.pass(100);
+  REQUIRE(server->status().confirmed_at());
+  REQUIRE(server.sent(link(3)).find("PING") != std::string::npos);
+  CHECK(server.data_of(PacketType::ping).empty());
+}
+
 TEST_CASE("a leader whose machine is gone is left when a quorum does not hear it") {
   Follower follower(5);
   follower.ping(0, 10);
