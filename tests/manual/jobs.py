@@ -26,7 +26,7 @@ from manual.transcripts import first_missing_line, scripts, steps
 
 SECURE, OPERATING, BACKUP, UNDO, SECURITY, UPGRADING, MIGRATING, LEAVING = (
     TOP / "docs" / f"{name}.md" for name in ("secure-ensemble", "operating", "backup", "undo", "security", "upgrading", "migrating", "leaving"))
-RECOVERY = TOP / "docs/recovery.md"
+RECOVERY, MONITORING = TOP / "docs/recovery.md", TOP / "docs/monitoring.md"
 CRON = "Run a cron job on one of several hosts"
 PLAIN_SERVERS = "zk1:2181,zk2:2181,zk3:2181"
 # For the writer where zk2 is destroyed, because kazoo can spend its whole session timeout on a silent host.
@@ -223,6 +223,36 @@ class Disaster(JobCase):
         self.check_after_job()
 
 
+class Password(JobCase):
+    def test_a_new_super_password_replaces_the_old_one_also_on_a_replacement(self):
+        missing.require("openssl")
+        self.create()
+        self.start_writer(SURVIVORS)
+        self.shell("echo maxClientCnxns=200 >>prod/servers/zk2/zoo.cfg; cp prod/ca/super-password old")  # init keeps an edited file
+        self.follow(SECURE, "Change the super user's password")
+        self.follow(OPERATING, "Rolling restart")
+        self.check_after_job()
+        self.replace_machine("zk2", "zk2")
+        self.replay(blocks(SECURE, "Replace a dead server")[0])
+        self.check_after_job(backup_host="zk2")
+        for name in FIRST:
+            for file, code in (("old", 4), ("prod/admin/super-password", 0)):
+                self.shell(f"PADDOCK_PASSWORD=$(cat {file}) {AS_WEB} -s {name}:2281 --digest super create /{name}", code=code)
+
+
+class Monitoring(JobCase):
+    def test_prometheus_scrapes_the_secure_ensemble(self):
+        self.create()
+        issue, configuration, query = blocks(MONITORING, "Alerts")
+        self.replay(issue)
+        self.shell(f"mkdir etc; cp {shlex.quote(str(TOP))}/conf/monitoring/alerts.yml prod/clients/prometheus/*.pem etc")
+        self.shell("cat >etc/prometheus.yml", typed=configuration + "\nglobal: {scrape_interval: 2s}\n")
+        self.enter(f"export PATH=$PATH:{shlex.quote(cases.options.prometheus_path)}")
+        self.spawn(self.operator, self.exports + "exec prometheus --config.file=etc/prometheus.yml --log.level=warn")
+        self.wait_until(steps(query)[0][0], "=> 3 ")
+        self.replay(query)
+
+
 class PlainEnsemble(JobCase):
     """The ensemble that operating.md configures by hand."""
 
@@ -390,10 +420,16 @@ class Migration(JobCase):
             self.hosts[name].run(*blocks(MIGRATING, "After the migration"))
 
 
+def is_selected(case):
+    return not cases.options.rest or any(name.startswith(case.__name__) for name in cases.options.rest)
+
+
 if __name__ == "__main__":
     cases.parse(("--commit", {"required": True}))
-    # The first call may have to build that release, so it precedes the loss of the network.
-    if not cases.options.rest or any(name.startswith("Upgrade") for name in cases.options.rest):
+    # A first fetch needs the network, which isolate() takes away.
+    if is_selected(Monitoring):
+        cases.options.prometheus_path = f"{fetch('prometheus', '2.34.0')}:{fetch('promtool', '2')}"
+    if is_selected(Upgrade):
         cases.options.previous = fetch("paddock", cases.options.commit)
     isolate()
     cases.run()
