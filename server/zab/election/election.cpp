@@ -13,6 +13,12 @@ using quorum::PeerState;
 
 // How long a quorum that agrees waits for voters that have neither answered nor refused the connection.
 constexpr int64_t kSettleMs = 20;
+// After this many results without an epoch, it waits as long as ZooKeeper does, even if all have answered.
+constexpr int64_t kMaxFailedResults = 5;
+constexpr int64_t kLongSettleMs = 200;
+// This many rounds have that wait, and as many do not. A peer that keeps starting rounds would otherwise
+// prevent every result.
+constexpr int64_t kLongSettleRounds = 4;
 // A vote is repeated at doubling intervals. ZooKeeper's longest, a minute, can keep a server away that long.
 constexpr int64_t kMinRepeatMs = 200;
 constexpr int64_t kMaxRepeatMs = 1600;
@@ -198,6 +204,7 @@ void Election::note_established(uint32_t epoch) {
   peers_.expire(&Peer::exclusion, &Peer::exclusion_count, &Peer::failed_joins, &Peer::split_votes,
                 &Peer::is_awaited);
   exclusions_end_ = {};
+  results_ = 0;
 }
 
 void Election::withdraw() {
@@ -353,14 +360,15 @@ void Election::decide_if_agreed(Instant now) {
   if (!configs_.may_lead(vote_.leader) || !configs_.may_begin_epoch(support) ||
       lacks_reported_quorum(electors))
     return settles_at_.reset();
-  if (!settles_at_) settles_at_ = now.plus_ms(kSettleMs);
+  // The electors may be about to adopt a candidate that this server has excluded or takes for down. Without a
+  // wait, that would void the result in every round.
+  const bool keeps_failing = results_ >= kMaxFailedResults && round_ / kLongSettleRounds % 2 == 0;
+  if (!settles_at_) settles_at_ = now.plus_ms(keeps_failing ? kLongSettleMs : kSettleMs);
   const bool expects_votes = std::ranges::any_of(configs_.voters_except(self_), [this](ServerId id) {
     const Peer& peer = peers_.of(id);
-    // The electors may be about to adopt the excluded candidate, which would void the result in every round.
-    if (peer.exclusion) return true;
     return !peer.vote && !peer.abstains && !peer.is_down && !peer.is_foreign;
   });
-  if (expects_votes && now < *settles_at_) return;
+  if ((expects_votes || keeps_failing) && now < *settles_at_) return;
   if (peer_logs_.awaits_confirmation()) return settles_at_.reset();
   was_elector_ = true;
   decide(vote_, electors);
@@ -373,6 +381,7 @@ void Election::decide(const Vote& chosen, const std::set<ServerId>& electors) {
   vote_ = chosen;
   round_ = std::max(round_, chosen.round);
   decided_ = chosen.leader;
+  ++results_;
   settles_at_.reset();
   awaits_epoch_ = true;
   is_deserted_ = is_unverified_ = false;

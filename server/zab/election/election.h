@@ -165,6 +165,7 @@ class Election {
   bool is_unverified_ = false;  // the result came from observe_unverified()
   bool awaits_epoch_ = false;
   bool is_deserted_ = false;
+  int64_t results_ = 0;  // since this server last served
   std::vector<NotificationOut> messages_;
 
   // Timers. They run only while there is no result.

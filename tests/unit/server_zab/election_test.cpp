@@ -638,6 +638,21 @@ TEST_CASE("an exclusion ends although new rounds begin faster than votes are rep
   }
 }
 
+TEST_CASE("after five failed results a voter waits for the votes to settle, but not in every round") {
+  Seat seat(1);
+  std::vector<int64_t> waited;
+  for (int64_t round = 1; round <= 16; ++round) {
+    seat.start(1, z1);
+    for (const int64_t id : {2, 3}) seat.hear(id, PeerState::looking, 3, z2, round, 2);
+    seat.pass_ms(199);
+    if (!seat.decision()) waited.push_back(round);
+    seat.pass_ms(1);
+    CHECK(seat.decision() == 3);
+    seat->withdraw();
+  }
+  CHECK(waited == std::vector<int64_t>{8, 9, 10, 11, 16});
+}
+
 TEST_CASE("a named successor that could not be joined is not tried again because another voter still waits") {
   Seat seat(1);
   seat.start(1, z1);
