@@ -5,6 +5,7 @@
 #include "client/client_async.h"
 #include "fake_server.h"
 #include "protocol/client/multi.h"
+#include "tests/names/ipv6.h"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -228,15 +229,7 @@ TEST_CASE("IPv6 addresses and names are connected to") {
   by_name.get("/a", false, [&](const Outcome<NodeData>& node) { done = node.err == ErrorCode::ok; });
   run_until(io, [&] { return done; });
 
-  boost::system::error_code no_ipv6;
-  boost::asio::ip::tcp::acceptor probe(io);
-  probe.open(boost::asio::ip::tcp::v6(), no_ipv6);
-  if (!no_ipv6) probe.bind({boost::asio::ip::make_address("::1"), 0}, no_ipv6);
-  if (no_ipv6) {
-    WARN("skipped: this machine has no IPv6");
-    return;
-  }
-  probe.close();
+  if (!tests::has_ipv6_or_skips()) return;
   FakeServer v6(io, echo, "::1");
   done = false;
   Client client(io.get_executor(), parse_connect_string(fmt::format("[::1]:{}", v6.address().port)).value());

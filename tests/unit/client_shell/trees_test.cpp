@@ -1,5 +1,7 @@
 #include "client/shell/trees/directory_tree.h"
 
+#include <unistd.h>
+
 #include <catch2/catch.hpp>
 #include <filesystem>
 #include <fstream>
@@ -93,6 +95,10 @@ TEST_CASE_METHOD(Trees, "a tree survives its way through JSON, with its ACLs") {
 }
 
 TEST_CASE_METHOD(Trees, "names and ACLs survive that are no text, are long, or hold what separates others") {
+  if (const long longest = ::pathconf(at("").c_str(), _PC_NAME_MAX); longest >= 0 && longest < 255) {
+    WARN("skipped: the file system of TMPDIR allows no names of 255 bytes");
+    return;
+  }
   const std::vector<OwnedAcl> open = {{kPermAll, "world", "anyone"}};
   std::vector<tree::Node> tree = kTree;
   for (tree::Node& node : tree) node.acl = open;

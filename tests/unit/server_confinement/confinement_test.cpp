@@ -106,7 +106,8 @@ TEST_CASE("a confined process finds the interface of an address that names one")
   CHECK(ends([] { return if_nametoindex("lo") > 0 ? 0 : errno; }) == 0);
   CHECK(ends([] {
           addrinfo* found = nullptr;
-          if (getaddrinfo("fe80::1%lo", "2181", nullptr, &found) != 0) return 1;
+          const addrinfo any_family{};  // by default, a host without IPv6 resolves no such address
+          if (getaddrinfo("fe80::1%lo", "2181", &any_family, &found) != 0) return 1;
           return reinterpret_cast<const sockaddr_in6*>(found->ai_addr)->sin6_scope_id > 0 ? 0 : 2;
         }) == 0);
 }

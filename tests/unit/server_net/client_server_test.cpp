@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "server_fixture.h"
+#include "tests/names/ipv6.h"
 #include "tests/records/allocations.h"
 
 #include <sys/resource.h>
@@ -335,6 +336,7 @@ TEST_CASE("a client that never takes its last answer is given up") {
 }
 
 TEST_CASE("addresses are written as Java writes them") {
+  if (!tests::has_ipv6_or_skips()) return;
   ClientServerOptions options;
   options.address = "::";
   ServerFixture fixture(options);

@@ -24,6 +24,14 @@ bool is_a_copy(const std::string& directory) {
   return *copy;
 }
 
+// Some file systems, such as those of FUSE, report none.
+bool has_birth_times(const tests::TemporaryDirectory& root) {
+  root.write("PLACE", "");
+  if (!birth_of(root.path()).empty()) return true;
+  WARN("skipped: the file system of TMPDIR has no birth times");
+  return false;
+}
+
 // Made behind the original by the clock of the file system, which goes on every few milliseconds.
 void copy_later(const std::string& from, const std::string& to) {
   std::filesystem::create_directories(std::filesystem::path(to).parent_path());
@@ -48,6 +56,7 @@ bool starts_as_copy(const std::string& data_dir, bool ensemble) {
 
 TEST_CASE("a directory that was moved knows its place, one that was copied does not") {
   const tests::TemporaryDirectory root;
+  if (!has_birth_times(root)) return;
   const std::string original = root.path() + "/original", moved = root.path() + "/moved";
   std::filesystem::create_directory(original);
   CHECK_FALSE(is_a_copy(original));
@@ -63,6 +72,7 @@ TEST_CASE("a directory that was moved knows its place, one that was copied does 
 
 TEST_CASE("a copy is told from its original until its server has entered an epoch, or has stood alone") {
   const tests::TemporaryDirectory root;
+  if (!has_birth_times(root)) return;
   const std::string original = root.path() + "/original", copy = root.path() + "/copy";
   CHECK_FALSE(starts_as_copy(original, false));
   copy_later(original + "/paddock", copy + "/paddock");
@@ -86,6 +96,7 @@ TEST_CASE("a copy from a file system without birth times is recognized on one th
 
 TEST_CASE("a directory keeps its id when it moves, and gets a new one as a copy or after a quarantine") {
   const tests::TemporaryDirectory root;
+  if (!has_birth_times(root)) return;
   const std::string first = root.path() + "/first", moved = root.path() + "/moved";
   const auto id_after_start = [](const std::string& data_dir, uint64_t unused, bool ensemble = true) {
     starts_as_copy(data_dir, ensemble);
