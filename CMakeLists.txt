@@ -20,6 +20,11 @@ elseif(PADDOCK_WHEEL)
   return()
 endif()
 
+# git and the linters ignore a build directory of any name.
+if(NOT EXISTS "${CMAKE_BINARY_DIR}/.gitignore")
+  file(WRITE "${CMAKE_BINARY_DIR}/.gitignore" "*\n")
+endif()
+
 option(PADDOCK_TESTS "Build the tests; needs Catch2" ON)
 option(PADDOCK_WERROR "Treat compiler warnings as errors, as CI does" OFF)
 option(PADDOCK_FUZZ "Build the libFuzzer targets too (clang, with PADDOCK_SANITIZE)" OFF)

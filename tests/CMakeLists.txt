@@ -1,3 +1,7 @@
+include(PaddockStages)
+include(stages.cmake)
+add_custom_target(quick_programs)  # what the quick tests run
+
 # Tests are written for Catch2 2.13. With version 3 they get an adapter under the name of version 2's header.
 if(Catch2_VERSION VERSION_LESS 3)
   add_library(paddock_test_main STATIC test_main.cpp)
@@ -49,37 +53,45 @@ paddock_room(tests/siege LINKS protocol/jute protocol/quorum protocol/txn tests/
 execute_process(COMMAND "${CMAKE_SOURCE_DIR}/scripts/python" -c "import sys; print(sys.executable, end='')"
   OUTPUT_VARIABLE PADDOCK_PYTHON ERROR_QUIET)
 function(paddock_directory_test name)
-  add_test(NAME ${name} COMMAND "${CMAKE_SOURCE_DIR}/tests/harness/in_directory" "${CMAKE_BINARY_DIR}/black-box/${name}"
+  paddock_add_test(NAME ${name} COMMAND "${CMAKE_SOURCE_DIR}/tests/harness/in_directory" "${CMAKE_BINARY_DIR}/black-box/${name}"
     ${PADDOCK_PYTHON} ${ARGN})
   set_tests_properties(${name} PROPERTIES TIMEOUT 900)  # `in_directory` ends a test before that, and says where it was
-  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77)
-endfunction()
-
-# What `scripts/test` runs by itself: all unit tests, and one test of each kind that the others prove at length. The targets in
-# PROGRAMS are built for them.
-add_custom_target(quick_programs)
-function(paddock_quick)
-  cmake_parse_arguments(ARG "" "" "PROGRAMS" ${ARGN})
-  set_property(TEST ${ARG_UNPARSED_ARGUMENTS} APPEND PROPERTY LABELS quick)
-  if(ARG_PROGRAMS)
-    add_dependencies(quick_programs ${ARG_PROGRAMS})
-  endif()
 endfunction()
 
 # Stands in for a quick test that this build cannot run, so that the summary names it.
 function(paddock_skipped_test name reason)
-  add_test(NAME ${name} COMMAND sh -c "echo 'skipped: ${reason}' && exit 77")
-  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 LABELS quick)
+  paddock_add_test(NAME ${name} COMMAND sh -c "echo 'skipped: ${reason}' && exit 77")
 endfunction()
 
-# A test of programs that the preset asan-draft builds when the test runs. ARGN: the command, with these programs in ${asan_bin}.
-set(asan_bin "${CMAKE_SOURCE_DIR}/build/asan-draft/bin")
-function(paddock_asan_test name targets)
+# Goes before a command that downloads something.
+set(online "${CMAKE_SOURCE_DIR}/tests/harness/online")
+
+# A test of programs that another preset builds with a sanitizer. ARGN: the command.
+function(paddock_sanitizer_test name preset target)
   if(NOT PADDOCK_SANITIZE)
-    add_test(NAME ${name} COMMAND "${CMAKE_SOURCE_DIR}/tests/runner/sanitized" asan-draft "${targets}"
-      "${CMAKE_SOURCE_DIR}/tests/runner/without_reports" ${ARGN})
-    set_tests_properties(${name} PROPERTIES LABELS sanitizer TIMEOUT 3600 SKIP_RETURN_CODE 77)
+    paddock_add_test(NAME ${name} COMMAND "${CMAKE_SOURCE_DIR}/tests/runner/sanitized" ${ARGN})
+    paddock_prerequisite(${name} COMMAND tests/runner/build sanitized ${preset} --target ${target})
+    set_tests_properties(${name} PROPERTIES LABELS sanitizer TIMEOUT 3600)
   endif()
+endfunction()
+
+# The same for the preset asan-draft, whose programs are in ${asan_bin}.
+set(asan_bin "${CMAKE_SOURCE_DIR}/build/asan-draft/bin")
+function(paddock_asan_test name target)
+  paddock_sanitizer_test(${name} asan-draft ${target} "${CMAKE_SOURCE_DIR}/tests/runner/without_reports" ${ARGN})
+endfunction()
+
+# Tests that run the programs of an earlier commit. ARGN: their names.
+function(paddock_needs_commit commit)
+  paddock_prerequisite(${ARGN} COMMAND scripts/fetch-peer paddock ${commit})
+  set_property(TEST ${ARGN} APPEND PROPERTY LABELS versions)
+endfunction()
+
+# Tests of the programs and packages that users get, which are in ${package_build}. ARGN: their names.
+set(package_build "${CMAKE_SOURCE_DIR}/build/package")
+function(paddock_needs_packages)
+  paddock_prerequisite(${ARGN} COMMAND scripts/package)
+  set_property(TEST ${ARGN} APPEND PROPERTY LABELS packages)
 endfunction()
 
 add_executable(use_after_return EXCLUDE_FROM_ALL runner/use_after_return.cpp)
@@ -88,9 +100,9 @@ if(NOT PADDOCK_SANITIZE)
   set_tests_properties(asan_use_after_return PROPERTIES PASS_REGULAR_EXPRESSION "AddressSanitizer: stack-use-after-return")
 endif()
 
-# The commit of the previous release, 0.4.0. The upgrade tests run its programs, and CI runs clang-tidy on the files that differ
-# from it. tests/runner/prepare and changes.py read this line too.
-set(PADDOCK_PREVIOUS_RELEASE b9c18581)
+# The commit of the previous release, 0.5.0. The upgrade tests run its programs, and CI runs clang-tidy on the files that differ
+# from it.
+set(PADDOCK_PREVIOUS_RELEASE d2a40ff7)
 # The last release that keeps its data beside etcd's `member` directory, and knows no dead hosts of Consul.
 set(PADDOCK_RELEASE_0_3 db3e30b7)
 
@@ -109,34 +121,47 @@ if(newer_zookeeper AND PADDOCK_PYTHON AND NOT PADDOCK_SANITIZE AND CMAKE_VERSION
 endif()
 
 if(PADDOCK_PYTHON)
-  add_test(NAME runner COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/test_runner.py")
-  add_test(NAME new_files COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/lint.py" --skip-missing)
-  add_test(NAME citations COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/citations.py")
-  add_test(NAME citations_check COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/test_citations.py")
-  add_test(NAME lint_check COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/test_lint.py")
-  add_test(NAME benchmark_method COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/costs/test_benchmarks.py")
-  set_tests_properties(runner citations citations_check benchmark_method PROPERTIES LABELS "unit;quick" TIMEOUT 300)
+  set(runner "${CMAKE_CURRENT_SOURCE_DIR}/runner")
+  paddock_add_test(NAME runner COMMAND ${PADDOCK_PYTHON} "${runner}/test_runner.py")
+  paddock_add_test(NAME clean_environment COMMAND ${PADDOCK_PYTHON} "${runner}/test_environment.py")
+  paddock_add_test(NAME new_files COMMAND "${online}" ${PADDOCK_PYTHON} "${runner}/lint.py" --skip-missing)
+  paddock_add_test(NAME citations COMMAND "${online}" ${PADDOCK_PYTHON} "${runner}/citations.py")
+  paddock_add_test(NAME citations_check COMMAND ${PADDOCK_PYTHON} "${runner}/test_citations.py")
+  paddock_add_test(NAME lint_check COMMAND "${online}" ${PADDOCK_PYTHON} "${runner}/test_lint.py")
+  paddock_add_test(NAME benchmark_method COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/costs/test_benchmarks.py")
+  set_tests_properties(runner clean_environment citations citations_check benchmark_method PROPERTIES LABELS unit TIMEOUT 300)
   # Whichever runs first downloads the linters.
-  set_tests_properties(new_files lint_check PROPERTIES LABELS "unit;quick" TIMEOUT 1800 RESOURCE_LOCK linters)
+  set_tests_properties(new_files lint_check PROPERTIES LABELS unit TIMEOUT 1800 RESOURCE_LOCK linters)
   # The release check runs the slow linters on all files, so CI runs them only on what has changed since.
-  set(tidy ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/lint.py" --skip-missing --tidy)
-  add_test(NAME new_files_tidy COMMAND ${tidy})
-  add_test(NAME changed_files_tidy COMMAND ${tidy} --since ${PADDOCK_PREVIOUS_RELEASE})
-  set_tests_properties(new_files_tidy changed_files_tidy PROPERTIES LABELS unit PROCESSORS 2 TIMEOUT 14400 RESOURCE_LOCK tidy)
+  set(tidy "${online}" ${PADDOCK_PYTHON} "${runner}/lint.py" --skip-missing --tidy)
+  paddock_add_test(NAME new_files_tidy COMMAND ${tidy})
+  paddock_add_test(NAME changed_files_tidy COMMAND ${tidy} --since ${PADDOCK_PREVIOUS_RELEASE})
+  # A checkout is built with clang, and the packages with the system's default compiler.
+  paddock_add_test(NAME default_compiler COMMAND ${PADDOCK_PYTHON} "${runner}/warnings_check.py")
+  # Each of these runs as many compilers as the memory allows.
+  set_tests_properties(new_files_tidy changed_files_tidy default_compiler PROPERTIES LABELS unit PROCESSORS 2 TIMEOUT 14400
+    RESOURCE_LOCK compilers)
 
   set(mutants ${PADDOCK_PYTHON} "${CMAKE_SOURCE_DIR}/scripts/mutants")
-  add_test(NAME mutants_check COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/test_mutants.py")
-  set_tests_properties(mutants_check PROPERTIES LABELS "unit;quick" TIMEOUT 300)
-  add_test(NAME mutant_records COMMAND ${mutants} --check "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}" --jobs 1)
+  paddock_add_test(NAME mutants_check COMMAND ${PADDOCK_PYTHON} "${runner}/test_mutants.py")
+  set_tests_properties(mutants_check PROPERTIES LABELS unit TIMEOUT 300)
+  paddock_add_test(NAME mutant_records COMMAND ${mutants} --check "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}" --jobs 1)
   set_tests_properties(mutant_records PROPERTIES LABELS sim TIMEOUT 1800)
-  if(NOT PADDOCK_SANITIZE)
-    add_test(NAME mutants_killed COMMAND ${mutants} --compare "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
-    set_tests_properties(mutants_killed PROPERTIES LABELS mutants TIMEOUT 14400 RUN_SERIAL ON)  # it builds on all processors
-  endif()
 
   if(NOT PADDOCK_SANITIZE)  # such a build leaves out most entries
-    add_test(NAME case_selection COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/selection.py" "${CMAKE_BINARY_DIR}")
-    add_test(NAME promises COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/runner/promises.py" "${CMAKE_BINARY_DIR}")
-    set_tests_properties(case_selection promises PROPERTIES LABELS "unit;quick" SKIP_RETURN_CODE 77 TIMEOUT 300)
+    paddock_add_test(NAME mutants_killed COMMAND ${mutants} --no-build --compare "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+    paddock_prerequisite(mutants_killed COMMAND ${mutants} --build)
+    set_tests_properties(mutants_killed PROPERTIES TIMEOUT 14400 RUN_SERIAL ON)  # it runs on all processors
+
+    # A unity build hides a missing #include.
+    paddock_add_test(NAME dev_preset COMMAND "${CMAKE_SOURCE_DIR}/build/dev/bin/test_scenarios")
+    paddock_prerequisite(dev_preset COMMAND scripts/build dev)
+    set_tests_properties(dev_preset PROPERTIES LABELS unit TIMEOUT 1800)
+
+    paddock_add_test(NAME case_selection COMMAND ${PADDOCK_PYTHON} "${runner}/selection.py" "${CMAKE_BINARY_DIR}")
+    paddock_add_test(NAME promises COMMAND ${PADDOCK_PYTHON} "${runner}/promises.py" "${CMAKE_BINARY_DIR}")
+    set_tests_properties(case_selection promises PROPERTIES LABELS unit TIMEOUT 300)
   endif()
 endif()
+
+paddock_finish_stages()

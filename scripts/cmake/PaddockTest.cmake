@@ -22,7 +22,7 @@ function(paddock_test)
   target_precompile_headers(${target} REUSE_FROM paddock_pch_test)
   target_link_libraries(${target} PRIVATE paddock_test_main paddock_test_flags)
   paddock_link(${target} PRIVATE ${ARG_LINKS})
-  add_test(NAME ${ARG_NAME} COMMAND ${target} -d yes --order decl)  # recent versions of Catch2 shuffle by default
+  paddock_add_test(NAME ${ARG_NAME} COMMAND ${target} -d yes --order decl)  # recent versions of Catch2 shuffle by default
   set_tests_properties(${ARG_NAME} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT 900)
 endfunction()
 

@@ -25,4 +25,3 @@ paddock_directory_test(admin_constant_metrics ${constant_metrics} Listed Measure
 paddock_directory_test(admin_remote_metrics ${constant_metrics} Remote)
 paddock_directory_test(admin_metrics_of_apache ${constant_metrics} Compared)
 set_tests_properties(admin_constant_metrics admin_remote_metrics admin_metrics_of_apache PROPERTIES LABELS admin)
-paddock_quick(admin_port_list admin_commands admin_metrics admin_constant_metrics admin_access)

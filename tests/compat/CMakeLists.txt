@@ -12,8 +12,8 @@ function(paddock_black_box name)
 endfunction()
 
 set(compat "${CMAKE_CURRENT_SOURCE_DIR}")
-add_test(NAME differential_comparison COMMAND ${PADDOCK_PYTHON} "${compat}/differential/test_compare.py")
-add_test(NAME documented_keys COMMAND ${PADDOCK_PYTHON} "${compat}/documented_keys.py")
+paddock_add_test(NAME differential_comparison COMMAND ${PADDOCK_PYTHON} "${compat}/differential/test_compare.py")
+paddock_add_test(NAME documented_keys COMMAND ${PADDOCK_PYTHON} "${compat}/documented_keys.py")
 set_tests_properties(differential_comparison documented_keys PROPERTIES LABELS compat)
 paddock_black_box(differential_self LABELS compat
   COMMAND "${compat}/differential/run.py" apache --operations 3000)
@@ -25,7 +25,7 @@ target_link_libraries(java_log_digests PRIVATE server_store fmt::fmt)
 # The log that the oracle wrote in the test before, which therefore has to leave it.
 function(paddock_replay name run)
   set_tests_properties(${run} PROPERTIES FIXTURES_SETUP ${run}_log ENVIRONMENT PADDOCK_KEEP=1)
-  add_test(NAME ${name} COMMAND java_log_digests "${CMAKE_BINARY_DIR}/black-box/${run}/oracle/data/version-2")
+  paddock_add_test(NAME ${name} COMMAND java_log_digests "${CMAKE_BINARY_DIR}/black-box/${run}/oracle/data/version-2")
   set_tests_properties(${name} PROPERTIES LABELS compat FIXTURES_REQUIRED ${run}_log)
 endfunction()
 paddock_replay(java_log_replay_self differential_self)
@@ -52,8 +52,12 @@ endfunction()
 paddock_client_tour(libraries_cpp_apache apache)
 
 if(TARGET paddockd)
+  if(PADDOCK_ALL_STAGES)  # a plain build downloads nothing
+    set(newest_kazoo --kazoo 2.11.0 --or-debian)
+  endif()
   paddock_black_box(kazoo LABELS "compat;process"
-    COMMAND "${compat}/kazoo_suite.py" $<TARGET_FILE:paddockd> --servers 3 --kazoo 2.11.0 --or-debian)
+    COMMAND "${compat}/kazoo_suite.py" $<TARGET_FILE:paddockd> --servers 3 ${newest_kazoo})
+  set_tests_properties(kazoo PROPERTIES COST 1000)  # it starts first, because it takes longest and mostly waits
   paddock_black_box(differential LABELS compat
     COMMAND "${compat}/differential/run.py" $<TARGET_FILE:paddockd>)
   paddock_replay(java_log_replay differential)
@@ -65,7 +69,6 @@ if(TARGET paddockd)
     COMMAND "${compat}/clickhouse_import.py" $<TARGET_FILE:paddockd> --shell $<TARGET_FILE:paddock>)
   paddock_black_box(import_from_apache LABELS "compat;process" COMMAND "${compat}/../process/tree_import.py" $<TARGET_FILE:paddockd>
     --shell $<TARGET_FILE:paddock> --source apache FromZooKeeper)
-  set_tests_properties(clickhouse clickhouse_import PROPERTIES SKIP_RETURN_CODE 77)
   paddock_black_box(security LABELS compat COMMAND "${compat}/security.py" $<TARGET_FILE:paddockd>)
   paddock_black_box(revocation LABELS compat COMMAND "${compat}/revocation.py" $<TARGET_FILE:paddockd>)
   paddock_black_box(aged_certificates LABELS compat
@@ -97,7 +100,6 @@ if(TARGET paddockd)
     COMMAND "${compat}/libraries.py" $<TARGET_FILE:paddockd> Java)
   # What they prove is how long something takes, or how much memory.
   set_tests_properties(behaviour hardening PROPERTIES RUN_SERIAL ON)
-  paddock_quick(apache_keys documented_keys differential_comparison kazoo differential libraries_c)
 endif()
 if(PADDOCK_SANITIZE)  # in the tour, not in the server
   paddock_client_tour(libraries_cpp "${CMAKE_SOURCE_DIR}/build/bin/paddockd")

@@ -15,7 +15,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
-from harness import cases
+from harness import ONLINE, cases
 from harness.cases import ServerCase
 from harness.java import SHORT_RUN
 
@@ -129,7 +129,7 @@ class Tours(ServerCase):
         place.mkdir()
         for name in ("package.json", "package-lock.json", ".npmrc", "tour.js"):
             shutil.copy(HERE / "node" / name, place)
-        self.run_in(place, "npm", "ci", "--no-audit", "--no-fund")
+        self.run_in(place, ONLINE, "npm", "ci", "--no-audit", "--no-fund")
         self.assertIn("tour done", self.run_in(place, "node", "tour.js", f"127.0.0.1:{server.port}"))
 
     def run_in(self, place, *command):

@@ -30,7 +30,7 @@ MODULES = {"kazoo.tests": "python3-kazoo", "pytest": "python3-pytest", "mock": "
            "puresasl": "python3-pure-sasl", "jks": "python3-pyjks", "OpenSSL": "python3-openssl"}
 CANNOT_FETCH = 77
 FETCH = HERE.parents[1] / "scripts" / "fetch-peer"
-DEBIAN_S, OURS = "3.8.0", "3.9.5"  # what the servers call themselves; with CI=true the suite compares
+DEBIAN_S, OURS = "3.8.0", "3.9.5"  # what the servers call themselves
 TEST_MAY_TAKE_S = 120  # then every thread's stack is printed; no test of the suite takes 20
 SUITE_MAY_TAKE_S = int(os.environ.get("PADDOCK_KAZOO_LIMIT_S", 780))  # ctest's limit comes later and would say nothing
 
@@ -39,7 +39,7 @@ def environment(server, servers, directory, all_tests, kazoo):
     first_port = free_ports_at(range(PORTS_PER_SERVER * servers))
     env = dict(os.environ, ZOOKEEPER_CLASSPATH=apache_classpath(), ZOOKEEPER_CLUSTER_SIZE=str(servers),
                ZOOKEEPER_VERSION=DEBIAN_S if server == APACHE else OURS, ZOOKEEPER_PORT_OFFSET=str(first_port),
-               TMPDIR=str(directory),
+               TMPDIR=str(directory), CI="true",  # without it, the suite skips its check of the version
                PYTHONPATH=":".join(map(str, [HERE, *kazoo])), PYTHONDONTWRITEBYTECODE="1")
     # The suite leaves clients behind that log until the very end. Python aborts if one of them then holds the lock of a buffer.
     env["PYTHONUNBUFFERED"] = "1"

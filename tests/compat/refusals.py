@@ -24,7 +24,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
-from harness import cases, keeper, missing
+from harness import ONLINE, cases, keeper, missing
 from harness.ensemble import Ensemble
 from harness.http import ask
 from harness.java import SHORT_RUN, jdk_tool
@@ -64,11 +64,11 @@ def build_drivers(directory):
     jars = apache_classpath()
     build("gcc", "-DTHREADED", "-Wall", "-Wextra", "-Werror", SOURCES / "driver.c", "-o", directory / "c", "-lzookeeper_mt")
     build(*jdk_tool("javac"), "-proc:none", "-cp", jars, "-d", directory, SOURCES / "Driver.java")
-    build("go", "build", "-trimpath", "-buildvcs=false", "-o", directory / "go", ".", cwd=SOURCES / "go",
+    build(ONLINE, "go", "build", "-trimpath", "-buildvcs=false", "-o", directory / "go", ".", cwd=SOURCES / "go",
           env=os.environ | {"CGO_ENABLED": "0"})
     for source in [HERE / "node" / name for name in ("package.json", "package-lock.json", ".npmrc")] + [SOURCES / "driver.js"]:
         shutil.copy(source, directory)
-    build("npm", "ci", "--prefer-offline", cwd=directory)
+    build(ONLINE, "npm", "ci", "--prefer-offline", cwd=directory)
     log = f"-Dlog4j.configuration=file:{HERE / 'libraries/java/log4j.properties'}"
     return {"C": [directory / "c"], "Java": ["java", "-Xmx64m", *SHORT_RUN, log, "-cp", f"{directory}:{jars}", "Driver"],
             "kazoo": [sys.executable, SOURCES / "driver.py"], "Go": [directory / "go"], "Node": ["node", directory / "driver.js"]}

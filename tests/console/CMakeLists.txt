@@ -8,5 +8,3 @@ foreach(test questions page)
   paddock_directory_test(console_${test} "${CMAKE_CURRENT_SOURCE_DIR}/${test}.py" $<TARGET_FILE:paddockd>)
   set_tests_properties(console_${test} PROPERTIES LABELS console)
 endforeach()
-set_tests_properties(console_page PROPERTIES SKIP_RETURN_CODE 77)  # there is no Chromium
-paddock_quick(console_questions)

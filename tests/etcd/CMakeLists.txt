@@ -7,36 +7,34 @@ endif()
 # A test fetches its peers itself, and is skipped without them.
 function(paddock_etcd_test name script)
   paddock_directory_test(etcd_${name} "${CMAKE_CURRENT_SOURCE_DIR}/${script}" $<TARGET_FILE:paddockd> ${ARGN})
-  set_tests_properties(etcd_${name} PROPERTIES LABELS etcd SKIP_RETURN_CODE 77)
+  set_tests_properties(etcd_${name} PROPERTIES LABELS etcd)
 endfunction()
 
-# The first of these builds etcd, which occupies two processors for minutes.
+# Without scripts/test, the first of these builds etcd, which takes minutes.
 function(paddock_etcd_go_test name)
   paddock_etcd_test(${name} ${ARGN})
+  paddock_prerequisite(etcd_${name} COMMAND tests/runner/build etcd)
   set_tests_properties(etcd_${name} PROPERTIES PROCESSORS 2 TIMEOUT 1560 ENVIRONMENT PADDOCK_TEST_LIMIT_S=1500)
 endfunction()
 
 paddock_etcd_test(basics basics.py)
-paddock_quick(etcd_basics)
 paddock_etcd_test(port port.py)
-paddock_quick(etcd_port)
 paddock_etcd_test(memory memory.py)
 paddock_etcd_test(entry_point entry_point.py --shell $<TARGET_FILE:paddock>)
 paddock_etcd_test(peer_port peer_port.py OnePort Certificates)
 paddock_etcd_test(peer_port_upgrade peer_port.py --commit ${PADDOCK_PREVIOUS_RELEASE} Upgrade)
-set_tests_properties(etcd_peer_port_upgrade PROPERTIES LABELS "etcd;versions" FIXTURES_REQUIRED previous_release)
+paddock_needs_commit(${PADDOCK_PREVIOUS_RELEASE} etcd_peer_port_upgrade)
 paddock_etcd_test(members members.py Lifecycle)
 paddock_etcd_test(members_faults members.py Faults)
 paddock_etcd_test(members_upgrade members.py --commit ${PADDOCK_PREVIOUS_RELEASE} Upgrade)
-set_tests_properties(etcd_members_upgrade PROPERTIES LABELS "etcd;versions" FIXTURES_REQUIRED previous_release)
+paddock_needs_commit(${PADDOCK_PREVIOUS_RELEASE} etcd_members_upgrade)
 paddock_etcd_test(member_directory member_directory.py --shell $<TARGET_FILE:paddock> Scripts)
 set(earlier_layout --shell $<TARGET_FILE:paddock> --shim "${CMAKE_BINARY_DIR}/bin/unsynced_shim.so" --commit ${PADDOCK_RELEASE_0_3})
 paddock_etcd_test(member_directory_power_cuts earlier_layout.py ${earlier_layout} PowerCuts)
 paddock_etcd_go_test(member_directory_upgrade earlier_layout.py ${earlier_layout} Upgrades)
-set_tests_properties(etcd_member_directory_upgrade etcd_member_directory_power_cuts PROPERTIES LABELS "etcd;versions"
-  FIXTURES_REQUIRED release_0_3)
+paddock_needs_commit(${PADDOCK_RELEASE_0_3} etcd_member_directory_upgrade etcd_member_directory_power_cuts)
 paddock_etcd_test(mixed_restore mixed_restore.py --shell $<TARGET_FILE:paddock> --commit ${PADDOCK_PREVIOUS_RELEASE})
-set_tests_properties(etcd_mixed_restore PROPERTIES LABELS "etcd;versions" FIXTURES_REQUIRED previous_release)
+paddock_needs_commit(${PADDOCK_PREVIOUS_RELEASE} etcd_mixed_restore)
 paddock_etcd_test(replaced_members replaced_members.py --shell $<TARGET_FILE:paddock>)
 
 paddock_etcd_go_test(differential_json differential.py Json)
@@ -62,7 +60,6 @@ paddock_etcd_test(jetcd libraries.py Java)
 paddock_etcd_test(aetcd libraries.py Python)
 paddock_etcd_test(mixed_zookeeper mixed.py)
 
-# It first builds the last version without the etcd API, which takes minutes.
-paddock_etcd_test(mixed_earlier mixed.py --commit 2fd0d5c)
-set_tests_properties(etcd_mixed_earlier PROPERTIES LABELS "etcd;versions" PROCESSORS 2 TIMEOUT 5460
-  ENVIRONMENT PADDOCK_TEST_LIMIT_S=5400)
+set(before_etcd 2fd0d5c)  # the last version without the etcd API
+paddock_etcd_test(mixed_earlier mixed.py --commit ${before_etcd})
+paddock_needs_commit(${before_etcd} etcd_mixed_earlier)

@@ -16,6 +16,7 @@ function(paddock_facade_test name script)
   set_tests_properties(${name} PROPERTIES LABELS recipes)
 endfunction()
 
+add_dependencies(quick_programs facade_agent facade_checks)
 set(server $<TARGET_FILE:paddockd>)
 set(programs --programs $<TARGET_FILE_DIR:facade_checks>)
 set(tools --build "${CMAKE_BINARY_DIR}" --cmake "${CMAKE_COMMAND}" --compiler "${PADDOCK_USER_COMPILER}")
@@ -30,16 +31,17 @@ paddock_facade_test(facade_random random_programs.py ${server} ${programs})
 paddock_facade_test(facade_random_apache random_programs.py apache ${programs})
 set(others other_libraries.py ${server} ${programs} --shell $<TARGET_FILE:paddock> --commit ${PADDOCK_PREVIOUS_RELEASE})
 paddock_facade_test(facade_other_libraries ${others} Table)
+paddock_needs_commit(${PADDOCK_PREVIOUS_RELEASE} facade_other_libraries)
 paddock_facade_test(fencing_examples ${others} Fencing)
-paddock_quick(facade facade_package PROGRAMS facade_checks)
-paddock_quick(facade_races PROGRAMS facade_agent)
 paddock_asan_test(sanitized_facade facade_checks
   "${CMAKE_SOURCE_DIR}/tests/harness/in_directory" "${CMAKE_BINARY_DIR}/black-box/sanitized_facade"
   ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/facade.py" ${server} --programs "${asan_bin}" Checks)
 
-set(sanitized --programs "${CMAKE_BINARY_DIR}/facade_under_tsan" --tsan --cmake "${CMAKE_COMMAND}" --compiler "${PADDOCK_USER_COMPILER}")
+set(sanitized --programs "${CMAKE_BINARY_DIR}/facade_under_tsan" --tsan)
 paddock_facade_test(facade_under_tsan facade.py ${server} ${sanitized})
 paddock_facade_test(facade_under_tsan_apache facade.py apache ${sanitized} ThreeElections)
 paddock_facade_test(facade_random_under_tsan random_programs.py ${server} ${sanitized})
-set_tests_properties(facade_under_tsan facade_under_tsan_apache facade_random_under_tsan PROPERTIES
-  LABELS sanitizer PROCESSORS 2 RESOURCE_LOCK facade_under_tsan TIMEOUT 1900 ENVIRONMENT PADDOCK_TEST_LIMIT_S=1800)
+set(names facade_under_tsan facade_under_tsan_apache facade_random_under_tsan)
+paddock_prerequisite(${names} COMMAND tests/runner/build project tests/facade/sanitized "${CMAKE_BINARY_DIR}/facade_under_tsan"
+  "-DCMAKE_CXX_COMPILER=${PADDOCK_USER_COMPILER}" --target all)
+set_tests_properties(${names} PROPERTIES LABELS sanitizer PROCESSORS 2 TIMEOUT 1900 ENVIRONMENT PADDOCK_TEST_LIMIT_S=1800)

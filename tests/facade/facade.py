@@ -1,12 +1,11 @@
 #!/usr/bin/python3
-"""<paddock/paddock.h> under faults: facade.py SERVER --programs DIRECTORY [--tsan --cmake PROGRAM --compiler PROGRAM]
+"""<paddock/paddock.h> under faults: facade.py SERVER --programs DIRECTORY [--tsan]
 
-With --tsan, it first builds the library and the programs into that directory, under ThreadSanitizer."""
+With --tsan, that directory holds a build of the project in sanitized/, which uses ThreadSanitizer."""
 import contextlib
 import itertools
 import os
 import queue
-import shutil
 import signal
 import subprocess
 import sys
@@ -24,18 +23,12 @@ from kazoo.client import KazooClient
 from sanitized import FIXED_ADDRESSES
 
 ELECTIONS = ("/first", "/second", "/third")
-OPTIONS = (("--programs", {"type": Path, "required": True}), ("--tsan", {"action": "store_true"}), ("--cmake", {"default": "cmake"}),
-           ("--compiler", {"default": "c++"}))
+OPTIONS = (("--programs", {"type": Path, "required": True}), ("--tsan", {"action": "store_true"}))
 
 
 def setUpModule():
-    if not cases.options.tsan:
-        return
-    os.environ["TSAN_OPTIONS"] = "halt_on_error=1"
-    subprocess.run([cases.options.cmake, "-G", "Ninja", "-S", Path(__file__).parent / "sanitized", "-B", cases.options.programs,
-                    f"-DCMAKE_CXX_COMPILER={cases.options.compiler}", f"-DCMAKE_CXX_COMPILER_LAUNCHER={shutil.which('ccache') or ''}"],
-                   check=True)
-    subprocess.run([cases.options.cmake, "--build", cases.options.programs, "--parallel", "2"], check=True)
+    if cases.options.tsan:
+        os.environ["TSAN_OPTIONS"] = "halt_on_error=1"
 
 
 def program(name):

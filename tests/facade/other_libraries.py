@@ -15,7 +15,7 @@ from pathlib import Path
 
 sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in (".", "recipes", "manual")]
 import curator
-from harness import cases
+from harness import ONLINE, cases
 from harness.agent import Agent
 from harness.go import write_module
 from harness.java import SHORT_RUN
@@ -76,7 +76,7 @@ EXAMPLE
 
 def build_go(directory, source):
     write_module(directory, "main.go", source)
-    subprocess.run(["go", "build", "-trimpath", "-buildvcs=false", "-o", "program", "."], cwd=directory, check=True)
+    subprocess.run([ONLINE, "go", "build", "-trimpath", "-buildvcs=false", "-o", "program", "."], cwd=directory, check=True)
     return directory / "program"
 
 

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Random programs on <paddock/paddock.h> under faults: random_programs.py SERVER --programs DIRECTORY [--seed N] [--rounds N]
-[--tsan --cmake PROGRAM --compiler PROGRAM]
+[--tsan]
 
 Four processes (random_client.cpp) share locks, groups and settings in all layouts. A round injects each kind of fault once.
 The seed decides the programs and the faults, but not the timing."""

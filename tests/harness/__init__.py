@@ -1,6 +1,9 @@
 """What the black-box tests share: servers to start, frames to send, bytes to read."""
 import sys
+from pathlib import Path
 
 from .missing import exit_if_skipped
+
+ONLINE = str(Path(__file__).resolve().with_name("online"))  # goes before a command that may download something
 
 sys.excepthook = exit_if_skipped

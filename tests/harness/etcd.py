@@ -13,6 +13,7 @@ import sys
 import time
 from pathlib import Path
 
+from . import ONLINE
 from .ensemble import Ensemble
 from .etcd_gateway import EtcdError, Gateway
 from .links import route_quorum
@@ -65,9 +66,9 @@ def driver():
     source = TOP / "tests/etcd/driver"
     with _locked_cache("etcd-driver") as cache:
         program = cache / "etcd-driver"
-        if subprocess.run(["go", "mod", "download"], cwd=source, check=False).returncode != 0:
+        if subprocess.run([ONLINE, "go", "mod", "download"], cwd=source, check=False).returncode != 0:
             skip("the Go modules of etcd's client cannot be downloaded")
-        subprocess.run(["go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", program, "."], cwd=source,
+        subprocess.run([ONLINE, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", program, "."], cwd=source,
                        env=os.environ | {"CGO_ENABLED": "0"}, check=True)
     return program
 

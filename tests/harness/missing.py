@@ -15,14 +15,14 @@ SKIPPED = 77  # the exit code of a skipped test program
 PROGRAMS = {
     "cc": "gcc", "gcc": "gcc", "curl": "curl", "git": "git", "ip": "iproute2", "nc": "netcat-openbsd", "openssl": "openssl",
     "patch": "patch", "patchelf": "patchelf", "pkg-config": "pkg-config", "ps": "procps", "strace": "strace", "tmux": "tmux", "clang++": "clang",
-    "spin": "spin", "/usr/bin/etcdctl": "etcd-client",
+    "spin": "spin", "fuse-overlayfs": "fuse-overlayfs", "/usr/bin/etcdctl": "etcd-client",
     "java": "default-jdk-headless", "javac": "default-jdk-headless", "keytool": "default-jdk-headless",
     "/usr/sbin/kdb5_util": "krb5-kdc", "/usr/sbin/kadmin.local": "krb5-admin-server", "kinit": "krb5-user",
     "/usr/share/zookeeper/bin/zkCli.sh": "zookeeper", "/usr/share/zookeeper/bin/zkServer.sh": "zookeeper",
     "/usr/lib/zookeeper/bin/cli_mt": "zookeeper-bin",
 }
 MODULES = {"kazoo": "python3-kazoo", "kerberos": "python3-kerberos", "puresasl": "python3-pure-sasl", "pytest": "python3-pytest",
-           "yaml": "python3-yaml", "gevent": "python3-gevent", "gunicorn": "python3-gunicorn"}
+           "yaml": "python3-yaml", "gevent": "python3-gevent", "gunicorn": "python3-gunicorn", "seccomp": "python3-seccomp"}
 
 
 def _reason(what, package):

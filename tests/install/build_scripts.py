@@ -2,6 +2,7 @@
 """Tests the build scripts against a fake /proc and /sys, and fake programs such as apt and pip."""
 import os
 import shutil
+import socket
 import subprocess
 import tempfile
 import unittest
@@ -50,6 +51,20 @@ class Jobs(ScriptCase):
         self.write("proc/self/cgroup", "5:cpu:/\n4:memory:/docker/1\n")
         self.write("sys/fs/cgroup/memory/memory.limit_in_bytes", f"{4 * GIB}\n")
         self.assertEqual(self.jobs(256), 2)
+
+    def test_a_cpu_quota_counts_and_is_rounded_up(self):
+        self.write("proc/self/cgroup", "0::/outer/inner\n")
+        self.write("sys/fs/cgroup/outer/inner/cpu.max", "max 100000\n")
+        for quota, jobs in ((250000, 3), (200000, 2), (1000, 1), (9900000, 16)):
+            self.write("sys/fs/cgroup/outer/cpu.max", f"{quota} 100000\n")
+            self.assertEqual(self.jobs(256), jobs)
+
+    def test_the_cpu_quota_of_a_container_with_cgroup_v1_counts(self):
+        self.write("proc/self/cgroup", "5:cpu,cpuacct:/docker/1\n4:cpuset:/\n")
+        self.write("sys/fs/cgroup/cpu/cpu.cfs_period_us", "50000\n")
+        for quota, jobs in ((200000, 4), (-1, 16)):
+            self.write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", f"{quota}\n")
+            self.assertEqual(self.jobs(256), jobs)
 
     def test_the_user_can_set_the_number(self):
         self.assertEqual(self.jobs(1, CMAKE_BUILD_PARALLEL_LEVEL="40"), 40)
@@ -154,14 +169,13 @@ class InstallDependencies(ScriptCase):
         self.assertIn("catch2", self.install(MISSING="catch2")[0])
         self.assertNotIn("catch2", self.install(MISSING="catch2", PADDOCK_TESTS="OFF")[0])
 
-    def test_the_quick_tests_install_only_their_packages_and_any_selection_installs_all(self):
+    def test_the_quick_tests_install_neither_linters_nor_the_packages_of_other_stages(self):
         self.script.chmod(0o755)
         self.write("scripts/python", "#!/bin/bash\n").chmod(0o755)
         self.script = self.write("scripts/test", (TOP / "scripts/test").read_text())
         self.assertIn("python3-kazoo", self.install(MISSING="python3-kazoo")[0])
-        self.assertNotIn("libclang-rt-dev", self.install(MISSING="libclang-rt-dev")[0])
-        for arguments in (["--all"], ["-L", "unit"], ["-R", "znode"]):
-            self.assertIn("libclang-rt-dev", self.install(*arguments, MISSING="libclang-rt-dev")[0])
+        for package in ("libclang-rt-dev", "clang-tidy", "shellcheck"):
+            self.assertNotIn(package, self.install(MISSING=package)[0])
 
     def test_a_user_whom_sudo_rejects_is_told_what_is_missing_and_the_build_continues(self):
         self.program("id", "echo 1000")
@@ -238,6 +252,47 @@ class Build(ScriptCase):
             self.assertIn("--fresh", self.run_script("bash", script, preset).stdout)
             self.write(f"{directory}/build.ninja", "")
             self.assertNotIn("--fresh", self.run_script("bash", script, preset).stdout)
+
+
+class CiRun(ScriptCase):
+    """The script's copy takes another port for the default one. The quickstart's server is a process that waits for a signal."""
+
+    def setUp(self):
+        super().setUp()
+        self.default_port = self.enterContext(socket.socket())
+        self.default_port.bind(("127.0.0.1", 0))
+        text = (TOP / ".ci/run").read_text().replace("port=2181\n", f"port={self.default_port.getsockname()[1]}\n")
+        self.script = self.write(".ci/run", text.replace("port=21810", "port=0"))
+        for name, script in {
+            "quickstart": """echo "quickstart with [$PADDOCK_PORT] [$PADDOCK_DATA]"
+                tail -f /dev/null >/dev/null 2>&1 &
+                echo $! | tee pid >"${PADDOCK_DATA:-paddock-data}/paddockd.pid" """,
+            "test": 'kill -0 "$(cat pid)" && echo "test $* beside the server"; [[ $* != "${FAILS-none}" ]]', "slowest": "",
+        }.items():
+            self.write(Path("scripts", name), f"#!/bin/bash\n{script}\n").chmod(0o755)
+        self.program("go", "echo go version go1.26.0")
+
+    def run_ci(self, code=0, **variables):
+        done = self.run_script("bash", self.script, **variables)
+        self.assertEqual(done.returncode, code, done.stdout)
+        self.assertFalse(Path("/proc", (self.root / "pid").read_text().strip(), "cwd").exists(), "the server is still running")
+        return done.stdout
+
+    def test_all_tests_run_beside_a_server_with_the_default_port_and_directory(self):
+        output = self.run_ci(PADDOCK_PORT="1", PADDOCK_DATA="/nonexistent")
+        self.assertRegex(output, r"(?s)quickstart with \[\] \[\].*test  beside the server.*test --ci beside the server")
+        self.assertFalse((self.root / "paddock-data").exists())
+
+    def test_a_failure_of_either_run_of_the_tests_fails_it(self):
+        for arguments in ("", "--ci"):
+            self.run_ci(code=1, FAILS=arguments)
+
+    def test_an_earlier_server_and_its_directory_are_left_alone(self):
+        self.default_port.listen()
+        earlier = self.enterContext(subprocess.Popen(["cat"], stdin=subprocess.PIPE))
+        pid_file = self.write("paddock-data/paddockd.pid", str(earlier.pid))
+        self.assertRegex(self.run_ci(), r"quickstart with \[0\] \[/.+\]")
+        self.assertEqual((earlier.poll(), pid_file.read_text()), (None, str(earlier.pid)))
 
 
 class Python(ScriptCase):

@@ -7,13 +7,12 @@ endif()
 
 function(paddock_interop_test name program)
   paddock_directory_test(interop_${name} "${CMAKE_CURRENT_SOURCE_DIR}/${program}.py" $<TARGET_FILE:paddockd> ${ARGN})
-  set_tests_properties(interop_${name} PROPERTIES LABELS interop SKIP_RETURN_CODE 77)
+  set_tests_properties(interop_${name} PROPERTIES LABELS interop)
 endfunction()
 
-add_test(NAME interop_judge COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/test_java_log.py")
+paddock_add_test(NAME interop_judge COMMAND ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/test_java_log.py")
 set_tests_properties(interop_judge PROPERTIES LABELS interop)
 paddock_interop_test(together together)
-paddock_quick(interop_together)
 paddock_interop_test(rejoined rejoined)
 paddock_interop_test(committed committed)
 paddock_interop_test(replaced replaced)
@@ -36,7 +35,7 @@ paddock_interop_test(fresh_reads fresh_reads --clients $<TARGET_FILE:fresh_clien
 set(oracle "${CMAKE_CURRENT_SOURCE_DIR}/../process/oracle.py")
 function(paddock_oracle_test name first second)
   paddock_directory_test(interop_${name} "${oracle}" ${first} --other ${second} Oracle)
-  set_tests_properties(interop_${name} PROPERTIES LABELS interop SKIP_RETURN_CODE 77)
+  set_tests_properties(interop_${name} PROPERTIES LABELS interop)
 endfunction()
 paddock_oracle_test(oracle apache $<TARGET_FILE:paddockd>)
 
@@ -47,8 +46,8 @@ function(paddock_release_test release name program)
 endfunction()
 
 foreach(release 3.9.5 3.10.0)
-  add_test(NAME interop_fetch_${release} COMMAND "${CMAKE_SOURCE_DIR}/scripts/fetch-peer" zookeeper ${release})
-  set_tests_properties(interop_fetch_${release} PROPERTIES LABELS "interop;setup" TIMEOUT 600 SKIP_RETURN_CODE 77
+  paddock_add_test(NAME interop_fetch_${release} COMMAND "${CMAKE_SOURCE_DIR}/scripts/fetch-peer" zookeeper ${release})
+  set_tests_properties(interop_fetch_${release} PROPERTIES LABELS "interop;setup" TIMEOUT 600
     FIXTURES_SETUP zookeeper_${release})
   paddock_oracle_test(oracle_${release} $<TARGET_FILE:paddockd> apache-${release})
   set_tests_properties(interop_oracle_${release} PROPERTIES FIXTURES_REQUIRED zookeeper_${release})

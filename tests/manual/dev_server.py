@@ -8,7 +8,7 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from harness import cases
+from harness import ONLINE, cases
 from harness.go import write_module
 from harness.java import SHORT_RUN, jdk_tool
 from harness.servers import apache_classpath, free_port
@@ -119,7 +119,8 @@ class Fixtures(DevCase):
     def test_the_go_fixture_serves_a_client_and_leaves_no_data(self):
         [source] = blocks(PAGE, "Go")
         write_module(self.directory / "go", "example_test.go", source)
-        subprocess.run(["go", "test", "-c", "-trimpath", "-buildvcs=false", "-vet=off", "-o", "program"], cwd=self.directory / "go", check=True)
+        subprocess.run([ONLINE, "go", "test", "-c", "-trimpath", "-buildvcs=false", "-vet=off", "-o", "program"],
+                       cwd=self.directory / "go", check=True)
         self.assertIn("--- PASS: TestGreeting", self.output_of("go/program", "-test.v"))
         self.assert_clean()
 

@@ -3,12 +3,15 @@
 
   entry_point.py SERVER [--directory DIR] [test names]         SERVER: a paddockd
 """
+import contextlib
 import os
 import shutil
 import signal
 import subprocess
 import sys
+import tempfile
 import time
+import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -18,8 +21,8 @@ from harness.servers import free_port
 
 PATIENCE_S = 60
 SOURCES = Path(__file__).resolve().parents[2]
-ENTRY_POINT = SOURCES / "conf" / "image" / "docker-entrypoint.sh"
 SOMEBODY = 54321  # a user that no file knows
+PERSON = ["setpriv", f"--reuid={SOMEBODY}", f"--regid={SOMEBODY}", "--clear-groups"] if os.geteuid() == 0 else ["setpriv"]
 MADE_FROM_NOTHING = """dataDir={0}/data
 dataLogDir={0}/log
 tickTime=2000
@@ -36,12 +39,29 @@ server.1=localhost:2888:3888;2181
 
 
 class EntryPoint(cases.ServerCase):
+    @classmethod
+    def setUpClass(cls):
+        """Another user runs the entry point, and may be unable to read the checkout. So it gets a copy."""
+        cls.home = Path(cls.enterClassContext(tempfile.TemporaryDirectory())).resolve()
+        cls.entry_point = cls.home / "image" / "docker-entrypoint.sh"
+        shutil.copytree(SOURCES / "conf" / "image", cls.home / "image")
+        shutil.copytree(SOURCES / "scripts" / "bin", cls.home / "bin")
+        for name in ("paddockd", "paddock"):
+            shutil.copy(Path(cases.options.server).resolve().with_name(name), cls.home)
+        for path in [cls.home, *cls.home.rglob("*")]:
+            path.chmod(0o755)
+        cls.enterClassContext(contextlib.chdir(cls.home))
+        probe = subprocess.run([*PERSON, cls.home / "paddock", "--version"], capture_output=True, text=True, check=False)
+        if probe.returncode != 0 and (probe.stderr.startswith("setpriv:") or "error while loading shared libraries" in probe.stderr):
+            raise unittest.SkipTest(f"user {SOMEBODY} cannot run a program in TMPDIR: {probe.stderr}")
+
     def setUp(self):
         super().setUp()
+        self.directory = self.home / self.directory.name
         self.programs = self.directory / "bin"
-        shutil.copytree(SOURCES / "scripts" / "bin", self.programs)
+        shutil.copytree(self.home / "bin", self.programs)
         for name in ("paddockd", "paddock"):
-            (self.programs / name).symlink_to(Path(cases.options.server).resolve().with_name(name))
+            (self.programs / name).symlink_to(self.home / name)
         for name in ("conf", "data", "log", "logs"):
             (self.directory / name).mkdir()
             (self.directory / name).chmod(0o777)
@@ -51,8 +71,7 @@ class EntryPoint(cases.ServerCase):
             "ZOO_DATA_LOG_DIR": f"{self.directory}/log", "ZOO_LOG_DIR": f"{self.directory}/logs"}
 
     def command(self, *words):
-        person = ["setpriv", f"--reuid={SOMEBODY}", f"--regid={SOMEBODY}", "--clear-groups"] if os.geteuid() == 0 else []
-        return [*person, ENTRY_POINT, *words]
+        return [*PERSON, self.entry_point, *words]
 
     def run_one(self, *words, code=0, **variables):
         done = subprocess.run(self.command(*words), text=True, capture_output=True, check=False, timeout=PATIENCE_S,
@@ -263,7 +282,7 @@ class EntryPoint(cases.ServerCase):
 
     def test_what_waits_for_confluents_image_finds_it_ready(self):
         for name in ("cub", "zookeeper-shell"):
-            (self.programs / name).symlink_to(ENTRY_POINT.with_name("confluent-tools.sh"))
+            (self.programs / name).symlink_to(self.entry_point.with_name("confluent-tools.sh"))
         port = free_port()
         self.run_one("cub", "zk-ready", f"127.0.0.1:{port}", "1", code=1)
         self.run_one("cub", "kafka-ready", "1", "1", code=2)

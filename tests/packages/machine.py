@@ -7,6 +7,8 @@ import sys
 import tempfile
 from pathlib import Path
 
+from harness import ONLINE
+
 SKIPPED = 77
 PATIENCE_S = 900
 # What this machine needs to reach its mirror.
@@ -25,7 +27,8 @@ def skip(reason):
 
 
 def mirror():
-    done = subprocess.run([Path(__file__).resolve().parents[2] / "scripts/debian-mirror"], capture_output=True, text=True, check=False)
+    done = subprocess.run([ONLINE, Path(__file__).resolve().parents[2] / "scripts/debian-mirror"],
+                          capture_output=True, text=True, check=False)
     if done.returncode != 0:
         skip(done.stderr.strip())
     return done.stdout.strip()
@@ -42,7 +45,7 @@ def base_system(release="bookworm"):
     if not base.exists():
         cache.mkdir(parents=True, exist_ok=True)
         half = cache / f"debian-{release}.{os.getpid()}"
-        done = subprocess.run(["debootstrap", "--variant=minbase", release, half, mirror()], capture_output=True, text=True,
+        done = subprocess.run([ONLINE, "debootstrap", "--variant=minbase", release, half, mirror()], capture_output=True, text=True,
                               timeout=PATIENCE_S, check=False)
         if done.returncode != 0:
             shutil.rmtree(half, ignore_errors=True)
@@ -54,7 +57,7 @@ def base_system(release="bookworm"):
 def need_mirror():
     """Skips the whole program, for packages are to be installed."""
     with tempfile.TemporaryDirectory() as lists:
-        done = subprocess.run(["apt-get", "-qq", "-o", f"Dir::State::lists={lists}", "-o", "APT::Update::Error-Mode=any", "-o",
+        done = subprocess.run([ONLINE, "apt-get", "-qq", "-o", f"Dir::State::lists={lists}", "-o", "APT::Update::Error-Mode=any", "-o",
                                "APT::Sandbox::User=root", "update"],
                               capture_output=True, text=True, timeout=PATIENCE_S, check=False)
     if done.returncode != 0:
@@ -89,7 +92,7 @@ class Machine:
         return self.network.pid
 
     def environment(self, **more):
-        kept = {name: value for name, value in os.environ.items() if name.lower().endswith("_proxy")}
+        kept = {name.removeprefix("TEST_SAVED_"): value for name, value in os.environ.items() if name.lower().endswith("_proxy")}
         return kept | {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "LANG": "C.UTF-8", "DEBIAN_FRONTEND": "noninteractive"} | more
 
     def run(self, *words, code=0, user=None, own_network=True, **environment):

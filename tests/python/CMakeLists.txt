@@ -5,10 +5,10 @@ endif()
 
 function(paddock_python_test name script)
   paddock_directory_test(${name} "${CMAKE_CURRENT_SOURCE_DIR}/${script}" ${ARGN})
-  set_tests_properties(${name} PROPERTIES LABELS python
-    ENVIRONMENT_MODIFICATION "PYTHONPATH=path_list_prepend:${CMAKE_BINARY_DIR}/python")
+  set_tests_properties(${name} PROPERTIES LABELS python)
 endfunction()
 
+add_dependencies(quick_programs paddock_python)
 set(server $<TARGET_FILE:paddockd>)
 paddock_python_test(python_api api.py ${server})
 paddock_python_test(python_api_apache api.py apache)
@@ -24,4 +24,3 @@ paddock_python_test(python_seeded_apache seeded.py apache)
 paddock_python_test(python_examples documentation.py ${server} Examples)
 paddock_python_test(python_types documentation.py ${server} Types)
 set_tests_properties(python_types PROPERTIES RESOURCE_LOCK linters)
-paddock_quick(python_api python_processes python_examples PROGRAMS paddock_python)

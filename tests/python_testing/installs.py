@@ -15,7 +15,7 @@ import zipfile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from harness import cases, missing
+from harness import ONLINE, cases, missing
 from install.release_number import RELEASE
 from manual.pages import TOP, code_blocks
 
@@ -41,7 +41,7 @@ class InstallCase(cases.ServerCase):
         return self.run_command(self.bin / "python", *words, **more)
 
     def install(self, *words, **more):
-        return self.python("-m", "pip", "install", *words, **more)
+        return self.run_command(ONLINE, self.bin / "python", "-m", "pip", "install", *words, **more)
 
     def check_package(self, **variables):
         """Returns its directory."""

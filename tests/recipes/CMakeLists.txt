@@ -38,32 +38,30 @@ elseif(TARGET paddockd)
   paddock_recipes_test(curator curator.py $<TARGET_FILE:paddockd> --agent $<TARGET_FILE:agent>
     --sharing-agent $<TARGET_FILE:sharing_agent>)
   paddock_recipes_test(steady_holders steady_holders.py $<TARGET_FILE:paddockd> --shell $<TARGET_FILE:paddock>)
-  set_tests_properties(curator steady_holders PROPERTIES SKIP_RETURN_CODE 77)  # Curator cannot be fetched
   paddock_recipes_test(recipes_failover ensemble.py $<TARGET_FILE:paddockd> --agent $<TARGET_FILE:agent>
     OnThreeServers.test_a_lock_has_one_holder_and_fences_increase)
   paddock_recipes_test(guarded_token guarded.py $<TARGET_FILE:paddockd> --shell $<TARGET_FILE:paddock>
     Guarded.test_the_command_gets_fence_and_node_and_its_exit_code_is_passed_on)
-  paddock_quick(recipes recipes_failover PROGRAMS agent)
-  paddock_quick(recipes_at_scale PROGRAMS agent sharing_agent)
 endif()
 
 if(TARGET paddockd AND NOT PADDOCK_SANITIZE)
   paddock_test_client(leader_service SOURCES leader_service.cpp LINKS client/recipes)
   paddock_test_client(blocking_calls LINKS client/recipes SOURCES library/blocking_calls.cpp
     library/blocking_client_checks.cpp library/blocking_recipe_checks.cpp library/handover_checks.cpp)
-  set_target_properties(blocking_calls PROPERTIES UNITY_BUILD ON)
+  paddock_unity(blocking_calls)
   paddock_recipes_test(lock_handover leadership.py $<TARGET_FILE:paddockd> --checks $<TARGET_FILE:blocking_calls> Handover)
-  paddock_quick(lock_handover PROGRAMS blocking_calls)
   paddock_recipes_test(leadership leadership.py $<TARGET_FILE:paddockd> --service $<TARGET_FILE:leader_service> ThreeInstances)
   paddock_recipes_test(leadership_apache leadership.py apache --service $<TARGET_FILE:leader_service> ThreeInstances)
   set_tests_properties(leadership_apache PROPERTIES TIMEOUT 1000 ENVIRONMENT PADDOCK_TEST_LIMIT_S=900)
 endif()
 
-# These tests build projects of their own with the user's compiler: the client library under a sanitizer, and the manual's examples.
+# Projects of their own, built with the user's compiler: the client library under a sanitizer, and the manual's examples.
 if(TARGET paddockd AND NOT PADDOCK_SANITIZE)
   function(paddock_sanitized_client_test name sanitizer)
-    paddock_directory_test(${name} "${CMAKE_CURRENT_SOURCE_DIR}/sanitized.py" $<TARGET_FILE:paddockd> --sanitizer ${sanitizer}
+    paddock_directory_test(${name} "${CMAKE_CURRENT_SOURCE_DIR}/sanitized.py" $<TARGET_FILE:paddockd>
       --build "${CMAKE_BINARY_DIR}/${name}" --cmake "${CMAKE_COMMAND}" --compiler "${PADDOCK_USER_COMPILER}" ${ARGN})
+    paddock_prerequisite(${name} COMMAND tests/runner/build project tests/recipes/library "${CMAKE_BINARY_DIR}/${name}"
+      -DSANITIZER=${sanitizer} "-DCMAKE_CXX_COMPILER=${PADDOCK_USER_COMPILER}" --target natural_calls blocking_calls)
     set_tests_properties(${name} PROPERTIES LABELS sanitizer PROCESSORS 2 TIMEOUT 1900 ENVIRONMENT PADDOCK_TEST_LIMIT_S=1800)
   endfunction()
   paddock_sanitized_client_test(client_under_asan address)

@@ -1,10 +1,9 @@
 #!/usr/bin/python3
-"""The client library under a sanitizer: sanitized.py SERVER --sanitizer address|thread --build DIRECTORY --compiler PROGRAM
+"""The client library under a sanitizer: sanitized.py SERVER --build DIRECTORY --compiler PROGRAM
 
-It builds the project in library/, which contains only the client library and the test programs."""
+DIRECTORY holds a build of the project in library/, which contains only the client library and the test programs."""
 import os
 import re
-import shutil
 import signal
 import subprocess
 import sys
@@ -25,24 +24,16 @@ def run(*words, timeout=None):
 
 
 def build(target):
-    return run(cases.options.cmake, "--build", cases.options.build, "--parallel", "2", "--target", target)
+    return run(cases.options.cmake, "--build", cases.options.build, "--target", target)
 
 
 def setUpModule():
     os.environ["ASAN_OPTIONS"] = "detect_stack_use_after_return=1"  # g++ has no compiler option for it
-    ccache = shutil.which("ccache")
-    done = run(cases.options.cmake, "-G", "Ninja", "-S", PROJECT, "-B", cases.options.build,
-               f"-DSANITIZER={cases.options.sanitizer}", f"-DCMAKE_CXX_COMPILER={cases.options.compiler}",
-               *([f"-DCMAKE_CXX_COMPILER_LAUNCHER={ccache}"] if ccache else []))
-    if done.returncode != 0:
-        raise RuntimeError(done.stdout)
 
 
 class ProgramCase(cases.ServerCase):
     def program(self, name):
-        """Builds it and starts a server. Returns a function that runs it with further arguments."""
-        built = build(name)
-        self.assertEqual(built.returncode, 0, built.stdout)
+        """Starts a server. Returns a function that runs the program with further arguments."""
         server = self.make_server().start()
         return lambda *words: run(*FIXED_ADDRESSES, cases.options.build / name, f"127.0.0.1:{server.port}", *words, timeout=240)
 
@@ -98,6 +89,5 @@ class DroppedHandles(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    cases.parse(("--sanitizer", {"required": True}), ("--build", {"type": Path, "required": True}),
-                ("--cmake", {"default": "cmake"}), ("--compiler", {"default": "c++"}))
+    cases.parse(("--build", {"type": Path, "required": True}), ("--cmake", {"default": "cmake"}), ("--compiler", {"default": "c++"}))
     cases.run()

@@ -1,16 +1,15 @@
 """Runs ctest, shows its progress and the output of failed tests, and records each result as it arrives.
 
-With CI=true, a test runs once more, alone, if its only failure is that a process did not come up at its first start, because a
+In CI and the release check, a test runs once more, alone, if its only failure is that a process did not come up at its first start, because a
 shared machine may stall. Nothing else is retried: a wait that ends without its event, or a test that hangs, is a broken promise.
 """
 import collections
 import json
-import os
 import re
 import subprocess
 from pathlib import Path
 
-from results import SKIPPED, Result, Results, is_ci
+from results import SKIPPED, Result, Results, is_strict
 from skips import skipped_cases
 
 TOP = Path(__file__).resolve().parents[2]
@@ -32,6 +31,11 @@ def only_started_slowly(status, output):
     return status == "Failed" and set(EXCEPTION.findall(output)) == {SLOW_START} and not DEFECT.search(output)
 
 
+def job_count():
+    """The number of busy processes that the machine's processors, memory and quotas allow."""
+    return int(subprocess.run([TOP / "scripts/jobs"], capture_output=True, text=True, check=True).stdout)
+
+
 def named(names):
     """The arguments with which ctest runs just these tests."""
     return ["-R", "^(" + "|".join(map(re.escape, names)) + ")$"]
@@ -49,20 +53,20 @@ def _result(status, seconds, output):
 class Ctest:
     def __init__(self, jobs=None, build=BUILD, results=None):
         self.build = build
-        self.jobs = jobs or len(os.sched_getaffinity(0))
+        self.jobs = jobs or job_count() + 1  # tests also wait for timers and disks
         self.results = results or Results()
 
     def run(self, choice):
         """`choice`: arguments of ctest."""
         for name, output in self._run_once(choice).items():
-            if is_ci() and only_started_slowly(self.results.by_test[name].status, output):
+            if is_strict() and only_started_slowly(self.results.by_test[name].status, output):
                 print(f"a process of {name} did not start in time; running the test once more, alone", flush=True)
                 self._run_once(named([name]))
 
-    def run_named(self, names):
-        """A name that ctest does not know is a failure."""
+    def run_named(self, names, options=()):
+        """A name that ctest does not know is a failure. The names replace any -R in ctest's `options`."""
         if names:
-            self.run(named(names))
+            self.run([*options, *named(names)])
         self.results.require(names)
 
     def _run_once(self, arguments):
@@ -98,9 +102,9 @@ class Ctest:
         return failed
 
 
-def tests(build=BUILD):
-    """Returns {name: (the words of its command, its labels)}. The command is empty if its program is not built."""
-    known = json.loads(subprocess.run(["ctest", "--test-dir", build, "--show-only=json-v1"], check=True, capture_output=True,
-                                      text=True).stdout)["tests"]
+def tests(build=BUILD, selection=()):
+    """Returns {name: (the words of its command, its labels)} for all tests, or those that ctest's arguments `selection` choose."""
+    command = ["ctest", "--test-dir", build, *selection, "--quiet", "--show-only=json-v1"]
+    known = json.loads(subprocess.run(command, check=True, capture_output=True, text=True).stdout)["tests"]
     labels = {test["name"]: next((p["value"] for p in test["properties"] if p["name"] == "LABELS"), []) for test in known}
     return {test["name"]: (test.get("command", []), labels[test["name"]]) for test in known}

@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 from ctest import tests
-from gate import read_gate
+from run import CI_STAGES, in_stages
 from selection import CATCH2_CASE, selects
 from sources import TOP
 
@@ -46,7 +46,7 @@ def runs(entry, command, name):
     return any(name in case for case in case_names(entry, *command))
 
 
-def problems(guarantees, testing, gate_commands):
+def problems(guarantees, testing, ci_commands):
     """Yields messages. Takes the texts of both pages, and {entry: its command} for the tests of every CI run."""
     tables = dict(TABLE.findall(testing))
     yield from (f'the section "{name}" of the guarantees has no rows' for name in SECTION.findall(guarantees) if name not in tables)
@@ -55,19 +55,19 @@ def problems(guarantees, testing, gate_commands):
         if not ENTRY.match(named):
             yield f'the row "{promise}" names no test'
         for entry, details in ENTRY.findall(named):
-            if entry not in gate_commands:
-                yield f"{entry} is not in the gate: it is neither a quick test nor in gate.txt"
+            if entry not in ci_commands:
+                yield f"{entry} is in no stage of CI; see tests/stages.cmake"
                 continue
             yield from (f"{entry} has no case or rule {name}" for name in CASE_OR_RULE.findall(details)
-                        if not runs(entry, gate_commands[entry], name.strip('"')))
+                        if not runs(entry, ci_commands[entry], name.strip('"')))
 
 
 def main(build):
-    long_tests = read_gate()
-    gate_commands = {name: command for name, (command, labels) in tests(build).items() if "quick" in labels or name in long_tests}
+    entries = tests(build)
+    ci_commands = {name: entries[name][0] for name in in_stages(CI_STAGES, entries)}
     guarantees = "".join((TOP / "docs" / page).read_text() for page in ("guarantees.md", "failure-model.md"))
-    found = list(problems(guarantees, (TOP / "docs/internals/testing.md").read_text(), gate_commands))
-    print("\n".join(f"testing.md: {problem}" for problem in found) or "the gate has every test that a promise names")
+    found = list(problems(guarantees, (TOP / "docs/internals/testing.md").read_text(), ci_commands))
+    print("\n".join(f"testing.md: {problem}" for problem in found) or "CI runs every test that a promise names")
     return 1 if found else 0
 
 

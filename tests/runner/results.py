@@ -9,8 +9,9 @@ PASSED, SKIPPED = "Passed", "Skipped"
 SLOWEST_SHOWN = 10
 
 
-def is_ci():
-    return os.environ.get("CI", "").lower() not in ("", "0", "false")
+def is_strict():
+    """Whether a skip fails the run. The variable CI does not count, because other people's pipelines set it too."""
+    return os.environ.get("PADDOCK_STRICT", "").lower() in ("on", "1", "true")
 
 
 @dataclasses.dataclass
@@ -20,6 +21,7 @@ class Result:
     skip_reason: str = ""  # if the whole test was skipped
     skipped_cases: dict = dataclasses.field(default_factory=dict)  # case -> reason
     earlier_failure: str = ""  # the status of an earlier attempt
+    commit: str = ""  # that was tested
 
     @property
     def has_failed(self):
@@ -29,11 +31,11 @@ class Result:
 class Results:
     """Holds the latest result of each test. With a `path`, each result is saved at once, so a killed run loses none.
 
-    `fingerprint` identifies what is tested. The results in `path` are loaded only if they have the same one.
+    `commit` is recorded with each new result. The results in `path` are loaded, whatever their commit.
     """
 
-    def __init__(self, path=None, fingerprint="", allowed=None):
-        self.path, self.fingerprint = path, fingerprint
+    def __init__(self, path=None, commit="", allowed=None):
+        self.path, self.commit = path, commit
         self.allowed = allowed or AllowedSkips()
         self.by_test = self._load() if path else {}
 
@@ -42,18 +44,21 @@ class Results:
             saved = json.loads(self.path.read_text())
         except (FileNotFoundError, ValueError):  # a power failure may leave an empty file
             return {}
-        if saved["fingerprint"] != self.fingerprint:
-            return {}
         return {name: Result(**fields) for name, fields in saved["tests"].items()}
+
+    def keep_only(self, names):
+        """Forgets the other tests. The file changes with the next result."""
+        self.by_test = {name: result for name, result in self.by_test.items() if name in names}
 
     def add(self, name, result):
         if earlier := self.by_test.get(name):
             result.earlier_failure = earlier.status if earlier.has_failed else earlier.earlier_failure
+        result.commit = self.commit
         self.by_test[name] = result
         if self.path:
             self.path.parent.mkdir(parents=True, exist_ok=True)
             draft = self.path.with_suffix(".tmp")
-            draft.write_text(json.dumps({"fingerprint": self.fingerprint, "tests": self.by_test}, default=vars))
+            draft.write_text(json.dumps({"tests": self.by_test}, default=vars))
             draft.replace(self.path)
 
     def require(self, names):
@@ -75,9 +80,9 @@ class Results:
         for name, result in self.by_test.items():
             if result.has_failed:
                 failures[name] = result.status
-            elif is_ci() and result.status == SKIPPED:
-                failures[name] = "CI does not accept a skipped test"
-            elif is_ci() and (cases := self._unlisted_skips(name)):
+            elif is_strict() and result.status == SKIPPED:
+                failures[name] = "CI and the release check accept no skipped test"
+            elif is_strict() and (cases := self._unlisted_skips(name)):
                 failures[name] = f"tests/runner/skips.txt does not list {', '.join(cases)}"
         return failures
 
@@ -85,7 +90,12 @@ class Results:
         """Returns the report. Its last line counts ctest entries, not cases."""
         results, failures = self.by_test.items(), self.failures()
         slowest = sorted(results, key=lambda item: -item[1].seconds)[:SLOWEST_SHOWN]
+        older = {}  # commit -> tests
+        for name, result in results:
+            if result.commit != self.commit:
+                older.setdefault(result.commit, []).append(name)
         sections = {
+            "results of other commits": [f"{commit}: {' '.join(names)}" for commit, names in older.items()],
             "the slowest tests": [f"{result.seconds:6.1f} s  {name}" for name, result in slowest],
             "skipped tests": [f"{name} ({result.skip_reason})" for name, result in results if result.status == SKIPPED],
             "skipped cases": [f"{name} | {case} | {reason}" for name, result in results

@@ -1,17 +1,18 @@
-"""Builds and runs a choice of the tests: `scripts/test` says how to call it."""
-import hashlib
+"""Builds and runs a choice of the tests, stage by stage. `scripts/test --help` lists the arguments."""
+import argparse
+import json
 import os
 import subprocess
 import sys
 import time
 
-from ctest import BUILD, TOP, Ctest, tests
+from ctest import BUILD, TOP, Ctest, named, tests
+from prerequisites import Prerequisites
 from results import Result, Results
-from sources import project_files
 
-# What the quick tests start, besides the unit tests.
-QUICK_TARGETS = ["paddockd", "paddock", "unit_tests", "quick_programs"]
-LONG_TESTS_AT_ONCE = 2  # for each processor: most of them wait for timers and disks
+STAGES = [preset["name"] for preset in json.loads((TOP / "CMakePresets.json").read_text())["testPresets"]
+          if not preset.get("hidden")]
+CI_STAGES = ("quick", "long", "asan", "lint")
 # Relative to the build directory.
 QUICK_RESULTS, ALL_RESULTS = "results/quick.json", "results/all.json"
 
@@ -19,70 +20,128 @@ QUICK_RESULTS, ALL_RESULTS = "results/quick.json", "results/all.json"
 def build(*targets):
     """Builds these targets, or all. Returns whether that succeeded."""
     started = time.monotonic()
-    if subprocess.run([TOP / "scripts/build", "release", *(["--target", *targets] if targets else [])], check=False).returncode:
+    command = [TOP / "scripts/build", "release", *(["--target", *targets] if targets else [])]
+    if subprocess.run(command, check=False).returncode:
         return False
     print(f"built in {(time.monotonic() - started) / 60:.1f} minutes", flush=True)
     return True
 
 
-def failed_build(results):
-    results.add("build", Result("Failed"))
+def current_commit():
+    try:
+        command = ["git", "-C", TOP, "describe", "--always", "--abbrev=8", "--exclude=*", "--dirty= with changes"]
+        return subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()
+    except (OSError, subprocess.CalledProcessError):
+        return "an unknown commit"
+
+
+def in_stages(stages, entries):
+    """`entries`: the result of tests()."""
+    return [name for name, (_, labels) in entries.items() if not set(stages).isdisjoint(labels)]
+
+
+def run_tests(names, results, directory=BUILD, ctest_options=()):
+    """Runs the tests in the order of their stages. Their prerequisites are built meanwhile, at the lowest priority."""
+    entries = tests(directory)
+    by_stage = {stage: [name for name in in_stages([stage], entries) if name in names] for stage in STAGES}
+    ctest = Ctest(build=directory, results=results)
+    with Prerequisites(directory, by_stage.values()) as prerequisites:
+        for stage, chosen in by_stage.items():
+            if not chosen:
+                continue
+            started = time.monotonic()
+            print(f"== stage {stage}: {len(chosen)} tests", flush=True)
+            ready = [name for name in chosen if name not in prerequisites]
+            ctest.run_named(ready, ctest_options)
+            obstacles = {name: prerequisites.wait(name) for name in chosen if name in prerequisites}
+            for name, obstacle in obstacles.items():
+                if obstacle:
+                    results.add(name, obstacle)
+            ctest.run_named([name for name, obstacle in obstacles.items() if not obstacle], ctest_options)
+            print(f"== stage {stage} took {(time.monotonic() - started) / 60:.1f} minutes", flush=True)
+    results.require(names)
     return results
 
 
-def fingerprint(top=TOP, directory=BUILD):
-    """Returns a hash of the sources, the compiler's options and the variables that configure the tests."""
-    digest = hashlib.sha256((directory / "compile_commands.json").read_bytes())
-    digest.update(repr(sorted(item for item in os.environ.items() if item[0].startswith("PADDOCK_TEST_"))).encode())
-    for path in project_files(top):
-        if not path.endswith((".log", ".out")):  # the output of this run may be redirected into the checkout
-            digest.update(f"{path}\0".encode() + hashlib.sha256((top / path).read_bytes()).digest())
-    return digest.hexdigest()
+def run_quick(directory=BUILD):
+    """Leaves its results for run_ci()."""
+    return run_tests(in_stages(["quick"], tests(directory)), Results(directory / QUICK_RESULTS), directory)
 
 
-def quick_tests(directory=BUILD):
-    return [name for name, (_, labels) in tests(directory).items() if "quick" in labels]
+def run_ci(directory=BUILD):
+    """Runs the rest of CI's stages. The verdict includes the last run of the quick tests."""
+    results, entries = Results(), tests(directory)
+    results.by_test = Results(directory / QUICK_RESULTS).by_test
+    results.require(in_stages(CI_STAGES[:1], entries))
+    return run_tests(in_stages(CI_STAGES[1:], entries), results, directory)
 
 
-def run_quick():
-    """Leaves its results for gate.py."""
-    (BUILD / QUICK_RESULTS).unlink(missing_ok=True)
-    results = Results(BUILD / QUICK_RESULTS)
-    if not build(*QUICK_TARGETS):
-        return failed_build(results)
-    Ctest(results=results).run_named(quick_tests())
-    return results
-
-
-def run_all(tested, directory=BUILD):
-    """Runs each test that has not passed in an unfinished run with the fingerprint `tested`."""
-    results, names = Results(directory / ALL_RESULTS, tested), tests(directory)
-    results.by_test.pop("ctest", None)  # an error of ctest itself, which no test would replace
-    remaining = [name for name in names if not results.is_done(name)]
-    if results.by_test:
+def run_release_check(commit, stages=STAGES, selection=(), directory=BUILD):
+    """Runs each test of `stages` that has not passed. The tests that ctest's arguments `selection` choose run in any case."""
+    results, entries = Results(directory / ALL_RESULTS, commit), tests(directory)
+    results.keep_only(entries)  # no run would replace the failure of a deleted test, or of ctest itself
+    names = in_stages(stages, tests(directory, selection))
+    remaining = [name for name in names if selection or not results.is_done(name)]
+    if len(remaining) < len(names):
         print(f"resuming: {len(names) - len(remaining)} of {len(names)} tests have passed; --restart runs them again", flush=True)
-    elif results.path.exists():
-        print("starting over: the sources or settings have changed since the unfinished run", flush=True)
-    Ctest(LONG_TESTS_AT_ONCE * len(os.sched_getaffinity(0)), directory, results).run_named(remaining)
-    if not results.failures():
+    run_tests(remaining, results, directory, selection)
+    if unfinished := [name for name in entries if not results.is_done(name)]:
+        print(f"\n{len(unfinished)} of the release check's {len(entries)} tests have not passed yet")
+    elif not results.failures():
         results.path.unlink()
+    results.keep_only([*names, "ctest"])
+    return results if names else failure("ctest", "no test matches")
+
+
+def failure(name, status):
+    results = Results()
+    results.add(name, Result(status))
     return results
+
+
+def parse(arguments):
+    """Returns the options, and the arguments for ctest."""
+    parser = argparse.ArgumentParser(prog="scripts/test", usage="see %(prog)s --help", add_help=False, allow_abbrev=False)
+    mode = parser.add_mutually_exclusive_group()
+    mode.add_argument("--all", action="store_true")
+    mode.add_argument("--ci", action="store_true")
+    parser.add_argument("--restart", action="store_true")
+    parser.add_argument("--stage", action="append", choices=STAGES)
+    options, selection = parser.parse_known_args(arguments)
+    if options.restart and not options.all:
+        parser.error("--restart needs --all")
+    if options.ci and len(arguments) > 1:
+        parser.error("--ci takes no other argument")
+    return options, selection
 
 
 def run(arguments):
+    options, selection = parse(arguments)
     if not arguments:
-        return run_quick()
-    if {"--all", "--restart"} & set(arguments) and sorted(arguments) not in (["--all"], ["--all", "--restart"]):
-        sys.exit("usage: scripts/test --all [--restart]")
-    if "--restart" in arguments:
-        (BUILD / ALL_RESULTS).unlink(missing_ok=True)
+        (BUILD / QUICK_RESULTS).unlink(missing_ok=True)
+        return run_quick() if build("quick_programs") else failure("build", "Failed")
+    if options.ci and not (BUILD / QUICK_RESULTS).exists():
+        return failure("quick", "did not run; run scripts/test first")
     if not build():
-        return failed_build(Results())
-    if "--all" in arguments:
-        return run_all(fingerprint())
-    ctest = Ctest()
-    ctest.run(arguments)
-    return ctest.results
+        return failure("build", "Failed")
+    stages = options.stage or STAGES
+    names = in_stages(stages, tests(BUILD, selection))
+    if not {"-N", "--show-only"}.isdisjoint(selection):
+        sys.exit(subprocess.run(["ctest", "--test-dir", BUILD, *selection, *named(names)], check=False).returncode)
+    if not names:
+        return failure("ctest", "no test matches; scripts/test -N lists all")
+    # The installation may upgrade the C library, after which a build would compile everything again. So it comes second.
+    if set(names) - set(in_stages(["quick"], tests())):
+        subprocess.run([TOP / "scripts/install-dependencies", "test"], check=True)
+    if options.ci or options.all:
+        os.environ["PADDOCK_STRICT"] = "ON"
+    if options.ci:
+        return run_ci()
+    if options.restart:
+        (BUILD / ALL_RESULTS).unlink(missing_ok=True)
+    if options.all:
+        return run_release_check(current_commit(), stages, selection)
+    return run_tests(names, Results(), BUILD, selection)
 
 
 def conclude(results):

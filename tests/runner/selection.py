@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""Checks that some ctest entry selects each test case, and that gate.txt, changes.txt and skips.txt name only entries that exist.
+"""Checks that some ctest entry selects each test case, and that each entry has one stage and a clean environment.
+The lists of stages and skips may name only entries that exist.
 
   selection.py BUILD        a configured build directory; nothing has to be built
 """
@@ -14,9 +15,8 @@ import sys
 import unittest
 from pathlib import Path
 
-from changes import read_table
 from ctest import tests
-from gate import read_gate
+from run import STAGES
 from skips import AllowedSkips
 from sources import TOP, project_files
 from tidy import sources_of
@@ -76,6 +76,15 @@ def unselected_catch2_cases(files, compile_commands, entries):
                 yield path, case
 
 
+def misregistered(entries):
+    """Yields messages."""
+    for name, (command, labels) in entries.items():
+        if len(set(labels) & set(STAGES)) != 1:
+            yield f"{name} needs the label of exactly one test preset, but has {labels}"
+        if command[:1] != [str(TOP / "tests/harness/clean_environment")]:
+            yield f"{name} would inherit the user's environment; register it with paddock_add_test()"
+
+
 def main(build):
     if lacking := [module for module in ("kazoo", "yaml") if importlib.util.find_spec(module) is None]:
         print(f"skipped: the tests cannot be imported without the Python modules {', '.join(lacking)}")
@@ -89,10 +98,8 @@ def main(build):
         *unselected_catch2_cases([path for path in files if path.suffix == ".cpp"],
                                  json.loads((build / "compile_commands.json").read_text()), entries)]
     problems = [f"{path.relative_to(TOP)}: no ctest entry selects {case}" for path, case in unselected]
-    problems += [f"gate.txt: there is no test {name}" for name in read_gate() if name not in entries]
-    for row in read_table():
-        problems += [f"changes.txt: there is no test {name}" for name in row.seconds if name not in entries]
-        problems += [f"changes.txt: there is no path {prefix}" for prefix in row.prefixes if not any(TOP.glob(f"{prefix}*"))]
+    problems += misregistered(entries)
+    problems += [f"stages.cmake: no test matches {rule}" for rule in (build / "unused_stage_rules.txt").read_text().split()]
     problems += [f"skips.txt: there is no test {name}" for name, _ in AllowedSkips().patterns if not fnmatch.filter(entries, name)]
     print("\n".join(problems) or f"the {len(entries)} ctest entries select every case")
     return 1 if problems else 0

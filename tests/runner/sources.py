@@ -30,7 +30,7 @@ def _listed_by_git(top):
 def _found_on_disk(top):
     for directory, children, names in os.walk(top):
         skipped = GENERATED | (GENERATED_AT_TOP if Path(directory) == top else set())
-        children[:] = [child for child in children if child not in skipped]
+        children[:] = [child for child in children if child not in skipped and not Path(directory, child, "CMakeCache.txt").exists()]
         yield from (str(Path(directory, name).relative_to(top)) for name in names)
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Tests the runner with small suites under the real ctest: verdicts, skips, retries, resuming, the gate and selection."""
+"""Tests the runner with small suites under the real ctest: verdicts, skips, retries, resuming, stages and selection."""
 import contextlib
 import functools
 import io
@@ -15,12 +15,10 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-import changes
-import gate
 import promises
 import run
 import selection
-from ctest import TOP, Ctest, only_started_slowly
+from ctest import TOP, Ctest, only_started_slowly, tests
 from results import Results
 from skips import AllowedSkips, skipped_cases
 
@@ -74,22 +72,23 @@ PROGRAM = textwrap.dedent(f"""
 
 
 class SuiteCase(unittest.TestCase):
-    """Provides a build directory whose tests are shell commands, and sets CI=true."""
+    """Provides a build directory whose tests are shell commands, and rejects skips."""
 
     def setUp(self):
         self.build = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
         self.output = self.enterContext(contextlib.redirect_stdout(io.StringIO()))
-        self.enterContext(mock.patch.dict(os.environ, CI="true"))
+        self.enterContext(mock.patch.dict(os.environ, CI="true", PADDOCK_STRICT="ON"))
+        self.write("prerequisites.tsv")
         self.program = self.write("program.py", PROGRAM)
 
     def write(self, name, text=""):
         (self.build / name).write_text(text)
         return self.build / name
 
-    def add(self, name, script="true", properties=""):
+    def add(self, name, script="true", properties="", stage="quick"):
         with open(self.build / "CTestTestfile.cmake", "a") as file:
             file.write(f"add_test({name} sh -c [=[echo {name} >>started; {script}]=])\n"
-                       f"set_tests_properties({name} PROPERTIES SKIP_RETURN_CODE 77 {properties})\n")
+                       f"set_tests_properties({name} PROPERTIES SKIP_RETURN_CODE 77 LABELS {stage} {properties})\n")
 
     def started(self):
         """Returns the tests that have started since the last call."""
@@ -168,7 +167,7 @@ class Skips(SuiteCase):
         results = self.run_suite("listed | *.test_skips | a reason\nunlisted | *.test_other | a reason")
         self.assertEqual(list(results.failures()), ["unlisted"])
         self.assertIn("  listed | Some.test_skips | no tool", results.summary())
-        del os.environ["CI"]
+        del os.environ["PADDOCK_STRICT"]
         self.assert_counts(results, "2 passed, 0 failed")
 
     def test_a_test_that_runs_nothing_never_passes(self):
@@ -178,7 +177,7 @@ class Skips(SuiteCase):
             self.add(name, f"{sys.executable} program.py server {name}")
         results = self.run_suite("* | * | anything")
         self.assert_counts(results, "0 passed, 5 failed")
-        del os.environ["CI"]
+        del os.environ["PADDOCK_STRICT"]
         self.assert_counts(results, "0 passed, 1 failed, 4 skipped")
         self.assertIn("whole (no namespaces)", results.summary())
 
@@ -191,7 +190,7 @@ class Skips(SuiteCase):
             self.add(name, f"PATH=/nonexistent {sys.executable} -IS {name}.py server")
         results = self.run_suite()
         self.assert_counts(results, "0 passed, 4 failed")
-        del os.environ["CI"]
+        del os.environ["PADDOCK_STRICT"]
         self.assertCountEqual(results.failures(), ["typo", "product"])
         self.assertIn("module (needs the Python module kazoo (Debian: python3-kazoo))", results.summary())
         self.assertIn("tool | Some.test_it | needs tmux", results.summary())
@@ -215,7 +214,7 @@ class Resuming(SuiteCase):
         # timeout does not pass on a signal that arrives before its fork() has returned, so the test waits until it sleeps.
         self.write("endless", "until grep -q '^State:.S' /proc/$PPID/status; do :; done; sleep 600 >running & wait")
         self.add("second", f"test -e resumed || exec '{TOP}/tests/harness/in_directory' data sh endless", "DEPENDS first")
-        script = f"import pathlib, run; run.run_all('sources', pathlib.Path('{self.build}'))"
+        script = f"import pathlib, run; run.run_release_check('a', directory=pathlib.Path('{self.build}'))"
         for interruption in (signal.SIGINT, signal.SIGKILL):
             with subprocess.Popen(["env", "--default-signal=INT", sys.executable, "-c", script], cwd=Path(__file__).parent,
                                   stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, process_group=0) as runner:
@@ -225,99 +224,86 @@ class Resuming(SuiteCase):
                     self.assertTrue(select.select([running], [], [], 60)[0], "the test's child is still running")
             self.assertEqual(self.started(), ["first", "second"])
             resumed = self.write("resumed")
-            self.assert_counts(run.run_all("sources", self.build), "2 passed, 0 failed")
+            self.assert_counts(run.run_release_check("a", directory=self.build), "2 passed, 0 failed")
             self.assertEqual(self.started(), ["second"])
             resumed.unlink()
 
-    def test_failed_and_skipped_tests_run_again_with_their_fixtures_and_other_sources_start_over(self):
+    def check(self, commit="a", **choice):
+        return run.run_release_check(commit, directory=self.build, **choice)
+
+    def test_failed_and_skipped_tests_run_again_with_their_fixtures_and_older_results_are_named(self):
         self.add("good")
         self.add("setup", properties="FIXTURES_SETUP data")
         self.add("bad", "false", "FIXTURES_REQUIRED data")
         self.add("skipped", "exit 77")
         self.add("partial", "echo 'skipped case: one | no tool'")
         again = ["bad", "partial", "setup", "skipped"]
-        for sources, expected in (("old", [*again, "good"]), ("old", again), ("new", [*again, "good"])):
-            self.assert_counts(run.run_all(sources, self.build), "2 passed, 3 failed")
+        for commit, expected in (("old", [*again, "good"]), ("old", again), ("new", again)):
+            results = self.check(commit)
+            self.assert_counts(results, "2 passed, 3 failed")
             self.assertCountEqual(self.started(), expected)
+        self.assertIn("results of other commits:\n  old: good\n", results.summary())
 
-    def test_the_fingerprint_covers_sources_and_settings_but_not_the_log_of_the_run(self):
-        self.write("compile_commands.json")
-        first = run.fingerprint(self.build, self.build)
-        self.write("release.log", "output")
-        self.assertEqual(run.fingerprint(self.build, self.build), first)
-        with mock.patch.dict(os.environ, PADDOCK_TEST_IO_THREADS="7"):
-            self.assertNotEqual(run.fingerprint(self.build, self.build), first)
-        self.write("program.py", "changed")
-        self.assertNotEqual(run.fingerprint(self.build, self.build), first)
+    def test_stages_add_up_to_a_complete_pass_which_clears_the_record(self):
+        for name, stage in (("first", "quick"), ("second", "long"), ("third", "faults")):
+            self.add(name, stage=stage)
+        for choice, expected in (({"stages": ["long"]}, ["second"]), ({"stages": ["long", "faults"]}, ["third"]),
+                                 ({"selection": ["-R", "third"]}, ["third"]), ({}, ["first"]), ({}, ["first", "second", "third"])):
+            self.assertEqual(self.check(**choice).failures(), {})
+            self.assertEqual(self.started(), expected)
+
+    def test_the_failure_of_a_deleted_test_is_forgotten(self):
+        self.add("deleted", "false")
+        self.check()
+        self.write("CTestTestfile.cmake")
+        self.add("kept")
+        self.assert_counts(self.check(), "1 passed, 0 failed")
 
 
-class Gate(SuiteCase):
-    def test_the_gate_needs_a_result_of_every_quick_and_every_listed_test(self):
-        for name in ("quick", "forgotten"):
-            self.add(name, properties="LABELS quick")
-        for name in ("listed", "listed_not"):
+class Stages(SuiteCase):
+    def test_ci_runs_its_own_stages_and_needs_a_result_of_every_quick_test(self):
+        self.add("recorded")
+        run.run_quick(self.build)
+        for name, stage in (("forgotten", "quick"), ("slow", "long"), ("linter", "lint"), ("released", "package")):
+            self.add(name, stage=stage)
+        results = run.run_ci(self.build)
+        self.assertEqual(self.started(), ["linter", "recorded", "slow"])
+        self.assertEqual(results.failures(), {"forgotten": "did not run"})
+        self.assert_counts(results, "3 passed, 1 failed")
+
+    def run_with(self, prerequisites):
+        """`prerequisites`: {test: (shell script, its arguments...)}. The scripts run in the build directory."""
+        self.write("prerequisites.tsv", "".join("\t".join([name, "env", "-C", str(self.build), "sh", "-c", *words]) + "\n"
+                                                for name, words in prerequisites.items()))
+        return run.run_tests(list(tests(self.build)), Results(), self.build)
+
+    def test_a_build_overlaps_the_tests_of_an_earlier_stage_and_its_own_tests_wait_for_it(self):
+        os.mkfifo(self.build / "meeting")
+        self.add("earlier", "echo >meeting", "TIMEOUT 120")
+        self.add("later", "test -e built", stage="asan")
+        self.assert_counts(self.run_with({"later": ["timeout 120 cat meeting && touch built"]}), "2 passed, 0 failed")
+
+    def test_the_targets_of_one_build_are_built_together(self):
+        for name in ("a", "b"):
             self.add(name)
-        Ctest(build=self.build, results=Results(self.build / run.QUICK_RESULTS)).run_named(["quick"])
-        results = gate.run_gate(gate.read_gate(self.write("gate.txt", "# a comment\n\nlisted\nrenamed\n")), self.build)
-        self.assertEqual(self.started(), ["listed", "quick"])
-        self.assertEqual(results.failures(), {"forgotten": "did not run", "renamed": "did not run"})
-        self.assert_counts(results, "2 passed, 2 failed")
+        self.run_with({name: ['echo "$@" >>builds', "--target", f"test_{name}"] for name in ("a", "b")})
+        self.assertEqual((self.build / "builds").read_text(), "test_a test_b\n")
 
-    def test_a_test_that_needs_a_background_build_waits_for_it(self):
-        @contextlib.contextmanager
-        def preparation():
-            yield
-            self.assertEqual(self.started(), ["plain"])
-
-        for name in ("sanitized_server", "plain"):
+    def test_no_test_runs_after_its_build_has_failed_or_was_impossible(self):
+        for name in ("broken", "lacking", "other"):
             self.add(name)
-        self.assert_counts(gate.run_gate({"sanitized_server": [], "plain": []}, self.build, preparation), "2 passed, 0 failed")
+        del os.environ["PADDOCK_STRICT"]
+        results = self.run_with({"broken": ["printf 'the %s' cause; exit 1"], "lacking": ["echo skipped: no compiler; exit 77"]})
+        self.assertEqual(self.started(), ["other"])
+        self.assert_counts(results, "1 passed, 1 failed, 1 skipped")
+        self.assertIn("lacking (no compiler)", results.summary())
+        self.assertIn("the cause", self.output.getvalue())
 
-
-class Changes(SuiteCase):
-    def choose(self, changed, budget_s, unavailable=()):
-        table = self.write("changes.txt", "# a comment\nzab/ net/: both 10, long 50,\n  short 5  # another\n\nstore/: disk 20, both 10\n")
-        choice = changes.choose(changed, changes.read_table(table), budget_s, unavailable)
-        return choice.chosen, choice.left_out
-
-    def test_only_touched_rows_count_and_they_take_turns_within_the_budget(self):
-        self.assertEqual(self.choose(["other/zab/a"], 100), ([], []))
-        self.assertEqual(self.choose(["net/a"], 65), (["both", "long", "short"], []))
-        self.assertEqual(self.choose(["store/a", "zab/b"], 65), (["both", "disk", "short"], ["long"]))
-        self.assertEqual(self.choose(["store/a"], 65, ["disk"]), (["both"], ["disk"]))
-
-    def test_the_report_names_the_tests_that_did_not_fit(self):
-        self.assertIn("did not fit: long", changes.Choice(["short"], ["long"]).report())
-
-    def test_a_branch_counts_from_main_and_main_from_the_previous_release(self):
-        def git(*words):
-            command = ["git", "-C", self.build, "-c", "user.name=test", "-c", "user.email=test@localhost", *words]
-            return subprocess.check_output(command, text=True).strip()
-
-        def commit(name, text=""):
-            self.write(name, text)
-            git("add", "-A")
-            git("commit", "-qm", name)
-            return git("rev-parse", "HEAD")
-
-        def changed():
-            return sorted(changes.changed_files(changes.default_base(self.build), self.build))
-        git("init", "-q", "-b", "main")
-        (self.build / "tests").mkdir()
-        main = commit("tests/CMakeLists.txt", f"set(PADDOCK_PREVIOUS_RELEASE {commit('old')})\n")
-        self.assertEqual(changed(), ["tests/CMakeLists.txt"])
-        git("update-ref", "refs/remotes/origin/main", main)
-        self.assertEqual(changed(), ["tests/CMakeLists.txt"])
-        (self.build / "old").unlink()
-        commit("committed")
-        self.write("untracked")
-        self.assertEqual(changed(), ["committed", "old", "untracked"])
-        with contextlib.redirect_stderr(io.StringIO()):
-            self.assertIn("program.py", changes.changed_files("0123abcd", self.build))
-
-    def test_the_programs_of_a_chosen_test_are_built(self):
-        entries = {"slow": (["python3", "slow.py", str(self.build / "bin/paddockd"), str(self.build / "bin/shim.so")], [])}
-        self.assertEqual(gate.with_targets(["slow"], entries, self.build), {"slow": ["paddockd", "shim"]})
+    def test_an_entry_needs_exactly_one_stage_and_a_clean_environment(self):
+        clean = [str(TOP / "tests/harness/clean_environment")]
+        entries = {"good": (clean, ["unit", "quick"]), "none": (clean, ["unit"]), "two": (clean, ["quick", "long"]),
+                   "bare": (["true"], ["long"])}
+        self.assertEqual([message.split()[0] for message in selection.misregistered(entries)], ["none", "two", "bare"])
 
 
 class Selection(SuiteCase):
@@ -351,14 +337,14 @@ class Ports(unittest.TestCase):
 
 class Promises(unittest.TestCase):
     def check(self, tests, guarantees="## Reads"):
-        gate_commands = {"znode": [], "sim_fixed_seeds": [], "disks": [str(TOP / "tests/process/faults.py"), "paddockd", "Disks"]}
-        return "\n".join(promises.problems(guarantees, f"| [Reads](../guarantees.md#reads) | Tests |\n|---|---|\n| A promise | {tests} |", gate_commands))
+        ci_commands = {"znode": [], "sim_fixed_seeds": [], "disks": [str(TOP / "tests/process/faults.py"), "paddockd", "Disks"]}
+        return "\n".join(promises.problems(guarantees, f"| [Reads](../guarantees.md#reads) | Tests |\n|---|---|\n| A promise | {tests} |", ci_commands))
 
-    def test_cases_and_rules_of_the_gate_are_accepted(self):
+    def test_cases_and_rules_of_ci_are_accepted(self):
         self.assertEqual(self.check('`znode` "setData checks"; `sim_fixed_seeds` Z10, C6; `disks` "a failed sync"'), "")
 
-    def test_a_promise_without_a_test_of_the_gate_is_reported(self):
-        for tests, problem in (("none", "names no test"), ("`chaos`", "not in the gate"), ('`znode` "renamed"', "renamed"),
+    def test_a_promise_without_a_test_of_ci_is_reported(self):
+        for tests, problem in (("none", "names no test"), ("`chaos`", "in no stage of CI"), ('`znode` "renamed"', "renamed"),
                                ("`sim_fixed_seeds` Z99", "Z99"), ('`disks` "sigterm under load"', "sigterm"), ("Z10 `znode`", "names no test")):
             with self.subTest(tests):
                 self.assertIn(problem, self.check(tests))

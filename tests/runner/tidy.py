@@ -18,6 +18,7 @@ import subprocess
 from pathlib import Path
 
 from checkers import from_system
+from ctest import job_count
 from sources import TOP, project_files
 
 BUILD = TOP / "build/tidy"
@@ -144,9 +145,8 @@ def run(files):
     planned = plan(files, configure(), includers(project_files())) if files else []
     units = [unit for unit in planned if not stamps.of(unit).exists()]
     print(f"clang-tidy: {len(files)} files in {len(planned)} units, of which {len(planned) - len(units)} have passed before", flush=True)
-    jobs = int(subprocess.run([TOP / "scripts/jobs"], capture_output=True, text=True, check=True).stdout)
     passed = True
-    with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
+    with concurrent.futures.ThreadPoolExecutor(job_count()) as pool:
         for unit, found in zip(units, pool.map(lambda unit: check(program, unit), units), strict=True):
             if found:
                 print(found, flush=True)

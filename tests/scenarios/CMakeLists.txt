@@ -5,5 +5,4 @@ paddock_test(NAME scenarios LABELS unit SOURCES ${sources}
 set_source_files_properties(scenarios_test.cpp PROPERTIES
   COMPILE_DEFINITIONS "PADDOCK_SCENARIOS=\"${CMAKE_CURRENT_SOURCE_DIR}\"")
 add_dependencies(unit_tests test_scenarios)
-paddock_quick(scenarios)
 paddock_sanitized_test(asan scenarios)

@@ -35,18 +35,9 @@ if(TARGET paddockd)
   paddock_shell_test(shell_advice advice.py $<TARGET_FILE:paddockd> Logins Hints)
   # Not quick: the shell gives its probes two seconds, which a very busy machine can exceed.
   paddock_shell_test(shell_diagnoses advice.py $<TARGET_FILE:paddockd> FailedConnections)
-  paddock_quick(shell_signals shell_transcripts shell_advice shell_minimum_hold shell_profiles shell_tree_rules)
   foreach(name transcripts options)
     paddock_asan_test(sanitized_shell_${name} paddock
       "${CMAKE_SOURCE_DIR}/tests/harness/in_directory" "${CMAKE_BINARY_DIR}/black-box/sanitized_shell_${name}"
       ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/${name}.py" $<TARGET_FILE:paddockd> --shell "${asan_bin}/paddock")
   endforeach()
-  # A checkout is built with clang, and the packages with the system's default compiler.
-  if(NOT PADDOCK_SANITIZE)
-    set(draft_bin "${CMAKE_SOURCE_DIR}/build/draft/bin")
-    add_test(NAME default_compiler COMMAND "${CMAKE_SOURCE_DIR}/tests/runner/sanitized" draft "paddockd paddock"
-      "${CMAKE_SOURCE_DIR}/tests/harness/in_directory" "${CMAKE_BINARY_DIR}/black-box/default_compiler"
-      ${PADDOCK_PYTHON} "${CMAKE_CURRENT_SOURCE_DIR}/transcripts.py" "${draft_bin}/paddockd" --shell "${draft_bin}/paddock")
-    set_tests_properties(default_compiler PROPERTIES LABELS packages TIMEOUT 3600 SKIP_RETURN_CODE 77)
-  endif()
 endif()

@@ -26,14 +26,13 @@ if(sim_tests)
   set_target_properties(test_sim_checkers PROPERTIES UNITY_BUILD OFF)
 endif()
 
-# The same seeds in every run. Its cost makes ctest start it first, so that the short tests run beside it.
-add_test(NAME sim_fixed_seeds COMMAND sim --seeds 1..500)
-set_tests_properties(sim_fixed_seeds PROPERTIES LABELS sim TIMEOUT 1800 COST 1000)
-add_test(NAME sim_memory_faults COMMAND sim --memory-faults --seeds 1..60)
+# The same seeds in every run.
+paddock_add_test(NAME sim_fixed_seeds COMMAND sim --seeds 1..500)
+set_tests_properties(sim_fixed_seeds PROPERTIES LABELS sim TIMEOUT 1800 COST 100)
+paddock_add_test(NAME sim_memory_faults COMMAND sim --memory-faults --seeds 1..60)
 set_tests_properties(sim_memory_faults PROPERTIES LABELS sim TIMEOUT 1800)
-paddock_quick(sim_fixed_seeds PROGRAMS sim)
 
 # 500 seeds that nobody has run before.
-add_test(NAME sim_new_seeds COMMAND ${PADDOCK_PYTHON} "${CMAKE_SOURCE_DIR}/scripts/soak" --new 500 --sim $<TARGET_FILE:sim>)
+paddock_add_test(NAME sim_new_seeds COMMAND ${PADDOCK_PYTHON} "${CMAKE_SOURCE_DIR}/scripts/soak" --new 500 --sim $<TARGET_FILE:sim>)
 set_tests_properties(sim_new_seeds PROPERTIES LABELS sim TIMEOUT 1800
   RUN_SERIAL ON)  # it takes all processors

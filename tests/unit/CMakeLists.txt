@@ -1,26 +1,10 @@
 add_custom_target(unit_tests)      # all of them, and nothing else: what the asan preset builds
 add_custom_target(threaded_tests)  # of rooms that start threads: what the tsan preset builds
 
-# A run of all tests builds with the sanitizers while the other tests wait for timers and disks, and gives way to them.
-function(paddock_sanitized_build sanitizer)
-  if(NOT PADDOCK_SANITIZE)
-    list(JOIN ARGN " " targets)
-    add_test(NAME ${sanitizer}_build WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}"
-      COMMAND nice -n 19 tests/runner/sanitized ${sanitizer} "${targets}" true)
-    set_tests_properties(${sanitizer}_build PROPERTIES LABELS "sanitizer;setup" TIMEOUT 14400 RESOURCE_LOCK sanitized_build
-      SKIP_RETURN_CODE 77)
-  endif()
-endfunction()
-paddock_sanitized_build(asan unit_tests fuzzers)
-paddock_sanitized_build(tsan threaded_tests)
-
-# The same program under a sanitizer, built when it is run: `scripts/test` builds only what it needs.
+# The same program under a sanitizer.
 function(paddock_sanitized_test sanitizer name)
-  if(NOT PADDOCK_SANITIZE)
-    add_test(NAME ${sanitizer}_${name} COMMAND "${CMAKE_SOURCE_DIR}/tests/runner/sanitized" ${sanitizer} test_${name})
-    set_tests_properties(${sanitizer}_${name} PROPERTIES LABELS sanitizer TIMEOUT 1800 PROCESSORS 2
-      DEPENDS ${sanitizer}_build SKIP_RETURN_CODE 77)
-  endif()
+  paddock_sanitizer_test(${sanitizer}_${name} ${sanitizer} test_${name}
+    "${CMAKE_SOURCE_DIR}/build/${sanitizer}/bin/test_${name}" -d yes)
 endfunction()
 
 # One program per room, mirroring the tree: tests/unit/<room>/*_test.cpp, '/' of the room written as '_'.
@@ -38,7 +22,6 @@ function(paddock_unit_test room)
       paddock_sanitized_test(tsan ${name})
     endif()
     paddock_sanitized_test(asan ${name})
-    paddock_quick(${name})
   endif()
 endfunction()
 
@@ -87,6 +70,7 @@ paddock_unit_test(client/tree)
 paddock_unit_test(client/bench)
 paddock_unit_test(client/tools LINKS tests/records)
 paddock_unit_test(tests/registers)
+set_tests_properties(server_store PROPERTIES COST 500)  # the longest one starts early
 
 # CI cannot wait for the optimized build of the preset `asan`.
 foreach(name client_session client client_recipes)
@@ -97,13 +81,10 @@ endforeach()
 function(paddock_wrong_arrow name room include)
   set(source "${CMAKE_CURRENT_BINARY_DIR}/wrong_arrow_${name}.cpp")
   file(GENERATE OUTPUT "${source}" CONTENT "#include \"${include}\"\n")
-  paddock_target_name("${room}" link)
-  string(REPLACE "/" "_" link "${link}")
-  add_library(wrong_arrow_${name} OBJECT EXCLUDE_FROM_ALL "${source}")
-  target_link_libraries(wrong_arrow_${name} PRIVATE ${link})
-  add_test(NAME wrong_arrow_${name}
-    COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR} --target wrong_arrow_${name})
-  set_tests_properties(wrong_arrow_${name} PROPERTIES LABELS "unit;quick" RESOURCE_LOCK build ENVIRONMENT LC_ALL=C
+  string(REPLACE "/" "_" target "${room}")
+  paddock_add_test(NAME wrong_arrow_${name} COMMAND "${CMAKE_CXX_COMPILER}" -std=c++20 -E -o /dev/null "${source}"
+    "-I$<JOIN:$<TARGET_PROPERTY:${target},INTERFACE_INCLUDE_DIRECTORIES>,$<SEMICOLON>-I>")
+  set_tests_properties(wrong_arrow_${name} PROPERTIES LABELS unit
     PASS_REGULAR_EXPRESSION "${include}: No such file;'${include}' file not found")
 endfunction()
 
@@ -125,9 +106,9 @@ paddock_wrong_arrow(net_to_replica server/net server/replica/replica.h)
 paddock_wrong_arrow(client_to_server client/session server/zab/engine.h)
 # Linking the module `client` exposes every directory below it, so the compiler cannot check these.
 foreach(module cli tree)
-  add_test(NAME wrong_arrow_${module}_to_shell WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}/client/${module}"
-    COMMAND sh -c "grep -rnE '^#include .client/(shell|tools|bench|agent)/' .; test $? -eq 1")
-  set_tests_properties(wrong_arrow_${module}_to_shell PROPERTIES LABELS "unit;quick")
+  paddock_add_test(NAME wrong_arrow_${module}_to_shell WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}/client/${module}"
+    COMMAND sh -c "grep -rnE '^#include .client/(shell|tools|bench|agent)/' .\ntest $? -eq 1")
+  set_tests_properties(wrong_arrow_${module}_to_shell PROPERTIES LABELS unit)
 endforeach()
 paddock_wrong_arrow(shell_to_inspect client/shell server/inspect/log_walk.h)
 paddock_wrong_arrow(agent_to_sockets client/agent server/http/http_server.h)

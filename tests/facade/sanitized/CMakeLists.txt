@@ -1,4 +1,4 @@
-# A project of its own, which ../facade.py builds: libpaddock.so and the programs of this directory under ThreadSanitizer.
+# A project of its own, which ../facade.py tests: libpaddock.so and the programs of this directory under ThreadSanitizer.
 cmake_minimum_required(VERSION 3.25)
 project(sanitized_facade LANGUAGES CXX)
 

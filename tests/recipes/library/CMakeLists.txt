@@ -1,4 +1,4 @@
-# A project of its own, which ../sanitized.py builds: the client library and the programs of this directory, with the
+# A project of its own, which ../sanitized.py tests: the client library and the programs of this directory, with the
 # sanitizer named by SANITIZER. The presets of Paddock use clang for sanitizers, which does not have the fault of g++ 12.
 cmake_minimum_required(VERSION 3.25)
 project(sanitized_client LANGUAGES CXX)

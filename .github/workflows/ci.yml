@@ -1,0 +1,37 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+    tags: ['v*']
+  pull_request:
+
+permissions:
+  contents: read
+
+jobs:
+  ci:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    container:
+      image: debian:12
+      # The tests create namespaces and mounts. --init reaps the servers that they leave to the first process.
+      options: --privileged --init --sysctl net.ipv6.conf.lo.disable_ipv6=0
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0  # clang-tidy checks the files that differ from the previous release
+      - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run
+      - if: startsWith(github.ref, 'refs/tags/')
+        run: scripts/package
+      - if: startsWith(github.ref, 'refs/tags/')
+        uses: actions/upload-artifact@v4
+        with:
+          name: packages
+          path: |
+            build/packages/*.deb
+            build/packages/*.ddeb
+            build/packages/*.tar.gz
+            build/packages/*.whl
