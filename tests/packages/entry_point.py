@@ -154,7 +154,8 @@ class EntryPoint(cases.ServerCase):
     def test_any_user_serves_though_the_folder_of_the_configuration_is_read_only(self):
         port = free_port()
         (self.directory / "conf").chmod(0o555)
-        server = self.start(ZOO_SERVERS=f"server.1=localhost:2888:3888;127.0.0.1:{port}", ZOO_4LW_COMMANDS_WHITELIST="*")
+        server = self.start(ZOO_SERVERS=f"server.1=localhost:2888:3888;127.0.0.1:{port}", ZOO_4LW_COMMANDS_WHITELIST="*",
+                            ZOO_CFG_EXTRA=f"admin.serverPort={free_port()}")
         # What charts and operators ask.
         for probe in (f"echo ruok | timeout 2 nc -w 2 localhost {port} | grep imok",
                       f"{{ echo ruok; sleep 1; }} | nc 127.0.0.1 {port} | grep imok",
