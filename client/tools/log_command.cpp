@@ -1,5 +1,6 @@
 // log dump and log verify: what stands in a transaction log, and whether all of it still does.
 #include <charconv>
+#include <filesystem>
 #include <optional>
 
 #include "client/shell/input/interrupt.h"
@@ -195,6 +196,9 @@ ExitCode verify(Shell& shell, store::Env& env, const inspect::LogPlace& log, con
   if (shell::interrupt::requested()) return shell.interrupted();
   Epochs epochs;
   if (report->damage() == nullptr) {
+    // The repair of a copy ends its log with a segment that exists only in memory.
+    if (std::error_code error; !log.files.empty() && !std::filesystem::exists(log.files.back(), error))
+      --report->files;
     const auto beside = inspect::epochs_beside(env, log, report->last);
     if (beside.ok()) {
       epochs = *beside;
