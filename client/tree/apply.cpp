@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "client/helpers.h"
+#include "client/tree/parent_acls.h"
 #include "protocol/base/paths.h"
 #include "protocol/services/consul_locks.h"
 
@@ -180,6 +181,7 @@ class Writer {
     }
     if (op == OpCode::create) {
       task.is_created = true;
+      if (task.wanted->inherits_acl) report_.inherited.add(task.path());
       task.sets_data = task.starts_empty;
       ++(task.kind == Kind::create ? report_.created : report_.changed);
     } else if (op == OpCode::set_data) {
@@ -558,7 +560,9 @@ class Copier {
     Nodes wanted = std::exchange(batch, {}).nodes, present;
     sort_nodes(wanted);
     Error error = std::exchange(has_started_, true) ? Error() : create_ancestors();
+    if (lacks_ancestor_) return error;
     if (!error) error = read_present(wanted, present);
+    if (!error && policy_.acls) error = parent_acls_.pass_down(wanted, present);
     if (!error && policy_.deletes) error = find_unwanted(wanted, present);
     if (!error && is_last) error = read_unwanted(present);
     if (error) return error;
@@ -573,10 +577,19 @@ class Copier {
     if (Error error = sync(session_)) return error;
     const std::string& root = policy_.root;
     for (size_t end = root.find('/', 1); end != std::string::npos; end = root.find('/', end + 1)) {
+      Request create{OpCode::create, root.substr(0, end), ""};
       // A server checks the permission to create before it checks whether the node exists.
-      if (session_.send({{OpCode::exists, root.substr(0, end)}})[0].err != ErrorCode::no_node) continue;
-      const ErrorCode err = session_.send({{OpCode::create, root.substr(0, end), ""}})[0].err;
-      if (err != ErrorCode::ok && err != ErrorCode::node_exists) return Failure{err, root.substr(0, end)};
+      if (session_.send({{OpCode::exists, create.path}})[0].err != ErrorCode::no_node) continue;
+      if (Error error = policy_.acls ? parent_acls_.inherited_by(create.path, create.acl) : Error())
+        return error;
+      if (policy_.acls && create.acl.empty()) {
+        report_.skips.push_back({Skip::Reason::unknown_acl, create.path});
+        lacks_ancestor_ = true;
+        break;
+      }
+      const ErrorCode err = session_.send({create})[0].err;
+      if (err != ErrorCode::ok && err != ErrorCode::node_exists) return Failure{err, create.path};
+      if (err == ErrorCode::ok && policy_.acls) report_.inherited.add(create.path);
     }
     return {};
   }
@@ -592,9 +605,6 @@ class Copier {
     }
     if (Error error = fetch(session_, OpCode::get_acl, with_acl)) return error;
     if (Error error = fetch(session_, OpCode::get_data, all)) return error;
-    for (Node* const node : with_acl) {
-      if (node->acl.empty()) node->acl = open_acl();  // ClickHouse Keeper
-    }
     const auto top = std::find_if(all.begin(), all.end(), [&](const Node* node) {
       return node->stat.num_children == 0 && is_at_or_below(wanted.back().path, node->path);
     });
@@ -656,12 +666,14 @@ class Copier {
   const Policy& policy_;
   Report report_;
   Writer writer_{session_, policy_, report_};
+  ParentAcls parent_acls_{session_};
   PlanContext context_;
   Batch batch_;
   Batch late_;  // the nodes below each `late_top_`; see may_hold_records()
   std::string late_top_;
   Node* previous_ = nullptr;
   bool has_started_ = false;
+  bool lacks_ancestor_ = false;
   std::string childless_;                     // the destination had nothing below this path
   std::unordered_set<std::string> unwanted_;  // present children that the source has not delivered so far
 };

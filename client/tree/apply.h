@@ -35,6 +35,7 @@ struct Report {
   std::vector<Skip> skips;
   std::vector<Counter> short_counters;  // too far behind to catch up
   Tally exposed;                        // Step::exposes; in a restore, only if the step is half done
+  Tally inherited;                      // new nodes that got their parent's ACL
   Tally closed;                         // nodes that still have a temporary ACL
   Error error;
 };

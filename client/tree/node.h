@@ -35,10 +35,11 @@ struct Node {
   int32_t later_changes = 0;  // writes since the point in the history at which it was read
   uint32_t left_out = 0;      // children that a listing with a limit has not visited
   State state = State::readable;
-  bool has_stat = false;   // files have none
-  bool has_type = false;   // only the history and snapshots reveal it
-  bool is_masked = false;  // `acl` lacks the hashes of its digests
-  bool is_parent = false;  // set in a stream, where its children may come in a later batch
+  bool has_stat = false;      // files have none
+  bool has_type = false;      // only the history and snapshots reveal it
+  bool is_masked = false;     // `acl` lacks the hashes of its digests
+  bool is_parent = false;     // set in a stream, where its children may come in a later batch
+  bool inherits_acl = false;  // the source has no ACL for it, and `acl` is its parent's
 
   std::string_view bytes() const { return data ? std::string_view(*data) : std::string_view(); }
   bool is_ephemeral() const;

@@ -204,6 +204,8 @@ class Planner {
     if (present != nullptr && present->is_ephemeral()) return skip(Reason::occupied, pair, true);
     if (is_masked(wanted))
       return skip(policy_.is_restore ? Reason::unreadable : Reason::masked, pair, present == nullptr);
+    if (policy_.acls && !policy_.is_restore && present == nullptr && wanted.acl.empty())
+      return skip(Reason::unknown_acl, pair, true);
     if (pair.is_held) return plan_held(pair);
     if (present == nullptr) {
       Step& step = add(Kind::create, pair);
@@ -396,6 +398,8 @@ std::string skip_text(const Skip& skip) {
       return path + " is left out: you may not read it, or not its whole ACL";
     case Reason::masked:
       return path + " is left out: the digests in its ACL are masked";
+    case Reason::unknown_acl:
+      return path + " is left out: the source has no ACL for it, and you may not read its parent's whole ACL";
     case Reason::purged:
       return path + " is left out: its value was purged";
     case Reason::omitted:

@@ -3,6 +3,7 @@
 // These rules apply to every write to a server. The writer (apply.h) enforces the last three.
 //
 //   The wanted ACL has masked digests     skip the node: nobody could authenticate to it again
+//   A new node's ACL is unknown           skip it, unless it has got its parent's (parent_acls.h)
 //   A Consul session holds the key        skip it, in either tree, and the agents' records of sessions
 //   An ephemeral node has the path        skip it, and do not delete its ancestors
 //   An ACL hides the node                 skip it and its descendants
@@ -66,6 +67,7 @@ struct Skip {
   enum class Reason {
     unreadable,
     masked,
+    unknown_acl,
     purged,
     omitted,
     system,
@@ -82,7 +84,9 @@ struct Skip {
   Reason reason = Reason::unreadable;
   std::string path;
 
-  bool lacks_permission() const { return reason == Reason::denied || reason == Reason::unreadable; }
+  bool lacks_permission() const {
+    return reason == Reason::denied || reason == Reason::unreadable || reason == Reason::unknown_acl;
+  }
 };
 
 struct Plan {

@@ -124,7 +124,10 @@ Error fetch(Session& session, OpCode op, std::vector<Node*> nodes) {
     Node& node = *nodes[i];
     if (!take_stat(node, responses[i])) return Failure{responses[i].err, node.path};
     if (op == OpCode::get_data) node.data = std::move(responses[i].data);
-    if (op == OpCode::get_acl) node.acl.swap(responses[i].acl);
+    if (op != OpCode::get_acl || responses[i].err != ErrorCode::ok) continue;
+    // ClickHouse Keeper stores the open ACL as an empty list.
+    node.acl.swap(responses[i].acl);
+    if (node.acl.empty()) node.acl = open_acl();
   }
   return {};
 }

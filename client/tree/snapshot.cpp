@@ -36,7 +36,8 @@ Status SnapshotReader::finish() const {
 }
 
 Status SnapshotReader::acl(const quorum::SnapshotAcl& acl) {
-  if (take_) acls_[acl.id] = wire::from_records(acl.acl);
+  // A server takes an empty list for the open ACL.
+  if (take_) acls_[acl.id] = acl.acl.empty() ? open_acl() : wire::from_records(acl.acl);
   return ok_status();
 }
 

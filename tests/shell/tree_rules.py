@@ -162,6 +162,43 @@ class Rules(TreeCase):
         self.out("cp", "/apps/web/a", "/apps/web/old/a")
         self.assertEqual(self.trees.read("/apps/web/old/a"), {"": Node(b"x")})
 
+    def load(self, tree):
+        """Writes a JSON tree from relative paths and their ACLs, or None for no ACL. Returns its name for the shell."""
+        def entries(acl):
+            return [{"scheme": scheme, "id": name, "perms": "".join(letter for bit, letter in enumerate("rwcda") if perms >> bit & 1)}
+                    for perms, scheme, name in acl]
+        nodes = [{"path": path, "data": "", **({"acl": entries(acl)} if acl else {})} for path, acl in tree.items()]
+        (self.directory / "load.json").write_text(json.dumps(nodes))
+        return "json:load.json"
+
+    def test_a_new_node_without_an_acl_gets_the_final_acl_of_its_parent_in_every_batch(self):
+        fixed = [(1, *PRIVATE[0][1:])]
+        source = self.load({"": None, "/fixed": fixed, **{"/fixed" + path: None for path in MANY}, "/fixed/z": None, "/fixed/z/z": None,
+                            "/open": OPEN_ACL, "/open/a": None, "/private": None, "/private/a": None})
+        self.trees.put("", {"/app": Node(b"", READABLE), "/old": Node(b"", READABLE), "/old/private": Node(b"", PRIVATE)})
+        for words, root, private in ((("cp", "-r"), "/app/missing/new", READABLE), (("mirror",), "/old", PRIVATE)):
+            self.assert_exits(0, (*OWNER, *words, "-a", source, root), "the source has no ACL for")
+            expected = {"": READABLE, "fixed": fixed, "open": OPEN_ACL, "private": private}
+            for path, node in self.trees.read(root).items():
+                self.assertEqual(node.acl, expected[(path + "/").split("/")[1]], path)
+        self.assertEqual(self.trees.read("/app")["/missing"].acl, READABLE)
+
+    def test_a_new_node_without_an_acl_is_skipped_if_that_of_its_parent_is_masked_or_hidden(self):
+        source = self.load({"": None, "/a": None})
+        for parent, perms in (("/masked", 5), ("/hidden", 4)):
+            acl = [*PRIVATE, (perms, "world", "anyone")]
+            self.trees.put(parent, {"": Node(b"", acl)})
+            for root in ("/new", "/missing/new"):
+                self.assert_exits(4, ("cp", "-r", "-a", source, parent + root), "ADMIN on the parent")
+            self.assertEqual(list(self.trees.read(parent)), [""])
+            self.out(*OWNER, "cp", "-r", "-a", source, parent + "/new")
+            self.assertEqual(self.trees.read(parent + "/new"), {"": Node(b"", acl), "/a": Node(b"", acl)})
+
+    def test_a_new_node_is_not_opened_because_the_acl_of_its_parent_was_skipped(self):
+        self.trees.put("/t", {"": b""})
+        self.assert_exits(4, ("mirror", "-a", self.load({"": [MASKED], "/a": None}), "/t"), "/t/a")
+        self.assertEqual(self.trees.read("/t"), {"": Node()})
+
 
 class Warnings(TreeCase):
     def warning(self, *words):

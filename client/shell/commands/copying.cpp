@@ -168,6 +168,10 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
     shell.complain("Warning: protected data is now readable by others in " + report.exposed.text() +
                    (policy.acls ? ". -a has replaced the ACLs" : ". To copy the ACLs too, use -a"));
   }
+  if (report.inherited.count > 0) {
+    shell.complain("Warning: the source has no ACL for " + report.inherited.text() +
+                   ", so the parent's ACL was used. Check it with getAcl");
+  }
   const ExitCode code = show_copy_skips(shell, report.skips);
   if (report.closed.count > 0)
     shell.complain("A temporary ACL remains on " + report.closed.text() + ". mirror -a replaces it");

@@ -55,7 +55,11 @@ ExitCode report_error(Shell& shell, const tree::Error& error) {
 ExitCode show_skips(Shell& shell, const std::vector<tree::Skip>& skips) {
   ExitCode code = ExitCode::ok;
   for (const tree::Skip& skip : skips) {
-    if (skip.lacks_permission()) {
+    if (skip.reason == tree::Skip::Reason::unknown_acl) {
+      code = shell.refuse(ErrorCode::no_auth, skip.path,
+                          "the source has no ACL for it, and its parent's is hidden or masked; log in with "
+                          "ADMIN on the parent, or create the node first");
+    } else if (skip.lacks_permission()) {
       code = shell.refuse(ErrorCode::no_auth, skip.path);
     } else {
       shell.complain(tree::skip_text(skip));

@@ -12,7 +12,7 @@ namespace {
 // A server that checks versions, but no ACLs.
 class FakeSession : public Session {
  public:
-  std::map<std::string, Node> nodes;
+  std::map<std::string, Node> nodes = {{"/", Node{"/", "", open_acl()}}};
   std::vector<OwnedAcl> identities = {{0, "ip", "10.0.0.1"}};
   std::function<void(const Request&)> before = [](const Request&) {};
 
