@@ -243,7 +243,7 @@ class Writer {
       if (err != ErrorCode::ok && err != ErrorCode::no_node && err != ErrorCode::no_auth)
         return Failure{err, task.path()};
       // The wanted ACL need not let this session read.
-      if ((err == ErrorCode::no_auth && task.has_new_acl) || is_gone(op, err)) continue;
+      if ((err == ErrorCode::no_auth && task.has_new_acl) || is_gone(op, task, err)) continue;
       const bool is_same_node = err == ErrorCode::ok && stat.czxid == task.czxid;
       const bool opens = op == OpCode::set_acl && task.is_closed;
       if (is_same_node && (opens || (stat.version == task.version && stat.aversion == task.aversion)))
@@ -257,13 +257,14 @@ class Writer {
     return {};
   }
 
-  bool is_gone(OpCode op, ErrorCode err) const {
-    return !policy_.is_restore && op == OpCode::remove && err == ErrorCode::no_node;
+  // For example, the server deletes a container after its last child.
+  static bool is_gone(OpCode op, const Task& task, ErrorCode err) {
+    return task.kind == Kind::remove && op == OpCode::remove && err == ErrorCode::no_node;
   }
 
   // False if the error stops the writer.
   bool settle(OpCode op, Task& task, const Response& response) {
-    if (response.err == ErrorCode::ok || is_gone(op, response.err)) {
+    if (response.err == ErrorCode::ok || is_gone(op, task, response.err)) {
       task.expect(response.stat);
       succeed(op, task);
     } else if (op != OpCode::set_acl && may_pass_later(response.err, task.path())) {
@@ -300,7 +301,8 @@ class Writer {
         err != ErrorCode::not_empty)
       return false;
     const bool follows = err == ErrorCode::no_node && skipped_.contains(parent_path(path));
-    if ((skipped_.insert(path).second && !follows) || (err == ErrorCode::no_auth && policy_.is_restore))
+    const bool is_first_denial = err == ErrorCode::no_auth && denied_.insert(path).second;
+    if ((skipped_.insert(path).second && !follows) || is_first_denial)
       report_.skips.push_back(
           {err == ErrorCode::no_auth ? Skip::Reason::denied : Skip::Reason::changed, path});
     return true;
@@ -506,6 +508,7 @@ class Writer {
   std::map<std::string_view, const Counter*> counters_;  // that have not been advanced yet
   std::unordered_set<std::string_view> postponed_;
   PathSet skipped_;
+  PathSet denied_;
   Round round_ = Round::first;
   bool has_met_quota_ = false;
   bool has_identities_ = false;

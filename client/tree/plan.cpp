@@ -189,6 +189,24 @@ class Planner {
     return step;
   }
 
+  // An application creates a missing parent again when it needs it, with no data and its default ACL.
+  static bool may_be_recreated_parent(const Pair& pair) {
+    return pair.present->stat.czxid != pair.wanted->stat.czxid &&
+           (pair.is_parent || pair.wanted->counter > 0 || pair.present->bytes().empty());
+  }
+
+  // A restore cannot read all of this node, but knows that it has nothing to do there.
+  bool is_as_promised(const Pair& pair) const {
+    const Node& wanted = *pair.wanted;
+    if (!policy_.is_restore || !is_persistent(pair.present) || wanted.state == State::hidden) return false;
+    if (pair.present->state != State::readable) return !policy_.overwrites && !pair.is_parent;
+    if (wanted.state != State::purged && !is_masked(wanted)) return false;
+    if (!policy_.overwrites) return !may_be_recreated_parent(pair);
+    const Stat &then = wanted.stat, &now = pair.present->stat;
+    return then.czxid != 0 && then.czxid == now.czxid && then.mzxid == now.mzxid &&
+           then.aversion == now.aversion;
+  }
+
   // The children of a skipped node are written if they are known and have a parent.
   void plan_wanted(Pair& pair) {
     const Node& wanted = *pair.wanted;
@@ -196,6 +214,10 @@ class Planner {
     const bool is_hidden = present != nullptr && present->state != State::readable;
     if (wanted.state == State::omitted) {
       if (policy_.deletes && is_persistent(present)) skip(Reason::omitted, pair, true);
+      return;
+    }
+    if (is_as_promised(pair)) {
+      if (is_hidden) context_.left_alone.emplace(pair.path);
       return;
     }
     if (wanted.state == State::purged)

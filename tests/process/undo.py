@@ -28,6 +28,7 @@ from power_cut import Disk
 PATIENCE_S = 600
 SMALL_LOG = {"zookeeper.preAllocSize": "1024", "paddock.checkpoint.tailBytes": "262144"}  # checkpoints are written often
 WINDOW = 200
+AS_ANN = ("--digest", "ann:pw")
 
 
 class UndoCase(ServerCase):
@@ -279,6 +280,7 @@ class Hindered(OneServer):
         self.assertEqual(self.ask("get", "/app/db"), "newest\n")
         self.assertEqual(self.ask("ls", "/app"), "[acl, db, leader]\n")
         self.assertIn("127.0.0.0/8", self.ask("getAcl", "/app/acl"))
+        self.assertEqual(restore.returncode, 1)
         for name in ("db", "leader", "acl"):
             self.assertIn(f"/app/{name} has changed meanwhile", said)
 
@@ -366,6 +368,35 @@ class Hindered(OneServer):
         code, _, err = self.run_paddock("restore", "--at", before, "/app/db")
         self.assertEqual(code, 1)
         self.assertIn("The parent of /app/db is also missing", err)
+
+    def test_an_undo_that_may_not_read_a_node_fails_until_it_has_the_login(self):
+        for number, (mistake, flags) in enumerate((("set {}/db bad", ()), ("deleteall {}", ("--missing",)))):
+            root = f"/app{number}"
+            self.ask(*AS_ANN, text=f"create {root}\ncreate {root}/db good auth::cdrwa\n")
+            before = self.point()
+            self.ask(*AS_ANN, text=mistake.format(root))
+            code, _, err = self.restore(before, root, "--digest", "ann:outdated", *flags)
+            self.assertEqual(code, 4, err)
+            self.assertRegex(err, f"(?s){root}/db is left out.*incomplete: 1 skipped. Repeat it with a login")
+            self.assertEqual(self.restore(before, root, *AS_ANN, *flags)[0], 0)
+            self.assertEqual(self.ask(*AS_ANN, "get", f"{root}/db"), "good\n")
+
+    def test_an_undo_of_a_purged_value_fails_unless_it_keeps_existing_nodes(self):
+        self.ask("create", "/app", "old")
+        before = self.point()
+        self.ask(text="set /app new\nhistory purge /app\n")
+        code, _, err = self.restore(before, "/app")
+        self.assertEqual(code, 1, err)
+        self.assertIn("Write purged values with create or set", err)
+        self.assertEqual(self.restore(before, "/app", "--missing")[0], 0)
+
+    def test_a_masked_acl_is_no_failure_if_the_node_is_unchanged_or_stays_anyway(self):
+        self.ask(*AS_ANN, text="create /app\ncreate /app/masked x auth::cdrwa,world:anyone:r\ncreate /app/db x\n")
+        before = self.point()
+        self.ask("delete", "/app/db")
+        self.assertEqual(self.restore(before, "/app")[:2], (0, "1 created, 0 changed, 0 deleted; 0 ACLs changed\n"))
+        self.ask(*AS_ANN, "set", "/app/masked", "y")
+        self.assertEqual([self.restore(before, "/app", *flags)[0] for flags in ((), ("--missing",))], [4, 0])
 
 
 class Crashed(UndoCase):

@@ -162,6 +162,8 @@ class Model(UndoCase):
                 self.assertIn(code, (0, 4), err)
                 tree = self.stored(root)
                 self.assert_explained(then, now, tree, err)
+                if code == 0:
+                    self.assertEqual(tree, restored(then, now), err)
                 self.assertEqual((then.keys() & now.keys()) - tree.keys() - {path for path in then if is_ephemeral(then[path])}, set(), err)
 
     def assert_explained(self, then, now, tree, said):

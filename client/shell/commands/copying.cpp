@@ -105,9 +105,9 @@ tree::Report export_tree(Shell& shell, const tree::Source& source, const Place& 
 }
 
 // Names each skip, and the ways out.
-ExitCode show_copy_skips(Shell& shell, const std::vector<tree::Skip>& skips) {
+ExitCode show_copy_skips(Shell& shell, const std::vector<tree::Skip>& skips, const tree::Policy& policy) {
   using Why = tree::Skip::Reason;
-  const ExitCode code = show_skips(shell, skips);
+  show_skips(shell, skips);
   const auto has = [&](Why reason) { return std::ranges::count(skips, reason, &tree::Skip::reason) > 0; };
   if (has(Why::masked))
     shell.complain("To copy masked ACLs, read the source with a login that has ADMIN. Or omit -a");
@@ -117,8 +117,10 @@ ExitCode show_copy_skips(Shell& shell, const std::vector<tree::Skip>& skips) {
     shell.complain("Stop the clients that use these nodes, and run the command again");
   if (has(Why::omitted) || has(Why::system))
     shell.complain("To change a node that the source omits or that the servers own, name it directly");
-  if (code != ExitCode::ok || skips.empty()) return code;
-  return shell.fail(ExitCode::refused, fmt::format("The copy is incomplete: {} skipped", skips.size()));
+  const tree::Shortfall shortfall = tree::shortfall_of(skips, policy);
+  const ExitCode code = exit_code_after(shortfall);
+  if (code != ExitCode::refused) return code;
+  return shell.fail(code, fmt::format("The copy is incomplete: {} skipped", shortfall.nodes));
 }
 
 ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, tree::Policy policy) {
@@ -172,7 +174,7 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
     shell.complain("Warning: the source has no ACL for " + report.inherited.text() +
                    ", so the parent's ACL was used. Check it with getAcl");
   }
-  const ExitCode code = show_copy_skips(shell, report.skips);
+  const ExitCode code = show_copy_skips(shell, report.skips, policy);
   if (report.closed.count > 0)
     shell.complain("A temporary ACL remains on " + report.closed.text() + ". mirror -a replaces it");
   if (report.error) return report_error(shell, report.error);

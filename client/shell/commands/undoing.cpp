@@ -25,7 +25,7 @@ ExitCode restore_at(Shell& shell, const Arguments& arguments) {
   if (found != ExitCode::ok) return found;
   if (const ExitCode code = tree_at(shell, point, root, then); code != ExitCode::ok) return code;
   if (has_point && !then.nodes.empty()) warn_if_within_deletion(shell, root, then.zxid);
-  return restore_subtree(shell, arguments, {root, std::move(then.nodes), fmt::format("{:#x}", then.zxid), /*is_from_history=*/true, /*must_be_complete=*/!has_point});
+  return restore_subtree(shell, arguments, {root, std::move(then.nodes), fmt::format("{:#x}", then.zxid), /*is_from_history=*/true, /*needs_persistent_root=*/!has_point});
 }
 
 ExitCode restore(Shell& shell, const Arguments& arguments) {

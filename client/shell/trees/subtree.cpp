@@ -52,20 +52,23 @@ ExitCode report_error(Shell& shell, const tree::Error& error) {
   return shell.refuse_write(error->err, error->path, error->bytes);
 }
 
-ExitCode show_skips(Shell& shell, const std::vector<tree::Skip>& skips) {
-  ExitCode code = ExitCode::ok;
+void show_skips(Shell& shell, const std::vector<tree::Skip>& skips) {
   for (const tree::Skip& skip : skips) {
     if (skip.reason == tree::Skip::Reason::unknown_acl) {
-      code = shell.refuse(ErrorCode::no_auth, skip.path,
-                          "the source has no ACL for it, and its parent's is hidden or masked; log in with "
-                          "ADMIN on the parent, or create the node first");
+      shell.refuse(ErrorCode::no_auth, skip.path,
+                   "the source has no ACL for it, and its parent's is hidden or masked; log in with "
+                   "ADMIN on the parent, or create the node first");
     } else if (skip.lacks_permission()) {
-      code = shell.refuse(ErrorCode::no_auth, skip.path);
+      shell.refuse(ErrorCode::no_auth, skip.path);
     } else {
       shell.complain(tree::skip_text(skip));
     }
   }
-  return code;
+}
+
+ExitCode exit_code_after(const tree::Shortfall& shortfall) {
+  if (shortfall.nodes == 0) return ExitCode::ok;
+  return shortfall.lacks_permission ? ExitCode::not_permitted : ExitCode::refused;
 }
 
 tree::Error reported(ExitCode code) {

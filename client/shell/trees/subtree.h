@@ -4,6 +4,7 @@
 #include "client/shell/shell.h"
 #include "client/tree/plan.h"
 #include "client/tree/server.h"
+#include "client/tree/shortfall.h"
 
 namespace paddock::client::shell {
 
@@ -27,8 +28,10 @@ class TreeSession final : public tree::Session {
 
 // Prints the error, if there is one, and returns its exit code.
 ExitCode report_error(Shell& shell, const tree::Error& error);
-// Prints the skips of a write. Only a missing permission gives an exit code other than ok.
-ExitCode show_skips(Shell& shell, const std::vector<tree::Skip>& skips);
+// Prints the skips of a write.
+void show_skips(Shell& shell, const std::vector<tree::Skip>& skips);
+// The exit code of a copy or a restore that no error has stopped.
+ExitCode exit_code_after(const tree::Shortfall& shortfall);
 // The error for a failure that has been printed, or none for ExitCode::ok.
 tree::Error reported(ExitCode code);
 

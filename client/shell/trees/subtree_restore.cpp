@@ -20,8 +20,9 @@ constexpr int64_t kFewCreations = 1000;
 // Only the history reveals the types of nodes, and reads them all at one zxid.
 ExitCode read_present_subtree(Shell& shell, const SubtreeRestore& restore, PastTree& present) {
   TreeSession session(shell.zk());
+  // A server that lags would make damaged nodes look intact.
+  if (const tree::Error error = tree::sync(session)) return report_error(shell, error);
   if (!restore.is_from_history) {
-    if (const tree::Error error = tree::sync(session)) return report_error(shell, error);
     PastQuery query;
     query.paths = {restore.root};
     if (const auto view = try_past(shell, query); !view || view.value.reach != PastReach::reached) {
@@ -82,7 +83,7 @@ void show_subtree_plan(Shell& shell, const tree::Plan& plan, size_t most) {
 }
 
 ExitCode show_subtree_problems(Shell& shell, const tree::Report& report, const std::string& at) {
-  ExitCode code = show_skips(shell, report.skips);
+  show_skips(shell, report.skips);
   for (const auto& [path, next, missing] : report.short_counters) {
     shell.complain(fmt::format(
         "{}: new sequential nodes there may get numbers below {:010}, because its counter is {} short", path,
@@ -92,8 +93,8 @@ ExitCode show_subtree_problems(Shell& shell, const tree::Report& report, const s
     shell.complain("Warning: protected data may now be readable by others in " + report.exposed.text() +
                    ", because only the data or only the ACL was restored. Finish the restore, or use setAcl");
   }
-  if (!report.error) return code;
-  code = report_error(shell, report.error);
+  if (!report.error) return ExitCode::ok;
+  const ExitCode code = report_error(shell, report.error);
   shell.complain("The restore is incomplete. To finish it, run the same command again with --at " + at);
   if (report.closed.count > 0) {
     shell.complain(fmt::format("Until then only you may create children of up to {} nodes, such as {}",
@@ -102,15 +103,20 @@ ExitCode show_subtree_problems(Shell& shell, const tree::Report& report, const s
   return code;
 }
 
-ExitCode expect_complete(Shell& shell, const tree::Plan& plan, const tree::Report& report) {
-  if (plan.count(tree::Skip::Reason::unreadable) > 0) {
-    return shell.fail(ExitCode::not_permitted,
-                      "The restore is incomplete. Repeat it with a login that has READ and "
-                      "ADMIN on the skipped nodes (--digest or --profile)");
-  }
-  const size_t skipped = plan.count(tree::Skip::Reason::purged) + report.skips.size();
-  if (skipped == 0) return ExitCode::ok;
-  return shell.fail(ExitCode::refused, fmt::format("The restore is incomplete: {} skipped", skipped));
+ExitCode show_restore_shortfall(Shell& shell, const tree::Shortfall& shortfall,
+                                const std::vector<tree::Skip>& skips) {
+  if (shortfall.nodes == 0) return ExitCode::ok;
+  const auto has = [&](tree::Skip::Reason reason) {
+    return std::ranges::count(skips, reason, &tree::Skip::reason) > 0;
+  };
+  std::string message = fmt::format("The restore is incomplete: {} skipped", shortfall.nodes);
+  if (shortfall.lacks_permission)
+    message += ". Repeat it with a login that has all permissions there (--digest or --profile)";
+  if (has(tree::Skip::Reason::changed))
+    message += ". Stop the clients that change these nodes, and repeat it";
+  if (has(tree::Skip::Reason::purged))
+    message += ". Write purged values with create or set, or restore them from a backup";
+  return shell.fail(exit_code_after(shortfall), message);
 }
 
 }  // namespace
@@ -123,7 +129,7 @@ ExitCode check_restorable(Shell& shell, const std::string& root) {
 ExitCode restore_subtree(Shell& shell, const Arguments& arguments, const SubtreeRestore& restore) {
   const std::string& root = restore.root;
   if (restore.wanted.empty()) return shell.refuse(ErrorCode::no_node, root);
-  if (restore.must_be_complete && restore.wanted.front().is_ephemeral())
+  if (restore.needs_persistent_root && restore.wanted.front().is_ephemeral())
     return shell.fail(ExitCode::refused,
                       root + " was an ephemeral node, which only its client can create again");
   PastTree present;
@@ -148,12 +154,15 @@ ExitCode restore_subtree(Shell& shell, const Arguments& arguments, const Subtree
   if (has_work && !is_agreed(shell, arguments)) return shell.fail(ExitCode::refused, "Nothing was changed");
   TreeSession session(shell.zk());
   const tree::Report report = tree::apply_plan(session, plan, policy);
-  ExitCode code = show_subtree_problems(shell, report, restore.at);
-  if (report.error) return code;
-  if (code == ExitCode::ok && restore.must_be_complete) code = expect_complete(shell, plan, report);
+  if (const ExitCode code = show_subtree_problems(shell, report, restore.at); report.error) return code;
+  std::vector<tree::Skip> skips = plan.skips;
+  skips.insert(skips.end(), report.skips.begin(), report.skips.end());
+  const tree::Shortfall shortfall = tree::shortfall_of(skips, policy);
+  const ExitCode code = show_restore_shortfall(shell, shortfall, skips);
   if (code != ExitCode::ok && !has_work) return code;
   Json result = {{"created", report.created}, {"changed", report.changed}, {"deleted", report.deleted}};
   if (has_work) result["acls"] = report.acls;
+  if (shortfall.nodes > 0) result["skipped"] = shortfall.nodes;
   if (const size_t held = plan.count(tree::Skip::Reason::held); held > 0) result["held"] = held;
   const std::string summary = fmt::format("{} created, {} changed, {} deleted; {} ACLs changed",
                                           report.created, report.changed, report.deleted, report.acls);

@@ -15,8 +15,7 @@ struct SubtreeRestore {
   tree::Nodes wanted = {};  // with absolute paths, in tree order
   std::string at = {};      // the value of --at that selects the same state again
   bool is_from_history = true;
-  bool must_be_complete =
-      true;  // only locks may be skipped; `restore --at` has always succeeded despite skips
+  bool needs_persistent_root = true;  // otherwise an ephemeral root stands for an empty tree
 };
 
 // Reports a root that belongs to the servers.
