@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "client/helpers.h"
+#include "client/tree/admission.h"
 #include "client/tree/parent_acls.h"
 #include "protocol/base/paths.h"
 #include "protocol/services/consul_locks.h"
@@ -59,41 +60,10 @@ Request multi_of(std::vector<TxnOp> ops) {
   return {.op = OpCode::multi, .ops = std::move(ops)};
 }
 
-// As far as whoami tells, which leaves out the hashes of digests.
-bool grants(const std::vector<OwnedAcl>& acl, const std::vector<OwnedAcl>& identities, int32_t perms) {
-  for (const OwnedAcl& entry : acl) {
-    const auto matches = [&](const OwnedAcl& own) {
-      return entry.scheme == own.scheme && (entry.id == own.id || entry.id.starts_with(own.id + ':'));
-    };
-    if (entry.scheme == "world" || std::ranges::any_of(identities, matches)) perms &= ~entry.perms;
-  }
-  return perms == 0;
-}
-
-// The ACL entries that admit a session with these identities to a closed node.
-std::vector<OwnedAcl> temporary_entries(std::vector<OwnedAcl> identities) {
-  const auto has = [&](std::string_view scheme) {
-    return std::ranges::count(identities, scheme, &OwnedAcl::scheme) > 0;
-  };
-  // "auth" would reveal a password's hash to the node's owner, also later in the change history.
-  if (has("digest")) {
-    // No login matches this entry. The super user needs it only to mark the node as closed.
-    if (has("super")) return {{0, "digest", "super:-"}};
-    // A SASL name would not do: a server without that provider accepts the login, but not the entry.
-    for (const OwnedAcl& own : identities) {
-      if (own.scheme == "x509" && !own.id.empty()) return {own};
-    }
-  }
-  // A login is preferred, because an address stands for every program on its host.
-  if (has("digest") || has("sasl") || has("x509")) return {{0, "auth", ""}};
-  std::erase_if(identities, [](const OwnedAcl& own) { return own.scheme != "ip"; });
-  return identities;
-}
-
 class Writer {
  public:
-  Writer(Session& session, const Policy& policy, Report& report)
-      : session_(session), policy_(policy), report_(report) {}
+  Writer(Session& session, const Policy& policy, Admission& admission, Report& report)
+      : session_(session), policy_(policy), admission_(admission), report_(report) {}
 
   // A quota may refuse a step until later steps have made room, and either the present ACL or the wanted one
   // may forbid it. So a refused step is tried again: first for quotas, then with the wanted ACLs.
@@ -166,9 +136,9 @@ class Writer {
     if (op == OpCode::set_data || (creates && !task.starts_empty)) request.data = task.wanted->data;
     if (op == OpCode::set_acl || (creates && policy_.acls)) request.acl = acl_of(task);
     if (task.starts_closed && policy_.is_restore) {
-      request.acl = closed_acl(acl_of(task), admitted_, task.starts_empty);
+      request.acl = closed_acl(acl_of(task), admission_.entries(), task.starts_empty);
     } else if (task.starts_closed) {
-      for (const OwnedAcl& own : admitted_) request.acl.push_back({kPermAll, own.scheme, own.id});
+      for (const OwnedAcl& own : admission_.entries()) request.acl.push_back({kPermAll, own.scheme, own.id});
     }
     if (creates && policy_.is_restore) request.type = task.wanted->type;
   }
@@ -401,25 +371,22 @@ class Writer {
     const auto must_close = [&] {
       if (counters_.contains(task.path())) return true;
       if (!policy_.is_restore || task.kind == Kind::change)
-        return needed != 0 && !grants(acl_of(task), identities_, needed);
+        return needed != 0 && !admission_.is_granted(acl_of(task), needed);
       return task.starts_empty || (task.is_parent && acl_of(task) != open_acl());
     };
     if (!must_close()) return {};
-    if (!std::exchange(has_identities_, true)) {
-      // ZooKeeper before 3.7 lacks whoami. A copy then tries with the wanted ACL.
-      Response own = session_.send({Request{OpCode::who_am_i}}).front();
-      if (own.err != ErrorCode::ok && policy_.is_restore) return Failure{own.err, task.path()};
-      identities_ = std::move(own.acl);
-      admitted_ = temporary_entries(identities_);
-    }
-    task.starts_closed = !admitted_.empty() && must_close();
+    if (Error error = admission_.identify(task.path())) return error;
+    task.starts_closed = false;
+    if (!must_close()) return {};
+    if (Error error = admission_.choose(task.path())) return error;
+    task.starts_closed = !admission_.entries().empty();
     return {};
   }
 
   // An upper bound: it includes a TTL and the entries of a closed ACL.
   size_t creation_bytes(const Task& task) const {
     size_t bytes = policy_.chroot.size() + task.bytes() + kSetDataOverheadBytes + 12;
-    for (const auto* acl : {&acl_of(task), &admitted_}) {
+    for (const auto* acl : {&acl_of(task), &admission_.entries()}) {
       for (const OwnedAcl& entry : *acl) bytes += 12 + entry.scheme.size() + entry.id.size();
     }
     return bytes;
@@ -493,13 +460,14 @@ class Writer {
     if (Error error = each(OpCode::set_acl, "opened", Tasks(closed.rbegin(), closed.rend()))) return error;
     const Tasks changed = select([](const Task& task) { return task.sets_acl; });
     for (Task* const task : changed) {
-      if (!is_ready(*task)) choose_acl(*task);
+      if (Error error = is_ready(*task) ? Error() : choose_acl(*task)) return error;
     }
     return each(OpCode::set_acl, "changed", changed);
   }
 
   Session& session_;
   const Policy& policy_;
+  Admission& admission_;
   Report& report_;
   const std::string scratch_name_ = "paddock-" + make_guid();
   std::vector<Task> tasks_;       // of the current plan, parents first
@@ -511,9 +479,6 @@ class Writer {
   PathSet denied_;
   Round round_ = Round::first;
   bool has_met_quota_ = false;
-  bool has_identities_ = false;
-  std::vector<OwnedAcl> identities_;
-  std::vector<OwnedAcl> admitted_;                // to closed nodes
   size_t accepted_bytes_ = kAlwaysAcceptedBytes;  // the server has answered a request of this size
   size_t refused_bytes_ = SIZE_MAX;
 };
@@ -608,6 +573,12 @@ class Copier {
     }
     if (Error error = fetch(session_, OpCode::get_acl, with_acl)) return error;
     if (Error error = fetch(session_, OpCode::get_data, all)) return error;
+    const size_t logins = admission_.derived_logins();
+    for (const Node* const node : all) {
+      if (Error error = policy_.acls ? admission_.resume(*node) : Error()) return error;
+    }
+    // An interrupted copy may have left nodes that only the new login can read.
+    if (admission_.derived_logins() > logins) return read_present(wanted, present = {});
     const auto top = std::find_if(all.begin(), all.end(), [&](const Node* node) {
       return node->stat.num_children == 0 && is_at_or_below(wanted.back().path, node->path);
     });
@@ -668,7 +639,8 @@ class Copier {
   Session& session_;
   const Policy& policy_;
   Report report_;
-  Writer writer_{session_, policy_, report_};
+  Admission admission_{session_, policy_};
+  Writer writer_{session_, policy_, admission_, report_};
   ParentAcls parent_acls_{session_};
   PlanContext context_;
   Batch batch_;
@@ -685,7 +657,11 @@ class Copier {
 
 Report apply_plan(Session& session, const Plan& plan, const Policy& policy) {
   Report report;
-  report.error = Writer(session, policy, report).write(plan, true);
+  Admission admission(session, policy);
+  for (const Step& step : plan.steps) {
+    if (step.present != nullptr && !report.error) report.error = admission.resume(*step.present);
+  }
+  if (!report.error) report.error = Writer(session, policy, admission, report).write(plan, true);
   return report;
 }
 

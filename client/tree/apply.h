@@ -7,7 +7,8 @@
 // 3. A node is deleted for replacement only after the server has confirmed the permission to create it.
 // 4. A copy deletes nothing until it has read its whole source, and nothing after a missing permission.
 //
-// A node is closed while it has a temporary ACL that admits this session. In a restore that is closed_acl().
+// A node is closed while it has a temporary ACL that admits this session (admission.h). In a restore that is
+// closed_acl().
 //
 // Failure: a restore leaves its closed nodes closed, for the next plan. A copy sets their final ACLs.
 #pragma once

@@ -1,5 +1,8 @@
 #include "client/tree/parent_acls.h"
 
+#include <algorithm>
+
+#include "client/tree/plan.h"
 #include "protocol/base/paths.h"
 
 namespace paddock::client::tree {
@@ -25,6 +28,11 @@ Error ParentAcls::pass_down(Nodes& wanted, const Nodes& present) {
     if (existing == nullptr && node.acl.empty() && node.state == State::readable) {
       if (Error error = inherited_by(node.path, node.acl)) return error;
       node.inherits_acl = true;
+    }
+    // An interrupted copy has left its temporary entry there.
+    if (existing != nullptr && node.acl.empty() && std::ranges::any_of(existing->acl, is_derived_login)) {
+      node.acl = acl_after_copy(node, existing);
+      std::erase_if(node.acl, is_derived_login);
     }
     if (node.is_parent) parents_[node.path] = table_.number_of(acl_after_copy(node, existing));
   }

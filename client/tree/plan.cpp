@@ -44,6 +44,14 @@ const std::string* top_of(const PathSet& tops, std::string_view path) {
   return nullptr;
 }
 
+// Whether `shown` is `whole`, perhaps with its digests masked.
+bool may_be_equal(const std::vector<OwnedAcl>& shown, const std::vector<OwnedAcl>& whole) {
+  return std::ranges::equal(shown, whole, [](const OwnedAcl& a, const OwnedAcl& b) {
+    if (a.perms != b.perms || a.scheme != b.scheme) return false;
+    return a.id == b.id || (a.scheme == "digest" && a.id == b.id.substr(0, b.id.find(':')) + ":x");
+  });
+}
+
 bool is_persistent(const Node* node) {
   return node != nullptr && !node->is_ephemeral();
 }
@@ -171,8 +179,9 @@ class Planner {
     if (!policy_.acls || pair.present->stat.aversion != 0 || acl == pair.wanted->acl) return false;
     std::vector<OwnedAcl> writer = acl;
     std::erase_if(writer, [&](const OwnedAcl& entry) { return entry.perms != writer_perms(awaits_data); });
+    // The present ACL was read without the derived login, which may be the only one with ADMIN.
     return !writer.empty() && !pair.wanted->acl.empty() &&
-           acl == closed_acl(pair.wanted->acl, writer, awaits_data);
+           may_be_equal(acl, closed_acl(pair.wanted->acl, writer, awaits_data));
   }
 
   void skip(Reason reason, const Pair& pair, bool with_descendants = false) {
@@ -397,6 +406,10 @@ std::vector<OwnedAcl> closed_acl(std::vector<OwnedAcl> acl, const std::vector<Ow
   }
   for (const OwnedAcl& entry : writer) closed.push_back({writer_perms(awaits_data), entry.scheme, entry.id});
   return closed;
+}
+
+bool is_derived_login(const OwnedAcl& entry) {
+  return entry.scheme == "digest" && entry.id.starts_with(kDerivedUserPrefix);
 }
 
 std::string step_text(const Step& step) {

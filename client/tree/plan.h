@@ -11,7 +11,7 @@
 //   /zookeeper                            never delete it; below a chroot, write it like any node
 //   A value just fits jute.maxbuffer      create the node empty, and then set its data
 //   A node changes meanwhile              check its version, and skip it
-//   A protected parent needs children     admit the login until they exist, or else the IP address
+//   A protected parent needs children     admit the writer until they exist (admission.h)
 //
 // Invariants
 // 1. Every difference between the trees is a step, or lies at or below a skip.
@@ -132,6 +132,10 @@ Error compare(PackedNodes& wanted, const Source& present, const Aspects& aspects
 // recognizes an unfinished node by it. `awaits_data` marks a node that gets its data by a second request.
 std::vector<OwnedAcl> closed_acl(std::vector<OwnedAcl> acl, const std::vector<OwnedAcl>& writer,
                                  bool awaits_data = false);
+
+// The users of derived logins (admission.h) occur only in temporary entries.
+inline constexpr std::string_view kDerivedUserPrefix = "paddock-temporary-";
+bool is_derived_login(const OwnedAcl& entry);
 
 // "+ /app/db", "~ /app/web (changed 2 times since)", "- /app/new (created since)"
 std::string step_text(const Step& step);

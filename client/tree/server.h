@@ -43,6 +43,10 @@ class Session {
   virtual void clean_up(const std::function<void()>& work) = 0;
   // Returns a function that counts finished items. The display ends when it is destroyed.
   virtual std::function<void(size_t)> progress(std::string_view label, size_t total) = 0;
+  // The user's own logins, each as USER:PASSWORD.
+  virtual std::vector<std::string> digest_logins() const = 0;
+  // Adds a login for the later requests of this object, but not for the user's other commands.
+  virtual ErrorCode add_digest_login(const std::string& login) = 0;
 };
 
 // Fills in the data (get_data) or the ACL (get_acl) of each readable node. It may become absent or hidden.

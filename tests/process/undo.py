@@ -3,12 +3,15 @@
 
   undo.py SERVER --shell PADDOCK [--shim SO] [--nodes N] [--directory DIR] [test names]
 """
+import base64
 import bisect
+import hashlib
 import itertools
 import json
 import os
 import pty
 import random
+import re
 import subprocess
 import sys
 import threading
@@ -201,6 +204,11 @@ class Hindered(OneServer):
 
     def restore(self, point, path, *flags):
         return self.run_paddock("restore", "--at", point, "--yes", *flags, path)
+
+    def restart(self, defines):
+        self.server.terminate()
+        self.server.defines.update(defines)
+        self.server.start()
 
     def kill_behind(self, replies, *words):
         """Kills the command when it has had so many replies. False: it needs fewer."""
@@ -397,6 +405,42 @@ class Hindered(OneServer):
         self.assertEqual(self.restore(before, "/app")[:2], (0, "1 created, 0 changed, 0 deleted; 0 ACLs changed\n"))
         self.ask(*AS_ANN, "set", "/app/masked", "y")
         self.assertEqual([self.restore(before, "/app", *flags)[0] for flags in ((), ("--missing",))], [4, 0])
+
+    def test_a_temporary_acl_reveals_no_hash_of_the_password_whatever_the_digest_algorithm(self):
+        for number, (algorithm, name) in enumerate((("SHA1", "sha1"), ("SHA-256", "sha256"), ("SHA3-512", "sha3_512"))):
+            self.restart({"zookeeper.DigestAuthenticationProvider.digestAlg": algorithm})
+            root, own = f"/app{number}", base64.b64encode(hashlib.new(name, b"ann:pw").digest()).decode()
+            self.ask(text=f"create {root}\ncreate {root}/fixed\ncreate {root}/fixed/a\nsetAcl {root}/fixed world:anyone:rda\n")
+            before, tree = self.point(), self.ask("cp", "-r", "-a", root, "json:-")
+            self.ask(*AS_ANN, text=f"cp -r -a {root}/fixed {root}-copy\ndeleteall {root}\n")
+            later = self.ask(*AS_ANN, text=f"restore --at {before} --yes {root}\ncreate {root}-own x auth::cdrwa\ngetAcl {root}-own\n")
+            self.assertEqual(re.findall("'digest,'(.*)", later), ["ann:" + own], "the user's session has no further login")
+            self.assertEqual(self.ask("cp", "-r", "-a", root, "json:-"), tree)
+            for path in (f"{root}/fixed", f"{root}-copy"):
+                history = self.ask("-o", "json", "history", path)
+                self.assertEqual(len(set(re.findall(r'"id":"(paddock-temporary-[^"]*)', history))), 1, history)
+                self.assertNotIn(own, history)
+
+    def test_a_stopped_restore_with_a_password_is_finished_by_that_password_also_from_another_root(self):
+        self.restart({"zookeeper.enforceQuota": "true"})
+        for number, path in enumerate(("", "/fixed")):
+            root = f"/app{number}"
+            self.ask(text=f"create {root}\ncreate {root}/fixed\ncreate {root}/fixed/a large\nsetAcl {root}/fixed world:anyone:rd\n")
+            before, tree = self.point(), self.ask("cp", "-r", "-a", root, "json:-")
+            self.ask(text=f"deleteall {root}/fixed\nsetquota -B 2 {root}\n")
+            self.assertEqual(self.restore(before, root, "--missing", *AS_ANN)[0], 1)
+            self.ask("delquota", root)
+            self.assertEqual(self.restore(before, root + path, "--missing", "--digest", "ann:other")[0], 4)
+            self.assertEqual(self.restore(before, root + path, "--missing", *AS_ANN)[0], 0)
+            self.assertEqual(self.ask("cp", "-r", "-a", root, "json:-"), tree)
+
+    def test_a_node_that_is_closed_for_the_password_itself_is_finished(self):
+        """Release 0.5.0 has left such nodes."""
+        self.ask(text="create /app x\ncreate /app/a\nsetAcl /app world:anyone:rd\n")
+        before, tree = self.point(), self.ask("cp", "-r", "-a", "/app", "json:-")
+        self.ask(*AS_ANN, text="deleteall /app\ncreate /app x world:anyone:rd,auth::cda\n")
+        self.assertEqual(self.restore(before, "/app", "--missing", *AS_ANN)[0], 0)
+        self.assertEqual(self.ask("cp", "-r", "-a", "/app", "json:-"), tree)
 
 
 class Crashed(UndoCase):

@@ -6,12 +6,14 @@ import json
 import os
 import random
 import re
+import subprocess
 import tempfile
 from pathlib import Path
 from urllib.parse import unquote
 
-from shell_case import Server, cases, free_port, main  # isort: skip
+from shell_case import PATIENCE_S, Server, cases, free_port, main  # isort: skip
 from harness.wire import OPEN_ACL
+from lock_step import CREATES, LockStep
 from tree_case import HELD, OWNER, PRIVATE, READABLE, SESSION, Node, TreeCase, Trees
 
 EPHEMERAL = Node(b"session", is_ephemeral=True)
@@ -156,6 +158,27 @@ class Rules(TreeCase):
             self.trees.put(target, {"": Node(b"", acl)})
             self.out("mirror", "-a", "json:f", target)
             self.assertEqual(self.trees.read(target), self.trees.read("/s"))
+
+    def test_a_killed_copy_is_finished_with_the_same_password_although_only_its_temporary_acl_admits_that(self):
+        foreign = [(31, "digest", "bob:" + "A" * 27 + "=")]
+        source = self.load({"": foreign, "/a": None, "/a/b": None, "/c": None})
+        creations = itertools.count(1)
+
+        def admits(opcode):
+            if opcode in CREATES and next(creations) == 3:
+                shell.kill()
+                return False
+            return True
+
+        with LockStep(("127.0.0.1", self.server.port), admits) as proxy:
+            shell = subprocess.Popen([cases.options.shell, "-s", proxy.address, *OWNER], stdin=subprocess.PIPE, text=True, cwd=self.directory,
+                                     env=self.environment)
+            shell.communicate(f"mirror -a {source} /t\n", timeout=PATIENCE_S)
+        self.assertEqual({path: [name.split("-")[0] for _, _, name in node.acl[1:]] for path, node in self.trees.read("/t").items()},
+                         {"": ["paddock"], "/a": ["paddock"]})
+        self.assert_exits(4, ("--digest", "app:other", "mirror", "-a", source, "/t"))
+        self.out(*OWNER, "mirror", "-a", source, "/t")
+        self.assertEqual(self.trees.read("/t"), dict.fromkeys(("", "/a", "/a/b", "/c"), Node(b"", foreign)))
 
     def test_a_copy_needs_no_permission_on_existing_ancestors(self):
         self.trees.put("/apps", {"": Node(b"", PRIVATE), "/web": b"", "/web/a": b"x"})

@@ -1,8 +1,10 @@
 #include "client/shell/trees/subtree.h"
 
 #include <algorithm>
+#include <set>
 
 #include "client/shell/input/interrupt.h"
+#include "client/shell/output/errors.h"
 #include "client/shell/output/progress.h"
 #include "client/shell/trees/etcd_paths.h"
 #include "client/shell/trees/zk_past.h"
@@ -29,8 +31,9 @@ std::vector<tree::Response> TreeSession::send(std::vector<tree::Request> request
   const auto start = [calls](Client& client, size_t i, const tree::Completion& complete) {
     tree::start(client, calls->requests[i], calls->responses[i], complete);
   };
-  if (zk_.run_each(count, start)) return std::move(calls->responses);
-  const std::scoped_lock guard(zk_.lock_);  // more responses may still arrive
+  Connection& zk = second_ ? *second_ : zk_;
+  if (zk.run_each(count, start)) return std::move(calls->responses);
+  const std::scoped_lock guard(zk.lock_);  // more responses may still arrive
   return calls->responses;
 }
 
@@ -43,6 +46,44 @@ void TreeSession::clean_up(const std::function<void()>& work) {
 
 std::function<void(size_t)> TreeSession::progress(std::string_view label, size_t total) {
   return [line = std::make_shared<Progress>(label, total)](size_t count) { line->add(count); };
+}
+
+// The two sessions may use different servers, and the user's next command must see the writes.
+TreeSession::~TreeSession() {
+  if (std::exchange(second_, nullptr)) tree::sync(*this);
+}
+
+std::vector<std::string> TreeSession::digest_logins() const {
+  std::set<std::string> logins;
+  if (!zk_.options_.digest.empty()) logins.insert(zk_.options_.digest);
+  for (const auto& [scheme, data] : zk_.logins()) {
+    if (scheme == "digest") logins.insert(data);
+  }
+  return {logins.begin(), logins.end()};
+}
+
+ErrorCode TreeSession::add_digest_login(const std::string& login) {
+  const ErrorCode err = second_ ? ErrorCode::ok : open_second_session();
+  return err == ErrorCode::ok ? second_->add_auth("digest", login).err : err;
+}
+
+ErrorCode TreeSession::open_second_session() {
+  const auto servers = parse_connect_string(zk_.servers());
+  if (!servers) return ErrorCode::bad_arguments;
+  auto opened = std::make_unique<Connection>(*servers, zk_.options_, [](const Event&) {});
+  if (const Status connected = opened->wait_connected(); !connected) {
+    if (!interrupt::requested()) {
+      print_notice("A temporary ACL needs a second connection, which maxClientCnxns must allow: " +
+                   connected.fault().message);
+    }
+    return ErrorCode::connection_loss;
+  }
+  for (const auto& [scheme, data] : zk_.logins()) {
+    if (const auto added = opened->add_auth(scheme, data); !added) return added.err;
+  }
+  second_ = std::move(opened);
+  const tree::Error error = tree::sync(*this);
+  return error ? error->err : ErrorCode::ok;
 }
 
 ExitCode report_error(Shell& shell, const tree::Error& error) {

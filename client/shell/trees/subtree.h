@@ -18,12 +18,19 @@ bool is_ephemeral(const Stat& stat);
 class TreeSession final : public tree::Session {
  public:
   explicit TreeSession(Connection& zk) : zk_(zk) {}
+  ~TreeSession() override;
   std::vector<tree::Response> send(std::vector<tree::Request> requests) override;
   void clean_up(const std::function<void()>& work) override;
   std::function<void(size_t)> progress(std::string_view label, size_t total) override;
+  std::vector<std::string> digest_logins() const override;
+  ErrorCode add_digest_login(const std::string& login) override;
 
  private:
+  ErrorCode open_second_session();
+
   Connection& zk_;
+  // A login cannot be removed from a session, and every later ACL with "auth" would include it.
+  std::unique_ptr<Connection> second_;
 };
 
 // Prints the error, if there is one, and returns its exit code.

@@ -97,7 +97,7 @@ ExitCode show_subtree_problems(Shell& shell, const tree::Report& report, const s
   const ExitCode code = report_error(shell, report.error);
   shell.complain("The restore is incomplete. To finish it, run the same command again with --at " + at);
   if (report.closed.count > 0) {
-    shell.complain(fmt::format("Until then only you may create children of up to {} nodes, such as {}",
+    shell.complain(fmt::format("Until then clients cannot create children of up to {} nodes, such as {}",
                                report.closed.count, report.closed.first));
   }
   return code;

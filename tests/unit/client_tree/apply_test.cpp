@@ -25,6 +25,8 @@ class FakeSession : public Session {
   std::function<void(size_t)> progress(std::string_view, size_t) override {
     return [](size_t) {};
   }
+  std::vector<std::string> digest_logins() const override { return {"ann:secret"}; }
+  ErrorCode add_digest_login(const std::string&) override { return ErrorCode::ok; }
 
   Report mirror(const Nodes& wanted, const Error& ending = {}) {
     PackedNodes packed;
@@ -85,12 +87,13 @@ TEST_CASE_METHOD(FakeSession, "a copy skips a node that is written or created ag
   CHECK(nodes.contains("/t/unwanted"));
 }
 
-TEST_CASE_METHOD(FakeSession, "a copy admits its password or its address to a parent only if it must") {
+TEST_CASE_METHOD(FakeSession, "a copy admits to a parent the identity that reveals the least") {
   const auto [logins, admitted] = GENERATE(table<std::vector<OwnedAcl>, std::string>({
       {std::vector<OwnedAcl>{}, "ip:"},
-      {{{0, "digest", "ann"}}, "auth:"},
+      {{{0, "sasl", "ann"}}, "auth:"},
+      {{{0, "digest", "ann"}}, "digest:paddock-temporary-"},
       {{{0, "digest", "ann"}, {0, "x509", "CN=ann"}}, "x509:CN=ann"},
-      {{{0, "sasl", "ann"}, {0, "digest", "ann"}}, "auth:"},
+      {{{0, "sasl", "ann"}, {0, "digest", "ann"}}, "digest:paddock-temporary-"},
       {{{0, "super", ""}, {0, "digest", "root"}}, "digest:super:-"},
   }));
   identities.insert(identities.end(), logins.begin(), logins.end());
@@ -100,8 +103,10 @@ TEST_CASE_METHOD(FakeSession, "a copy admits its password or its address to a pa
     if (request.op == OpCode::create && request.path == "/t/child") meanwhile = nodes["/t"].acl;
   };
   mirror({{"", "", acl}, {"/child", ""}});
-  REQUIRE(meanwhile.size() == 2);
-  CHECK((meanwhile[1].scheme + ":" + meanwhile[1].id).starts_with(admitted));
+  // This server answers no probe, so a derived login has an entry for each digest algorithm.
+  REQUIRE(meanwhile.size() == (is_derived_login(meanwhile.back()) ? 13 : 2));
+  for (size_t i = 1; i < meanwhile.size(); ++i)
+    CHECK((meanwhile[i].scheme + ":" + meanwhile[i].id).starts_with(admitted));
   CHECK(meanwhile[0] == acl[0]);
   CHECK(nodes["/t"].acl == acl);
 }
