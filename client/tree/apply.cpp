@@ -107,8 +107,7 @@ class Writer {
     Error error = check_replacements();
     if (!error) error = protect();
     if (!error) error = remove(true);
-    if (!error) error = create();
-    if (!error) error = advance_counters();
+    if (!error) error = create_and_count();
     if (!error)
       error = each(OpCode::set_data, "changed",
                    select([](const Task& task) { return task.is_due && task.sets_data; }));
@@ -190,6 +189,8 @@ class Writer {
     for (size_t i = 0; i < batch.size(); ++i) {
       const ErrorCode err = responses[i].err;
       if (settle(op, *batch[i], responses[i])) continue;
+      // Its children in this batch fail too, but not because anybody has changed them.
+      if (op == OpCode::create) skipped_.insert(batch[i]->path());
       if (op == OpCode::set_data && is_unanswered(err)) batch[i]->may_have_new_data = true;
       // An oversized request closes the connection, which also fails the requests around it.
       const size_t bytes = op == OpCode::create || op == OpCode::set_data ? batch[i]->bytes() : 0;
@@ -352,11 +353,28 @@ class Writer {
     return each(OpCode::set_acl, "changed", all);
   }
 
-  Error create() {
-    const Tasks all = select([](const Task& task) {
-      return task.is_due && !task.is_created &&
-             (task.kind == Kind::create || (task.kind == Kind::replace && task.is_removed));
-    });
+  // Raising a counter takes room for one more node, which a hard quota may lack once the tree is complete. So
+  // only the nodes with counters and their ancestors are created before it, and one child of each such node
+  // that the server might delete while it is empty.
+  Error create_and_count() {
+    std::unordered_set<std::string_view> needed, childless;
+    for (const auto& [path, counter] : counters_) {
+      if (counter->may_expire) childless.insert(path);
+      for (std::string_view above = path; needed.insert(above).second;) above = parent_path(above);
+    }
+    Tasks early, late;
+    for (Task& task : tasks_) {
+      const bool has_no_node = task.kind == Kind::create || (task.kind == Kind::replace && task.is_removed);
+      if (!task.is_due || task.is_created || !has_no_node) continue;
+      const bool is_first_child = childless.erase(parent_path(task.path())) > 0;
+      (is_first_child || needed.contains(task.path()) ? early : late).push_back(&task);
+    }
+    Error error = create(early);
+    if (!error) error = advance_counters();
+    return error ? error : create(late);
+  }
+
+  Error create(const Tasks& all) {
     for (Task* const task : all) {
       if (Error error = choose_acl(*task)) return error;
     }

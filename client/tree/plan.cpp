@@ -317,9 +317,10 @@ class Planner {
     const int64_t missing =
         next - pair.created - (pair.present == nullptr || pair.is_replaced ? 0 : pair.present->counter);
     if (next == 0 || missing <= 0 || !is_covered(pair) || context_.records.contains(pair.path)) return;
+    const Node& node = pair.present == nullptr || pair.is_replaced ? *pair.wanted : *pair.present;
     // The server deletes an empty container once it has had a child.
     if (pair.wanted->type != kContainerOwner || pair.is_parent)
-      plan_.counters.push_back({pair.wanted->path, next, missing});
+      plan_.counters.push_back({pair.wanted->path, next, missing, !node.has_type || node.type != 0});
   }
 
   const Policy& policy_;

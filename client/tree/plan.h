@@ -60,7 +60,8 @@ struct Step {
 struct Counter {
   std::string path;
   int64_t next = 0;
-  int64_t missing = 0;  // child creations that are still needed after all steps
+  int64_t missing = 0;      // child creations that are still needed after all steps
+  bool may_expire = false;  // the server may delete the node while it has no child
 };
 
 struct Skip {

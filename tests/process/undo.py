@@ -442,6 +442,37 @@ class Hindered(OneServer):
         self.assertEqual(self.restore(before, "/app", "--missing", *AS_ANN)[0], 0)
         self.assertEqual(self.ask("cp", "-r", "-a", "/app", "json:-"), tree)
 
+    def test_queues_come_back_with_their_counters_at_a_full_quota_while_the_server_deletes_empty_containers(self):
+        self.restart({"zookeeper.enforceQuota": "true", "znode.container.checkIntervalMs": 1})
+        for number, kind in enumerate(("", "-c")):
+            root = f"/app{number}"
+            self.ask(text=f"create {root}\ncreate {kind} {root}/jobs\n" + f"create -s {root}/jobs/n x\n" * 3 +
+                          f"create {root}/locks\ncreate -e -s {root}/locks/n\n")
+            session = Session(self.server.address)
+            pair = (("create", create_body(f"{root}/jobs/x", b"")), ("delete", Writer().text(f"{root}/jobs/x").int(-1).bytes()))
+            for _ in pipelined(session, pair * 900):
+                pass
+            session.close()
+            tree = self.ask("cp", "-r", "-a", root, "json:-")
+            self.ask("setquota", "-N", "6", root)
+            before = self.point()
+            self.ask("deleteall", f"{root}/locks")
+            self.run_paddock("deleteall", f"{root}/jobs")  # the server may be the first to delete the container
+            self.assertEqual(self.restore(before, root, "--missing")[:2], (0, "5 created, 0 changed, 0 deleted; 0 ACLs changed\n"))
+            self.assertEqual(self.ask("cp", "-r", "-a", root, "json:-"), tree)
+            self.assertEqual(self.ask(text=f"delquota {root}\ncreate -s {root}/jobs/n\ncreate -s {root}/locks/n\n"),
+                             f"Created {root}/jobs/n0000000903\nCreated {root}/locks/n0000000001\n")
+
+    def test_a_quota_that_is_too_small_is_named_as_the_only_cause(self):
+        self.restart({"zookeeper.enforceQuota": "true"})
+        self.ask(text="create /app\ncreate -p /app/a/b/c\n")
+        before = self.point()
+        self.ask(text="deleteall /app/a\nsetquota -N 1 /app\n")
+        code, _, err = self.restore(before, "/app")
+        self.assertEqual((code, "raise the quota with setquota" in err, "meanwhile" in err), (1, True, False), err)
+        self.ask("setquota", "-N", "4", "/app")
+        self.assertEqual(self.restore(before, "/app")[0], 0)
+
 
 class Crashed(UndoCase):
     """Killed under load, again and again: what was acknowledged is told as it was, and nothing else."""

@@ -90,6 +90,9 @@ ExitCode report_error(Shell& shell, const tree::Error& error) {
   if (!error) return ExitCode::ok;
   if (error->exit_code != 0) return static_cast<ExitCode>(error->exit_code);
   if (error->err == ErrorCode::ok) return shell.fail(ExitCode::refused, error->message);
+  if (error->err == ErrorCode::quota_exceeded)
+    return shell.refuse(error->err, error->path,
+                        "raise the quota with setquota, or delete unwanted nodes first");
   return shell.refuse_write(error->err, error->path, error->bytes);
 }
 

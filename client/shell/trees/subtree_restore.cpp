@@ -84,10 +84,10 @@ void show_subtree_plan(Shell& shell, const tree::Plan& plan, size_t most) {
 
 ExitCode show_subtree_problems(Shell& shell, const tree::Report& report, const std::string& at) {
   show_skips(shell, report.skips);
-  for (const auto& [path, next, missing] : report.short_counters) {
+  for (const tree::Counter& counter : report.short_counters) {
     shell.complain(fmt::format(
-        "{}: new sequential nodes there may get numbers below {:010}, because its counter is {} short", path,
-        next, missing));
+        "{}: new sequential nodes there may get numbers below {:010}, because its counter is {} short",
+        counter.path, counter.next, counter.missing));
   }
   if (report.exposed.count > 0) {
     shell.complain("Warning: protected data may now be readable by others in " + report.exposed.text() +
@@ -95,6 +95,8 @@ ExitCode show_subtree_problems(Shell& shell, const tree::Report& report, const s
   }
   if (!report.error) return ExitCode::ok;
   const ExitCode code = report_error(shell, report.error);
+  if (report.error->err == ErrorCode::quota_exceeded)
+    shell.complain("Besides the restored nodes, a sequence counter can need room for one more");
   shell.complain("The restore is incomplete. To finish it, run the same command again with --at " + at);
   if (report.closed.count > 0) {
     shell.complain(fmt::format("Until then clients cannot create children of up to {} nodes, such as {}",
