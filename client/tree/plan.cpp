@@ -85,7 +85,7 @@ class Planner {
     for (Pair& pair : pairs_) {
       if (policy_.deletes && pair.wanted == nullptr && is_persistent(pair.present) && is_covered(pair))
         plan_unwanted(pair);
-      if (policy_.is_restore && pair.wanted != nullptr) plan_counter(pair);
+      if (policy_.is_restore && policy_.creates && pair.wanted != nullptr) plan_counter(pair);
     }
     std::inplace_merge(plan_.steps.begin(), plan_.steps.begin() + removals, plan_.steps.end(),
                        [](const Step& a, const Step& b) { return tree_less(a.path(), b.path()); });
@@ -200,7 +200,8 @@ class Planner {
 
   // An application creates a missing parent again when it needs it, with no data and its default ACL.
   static bool may_be_recreated_parent(const Pair& pair) {
-    return pair.present->stat.czxid != pair.wanted->stat.czxid &&
+    const int64_t czxid = pair.wanted->stat.czxid;  // a backup has none
+    return (czxid == 0 || czxid != pair.present->stat.czxid) &&
            (pair.is_parent || pair.wanted->counter > 0 || pair.present->bytes().empty());
   }
 
@@ -225,6 +226,7 @@ class Planner {
       if (policy_.deletes && is_persistent(present)) skip(Reason::omitted, pair, true);
       return;
     }
+    if (present == nullptr && !policy_.creates) return;
     if (is_as_promised(pair)) {
       if (is_hidden) context_.left_alone.emplace(pair.path);
       return;
@@ -250,7 +252,7 @@ class Planner {
   void plan_held(Pair& pair) {
     const bool exists = pair.present != nullptr;
     // An interrupted run may have left its stand-in closed.
-    if (exists && is_left_closed(pair, false)) add(Kind::change, pair).is_closed = true;
+    if (exists && policy_.creates && is_left_closed(pair, false)) add(Kind::change, pair).is_closed = true;
     if (exists && (!policy_.overwrites || !differs(pair))) {
       ++plan_.unchanged;
       return;
@@ -281,6 +283,25 @@ class Planner {
     return true;
   }
 
+  struct Repair {
+    bool data = false;
+    bool acl = false;
+  };
+
+  // Data or an ACL that was set after the node's creation is deliberate, and stays. The other half then
+  // stays too if restoring it would give the data more readers.
+  Repair plan_repair(const Pair& pair) {
+    const Node &wanted = *pair.wanted, &present = *pair.present;
+    if (!may_be_recreated_parent(pair)) return {};
+    const bool has_other_data = wanted.bytes() != present.bytes();
+    Repair repair{has_other_data && present.stat.version == 0,
+                  !may_be_equal(present.acl, wanted.acl) && present.stat.aversion == 0};
+    if (!repair.acl && adds_readers(wanted.acl, present.acl)) repair.data = false;
+    if (has_other_data && !repair.data && adds_readers(present.acl, wanted.acl)) repair.acl = false;
+    if (repair.data || repair.acl) plan_.recreated.push_back(wanted.path);
+    return policy_.repairs ? repair : Repair();
+  }
+
   void plan_change(Pair& pair) {
     const Node &wanted = *pair.wanted, &present = *pair.present;
     const Differences different = differences(pair);
@@ -289,8 +310,10 @@ class Planner {
     const bool awaits_data = different.acl && is_left_closed(pair, true);
     const bool is_closed = awaits_data || (different.acl && is_left_closed(pair, false));
     const bool is_unfilled = awaits_data && present.stat.version == 0;
-    const bool sets_data = different.data && (overwrites || is_unfilled);
-    const bool sets_acl = different.acl && overwrites && !is_closed;
+    if (is_closed && !policy_.creates) return;
+    const Repair repair = overwrites || is_closed ? Repair() : plan_repair(pair);
+    const bool sets_data = different.data && (overwrites || is_unfilled || repair.data);
+    const bool sets_acl = different.acl && (overwrites || repair.acl) && !is_closed;
     if (!different.data) ++plan_.unchanged;
     if (!sets_data && !sets_acl && !is_closed) return;
     Step& step = add(Kind::change, pair);

@@ -35,6 +35,8 @@ struct Policy {
   bool acls = true;
   bool overwrites = true;  // otherwise a restore keeps existing nodes, and a copy fails at them
   bool deletes = true;
+  bool creates = true;
+  bool repairs = false;        // without `overwrites`: a restore changes the nodes of Plan::recreated
   bool includes_held = false;  // a copy then also includes the agents' records
   int64_t now_ms = 0;          // since 1970; decides whether a TTL node is about to expire
 };
@@ -94,6 +96,8 @@ struct Plan {
   std::vector<Step> steps;  // in tree order
   std::vector<Counter> counters;
   std::vector<Skip> skips;
+  // Parents that a restore without `overwrites` has found created again, with other data or another ACL.
+  std::vector<std::string> recreated;
   size_t unchanged = 0;       // nodes that already have the wanted data
   std::list<Node> stand_ins;  // steps create these in place of held keys that are needed as parents
 

@@ -75,6 +75,13 @@ class Moment(UndeleteCase):
         self.paddock("restore", "--missing", "--yes", "/typo", code=1)
         self.assertIn("has no deletion of /typo", self.messages)
 
+    def test_an_earlier_deletion_of_more_nodes_is_named_with_its_point(self):
+        tree = self.export("/app")
+        self.paddock(text="deleteall /app\ncreate /app\ndelete /app\n")
+        self.paddock("restore", "--missing", "/app", code=1)
+        self.paddock("restore", "--missing", "--yes", "--at", re.search(r"with 13 nodes; --at (\w+)", self.messages)[1], "/app")
+        self.assertEqual(self.export("/app"), tree)
+
     def test_a_user_who_cannot_see_all_deletions_gets_no_success(self):
         self.paddock("create", *AS_ANN, "/app/secret", "x", "auth::cdrwa")
         tree = self.export("/app")
@@ -152,6 +159,23 @@ class FromBackup(UndeleteCase):
         self.assertEqual(holder.call("exists", path_body("/app/held"))[1], 0)
         self.assertEqual(self.paddock("get", "/app-other"), "new\n")
         self.assertGreater(int(self.paddock("create", "-s", "/app/queue/job-")[-11:]), 1 if self.history_hours else 0)
+
+    def test_recreated_parents_are_named_with_a_command_that_changes_only_them(self):
+        self.paddock(*AS_ANN, text="set /app settings\ncreate /app/secret/a x\ncreate /app/job x\ncreate /app/leaf old\n"
+                                   "create /app/set old\ncreate /app/set/a\n")
+        tree, point = self.export("/app"), json.loads(self.paddock("-o", "json", "get", "-s", "/app/set/a"))["stat"]["czxid"]
+        self.back_up()
+        self.paddock("restore", "--from", "saved", "--recreated", code=2)
+        for words in [("--from", "saved", "--subtree"), *[("--at", point)] * self.history_hours]:
+            self.paddock(*AS_ANN, text="deleteall /app\ncreate -p /app/secret/new\ncreate /app/leaf new\ncreate /app/set\nset /app/set new\n")
+            self.paddock("restore", *AS_ANN, "--missing", "--yes", *words, "/app")
+            self.assertEqual(re.findall(r"(\S+) was created again", self.messages), ["/app", "/app/secret"])
+            command = shlex.split(re.search("To restore only these nodes: paddock (.*)", self.messages)[1])
+            self.paddock("delete", "/app/job")
+            before = self.export("/app")
+            self.paddock(*("ann:secret" if word == "ann" else word for word in command))
+            repaired = {node["path"]: node for node in tree if node["path"] in ("", "/secret")}
+            self.assertEqual(self.export("/app"), [repaired.get(node["path"], node) for node in before])
 
     def test_a_held_consul_key_is_restored_only_on_request(self):
         held = "#consul 0 1 0 session\nvalue"

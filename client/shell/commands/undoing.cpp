@@ -33,9 +33,11 @@ ExitCode restore(Shell& shell, const Arguments& arguments) {
     return shell.wrong_usage("restore: --lock-delay needs --data-dir");
   if (arguments.has(kFromFlag.name) && arguments.has(kSubtreeFlag.name))
     return restore_subtree_from_backup(shell, arguments);
-  if (arguments.has(kIncludeHeldFlag.name) && arguments.has(kFromFlag.name))
-    return shell.wrong_usage(
-        "restore: --include-held applies to a subtree, and --from restores the whole tree; add --subtree PATH");
+  for (const FlagSpec& flag : {kIncludeHeldFlag, kRecreatedFlag}) {
+    if (arguments.has(flag.name) && arguments.has(kFromFlag.name))
+      return shell.wrong_usage(fmt::format(
+          "restore: {} applies to a subtree, and --from restores the whole tree; add --subtree PATH", flag.name));
+  }
   if (arguments.has(kFromFlag.name)) return restore_from_backup(shell, arguments);
   for (const FlagSpec& flag :
        {kSubtreeFlag, kZnodesOnlyFlag, kBumpRevisionFlag, kDataDirFlag, kLogDirFlag, kSkipHashCheckFlag}) {
@@ -72,6 +74,7 @@ Command restore_command() {
            kLockDelayFlag,
            kBumpRevisionFlag,
            {"--missing", "", "only create deleted nodes; without --at, undo the deletion of PATH"},
+           kRecreatedFlag,
            kIncludeHeldFlag,
            {"--all", "", "show every step, not only the first 20 of each kind"},
            {"--yes", "", "do not ask for confirmation"},

@@ -77,7 +77,7 @@ class DeletionFinder {
                                   runs.back().deletions - runs.front().deletions));
     }
     point = {runs.front().point(), 0};
-    return ExitCode::ok;
+    return mention_earlier_root();
   }
 
  private:
@@ -90,12 +90,38 @@ class DeletionFinder {
       for (const NodeChange& change : page_.changes) {
         newest_zxid_ = std::max(newest_zxid_, change.zxid);
         if (change.zxid == newest_zxid_ && change.path == root_) has_root_deletion_ = is_deletion(change);
+        if (change.zxid == newest_zxid_ && change.path == root_) root_czxid_ = change.before.stat.czxid;
         if (change.zxid > page_.oldest_zxid && !is_of_ephemeral(change)) oldest_zxid_ = change.zxid;
         if (!search_.add(change)) return ExitCode::ok;
       }
       progress.add(page_.changes.size());
       if (!page_.more) return ExitCode::ok;
     }
+  }
+
+  // An application may have created the root again, nearly empty, before somebody deleted that one too.
+  ExitCode mention_earlier_root() {
+    const auto last = newest_change(shell_, changes_before(PastTask::changes, root_, root_czxid_));
+    if (!last || !is_deletion(*last) || is_of_ephemeral(*last)) return ExitCode::ok;
+    DeletionSearch earlier(root_);
+    PastQuery query = changes_before(PastTask::subtree, root_, last->zxid + 1);
+    for (bool needs_more = true; needs_more; query.before_zxid = page_.zxid) {
+      page_ = try_past(shell_, query).value;
+      if (interrupt::requested()) return shell_.interrupted();
+      needs_more = page_.more;
+      for (const NodeChange& change : page_.changes) {
+        if (earlier.add(change)) continue;
+        needs_more = false;
+        break;
+      }
+    }
+    if (earlier.runs().empty()) return ExitCode::ok;
+    if (const DeletionRun& run = earlier.runs().front(); run.deletions > search_.runs().front().deletions) {
+      shell_.complain(fmt::format("{} was also deleted at {}, with {} nodes; --at {} restores those instead",
+                                  root_, exact_time_text(run.first.time_ms), run.deletions,
+                                  hex_text(run.point())));
+    }
+    return ExitCode::ok;
   }
 
   ExitCode refuse_unknown() {
@@ -133,6 +159,7 @@ class DeletionFinder {
   PastView page_;
   int64_t newest_zxid_ = 0;  // of the changes that were read
   int64_t oldest_zxid_ = 0;  // of those after the last gap
+  int64_t root_czxid_ = 0;   // of the root that was deleted last
   bool is_absent_ = false;
   bool has_root_deletion_ = false;
   bool has_hidden_ = false;

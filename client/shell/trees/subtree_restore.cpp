@@ -105,6 +105,26 @@ ExitCode show_subtree_problems(Shell& shell, const tree::Report& report, const s
   return code;
 }
 
+void show_recreated_parents(Shell& shell, const Arguments& arguments, const SubtreeRestore& restore,
+                            const std::vector<std::string>& paths) {
+  if (paths.empty()) return;
+  const size_t shown = arguments.has("--all") ? paths.size() : std::min(paths.size(), kStepsShown);
+  for (size_t i = 0; i < shown; ++i)
+    shell.complain("Warning: " + paths[i] + " was created again, and lacks its earlier data or ACL");
+  if (shown < paths.size())
+    shell.complain(fmt::format("  and {} more like these (--all shows them)", paths.size() - shown));
+  std::vector<std::string> words = {"restore", "--at", restore.at, std::string(kRecreatedFlag.name)};
+  // command_text() adds only the logins that were given before the command.
+  if (const std::string login = arguments.text(kDigestFlag.name);
+      !login.empty() && !shell.options().interactive)
+    words.insert(words.end(), {std::string(kDigestFlag.name), login.substr(0, login.find(':'))});
+  if (arguments.has("--yes")) words.emplace_back("--yes");
+  if (!restore.is_from_history)
+    words.insert(words.end(), {"--from", arguments.text(kFromFlag.name), "--subtree"});
+  words.push_back(restore.root);
+  shell.complain("To restore only these nodes: " + shell.command_text(words));
+}
+
 ExitCode show_restore_shortfall(Shell& shell, const tree::Shortfall& shortfall,
                                 const std::vector<tree::Skip>& skips) {
   if (shortfall.nodes == 0) return ExitCode::ok;
@@ -142,7 +162,9 @@ ExitCode restore_subtree(Shell& shell, const Arguments& arguments, const Subtree
     return shell.refuse(ErrorCode::no_node, parent);
   }
   tree::Policy policy{.root = root, .chroot = chroot_of(shell), .is_restore = true, .now_ms = clock_ms()};
-  policy.overwrites = policy.deletes = !arguments.has("--missing");
+  policy.repairs = arguments.has(kRecreatedFlag.name);
+  policy.creates = !policy.repairs || arguments.has("--missing");
+  policy.overwrites = policy.deletes = !policy.repairs && !arguments.has("--missing");
   policy.includes_held = arguments.has(kIncludeHeldFlag.name);
   tree::Plan plan = tree::make_plan(restore.wanted, present.nodes, policy);
   if (restore.is_from_history) {
@@ -160,10 +182,12 @@ ExitCode restore_subtree(Shell& shell, const Arguments& arguments, const Subtree
   std::vector<tree::Skip> skips = plan.skips;
   skips.insert(skips.end(), report.skips.begin(), report.skips.end());
   const tree::Shortfall shortfall = tree::shortfall_of(skips, policy);
+  if (!policy.repairs) show_recreated_parents(shell, arguments, restore, plan.recreated);
   const ExitCode code = show_restore_shortfall(shell, shortfall, skips);
   if (code != ExitCode::ok && !has_work) return code;
   Json result = {{"created", report.created}, {"changed", report.changed}, {"deleted", report.deleted}};
   if (has_work) result["acls"] = report.acls;
+  if (!policy.repairs && !plan.recreated.empty()) result["recreated"] = plan.recreated.size();
   if (shortfall.nodes > 0) result["skipped"] = shortfall.nodes;
   if (const size_t held = plan.count(tree::Skip::Reason::held); held > 0) result["held"] = held;
   const std::string summary = fmt::format("{} created, {} changed, {} deleted; {} ACLs changed",

@@ -10,6 +10,9 @@
 
 namespace paddock::client::shell {
 
+inline constexpr FlagSpec kRecreatedFlag{
+    "--recreated", "", "only restore the data and ACLs of parents that were deleted and created again"};
+
 struct SubtreeRestore {
   std::string root;
   tree::Nodes wanted = {};  // with absolute paths, in tree order
@@ -20,7 +23,8 @@ struct SubtreeRestore {
 
 // Reports a root that belongs to the servers.
 ExitCode check_restorable(Shell& shell, const std::string& root);
-// Reads --at, --missing, --include-held, --all and --yes. Requires: the session has logged in.
+// Reads --from, --at, --missing, --recreated, --include-held, --all and --yes.
+// Requires: the session has logged in.
 ExitCode restore_subtree(Shell& shell, const Arguments& arguments, const SubtreeRestore& restore);
 
 }  // namespace paddock::client::shell
