@@ -9,7 +9,6 @@
 #include "client/tree/admission.h"
 #include "client/tree/parent_acls.h"
 #include "protocol/base/paths.h"
-#include "protocol/services/consul_locks.h"
 
 namespace paddock::client::tree {
 namespace {
@@ -628,10 +627,8 @@ class Copier {
       if (Error error = fetch(session_, OpCode::get_data, nodes)) return error;
       size_t bytes = 0;
       for (Node* const node : nodes) {
-        const std::string_view data = node->bytes();
-        bytes += data.size();
-        const bool is_host = parent_path(node->path).ends_with("/nodes");
-        if (!consul_locks::is_held(data) && !consul_locks::is_session(data) && !is_host) node->data.reset();
+        bytes += node->bytes().size();
+        if (!is_lock_or_record(*node)) node->data.reset();
       }
       if (bytes < kBatchBytes) window *= 4;
     }

@@ -98,7 +98,7 @@ class Planner {
     Pair* above = nullptr;
     const auto add_pair = [&](const Node* left, const Node* right) {
       const std::string_view path = (left != nullptr ? left : right)->path;
-      if (left != nullptr && path.ends_with("/kv")) context_.key_bases.emplace(parent_path(path));
+      if (left != nullptr && is_key_directory(path)) context_.key_bases.emplace(parent_path(path));
       for (const Node* node : {left, right}) {
         if (node != nullptr && (policy_.is_restore || !policy_.includes_held)) find_records(*node);
       }
@@ -375,6 +375,16 @@ Plan make_plan(const Nodes& wanted, const Nodes& present, const Policy& policy, 
 Plan make_plan(const Nodes& wanted, const Nodes& present, const Policy& policy) {
   PlanContext context;
   return make_plan(wanted, present, policy, context);
+}
+
+bool is_lock_or_record(const Node& node) {
+  const std::string_view data = node.bytes(), parent = parent_path(node.path);
+  return consul_locks::is_held(data) || consul_locks::is_session(data) ||
+         (last_component(parent) == "nodes" && parent_path(parent).ends_with(services::kKnownSuffix));
+}
+
+bool is_key_directory(std::string_view path) {
+  return path.ends_with("/kv");
 }
 
 bool may_hold_records(std::string_view path) {

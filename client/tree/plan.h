@@ -119,6 +119,10 @@ struct PlanContext {
 // comes with all its descendants.
 Plan make_plan(const Nodes& wanted, const Nodes& present, const Policy& policy, PlanContext& context);
 Plan make_plan(const Nodes& wanted, const Nodes& present, const Policy& policy);
+// A plan looks into the data of these nodes. It only compares that of others.
+bool is_lock_or_record(const Node& node);
+// Such a node shows that its siblings may be the agents' records.
+bool is_key_directory(std::string_view path);
 // Only other nodes show whether its children are the agents' records, so they belong in a late batch.
 bool may_hold_records(std::string_view path);
 

@@ -204,6 +204,23 @@ class FromBackup(UndeleteCase):
         self.restore("--at", first, "--subtree", "/secret", chroot="/app")
         self.assertEqual(self.export("/app"), tree)
 
+    def test_a_restore_of_one_value_needs_less_memory_than_the_subtree_has(self):
+        count, size = 400, 250_000
+        session = Session(self.server.address, SESSION_MS)
+        for number in range(count):
+            self.assertEqual(session.call("create", create_body(f"/app/{number}", b"x" * size))[1], 0)
+        point = hex(session.last_zxid)
+        self.back_up()
+        for words in [("--from", "saved", "--subtree"), *[("--at", point)] * self.history_hours]:
+            self.paddock("set", "/app/7", "bad")
+            with subprocess.Popen([cases.options.shell, "-s", f"127.0.0.1:{self.server.port}", *AS_ANN], cwd=self.directory, env={}, text=True,
+                                  stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as shell:
+                print("restore --yes", *words, "/app\npwd", file=shell.stdin, flush=True)
+                self.assertEqual(shell.stdout.readline(), "0 created, 1 changed, 0 deleted; 0 ACLs changed\n")
+                peak_kib = int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{shell.pid}/status").read_text())[1])
+            self.assertLess(peak_kib * 1024, count * size)
+            self.assertEqual(self.paddock("get", "/app/7"), "x" * size + "\n")
+
     def test_a_mistake_or_a_damaged_backup_changes_nothing(self):
         self.back_up()
         self.paddock(text="delete /app/queue\ncreate /later\n")

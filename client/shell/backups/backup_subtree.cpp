@@ -16,67 +16,109 @@
 namespace paddock::client::shell {
 namespace {
 
-struct BackupSubtree {
-  std::string name;  // of the backup
-  int64_t zxid = 0;
-  tree::PackedNodes nodes;  // in tree order, with the paths that they have in the backup
-};
+constexpr size_t kCounterBatchBytes = 4 << 20;
 
-// `arguments` select the backup with --from and --at.
-ExitCode read_backup_subtree(Shell& shell, const Arguments& arguments, const std::string& root,
-                             BackupSubtree& subtree) {
-  const std::string directory = arguments.text(kFromFlag.name);
-  if (is_from_file(arguments))
-    return shell.wrong_usage(directory + " is a file; name the directory that 'paddock backup' wrote to");
-  const BackupFolder folder(directory);
-  BackupChoice choice(shell, folder);
-  tree::SnapshotReader reader([&](tree::Node&& node) {
-    if (is_at_or_below(node.path, root)) subtree.nodes.add(node);
-  });
-  ExitCode code = choice.choose(arguments);
-  if (code == ExitCode::ok) code = choice.read([&](std::string_view block) { return reader.add(block); });
-  if (code != ExitCode::ok) return code;
-  if (const Status complete = reader.finish(); !complete) return choice.refuse_damaged(complete.fault());
-  const bool is_absent = subtree.nodes.size() == 0;
-  if (reader.etcd_hash() != 0 && (is_absent || root == "/"))
-    shell.complain("etcd's keys are not znodes; 'etcd restore --from DIR --prefix PREFIX' restores those");
-  if (is_absent) {
-    return shell.fail(
+// One subtree of the backup that --from and --at select.
+class BackupSubtree {
+ public:
+  BackupSubtree(Shell& shell, const Arguments& arguments)
+      : shell_(shell), arguments_(arguments), folder_(arguments.text(kFromFlag.name)) {}
+
+  ExitCode choose() {
+    if (!is_from_file(arguments_)) return choice_.choose(arguments_);
+    return shell_.wrong_usage(arguments_.text(kFromFlag.name) +
+                              " is a file; name the directory that 'paddock backup' wrote to");
+  }
+  const BackupChoice& choice() const { return choice_; }
+
+  // Delivers each parent before its children, with the paths that they have in the backup. Only success
+  // shows that the whole backup is intact.
+  ExitCode read(const std::string& root, const std::function<void(tree::Node&&)>& take) {
+    bool is_absent = true;
+    tree::SnapshotReader reader([&](tree::Node&& node) {
+      if (!is_at_or_below(node.path, root)) return;
+      is_absent = false;
+      take(std::move(node));
+    });
+    const ExitCode code = choice_.read([&](std::string_view block) { return reader.add(block); });
+    if (code != ExitCode::ok) return code;
+    if (const Status complete = reader.finish(); !complete) return choice_.refuse_damaged(complete.fault());
+    if (reader.etcd_hash() != 0 && (is_absent || root == "/"))
+      shell_.complain("etcd's keys are not znodes; 'etcd restore --from DIR --prefix PREFIX' restores those");
+    if (!is_absent) return ExitCode::ok;
+    return shell_.fail(
         ExitCode::refused,
         fmt::format("The backup has no node {}. Check the path, or choose another of the backups "
                     "that 'backup --list' shows",
                     root));
   }
-  subtree.nodes.sort();
-  subtree.name = choice.name();
-  subtree.zxid = choice.backup().zxid;
-  return ExitCode::ok;
-}
+
+ private:
+  Shell& shell_;
+  const Arguments& arguments_;
+  const BackupFolder folder_;
+  BackupChoice choice_{shell_, folder_};
+};
 
 // A node may have given out sequence numbers between the backup and its deletion. Only the change history
 // knows those, so without it the counters stay as in the backup.
-void raise_counters_from_history(Shell& shell, int64_t zxid, tree::Nodes& nodes) {
-  std::vector<std::string> paths;
-  for (const tree::Node& node : nodes) paths.push_back(node.path);
-  PastQuery query;
-  query.at.zxid = zxid;
-  for (size_t first = 0, most = kMostPastPaths; first < paths.size() && !interrupt::requested();) {
-    query.paths = paths_at_once(paths, first, most);
-    const Outcome<PastView> view = try_past(shell, query);
-    // Apache ZooKeeper closes the connection, which may fail one more request.
-    if (view.err == ErrorCode::unimplemented) shell.zk().exists("/");
-    if (view.value.reach == PastReach::too_old && view.value.oldest_zxid > query.at.zxid) {
-      query.at.zxid = view.value.oldest_zxid;
-      continue;
-    }
-    if (view.value.nodes.empty() || view.value.nodes.size() > query.paths.size()) return;
-    for (const NodeVersion& version : view.value.nodes) {
-      int64_t& counter = nodes[first++].counter;
-      counter = std::max<int64_t>(counter, version.creations);
-    }
-    most = 2 * view.value.nodes.size();  // large values leave room for few nodes in a response
+class CounterRaiser {
+ public:
+  // `zxid` is the backup's. `take` gets the nodes in their order, and must outlive it.
+  CounterRaiser(Shell& shell, bool has_history, int64_t zxid, const std::function<void(tree::Node&&)>& take)
+      : shell_(shell), take_(take), zxid_(zxid), has_history_(has_history) {}
+
+  void add(tree::Node&& node) {
+    bytes_ += node.bytes().size();
+    nodes_.push_back(std::move(node));
+    if (nodes_.size() >= tree::kBatchNodes || bytes_ >= kCounterBatchBytes) flush();
   }
-}
+
+  // Returns the first error so far.
+  tree::Error flush() {
+    if (has_history_ && !error_) raise();
+    for (tree::Node& node : nodes_) take_(std::move(node));
+    nodes_.clear();
+    bytes_ = 0;
+    return error_;
+  }
+
+ private:
+  void raise() {
+    std::vector<std::string> paths;
+    paths.reserve(nodes_.size());
+    for (const tree::Node& node : nodes_) paths.push_back(node.path);
+    for (size_t first = 0, most = kMostPastPaths; first < paths.size();) {
+      PastQuery query;
+      query.at.zxid = zxid_;
+      query.paths = paths_at_once(paths, first, most);
+      const Outcome<PastView> view = try_past(shell_, query);
+      if (!view) {
+        error_ = tree::Failure{view.err, paths[first]};
+        return;
+      }
+      if (view.value.reach == PastReach::too_old && view.value.oldest_zxid > zxid_) {
+        zxid_ = view.value.oldest_zxid;
+        continue;
+      }
+      has_history_ = !view.value.nodes.empty() && view.value.nodes.size() <= query.paths.size();
+      if (!has_history_) return;
+      for (const NodeVersion& version : view.value.nodes) {
+        int64_t& counter = nodes_[first++].counter;
+        counter = std::max<int64_t>(counter, version.creations);
+      }
+      most = 2 * view.value.nodes.size();  // large values leave room for few nodes in a response
+    }
+  }
+
+  Shell& shell_;
+  const std::function<void(tree::Node&&)>& take_;
+  int64_t zxid_;
+  bool has_history_;
+  std::vector<tree::Node> nodes_;
+  size_t bytes_ = 0;
+  tree::Error error_;
+};
 
 ExitCode check_subtree_arguments(Shell& shell, const Arguments& arguments) {
   if (arguments.text(kSubtreeFlag.name).empty())
@@ -102,10 +144,14 @@ tree::Source backup_source(Shell& shell, const Place& place) {
     Arguments choice;
     choice.add(kFromFlag.name, place.backups);
     if (!place.when.empty()) choice.add(kAtFlag.name, place.when);
-    BackupSubtree subtree;
-    if (tree::Error error = reported(read_backup_subtree(shell, choice, place.path, subtree))) return error;
+    BackupSubtree subtree(shell, choice);
+    tree::PackedNodes nodes;
+    ExitCode code = subtree.choose();
+    if (code == ExitCode::ok) code = subtree.read(place.path, [&](tree::Node&& node) { nodes.add(node); });
+    if (code != ExitCode::ok) return reported(code);
+    nodes.sort();
     size_t omitted = 0;
-    tree::Error error = subtree.nodes.drain([&](tree::Node&& node) {
+    tree::Error error = nodes.drain([&](tree::Node&& node) {
       if (interrupt::requested()) return reported(shell.interrupted());
       if (!tree::is_part_of_tree("", place.path, node) && node.path != place.path) {
         node.state = tree::State::omitted;
@@ -124,21 +170,22 @@ ExitCode restore_subtree_from_backup(Shell& shell, const Arguments& arguments) {
   SubtreeRestore restore{.root = shell.resolve(arguments.text(kSubtreeFlag.name)), .is_from_history = false};
   const std::string chroot = chroot_of(shell);
   const std::string stored_root = restore.root == "/" && !chroot.empty() ? chroot : chroot + restore.root;
-  BackupSubtree subtree;
+  BackupSubtree subtree(shell, arguments);
   ExitCode code = check_restorable(shell, restore.root);
-  if (code == ExitCode::ok) code = read_backup_subtree(shell, arguments, stored_root, subtree);
+  if (code == ExitCode::ok) code = subtree.choose();
   if (code == ExitCode::ok) code = shell.ensure_session();
   if (code == ExitCode::ok) code = shell.log_in(arguments);
   if (code != ExitCode::ok) return code;
-  // The plan also needs the ephemeral nodes, by which it recognizes Consul's records.
-  subtree.nodes.drain([&](tree::Node&& node) {
-    node.path = tree::path_in(restore.root, tree::path_below(stored_root, node.path));
-    restore.wanted.push_back(std::move(node));
-    return tree::Error();
-  });
-  raise_counters_from_history(shell, subtree.zxid, restore.wanted);
-  if (interrupt::requested()) return shell.interrupted();
-  restore.at = subtree.name;
+  restore.at = subtree.choice().name();
+  restore.read_wanted = [&](bool has_history, const std::function<void(tree::Node &&)>& take) {
+    CounterRaiser raiser(shell, has_history, subtree.choice().backup().zxid, take);
+    // The plan also needs the ephemeral nodes, by which it recognizes Consul's records.
+    const ExitCode read = subtree.read(stored_root, [&](tree::Node&& node) {
+      node.path = tree::path_in(restore.root, tree::path_below(stored_root, node.path));
+      raiser.add(std::move(node));
+    });
+    return read == ExitCode::ok ? report_error(shell, raiser.flush()) : read;
+  };
   return restore_subtree(shell, arguments, restore);
 }
 

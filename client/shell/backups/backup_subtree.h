@@ -1,6 +1,7 @@
 // One subtree of a backup, as a source for diff, cp and mirror, and for `restore --subtree`.
 //
-// The whole backup is verified before the first node is delivered, and only the subtree stays in memory.
+// The whole backup is verified before the first write. A source holds the subtree in memory, and a restore
+// only the nodes that differ.
 // Owner: the shell's thread. Failure: an error of the backup has been printed, and nothing was written.
 #pragma once
 

@@ -8,6 +8,7 @@
 #include "client/shell/ensemble/attendance.h"
 #include "client/shell/history/deletion_point.h"
 #include "client/shell/shell.h"
+#include "client/shell/trees/etcd_paths.h"
 #include "client/shell/trees/subtree_restore.h"
 #include "client/shell/trees/zk_past.h"
 
@@ -17,15 +18,25 @@ namespace {
 ExitCode restore_at(Shell& shell, const Arguments& arguments) {
   const std::string& root = arguments.at(0);
   PastPoint point;
-  PastTree then;
   if (const ExitCode code = shell.log_in(arguments); code != ExitCode::ok) return code;
   if (const ExitCode code = check_restorable(shell, root); code != ExitCode::ok) return code;
   const bool has_point = arguments.has(kAtFlag.name);
   const ExitCode found = has_point ? point_of(shell, arguments, point) : find_point_before_deletion(shell, root, point);
   if (found != ExitCode::ok) return found;
-  if (const ExitCode code = tree_at(shell, point, root, then); code != ExitCode::ok) return code;
-  if (has_point && !then.nodes.empty()) warn_if_within_deletion(shell, root, then.zxid);
-  return restore_subtree(shell, arguments, {root, std::move(then.nodes), fmt::format("{:#x}", then.zxid), /*is_from_history=*/true, /*needs_persistent_root=*/!has_point});
+  if (const ExitCode code = check_history_covers(shell, root); code != ExitCode::ok) return code;
+  PastQuery query;
+  query.at = point;
+  query.paths = {root};
+  PastView then;
+  if (const ExitCode code = ask_past(shell, std::move(query), then); code != ExitCode::ok) return code;
+  const bool was_absent = then.nodes.empty() || then.nodes.front().presence == Presence::absent;
+  if (was_absent || root == "/") note_history_lacks_etcd(shell, root);
+  if (was_absent) return shell.refuse(ErrorCode::no_node, root);
+  if (has_point) warn_if_within_deletion(shell, root, then.zxid);
+  const auto read = [&](bool, const auto& take) { return stream_tree_at(shell, then.zxid, root, take); };
+  return restore_subtree(
+      shell, arguments,
+      {.root = root, .read_wanted = read, .at = fmt::format("{:#x}", then.zxid), .needs_persistent_root = !has_point});
 }
 
 ExitCode restore(Shell& shell, const Arguments& arguments) {

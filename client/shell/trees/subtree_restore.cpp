@@ -4,10 +4,12 @@
 
 #include "client/shell/backups/flags.h"
 #include "client/shell/commands/consent.h"
+#include "client/shell/input/interrupt.h"
 #include "client/shell/trees/sequence_counter.h"
 #include "client/shell/trees/subtree.h"
 #include "client/shell/trees/zk_past.h"
 #include "client/tree/apply.h"
+#include "client/tree/changed_nodes.h"
 #include "protocol/base/paths.h"
 
 namespace paddock::client::shell {
@@ -17,24 +19,68 @@ constexpr size_t kStepsShown = 20;  // of each kind
 // A counter that is only this far behind is advanced even if the node never had sequential children.
 constexpr int64_t kFewCreations = 1000;
 
+// Some servers close the connection at a request that they do not know. So only a second loss in a row means
+// that the server has no history.
+ExitCode probe_history(Shell& shell, const std::string& root, std::optional<int64_t>& zxid) {
+  TreeSession session(shell.zk());
+  PastQuery query;
+  query.paths = {root};
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    const auto view = try_past(shell, query);
+    if (view && view.value.reach == PastReach::reached) zxid = view.value.zxid;
+    if (view) break;
+    tree::sync(session);  // the closed connection may fail one more request
+    if (view.err != ErrorCode::connection_loss) break;
+  }
+  return interrupt::requested() ? shell.interrupted() : ExitCode::ok;
+}
+
 // Only the history reveals the types of nodes, and reads them all at one zxid.
-ExitCode read_present_subtree(Shell& shell, const SubtreeRestore& restore, PastTree& present) {
+ExitCode read_both_trees(Shell& shell, const SubtreeRestore& restore, tree::ChangedNodes& changed) {
   TreeSession session(shell.zk());
   // A server that lags would make damaged nodes look intact.
-  if (const tree::Error error = tree::sync(session)) return report_error(shell, error);
-  if (!restore.is_from_history) {
-    PastQuery query;
-    query.paths = {restore.root};
-    if (const auto view = try_past(shell, query); !view || view.value.reach != PastReach::reached) {
-      tree::sync(session);  // Apache ZooKeeper closes the connection, which may fail one more request
-      const tree::Error error = tree::read_tree(session, restore.root, {.acls = true, .allows_hidden = true},
-                                                tree::append_to(present.nodes));
-      for (tree::Node& node : present.nodes)
-        node.counter = sequence_counter(node.stat, CounterRule::zookeeper);
-      return report_error(shell, error);
-    }
+  ExitCode code = report_error(shell, tree::sync(session));
+  std::optional<int64_t> zxid;
+  if (code == ExitCode::ok && restore.is_from_history) {
+    PastView now;
+    code = locate(shell, {}, now);
+    zxid = now.zxid;
+  } else if (code == ExitCode::ok) {
+    code = probe_history(shell, restore.root, zxid);
   }
-  return tree_at(shell, {}, restore.root, present);
+  if (code != ExitCode::ok) return code;
+  if (zxid) {
+    code = stream_tree_at(shell, *zxid, restore.root,
+                          [&](tree::Node&& node) { changed.add_present(std::move(node)); });
+  } else {
+    const tree::Take add = [&](tree::Node&& node) {
+      node.counter = sequence_counter(node.stat, CounterRule::zookeeper);
+      changed.add_present(std::move(node));
+      return tree::Error();
+    };
+    code = report_error(shell,
+                        tree::read_tree(session, restore.root, {.acls = true, .allows_hidden = true}, add));
+  }
+  if (code != ExitCode::ok) return code;
+  return restore.read_wanted(zxid.has_value(),
+                             [&](tree::Node&& node) { changed.add_wanted(std::move(node)); });
+}
+
+ExitCode read_changed_nodes(Shell& shell, const SubtreeRestore& restore, tree::ChangedNodes::Trees& trees) {
+  const std::string& root = restore.root;
+  tree::ChangedNodes changed;
+  if (const ExitCode code = read_both_trees(shell, restore, changed); code != ExitCode::ok) return code;
+  const bool is_absent = changed.present_count() == 0;
+  trees = std::move(changed).finish();
+  if (restore.needs_persistent_root && !trees.wanted.empty() && trees.wanted.front().is_ephemeral())
+    return shell.fail(ExitCode::refused,
+                      root + " was an ephemeral node, which only its client can create again");
+  if (const std::string parent(parent_path(root));
+      is_absent && shell.zk().exists(parent).err == ErrorCode::no_node) {
+    shell.complain(fmt::format("The parent of {} is also missing: restore it, or create it first", root));
+    return shell.refuse(ErrorCode::no_node, parent);
+  }
+  return ExitCode::ok;
 }
 
 // Numbers matter only where there were sequential nodes, which only the history knows.
@@ -150,23 +196,14 @@ ExitCode check_restorable(Shell& shell, const std::string& root) {
 
 ExitCode restore_subtree(Shell& shell, const Arguments& arguments, const SubtreeRestore& restore) {
   const std::string& root = restore.root;
-  if (restore.wanted.empty()) return shell.refuse(ErrorCode::no_node, root);
-  if (restore.needs_persistent_root && restore.wanted.front().is_ephemeral())
-    return shell.fail(ExitCode::refused,
-                      root + " was an ephemeral node, which only its client can create again");
-  PastTree present;
-  if (const ExitCode code = read_present_subtree(shell, restore, present); code != ExitCode::ok) return code;
-  if (const std::string parent(parent_path(root));
-      present.nodes.empty() && shell.zk().exists(parent).err == ErrorCode::no_node) {
-    shell.complain(fmt::format("The parent of {} is also missing: restore it, or create it first", root));
-    return shell.refuse(ErrorCode::no_node, parent);
-  }
+  tree::ChangedNodes::Trees trees;
+  if (const ExitCode code = read_changed_nodes(shell, restore, trees); code != ExitCode::ok) return code;
   tree::Policy policy{.root = root, .chroot = chroot_of(shell), .is_restore = true, .now_ms = clock_ms()};
   policy.repairs = arguments.has(kRecreatedFlag.name);
   policy.creates = !policy.repairs || arguments.has("--missing");
   policy.overwrites = policy.deletes = !policy.repairs && !arguments.has("--missing");
   policy.includes_held = arguments.has(kIncludeHeldFlag.name);
-  tree::Plan plan = tree::make_plan(restore.wanted, present.nodes, policy);
+  tree::Plan plan = tree::make_plan(trees.wanted, trees.present, policy);
   if (restore.is_from_history) {
     if (const ExitCode code = drop_idle_counters(shell, plan); code != ExitCode::ok) return code;
   }

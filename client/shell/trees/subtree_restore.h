@@ -3,6 +3,7 @@
 // Failure: the error is printed. After an interruption, the same command takes the remaining steps.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "client/shell/shell.h"
@@ -15,8 +16,10 @@ inline constexpr FlagSpec kRecreatedFlag{
 
 struct SubtreeRestore {
   std::string root;
-  tree::Nodes wanted = {};  // with absolute paths, in tree order
-  std::string at = {};      // the value of --at that selects the same state again
+  // Delivers the wanted nodes with absolute paths, each parent before its children, or prints its error. Its
+  // first argument says whether the server has a change history.
+  std::function<ExitCode(bool, const std::function<void(tree::Node&&)>&)> read_wanted = {};
+  std::string at = {};  // the value of --at that selects the same state again
   bool is_from_history = true;
   bool needs_persistent_root = true;  // otherwise an ephemeral root stands for an empty tree
 };

@@ -84,7 +84,7 @@ void take_version(tree::Node& node, NodeVersion& version) {
 }
 
 ExitCode read_past_nodes(Shell& shell, const PastPoint& point, std::vector<tree::Visit>& batch,
-                         Progress& progress) {
+                         Progress& progress, const std::function<void(tree::Node&)>& on_read = nullptr) {
   std::vector<std::string> paths;
   paths.reserve(batch.size());
   for (const tree::Visit& visit : batch) paths.push_back(visit.node.path);
@@ -100,7 +100,11 @@ ExitCode read_past_nodes(Shell& shell, const PastPoint& point, std::vector<tree:
     if (view.nodes.empty() || view.nodes.size() > asked)
       return shell.refuse(ErrorCode::marshalling_error, paths[first]);
     most = view.nodes.size() < asked ? view.nodes.size() : most + most / 2 + 1;
-    for (NodeVersion& version : view.nodes) take_version(batch[first++].node, version);
+    for (NodeVersion& version : view.nodes) {
+      tree::Node& node = batch[first++].node;
+      take_version(node, version);
+      if (on_read && node.state != tree::State::absent) on_read(node);
+    }
     progress.add(view.nodes.size());
     if (interrupt::requested()) return shell.interrupted();
   }
@@ -280,6 +284,19 @@ ExitCode nodes_at(Shell& shell, const PastPoint& point, const std::vector<std::s
     return reported(read_past_nodes(shell, point, batch, progress));
   };
   return report_error(shell, tree::walk(paths, read, tree::append_to(found)));
+}
+
+ExitCode stream_tree_at(Shell& shell, int64_t zxid, const std::string& root,
+                        const std::function<void(tree::Node&&)>& take) {
+  Progress progress("read", 0);
+  const auto deliver = [&](tree::Node& node) {
+    take(std::exchange(node, {.path = node.path, .stat = node.stat, .has_stat = node.has_stat}));
+  };
+  const tree::Reader read = [&](std::vector<tree::Visit>& batch) {
+    const ExitCode code = read_past_nodes(shell, {zxid, 0}, batch, progress, deliver);
+    return reported(code == ExitCode::ok ? list_past_children(shell, {zxid, 0}, batch) : code);
+  };
+  return report_error(shell, tree::walk({root}, read, [](tree::Node&&) { return tree::Error(); }));
 }
 
 ExitCode tree_at(Shell& shell, const PastPoint& point, const std::string& root, PastTree& tree,

@@ -51,5 +51,9 @@ ExitCode nodes_at(Shell& shell, const PastPoint& point, const std::vector<std::s
 // The node and everything below it, as it was.
 ExitCode tree_at(Shell& shell, const PastPoint& point, const std::string& root, PastTree& tree,
                  const tree::WalkLimits& limits = {});
+// Delivers each of these nodes as soon as it is read, so that few values are in memory. A parent comes before
+// its children, but the nodes are not in tree order.
+ExitCode stream_tree_at(Shell& shell, int64_t zxid, const std::string& root,
+                        const std::function<void(tree::Node&&)>& take);
 
 }  // namespace paddock::client::shell
