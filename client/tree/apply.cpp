@@ -134,7 +134,7 @@ class Writer {
     if (op == OpCode::set_data || (creates && !task.starts_empty)) request.data = task.wanted->data;
     if (op == OpCode::set_acl || (creates && policy_.acls)) request.acl = acl_of(task);
     if (task.starts_closed && policy_.is_restore) {
-      request.acl = closed_acl(acl_of(task), admission_.entries(), task.starts_empty);
+      request.acl = closed_acl(acl_of(task), admission_.entries(), task.starts_empty || task.sets_data);
     } else if (task.starts_closed) {
       for (const OwnedAcl& own : admission_.entries()) request.acl.push_back({kPermAll, own.scheme, own.id});
     }
@@ -331,23 +331,13 @@ class Writer {
     return {};
   }
 
-  // The probe always fails, and the server checks the ACL and the permission before the version.
-  bool is_acl_refused(const Task& task) {
-    const ErrorCode err =
-        session_.send({{OpCode::set_acl, task.path(), {}, kImpossibleVersion, acl_of(task)}})[0].err;
-    return err == ErrorCode::no_auth || err == ErrorCode::invalid_acl;
-  }
-
-  // Sets a narrower ACL before the data that it protects, so that a refusal also keeps the data back. A
-  // restore defers an ACL that the server accepts but that forbids the remaining steps, because the next plan
-  // would not recognize a temporary one on an existing node.
+  // Sets a narrower ACL before the data that it protects, so that a refusal also keeps the data back.
   Error protect() {
-    Tasks all;
-    for (Task* const task : select([](const Task& one) { return one.sets_data && one.sets_acl; })) {
-      if (!adds_readers(task->wanted->acl, task->present->acl)) continue;
+    const Tasks all = select([](const Task& task) {
+      return task.sets_data && task.sets_acl && adds_readers(task.wanted->acl, task.present->acl);
+    });
+    for (Task* const task : all) {
       if (Error error = choose_acl(*task)) return error;
-      const bool must_defer = policy_.is_restore && std::exchange(task->starts_closed, false);
-      if (!must_defer || is_acl_refused(*task)) all.push_back(task);
     }
     return each(OpCode::set_acl, "changed", all);
   }
@@ -475,7 +465,10 @@ class Writer {
     };
     const Tasks closed = select([&](const Task& task) { return task.is_closed && is_ready(task); });
     if (Error error = each(OpCode::set_acl, "opened", Tasks(closed.rbegin(), closed.rend()))) return error;
-    const Tasks changed = select([](const Task& task) { return task.sets_acl; });
+    // A wider ACL waits until the data that the present one protects is replaced.
+    const Tasks changed = select([](const Task& task) {
+      return task.sets_acl && !(task.sets_data && adds_readers(task.present->acl, task.wanted->acl));
+    });
     for (Task* const task : changed) {
       if (Error error = is_ready(*task) ? Error() : choose_acl(*task)) return error;
     }

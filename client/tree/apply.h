@@ -6,6 +6,7 @@
 // 2. A step that fails for one node becomes a skip, and the other steps continue.
 // 3. A node is deleted for replacement only after the server has confirmed the permission to create it.
 // 4. A copy deletes nothing until it has read its whole source, and nothing after a missing permission.
+// 5. An ACL with fewer readers is set before the node's data, and one with more readers after it.
 //
 // A node is closed while it has a temporary ACL that admits this session (admission.h). In a restore that is
 // closed_acl().

@@ -176,7 +176,9 @@ class Planner {
 
   bool is_left_closed(const Pair& pair, bool awaits_data) const {
     const std::vector<OwnedAcl>& acl = pair.present->acl;
-    if (!policy_.acls || pair.present->stat.aversion != 0 || acl == pair.wanted->acl) return false;
+    // An existing node is closed by a change of its ACL, and only to get its data.
+    if (!policy_.acls || pair.present->stat.aversion > (awaits_data ? 1 : 0) || acl == pair.wanted->acl)
+      return false;
     std::vector<OwnedAcl> writer = acl;
     std::erase_if(writer, [&](const OwnedAcl& entry) { return entry.perms != writer_perms(awaits_data); });
     // The present ACL was read without the derived login, which may be the only one with ADMIN.
@@ -310,7 +312,8 @@ class Planner {
     const bool awaits_data = different.acl && is_left_closed(pair, true);
     const bool is_closed = awaits_data || (different.acl && is_left_closed(pair, false));
     const bool is_unfilled = awaits_data && present.stat.version == 0;
-    if (is_closed && !policy_.creates) return;
+    // Opening a node that was created closed is the last step of its creation.
+    if (is_closed && !policy_.creates && present.stat.aversion == 0) return;
     const Repair repair = overwrites || is_closed ? Repair() : plan_repair(pair);
     const bool sets_data = different.data && (overwrites || is_unfilled || repair.data);
     const bool sets_acl = different.acl && (overwrites || repair.acl) && !is_closed;

@@ -131,25 +131,32 @@ class Rules(TreeCase):
             self.assert_exits(4, ("restore", "--yes", "--at", point, path))
             self.assertEqual(self.trees.read(path)[""].data, b"public")
 
-    def test_a_restore_that_stops_between_a_secret_and_its_acl_says_so(self):
+    def test_a_restore_that_stops_after_a_secret_has_protected_it_and_is_finished_by_the_next(self):
         server = self.start_server("quotas", enforceQuota="true")
         trees, there = Trees(server), ("-s", f"127.0.0.1:{server.port}")
         self.addCleanup(trees.close)
         secret = Node(b"secret", [(17, "ip", "127.0.0.1")])
-        trees.put("/s", {"": b"", "/key": secret, "/large": b"x" * 100})
+        trees.put("/s", {"": b"", "/key": secret, "/large": Node(b"x" * 100, [(31, "ip", "127.0.0.0/8")])})
         restore = (*there, "restore", "--yes", "--at", hex(trees.last_zxid), "/s")
-        self.out(*there, "-c", "setAcl /s/key world:anyone:cdrwa\nset /s/key public\nset /s/large x\nsetquota -B 10 /s/large")
-        self.assert_exits(1, restore, "readable by others in /s/key,")
-        self.assertEqual(trees.read("/s/key"), {"": Node(b"secret")})
+        self.out(*there, "-c", "setAcl /s/key world:anyone:cdrwa\nset /s/key public\nset /s/large x\nsetAcl /s/large ip:127.0.0.1:cdrwa\n"
+                               "setquota -B 10 /s/large")
+        self.assert_exits(1, restore, "readable by others in /s/large,")
+        self.assertEqual({scheme for _, scheme, _ in trees.read("/s/key")[""].acl}, {"ip"})
         self.out(*there, "delquota", "/s/large")
         code, _, err = self.run_shell(*restore)
         self.assertEqual((code, "Warning" in err, trees.read("/s/key")), (0, False, {"": secret}), err)
 
-    def test_a_restore_that_widens_an_acl_but_may_not_replace_the_secret_says_so(self):
-        self.trees.put("/s", {"": Node(b"public", [(17, "world", "anyone")])})
+    def test_an_acl_is_not_widened_over_a_secret_that_may_not_be_replaced(self):
+        public = Node(b"public", [(17, "world", "anyone")])
+        self.trees.put("", {"/s": public, "/t": public})
         point = hex(self.trees.last_zxid)
-        self.out("-c", "setAcl /s ip:127.0.0.1:rwa\nset /s secret\nsetAcl /s ip:127.0.0.1:ra")
-        self.assert_exits(4, ("restore", "--yes", "--at", point, "/s"), "readable by others in /s,")
+        for words in (("restore", "--yes", "--at", point, "/t"), ("mirror", "-a", "/s", "/t")):
+            self.out("-c", "setAcl /t ip:127.0.0.1:rwa\nset /t secret\nsetAcl /t ip:127.0.0.1:ra")
+            self.assert_exits(4, words)
+            self.assertEqual(self.trees.read("/t"), {"": Node(b"secret", [(17, "ip", "127.0.0.1")])})
+            self.out("setAcl", "/t", "ip:127.0.0.1:rwa")
+            self.out(*words)
+            self.assertEqual(self.trees.read("/t"), {"": public})
 
     def test_mirror_replaces_a_temporary_or_forbidding_acl_above_many_nodes(self):
         self.trees.put("/s", {"": Node(b"", PRIVATE), **MANY})
