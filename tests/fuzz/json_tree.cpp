@@ -2,6 +2,7 @@
 #include "client/shell/trees/json_tree.h"
 
 #include <set>
+#include <tuple>
 
 #include "tests/fuzz/fuzz_target.h"
 
@@ -9,6 +10,7 @@ using namespace paddock;
 using namespace paddock::client::shell;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  std::ignore = parse_json_tree(fuzz::text_of(data, size), {.acls_only = true});
   const auto nodes = parse_json_tree(fuzz::text_of(data, size));
   if (!nodes.ok()) return 0;
   std::set<std::string> seen;

@@ -162,6 +162,30 @@ class RunAsRoot(cases.ServerCase):
         self.assertIn(LINK_REFUSAL, self.paddock("mirror", "/app", "dir:backups/app", code=1))
         self.assertEqual((self.directory / "outside/b").read_text(), "y")
 
+    def test_a_repeated_export_keeps_the_owner_and_follows_no_link_of_another_user(self):
+        self.start()
+        self.paddock("create", "/app", "x")
+        kept, victim = self.directory / "kept.json", self.directory / "victim"
+        for file in (kept, victim):
+            file.write_text("old")
+        os.chown(kept, USER, GROUP)
+        self.paddock("cp", "/app", "json:kept.json")
+        self.assertEqual((kept.stat().st_uid, kept.stat().st_gid), (USER, GROUP))
+        (self.users_directory("backups") / "link").symlink_to(victim)
+        (self.directory / "own").symlink_to("backups/link")
+        for name in ("backups/link", "own"):
+            self.assertIn(LINK_REFUSAL, self.paddock("cp", "/app", "json:" + name, code=1))
+        (shared := self.directory / "shared").mkdir()
+        shared.chmod(0o1777)
+        (shared / "link").symlink_to(victim)
+        (shared / "file").touch()
+        for name in ("link", "file"):
+            os.lchown(shared / name, USER, GROUP)
+            self.assertIn("belongs to another user", self.paddock("cp", "/app", f"json:shared/{name}", code=1))
+            (shared / name).unlink()
+            self.paddock("cp", "/app", f"json:shared/{name}")
+        self.assertEqual(victim.read_text(), "old")
+
     def test_the_etcd_entry_point_and_its_rollback_leave_only_files_of_the_owner(self):
         data = self.users_directory("data")
         client, peer = (f"http://127.0.0.1:{free_port()}" for _ in range(2))

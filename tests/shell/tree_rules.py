@@ -256,6 +256,8 @@ class Warnings(TreeCase):
             Path(shared).chmod(0o755)
             self.assertIn("umask 077", self.warning("cp", "/secret", f"json:{shared}/f"))
             os.umask(0o077)
+            self.assertEqual(self.warning("cp", "/secret", f"json:{shared}/new"), "")
+            Path(shared, "f").chmod(0o600)
             self.assertEqual(self.warning("cp", "/secret", f"json:{shared}/f"), "")
 
     def test_a_destination_that_looks_like_a_file_or_a_server_gets_its_spelling(self):

@@ -1,8 +1,10 @@
 // diff: how two trees differ.
+#include <algorithm>
 #include <utility>
 
 #include "client/shell/shell.h"
 #include "client/shell/trees/endpoint.h"
+#include "client/shell/trees/path_list.h"
 #include "client/shell/trees/subtree.h"
 #include "client/shell/trees/zk_past.h"
 #include "client/tree/plan.h"
@@ -70,6 +72,51 @@ void show_difference(Shell& shell, const tree::Step& step) {
   shell.out().row(text, row, {colour});
 }
 
+// Finds the nodes of both trees whose ACLs cannot be compared.
+class AclGaps {
+ public:
+  // In the order in which the nodes are stored.
+  void add_left(const tree::Node& node) {
+    left_.push_back(gap_of(node));
+    has_left_gap_ = has_left_gap_ || left_.back() != Gap::none;
+  }
+
+  void add_right(const tree::Node& node, tree::PackedNodes& left) {
+    const Gap own = gap_of(node);
+    const auto index = has_left_gap_ || own != Gap::none ? left.find(node.path) : std::nullopt;
+    const Gap gap = index ? std::max(own, left_[*index]) : Gap::none;
+    if (gap != Gap::none) (gap == Gap::masked ? masked_ : unknown_).add(node.path);
+  }
+
+  ExitCode report(Shell& shell) const {
+    ExitCode code = ExitCode::ok;
+    if (!unknown_.empty()) {
+      code = shell.fail(ExitCode::refused, "The ACLs of " + unknown_.text() +
+                                               " were not compared: an export does not record them. Export "
+                                               "with -a, or compare without it");
+    }
+    if (!masked_.empty()) {
+      code = shell.fail(ExitCode::refused, "The digests in the ACLs of " + masked_.text() +
+                                               " were not compared: they are masked. Read both trees with a "
+                                               "login that has ADMIN (--digest)");
+    }
+    return code;
+  }
+
+ private:
+  enum class Gap : uint8_t { none, masked, unknown };
+
+  static Gap gap_of(const tree::Node& node) {
+    if (node.acl.empty()) return Gap::unknown;
+    return tree::has_masked_digest(node.acl) ? Gap::masked : Gap::none;
+  }
+
+  std::vector<Gap> left_;
+  bool has_left_gap_ = false;
+  PathList masked_;
+  PathList unknown_;
+};
+
 ExitCode diff(Shell& shell, const Arguments& arguments) {
   if (const ExitCode code = check_places(shell, arguments, PathUse::read); code != ExitCode::ok) return code;
   const auto left = Place::parse(arguments.at(0), shell.here());
@@ -87,20 +134,28 @@ ExitCode diff(Shell& shell, const Arguments& arguments) {
   if (!right) return shell.wrong_usage(right.fault().message);
   const tree::Aspects aspects{.acls = arguments.has("-a"), .versions = arguments.has(kVersionsFlag.name)};
   tree::PackedNodes nodes;
+  AclGaps gaps;
   ExitCode code = (is_past ? read_past : read_tree)(shell, arguments, *left, [&](tree::Node&& node) {
     node.has_stat = aspects.versions;
-    if (node.state != tree::State::omitted) nodes.add(node);
+    if (node.state == tree::State::omitted) return tree::Error();
+    nodes.add(node);
+    if (aspects.acls) gaps.add_left(node);
     return tree::Error();
   });
   if (code != ExitCode::ok) return code;
   const tree::Source other = [&](const tree::Take& take) {
-    return reported(read_tree(shell, arguments, *right, take));
+    return reported(read_tree(shell, arguments, *right, [&](tree::Node&& node) {
+      if (aspects.acls && node.state != tree::State::omitted) gaps.add_right(node, nodes);
+      return take(std::move(node));
+    }));
   };
   const tree::Error error = tree::compare(nodes, other, aspects, [&](const tree::Step& step) {
     show_difference(shell, step);
     code = ExitCode::refused;
   });
-  return error ? report_error(shell, error) : code;
+  if (error) return report_error(shell, error);
+  const ExitCode compared = gaps.report(shell);
+  return compared == ExitCode::ok ? code : compared;
 }
 
 }  // namespace

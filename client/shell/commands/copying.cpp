@@ -2,10 +2,12 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "client/shell/output/output_file.h"
 #include "client/shell/output/progress.h"
 #include "client/shell/trees/directory_tree.h"
 #include "client/shell/trees/endpoint.h"
 #include "client/shell/trees/json_tree.h"
+#include "client/shell/trees/path_list.h"
 #include "client/tree/apply.h"
 #include "protocol/base/paths.h"
 #include "protocol/base/text.h"
@@ -60,6 +62,7 @@ bool is_world_readable(const std::string& name) {
   using std::filesystem::perms;
   std::error_code err;
   std::filesystem::path path = std::filesystem::canonical(name, err);
+  if (!err && std::filesystem::is_other(path, err)) return false;  // a FIFO or a device keeps nothing
   for (perms needed = perms::others_read; !err; needed = perms::others_exec, path = path.parent_path()) {
     if ((std::filesystem::status(path, err).permissions() & needed) == perms::none) break;
     if (!path.has_relative_path()) return true;
@@ -86,8 +89,8 @@ tree::Report export_tree(Shell& shell, const tree::Source& source, const Place& 
   tree::Error error = source([&](tree::Node&& node) {
     const bool is_written = node.state != tree::State::omitted;
     if (is_written && tree::adds_readers(node.acl, tree::open_acl())) has_secrets = true;
-    if (!acls) node.acl.clear();
-    if (is_written && tree::has_masked_digest(node.acl)) masked.add(tree::path_in("/", node.path));
+    if (!acls && to.kind == Place::Kind::json) node.acl.clear();
+    if (acls && is_written && tree::has_masked_digest(node.acl)) masked.add(tree::path_in("/", node.path));
     return reported(sink.put(node));
   });
   if (!error) error = reported(sink.finish());
@@ -140,6 +143,7 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
       return static_cast<bool>(destination.seat().zk.exists(tree::path_in(to.path, path)));
     };
   }
+  PathList without_acl;
   bool has_sequential = false;
   int64_t lost_children = 0;  // that the source has had, and that the copy does not create
   const tree::Source source = [&](const tree::Take& take) {
@@ -148,6 +152,8 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
       if (!recursive && !node.path.empty()) return tree::Error();
       if (node.state != tree::State::omitted) {
         progress.add(1);
+        if (policy.acls && node.acl.empty())
+          without_acl.add(is_node(to) ? tree::path_in(to.path, node.path) : node.path);
         has_sequential = has_sequential || has_sequence_suffix(node.path);
         if (node.has_stat) lost_children += node.counter - (node.path.empty() ? 0 : 1);
       }
@@ -163,8 +169,14 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
   } else if (to.kind == Place::Kind::json) {
     report = export_tree(shell, source, to, policy.acls, JsonSink(shell, to.path));
   } else {
-    report = export_tree(shell, source, to, policy.acls,
-                         DirectorySink(shell, to.path, {policy.overwrites, policy.deletes, policy.acls}));
+    report = export_tree(
+        shell, source, to, policy.acls,
+        DirectorySink(shell, to.path, {policy.overwrites, policy.deletes, policy.acls, recursive}));
+  }
+  // The new nodes among them have a warning of their own.
+  if (without_acl.count() > report.inherited.count) {
+    shell.complain("Warning: the source records no ACL for " + without_acl.text() +
+                   ". Existing nodes keep theirs. To record the ACLs, export with -a");
   }
   if (report.exposed.count > 0) {
     shell.complain("Warning: protected data is now readable by others in " + report.exposed.text() +
@@ -201,7 +213,7 @@ ExitCode copy_command(Shell& shell, const Arguments& arguments, bool recursive, 
     return code;
   const auto from = Place::parse(arguments.at(0), shell.here());
   if (!from) return shell.wrong_usage(from.fault().message);
-  const auto to = Place::parse(arguments.at(1), shell.here());
+  auto to = Place::parse(arguments.at(1), shell.here());
   if (!to) return shell.wrong_usage(to.fault().message);
   if (from->kind == Place::Kind::snapshot || to->kind == Place::Kind::snapshot)
     return shell.wrong_usage(
@@ -214,6 +226,7 @@ ExitCode copy_command(Shell& shell, const Arguments& arguments, bool recursive, 
   if (overlap(*from, *to) && !same_node) return shell.wrong_usage(kOverlap);
   if (!confirm_destination(shell, arguments.at(1), *to))
     return shell.fail(ExitCode::refused, "Nothing was changed");
+  if (to->kind == Place::Kind::json && to->path != "-" && names_standard_output(to->path)) to->path = "-";
   policy.acls = arguments.has(kAclFlag.name);
   policy.includes_held = arguments.has(kCopyHeldFlag.name);
   return copy(shell, *from, *to, recursive, std::move(policy));

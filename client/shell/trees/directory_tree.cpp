@@ -5,6 +5,7 @@
 #include <charconv>
 #include <cstring>
 #include <fstream>
+#include <tuple>
 
 #include "client/shell/input/file_bytes.h"
 #include "protocol/base/paths.h"
@@ -30,19 +31,8 @@ bool write_bytes(const fs::path& file, std::string_view bytes) {
   return std::fclose(output) == 0 && is_written;
 }
 
-// What a node's file or folder says, without its children.
-std::optional<tree::Node> node_at(const fs::path& file) {
-  std::error_code err;
-  const bool folder = fs::is_directory(file, err);
-  if (!folder && !fs::exists(file, err)) return std::nullopt;
-  tree::Node node;
-  const auto data = read_file(folder ? file / kData : file);
-  if (data) node.data = *data;
-  return node;
-}
-
-// As node_at(), for a source. Data that cannot be read is an error, because it would be copied as null.
-Result<tree::Node> source_node_at(const fs::path& file, size_t max_data) {
+// A node without its children. Data that cannot be read is an error, because it would be taken for null.
+Result<tree::Node> node_at(const fs::path& file, size_t max_data) {
   std::error_code err;
   const bool folder = fs::is_directory(file, err);
   const fs::path data_file = folder ? file / kData : file;
@@ -110,12 +100,23 @@ tree::Error DirectorySource::operator()(const tree::Take& take) {
   if (!fs::is_directory(folder_, err)) {
     return tree::failure(fmt::format("{} is not a directory", folder_));
   }
-  if (acl_) {
-    if (const Status loaded = acls_.load(); !loaded) {
-      return tree::failure(loaded.fault().message);
-    }
+  Status usable = IncompleteMark::check(folder_);
+  if (usable) usable = IncompleteMark::check_above(folder_);
+  if (usable && (acl_ || prefers_acl_)) {
+    const Status loaded = acls_.load();
+    if (acl_) usable = loaded;
   }
-  return read_node(folder_, "", take);
+  if (!usable) return tree::failure(usable.fault().message);
+  if (tree::Error error = read_node(folder_, "", take)) return error;
+  // An export may have begun meanwhile.
+  if (usable = IncompleteMark::check(folder_); !usable) return tree::failure(usable.fault().message);
+  if (!open_by_omission_.empty()) {
+    shell_.complain(fmt::format(
+        "Warning: {} has the format of 0.5.0, in which a node without an entry is open to everyone. Below a "
+        "protected parent, that applies to {}. To protect such a node, add its ACL to that file",
+        acls_.file().string(), open_by_omission_.text()));
+  }
+  return {};
 }
 
 tree::Error DirectorySource::read_node(const fs::path& file, const std::string& path, const tree::Take& take) {
@@ -126,10 +127,13 @@ tree::Error DirectorySource::read_node(const fs::path& file, const std::string& 
     shell_.complain(file.string() + " is left out: it is a link to a directory");
     return take({.path = path, .state = tree::State::omitted});
   }
-  auto node = source_node_at(file, shell_.options().max_data);
+  if (const Status complete = folder ? IncompleteMark::check(file) : ok_status(); !complete)
+    return tree::failure(complete.fault().message);
+  auto node = node_at(file, shell_.options().max_data);
   if (!node) return tree::failure(node.fault().message);
   node->path = path;
-  if (acl_) node->acl = acls_.of(path);
+  node->acl = acls_.of(path);
+  if (acl_ && acls_.is_open_by_omission(path)) open_by_omission_.add(path);
   if (tree::Error error = take(std::move(*node)); error || !folder) return error;
   return read_children(file, path + '/', take);
 }
@@ -143,7 +147,7 @@ tree::Error DirectorySource::read_children(const fs::path& folder, const std::st
     std::error_code ignored;
     if (!name.starts_with('.')) {
       names.push_back(name);
-    } else if (name != kData && name != ".acl" && is_valid_path(path + name) &&
+    } else if (name != kData && name != DirectoryAcls::kName && is_valid_path(path + name) &&
                !fs::exists(folder / file_name_of(name), ignored)) {
       if (tree::Error error = take({.path = path + name, .state = tree::State::omitted})) return error;
     }
@@ -194,46 +198,100 @@ ExitCode DirectorySink::fail(const fs::path& file) {
                      fmt::format("cannot write {}: {}", file.string(), owned_files::error_text(errno)));
 }
 
-ExitCode DirectorySink::keep(const fs::path& file, const std::string& path) {
+ExitCode DirectorySink::report(const Status& status) {
+  return status ? ExitCode::ok : shell_.fail(ExitCode::refused, status.fault().message);
+}
+
+DirectorySink::~DirectorySink() {
+  if (mark_.is_set() && records_acls_) std::ignore = acls_.save();
+}
+
+ExitCode DirectorySink::mark() {
+  if (mark_.is_set()) return ExitCode::ok;
+  std::error_code err;
+  if (fs::is_regular_file(folder_, err) && !make_folder(folder_)) return fail(folder_);
+  return report(mark_.set());
+}
+
+ExitCode DirectorySink::begin() {
+  owned_files::keep_owner(folder_);
+  std::error_code err;
+  const bool is_incomplete = !IncompleteMark::check(folder_);
+  if (is_incomplete && !(options_.overwrite && options_.is_recursive)) {
+    return shell_.fail(ExitCode::refused,
+                       fmt::format("{} already exists, and is an incomplete export. Complete it with mirror "
+                                   "or cp -r --overwrite",
+                                   folder_.string()));
+  }
+  if (!options_.overwrite && fs::exists(folder_, err) && !fs::is_empty(folder_, err))
+    return shell_.fail(ExitCode::refused, fmt::format("{} already exists (--overwrite)", folder_.string()));
+  // Only a mirror replaces every entry, and so can do without the old ones.
+  const Status loaded = acls_.load();
+  if (!loaded && options_.acl && !options_.delete_rest) return report(loaded);
+  records_acls_ = options_.acl || acls_.is_loaded();
+  return is_incomplete ? mark() : ExitCode::ok;
+}
+
+// An outdated entry would publish the data of a node that has been protected since, so it is replaced even
+// without -a.
+void DirectorySink::record_acl(const tree::Node& node, bool is_new) {
+  const std::vector<OwnedAcl>& old = acls_.listed(node.path);
+  const bool knows_less = node.acl.empty() || (!options_.acl && tree::has_masked_digest(node.acl) &&
+                                               !tree::adds_readers(node.acl, old));
+  if (is_new || old.empty() || !knows_less) acls_.put(node.path, node.acl);
+}
+
+ExitCode DirectorySink::keep(const fs::path& file) {
   std::error_code err;
   if (!options_.delete_rest || !fs::exists(file, err)) return ExitCode::ok;
   shell_.complain(tree::skip_text({tree::Skip::Reason::omitted, file.string()}));
   omitted_.insert(file);
-  if (!make_way(file)) return fail(file);
-  const Status kept = options_.acl ? acls_.load(path) : ok_status();
-  return kept ? ExitCode::ok : shell_.fail(ExitCode::refused, kept.fault().message);
+  return make_way(file) ? ExitCode::ok : fail(file);
 }
 
 ExitCode DirectorySink::put(const tree::Node& node) {
-  if (put_.empty()) owned_files::keep_owner(folder_);
+  const bool is_root = node.path.empty();
+  if (const ExitCode code = is_root ? begin() : ExitCode::ok; code != ExitCode::ok) return code;
   const fs::path file = file_of(folder_, node.path);
+  if (node.state == tree::State::omitted) return keep(file);
   std::error_code err;
-  if (node.state == tree::State::omitted) return keep(file, node.path);
-  if (node.path.empty() && !options_.overwrite && fs::exists(file, err) && !fs::is_empty(file, err)) {
-    return shell_.fail(ExitCode::refused, fmt::format("{} already exists (--overwrite)", file.string()));
+  const bool is_new = !fs::exists(file, err);
+  bool same = false;
+  if (!is_new) {
+    const auto before = node_at(file, SIZE_MAX);
+    same = before && before->data == node.data && (!is_root || fs::is_directory(file, err));
+    if (!is_root && !IncompleteMark::check(file)) inner_marks_.push_back(file / IncompleteMark::kName);
   }
-  if (node.path.empty() && options_.acl && !options_.delete_rest) {
-    if (const Status loaded = acls_.load(); !loaded) {
-      return shell_.fail(ExitCode::refused, loaded.fault().message);
-    }
-  }
-  if (!node.path.empty() && !make_way(file)) return fail(file);
-  const auto before = node_at(file);
-  const bool same = before && before->data == node.data;
-  if (!same && !write_node(file, node)) return fail(file);
-  ++(!before ? counts_.created : same ? counts_.unchanged : counts_.changed);
+  if (const ExitCode code = same ? ExitCode::ok : mark(); code != ExitCode::ok) return code;
+  if (records_acls_) record_acl(node, is_new);
+  if ((!is_root && !make_way(file)) || (!same && !write_node(file, node))) return fail(file);
+  ++(is_new ? counts_.created : same ? counts_.unchanged : counts_.changed);
   put_.insert(file);
-  if (options_.acl) acls_.put(node.path, node.acl);
   return ExitCode::ok;
 }
 
-ExitCode DirectorySink::finish() {
+ExitCode DirectorySink::save_acls() {
   if (options_.delete_rest) {
-    if (const ExitCode code = delete_rest(); code != ExitCode::ok) return code;
+    acls_.keep_only([this](const std::string& path) {
+      const fs::path file = file_of(folder_, path);
+      std::error_code err;
+      return put_.contains(file) || fs::exists(file, err);
+    });
   }
-  if (!options_.acl || put_.empty()) return ExitCode::ok;
-  const Status saved = acls_.save();
-  return saved ? ExitCode::ok : shell_.fail(ExitCode::refused, saved.fault().message);
+  if (!acls_.is_modified()) return ExitCode::ok;
+  const ExitCode code = mark();
+  return code == ExitCode::ok ? report(acls_.save()) : code;
+}
+
+ExitCode DirectorySink::finish() {
+  if (put_.empty()) return ExitCode::ok;
+  ExitCode code = options_.delete_rest ? delete_rest() : ExitCode::ok;
+  if (code == ExitCode::ok && records_acls_) code = save_acls();
+  if (code != ExitCode::ok) return code;
+  for (const fs::path& inner : inner_marks_) {
+    if (owned_files::remove(inner) != 0) return fail(inner);
+  }
+  return report(mark_.clear());
 }
 
 ExitCode DirectorySink::delete_rest() {
@@ -249,7 +307,9 @@ ExitCode DirectorySink::delete_rest() {
     rest.push_back(entry->path());
     entry.disable_recursion_pending();
   }
+  if (err) return shell_.fail(ExitCode::refused, fmt::format("{}: {}", folder_.string(), err.message()));
   for (const fs::path& path : rest) {
+    if (const ExitCode code = mark(); code != ExitCode::ok) return code;
     if (owned_files::remove_tree(path) != 0)
       return shell_.fail(ExitCode::refused, fmt::format("{}: {}", path.string(), owned_files::error_text(errno)));
     ++counts_.deleted;

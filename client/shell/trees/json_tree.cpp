@@ -1,12 +1,7 @@
 #include "client/shell/trees/json_tree.h"
 
-#include <unistd.h>
-
-#include <cstring>
-#include <filesystem>
-
+#include "client/shell/input/interrupt.h"
 #include "client/shell/output/json_forms.h"
-#include "protocol/config/owned_files.h"
 
 namespace paddock::client::shell {
 
@@ -28,45 +23,32 @@ tree::Source json_source(const std::string& file, const JsonTreeRules& rules) {
   };
 }
 
-JsonSink::JsonSink(Shell& shell, std::string file)
-    : shell_(shell), file_(std::move(file)), temporary_(file_ == "-" ? "" : file_ + ".part") {}
-
-JsonSink::~JsonSink() {
-  if (output_ == nullptr) return;
-  std::fclose(output_);
-  ::unlink(temporary_.c_str());
+JsonSink::JsonSink(Shell& shell, const std::string& file) : shell_(shell) {
+  if (file != "-") file_.emplace(file);
 }
 
-ExitCode JsonSink::fail() {
-  return shell_.fail(ExitCode::refused, fmt::format("{}: {}", file_, std::strerror(errno)));
+ExitCode JsonSink::report(const Status& status) {
+  if (status) return ExitCode::ok;
+  // Ctrl-C ends the wait for the reader of a FIFO.
+  return interrupt::requested() ? shell_.interrupted()
+                                : shell_.fail(ExitCode::refused, status.fault().message);
 }
 
-bool JsonSink::write(const std::string& text) {
-  if (temporary_.empty()) {
-    shell_.out().raw(text);
-    return true;
-  }
-  if (output_ == nullptr) {
-    owned_files::keep_owner(std::filesystem::path(file_).replace_filename("."));
-    output_ = owned_files::create_stream(temporary_);
-  }
-  return output_ != nullptr && std::fwrite(text.data(), 1, text.size(), output_) == text.size();
+ExitCode JsonSink::write(const std::string& text) {
+  if (file_) return report(file_->write(text));
+  shell_.out().raw(text);
+  return ExitCode::ok;
 }
 
 ExitCode JsonSink::put(const tree::Node& node) {
   if (node.state == tree::State::omitted) return ExitCode::ok;
-  if (!write((counts_.created == 0 ? "[\n" : ",\n") + tree_node_json(node).dump())) return fail();
-  ++counts_.created;
-  return ExitCode::ok;
+  return write((counts_.created++ == 0 ? "[\n" : ",\n") + tree_node_json(node).dump());
 }
 
 ExitCode JsonSink::finish() {
   if (counts_.created == 0) return ExitCode::ok;
-  if (!write("\n]\n")) return fail();
-  if (temporary_.empty()) return ExitCode::ok;
-  const bool closed = std::fclose(std::exchange(output_, nullptr)) == 0;
-  if (!closed || std::rename(temporary_.c_str(), file_.c_str()) != 0) return fail();
-  return ExitCode::ok;
+  const ExitCode code = write("\n]\n");
+  return code == ExitCode::ok && file_ ? report(file_->commit()) : code;
 }
 
 }  // namespace paddock::client::shell

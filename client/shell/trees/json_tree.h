@@ -9,9 +9,10 @@
 // "path" is below the root of the tree; data that is no text stands in "base64"; only "acl" may be missing.
 #pragma once
 
-#include <cstdio>
+#include <optional>
 #include <string>
 
+#include "client/shell/output/output_file.h"
 #include "client/shell/shell.h"
 #include "client/shell/trees/json_tree_parser.h"
 #include "client/tree/apply.h"
@@ -24,23 +25,20 @@ Json tree_node_json(const tree::Node& node);
 // `file`: "-" for standard input or output.
 tree::Source json_source(const std::string& file, const JsonTreeRules& rules = {});
 
-// The file is replaced when all is written.
+// A regular file is replaced when all is written (output_file.h).
 class JsonSink {
  public:
-  JsonSink(Shell& shell, std::string file);
-  ~JsonSink();
+  JsonSink(Shell& shell, const std::string& file);
   ExitCode put(const tree::Node& node);
   ExitCode finish();
   const tree::Report& counts() const { return counts_; }
 
  private:
-  bool write(const std::string& text);
-  ExitCode fail();
+  ExitCode write(const std::string& text);
+  ExitCode report(const Status& status);
 
   Shell& shell_;
-  const std::string file_;
-  const std::string temporary_;  // empty: standard output
-  std::FILE* output_ = nullptr;  // of the temporary file
+  std::optional<OutputFile> file_;  // none: standard output
   tree::Report counts_;
 };
 

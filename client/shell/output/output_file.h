@@ -1,0 +1,53 @@
+// OutputFile: writes a file that the user has named, and keeps what the user has set up at that name.
+//
+//   Nothing, or a regular file   written as FILE.part and renamed, with the old mode, owner and POSIX ACL
+//   A symbolic link              the same at its target
+//   A FIFO, a device, /dev/fd/N  written directly
+//
+// It refuses a link that root may not follow (owned_files.h), and anything that another user has put into a
+// shared directory such as /tmp, because that user could redirect or read the output.
+//
+// Owner: one thread. Failure: a regular file keeps its old content until commit() succeeds. A fault names the
+// file and the cause.
+#pragma once
+
+#include <sys/stat.h>
+
+#include <cstdio>
+#include <filesystem>
+#include <string>
+#include <string_view>
+
+#include "protocol/base/result.h"
+
+namespace paddock::client::shell {
+
+// Whether `name` leads to this process's standard output, as /dev/stdout does.
+bool names_standard_output(const std::string& name);
+
+class OutputFile {
+ public:
+  explicit OutputFile(std::string name) : name_(std::move(name)) {}
+  ~OutputFile();
+  OutputFile(const OutputFile&) = delete;
+  OutputFile& operator=(const OutputFile&) = delete;
+
+  // The first call opens the file.
+  Status write(std::string_view bytes);
+  // Requires: every write() has succeeded, and there was one.
+  Status commit();
+
+ private:
+  Status open();
+  // `old` is null for a new file. Returns a descriptor, or -1 with errno.
+  int create_temporary(const struct stat* old);
+  bool owns_temporary() const;
+  Fault system_fault() const;
+
+  const std::string name_;
+  std::filesystem::path target_;
+  std::string temporary_;  // empty: the target is written directly
+  std::FILE* stream_ = nullptr;
+};
+
+}  // namespace paddock::client::shell
