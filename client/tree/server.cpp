@@ -141,13 +141,15 @@ Reader server_reader(Session& session, const ListOptions& options) {
   return [&session, options](std::vector<Visit>& batch) { return list_batch(session, options, batch); };
 }
 
-Error read_values(Session& session, PackedNodes& listed, bool allows_hidden, const Take& take) {
+Error read_values(Session& session, PackedNodes& listed, bool allows_hidden, const Take& take,
+                  const std::function<Error(std::vector<Node>&)>& correct) {
   std::vector<Node> batch;
   batch.reserve(kBatchNodes);
   std::vector<Node*> unread;
   int64_t bytes = 0;
   const auto flush = [&]() -> Error {
     if (Error error = fetch(session, OpCode::get_data, std::exchange(unread, {}))) return error;
+    if (Error error = correct ? correct(batch) : Error()) return error;
     for (Node& node : batch) {
       if (node.state == State::absent) continue;
       if (node.state == State::hidden && !allows_hidden) return Failure{ErrorCode::no_auth, node.path};

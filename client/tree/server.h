@@ -1,7 +1,8 @@
 // The session through which this module reaches a server, and reads of trees over it. The requests are those
 // of Apache ZooKeeper.
 //
-// Owner: one thread. The reads are not one snapshot; nodes that vanish meanwhile are left out.
+// Owner: one thread. The reads are not one snapshot, unlike those of point_reader.h. Nodes that vanish
+// meanwhile are left out.
 // A node keeps the stat of its first read, so a later check of that stat detects every change since.
 #pragma once
 
@@ -60,8 +61,10 @@ struct ListOptions {
 };
 // Reads the stats and the children. `session` must outlive it.
 Reader server_reader(Session& session, const ListOptions& options = {});
-// Drains `listed`, and adds the data to its nodes. Only a few megabytes are in memory at a time.
-Error read_values(Session& session, PackedNodes& listed, bool allows_hidden, const Take& take);
+// Drains `listed`, and adds the data to its nodes. Only a few megabytes are in memory at a time. `correct`
+// may change each batch before it is delivered, and also sees the nodes that have vanished.
+Error read_values(Session& session, PackedNodes& listed, bool allows_hidden, const Take& take,
+                  const std::function<Error(std::vector<Node>&)>& correct = nullptr);
 // Lists the subtree, and then reads its data. It delivers nothing unless the listing succeeds.
 Error read_tree(Session& session, const std::string& root, const ListOptions& options, const Take& take);
 

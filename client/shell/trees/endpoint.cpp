@@ -8,6 +8,8 @@
 #include "client/shell/trees/directory_tree.h"
 #include "client/shell/trees/etcd_paths.h"
 #include "client/shell/trees/json_tree.h"
+#include "client/shell/trees/path_list.h"
+#include "client/shell/trees/server_past.h"
 #include "client/shell/trees/zk_past.h"
 #include "client/tree/snapshot.h"
 
@@ -51,9 +53,7 @@ tree::Source Endpoint::source(const SourceOptions& options) {
       return json_source(place_.path, rules);
     }
     case Place::Kind::directory:
-      return DirectorySource(
-          shell_, place_.path,
-          options.acls || (options.prefers_acls && DirectoryAcls(place_.path).load().ok()));
+      return DirectorySource(shell_, place_.path, options.acls, options.prefers_acls);
     case Place::Kind::backup:
       return backup_source(shell_, place_);
     case Place::Kind::snapshot:
@@ -70,7 +70,13 @@ tree::Error Endpoint::read_server(const SourceOptions& options, const tree::Take
   TreeSession session(from.zk);
   tree::PackedNodes listed;
   size_t omitted = 0;
-  const tree::Reader reader = tree::server_reader(session, {.acls = options.acls || options.prefers_acls});
+  const Outcome<int64_t> zxid = current_zxid(from.zk, from.path);
+  if (!zxid) return tree::Failure{zxid.err, from.path};
+  ServerPast past(from, zxid.value);
+  PathList changed;
+  tree::PointReader point(session, past, {zxid.value, options.acls || options.prefers_acls, options.acls},
+                          [&](const std::string& path) { changed.add(path); });
+  const tree::Reader reader = [&](std::vector<tree::Visit>& batch) { return point.list(batch); };
   const tree::Take add = [&](tree::Node&& node) {
     if (!tree::is_part_of_tree(from.chroot, from.path, node) && node.path != from.path) {
       node.state = tree::State::omitted;
@@ -83,13 +89,19 @@ tree::Error Endpoint::read_server(const SourceOptions& options, const tree::Take
   if (error) return error;
   if (omitted > 0) shell_.complain(fmt::format("{} ephemeral or system nodes are left out", omitted));
   bool exists = false;
-  error = tree::read_values(session, listed, false, [&](tree::Node&& node) {
+  error = point.read_values(listed, [&](tree::Node&& node) {
     node.path = tree::path_below(from.path, node.path);
     node.counter = sequence_counter(node.stat, counters_);
-    exists = exists || node.path.empty();
-    return exists ? take(std::move(node)) : tree::Error();
+    exists = true;
+    return take(std::move(node));
   });
-  return error || exists ? error : tree::Failure{ErrorCode::no_node, from.path};
+  if (error || !exists) return error ? error : tree::Failure{ErrorCode::no_node, from.path};
+  if (options.recursive && !changed.empty()) {
+    shell_.complain("Warning: the source changed while it was read, at " + changed.text() +
+                    ". The server's change history is missing or does not cover that, so nodes that were "
+                    "moved may be missing or appear twice. Stop the writers, and run the command again");
+  }
+  return {};
 }
 
 tree::Error Endpoint::read_snapshot(const tree::Take& take) {

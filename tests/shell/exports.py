@@ -1,0 +1,328 @@
+#!/usr/bin/python3
+"""An export or a load that exits with 0 has done what it promised: exports.py SERVER --shell build/bin/paddock."""
+import fcntl
+import itertools
+import json
+import os
+import resource
+import signal
+import stat
+import struct
+import subprocess
+
+from shell_case import PATIENCE_S, cases, main  # isort: skip
+from harness.jute import Writer
+from harness.proxy import Proxy
+from harness.wire import OPEN_ACL, OPS, create_body, set_body
+from tree_case import OWNER, PRIVATE, READABLE, Node, TreeCase, Trees
+from tree_rules import read_json
+
+MARK = ".paddock-incomplete"
+SECRET = Node(b"secret", PRIVATE)
+PRIVATE_JSON = [{"scheme": "digest", "id": PRIVATE[0][2], "perms": "cdrwa"}]
+
+
+class BeforeRequest(Proxy):
+    """Calls `hook` with the opcode of each request, before the server gets it."""
+
+    def __init__(self, server, hook):
+        self.hook = hook
+        super().__init__(("127.0.0.1", server.port))
+
+    def _pump(self, pair, source, sink, replies):
+        if replies:
+            super()._pump(pair, source, sink, replies)
+            return
+        try:
+            with source.makefile("rb") as requests:
+                while size := requests.read(4):
+                    frame = requests.read(int.from_bytes(size, "big"))
+                    if struct.unpack_from(">i", frame)[0] > 0:  # neither a handshake, a login nor a ping
+                        self.hook(struct.unpack_from(">i", frame, 4)[0])
+                    sink.sendall(size + frame)
+        except OSError:
+            pass
+        self._close(pair)
+
+
+class ExportCase(TreeCase):
+    def setUp(self):
+        super().setUp()
+        self.directory.chmod(0o700)  # no warning about readable exports, wherever the test runs
+
+    def owner(self, *words, code=0):
+        """Returns the errors and warnings."""
+        got, _, err = self.run_shell(*OWNER, *words)
+        self.assertEqual(got, code, err)
+        return err
+
+    def start_shell(self, *words, **more):
+        shell = subprocess.Popen([cases.options.shell, *OWNER, *words], cwd=self.directory, env=self.environment,
+                                 **{"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, **more})
+        self.addCleanup(shell.communicate)
+        self.addCleanup(shell.kill)
+        return shell
+
+    def fail_to_export(self, *words):
+        """Runs the command on a disk that is full after 8 KiB."""
+        def limit():
+            signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
+            resource.setrlimit(resource.RLIMIT_FSIZE, (8192, 8192))
+        self.assertEqual(self.start_shell(*words, preexec_fn=limit).wait(PATIENCE_S), 1)
+
+    def proxy(self, server, hook):
+        proxy = BeforeRequest(server, hook)
+        self.addCleanup(proxy.close)
+        return proxy.address
+
+
+class Interruptions(ExportCase):
+    def setUp(self):
+        super().setUp()
+        self.tree = {"": SECRET, "/a": SECRET, "/a/b": SECRET, "/large": Node(b"x" * 50_000, PRIVATE), "/z": SECRET}
+        self.trees.put("/app", self.tree)
+
+    def test_no_command_reads_a_failed_export_until_it_is_repeated(self):
+        self.fail_to_export("cp", "-r", "-a", "/app", "dir:all/saved")
+        for words in (("mirror", "-a", "dir:all/saved", "/app"), ("cp", "-r", "dir:all/saved/", "/copy"),
+                      ("mirror", "dir:all/saved/a", "/app/a"), ("mirror", "dir:all", "/app"),
+                      ("diff", "dir:all/saved", "/app"), ("cp", "-r", "dir:all/saved", "json:f")):
+            self.assertIn("saved is an incomplete export", self.owner(*words, code=1).replace("saved/ ", "saved "))
+        self.assertEqual((self.trees.read("/app/z"), self.trees.read("/copy")), ({"": SECRET}, {}))
+        for flags in (("-r",), ("--overwrite",)):
+            self.assertIn("cp -r --overwrite", self.owner("cp", *flags, "/app", "dir:all/saved", code=1))
+        self.owner("cp", "-r", "-a", "--overwrite", "/app", "dir:all/saved")
+        self.owner("mirror", "-a", "dir:all/saved", "/copy")
+        self.assertEqual(self.trees.read("/copy"), self.tree)
+
+    def test_a_failed_export_loads_with_its_acls_once_its_mark_is_deleted(self):
+        self.fail_to_export("cp", "-r", "-a", "/app", "dir:saved")
+        refusal = self.owner("cp", "-r", "-a", "dir:saved", "/copy", code=1)
+        (self.directory / refusal.partition("To load it anyway, delete ")[2].strip()).unlink()
+        self.owner("cp", "-r", "-a", "dir:saved", "/copy")
+        self.assertEqual({path: node.acl for path, node in self.trees.read("/copy").items()},
+                         dict.fromkeys(("", "/a", "/a/b", "/large"), PRIVATE))
+
+    def test_a_killed_mirror_leaves_its_mark_only_if_it_has_changed_something(self):
+        self.trees.put("/app/a", {f"/n{i:04}": b"" for i in range(1000)})  # so the values take two batches
+        self.owner("mirror", "/app", "dir:saved")
+        for is_changed in (False, True):
+            self.trees.each("setData", [set_body("/app/a", b"new")] * is_changed)
+            reads, shells = itertools.count(), []
+
+            def kill_at_the_second_batch(op, reads=reads, shells=shells):
+                if op == OPS["getData"] and next(reads) == 1000:
+                    shells[0].kill()
+            shells.append(self.start_shell("-s", self.proxy(self.server, kill_at_the_second_batch), stdin=subprocess.PIPE))
+            shells[0].communicate(b"mirror /app dir:saved\n", PATIENCE_S)
+            self.assertEqual(shells[0].returncode, -signal.SIGKILL)
+            self.assertEqual("incomplete" in self.owner("diff", "dir:saved", "/app", code=int(is_changed)), is_changed)
+        self.owner("mirror", "/app", "dir:saved")
+        self.owner("diff", "dir:saved", "/app")
+
+    def test_a_mirror_completes_an_interrupted_export_of_a_subdirectory(self):
+        self.fail_to_export("cp", "-r", "/app", "dir:all/app")
+        self.owner("mirror", "/", "dir:all")
+        self.owner("diff", "dir:all/app", "/app")
+
+    def test_an_export_does_not_clear_the_mark_of_one_that_is_running(self):
+        (self.directory / "saved").mkdir()
+        with (self.directory / "saved" / MARK).open("w") as running:
+            fcntl.flock(running, fcntl.LOCK_EX)
+            self.assertIn("Another export is writing", self.owner("mirror", "/app", "dir:saved", code=1))
+        self.owner("mirror", "/app", "dir:saved")
+        self.assertFalse((self.directory / "saved" / MARK).exists())
+
+
+class Acls(ExportCase):
+    def test_a_file_that_was_added_to_an_export_gets_its_parents_acl(self):
+        tree = {"": SECRET, "/public": Node(b"x")}
+        self.trees.put("/app", tree)
+        self.owner("cp", "-r", "-a", "/app", "dir:conf")
+        self.assertEqual(self.owner("cp", "-r", "-a", "dir:conf", "/copy"), "")
+        self.assertEqual(self.trees.read("/copy"), tree)
+        (self.directory / "conf/token").write_text("secret")
+        self.assertIn("no ACL for /app/token,", self.owner("mirror", "-a", "dir:conf", "/app"))
+        self.assertEqual(self.trees.read("/app"), {**tree, "/token": SECRET})
+
+    def test_an_export_without_acls_neither_opens_a_node_nor_passes_a_comparison(self):
+        tree = {"": SECRET, "/db": SECRET}
+        self.trees.put("/app", tree)
+        for place in ("json:f", "dir:d"):
+            self.owner("cp", "-r", "/app", place)
+            self.assertIn("records no ACL for /app, /app/db.", self.owner("mirror", "-a", place, "/app"))
+            self.assertEqual(self.trees.read("/app"), tree)
+            for sides in ((place, "/app"), ("/app", place)):
+                self.assertIn("ACLs of /, /db were not compared", self.owner("diff", "-a", *sides, code=1))
+            self.owner("diff", place, "/app")
+            # A second export does not make the unknown ACLs open.
+            self.assertIn("records no ACL", self.owner("mirror", "-a", place, "dir:second"))
+            self.assertIn("not compared", self.owner("diff", "-a", "dir:second", "/app", code=1))
+            self.owner("mirror", "-a", "/app", place)
+            self.owner("diff", "-a", place, "/app")
+
+    def test_masked_digests_do_not_pass_a_comparison(self):
+        self.trees.put("", {"/a": Node(b"", READABLE), "/b": Node(b"", READABLE)})
+        code, out, err = self.run_shell("diff", "-a", "/a", "/b")
+        self.assertEqual((code, out), (1, ""))
+        self.assertIn("they are masked", err)
+        self.owner("diff", "-a", "/a", "/b")
+
+    def test_an_acl_file_of_0_5_0_keeps_its_meaning_and_warns_below_a_protected_parent(self):
+        (self.directory / "old/private").mkdir(parents=True)
+        for name in ("public", "private/added"):
+            (self.directory / "old" / name).touch()
+        entries = [{"path": "/private", "acl": PRIVATE_JSON}]
+        (self.directory / "old/.acl").write_text(json.dumps(entries))
+        self.trees.put("/below", {"": SECRET})
+        self.assertIn("that applies to /private/added.", self.owner("cp", "-r", "-a", "dir:old", "/below/a"))
+        self.assertEqual({path: node.acl for path, node in self.trees.read("/below/a").items()},
+                         {"": OPEN_ACL, "/public": OPEN_ACL, "/private": PRIVATE, "/private/added": OPEN_ACL})
+        (self.directory / "old/.acl").write_text(json.dumps([*entries, {"path": "/private/added", "acl": PRIVATE_JSON}]))
+        self.assertEqual(self.owner("mirror", "-a", "dir:old", "/below/a"), "")
+        self.assertEqual(self.trees.read("/below/a/private/added")[""].acl, PRIVATE)
+
+    def test_an_acl_file_of_a_newer_format_is_refused(self):
+        (self.directory / "new").mkdir()
+        (self.directory / "new/.acl").write_text('[{"path":"","data":"paddock-acl-format 3"}]')
+        self.assertIn("newer format", self.owner("cp", "-r", "-a", "dir:new", "/copy", code=1))
+        self.owner("cp", "-r", "dir:new", "/copy")
+
+    def test_a_mirror_without_acls_leaves_no_outdated_entry(self):
+        self.trees.put("/app", {"": Node(b"", READABLE), "/db": b"public", "/gone": b""})
+        self.owner("mirror", "-a", "/app", "dir:saved")
+        (self.directory / "saved/.acl").chmod(0o600)
+        tree = {"": Node(b"", READABLE), "/db": SECRET, "/new": SECRET}
+        self.trees.replace("/app", tree)
+        self.owner("mirror", "/app", "dir:saved")
+        self.assertEqual(set(read_json(self.directory / "saved/.acl")), set(tree))
+        self.assertEqual(stat.S_IMODE((self.directory / "saved/.acl").stat().st_mode), 0o600)
+        self.out("cp", "--overwrite", "/app", "dir:saved")  # sees only a masked digest
+        self.owner("mirror", "-a", "dir:saved", "/copy")
+        self.assertEqual(self.trees.read("/copy"), tree)
+
+
+class JsonFiles(ExportCase):
+    TEXT = '[\n{"path":"","data":"new"}\n]\n'
+
+    def setUp(self):
+        super().setUp()
+        self.trees.put("", {"/app": b"new", "/large": b"x" * 50_000})
+        self.file = self.directory / "disk/f"
+        self.file.parent.mkdir()
+        self.file.write_text("old")
+
+    def test_a_repeated_export_keeps_the_mode(self):
+        for mode in (0o600, 0o664, 0o400):
+            self.file.chmod(mode)
+            (self.directory / "disk/f.part").write_text("left by a killed export")
+            self.owner("cp", "/app", "json:disk/f")
+            self.assertEqual((stat.S_IMODE(self.file.stat().st_mode), self.file.read_text()), (mode, self.TEXT))
+
+    def test_an_export_replaces_the_target_of_links_in_one_step(self):
+        (self.directory / "disk/inner").symlink_to("f")
+        (self.directory / "outer").symlink_to("disk/inner")
+        self.fail_to_export("cp", "/large", "json:outer")
+        self.assertEqual(self.file.read_text(), "old")
+        for _ in ("existing", "missing"):
+            self.owner("cp", "/app", "json:outer")
+            self.assertEqual(self.file.read_text(), self.TEXT)
+            self.file.unlink()
+        self.assertEqual(os.listdir(self.file.parent), ["inner"])
+        self.assertTrue((self.directory / "outer").is_symlink())
+        self.file.symlink_to("inner")
+        self.assertIn("symbolic link", self.owner("cp", "/app", "json:outer", code=1))
+
+    def test_a_fifo_is_written_directly(self):
+        os.mkfifo(fifo := self.directory / "fifo")
+        with open(os.open(fifo, os.O_RDONLY | os.O_NONBLOCK)) as reader:
+            self.owner("cp", "/app", "json:fifo")
+            self.assertEqual((reader.read(), fifo.is_fifo()), (self.TEXT, True))
+
+    def test_an_open_descriptor_gets_only_the_tree(self):
+        (self.directory / "stdout").symlink_to("/proc/self/fd/1")
+        self.assertEqual(self.out("cp", "/app", "json:stdout"), self.TEXT)
+        with self.file.open("a") as output:
+            self.assertEqual(self.start_shell("cp", "/app", "json:stdout", stdout=output).wait(PATIENCE_S), 0)
+            shell = self.start_shell("cp", "/app", f"json:/proc/self/fd/{output.fileno()}", pass_fds=[output.fileno()])
+            self.assertEqual(shell.wait(PATIENCE_S), 0)
+        self.assertEqual(self.file.read_text(), "old" + 2 * self.TEXT)
+
+    def test_an_export_does_not_publish_the_unfinished_file_of_a_later_one(self):
+        self.trees.put("/app", {f"/n{i:04}": b"" for i in range(1000)})
+        reads, part = itertools.count(), self.directory / "disk/f.part"
+
+        def start_another_export(op):
+            if op == OPS["getData"] and next(reads) == 1000:
+                part.unlink()
+                part.write_text("[")
+        proxy = self.proxy(self.server, start_another_export)
+        self.assertIn("another export", self.owner("-s", proxy, "cp", "-r", "/app", "json:disk/f", code=1))
+        self.assertEqual((self.file.read_text(), part.read_text()), ("old", "["))
+        self.owner("cp", "-r", "/app", "json:disk/f")
+
+
+class LiveCase(ExportCase):
+    TREE = dict.fromkeys(("", "/done", "/key", "/todo", "/todo/a", "/todo/a/part", "/todo/b"), b"old")
+
+    @staticmethod
+    def write(trees, states):
+        """Moves a job, and protects a node before it stores a secret there. Appends each state to `states`."""
+        move = [("delete", Writer().text("/jobs" + path).int(-1).bytes()) for path in ("/todo/a/part", "/todo/a")]
+        move += [("create", create_body("/jobs/done/a", b"old")), ("setData", set_body("/jobs/todo/b", b"new"))]
+        multi = b"".join(struct.pack(">i?i", OPS[op], False, -1) + body for op, body in move) + struct.pack(">i?i", -1, True, -1)
+        for op, body in (("multi", multi), ("setACL", Writer().text("/jobs/key").acl(PRIVATE).int(-1).bytes()),
+                         ("setData", set_body("/jobs/key", b"secret"))):
+            trees.each(op, [body])
+            states.append(trees.read("/jobs"))
+
+    def exports(self, server, source):
+        """Writes before the first request of an export, then before the second, and so on.
+
+        Yields whether each export is a state that the tree has had, and its warnings."""
+        trees = Trees(server)
+        self.addCleanup(trees.close)
+        for moment in itertools.count():
+            trees.replace("/jobs", self.TREE)
+            states, requests = [trees.read("/jobs")], itertools.count()
+
+            def hook(op, moment=moment, states=states, requests=requests):
+                if op != OPS["closeSession"] and next(requests) == moment:
+                    self.write(trees, states)
+            err = self.owner(*(word.format(self.proxy(server, hook)) if "{}" in word else word for word in source), "json:f")
+            if len(states) == 1:
+                self.assertNotIn("Warning", err)
+                return
+            exported = read_json(self.directory / "f")
+            self.assertNotEqual(exported["/key"], Node(b"secret"), moment)
+            yield exported in states, err
+
+
+class LiveTrees(LiveCase):
+    def test_an_export_is_the_tree_at_one_moment_or_says_that_the_source_changed(self):
+        server = self.server if self.is_apache else self.start_server("forgetful", **{"paddock.history.hours": 0})
+        results = list(self.exports(server, ("-s", "{}", "cp", "-r", "-a", "/jobs")))
+        self.assertIn(False, [is_state for is_state, _ in results])
+        for is_state, err in results:
+            self.assertTrue(is_state or "the source changed while it was read" in err, err)
+
+
+class LiveTreesWithHistory(LiveCase):
+    def test_an_export_is_the_tree_at_one_moment(self):
+        for source in (("-s", "{}/jobs", "cp", "-r", "-a", "/"), ("cp", "-r", "-a", "zk://{}/jobs")):
+            results = {(is_state, "Warning" in err) for is_state, err in self.exports(self.server, source)}
+            self.assertEqual(results, {(True, False)}, source)
+
+    def test_a_value_that_is_purged_during_an_export_gives_a_warning(self):
+        self.trees.put("/jobs", self.TREE)
+        reads = itertools.count()
+
+        def purge(op):
+            if op == OPS["getData"] and next(reads) == 0:
+                self.out("-c", "set /jobs/key new\nhistory purge /jobs/key")
+        self.assertIn("at /jobs/key.", self.owner("cp", "-r", f"zk://{self.proxy(self.server, purge)}/jobs", "json:f"))
+        self.assertEqual(read_json(self.directory / "f")["/key"].data, b"new")
+
+
+if __name__ == "__main__":
+    main()
