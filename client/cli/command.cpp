@@ -37,7 +37,9 @@ const std::vector<FlagSpec>& global_options() {
       {"--client-configuration", "FILE",
        "read TLS and SASL settings from a properties file of ZooKeeper's Java client", "",
        kAccess | kOneDash},
-      {"--zkcli", "", "accept only the paths that Apache ZooKeeper accepts; zkCli.sh sets this option"},
+      {"--zkcli", "",
+       "treat paths, surplus arguments and a script's exit code as Apache's zkCli does; zkCli.sh sets this "
+       "option"},
       {"--waitforconnection", "", "accepted for compatibility with zkCli; paddock always waits", "",
        kOneDash},
       {"--version", "", "print the version and exit"},

@@ -47,7 +47,8 @@ Exit codes:
   130  interrupted by Ctrl-C
 
 Environment:
-  PADDOCK_PROFILE         default of --profile; takes precedence over the other variables
+  PADDOCK_PROFILE         default of --profile; takes precedence over the other variables. If
+                          PADDOCK_SERVER names other servers, commands that replace a subtree refuse
   PADDOCK_SERVER          default of --server
   PADDOCK_OUTPUT          default of --output
   PADDOCK_PASSWORD        password for --sasl and --digest

@@ -15,6 +15,35 @@ namespace {
 constexpr std::pair<std::string_view, std::string_view> kOldEndings[] = {
     {"ls", "-w"}, {"get", "-w"}, {"stat", "-w"}, {"set", "-v"}, {"delete", "-v"}, {"setAcl", "-v"}};
 
+// Apache's zkCli ignores surplus arguments of all its commands but addWatch. Paddock's `history` takes its
+// own.
+constexpr std::string_view kLenientCommands[] = {"addauth",
+                                                 "close",
+                                                 "config",
+                                                 "connect",
+                                                 "create",
+                                                 "delete",
+                                                 "deleteall",
+                                                 "delquota",
+                                                 "get",
+                                                 "getAcl",
+                                                 "getAllChildrenNumber",
+                                                 "getEphemerals",
+                                                 "listquota",
+                                                 "ls",
+                                                 "printwatches",
+                                                 "quit",
+                                                 "reconfig",
+                                                 "redo",
+                                                 "removewatches",
+                                                 "set",
+                                                 "setAcl",
+                                                 "setquota",
+                                                 "stat",
+                                                 "sync",
+                                                 "version",
+                                                 "whoami"};
+
 std::string flag_name(const std::string& word) {
   return word.substr(0, word.find('='));
 }
@@ -49,7 +78,8 @@ bool is_stray_host(const Command& command, const std::vector<std::string>& words
 
 class Parser {
  public:
-  Parser(std::vector<Word> words, bool has_options) : words_(std::move(words)), has_options_(has_options) {}
+  Parser(std::vector<Word> words, bool has_options, bool is_lenient = false)
+      : words_(std::move(words)), has_options_(has_options), is_lenient_(is_lenient) {}
 
   Invocation parse(const CommandTable& table) {
     if (has_options_) take_options(table);
@@ -245,7 +275,14 @@ class Parser {
     const std::string advice =
         command().count_advice.empty() ? "" : "; " + std::string(command().count_advice);
     const bool lacks_child = given.child ? given.child->empty() : command().child == Child::required;
-    if (given.count() > command().most) take_old_ending();
+    // An old ending still applies if further words follow it: it may be the version that guards a write.
+    if (given.count() > command().most) {
+      std::vector<Word> surplus;
+      take_surplus(command().most + 1, surplus);
+      take_old_ending();
+      take_surplus(command().most, surplus);
+      if (!surplus.empty()) warn_about(surplus);
+    }
     if (given.count() < command().least) fail(Scope::command, "too few arguments");
     if (lacks_child) fail(Scope::command, "put the command after --");
     if (given.count() > command().most) fail(Scope::command, "too many arguments" + advice);
@@ -262,6 +299,27 @@ class Parser {
       line_.error = "not run because of -h or --help; put -- before such data";
     // Apache's zkCli has no option -s, so `create /a -s host:80` is unambiguous there.
     if (has_options_ && !line_.options.has("--zkcli")) check_server_placement();
+  }
+
+  // Moves the arguments after the first `most` to the front of `surplus`, if zkCli would ignore them.
+  void take_surplus(size_t most, std::vector<Word>& surplus) {
+    std::vector<Word>& given = line_.arguments.words();
+    if (!(is_lenient_ || is_lenient(line_.options)) || given.size() <= most ||
+        std::ranges::count(kLenientCommands, command().name) == 0)
+      return;
+    surplus.insert(surplus.begin(), given.begin() + static_cast<ptrdiff_t>(most), given.end());
+    given.resize(most);
+  }
+
+  void warn_about(const std::vector<Word>& surplus) {
+    std::string shown;
+    // They may be the rest of a password that contains spaces.
+    if (command().name != "addauth") {
+      for (const Word& word : surplus) shown += fmt::format(" '{}'", word.text);
+    }
+    line_.warnings.push_back(
+        fmt::format("warning: {} ignores the surplus argument{}{}, as Apache's zkCli does", command().name,
+                    surplus.size() == 1 ? "" : "s", shown));
   }
 
   void take_old_ending() {
@@ -293,6 +351,7 @@ class Parser {
 
   const std::vector<Word> words_;
   const bool has_options_;
+  const bool is_lenient_;
   const Command unknown_{.name = "", .summary = ""};
   size_t next_ = 0;
   std::string_view last_flag_;
@@ -309,8 +368,12 @@ Invocation parse_command_line(const CommandTable& table, const std::vector<std::
   return Parser(std::move(words), true).parse(table);
 }
 
-Invocation parse_line(const CommandTable& table, const std::vector<Word>& words) {
-  return Parser(words, false).parse(table);
+Invocation parse_line(const CommandTable& table, const std::vector<Word>& words, bool is_lenient) {
+  return Parser(words, false, is_lenient).parse(table);
+}
+
+bool is_lenient(const Arguments& options) {
+  return options.has("--zkcli") && !options.has("--stop");
 }
 
 Result<Arguments> parse_flags(const std::vector<FlagSpec>& flags, const std::vector<Word>& words) {

@@ -24,14 +24,17 @@ struct Invocation {
   std::string error;  // the first error in the arguments, or empty
   // An error beside it means that -h may have been meant as data.
   bool wants_help = false;
-  std::vector<std::string> warnings;  // about the forms of older versions of zkCli
+  std::vector<std::string> warnings;  // about surplus arguments, and the forms of older versions of zkCli
   const FlagSpec* awaited = nullptr;  // the line ends where the value of this flag belongs
 };
 
 // `arguments` excludes the program's name.
 Invocation parse_command_line(const CommandTable& table, const std::vector<std::string>& arguments);
 // A line of the prompt or of a script, which has no global options.
-Invocation parse_line(const CommandTable& table, const std::vector<Word>& words);
+Invocation parse_line(const CommandTable& table, const std::vector<Word>& words, bool is_lenient = false);
+// Whether these global options ask for zkCli's tolerance: its commands ignore surplus arguments, and a piped
+// script exits with the code of its last command.
+bool is_lenient(const Arguments& options);
 // Only flags and arguments, such as those of one operation of `multi`.
 Result<Arguments> parse_flags(const std::vector<FlagSpec>& flags, const std::vector<Word>& words);
 

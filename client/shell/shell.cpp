@@ -11,6 +11,7 @@
 #include "client/shell/output/errors.h"
 #include "client/shell/output/standard_output.h"
 #include "client/shell/output/text_forms.h"
+#include "client/shell/server_conflict.h"
 #include "client/shell/trees/etcd_paths.h"
 
 namespace paddock::client::shell {
@@ -41,7 +42,7 @@ ExitCode Shell::run_line(std::string_view line) {
   if (words->empty() || words->front().text.starts_with('#')) return ExitCode::ok;
   if (words->front().text != "redo") history_.emplace_back(line);
   if (options_.scope) options_.scope->allow_new_query();
-  return run(cli::parse_line(command_table(), *words));
+  return run(cli::parse_line(command_table(), *words, options_.is_lenient));
 }
 
 ExitCode Shell::run(const cli::Invocation& line) {
@@ -65,6 +66,11 @@ ExitCode Shell::run(const cli::Invocation& line) {
   if (!line.error.empty()) {
     return fail(ExitCode{command.usage_code},
                 fmt::format("{}: {}\nusage: {}", name, line.error, cli::usage_text(command)));
+  }
+  if (!options_.conflict.empty() && replaces_subtree(command, line.arguments)) {
+    return wrong_usage(
+        fmt::format("{}: nothing was changed, because PADDOCK_PROFILE and PADDOCK_SERVER disagree. {}", name,
+                    kConflictAdvice));
   }
   if (command.is_program) return command.run(*this, line.arguments);
   Arguments arguments = line.arguments;
@@ -163,6 +169,7 @@ ExitCode Shell::connect(std::string servers, const Arguments& arguments) {
     next.servers = servers;
     next.servers_given = true;
     next.has_default_servers = false;
+    next.conflict.clear();
   }
   if (const Status taken = next.take_digest(arguments); !taken) return wrong_usage(taken.fault().message);
   connection_.reset();

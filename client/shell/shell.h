@@ -25,12 +25,14 @@ namespace paddock::client::shell {
 
 struct ShellOptions : cli::Target {
   bool zkcli_paths = false;           // only paths that Apache ZooKeeper accepts are valid
+  bool is_lenient = false;            // see cli::is_lenient()
   bool interactive = false;           // commands come from the prompt
   bool single_command = false;        // the session ends after one command
   size_t max_data = kDefaultMaxData;  // bytes of one node's data, when read from a file
   // Null without a profile. `profile` says whether it applies to `servers`.
   std::shared_ptr<ProfileScope> scope = nullptr;
   bool has_default_servers = false;  // only the default profile names `servers`
+  std::string conflict = {};         // about `servers`, see server_conflict.h; empty: none
 };
 
 class Shell {

@@ -14,6 +14,7 @@
 #include "client/shell/input/interrupt.h"
 #include "client/shell/output/errors.h"
 #include "client/shell/output/standard_output.h"
+#include "client/shell/server_conflict.h"
 #include "protocol/version/version.h"
 
 namespace paddock::client::shell {
@@ -72,7 +73,9 @@ Result<ShellOptions> connection_options_of(const cli::Invocation& line,
   if (profile) {
     // The command's login replaces the profile's too.
     if (line.arguments.has("--digest")) given.set("--digest", line.arguments.text("--digest"));
-    return profile_options(*profile, given);
+    auto options = profile_options(*profile, given);
+    if (options) options->conflict = server_conflict(*profile, given, line.command);
+    return options;
   }
   const auto target = cli::make_target(given, print_notice);
   if (!target) return target.fault();
@@ -86,6 +89,7 @@ Result<ShellOptions> shell_options_of(const cli::Invocation& line,
   const Arguments& given = line.options;
   ShellOptions options = *connecting;
   options.zkcli_paths = given.has("--zkcli");
+  options.is_lenient = cli::is_lenient(given);
   options.single_command = line.name.has_value();
   options.interactive =
       !line.name && !given.has("--command") && ::isatty(STDIN_FILENO) && ::isatty(STDOUT_FILENO);
@@ -100,6 +104,8 @@ Result<ShellOptions> shell_options_of(const cli::Invocation& line,
 
 ExitCode run_shell(const cli::Invocation& line, ShellOptions options, Format format) {
   if (line.command == nullptr || !line.command->is_program) interrupt::install();
+  if (!options.conflict.empty())
+    print_notice(fmt::format("warning: {}. {}", options.conflict, kConflictAdvice));
   Output out = standard_output(format);
   Notices notices;
   Shell shell(std::move(options), out, notices);

@@ -73,6 +73,55 @@ class ProfileCase(ShellCase):
         return server, f"127.0.0.1:{admin}"
 
 
+class ConflictingVariables(ProfileCase):
+    def setUp(self):
+        super().setUp()
+        self.test = f"127.0.0.1:{self.start_server('test').port}"
+        for server in (self.address, self.test):
+            self.out("-s", server, "create", "-p", "/app/db", server)
+        self.select(f"server={self.address}")
+        self.environment["PADDOCK_SERVER"] = self.test
+
+    def test_commands_warn_and_use_the_profile(self):
+        for line in ("get /app/db", "set /app x", "cp -r /app /copy", "mirror /app dir:saved", "lock job -- true"):
+            code, _, err = self.run_shell(*line.split())
+            self.assertEqual(code, 0, err)
+            self.assertIn(f"warning: PADDOCK_PROFILE selects {self.address} ", err)
+        self.assertEqual(self.out("get", "/app/db"), self.address + "\n")
+        self.assertEqual(self.run_shell("help")[2], "")
+
+    def test_commands_that_replace_a_subtree_refuse(self):
+        (self.directory / "empty").mkdir()
+        lines = ("deleteall /app", "rmr /app", "rm -r /app", "mirror dir:empty /app", "cp -r --overwrite dir:empty /app",
+                 "setAcl -R /app ip:192.0.2.1:r", "restore --at 0x100000001 --yes /app", "restore --from empty --yes",
+                 "history purge -r /app", "etcd restore --all-keys --at 1 --yes", "etcd import --yes none.db")
+        for line in lines:
+            for code, _, err in (self.run_shell(*line.split()), self.run_shell(text=f"connect\n{line}\n")):
+                self.assertEqual(code, 2, line)
+                self.assertIn("disagree. Choose with -s or --profile", err)
+        self.assertEqual(self.run_shell("deleteall", "/app", PADDOCK_SERVER=self.address + "/chroot")[0], 2)
+        self.assertEqual(self.out("get", "/app/db"), self.address + "\n")
+
+    def test_an_option_or_a_shared_server_settles_it(self):
+        profile = self.environment["PADDOCK_PROFILE"]
+        for server, words, variable in ((self.test, ("-s", self.test), self.test), (self.test, ("--profile", "none"), self.test),
+                                        (self.address, ("--profile", profile), self.test), (self.address, (), ""),
+                                        (self.address, (), f"{self.test},localhost:{self.server.port}")):
+            self.out("-s", server, "create", "/scratch")
+            code, _, err = self.run_shell(*words, "deleteall", "/scratch", PADDOCK_SERVER=variable)
+            self.assertEqual((code, "PADDOCK_SERVER" in err), (0, False), err)
+        self.out(text=f"connect {self.test}\ndeleteall /app\n")
+        self.assertEqual(self.out("ls", "/app"), "[db]\n")
+
+    def test_the_backup_unit_gets_no_warning(self):
+        unit = (REPOSITORY / "conf/debian/paddock-backup.service").read_text()
+        variables = dict(word.split("=") for word in re.search(r"(?m)^Environment=(.*)", unit)[1].split())
+        server, _ = self.start_with_admin_port("production")
+        self.select(f"server=127.0.0.1:{server.port}", *SUPER)
+        self.assertIn("PADDOCK_SERVER", self.run_shell("backup", "b")[2])
+        self.assertEqual(self.run_shell("backup", "b", **variables)[::2], (0, ""))
+
+
 class Selection(ProfileCase):
     def test_the_order_is_flags_selected_profile_variables_default_profile(self):
         other = f"127.0.0.1:{self.start_server('other').port}"

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Paddock's zkCli.sh rejects the paths that Apache's rejects, and logs in as Apache's does.
+"""Paddock's zkCli.sh rejects and tolerates what Apache's does, and logs in as Apache's does.
 
   zkcli_script.py SERVER --shell build/bin/paddock"""
 import shutil
@@ -52,6 +52,39 @@ class Paths(ScriptCase):
         self.assertEqual(self.zkcli(text="create -s /q/ x\ncreate -s /q/. x\n")[1],
                          "Created /q/0000000000\nCreated /q/.0000000001\n")
         self.assertEqual(self.zkcli("create", "/q/m", "-s", "host:80")[1], "Created /q/m0000000002\n")
+
+
+class Tolerance(ScriptCase):
+    def apache(self, *words, text=""):
+        return self.zkcli(*words, text=text, program=APACHE, CLIENT_JVMFLAGS=" ".join(SHORT_RUN))
+
+    def test_a_piped_script_exits_with_the_code_of_its_last_command(self):
+        for script, code in (("get /none\nls /\nquit\n", 0), ("ls /\nget /none\n\nquit\n", 1), ("get app\nnope\nclose\n", 0)):
+            self.assertEqual((self.apache(text=script)[0], self.zkcli(text=script)[0]), (code, code), script)
+        self.assertEqual(self.zkcli(text="get /none\n# a comment\n")[0], 1)
+
+    def test_surplus_arguments_are_ignored_with_a_warning(self):
+        lines = ("create /a x world:anyone:cdrwa more", "create /b x", "create /c x", "set /a two words here", "delete /b /a",
+                 "deleteall /c /a", "setAcl /a world:anyone:rda more", "addauth digest ann:two hidden", "whoami more")
+        for run in (self.apache, self.zkcli):
+            code, _, err = run(text="".join(line + "\n" for line in lines) + "quit now\n")
+            self.assertEqual((code, self.out("-c", "ls /\nget /a\ngetAcl /a\ndelete /a")),
+                             (0, "[a, zookeeper]\ntwo\n'world,'anyone\n: dra\n"))
+        self.assertEqual(err.count("ignores the surplus argument"), 8, err)
+        self.assertIn("'words' 'here'", err)
+        self.assertNotIn("hidden", err)
+        self.assertEqual(self.zkcli("getAllChildrenNumber", "/zookeeper/quota", "more")[:2], (0, "0\n"))
+
+    def test_a_version_still_guards_a_write_and_other_commands_stay_strict(self):
+        self.out("create", "/a", "x")
+        self.assertEqual(self.zkcli("set", "/a", "y", "7", "more")[0], 5)
+        for line in ("addWatch /a more", "mirror /a /b /c"):
+            self.assertEqual(self.zkcli(*line.split())[0], 2, line)
+
+    def test_paddock_and_stop_tolerate_nothing(self):
+        for run in (self.run_shell, lambda **more: self.zkcli("--stop", **more)):
+            self.assertEqual(run(text="get /none\nls /\n")[0], 1)
+            self.assertEqual(run(text="whoami more\n")[0], 2)
 
 
 class Logins(ScriptCase):

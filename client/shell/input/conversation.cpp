@@ -9,18 +9,27 @@
 #include "client/shell/input/line_editor.h"
 #include "client/shell/input/prompt_history.h"
 #include "client/shell/input/script_reader.h"
+#include "protocol/base/text.h"
 
 namespace paddock::client::shell {
 namespace {
 
 using LineSource = std::function<bool(std::string_view prompt, std::string& line)>;
 
-ExitCode run_lines(Shell& shell, const LineSource& next, const ScriptOptions& options) {
+bool has_command(std::string_view line) {
+  const std::string_view text = trim(line);
+  return !text.empty() && !text.starts_with('#');
+}
+
+// With `forgets_failures`, only the last command counts. As in zkCli, `quit` does not count as one.
+ExitCode run_lines(Shell& shell, const LineSource& next, const ScriptOptions& options,
+                   bool forgets_failures) {
   shell.set_line_source(next);
   ExitCode last_failure = ExitCode::ok;
   std::string line;
   while (!shell.quitting() && next({}, line)) {
     const ExitCode code = shell.run_line(line);
+    if (forgets_failures && has_command(line) && !shell.quitting()) last_failure = ExitCode::ok;
     if (code == ExitCode::ok) continue;
     last_failure = code;
     if (options.stop_at_failure || code == ExitCode::interrupted) break;
@@ -37,7 +46,8 @@ std::string coloured_prompt(const std::string& prompt) {
 ExitCode run_input(Shell& shell, const ScriptOptions& options) {
   ScriptReader reader(stdin, shell.options().max_data);
   const ExitCode code = run_lines(
-      shell, [&reader](std::string_view, std::string& line) { return reader.next(line); }, options);
+      shell, [&reader](std::string_view, std::string& line) { return reader.next(line); }, options,
+      shell.options().is_lenient);
   const auto& fault = reader.fault();
   return fault ? shell.wrong_usage(fault->message) : code;
 }
@@ -49,7 +59,7 @@ ExitCode run_scripts(Shell& shell, const std::vector<std::string>& scripts, cons
   return run_lines(
       shell,
       [&input](std::string_view, std::string& line) { return static_cast<bool>(std::getline(input, line)); },
-      options);
+      options, false);
 }
 
 ExitCode run_command(Shell& shell, const cli::Invocation& invocation) {

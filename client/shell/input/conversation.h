@@ -13,9 +13,9 @@ struct ScriptOptions {
   bool stop_at_failure = false;
 };
 
-// Lines from standard input. The code of the last failure.
+// Lines from standard input. The code of the last failure, or of the last command if the shell is lenient.
 ExitCode run_input(Shell& shell, const ScriptOptions& options);
-// The same of the lines of all `scripts`.
+// The lines of all `scripts`. The code of the last failure.
 ExitCode run_scripts(Shell& shell, const std::vector<std::string>& scripts, const ScriptOptions& options);
 // One command; what else it wants to read comes from standard input.
 ExitCode run_command(Shell& shell, const cli::Invocation& invocation);
