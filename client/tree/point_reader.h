@@ -49,6 +49,8 @@ class PointReader : private Session {
   std::function<void(size_t)> progress(std::string_view label, size_t total) override {
     return session_.progress(label, total);
   }
+  std::vector<std::string> digest_logins() const override { return session_.digest_logins(); }
+  ErrorCode add_digest_login(const std::string& login) override { return session_.add_digest_login(login); }
 
   // Passes each path's index and its node at the zxid, or null if the history does not reveal that.
   void look_up(std::vector<std::string> paths, const std::function<void(size_t, Node*)>& take);
