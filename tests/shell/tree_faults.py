@@ -81,10 +81,10 @@ class Faults(TreeCase):
                 self.trees.each("setData", [set_body(root + path, present[path].data)])
         self.trees.put(root, {path: node for path, node in present.items() if path not in wanted})
 
-    def write_meanwhile(self, rng, root):
-        """Makes one change as another client. Returns its relative path."""
+    def write_meanwhile(self, rng, root, wanted):
+        """Makes one change as another client, if possible where the command has work left. Returns its relative path."""
         tree = {path: node for path, node in self.trees.read(root).items() if not node.is_ephemeral}
-        path = rng.choice(sorted(tree))
+        path = rng.choice(sorted(path for path in tree if tree[path] != wanted.get(path)) or sorted(tree))
         action = rng.choice(("set", "create", "delete"))
         if action == "delete" and path and self.trees.call("delete", Writer().text(root + path).int(-1).bytes())[1] == 0:
             return path
@@ -108,7 +108,7 @@ class Faults(TreeCase):
                 countdown -= 1
                 has_started.wait()
                 if countdown == -1 and fault == "writer":
-                    written.append(self.write_meanwhile(rng, root))
+                    written.append(self.write_meanwhile(rng, root, tree))
                 elif countdown == -1 and fault in ("kill", "interrupt"):
                     shell.send_signal(signal.SIGKILL if fault == "kill" else signal.SIGINT)
             return fault != "kill" or countdown >= 0
