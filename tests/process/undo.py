@@ -434,6 +434,18 @@ class Hindered(OneServer):
             self.assertEqual(self.restore(before, root + path, "--missing", *AS_ANN)[0], 0)
             self.assertEqual(self.ask("cp", "-r", "-a", root, "json:-"), tree)
 
+    def test_a_refused_second_connection_is_named_and_nothing_is_left_closed(self):
+        self.ask(text="create /app\ncreate -e /app/lock\n")
+        before = self.point()
+        self.ask("deleteall", "/app")
+        self.server.settings["maxClientCnxns"] = 1
+        self.restart({})
+        code, _, err = self.restore(before, "/app", *AS_ANN)
+        self.assertEqual((code, "maxClientCnxns" in err), (3, True), err)
+        self.server.settings["maxClientCnxns"] = 2
+        self.restart({})
+        self.assertEqual(self.restore(before, "/app", *AS_ANN)[:2], (0, "1 created, 0 changed, 0 deleted; 0 ACLs changed\n"))
+
     def test_a_node_that_is_closed_for_the_password_itself_is_finished(self):
         """Release 0.5.0 has left such nodes."""
         self.ask(text="create /app x\ncreate /app/a\nsetAcl /app world:anyone:rd\n")
