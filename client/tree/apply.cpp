@@ -6,8 +6,9 @@
 #include <utility>
 
 #include "client/helpers.h"
+#include "client/tree/admission.h"
+#include "client/tree/parent_acls.h"
 #include "protocol/base/paths.h"
-#include "protocol/services/consul_locks.h"
 
 namespace paddock::client::tree {
 namespace {
@@ -58,41 +59,10 @@ Request multi_of(std::vector<TxnOp> ops) {
   return {.op = OpCode::multi, .ops = std::move(ops)};
 }
 
-// As far as whoami tells, which leaves out the hashes of digests.
-bool grants(const std::vector<OwnedAcl>& acl, const std::vector<OwnedAcl>& identities, int32_t perms) {
-  for (const OwnedAcl& entry : acl) {
-    const auto matches = [&](const OwnedAcl& own) {
-      return entry.scheme == own.scheme && (entry.id == own.id || entry.id.starts_with(own.id + ':'));
-    };
-    if (entry.scheme == "world" || std::ranges::any_of(identities, matches)) perms &= ~entry.perms;
-  }
-  return perms == 0;
-}
-
-// The ACL entries that admit a session with these identities to a closed node.
-std::vector<OwnedAcl> temporary_entries(std::vector<OwnedAcl> identities) {
-  const auto has = [&](std::string_view scheme) {
-    return std::ranges::count(identities, scheme, &OwnedAcl::scheme) > 0;
-  };
-  // "auth" would reveal a password's hash to the node's owner, also later in the change history.
-  if (has("digest")) {
-    // No login matches this entry. The super user needs it only to mark the node as closed.
-    if (has("super")) return {{0, "digest", "super:-"}};
-    // A SASL name would not do: a server without that provider accepts the login, but not the entry.
-    for (const OwnedAcl& own : identities) {
-      if (own.scheme == "x509" && !own.id.empty()) return {own};
-    }
-  }
-  // A login is preferred, because an address stands for every program on its host.
-  if (has("digest") || has("sasl") || has("x509")) return {{0, "auth", ""}};
-  std::erase_if(identities, [](const OwnedAcl& own) { return own.scheme != "ip"; });
-  return identities;
-}
-
 class Writer {
  public:
-  Writer(Session& session, const Policy& policy, Report& report)
-      : session_(session), policy_(policy), report_(report) {}
+  Writer(Session& session, const Policy& policy, Admission& admission, Report& report)
+      : session_(session), policy_(policy), admission_(admission), report_(report) {}
 
   // A quota may refuse a step until later steps have made room, and either the present ACL or the wanted one
   // may forbid it. So a refused step is tried again: first for quotas, then with the wanted ACLs.
@@ -136,8 +106,7 @@ class Writer {
     Error error = check_replacements();
     if (!error) error = protect();
     if (!error) error = remove(true);
-    if (!error) error = create();
-    if (!error) error = advance_counters();
+    if (!error) error = create_and_count();
     if (!error)
       error = each(OpCode::set_data, "changed",
                    select([](const Task& task) { return task.is_due && task.sets_data; }));
@@ -165,9 +134,9 @@ class Writer {
     if (op == OpCode::set_data || (creates && !task.starts_empty)) request.data = task.wanted->data;
     if (op == OpCode::set_acl || (creates && policy_.acls)) request.acl = acl_of(task);
     if (task.starts_closed && policy_.is_restore) {
-      request.acl = closed_acl(acl_of(task), admitted_, task.starts_empty);
+      request.acl = closed_acl(acl_of(task), admission_.entries(), task.starts_empty || task.sets_data);
     } else if (task.starts_closed) {
-      for (const OwnedAcl& own : admitted_) request.acl.push_back({kPermAll, own.scheme, own.id});
+      for (const OwnedAcl& own : admission_.entries()) request.acl.push_back({kPermAll, own.scheme, own.id});
     }
     if (creates && policy_.is_restore) request.type = task.wanted->type;
   }
@@ -180,6 +149,7 @@ class Writer {
     }
     if (op == OpCode::create) {
       task.is_created = true;
+      if (task.wanted->inherits_acl) report_.inherited.add(task.path());
       task.sets_data = task.starts_empty;
       ++(task.kind == Kind::create ? report_.created : report_.changed);
     } else if (op == OpCode::set_data) {
@@ -218,6 +188,8 @@ class Writer {
     for (size_t i = 0; i < batch.size(); ++i) {
       const ErrorCode err = responses[i].err;
       if (settle(op, *batch[i], responses[i])) continue;
+      // Its children in this batch fail too, but not because anybody has changed them.
+      if (op == OpCode::create) skipped_.insert(batch[i]->path());
       if (op == OpCode::set_data && is_unanswered(err)) batch[i]->may_have_new_data = true;
       // An oversized request closes the connection, which also fails the requests around it.
       const size_t bytes = op == OpCode::create || op == OpCode::set_data ? batch[i]->bytes() : 0;
@@ -241,7 +213,7 @@ class Writer {
       if (err != ErrorCode::ok && err != ErrorCode::no_node && err != ErrorCode::no_auth)
         return Failure{err, task.path()};
       // The wanted ACL need not let this session read.
-      if ((err == ErrorCode::no_auth && task.has_new_acl) || is_gone(op, err)) continue;
+      if ((err == ErrorCode::no_auth && task.has_new_acl) || is_gone(op, task, err)) continue;
       const bool is_same_node = err == ErrorCode::ok && stat.czxid == task.czxid;
       const bool opens = op == OpCode::set_acl && task.is_closed;
       if (is_same_node && (opens || (stat.version == task.version && stat.aversion == task.aversion)))
@@ -255,13 +227,14 @@ class Writer {
     return {};
   }
 
-  bool is_gone(OpCode op, ErrorCode err) const {
-    return !policy_.is_restore && op == OpCode::remove && err == ErrorCode::no_node;
+  // For example, the server deletes a container after its last child.
+  static bool is_gone(OpCode op, const Task& task, ErrorCode err) {
+    return task.kind == Kind::remove && op == OpCode::remove && err == ErrorCode::no_node;
   }
 
   // False if the error stops the writer.
   bool settle(OpCode op, Task& task, const Response& response) {
-    if (response.err == ErrorCode::ok || is_gone(op, response.err)) {
+    if (response.err == ErrorCode::ok || is_gone(op, task, response.err)) {
       task.expect(response.stat);
       succeed(op, task);
     } else if (op != OpCode::set_acl && may_pass_later(response.err, task.path())) {
@@ -298,7 +271,8 @@ class Writer {
         err != ErrorCode::not_empty)
       return false;
     const bool follows = err == ErrorCode::no_node && skipped_.contains(parent_path(path));
-    if ((skipped_.insert(path).second && !follows) || (err == ErrorCode::no_auth && policy_.is_restore))
+    const bool is_first_denial = err == ErrorCode::no_auth && denied_.insert(path).second;
+    if ((skipped_.insert(path).second && !follows) || is_first_denial)
       report_.skips.push_back(
           {err == ErrorCode::no_auth ? Skip::Reason::denied : Skip::Reason::changed, path});
     return true;
@@ -357,32 +331,39 @@ class Writer {
     return {};
   }
 
-  // The probe always fails, and the server checks the ACL and the permission before the version.
-  bool is_acl_refused(const Task& task) {
-    const ErrorCode err =
-        session_.send({{OpCode::set_acl, task.path(), {}, kImpossibleVersion, acl_of(task)}})[0].err;
-    return err == ErrorCode::no_auth || err == ErrorCode::invalid_acl;
-  }
-
-  // Sets a narrower ACL before the data that it protects, so that a refusal also keeps the data back. A
-  // restore defers an ACL that the server accepts but that forbids the remaining steps, because the next plan
-  // would not recognize a temporary one on an existing node.
+  // Sets a narrower ACL before the data that it protects, so that a refusal also keeps the data back.
   Error protect() {
-    Tasks all;
-    for (Task* const task : select([](const Task& one) { return one.sets_data && one.sets_acl; })) {
-      if (!adds_readers(task->wanted->acl, task->present->acl)) continue;
+    const Tasks all = select([](const Task& task) {
+      return task.sets_data && task.sets_acl && adds_readers(task.wanted->acl, task.present->acl);
+    });
+    for (Task* const task : all) {
       if (Error error = choose_acl(*task)) return error;
-      const bool must_defer = policy_.is_restore && std::exchange(task->starts_closed, false);
-      if (!must_defer || is_acl_refused(*task)) all.push_back(task);
     }
     return each(OpCode::set_acl, "changed", all);
   }
 
-  Error create() {
-    const Tasks all = select([](const Task& task) {
-      return task.is_due && !task.is_created &&
-             (task.kind == Kind::create || (task.kind == Kind::replace && task.is_removed));
-    });
+  // Raising a counter takes room for one more node, which a hard quota may lack once the tree is complete. So
+  // only the nodes with counters and their ancestors are created before it, and one child of each such node
+  // that the server might delete while it is empty.
+  Error create_and_count() {
+    std::unordered_set<std::string_view> needed, childless;
+    for (const auto& [path, counter] : counters_) {
+      if (counter->may_expire) childless.insert(path);
+      for (std::string_view above = path; needed.insert(above).second;) above = parent_path(above);
+    }
+    Tasks early, late;
+    for (Task& task : tasks_) {
+      const bool has_no_node = task.kind == Kind::create || (task.kind == Kind::replace && task.is_removed);
+      if (!task.is_due || task.is_created || !has_no_node) continue;
+      const bool is_first_child = childless.erase(parent_path(task.path())) > 0;
+      (is_first_child || needed.contains(task.path()) ? early : late).push_back(&task);
+    }
+    Error error = create(early);
+    if (!error) error = advance_counters();
+    return error ? error : create(late);
+  }
+
+  Error create(const Tasks& all) {
     for (Task* const task : all) {
       if (Error error = choose_acl(*task)) return error;
     }
@@ -397,25 +378,22 @@ class Writer {
     const auto must_close = [&] {
       if (counters_.contains(task.path())) return true;
       if (!policy_.is_restore || task.kind == Kind::change)
-        return needed != 0 && !grants(acl_of(task), identities_, needed);
+        return needed != 0 && !admission_.is_granted(acl_of(task), needed);
       return task.starts_empty || (task.is_parent && acl_of(task) != open_acl());
     };
     if (!must_close()) return {};
-    if (!std::exchange(has_identities_, true)) {
-      // ZooKeeper before 3.7 lacks whoami. A copy then tries with the wanted ACL.
-      Response own = session_.send({Request{OpCode::who_am_i}}).front();
-      if (own.err != ErrorCode::ok && policy_.is_restore) return Failure{own.err, task.path()};
-      identities_ = std::move(own.acl);
-      admitted_ = temporary_entries(identities_);
-    }
-    task.starts_closed = !admitted_.empty() && must_close();
+    if (Error error = admission_.identify(task.path())) return error;
+    task.starts_closed = false;
+    if (!must_close()) return {};
+    if (Error error = admission_.choose(task.path())) return error;
+    task.starts_closed = !admission_.entries().empty();
     return {};
   }
 
   // An upper bound: it includes a TTL and the entries of a closed ACL.
   size_t creation_bytes(const Task& task) const {
     size_t bytes = policy_.chroot.size() + task.bytes() + kSetDataOverheadBytes + 12;
-    for (const auto* acl : {&acl_of(task), &admitted_}) {
+    for (const auto* acl : {&acl_of(task), &admission_.entries()}) {
       for (const OwnedAcl& entry : *acl) bytes += 12 + entry.scheme.size() + entry.id.size();
     }
     return bytes;
@@ -487,15 +465,19 @@ class Writer {
     };
     const Tasks closed = select([&](const Task& task) { return task.is_closed && is_ready(task); });
     if (Error error = each(OpCode::set_acl, "opened", Tasks(closed.rbegin(), closed.rend()))) return error;
-    const Tasks changed = select([](const Task& task) { return task.sets_acl; });
+    // A wider ACL waits until the data that the present one protects is replaced.
+    const Tasks changed = select([](const Task& task) {
+      return task.sets_acl && !(task.sets_data && adds_readers(task.present->acl, task.wanted->acl));
+    });
     for (Task* const task : changed) {
-      if (!is_ready(*task)) choose_acl(*task);
+      if (Error error = is_ready(*task) ? Error() : choose_acl(*task)) return error;
     }
     return each(OpCode::set_acl, "changed", changed);
   }
 
   Session& session_;
   const Policy& policy_;
+  Admission& admission_;
   Report& report_;
   const std::string scratch_name_ = "paddock-" + make_guid();
   std::vector<Task> tasks_;       // of the current plan, parents first
@@ -504,11 +486,9 @@ class Writer {
   std::map<std::string_view, const Counter*> counters_;  // that have not been advanced yet
   std::unordered_set<std::string_view> postponed_;
   PathSet skipped_;
+  PathSet denied_;
   Round round_ = Round::first;
   bool has_met_quota_ = false;
-  bool has_identities_ = false;
-  std::vector<OwnedAcl> identities_;
-  std::vector<OwnedAcl> admitted_;                // to closed nodes
   size_t accepted_bytes_ = kAlwaysAcceptedBytes;  // the server has answered a request of this size
   size_t refused_bytes_ = SIZE_MAX;
 };
@@ -558,7 +538,9 @@ class Copier {
     Nodes wanted = std::exchange(batch, {}).nodes, present;
     sort_nodes(wanted);
     Error error = std::exchange(has_started_, true) ? Error() : create_ancestors();
+    if (lacks_ancestor_) return error;
     if (!error) error = read_present(wanted, present);
+    if (!error && policy_.acls) error = parent_acls_.pass_down(wanted, present);
     if (!error && policy_.deletes) error = find_unwanted(wanted, present);
     if (!error && is_last) error = read_unwanted(present);
     if (error) return error;
@@ -573,10 +555,19 @@ class Copier {
     if (Error error = sync(session_)) return error;
     const std::string& root = policy_.root;
     for (size_t end = root.find('/', 1); end != std::string::npos; end = root.find('/', end + 1)) {
+      Request create{OpCode::create, root.substr(0, end), ""};
       // A server checks the permission to create before it checks whether the node exists.
-      if (session_.send({{OpCode::exists, root.substr(0, end)}})[0].err != ErrorCode::no_node) continue;
-      const ErrorCode err = session_.send({{OpCode::create, root.substr(0, end), ""}})[0].err;
-      if (err != ErrorCode::ok && err != ErrorCode::node_exists) return Failure{err, root.substr(0, end)};
+      if (session_.send({{OpCode::exists, create.path}})[0].err != ErrorCode::no_node) continue;
+      if (Error error = policy_.acls ? parent_acls_.inherited_by(create.path, create.acl) : Error())
+        return error;
+      if (policy_.acls && create.acl.empty()) {
+        report_.skips.push_back({Skip::Reason::unknown_acl, create.path});
+        lacks_ancestor_ = true;
+        break;
+      }
+      const ErrorCode err = session_.send({create})[0].err;
+      if (err != ErrorCode::ok && err != ErrorCode::node_exists) return Failure{err, create.path};
+      if (err == ErrorCode::ok && policy_.acls) report_.inherited.add(create.path);
     }
     return {};
   }
@@ -592,9 +583,12 @@ class Copier {
     }
     if (Error error = fetch(session_, OpCode::get_acl, with_acl)) return error;
     if (Error error = fetch(session_, OpCode::get_data, all)) return error;
-    for (Node* const node : with_acl) {
-      if (node->acl.empty()) node->acl = open_acl();  // ClickHouse Keeper
+    const size_t logins = admission_.derived_logins();
+    for (const Node* const node : all) {
+      if (Error error = policy_.acls ? admission_.resume(*node) : Error()) return error;
     }
+    // An interrupted copy may have left nodes that only the new login can read.
+    if (admission_.derived_logins() > logins) return read_present(wanted, present = {});
     const auto top = std::find_if(all.begin(), all.end(), [&](const Node* node) {
       return node->stat.num_children == 0 && is_at_or_below(wanted.back().path, node->path);
     });
@@ -626,10 +620,8 @@ class Copier {
       if (Error error = fetch(session_, OpCode::get_data, nodes)) return error;
       size_t bytes = 0;
       for (Node* const node : nodes) {
-        const std::string_view data = node->bytes();
-        bytes += data.size();
-        const bool is_host = parent_path(node->path).ends_with("/nodes");
-        if (!consul_locks::is_held(data) && !consul_locks::is_session(data) && !is_host) node->data.reset();
+        bytes += node->bytes().size();
+        if (!is_lock_or_record(*node)) node->data.reset();
       }
       if (bytes < kBatchBytes) window *= 4;
     }
@@ -655,13 +647,16 @@ class Copier {
   Session& session_;
   const Policy& policy_;
   Report report_;
-  Writer writer_{session_, policy_, report_};
+  Admission admission_{session_, policy_};
+  Writer writer_{session_, policy_, admission_, report_};
+  ParentAcls parent_acls_{session_};
   PlanContext context_;
   Batch batch_;
   Batch late_;  // the nodes below each `late_top_`; see may_hold_records()
   std::string late_top_;
   Node* previous_ = nullptr;
   bool has_started_ = false;
+  bool lacks_ancestor_ = false;
   std::string childless_;                     // the destination had nothing below this path
   std::unordered_set<std::string> unwanted_;  // present children that the source has not delivered so far
 };
@@ -670,7 +665,11 @@ class Copier {
 
 Report apply_plan(Session& session, const Plan& plan, const Policy& policy) {
   Report report;
-  report.error = Writer(session, policy, report).write(plan, true);
+  Admission admission(session, policy);
+  for (const Step& step : plan.steps) {
+    if (step.present != nullptr && !report.error) report.error = admission.resume(*step.present);
+  }
+  if (!report.error) report.error = Writer(session, policy, admission, report).write(plan, true);
   return report;
 }
 

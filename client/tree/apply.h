@@ -6,8 +6,10 @@
 // 2. A step that fails for one node becomes a skip, and the other steps continue.
 // 3. A node is deleted for replacement only after the server has confirmed the permission to create it.
 // 4. A copy deletes nothing until it has read its whole source, and nothing after a missing permission.
+// 5. An ACL with fewer readers is set before the node's data, and one with more readers after it.
 //
-// A node is closed while it has a temporary ACL that admits this session. In a restore that is closed_acl().
+// A node is closed while it has a temporary ACL that admits this session (admission.h). In a restore that is
+// closed_acl().
 //
 // Failure: a restore leaves its closed nodes closed, for the next plan. A copy sets their final ACLs.
 #pragma once
@@ -35,6 +37,7 @@ struct Report {
   std::vector<Skip> skips;
   std::vector<Counter> short_counters;  // too far behind to catch up
   Tally exposed;                        // Step::exposes; in a restore, only if the step is half done
+  Tally inherited;                      // new nodes that got their parent's ACL
   Tally closed;                         // nodes that still have a temporary ACL
   Error error;
 };

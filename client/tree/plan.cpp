@@ -44,6 +44,14 @@ const std::string* top_of(const PathSet& tops, std::string_view path) {
   return nullptr;
 }
 
+// Whether `shown` is `whole`, perhaps with its digests masked.
+bool may_be_equal(const std::vector<OwnedAcl>& shown, const std::vector<OwnedAcl>& whole) {
+  return std::ranges::equal(shown, whole, [](const OwnedAcl& a, const OwnedAcl& b) {
+    if (a.perms != b.perms || a.scheme != b.scheme) return false;
+    return a.id == b.id || (a.scheme == "digest" && a.id == b.id.substr(0, b.id.find(':')) + ":x");
+  });
+}
+
 bool is_persistent(const Node* node) {
   return node != nullptr && !node->is_ephemeral();
 }
@@ -77,7 +85,7 @@ class Planner {
     for (Pair& pair : pairs_) {
       if (policy_.deletes && pair.wanted == nullptr && is_persistent(pair.present) && is_covered(pair))
         plan_unwanted(pair);
-      if (policy_.is_restore && pair.wanted != nullptr) plan_counter(pair);
+      if (policy_.is_restore && policy_.creates && pair.wanted != nullptr) plan_counter(pair);
     }
     std::inplace_merge(plan_.steps.begin(), plan_.steps.begin() + removals, plan_.steps.end(),
                        [](const Step& a, const Step& b) { return tree_less(a.path(), b.path()); });
@@ -90,7 +98,7 @@ class Planner {
     Pair* above = nullptr;
     const auto add_pair = [&](const Node* left, const Node* right) {
       const std::string_view path = (left != nullptr ? left : right)->path;
-      if (left != nullptr && path.ends_with("/kv")) context_.key_bases.emplace(parent_path(path));
+      if (left != nullptr && is_key_directory(path)) context_.key_bases.emplace(parent_path(path));
       for (const Node* node : {left, right}) {
         if (node != nullptr && (policy_.is_restore || !policy_.includes_held)) find_records(*node);
       }
@@ -168,11 +176,14 @@ class Planner {
 
   bool is_left_closed(const Pair& pair, bool awaits_data) const {
     const std::vector<OwnedAcl>& acl = pair.present->acl;
-    if (!policy_.acls || pair.present->stat.aversion != 0 || acl == pair.wanted->acl) return false;
+    // An existing node is closed by a change of its ACL, and only to get its data.
+    if (!policy_.acls || pair.present->stat.aversion > (awaits_data ? 1 : 0) || acl == pair.wanted->acl)
+      return false;
     std::vector<OwnedAcl> writer = acl;
     std::erase_if(writer, [&](const OwnedAcl& entry) { return entry.perms != writer_perms(awaits_data); });
+    // The present ACL was read without the derived login, which may be the only one with ADMIN.
     return !writer.empty() && !pair.wanted->acl.empty() &&
-           acl == closed_acl(pair.wanted->acl, writer, awaits_data);
+           may_be_equal(acl, closed_acl(pair.wanted->acl, writer, awaits_data));
   }
 
   void skip(Reason reason, const Pair& pair, bool with_descendants = false) {
@@ -189,6 +200,25 @@ class Planner {
     return step;
   }
 
+  // An application creates a missing parent again when it needs it, with no data and its default ACL.
+  static bool may_be_recreated_parent(const Pair& pair) {
+    const int64_t czxid = pair.wanted->stat.czxid;  // a backup has none
+    return (czxid == 0 || czxid != pair.present->stat.czxid) &&
+           (pair.is_parent || pair.wanted->counter > 0 || pair.present->bytes().empty());
+  }
+
+  // A restore cannot read all of this node, but knows that it has nothing to do there.
+  bool is_as_promised(const Pair& pair) const {
+    const Node& wanted = *pair.wanted;
+    if (!policy_.is_restore || !is_persistent(pair.present) || wanted.state == State::hidden) return false;
+    if (pair.present->state != State::readable) return !policy_.overwrites && !pair.is_parent;
+    if (wanted.state != State::purged && !is_masked(wanted)) return false;
+    if (!policy_.overwrites) return !may_be_recreated_parent(pair);
+    const Stat &then = wanted.stat, &now = pair.present->stat;
+    return then.czxid != 0 && then.czxid == now.czxid && then.mzxid == now.mzxid &&
+           then.aversion == now.aversion;
+  }
+
   // The children of a skipped node are written if they are known and have a parent.
   void plan_wanted(Pair& pair) {
     const Node& wanted = *pair.wanted;
@@ -198,12 +228,19 @@ class Planner {
       if (policy_.deletes && is_persistent(present)) skip(Reason::omitted, pair, true);
       return;
     }
+    if (present == nullptr && !policy_.creates) return;
+    if (is_as_promised(pair)) {
+      if (is_hidden) context_.left_alone.emplace(pair.path);
+      return;
+    }
     if (wanted.state == State::purged)
       return skip(Reason::purged, pair, is_hidden || !is_persistent(present));
     if (wanted.state == State::hidden || is_hidden) return skip(Reason::unreadable, pair, true);
     if (present != nullptr && present->is_ephemeral()) return skip(Reason::occupied, pair, true);
     if (is_masked(wanted))
       return skip(policy_.is_restore ? Reason::unreadable : Reason::masked, pair, present == nullptr);
+    if (policy_.acls && !policy_.is_restore && present == nullptr && wanted.acl.empty())
+      return skip(Reason::unknown_acl, pair, true);
     if (pair.is_held) return plan_held(pair);
     if (present == nullptr) {
       Step& step = add(Kind::create, pair);
@@ -217,7 +254,7 @@ class Planner {
   void plan_held(Pair& pair) {
     const bool exists = pair.present != nullptr;
     // An interrupted run may have left its stand-in closed.
-    if (exists && is_left_closed(pair, false)) add(Kind::change, pair).is_closed = true;
+    if (exists && policy_.creates && is_left_closed(pair, false)) add(Kind::change, pair).is_closed = true;
     if (exists && (!policy_.overwrites || !differs(pair))) {
       ++plan_.unchanged;
       return;
@@ -248,6 +285,25 @@ class Planner {
     return true;
   }
 
+  struct Repair {
+    bool data = false;
+    bool acl = false;
+  };
+
+  // Data or an ACL that was set after the node's creation is deliberate, and stays. The other half then
+  // stays too if restoring it would give the data more readers.
+  Repair plan_repair(const Pair& pair) {
+    const Node &wanted = *pair.wanted, &present = *pair.present;
+    if (!may_be_recreated_parent(pair)) return {};
+    const bool has_other_data = wanted.bytes() != present.bytes();
+    Repair repair{has_other_data && present.stat.version == 0,
+                  !may_be_equal(present.acl, wanted.acl) && present.stat.aversion == 0};
+    if (!repair.acl && adds_readers(wanted.acl, present.acl)) repair.data = false;
+    if (has_other_data && !repair.data && adds_readers(present.acl, wanted.acl)) repair.acl = false;
+    if (repair.data || repair.acl) plan_.recreated.push_back(wanted.path);
+    return policy_.repairs ? repair : Repair();
+  }
+
   void plan_change(Pair& pair) {
     const Node &wanted = *pair.wanted, &present = *pair.present;
     const Differences different = differences(pair);
@@ -256,8 +312,11 @@ class Planner {
     const bool awaits_data = different.acl && is_left_closed(pair, true);
     const bool is_closed = awaits_data || (different.acl && is_left_closed(pair, false));
     const bool is_unfilled = awaits_data && present.stat.version == 0;
-    const bool sets_data = different.data && (overwrites || is_unfilled);
-    const bool sets_acl = different.acl && overwrites && !is_closed;
+    // Opening a node that was created closed is the last step of its creation.
+    if (is_closed && !policy_.creates && present.stat.aversion == 0) return;
+    const Repair repair = overwrites || is_closed ? Repair() : plan_repair(pair);
+    const bool sets_data = different.data && (overwrites || is_unfilled || repair.data);
+    const bool sets_acl = different.acl && (overwrites || repair.acl) && !is_closed;
     if (!different.data) ++plan_.unchanged;
     if (!sets_data && !sets_acl && !is_closed) return;
     Step& step = add(Kind::change, pair);
@@ -284,9 +343,10 @@ class Planner {
     const int64_t missing =
         next - pair.created - (pair.present == nullptr || pair.is_replaced ? 0 : pair.present->counter);
     if (next == 0 || missing <= 0 || !is_covered(pair) || context_.records.contains(pair.path)) return;
+    const Node& node = pair.present == nullptr || pair.is_replaced ? *pair.wanted : *pair.present;
     // The server deletes an empty container once it has had a child.
     if (pair.wanted->type != kContainerOwner || pair.is_parent)
-      plan_.counters.push_back({pair.wanted->path, next, missing});
+      plan_.counters.push_back({pair.wanted->path, next, missing, !node.has_type || node.type != 0});
   }
 
   const Policy& policy_;
@@ -318,6 +378,16 @@ Plan make_plan(const Nodes& wanted, const Nodes& present, const Policy& policy, 
 Plan make_plan(const Nodes& wanted, const Nodes& present, const Policy& policy) {
   PlanContext context;
   return make_plan(wanted, present, policy, context);
+}
+
+bool is_lock_or_record(const Node& node) {
+  const std::string_view data = node.bytes(), parent = parent_path(node.path);
+  return consul_locks::is_held(data) || consul_locks::is_session(data) ||
+         (last_component(parent) == "nodes" && parent_path(parent).ends_with(services::kKnownSuffix));
+}
+
+bool is_key_directory(std::string_view path) {
+  return path.ends_with("/kv");
 }
 
 bool may_hold_records(std::string_view path) {
@@ -375,6 +445,10 @@ std::vector<OwnedAcl> closed_acl(std::vector<OwnedAcl> acl, const std::vector<Ow
   return closed;
 }
 
+bool is_derived_login(const OwnedAcl& entry) {
+  return entry.scheme == "digest" && entry.id.starts_with(kDerivedUserPrefix);
+}
+
 std::string step_text(const Step& step) {
   if (step.kind == Kind::remove) return fmt::format("- {} (created since)", step.path());
   if (step.kind == Kind::replace) {
@@ -396,6 +470,8 @@ std::string skip_text(const Skip& skip) {
       return path + " is left out: you may not read it, or not its whole ACL";
     case Reason::masked:
       return path + " is left out: the digests in its ACL are masked";
+    case Reason::unknown_acl:
+      return path + " is left out: the source has no ACL for it, and you may not read its parent's whole ACL";
     case Reason::purged:
       return path + " is left out: its value was purged";
     case Reason::omitted:

@@ -3,6 +3,7 @@
 // These rules apply to every write to a server. The writer (apply.h) enforces the last three.
 //
 //   The wanted ACL has masked digests     skip the node: nobody could authenticate to it again
+//   A new node's ACL is unknown           skip it, unless it has got its parent's (parent_acls.h)
 //   A Consul session holds the key        skip it, in either tree, and the agents' records of sessions
 //   An ephemeral node has the path        skip it, and do not delete its ancestors
 //   An ACL hides the node                 skip it and its descendants
@@ -10,7 +11,7 @@
 //   /zookeeper                            never delete it; below a chroot, write it like any node
 //   A value just fits jute.maxbuffer      create the node empty, and then set its data
 //   A node changes meanwhile              check its version, and skip it
-//   A protected parent needs children     admit the login until they exist, or else the IP address
+//   A protected parent needs children     admit the writer until they exist (admission.h)
 //
 // Invariants
 // 1. Every difference between the trees is a step, or lies at or below a skip.
@@ -34,6 +35,8 @@ struct Policy {
   bool acls = true;
   bool overwrites = true;  // otherwise a restore keeps existing nodes, and a copy fails at them
   bool deletes = true;
+  bool creates = true;
+  bool repairs = false;        // without `overwrites`: a restore changes the nodes of Plan::recreated
   bool includes_held = false;  // a copy then also includes the agents' records
   int64_t now_ms = 0;          // since 1970; decides whether a TTL node is about to expire
 };
@@ -59,13 +62,15 @@ struct Step {
 struct Counter {
   std::string path;
   int64_t next = 0;
-  int64_t missing = 0;  // child creations that are still needed after all steps
+  int64_t missing = 0;      // child creations that are still needed after all steps
+  bool may_expire = false;  // the server may delete the node while it has no child
 };
 
 struct Skip {
   enum class Reason {
     unreadable,
     masked,
+    unknown_acl,
     purged,
     omitted,
     system,
@@ -82,13 +87,17 @@ struct Skip {
   Reason reason = Reason::unreadable;
   std::string path;
 
-  bool lacks_permission() const { return reason == Reason::denied || reason == Reason::unreadable; }
+  bool lacks_permission() const {
+    return reason == Reason::denied || reason == Reason::unreadable || reason == Reason::unknown_acl;
+  }
 };
 
 struct Plan {
   std::vector<Step> steps;  // in tree order
   std::vector<Counter> counters;
   std::vector<Skip> skips;
+  // Parents that a restore without `overwrites` has found created again, with other data or another ACL.
+  std::vector<std::string> recreated;
   size_t unchanged = 0;       // nodes that already have the wanted data
   std::list<Node> stand_ins;  // steps create these in place of held keys that are needed as parents
 
@@ -110,6 +119,10 @@ struct PlanContext {
 // comes with all its descendants.
 Plan make_plan(const Nodes& wanted, const Nodes& present, const Policy& policy, PlanContext& context);
 Plan make_plan(const Nodes& wanted, const Nodes& present, const Policy& policy);
+// A plan looks into the data of these nodes. It only compares that of others.
+bool is_lock_or_record(const Node& node);
+// Such a node shows that its siblings may be the agents' records.
+bool is_key_directory(std::string_view path);
 // Only other nodes show whether its children are the agents' records, so they belong in a late batch.
 bool may_hold_records(std::string_view path);
 
@@ -128,6 +141,10 @@ Error compare(PackedNodes& wanted, const Source& present, const Aspects& aspects
 // recognizes an unfinished node by it. `awaits_data` marks a node that gets its data by a second request.
 std::vector<OwnedAcl> closed_acl(std::vector<OwnedAcl> acl, const std::vector<OwnedAcl>& writer,
                                  bool awaits_data = false);
+
+// The users of derived logins (admission.h) occur only in temporary entries.
+inline constexpr std::string_view kDerivedUserPrefix = "paddock-temporary-";
+bool is_derived_login(const OwnedAcl& entry);
 
 // "+ /app/db", "~ /app/web (changed 2 times since)", "- /app/new (created since)"
 std::string step_text(const Step& step);

@@ -124,7 +124,10 @@ Error fetch(Session& session, OpCode op, std::vector<Node*> nodes) {
     Node& node = *nodes[i];
     if (!take_stat(node, responses[i])) return Failure{responses[i].err, node.path};
     if (op == OpCode::get_data) node.data = std::move(responses[i].data);
-    if (op == OpCode::get_acl) node.acl.swap(responses[i].acl);
+    if (op != OpCode::get_acl || responses[i].err != ErrorCode::ok) continue;
+    // ClickHouse Keeper stores the open ACL as an empty list.
+    node.acl.swap(responses[i].acl);
+    if (node.acl.empty()) node.acl = open_acl();
   }
   return {};
 }
@@ -138,13 +141,15 @@ Reader server_reader(Session& session, const ListOptions& options) {
   return [&session, options](std::vector<Visit>& batch) { return list_batch(session, options, batch); };
 }
 
-Error read_values(Session& session, PackedNodes& listed, bool allows_hidden, const Take& take) {
+Error read_values(Session& session, PackedNodes& listed, bool allows_hidden, const Take& take,
+                  const std::function<Error(std::vector<Node>&)>& correct) {
   std::vector<Node> batch;
   batch.reserve(kBatchNodes);
   std::vector<Node*> unread;
   int64_t bytes = 0;
   const auto flush = [&]() -> Error {
     if (Error error = fetch(session, OpCode::get_data, std::exchange(unread, {}))) return error;
+    if (Error error = correct ? correct(batch) : Error()) return error;
     for (Node& node : batch) {
       if (node.state == State::absent) continue;
       if (node.state == State::hidden && !allows_hidden) return Failure{ErrorCode::no_auth, node.path};

@@ -1,7 +1,8 @@
 // The session through which this module reaches a server, and reads of trees over it. The requests are those
 // of Apache ZooKeeper.
 //
-// Owner: one thread. The reads are not one snapshot; nodes that vanish meanwhile are left out.
+// Owner: one thread. The reads are not one snapshot, unlike those of point_reader.h. Nodes that vanish
+// meanwhile are left out.
 // A node keeps the stat of its first read, so a later check of that stat detects every change since.
 #pragma once
 
@@ -43,6 +44,10 @@ class Session {
   virtual void clean_up(const std::function<void()>& work) = 0;
   // Returns a function that counts finished items. The display ends when it is destroyed.
   virtual std::function<void(size_t)> progress(std::string_view label, size_t total) = 0;
+  // The user's own logins, each as USER:PASSWORD.
+  virtual std::vector<std::string> digest_logins() const = 0;
+  // Adds a login for the later requests of this object, but not for the user's other commands.
+  virtual ErrorCode add_digest_login(const std::string& login) = 0;
 };
 
 // Fills in the data (get_data) or the ACL (get_acl) of each readable node. It may become absent or hidden.
@@ -56,8 +61,10 @@ struct ListOptions {
 };
 // Reads the stats and the children. `session` must outlive it.
 Reader server_reader(Session& session, const ListOptions& options = {});
-// Drains `listed`, and adds the data to its nodes. Only a few megabytes are in memory at a time.
-Error read_values(Session& session, PackedNodes& listed, bool allows_hidden, const Take& take);
+// Drains `listed`, and adds the data to its nodes. Only a few megabytes are in memory at a time. `correct`
+// may change each batch before it is delivered, and also sees the nodes that have vanished.
+Error read_values(Session& session, PackedNodes& listed, bool allows_hidden, const Take& take,
+                  const std::function<Error(std::vector<Node>&)>& correct = nullptr);
 // Lists the subtree, and then reads its data. It delivers nothing unless the listing succeeds.
 Error read_tree(Session& session, const std::string& root, const ListOptions& options, const Take& take);
 

@@ -75,6 +75,13 @@ class Moment(UndeleteCase):
         self.paddock("restore", "--missing", "--yes", "/typo", code=1)
         self.assertIn("has no deletion of /typo", self.messages)
 
+    def test_an_earlier_deletion_of_more_nodes_is_named_with_its_point(self):
+        tree = self.export("/app")
+        self.paddock(text="deleteall /app\ncreate /app\ndelete /app\n")
+        self.paddock("restore", "--missing", "/app", code=1)
+        self.paddock("restore", "--missing", "--yes", "--at", re.search(r"with 13 nodes; --at (\w+)", self.messages)[1], "/app")
+        self.assertEqual(self.export("/app"), tree)
+
     def test_a_user_who_cannot_see_all_deletions_gets_no_success(self):
         self.paddock("create", *AS_ANN, "/app/secret", "x", "auth::cdrwa")
         tree = self.export("/app")
@@ -153,6 +160,23 @@ class FromBackup(UndeleteCase):
         self.assertEqual(self.paddock("get", "/app-other"), "new\n")
         self.assertGreater(int(self.paddock("create", "-s", "/app/queue/job-")[-11:]), 1 if self.history_hours else 0)
 
+    def test_recreated_parents_are_named_with_a_command_that_changes_only_them(self):
+        self.paddock(*AS_ANN, text="set /app settings\ncreate /app/secret/a x\ncreate /app/job x\ncreate /app/leaf old\n"
+                                   "create /app/set old\ncreate /app/set/a\n")
+        tree, point = self.export("/app"), json.loads(self.paddock("-o", "json", "get", "-s", "/app/set/a"))["stat"]["czxid"]
+        self.back_up()
+        self.paddock("restore", "--from", "saved", "--recreated", code=2)
+        for words in [("--from", "saved", "--subtree"), *[("--at", point)] * self.history_hours]:
+            self.paddock(*AS_ANN, text="deleteall /app\ncreate -p /app/secret/new\ncreate /app/leaf new\ncreate /app/set\nset /app/set new\n")
+            self.paddock("restore", *AS_ANN, "--missing", "--yes", *words, "/app")
+            self.assertEqual(re.findall(r"(\S+) was created again", self.messages), ["/app", "/app/secret"])
+            command = shlex.split(re.search("To restore only these nodes: paddock (.*)", self.messages)[1])
+            self.paddock("delete", "/app/job")
+            before = self.export("/app")
+            self.paddock(*("ann:secret" if word == "ann" else word for word in command))
+            repaired = {node["path"]: node for node in tree if node["path"] in ("", "/secret")}
+            self.assertEqual(self.export("/app"), [repaired.get(node["path"], node) for node in before])
+
     def test_a_held_consul_key_is_restored_only_on_request(self):
         held = "#consul 0 1 0 session\nvalue"
         self.paddock("create", "/app/leader", "free")
@@ -179,6 +203,23 @@ class FromBackup(UndeleteCase):
         self.assertIn("Repeat it with a login", self.messages)
         self.restore("--at", first, "--subtree", "/secret", chroot="/app")
         self.assertEqual(self.export("/app"), tree)
+
+    def test_a_restore_of_one_value_needs_less_memory_than_the_subtree_has(self):
+        count, size = 400, 250_000
+        session = Session(self.server.address, SESSION_MS)
+        for number in range(count):
+            self.assertEqual(session.call("create", create_body(f"/app/{number}", b"x" * size))[1], 0)
+        point = hex(session.last_zxid)
+        self.back_up()
+        for words in [("--from", "saved", "--subtree"), *[("--at", point)] * self.history_hours]:
+            self.paddock("set", "/app/7", "bad")
+            with subprocess.Popen([cases.options.shell, "-s", f"127.0.0.1:{self.server.port}", *AS_ANN], cwd=self.directory, env={}, text=True,
+                                  stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as shell:
+                print("restore --yes", *words, "/app\npwd", file=shell.stdin, flush=True)
+                self.assertEqual(shell.stdout.readline(), "0 created, 1 changed, 0 deleted; 0 ACLs changed\n")
+                peak_kib = int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{shell.pid}/status").read_text())[1])
+            self.assertLess(peak_kib * 1024, count * size)
+            self.assertEqual(self.paddock("get", "/app/7"), "x" * size + "\n")
 
     def test_a_mistake_or_a_damaged_backup_changes_nothing(self):
         self.back_up()

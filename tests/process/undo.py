@@ -3,12 +3,15 @@
 
   undo.py SERVER --shell PADDOCK [--shim SO] [--nodes N] [--directory DIR] [test names]
 """
+import base64
 import bisect
+import hashlib
 import itertools
 import json
 import os
 import pty
 import random
+import re
 import subprocess
 import sys
 import threading
@@ -28,6 +31,7 @@ from power_cut import Disk
 PATIENCE_S = 600
 SMALL_LOG = {"zookeeper.preAllocSize": "1024", "paddock.checkpoint.tailBytes": "262144"}  # checkpoints are written often
 WINDOW = 200
+AS_ANN = ("--digest", "ann:pw")
 
 
 class UndoCase(ServerCase):
@@ -201,6 +205,11 @@ class Hindered(OneServer):
     def restore(self, point, path, *flags):
         return self.run_paddock("restore", "--at", point, "--yes", *flags, path)
 
+    def restart(self, defines):
+        self.server.terminate()
+        self.server.defines.update(defines)
+        self.server.start()
+
     def kill_behind(self, replies, *words):
         """Kills the command when it has had so many replies. False: it needs fewer."""
         proxy = Proxy(self.server.address)
@@ -279,6 +288,7 @@ class Hindered(OneServer):
         self.assertEqual(self.ask("get", "/app/db"), "newest\n")
         self.assertEqual(self.ask("ls", "/app"), "[acl, db, leader]\n")
         self.assertIn("127.0.0.0/8", self.ask("getAcl", "/app/acl"))
+        self.assertEqual(restore.returncode, 1)
         for name in ("db", "leader", "acl"):
             self.assertIn(f"/app/{name} has changed meanwhile", said)
 
@@ -366,6 +376,114 @@ class Hindered(OneServer):
         code, _, err = self.run_paddock("restore", "--at", before, "/app/db")
         self.assertEqual(code, 1)
         self.assertIn("The parent of /app/db is also missing", err)
+
+    def test_an_undo_that_may_not_read_a_node_fails_until_it_has_the_login(self):
+        for number, (mistake, flags) in enumerate((("set {}/db bad", ()), ("deleteall {}", ("--missing",)))):
+            root = f"/app{number}"
+            self.ask(*AS_ANN, text=f"create {root}\ncreate {root}/db good auth::cdrwa\n")
+            before = self.point()
+            self.ask(*AS_ANN, text=mistake.format(root))
+            code, _, err = self.restore(before, root, "--digest", "ann:outdated", *flags)
+            self.assertEqual(code, 4, err)
+            self.assertRegex(err, f"(?s){root}/db is left out.*incomplete: 1 skipped. Repeat it with a login")
+            self.assertEqual(self.restore(before, root, *AS_ANN, *flags)[0], 0)
+            self.assertEqual(self.ask(*AS_ANN, "get", f"{root}/db"), "good\n")
+
+    def test_an_undo_of_a_purged_value_fails_unless_it_keeps_existing_nodes(self):
+        self.ask("create", "/app", "old")
+        before = self.point()
+        self.ask(text="set /app new\nhistory purge /app\n")
+        code, _, err = self.restore(before, "/app")
+        self.assertEqual(code, 1, err)
+        self.assertIn("Write purged values with create or set", err)
+        self.assertEqual(self.restore(before, "/app", "--missing")[0], 0)
+
+    def test_a_masked_acl_is_no_failure_if_the_node_is_unchanged_or_stays_anyway(self):
+        self.ask(*AS_ANN, text="create /app\ncreate /app/masked x auth::cdrwa,world:anyone:r\ncreate /app/db x\n")
+        before = self.point()
+        self.ask("delete", "/app/db")
+        self.assertEqual(self.restore(before, "/app")[:2], (0, "1 created, 0 changed, 0 deleted; 0 ACLs changed\n"))
+        self.ask(*AS_ANN, "set", "/app/masked", "y")
+        self.assertEqual([self.restore(before, "/app", *flags)[0] for flags in ((), ("--missing",))], [4, 0])
+
+    def test_a_temporary_acl_reveals_no_hash_of_the_password_whatever_the_digest_algorithm(self):
+        for number, (algorithm, name) in enumerate((("SHA1", "sha1"), ("SHA-256", "sha256"), ("SHA3-512", "sha3_512"))):
+            self.restart({"zookeeper.DigestAuthenticationProvider.digestAlg": algorithm})
+            root, own = f"/app{number}", base64.b64encode(hashlib.new(name, b"ann:pw").digest()).decode()
+            self.ask(text=f"create {root}\ncreate {root}/fixed\ncreate {root}/fixed/a\nsetAcl {root}/fixed world:anyone:rda\n")
+            before, tree = self.point(), self.ask("cp", "-r", "-a", root, "json:-")
+            self.ask(*AS_ANN, text=f"cp -r -a {root}/fixed {root}-copy\ndeleteall {root}\n")
+            later = self.ask(*AS_ANN, text=f"restore --at {before} --yes {root}\ncreate {root}-own x auth::cdrwa\ngetAcl {root}-own\n")
+            self.assertEqual(re.findall("'digest,'(.*)", later), ["ann:" + own], "the user's session has no further login")
+            self.assertEqual(self.ask("cp", "-r", "-a", root, "json:-"), tree)
+            for path in (f"{root}/fixed", f"{root}-copy"):
+                history = self.ask("-o", "json", "history", path)
+                self.assertEqual(len(set(re.findall(r'"id":"(paddock-temporary-[^"]*)', history))), 1, history)
+                self.assertNotIn(own, history)
+
+    def test_a_stopped_restore_with_a_password_is_finished_by_that_password_also_from_another_root(self):
+        self.restart({"zookeeper.enforceQuota": "true"})
+        for number, path in enumerate(("", "/fixed")):
+            root = f"/app{number}"
+            self.ask(text=f"create {root}\ncreate {root}/fixed\ncreate {root}/fixed/a large\nsetAcl {root}/fixed world:anyone:rd\n")
+            before, tree = self.point(), self.ask("cp", "-r", "-a", root, "json:-")
+            self.ask(text=f"deleteall {root}/fixed\nsetquota -B 2 {root}\n")
+            self.assertEqual(self.restore(before, root, "--missing", *AS_ANN)[0], 1)
+            self.ask("delquota", root)
+            self.assertEqual(self.restore(before, root + path, "--missing", "--digest", "ann:other")[0], 4)
+            self.assertEqual(self.restore(before, root + path, "--missing", *AS_ANN)[0], 0)
+            self.assertEqual(self.ask("cp", "-r", "-a", root, "json:-"), tree)
+
+    def test_a_refused_second_connection_is_named_and_nothing_is_left_closed(self):
+        self.ask(text="create /app\ncreate -e /app/lock\n")
+        before = self.point()
+        self.ask("deleteall", "/app")
+        self.server.settings["maxClientCnxns"] = 1
+        self.restart({})
+        code, _, err = self.restore(before, "/app", *AS_ANN)
+        self.assertEqual((code, "maxClientCnxns" in err), (3, True), err)
+        self.server.settings["maxClientCnxns"] = 2
+        self.restart({})
+        self.assertEqual(self.restore(before, "/app", *AS_ANN)[:2], (0, "1 created, 0 changed, 0 deleted; 0 ACLs changed\n"))
+
+    def test_a_node_that_is_closed_for_the_password_itself_is_finished(self):
+        """Release 0.5.0 has left such nodes."""
+        self.ask(text="create /app x\ncreate /app/a\nsetAcl /app world:anyone:rd\n")
+        before, tree = self.point(), self.ask("cp", "-r", "-a", "/app", "json:-")
+        self.ask(*AS_ANN, text="deleteall /app\ncreate /app x world:anyone:rd,auth::cda\n")
+        self.assertEqual(self.restore(before, "/app", "--missing", *AS_ANN)[0], 0)
+        self.assertEqual(self.ask("cp", "-r", "-a", "/app", "json:-"), tree)
+
+    def test_queues_come_back_with_their_counters_at_a_full_quota_while_the_server_deletes_empty_containers(self):
+        self.restart({"zookeeper.enforceQuota": "true", "znode.container.checkIntervalMs": 1})
+        for number, kind in enumerate(("", "-c")):
+            root = f"/app{number}"
+            self.ask(text=f"create {root}\ncreate {kind} {root}/jobs\n" + f"create -s {root}/jobs/n x\n" * 3 +
+                          f"create {root}/locks\ncreate -e -s {root}/locks/n\n")
+            session = Session(self.server.address)
+            pair = (("create", create_body(f"{root}/jobs/x", b"")), ("delete", Writer().text(f"{root}/jobs/x").int(-1).bytes()))
+            for _ in pipelined(session, pair * 900):
+                pass
+            session.close()
+            tree = self.ask("cp", "-r", "-a", root, "json:-")
+            self.ask("setquota", "-N", "6", root)
+            before = self.point()
+            self.ask("deleteall", f"{root}/locks")
+            self.run_paddock("deleteall", f"{root}/jobs")  # the server may be the first to delete the container
+            self.assertEqual(self.restore(before, root, "--missing")[:2], (0, "5 created, 0 changed, 0 deleted; 0 ACLs changed\n"))
+            self.assertEqual(self.ask("cp", "-r", "-a", root, "json:-"), tree)
+            self.assertEqual(self.ask(text=f"delquota {root}\ncreate -s {root}/jobs/n\ncreate -s {root}/locks/n\n"),
+                             f"Created {root}/jobs/n0000000903\nCreated {root}/locks/n0000000001\n")
+
+    def test_a_quota_that_is_too_small_is_named_as_the_only_cause(self):
+        self.restart({"zookeeper.enforceQuota": "true"})
+        self.ask(text="create /app\ncreate -p /app/a/b/c\n")
+        before = self.point()
+        self.ask(text="deleteall /app/a\nsetquota -N 1 /app\n")
+        code, _, err = self.restore(before, "/app")
+        self.assertEqual((code, "raise the quota with setquota" in err, "meanwhile" in err), (1, True, False), err)
+        self.ask("setquota", "-N", "4", "/app")
+        self.assertEqual(self.restore(before, "/app")[0], 0)
 
 
 class Crashed(UndoCase):

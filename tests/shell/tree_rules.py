@@ -6,12 +6,14 @@ import json
 import os
 import random
 import re
+import subprocess
 import tempfile
 from pathlib import Path
 from urllib.parse import unquote
 
-from shell_case import Server, cases, free_port, main  # isort: skip
+from shell_case import PATIENCE_S, Server, cases, free_port, main  # isort: skip
 from harness.wire import OPEN_ACL
+from lock_step import CREATES, LockStep
 from tree_case import HELD, OWNER, PRIVATE, READABLE, SESSION, Node, TreeCase, Trees
 
 EPHEMERAL = Node(b"session", is_ephemeral=True)
@@ -129,25 +131,32 @@ class Rules(TreeCase):
             self.assert_exits(4, ("restore", "--yes", "--at", point, path))
             self.assertEqual(self.trees.read(path)[""].data, b"public")
 
-    def test_a_restore_that_stops_between_a_secret_and_its_acl_says_so(self):
+    def test_a_restore_that_stops_after_a_secret_has_protected_it_and_is_finished_by_the_next(self):
         server = self.start_server("quotas", enforceQuota="true")
         trees, there = Trees(server), ("-s", f"127.0.0.1:{server.port}")
         self.addCleanup(trees.close)
         secret = Node(b"secret", [(17, "ip", "127.0.0.1")])
-        trees.put("/s", {"": b"", "/key": secret, "/large": b"x" * 100})
+        trees.put("/s", {"": b"", "/key": secret, "/large": Node(b"x" * 100, [(31, "ip", "127.0.0.0/8")])})
         restore = (*there, "restore", "--yes", "--at", hex(trees.last_zxid), "/s")
-        self.out(*there, "-c", "setAcl /s/key world:anyone:cdrwa\nset /s/key public\nset /s/large x\nsetquota -B 10 /s/large")
-        self.assert_exits(1, restore, "readable by others in /s/key,")
-        self.assertEqual(trees.read("/s/key"), {"": Node(b"secret")})
+        self.out(*there, "-c", "setAcl /s/key world:anyone:cdrwa\nset /s/key public\nset /s/large x\nsetAcl /s/large ip:127.0.0.1:cdrwa\n"
+                               "setquota -B 10 /s/large")
+        self.assert_exits(1, restore, "readable by others in /s/large,")
+        self.assertEqual({scheme for _, scheme, _ in trees.read("/s/key")[""].acl}, {"ip"})
         self.out(*there, "delquota", "/s/large")
         code, _, err = self.run_shell(*restore)
         self.assertEqual((code, "Warning" in err, trees.read("/s/key")), (0, False, {"": secret}), err)
 
-    def test_a_restore_that_widens_an_acl_but_may_not_replace_the_secret_says_so(self):
-        self.trees.put("/s", {"": Node(b"public", [(17, "world", "anyone")])})
+    def test_an_acl_is_not_widened_over_a_secret_that_may_not_be_replaced(self):
+        public = Node(b"public", [(17, "world", "anyone")])
+        self.trees.put("", {"/s": public, "/t": public})
         point = hex(self.trees.last_zxid)
-        self.out("-c", "setAcl /s ip:127.0.0.1:rwa\nset /s secret\nsetAcl /s ip:127.0.0.1:ra")
-        self.assert_exits(4, ("restore", "--yes", "--at", point, "/s"), "readable by others in /s,")
+        for words in (("restore", "--yes", "--at", point, "/t"), ("mirror", "-a", "/s", "/t")):
+            self.out("-c", "setAcl /t ip:127.0.0.1:rwa\nset /t secret\nsetAcl /t ip:127.0.0.1:ra")
+            self.assert_exits(4, words)
+            self.assertEqual(self.trees.read("/t"), {"": Node(b"secret", [(17, "ip", "127.0.0.1")])})
+            self.out("setAcl", "/t", "ip:127.0.0.1:rwa")
+            self.out(*words)
+            self.assertEqual(self.trees.read("/t"), {"": public})
 
     def test_mirror_replaces_a_temporary_or_forbidding_acl_above_many_nodes(self):
         self.trees.put("/s", {"": Node(b"", PRIVATE), **MANY})
@@ -157,10 +166,68 @@ class Rules(TreeCase):
             self.out("mirror", "-a", "json:f", target)
             self.assertEqual(self.trees.read(target), self.trees.read("/s"))
 
+    def test_a_killed_copy_is_finished_with_the_same_password_although_only_its_temporary_acl_admits_that(self):
+        foreign = [(31, "digest", "bob:" + "A" * 27 + "=")]
+        source = self.load({"": foreign, "/a": None, "/a/b": None, "/c": None})
+        creations = itertools.count(1)
+
+        def admits(opcode):
+            if opcode in CREATES and next(creations) == 3:
+                shell.kill()
+                return False
+            return True
+
+        with LockStep(("127.0.0.1", self.server.port), admits) as proxy:
+            shell = subprocess.Popen([cases.options.shell, "-s", proxy.address, *OWNER], stdin=subprocess.PIPE, text=True, cwd=self.directory,
+                                     env=self.environment)
+            shell.communicate(f"mirror -a {source} /t\n", timeout=PATIENCE_S)
+        self.assertEqual({path: [name.split("-")[0] for _, _, name in node.acl[1:]] for path, node in self.trees.read("/t").items()},
+                         {"": ["paddock"], "/a": ["paddock"]})
+        self.assert_exits(4, ("--digest", "app:other", "mirror", "-a", source, "/t"))
+        self.out(*OWNER, "mirror", "-a", source, "/t")
+        self.assertEqual(self.trees.read("/t"), dict.fromkeys(("", "/a", "/a/b", "/c"), Node(b"", foreign)))
+
     def test_a_copy_needs_no_permission_on_existing_ancestors(self):
         self.trees.put("/apps", {"": Node(b"", PRIVATE), "/web": b"", "/web/a": b"x"})
         self.out("cp", "/apps/web/a", "/apps/web/old/a")
         self.assertEqual(self.trees.read("/apps/web/old/a"), {"": Node(b"x")})
+
+    def load(self, tree):
+        """Writes a JSON tree from relative paths and their ACLs, or None for no ACL. Returns its name for the shell."""
+        def entries(acl):
+            return [{"scheme": scheme, "id": name, "perms": "".join(letter for bit, letter in enumerate("rwcda") if perms >> bit & 1)}
+                    for perms, scheme, name in acl]
+        nodes = [{"path": path, "data": "", **({"acl": entries(acl)} if acl else {})} for path, acl in tree.items()]
+        (self.directory / "load.json").write_text(json.dumps(nodes))
+        return "json:load.json"
+
+    def test_a_new_node_without_an_acl_gets_the_final_acl_of_its_parent_in_every_batch(self):
+        fixed = [(1, *PRIVATE[0][1:])]
+        source = self.load({"": None, "/fixed": fixed, **{"/fixed" + path: None for path in MANY}, "/fixed/z": None, "/fixed/z/z": None,
+                            "/open": OPEN_ACL, "/open/a": None, "/private": None, "/private/a": None})
+        self.trees.put("", {"/app": Node(b"", READABLE), "/old": Node(b"", READABLE), "/old/private": Node(b"", PRIVATE)})
+        for words, root, private in ((("cp", "-r"), "/app/missing/new", READABLE), (("mirror",), "/old", PRIVATE)):
+            self.assert_exits(0, (*OWNER, *words, "-a", source, root), "the source has no ACL for")
+            expected = {"": READABLE, "fixed": fixed, "open": OPEN_ACL, "private": private}
+            for path, node in self.trees.read(root).items():
+                self.assertEqual(node.acl, expected[(path + "/").split("/")[1]], path)
+        self.assertEqual(self.trees.read("/app")["/missing"].acl, READABLE)
+
+    def test_a_new_node_without_an_acl_is_skipped_if_that_of_its_parent_is_masked_or_hidden(self):
+        source = self.load({"": None, "/a": None})
+        for parent, perms in (("/masked", 5), ("/hidden", 4)):
+            acl = [*PRIVATE, (perms, "world", "anyone")]
+            self.trees.put(parent, {"": Node(b"", acl)})
+            for root in ("/new", "/missing/new"):
+                self.assert_exits(4, ("cp", "-r", "-a", source, parent + root), "ADMIN on the parent")
+            self.assertEqual(list(self.trees.read(parent)), [""])
+            self.out(*OWNER, "cp", "-r", "-a", source, parent + "/new")
+            self.assertEqual(self.trees.read(parent + "/new"), {"": Node(b"", acl), "/a": Node(b"", acl)})
+
+    def test_a_new_node_is_not_opened_because_the_acl_of_its_parent_was_skipped(self):
+        self.trees.put("/t", {"": b""})
+        self.assert_exits(4, ("mirror", "-a", self.load({"": [MASKED], "/a": None}), "/t"), "/t/a")
+        self.assertEqual(self.trees.read("/t"), {"": Node()})
 
 
 class Warnings(TreeCase):
@@ -189,6 +256,8 @@ class Warnings(TreeCase):
             Path(shared).chmod(0o755)
             self.assertIn("umask 077", self.warning("cp", "/secret", f"json:{shared}/f"))
             os.umask(0o077)
+            self.assertEqual(self.warning("cp", "/secret", f"json:{shared}/new"), "")
+            Path(shared, "f").chmod(0o600)
             self.assertEqual(self.warning("cp", "/secret", f"json:{shared}/f"), "")
 
     def test_a_destination_that_looks_like_a_file_or_a_server_gets_its_spelling(self):

@@ -4,6 +4,7 @@
 #include "client/shell/shell.h"
 #include "client/tree/plan.h"
 #include "client/tree/server.h"
+#include "client/tree/shortfall.h"
 
 namespace paddock::client::shell {
 
@@ -17,18 +18,27 @@ bool is_ephemeral(const Stat& stat);
 class TreeSession final : public tree::Session {
  public:
   explicit TreeSession(Connection& zk) : zk_(zk) {}
+  ~TreeSession() override;
   std::vector<tree::Response> send(std::vector<tree::Request> requests) override;
   void clean_up(const std::function<void()>& work) override;
   std::function<void(size_t)> progress(std::string_view label, size_t total) override;
+  std::vector<std::string> digest_logins() const override;
+  ErrorCode add_digest_login(const std::string& login) override;
 
  private:
+  ErrorCode open_second_session();
+
   Connection& zk_;
+  // A login cannot be removed from a session, and every later ACL with "auth" would include it.
+  std::unique_ptr<Connection> second_;
 };
 
 // Prints the error, if there is one, and returns its exit code.
 ExitCode report_error(Shell& shell, const tree::Error& error);
-// Prints the skips of a write. Only a missing permission gives an exit code other than ok.
-ExitCode show_skips(Shell& shell, const std::vector<tree::Skip>& skips);
+// Prints the skips of a write.
+void show_skips(Shell& shell, const std::vector<tree::Skip>& skips);
+// The exit code of a copy or a restore that no error has stopped.
+ExitCode exit_code_after(const tree::Shortfall& shortfall);
 // The error for a failure that has been printed, or none for ExitCode::ok.
 tree::Error reported(ExitCode code);
 

@@ -4,10 +4,12 @@
 
 #include "client/shell/backups/flags.h"
 #include "client/shell/commands/consent.h"
+#include "client/shell/input/interrupt.h"
 #include "client/shell/trees/sequence_counter.h"
 #include "client/shell/trees/subtree.h"
 #include "client/shell/trees/zk_past.h"
 #include "client/tree/apply.h"
+#include "client/tree/changed_nodes.h"
 #include "protocol/base/paths.h"
 
 namespace paddock::client::shell {
@@ -17,23 +19,68 @@ constexpr size_t kStepsShown = 20;  // of each kind
 // A counter that is only this far behind is advanced even if the node never had sequential children.
 constexpr int64_t kFewCreations = 1000;
 
-// Only the history reveals the types of nodes, and reads them all at one zxid.
-ExitCode read_present_subtree(Shell& shell, const SubtreeRestore& restore, PastTree& present) {
+// Some servers close the connection at a request that they do not know. So only a second loss in a row means
+// that the server has no history.
+ExitCode probe_history(Shell& shell, const std::string& root, std::optional<int64_t>& zxid) {
   TreeSession session(shell.zk());
-  if (!restore.is_from_history) {
-    if (const tree::Error error = tree::sync(session)) return report_error(shell, error);
-    PastQuery query;
-    query.paths = {restore.root};
-    if (const auto view = try_past(shell, query); !view || view.value.reach != PastReach::reached) {
-      tree::sync(session);  // Apache ZooKeeper closes the connection, which may fail one more request
-      const tree::Error error = tree::read_tree(session, restore.root, {.acls = true, .allows_hidden = true},
-                                                tree::append_to(present.nodes));
-      for (tree::Node& node : present.nodes)
-        node.counter = sequence_counter(node.stat, CounterRule::zookeeper);
-      return report_error(shell, error);
-    }
+  PastQuery query;
+  query.paths = {root};
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    const auto view = try_past(shell, query);
+    if (view && view.value.reach == PastReach::reached) zxid = view.value.zxid;
+    if (view) break;
+    tree::sync(session);  // the closed connection may fail one more request
+    if (view.err != ErrorCode::connection_loss) break;
   }
-  return tree_at(shell, {}, restore.root, present);
+  return interrupt::requested() ? shell.interrupted() : ExitCode::ok;
+}
+
+// Only the history reveals the types of nodes, and reads them all at one zxid.
+ExitCode read_both_trees(Shell& shell, const SubtreeRestore& restore, tree::ChangedNodes& changed) {
+  TreeSession session(shell.zk());
+  // A server that lags would make damaged nodes look intact.
+  ExitCode code = report_error(shell, tree::sync(session));
+  std::optional<int64_t> zxid;
+  if (code == ExitCode::ok && restore.is_from_history) {
+    PastView now;
+    code = locate(shell, {}, now);
+    zxid = now.zxid;
+  } else if (code == ExitCode::ok) {
+    code = probe_history(shell, restore.root, zxid);
+  }
+  if (code != ExitCode::ok) return code;
+  if (zxid) {
+    code = stream_tree_at(shell, *zxid, restore.root,
+                          [&](tree::Node&& node) { changed.add_present(std::move(node)); });
+  } else {
+    const tree::Take add = [&](tree::Node&& node) {
+      node.counter = sequence_counter(node.stat, CounterRule::zookeeper);
+      changed.add_present(std::move(node));
+      return tree::Error();
+    };
+    code = report_error(shell,
+                        tree::read_tree(session, restore.root, {.acls = true, .allows_hidden = true}, add));
+  }
+  if (code != ExitCode::ok) return code;
+  return restore.read_wanted(zxid.has_value(),
+                             [&](tree::Node&& node) { changed.add_wanted(std::move(node)); });
+}
+
+ExitCode read_changed_nodes(Shell& shell, const SubtreeRestore& restore, tree::ChangedNodes::Trees& trees) {
+  const std::string& root = restore.root;
+  tree::ChangedNodes changed;
+  if (const ExitCode code = read_both_trees(shell, restore, changed); code != ExitCode::ok) return code;
+  const bool is_absent = changed.present_count() == 0;
+  trees = std::move(changed).finish();
+  if (restore.needs_persistent_root && !trees.wanted.empty() && trees.wanted.front().is_ephemeral())
+    return shell.fail(ExitCode::refused,
+                      root + " was an ephemeral node, which only its client can create again");
+  if (const std::string parent(parent_path(root));
+      is_absent && shell.zk().exists(parent).err == ErrorCode::no_node) {
+    shell.complain(fmt::format("The parent of {} is also missing: restore it, or create it first", root));
+    return shell.refuse(ErrorCode::no_node, parent);
+  }
+  return ExitCode::ok;
 }
 
 // Numbers matter only where there were sequential nodes, which only the history knows.
@@ -82,35 +129,62 @@ void show_subtree_plan(Shell& shell, const tree::Plan& plan, size_t most) {
 }
 
 ExitCode show_subtree_problems(Shell& shell, const tree::Report& report, const std::string& at) {
-  ExitCode code = show_skips(shell, report.skips);
-  for (const auto& [path, next, missing] : report.short_counters) {
+  show_skips(shell, report.skips);
+  for (const tree::Counter& counter : report.short_counters) {
     shell.complain(fmt::format(
-        "{}: new sequential nodes there may get numbers below {:010}, because its counter is {} short", path,
-        next, missing));
+        "{}: new sequential nodes there may get numbers below {:010}, because its counter is {} short",
+        counter.path, counter.next, counter.missing));
   }
   if (report.exposed.count > 0) {
     shell.complain("Warning: protected data may now be readable by others in " + report.exposed.text() +
                    ", because only the data or only the ACL was restored. Finish the restore, or use setAcl");
   }
-  if (!report.error) return code;
-  code = report_error(shell, report.error);
+  if (!report.error) return ExitCode::ok;
+  const ExitCode code = report_error(shell, report.error);
+  if (report.error->err == ErrorCode::quota_exceeded)
+    shell.complain("Besides the restored nodes, a sequence counter can need room for one more");
   shell.complain("The restore is incomplete. To finish it, run the same command again with --at " + at);
   if (report.closed.count > 0) {
-    shell.complain(fmt::format("Until then only you may create children of up to {} nodes, such as {}",
+    shell.complain(fmt::format("Until then clients cannot create children of up to {} nodes, such as {}",
                                report.closed.count, report.closed.first));
   }
   return code;
 }
 
-ExitCode expect_complete(Shell& shell, const tree::Plan& plan, const tree::Report& report) {
-  if (plan.count(tree::Skip::Reason::unreadable) > 0) {
-    return shell.fail(ExitCode::not_permitted,
-                      "The restore is incomplete. Repeat it with a login that has READ and "
-                      "ADMIN on the skipped nodes (--digest or --profile)");
-  }
-  const size_t skipped = plan.count(tree::Skip::Reason::purged) + report.skips.size();
-  if (skipped == 0) return ExitCode::ok;
-  return shell.fail(ExitCode::refused, fmt::format("The restore is incomplete: {} skipped", skipped));
+void show_recreated_parents(Shell& shell, const Arguments& arguments, const SubtreeRestore& restore,
+                            const std::vector<std::string>& paths) {
+  if (paths.empty()) return;
+  const size_t shown = arguments.has("--all") ? paths.size() : std::min(paths.size(), kStepsShown);
+  for (size_t i = 0; i < shown; ++i)
+    shell.complain("Warning: " + paths[i] + " was created again, and lacks its earlier data or ACL");
+  if (shown < paths.size())
+    shell.complain(fmt::format("  and {} more like these (--all shows them)", paths.size() - shown));
+  std::vector<std::string> words = {"restore", "--at", restore.at, std::string(kRecreatedFlag.name)};
+  // command_text() adds only the logins that were given before the command.
+  if (const std::string login = arguments.text(kDigestFlag.name);
+      !login.empty() && !shell.options().interactive)
+    words.insert(words.end(), {std::string(kDigestFlag.name), login.substr(0, login.find(':'))});
+  if (arguments.has("--yes")) words.emplace_back("--yes");
+  if (!restore.is_from_history)
+    words.insert(words.end(), {"--from", arguments.text(kFromFlag.name), "--subtree"});
+  words.push_back(restore.root);
+  shell.complain("To restore only these nodes: " + shell.command_text(words));
+}
+
+ExitCode show_restore_shortfall(Shell& shell, const tree::Shortfall& shortfall,
+                                const std::vector<tree::Skip>& skips) {
+  if (shortfall.nodes == 0) return ExitCode::ok;
+  const auto has = [&](tree::Skip::Reason reason) {
+    return std::ranges::count(skips, reason, &tree::Skip::reason) > 0;
+  };
+  std::string message = fmt::format("The restore is incomplete: {} skipped", shortfall.nodes);
+  if (shortfall.lacks_permission)
+    message += ". Repeat it with a login that has all permissions there (--digest or --profile)";
+  if (has(tree::Skip::Reason::changed))
+    message += ". Stop the clients that change these nodes, and repeat it";
+  if (has(tree::Skip::Reason::purged))
+    message += ". Write purged values with create or set, or restore them from a backup";
+  return shell.fail(exit_code_after(shortfall), message);
 }
 
 }  // namespace
@@ -122,21 +196,14 @@ ExitCode check_restorable(Shell& shell, const std::string& root) {
 
 ExitCode restore_subtree(Shell& shell, const Arguments& arguments, const SubtreeRestore& restore) {
   const std::string& root = restore.root;
-  if (restore.wanted.empty()) return shell.refuse(ErrorCode::no_node, root);
-  if (restore.must_be_complete && restore.wanted.front().is_ephemeral())
-    return shell.fail(ExitCode::refused,
-                      root + " was an ephemeral node, which only its client can create again");
-  PastTree present;
-  if (const ExitCode code = read_present_subtree(shell, restore, present); code != ExitCode::ok) return code;
-  if (const std::string parent(parent_path(root));
-      present.nodes.empty() && shell.zk().exists(parent).err == ErrorCode::no_node) {
-    shell.complain(fmt::format("The parent of {} is also missing: restore it, or create it first", root));
-    return shell.refuse(ErrorCode::no_node, parent);
-  }
+  tree::ChangedNodes::Trees trees;
+  if (const ExitCode code = read_changed_nodes(shell, restore, trees); code != ExitCode::ok) return code;
   tree::Policy policy{.root = root, .chroot = chroot_of(shell), .is_restore = true, .now_ms = clock_ms()};
-  policy.overwrites = policy.deletes = !arguments.has("--missing");
+  policy.repairs = arguments.has(kRecreatedFlag.name);
+  policy.creates = !policy.repairs || arguments.has("--missing");
+  policy.overwrites = policy.deletes = !policy.repairs && !arguments.has("--missing");
   policy.includes_held = arguments.has(kIncludeHeldFlag.name);
-  tree::Plan plan = tree::make_plan(restore.wanted, present.nodes, policy);
+  tree::Plan plan = tree::make_plan(trees.wanted, trees.present, policy);
   if (restore.is_from_history) {
     if (const ExitCode code = drop_idle_counters(shell, plan); code != ExitCode::ok) return code;
   }
@@ -148,12 +215,17 @@ ExitCode restore_subtree(Shell& shell, const Arguments& arguments, const Subtree
   if (has_work && !is_agreed(shell, arguments)) return shell.fail(ExitCode::refused, "Nothing was changed");
   TreeSession session(shell.zk());
   const tree::Report report = tree::apply_plan(session, plan, policy);
-  ExitCode code = show_subtree_problems(shell, report, restore.at);
-  if (report.error) return code;
-  if (code == ExitCode::ok && restore.must_be_complete) code = expect_complete(shell, plan, report);
+  if (const ExitCode code = show_subtree_problems(shell, report, restore.at); report.error) return code;
+  std::vector<tree::Skip> skips = plan.skips;
+  skips.insert(skips.end(), report.skips.begin(), report.skips.end());
+  const tree::Shortfall shortfall = tree::shortfall_of(skips, policy);
+  if (!policy.repairs) show_recreated_parents(shell, arguments, restore, plan.recreated);
+  const ExitCode code = show_restore_shortfall(shell, shortfall, skips);
   if (code != ExitCode::ok && !has_work) return code;
   Json result = {{"created", report.created}, {"changed", report.changed}, {"deleted", report.deleted}};
   if (has_work) result["acls"] = report.acls;
+  if (!policy.repairs && !plan.recreated.empty()) result["recreated"] = plan.recreated.size();
+  if (shortfall.nodes > 0) result["skipped"] = shortfall.nodes;
   if (const size_t held = plan.count(tree::Skip::Reason::held); held > 0) result["held"] = held;
   const std::string summary = fmt::format("{} created, {} changed, {} deleted; {} ACLs changed",
                                           report.created, report.changed, report.deleted, report.acls);
