@@ -10,6 +10,9 @@ target_link_libraries(paddock_python PRIVATE paddock_shared Threads::Threads)
 target_link_options(paddock_python PRIVATE "LINKER:--version-script=${exports}" LINKER:-z,nodelete)
 set_target_properties(paddock_python PROPERTIES LIBRARY_OUTPUT_DIRECTORY "${package}" LINK_DEPENDS "${exports}"
   UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0 CXX_EXTENSIONS OFF)
+if(DEFINED PADDOCK_UNITY)
+  set_target_properties(paddock_python PROPERTIES UNITY_BUILD ${PADDOCK_UNITY})
+endif()
 
 file(MAKE_DIRECTORY "${package}")
 file(GLOB modules CONFIGURE_DEPENDS paddock/*.py paddock/py.typed)

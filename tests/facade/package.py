@@ -13,7 +13,7 @@ from pathlib import Path
 
 sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in (".", "recipes")]
 import curator
-from harness import cases
+from harness import CMAKE_GENERATOR, cases
 from harness.agent import Agent
 from harness.keys import Keys
 from harness.servers import free_port
@@ -152,7 +152,7 @@ class Package(InstalledCase):
         (self.directory / "app.cpp").write_text(SHORTEST)
         (self.directory / "CMakeLists.txt").write_text("cmake_minimum_required(VERSION 3.25)\nproject(app CXX)\nfind_package(paddock REQUIRED)\n"
                                                        "add_executable(app app.cpp)\ntarget_link_libraries(app PRIVATE paddock::paddock)\n")
-        run(cases.options.cmake, "-G", "Ninja", "-S", self.directory, "-B", self.directory / "build", f"-DCMAKE_PREFIX_PATH={self.prefix}",
+        run(cases.options.cmake, CMAKE_GENERATOR, "-S", self.directory, "-B", self.directory / "build", f"-DCMAKE_PREFIX_PATH={self.prefix}",
             f"-DCMAKE_CXX_COMPILER={cases.options.compiler}", "-DCMAKE_DISABLE_FIND_PACKAGE_Boost=ON", "-DCMAKE_DISABLE_FIND_PACKAGE_fmt=ON")
         run(cases.options.cmake, "--build", self.directory / "build")
 

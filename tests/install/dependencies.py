@@ -7,7 +7,7 @@ from pathlib import Path
 from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from harness import cases
+from harness import CMAKE_GENERATOR, cases
 from harness.servers import free_port
 
 TOP = Path(__file__).resolve().parents[2]
@@ -35,7 +35,7 @@ class Dependencies(cases.ServerCase):
     def configure(self, *options):
         """Returns what CMake prints before its only error, and that error."""
         (self.directory / "CMakeLists.txt").write_text(PROJECT)
-        output = run(cases.options.cmake, "-S", self.directory, "-B", self.directory / "build", "-G", "Ninja",
+        output = run(cases.options.cmake, "-S", self.directory, "-B", self.directory / "build", CMAKE_GENERATOR,
                      f"-DCMAKE_CXX_COMPILER={cases.options.compiler}", *options).stdout
         self.assertEqual(output.count("CMake Error"), 1, output)
         return output.split("CMake Error")

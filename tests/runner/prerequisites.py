@@ -3,7 +3,11 @@
 CMake lists the commands in prerequisites.tsv (paddock_prerequisite). They run one at a time and at the lowest priority, so they
 use the processors while other tests wait for timers and disks. A test whose prerequisite has failed never runs a stale program.
 """
+import contextlib
+import os
+import signal
 import subprocess
+import threading
 from concurrent.futures import ThreadPoolExecutor
 
 from ctest import TOP
@@ -35,12 +39,14 @@ def joined(names, commands):
 
 
 class Prerequisites:
-    """Starts the builds for `batches`, lists of tests in the order of their runs. Leaving the context drops the remaining builds."""
+    """Starts the builds for `batches`, lists of tests in the order of their runs. Leaving the context ends the builds."""
 
     def __init__(self, directory, batches):
         self.log = directory / "prerequisites.log"
         self.log.write_text("")
         self.pool = ThreadPoolExecutor(1)
+        self.lock = threading.Lock()  # guards the next two
+        self.running, self.is_stopped = None, False
         self.builds = {}  # test -> its (command, future) pairs
         commands = read_commands(directory)
         for batch in batches:
@@ -53,7 +59,11 @@ class Prerequisites:
         return self
 
     def __exit__(self, *_):
-        self.pool.shutdown(cancel_futures=True)  # Ctrl-C has also reached the running build
+        with self.lock, contextlib.suppress(ProcessLookupError):
+            self.is_stopped = True
+            if self.running and self.running.returncode is None:
+                os.killpg(self.running.pid, signal.SIGTERM)
+        self.pool.shutdown(cancel_futures=True)
 
     def __contains__(self, name):
         return name in self.builds
@@ -63,11 +73,15 @@ class Prerequisites:
         with self.log.open("a+", errors="replace") as log:
             print("==", *command, file=log, flush=True)
             start = log.tell()
-            code = subprocess.run(["nice", "-n", "19", *command], cwd=TOP, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                                  check=False).returncode
+            with self.lock:
+                if self.is_stopped:
+                    return -signal.SIGTERM, []
+                self.running = subprocess.Popen(["nice", "-n", "19", *command], cwd=TOP, stdin=subprocess.DEVNULL, stdout=log,
+                                                stderr=log, process_group=0)
+            code = self.running.wait()
             log.seek(start)
             lines = log.read().splitlines()[-LINES_SHOWN:]
-        if code not in (0, EXIT_SKIPPED):
+        if code not in (0, EXIT_SKIPPED) and not self.is_stopped:
             print("\n".join([f"{' '.join(command)} has exited with {code}:", *lines]), flush=True)
         return code, lines
 

@@ -2,6 +2,7 @@
 import argparse
 import json
 import os
+import signal
 import subprocess
 import sys
 import time
@@ -13,6 +14,8 @@ from results import Result, Results
 STAGES = [preset["name"] for preset in json.loads((TOP / "CMakePresets.json").read_text())["testPresets"]
           if not preset.get("hidden")]
 CI_STAGES = ("quick", "long", "asan", "lint")
+# These options of ctest would change the choice of tests a second time, or hide their results.
+UNSUPPORTED = {"-I", "--tests-information", "-U", "--union", "-Q", "--quiet", "--print-labels"}
 # Relative to the build directory.
 QUICK_RESULTS, ALL_RESULTS = "results/quick.json", "results/all.json"
 
@@ -63,14 +66,14 @@ def run_tests(names, results, directory=BUILD, ctest_options=()):
     return results
 
 
-def run_quick(directory=BUILD):
+def run_quick(commit, directory=BUILD):
     """Leaves its results for run_ci()."""
-    return run_tests(in_stages(["quick"], tests(directory)), Results(directory / QUICK_RESULTS), directory)
+    return run_tests(in_stages(["quick"], tests(directory)), Results(directory / QUICK_RESULTS, commit), directory)
 
 
-def run_ci(directory=BUILD):
+def run_ci(commit, directory=BUILD):
     """Runs the rest of CI's stages. The verdict includes the last run of the quick tests."""
-    results, entries = Results(), tests(directory)
+    results, entries = Results(commit=commit), tests(directory)
     results.by_test = Results(directory / QUICK_RESULTS).by_test
     results.require(in_stages(CI_STAGES[:1], entries))
     return run_tests(in_stages(CI_STAGES[1:], entries), results, directory)
@@ -80,8 +83,9 @@ def run_release_check(commit, stages=STAGES, selection=(), directory=BUILD):
     """Runs each test of `stages` that has not passed. The tests that ctest's arguments `selection` choose run in any case."""
     results, entries = Results(directory / ALL_RESULTS, commit), tests(directory)
     results.keep_only(entries)  # no run would replace the failure of a deleted test, or of ctest itself
-    names = in_stages(stages, tests(directory, selection))
-    remaining = [name for name in names if selection or not results.is_done(name)]
+    selected = tests(directory, selection)
+    names = in_stages(stages, selected)
+    remaining = [name for name in names if len(selected) < len(entries) or not results.is_done(name)]
     if len(remaining) < len(names):
         print(f"resuming: {len(names) - len(remaining)} of {len(names)} tests have passed; --restart runs them again", flush=True)
     run_tests(remaining, results, directory, selection)
@@ -112,6 +116,8 @@ def parse(arguments):
         parser.error("--restart needs --all")
     if options.ci and len(arguments) > 1:
         parser.error("--ci takes no other argument")
+    if unsupported := UNSUPPORTED.intersection(selection):
+        parser.error(f"{unsupported.pop()} works only with ctest itself: ctest --test-dir build ...")
     return options, selection
 
 
@@ -119,7 +125,7 @@ def run(arguments):
     options, selection = parse(arguments)
     if not arguments:
         (BUILD / QUICK_RESULTS).unlink(missing_ok=True)
-        return run_quick() if build("quick_programs") else failure("build", "Failed")
+        return run_quick(current_commit()) if build("quick_programs") else failure("build", "Failed")
     if options.ci and not (BUILD / QUICK_RESULTS).exists():
         return failure("quick", "did not run; run scripts/test first")
     if not build():
@@ -130,13 +136,15 @@ def run(arguments):
         sys.exit(subprocess.run(["ctest", "--test-dir", BUILD, *selection, *named(names)], check=False).returncode)
     if not names:
         return failure("ctest", "no test matches; scripts/test -N lists all")
+    if not (options.all or options.ci or options.stage) and len(names) == len(tests()):  # ctest ignores a mistyped argument
+        return failure("ctest", f"{' '.join(selection)} selects every test; add -R NAME, --stage NAME or --all")
     # The installation may upgrade the C library, after which a build would compile everything again. So it comes second.
     if set(names) - set(in_stages(["quick"], tests())):
         subprocess.run([TOP / "scripts/install-dependencies", "test"], check=True)
     if options.ci or options.all:
         os.environ["PADDOCK_STRICT"] = "ON"
     if options.ci:
-        return run_ci()
+        return run_ci(current_commit())
     if options.restart:
         (BUILD / ALL_RESULTS).unlink(missing_ok=True)
     if options.all:
@@ -151,6 +159,7 @@ def conclude(results):
 
 
 if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the builds in the background end too
     try:
         sys.exit(conclude(run(sys.argv[1:])))
     except KeyboardInterrupt:

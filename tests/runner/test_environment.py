@@ -44,6 +44,9 @@ class CleanEnvironment(unittest.TestCase):
         self.assertNotIn("PADDOCK_OUTPUT", restored)
         self.assertEqual(self.variables("PIP_INDEX_URL=the test's", ONLINE)["PIP_INDEX_URL"], "the test's")
 
+    def test_a_download_needs_no_search_path(self):
+        self.run_test("PATH=/nonexistent", ONLINE, "/bin/true")
+
     def test_fetch_peer_downloads_through_the_users_proxy(self):
         (self.root / "npm").write_text('#!/bin/sh\necho "through $http_proxy"\n')
         (self.root / "npm").chmod(0o755)

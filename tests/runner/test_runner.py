@@ -19,6 +19,7 @@ import promises
 import run
 import selection
 from ctest import TOP, Ctest, only_started_slowly, tests
+from prerequisites import Prerequisites
 from results import Results
 from skips import AllowedSkips, skipped_cases
 
@@ -248,7 +249,8 @@ class Resuming(SuiteCase):
         for name, stage in (("first", "quick"), ("second", "long"), ("third", "faults")):
             self.add(name, stage=stage)
         for choice, expected in (({"stages": ["long"]}, ["second"]), ({"stages": ["long", "faults"]}, ["third"]),
-                                 ({"selection": ["-R", "third"]}, ["third"]), ({}, ["first"]), ({}, ["first", "second", "third"])):
+                                 ({"selection": ["-R", "third"]}, ["third"]), ({"selection": ["-j1"]}, ["first"]),
+                                 ({}, ["first", "second", "third"])):
             self.assertEqual(self.check(**choice).failures(), {})
             self.assertEqual(self.started(), expected)
 
@@ -263,13 +265,14 @@ class Resuming(SuiteCase):
 class Stages(SuiteCase):
     def test_ci_runs_its_own_stages_and_needs_a_result_of_every_quick_test(self):
         self.add("recorded")
-        run.run_quick(self.build)
+        run.run_quick("old", self.build)
         for name, stage in (("forgotten", "quick"), ("slow", "long"), ("linter", "lint"), ("released", "package")):
             self.add(name, stage=stage)
-        results = run.run_ci(self.build)
+        results = run.run_ci("new", self.build)
         self.assertEqual(self.started(), ["linter", "recorded", "slow"])
         self.assertEqual(results.failures(), {"forgotten": "did not run"})
         self.assert_counts(results, "3 passed, 1 failed")
+        self.assertIn("old: recorded", results.summary())
 
     def run_with(self, prerequisites):
         """`prerequisites`: {test: (shell script, its arguments...)}. The scripts run in the build directory."""
@@ -282,6 +285,14 @@ class Stages(SuiteCase):
         self.add("earlier", "echo >meeting", "TIMEOUT 120")
         self.add("later", "test -e built", stage="asan")
         self.assert_counts(self.run_with({"later": ["timeout 120 cat meeting && touch built"]}), "2 passed, 0 failed")
+
+    def test_an_interruption_ends_the_running_build_and_starts_no_other(self):
+        os.mkfifo(self.build / "running")
+        self.write("prerequisites.tsv", f"a\tsh\t-c\tsleep 600 >'{self.build}/running' & wait\nb\ttouch\t{self.build}/second\n")
+        with Prerequisites(self.build, [["a", "b"]]):
+            running = self.enterContext(open(self.build / "running"))
+        self.assertTrue(select.select([running], [], [], 60)[0], "the build's child is still running")
+        self.assertFalse((self.build / "second").exists())
 
     def test_the_targets_of_one_build_are_built_together(self):
         for name in ("a", "b"):

@@ -107,7 +107,7 @@ paddock_wrong_arrow(client_to_server client/session server/zab/engine.h)
 # Linking the module `client` exposes every directory below it, so the compiler cannot check these.
 foreach(module cli tree)
   paddock_add_test(NAME wrong_arrow_${module}_to_shell WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}/client/${module}"
-    COMMAND sh -c "grep -rnE '^#include .client/(shell|tools|bench|agent)/' .\ntest $? -eq 1")
+    COMMAND sh -c "grep -rnE '^#include .client/(shell|tools|bench|agent)/' . && exit 1 || test $? -eq 1")
   set_tests_properties(wrong_arrow_${module}_to_shell PROPERTIES LABELS unit)
 endforeach()
 paddock_wrong_arrow(shell_to_inspect client/shell server/inspect/log_walk.h)
