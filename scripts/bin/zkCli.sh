@@ -2,6 +2,10 @@
 # zkCli.sh [-server HOST:PORT[,...]] [COMMAND...]: Paddock's shell under the name of ZooKeeper's.
 # It accepts only the paths that ZooKeeper's accepts. From CLIENT_JVMFLAGS and JVMFLAGS it applies the -D options for
 # TLS (zookeeper.client.secure, zookeeper.ssl.*), for SASL (java.security.*, zookeeper.sasl.*) and jute.maxbuffer.
+
+# `sh zkCli.sh` may start another shell, such as dash.
+[ -n "${BASH_VERSION-}" ] || exec bash "$0" "$@"
+
 . "$(dirname "$(readlink -f "$0")")/zkEnv.sh"
 paddock=$(paddock_program paddock) || exit 1
 

@@ -2,6 +2,10 @@
 # zkServer-initialize.sh [--configfile=FILE] [--myid=N] [--force]: makes the folders of a new server, its myid, and the file
 # `initialize`, with which it may begin a history though not every other server is there. As ZooKeeper's script does.
 # --force puts old data aside instead of deleting it.
+
+# `sh zkServer-initialize.sh` may start another shell, such as dash.
+[ -n "${BASH_VERSION-}" ] || exec bash "$0" "$@"
+
 . "$(dirname "$(readlink -f "$0")")/zkEnv.sh"
 
 usage() {

@@ -4,6 +4,9 @@
 # Arguments, variables, files, exit codes and the lines that others look for are those of ZooKeeper's. Of JVMFLAGS and
 # SERVER_JVMFLAGS the -D options count.
 
+# `sh zkServer.sh` may start another shell, such as dash.
+[ -n "${BASH_VERSION-}" ] || exec bash "$0" "$@"
+
 # In the container image, every start passes through the entry point, which finds the data and writes zoo.cfg.
 if [[ $(readlink -f "$0") == /usr/share/paddock/bin/* && -f /usr/share/paddock/image/docker-entrypoint.sh &&
   -z $PADDOCK_START_READY && " $* " =~ \ (start|start-foreground|restart)\  ]]; then

@@ -81,6 +81,16 @@ class Tolerance(ScriptCase):
         for line in ("addWatch /a more", "mirror /a /b /c"):
             self.assertEqual(self.zkcli(*line.split())[0], 2, line)
 
+    def test_the_scripts_also_run_with_sh(self):
+        def run(script, *words):
+            done = subprocess.run(["sh", f"bin/{script}", *words], text=True, capture_output=True, check=False,
+                                  timeout=PATIENCE_S, cwd=self.directory, env=self.environment)
+            return done.returncode, done.stdout, done.stderr
+        self.assertEqual(run("zkCli.sh", "-server", self.address, "create", "/a b"), (0, "Created /a b\n", ""))
+        (self.directory / "bin" / "paddockd").symlink_to(Path(cases.options.server).resolve())
+        for script in ("zkServer.sh", "zkServer-initialize.sh"):
+            self.assertRegex("".join(run(script, "--help")[1:]), "(?im)^usage: ")
+
     def test_paddock_and_stop_tolerate_nothing(self):
         for run in (self.run_shell, lambda **more: self.zkcli("--stop", **more)):
             self.assertEqual(run(text="get /none\nls /\n")[0], 1)
