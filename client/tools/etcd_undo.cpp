@@ -314,12 +314,21 @@ class PrefixRestore {
     if (code != ExitCode::ok) {
       shell_.complain(
           fmt::format("The restore is not finished: at least {}. To finish it, run the command again{}",
-                      counts, shell::is_from_file(arguments_) ? "" : " with --at " + point_));
+                      counts, same_point()));
       return code;
     }
     shell_.complain(fmt::format("The keys were at revision {} before the restore", previous_revision_));
-    return report(counts + (skipped_ > 0 ? fmt::format("; {} skipped", skipped_) : ""), done_, true);
+    if (changed_meanwhile_ > 0) {
+      code = shell_.fail(ExitCode::refused,
+                         fmt::format("The restore is incomplete: clients have changed {} of the keys. Stop "
+                                     "those clients, and run the command again{}",
+                                     changed_meanwhile_, same_point()));
+    }
+    report(counts + (skipped_ > 0 ? fmt::format("; {} skipped", skipped_) : ""), done_, true);
+    return code;
   }
+
+  std::string same_point() const { return shell::is_from_file(arguments_) ? "" : " with --at " + point_; }
 
   size_t batch_size(size_t first) const {
     int64_t room = std::min(kUndoBatchBytes, link_.status().max_write_bytes) - steps_[first].bytes();
@@ -343,6 +352,7 @@ class PrefixRestore {
     for (size_t i = 0; i < count; ++i) {
       const KeyStep& step = steps_[first + i];
       const int32_t result = link_.reply().results.items[i];
+      if (result != UndoReply::done && result != UndoReply::lease_ended) ++changed_meanwhile_;
       if (result == UndoReply::done) {
         ++done_[step.kind];
       } else if (++skipped_ <= kKeysShown || arguments_.has(kAllStepsFlag.name)) {
@@ -381,6 +391,7 @@ class PrefixRestore {
   StepCounts planned_{};
   StepCounts done_{};
   size_t skipped_ = 0;
+  size_t changed_meanwhile_ = 0;  // the others were skipped for an ended lease, which is no failure
   int64_t previous_revision_ = 0;
 };
 

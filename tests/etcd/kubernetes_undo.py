@@ -3,6 +3,7 @@
 
   kubernetes_undo.py SERVER --shell PROGRAM [--directory DIR]
 """
+import subprocess
 import sys
 import time
 from pathlib import Path
@@ -43,7 +44,11 @@ class Undone(kube.Kubernetes):
             cluster.wait_for("the deletion", lambda: not api.call("GET", LISTS[1])["items"])
             if source[0] == "--from":
                 cluster.gateway().compact(cluster.gateway().put("compact_rev_key"))
-            run(*paddock, "etcd", "restore", "--prefix", "/registry/", "--yes", *source)
+            done = subprocess.run([*paddock, "etcd", "restore", "--prefix", "/registry/", "--yes", *source],
+                                  capture_output=True, text=True, timeout=300, check=False)
+            # At any moment, the API server may create its own objects again, such as the default namespace.
+            self.assertEqual(done.returncode, int("has changed meanwhile" in done.stderr), done.stderr)
+            self.assertRegex(done.stdout, r"^\d+ created, ")
             cluster.wait_for("the restored objects", lambda: self.objects(api) == before, 120, pause_s=0.5)
             self.assert_conflict(api, "configmaps", "item-000")
         api.create(CONFIGMAPS, "afterwards")

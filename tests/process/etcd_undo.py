@@ -134,12 +134,23 @@ class Revisions(UndoCase):
             last = client.put(f"/a/{key}", "meanwhile")
         client.call("lease/revoke", {"ID": lease})
         client.compact(last)
-        shown = self.answer_yes(command)
+        shown = self.answer_yes(command, code=1)
+        self.assertIn("clients have changed 3 of the keys", shown)
         self.assertIn("/a/newer has changed meanwhile", shown)
         self.assertIn("/a/leased is left alone", shown)
         self.assertIn("1 created, 0 changed, 0 deleted; 4 skipped", shown)
         self.assertEqual(client.items("/a/"), {"/a/quiet": "old"} | {
             f"/a/{key}": "meanwhile" for key in ("created", "changed", "newer", "unseen")})
+
+    def test_leased_keys_that_are_left_alone_are_no_failure(self):
+        client, = self.start()
+        lease = client.grant(600)
+        then = client.put("/a/leased", "old", lease=lease)
+        client.delete("/a/leased")
+        self.assertIn("1 left alone", self.undo("/a/", "--at", then))
+        command = self.asking("--prefix", "/a/", "--at", then, "--include-held")
+        client.call("lease/revoke", {"ID": lease})
+        self.assertIn("its lease has ended meanwhile", self.answer_yes(command))
 
     def test_binary_keys_and_the_largest_values_return_under_any_limit_on_operations(self):
         client, = self.start(settings={"paddock.etcd.maxTxnOps": 1})
