@@ -23,8 +23,10 @@ bool is_left_alone_by_restores(Skip::Reason reason) {
 
 }  // namespace
 
-Shortfall shortfall_of(const std::vector<Skip>& skips, const Policy& policy) {
+Shortfall shortfall_of(const std::vector<Skip>& skips, const Policy& policy,
+                       const std::vector<Counter>& short_counters) {
   std::unordered_set<std::string_view> paths;
+  for (const Counter& counter : short_counters) paths.insert(counter.path);
   bool lacks_permission = false;
   for (const Skip& skip : skips) {
     if (policy.is_restore && is_left_alone_by_restores(skip.reason)) continue;

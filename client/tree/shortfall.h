@@ -14,7 +14,8 @@ struct Shortfall {
   bool lacks_permission = false;
 };
 
-// `skips` are those of the plan and of the writer.
-Shortfall shortfall_of(const std::vector<Skip>& skips, const Policy& policy);
+// `skips` are those of the plan and of the writer. A node whose counter has stayed short counts too.
+Shortfall shortfall_of(const std::vector<Skip>& skips, const Policy& policy,
+                       const std::vector<Counter>& short_counters = {});
 
 }  // namespace paddock::client::tree

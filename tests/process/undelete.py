@@ -15,6 +15,7 @@ from harness import cases
 from harness.ensemble import Ensemble
 from harness.jute import Writer
 from harness.servers import free_port
+from harness.snapshot import write_snapshot
 from harness.wire import Session, create_body, path_body
 
 SESSION_MS = 600000  # the sessions of the tests send no pings
@@ -74,6 +75,16 @@ class Moment(UndeleteCase):
         self.assertRegex(self.messages, r"(?s)before 13 deletions.*/app exists")
         self.paddock("restore", "--missing", "--yes", "/typo", code=1)
         self.assertIn("has no deletion of /typo", self.messages)
+
+    def test_a_counter_that_is_too_far_behind_fails_the_restore(self):
+        self.server.kill()
+        write_snapshot(self.directory / "busy", {"/queue": 30_000_000})
+        self.server = self.make_server(SETTINGS | {"dataDir": self.directory / "busy"}).start()
+        job = self.paddock("create", "-s", "/queue/job-", "x").split()[1]
+        self.paddock("deleteall", "/queue")
+        self.assertEqual(json.loads(self.paddock("-o", "json", "restore", "--missing", "--yes", "/queue", code=1))["skipped"], 1)
+        self.assertIn("/queue: new sequential nodes there may get numbers below 0030000001", self.messages)
+        self.assertEqual(self.paddock("get", job), "x\n")
 
     def test_an_earlier_deletion_of_more_nodes_is_named_with_its_point(self):
         tree = self.export("/app")

@@ -172,7 +172,7 @@ void show_recreated_parents(Shell& shell, const Arguments& arguments, const Subt
 }
 
 ExitCode show_restore_shortfall(Shell& shell, const tree::Shortfall& shortfall,
-                                const std::vector<tree::Skip>& skips) {
+                                const std::vector<tree::Skip>& skips, bool has_short_counters) {
   if (shortfall.nodes == 0) return ExitCode::ok;
   const auto has = [&](tree::Skip::Reason reason) {
     return std::ranges::count(skips, reason, &tree::Skip::reason) > 0;
@@ -184,6 +184,8 @@ ExitCode show_restore_shortfall(Shell& shell, const tree::Shortfall& shortfall,
     message += ". Stop the clients that change these nodes, and repeat it";
   if (has(tree::Skip::Reason::purged))
     message += ". Write purged values with create or set, or restore them from a backup";
+  if (has_short_counters)
+    message += ". Only a restore of the whole tree can set a counter that is so far behind";
   return shell.fail(exit_code_after(shortfall), message);
 }
 
@@ -218,9 +220,9 @@ ExitCode restore_subtree(Shell& shell, const Arguments& arguments, const Subtree
   if (const ExitCode code = show_subtree_problems(shell, report, restore.at); report.error) return code;
   std::vector<tree::Skip> skips = plan.skips;
   skips.insert(skips.end(), report.skips.begin(), report.skips.end());
-  const tree::Shortfall shortfall = tree::shortfall_of(skips, policy);
+  const tree::Shortfall shortfall = tree::shortfall_of(skips, policy, report.short_counters);
   if (!policy.repairs) show_recreated_parents(shell, arguments, restore, plan.recreated);
-  const ExitCode code = show_restore_shortfall(shell, shortfall, skips);
+  const ExitCode code = show_restore_shortfall(shell, shortfall, skips, !report.short_counters.empty());
   if (code != ExitCode::ok && !has_work) return code;
   Json result = {{"created", report.created}, {"changed", report.changed}, {"deleted", report.deleted}};
   if (has_work) result["acls"] = report.acls;
