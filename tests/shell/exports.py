@@ -125,6 +125,24 @@ class Interruptions(ExportCase):
         self.owner("mirror", "/", "dir:all")
         self.owner("diff", "dir:all/app", "/app")
 
+    def test_a_linked_directory_is_not_taken_for_a_missing_one(self):
+        (self.directory / "map/..data/nested").mkdir(parents=True)
+        for name in ("nested/inner", "plain"):
+            (self.directory / "map/..data" / name).write_text("x")
+            (self.directory / "map" / name.split("/")[0]).symlink_to("..data/" + name.split("/")[0])
+        for words in (("cp", "-r", "dir:map", "/new"), ("mirror", "dir:map", "/new"), ("diff", "dir:map", "/new"),
+                      ("diff", "/new", "dir:map"), ("mirror", "dir:map", "json:f"), ("mirror", "dir:map", "dir:d")):
+            self.assertIn("map/nested is left out", self.owner(*words, code=1))
+        self.assertEqual(set(self.trees.read("/new")), {"", "/plain"})
+        self.assertFalse((self.directory / "f").exists())
+        self.assertIn("incomplete export", self.owner("mirror", "dir:d", "/new", code=1))
+        self.owner("cp", "dir:map", "/single")
+        subprocess.run(["cp", "-rL", "map", "followed"], cwd=self.directory, check=True)
+        self.owner("mirror", "dir:followed", "/new")
+        self.assertEqual(set(self.trees.read("/new")), {"", "/plain", "/nested", "/nested/inner"})
+        self.trees.put("/new/other", {"": b""})
+        self.assertEqual(self.run_shell("diff", "dir:map", "/new")[:2], (1, "++ /other\n"))
+
     def test_an_export_does_not_clear_the_mark_of_one_that_is_running(self):
         (self.directory / "saved").mkdir()
         with (self.directory / "saved" / MARK).open("w") as running:
@@ -187,6 +205,15 @@ class Acls(ExportCase):
         (self.directory / "new/.acl").write_text('[{"path":"","data":"paddock-acl-format 3"}]')
         self.assertIn("newer format", self.owner("cp", "-r", "-a", "dir:new", "/copy", code=1))
         self.owner("cp", "-r", "dir:new", "/copy")
+
+    def test_an_export_does_not_leave_outdated_an_acl_file_that_it_cannot_read(self):
+        self.trees.put("/app", {"": SECRET})
+        (self.directory / "saved").mkdir()
+        (self.directory / "saved/.acl").write_text('[{"path":"","data":"paddock-acl-format 3"}]')
+        self.assertIn("mirror -a", self.owner("mirror", "/app", "dir:saved", code=1))
+        self.assertEqual(os.listdir(self.directory / "saved"), [".acl"])
+        self.owner("mirror", "-a", "/app", "dir:saved")
+        self.owner("diff", "-a", "/app", "dir:saved")
 
     def test_a_mirror_without_acls_leaves_no_outdated_entry(self):
         self.trees.put("/app", {"": Node(b"", READABLE), "/db": b"public", "/gone": b""})

@@ -83,9 +83,9 @@ class Rules(TreeCase):
         self.out(*OWNER, "cp", "-r", "-a", "/t", "dir:saved")
         (self.directory / "links").mkdir()
         (self.directory / "links" / "a").symlink_to("../saved")
-        for source in ("dir:links", "/s"):
+        for source, code in (("dir:links", 1), ("/s", 0)):
             self.assert_exits(1, (*OWNER, "mirror", source, "/t"), "/t/a is not deleted")
-            self.assert_exits(0, ("mirror", "-a", source, "dir:saved"), "saved/a is not deleted")
+            self.assert_exits(code, ("mirror", "-a", source, "dir:saved"), "saved/a is not deleted")
         self.assertIn("/a/b", self.trees.read("/t"))
         self.out(*OWNER, "diff", "-a", "dir:saved", "/t")
 

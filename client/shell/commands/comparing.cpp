@@ -8,13 +8,15 @@
 #include "client/shell/trees/subtree.h"
 #include "client/shell/trees/zk_past.h"
 #include "client/tree/plan.h"
+#include "protocol/base/paths.h"
 
 namespace paddock::client::shell {
 namespace {
 
 constexpr FlagSpec kVersionsFlag{"--versions", "", "also compare the versions and sequence counters"};
 
-ExitCode read_tree(Shell& shell, const Arguments& arguments, const Place& place, const tree::Take& take) {
+ExitCode read_tree(Shell& shell, const Arguments& arguments, const Place& place, const tree::Take& take,
+                   std::vector<std::string>* unread = nullptr) {
   Endpoint end(shell, place);
   if (const ExitCode code = end.open(); code != ExitCode::ok) return code;
   if (arguments.has(kVersionsFlag.name) && place.kind != Place::Kind::snapshot &&
@@ -23,7 +25,7 @@ ExitCode read_tree(Shell& shell, const Arguments& arguments, const Place& place,
       return shell.wrong_usage("diff: --versions needs two servers, because files have no versions");
     if (const ExitCode code = end.probe_counters(); code != ExitCode::ok) return code;
   }
-  return report_error(shell, end.source({.acls = arguments.has("-a")})(take));
+  return report_error(shell, end.source({.acls = arguments.has("-a"), .unread = unread})(take));
 }
 
 ExitCode read_past(Shell& shell, const Arguments& arguments, const Place& place, const tree::Take& take) {
@@ -135,25 +137,32 @@ ExitCode diff(Shell& shell, const Arguments& arguments) {
   const tree::Aspects aspects{.acls = arguments.has("-a"), .versions = arguments.has(kVersionsFlag.name)};
   tree::PackedNodes nodes;
   AclGaps gaps;
-  ExitCode code = (is_past ? read_past : read_tree)(shell, arguments, *left, [&](tree::Node&& node) {
+  std::vector<std::string> unread;
+  const tree::Take add_left = [&](tree::Node&& node) {
     node.has_stat = aspects.versions;
     if (node.state == tree::State::omitted) return tree::Error();
     nodes.add(node);
     if (aspects.acls) gaps.add_left(node);
     return tree::Error();
-  });
+  };
+  ExitCode code = is_past ? read_past(shell, arguments, *left, add_left)
+                          : read_tree(shell, arguments, *left, add_left, &unread);
   if (code != ExitCode::ok) return code;
   const tree::Source other = [&](const tree::Take& take) {
-    return reported(read_tree(shell, arguments, *right, [&](tree::Node&& node) {
+    const tree::Take add_right = [&](tree::Node&& node) {
       if (aspects.acls && node.state != tree::State::omitted) gaps.add_right(node, nodes);
       return take(std::move(node));
-    }));
+    };
+    return reported(read_tree(shell, arguments, *right, add_right, &unread));
   };
   const tree::Error error = tree::compare(nodes, other, aspects, [&](const tree::Step& step) {
+    if (std::ranges::any_of(unread, [&](const std::string& top) { return is_at_or_below(step.path(), top); }))
+      return;
     show_difference(shell, step);
     code = ExitCode::refused;
   });
   if (error) return report_error(shell, error);
+  if (!unread.empty()) code = shell.fail(ExitCode::refused, "The comparison is incomplete");
   const ExitCode compared = gaps.report(shell);
   return compared == ExitCode::ok ? code : compared;
 }

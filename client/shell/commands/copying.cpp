@@ -107,8 +107,9 @@ tree::Report export_tree(Shell& shell, const tree::Source& source, const Place& 
   return report;
 }
 
-// Names each skip, and the ways out.
-ExitCode show_copy_skips(Shell& shell, const std::vector<tree::Skip>& skips, const tree::Policy& policy) {
+// Names each skip, and the ways out. It then adds the `unread` paths, which the source has already named.
+ExitCode show_copy_skips(Shell& shell, std::vector<tree::Skip>& skips, const std::vector<std::string>& unread,
+                         const tree::Policy& policy) {
   using Why = tree::Skip::Reason;
   show_skips(shell, skips);
   const auto has = [&](Why reason) { return std::ranges::count(skips, reason, &tree::Skip::reason) > 0; };
@@ -120,6 +121,11 @@ ExitCode show_copy_skips(Shell& shell, const std::vector<tree::Skip>& skips, con
     shell.complain("Stop the clients that use these nodes, and run the command again");
   if (has(Why::omitted) || has(Why::system))
     shell.complain("To change a node that the source omits or that the servers own, name it directly");
+  for (const std::string& relative : unread) {
+    std::string path = tree::path_in(policy.root, relative);
+    if (std::ranges::count(skips, path, &tree::Skip::path) == 0)
+      skips.push_back({Why::omitted, std::move(path)});
+  }
   const tree::Shortfall shortfall = tree::shortfall_of(skips, policy);
   const ExitCode code = exit_code_after(shortfall);
   if (code != ExitCode::refused) return code;
@@ -137,6 +143,9 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
     return shell.wrong_usage(kOverlap);
   SourceOptions options{.recursive = recursive, .acls = policy.acls, .prefers_acls = true};
   options.rules.for_server = is_node(to);
+  // An export fails instead, because it would later load as a whole one.
+  std::vector<std::string> unread;
+  if (is_node(to)) options.unread = &unread;
   // A mirror would delete a parent that the file lacks.
   if (is_node(to) && !policy.deletes) {
     options.rules.destination_has = [&](const std::string& path) {
@@ -186,7 +195,7 @@ ExitCode copy(Shell& shell, const Place& from, const Place& to, bool recursive, 
     shell.complain("Warning: the source has no ACL for " + report.inherited.text() +
                    ", so the parent's ACL was used. Check it with getAcl");
   }
-  const ExitCode code = show_copy_skips(shell, report.skips, policy);
+  const ExitCode code = show_copy_skips(shell, report.skips, unread, policy);
   if (report.closed.count > 0)
     shell.complain("A temporary ACL remains on " + report.closed.text() + ". mirror -a replaces it");
   if (report.error) return report_error(shell, report.error);

@@ -125,6 +125,7 @@ tree::Error DirectorySource::read_node(const fs::path& file, const std::string& 
   // A link to a folder may lead back to where we are.
   if (folder && !path.empty() && fs::is_symlink(file, err)) {
     shell_.complain(file.string() + " is left out: it is a link to a directory");
+    links_.push_back(path);
     return take({.path = path, .state = tree::State::omitted});
   }
   if (const Status complete = folder ? IncompleteMark::check(file) : ok_status(); !complete)
@@ -225,9 +226,11 @@ ExitCode DirectorySink::begin() {
   }
   if (!options_.overwrite && fs::exists(folder_, err) && !fs::is_empty(folder_, err))
     return shell_.fail(ExitCode::refused, fmt::format("{} already exists (--overwrite)", folder_.string()));
-  // Only a mirror replaces every entry, and so can do without the old ones.
-  const Status loaded = acls_.load();
-  if (!loaded && options_.acl && !options_.delete_rest) return report(loaded);
+  // Only mirror -a replaces every entry, and so can do without the old ones.
+  if (const Status loaded = acls_.load(); !loaded && !(options_.acl && options_.delete_rest)) {
+    return shell_.fail(ExitCode::refused,
+                       loaded.fault().message + ". To replace that file, export with mirror -a");
+  }
   records_acls_ = options_.acl || acls_.is_loaded();
   return is_incomplete ? mark() : ExitCode::ok;
 }

@@ -33,6 +33,8 @@ class DirectorySource {
   DirectorySource(Shell& shell, std::string folder, bool acl = false, bool prefers_acl = false)
       : shell_(shell), folder_(std::move(folder)), acl_(acl), prefers_acl_(prefers_acl), acls_(folder_) {}
   tree::Error operator()(const tree::Take& take);
+  // The paths of the links to directories, which it has named, and delivered as omitted nodes.
+  const std::vector<std::string>& links() const { return links_; }
 
  private:
   tree::Error read_node(const std::filesystem::path& file, const std::string& path, const tree::Take& take);
@@ -45,6 +47,7 @@ class DirectorySource {
   const bool prefers_acl_;
   DirectoryAcls acls_;
   PathList open_by_omission_;
+  std::vector<std::string> links_;
 };
 
 struct DirectorySinkOptions {

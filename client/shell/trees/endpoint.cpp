@@ -53,7 +53,7 @@ tree::Source Endpoint::source(const SourceOptions& options) {
       return json_source(place_.path, rules);
     }
     case Place::Kind::directory:
-      return DirectorySource(shell_, place_.path, options.acls, options.prefers_acls);
+      return [this, options](const tree::Take& take) { return read_directory(options, take); };
     case Place::Kind::backup:
       return backup_source(shell_, place_);
     case Place::Kind::snapshot:
@@ -101,6 +101,16 @@ tree::Error Endpoint::read_server(const SourceOptions& options, const tree::Take
                     ". The server's change history is missing or does not cover that, so nodes that were "
                     "moved may be missing or appear twice. Stop the writers, and run the command again");
   }
+  return {};
+}
+
+tree::Error Endpoint::read_directory(const SourceOptions& options, const tree::Take& take) {
+  DirectorySource directory(shell_, place_.path, options.acls, options.prefers_acls);
+  if (tree::Error error = directory(take)) return error;
+  if (!options.recursive || directory.links().empty()) return {};
+  shell_.complain("To include linked directories, read a copy from the system's cp -rL");
+  if (options.unread == nullptr) return tree::failure(place_.path + " was not read completely");
+  options.unread->insert(options.unread->end(), directory.links().begin(), directory.links().end());
   return {};
 }
 

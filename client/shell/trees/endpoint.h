@@ -18,6 +18,8 @@ struct SourceOptions {
   bool acls = false;          // the ACLs are required; a source may deliver them anyway
   bool prefers_acls = false;  // they are wanted if they can be read
   JsonTreeRules rules = {};
+  // Gets the subtrees that the source has named but could not read. Without it, the source fails at its end.
+  std::vector<std::string>* unread = nullptr;
 };
 
 // Checks the arguments that are plain paths with Shell::check_path().
@@ -38,6 +40,7 @@ class Endpoint {
 
  private:
   tree::Error read_server(const SourceOptions& options, const tree::Take& take);
+  tree::Error read_directory(const SourceOptions& options, const tree::Take& take);
   tree::Error read_snapshot(const tree::Take& take);
 
   Shell& shell_;
