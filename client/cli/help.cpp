@@ -76,7 +76,7 @@ std::string wrapped_text(std::string_view text, size_t indent) {
   for (const std::string_view word : parts_of(text, ' ')) {
     if (column > indent) {
       const bool fits = column + 1 + word.size() <= kWidth;
-      lines += fits ? " " : '\n' + std::string(indent, ' ');
+      lines.append(fits ? " " : "\n").append(fits ? 0 : indent, ' ');
       column = fits ? column + 1 : indent;
     }
     lines += word;
