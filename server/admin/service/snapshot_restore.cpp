@@ -10,6 +10,7 @@
 #include "server/logging/logger.h"
 #include "server/recovery/online_restore.h"
 #include "server/replica/api/session_ids.h"
+#include "server/store/directory/layout.h"
 #include "server/store/java/java_snapshot_intake.h"
 #include "server/store/space_budget.h"
 #include "server/system/clock.h"
