@@ -1,5 +1,6 @@
 """An empty Debian of its own for a test: a folder that programs run in by chroot, with mounts, and if wanted a network, that
 end with them. Needs root, debootstrap, and for the first time a mirror; without them the test is skipped."""
+import fcntl
 import os
 import shutil
 import subprocess
@@ -42,15 +43,17 @@ def base_system(release="bookworm"):
         skip("namespaces are not allowed here")
     cache = Path(os.environ.get("PADDOCK_CACHE", Path.home() / ".cache" / "paddock"))
     base = cache / f"debian-{release}"
-    if not base.exists():
-        cache.mkdir(parents=True, exist_ok=True)
-        half = cache / f"debian-{release}.{os.getpid()}"
-        done = subprocess.run([ONLINE, "debootstrap", "--variant=minbase", release, half, mirror()], capture_output=True, text=True,
-                              timeout=PATIENCE_S, check=False)
-        if done.returncode != 0:
-            shutil.rmtree(half, ignore_errors=True)
-            skip(f"debootstrap: {done.stdout[-500:]}{done.stderr[-500:]}")
-        half.rename(base)
+    cache.mkdir(parents=True, exist_ok=True)
+    with open(cache / f"debian-{release}.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # tests that run at the same time create it once
+        if not base.exists():
+            half = cache / f"debian-{release}.{os.getpid()}"
+            done = subprocess.run([ONLINE, "debootstrap", "--variant=minbase", release, half, mirror()], capture_output=True, text=True,
+                                  timeout=PATIENCE_S, check=False)
+            if done.returncode != 0:
+                shutil.rmtree(half, ignore_errors=True)
+                skip(f"debootstrap: {done.stdout[-500:]}{done.stderr[-500:]}")
+            half.rename(base)
     return base
 
 
