@@ -3,6 +3,7 @@
 
   released.py SERVER --packages DIRECTORY [--directory DIR] [Debian|Archive|Wheel]     SERVER: the paddockd that was packaged
 """
+import os
 import shlex
 import shutil
 import subprocess
@@ -89,4 +90,5 @@ class Wheel(Installed, cases.ServerCase):
 if __name__ == "__main__":
     cases.parse(("--packages", {"type": Path, "required": True}))
     cases.options.directory.mkdir(parents=True, exist_ok=True)
+    os.environ.pop("PYTHONPATH", None)  # the checkout's package would hide the installed one
     cases.run()
