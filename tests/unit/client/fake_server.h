@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "client/client.h"
+#include "client/client_async.h"
 #include "client/connect_string.h"
 #include "protocol/base/check.h"
 #include "protocol/client/opcode.h"

@@ -5,6 +5,7 @@
 #include "server/config/config.h"
 #include "tests/files/temporary_directory.h"
 
+using namespace paddock;
 using namespace paddock::config;
 
 namespace {
