@@ -1,8 +1,8 @@
 // ChangedNodes: compares two trees while they are read, and keeps only what the plan of a restore needs.
 // Pure.
 //
-// Of the present tree it holds the paths and stats, and a fingerprint for each value. Of the wanted tree it
-// holds the nodes that differ, and only the values that the restore may write.
+// It holds the present tree's paths and stats, and a fingerprint for each value. It holds only the wanted
+// nodes that differ, and only the values that the restore may write.
 //
 // Invariant: the resulting trees have the same steps, counters and skips as the complete ones. A value that
 // no step writes may be a fingerprint in them.

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Runs a command in the checkout, as in an unprivileged container of a stranger: restricted_machine.py COMMAND...
 
-- The checkout and TMPDIR are on FUSE, without birth times and with shorter names. What the command writes there is discarded.
+- The checkout and TMPDIR are on FUSE, without birth times and with shorter names. The command's writes there are discarded.
 - Only root may enter the checkout, the umask is 077, and an untracked file has an unused import.
 - The only network interface besides the loopback leads nowhere, and neither has IPv6.
 - A proxy, CI and variables of Paddock's programs are set, and the quickstart's server holds its ports.

@@ -1,5 +1,5 @@
-add_custom_target(unit_tests)      # all of them, and nothing else: what the asan preset builds
-add_custom_target(threaded_tests)  # of rooms that start threads: what the tsan preset builds
+add_custom_target(unit_tests)      # for a build by hand: all of them, and nothing else
+add_custom_target(threaded_tests)  # the same for the modules that start threads
 
 # The same program under a sanitizer.
 function(paddock_sanitized_test sanitizer name)
