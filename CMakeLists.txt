@@ -50,6 +50,11 @@ if(CMAKE_BUILD_TYPE MATCHES "^(Draft|Debugger)$" AND CMAKE_CXX_COMPILER_ID STREQ
 endif()
 add_subdirectory(server)
 add_subdirectory(client)
+# For the wheel, which uses the machine's libstdc++.
+add_library(paddock_assertion_failure OBJECT scripts/cmake/assertion_failure.cpp)
+foreach(binary paddockd paddock paddock_shared paddock_python)
+  target_sources(${binary} PRIVATE $<TARGET_OBJECTS:paddock_assertion_failure>)
+endforeach()
 # Every write passes through these modules.
 set(write_path protocol_quorum protocol_txn znode server_zab server_replica server_zookeeper)
 if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")

@@ -12,7 +12,7 @@ paddock_large_units(client client_recipes)
 target_link_libraries(client_recipes PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 
 include(PaddockSharedLibrary)
-paddock_shared_library(client_recipes)
+paddock_shared_library(client_recipes client_cli)
 target_precompile_headers(paddock_shared REUSE_FROM paddock_pch_asio)
 set_target_properties(paddock_shared PROPERTIES UNITY_BUILD ${PADDOCK_UNITY} LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/lib")
 if(NOT PADDOCK_SANITIZE)  # a sanitizer's runtime is part of the program

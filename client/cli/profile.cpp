@@ -21,16 +21,6 @@ constexpr std::array kLoginOptions = {"--digest", "--sasl",      "--kerberos",
                                       "--keytab", "--principal", "--jaas"};
 constexpr std::array kTlsOptions = {"--tls", "--ca", "--cert", "--key", "--any-host", "--store-password"};
 
-std::vector<FlagSpec> profile_keys() {
-  std::vector<FlagSpec> keys = {{"--server", "SERVERS", ""}, {"--admin", "ADDRESS", ""},
-                                {"--password", "TEXT", ""},  {"--password-file", "FILE", ""},
-                                {"--private-locks", "", ""}, {"--store-password", "TEXT", ""}};
-  for (const FlagSpec& option : global_options()) {
-    if (option.is(kSecurity) && option.name != "--profile") keys.push_back(option);
-  }
-  return keys;
-}
-
 Fault unknown_key(const std::vector<FlagSpec>& keys, const std::string& key) {
   std::vector<std::string_view> names;
   names.reserve(keys.size());
@@ -96,25 +86,6 @@ bool public_file_contains(const std::string& path, std::string_view text) {
   return bytes && bytes->find(text) != std::string::npos;
 }
 
-void warn_about_public_secrets(const Profile& profile, Warn warn) {
-  const Arguments& settings = profile.settings;
-  std::set<std::string> files = {settings.text("--password-file"), settings.text("--keytab")};
-  if (settings.has("--password") || settings.has("--store-password")) files.insert(profile.path);
-  if (const std::string cert = settings.text("--cert"); !cert.empty()) {
-    files.insert(certs::separate_key_location({cert, "", "", "", settings.text("--key")}));
-    if (public_file_contains(cert, "PRIVATE KEY") || !public_file_contains(cert, "-----BEGIN"))
-      files.insert(cert);
-  }
-  for (const char* option : {"--jaas", "--client-configuration"}) {
-    if (public_file_contains(settings.text(option), "password")) files.insert(settings.text(option));
-  }
-  for (const std::string& file : files) {
-    if (is_public_file(file))
-      warn(fmt::format(
-          "warning: {} contains a secret, and other users can read it; restrict it with chmod 600", file));
-  }
-}
-
 // Returns the settings that no option or variable replaces. A login is replaced as a whole.
 Arguments remaining_settings(const Profile& profile, const Arguments& options) {
   Arguments settings = profile.settings;
@@ -139,6 +110,16 @@ Arguments remaining_settings(const Profile& profile, const Arguments& options) {
 }
 
 }  // namespace
+
+std::vector<FlagSpec> profile_keys() {
+  std::vector<FlagSpec> keys = {{"--server", "SERVERS", ""}, {"--admin", "ADDRESS", ""},
+                                {"--password", "TEXT", ""},  {"--password-file", "FILE", ""},
+                                {"--private-locks", "", ""}, {"--store-password", "TEXT", ""}};
+  for (const FlagSpec& option : global_options()) {
+    if (option.is(kSecurity) && option.name != "--profile") keys.push_back(option);
+  }
+  return keys;
+}
 
 Result<Arguments> parse_profile(std::string_view text, const std::string& directory) {
   Arguments settings;
@@ -171,8 +152,46 @@ Result<std::optional<Profile>> load_profile(const Arguments& options, Warn warn)
   const auto settings = parse_profile(*text, file.parent_path());
   if (!settings) return make_fault("profile {}, {}", profile.path, settings.fault().message);
   profile.settings = *settings;
-  warn_about_public_secrets(profile, warn);
+  for (const std::string& warning : public_secret_warnings(profile)) warn("warning: " + warning);
   return std::optional(std::move(profile));
+}
+
+Result<Profile> read_profile_file(const std::string& path) {
+  const auto text = read_settings_file(path);
+  if (!text) return make_fault("profile: {}", text.fault().message);
+  const auto settings = parse_profile(*text, linked_file(path).parent_path());
+  if (!settings) return make_fault("profile {}, {}", path, settings.fault().message);
+  return Profile{path, false, *settings};
+}
+
+std::vector<std::string> public_secret_warnings(const Profile& profile) {
+  const Arguments& settings = profile.settings;
+  std::set<std::string> files = {settings.text("--password-file"), settings.text("--keytab")};
+  if (settings.has("--password") || settings.has("--store-password")) files.insert(profile.path);
+  if (const std::string cert = settings.text("--cert"); !cert.empty()) {
+    files.insert(certs::separate_key_location({cert, "", "", "", settings.text("--key")}));
+    if (public_file_contains(cert, "PRIVATE KEY") || !public_file_contains(cert, "-----BEGIN"))
+      files.insert(cert);
+  }
+  for (const char* option : {"--jaas", "--client-configuration"}) {
+    if (public_file_contains(settings.text(option), "password")) files.insert(settings.text(option));
+  }
+  std::vector<std::string> warnings;
+  for (const std::string& file : files) {
+    if (is_public_file(file))
+      warnings.push_back(file +
+                         " contains a secret, and other users can read it; restrict it with chmod 600");
+  }
+  return warnings;
+}
+
+Result<std::string> profile_password(const Arguments& settings) {
+  if (!settings.has("--password-file")) return settings.text("--password");
+  const auto text = read_settings_file(settings.text("--password-file"));
+  if (!text) return text.fault();
+  std::string password = text->substr(0, text->find_first_of("\r\n"));
+  if (password.empty()) return make_fault("the first line of {} is empty", settings.text("--password-file"));
+  return password;
 }
 
 Result<Target> make_profile_target(const Profile& profile, Arguments options, Warn warn) {
@@ -184,12 +203,9 @@ Result<Target> make_profile_target(const Profile& profile, Arguments options, Wa
     if (settings.has(key.name) && !options.has(key.name)) options.add(key.name, settings.text(key.name));
   }
   if (options.has("--password-file")) {
-    const auto text = read_settings_file(options.text("--password-file"));
-    if (!text) return make_fault("profile {}: {}", profile.path, text.fault().message);
-    options.add("--password", text->substr(0, text->find_first_of("\r\n")));
-    if (options.text("--password").empty())
-      return make_fault("profile {}: the first line of {} is empty", profile.path,
-                        options.text("--password-file"));
+    const auto password = profile_password(options);
+    if (!password) return make_fault("profile {}: {}", profile.path, password.fault().message);
+    options.add("--password", *password);
   }
   auto target = make_target(options, warn);
   if (!target) return make_fault("profile {}: {}", profile.path, target.fault().message);

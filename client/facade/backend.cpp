@@ -59,7 +59,7 @@ void add_login(const UserLogin& login, client::ClientOptions& options) {
   }
 }
 
-client::ClientOptions client_options(const ConnectOptions& given, Backend& backend) {
+client::ClientOptions client_options(const ConnectOptions& given, const TlsHint& hint, Backend& backend) {
   const auto timeout_ms = given.session_timeout.count();
   require_option(timeout_ms > 0 && timeout_ms <= std::numeric_limits<int32_t>::max(),
                  "session_timeout must be between 1 ms and 24 days");
@@ -68,7 +68,7 @@ client::ClientOptions client_options(const ConnectOptions& given, Backend& backe
   client::ClientOptions options;
   options.renew_sessions = true;
   options.session.timeout_ms = static_cast<int32_t>(timeout_ms);
-  if (given.tls) options.transport = tls_transport(*given.tls, backend);
+  options.transport = given.tls ? tls_transport(*given.tls, backend) : hint.transport();
   if (given.login) add_login(*given.login, options);
   if (given.private_nodes) {
     options.default_acl = {client::creator_acl()};
@@ -87,16 +87,20 @@ std::string host_and_pid() {
 
 Backend::Backend(std::string_view servers, const ConnectOptions& options)
     : id_(options.id.empty() ? host_and_pid() : options.id),
+      chroot_(option_value(client::parse_connect_string(servers)).chroot),
       layout_(options.layout),
       has_private_nodes_(options.private_nodes),
       log_(std::make_unique<LogQueue>(options.log)),
-      zk_(option_value(client::parse_connect_string(servers)), client_options(options, *this)),
+      zk_(option_value(client::parse_connect_string(servers)), client_options(options, tls_hint_, *this)),
       spare_thread_(*zk_.loop()) {
   subscription_ = zk_.loop()->subscribe([this](const client::CallbackScope&) {
     const client::ClientPtr& client = zk_.client();
-    if (client->connection_state() != client::ConnectionState::lost) log_state(client->connection_state());
-    const auto states = std::make_shared<client::Subscription>(
-        client->listen_state([this](const client::ConnectionState& state) { log_state(state); }));
+    const auto on_state = [this](const client::ConnectionState& state) {
+      update_status(state);
+      log_state(state);
+    };
+    if (client->connection_state() != client::ConnectionState::lost) on_state(client->connection_state());
+    const auto states = std::make_shared<client::Subscription>(client->listen_state(on_state));
     leftovers_ = std::make_unique<Leftovers>(
         client, [this](const std::string& warning) { log(LogLevel::warning, warning); });
     open_directories_ = std::make_shared<std::set<std::string>>();
@@ -141,6 +145,32 @@ recipes::GroupLayout Backend::group_layout() const {
 void Backend::log(LogLevel level, std::string message) {
   const std::scoped_lock guard(lock_);
   if (log_) log_->write(level, std::move(message));
+}
+
+ConnectionStatus Backend::status() {
+  const std::scoped_lock guard(lock_);
+  return status_;
+}
+
+void Backend::update_status(client::ConnectionState state) {
+  using State = ConnectionStatus::State;
+  const client::ClientPtr& client = zk_.client();
+  const std::scoped_lock guard(lock_);
+  ++status_changes_;
+  if (state == client::ConnectionState::connected) {
+    status_ = {State::connected, client->session_id().value, client::to_string(client->server())};
+  } else if (state == client::ConnectionState::suspended) {
+    // The client has already forgotten the id if the session is about to be reported as expired.
+    const int64_t id = client->session_id().value;
+    status_ = {State::suspended, id != 0 ? id : status_.session_id};
+  } else if (state == client::ConnectionState::lost) {
+    status_ = {State::expired, status_.session_id};
+  }
+}
+
+std::string Backend::connection_problem() const {
+  if (!tls_hint_.applies()) return zk_.last_error();
+  return zk_.last_error() + "; if the servers expect TLS, set the option tls";
 }
 
 void Backend::log_state(client::ConnectionState state) {

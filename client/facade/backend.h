@@ -11,6 +11,7 @@
 
 #include <paddock/paddock.h>
 
+#include <atomic>
 #include <condition_variable>
 #include <memory>
 #include <mutex>
@@ -23,6 +24,7 @@
 #include "client/facade/departures.h"
 #include "client/facade/leftovers.h"
 #include "client/facade/log_queue.h"
+#include "client/facade/tls_hint.h"
 #include "client/recipes/group.h"
 
 namespace paddock::facade {
@@ -34,6 +36,8 @@ class Backend {
 
   client::BlockingClient& zk() { return zk_; }
   const std::string& id() const { return id_; }
+  // Empty if the connect string has none.
+  const std::string& chroot() const { return chroot_; }
   recipes::Naming naming() const;
   recipes::GroupLayout group_layout() const;
   void log(LogLevel level, std::string message);
@@ -41,6 +45,13 @@ class Backend {
   // Runs code of the program soon, on a thread where it may block.
   void run_callback(std::function<void()> callback);
   Departures& departures() { return departures_; }
+
+  // These two change before the other listeners of the client's state are called, and before the requests of
+  // a broken connection fail.
+  ConnectionStatus status();
+  uint64_t status_changes() const { return status_changes_; }
+  // Why the client has no connection, with a hint if the cause may be a missing option.
+  std::string connection_problem() const;
 
   // These two belong on the client's thread.
   Leftovers& leftovers() { return *leftovers_; }
@@ -55,15 +66,20 @@ class Backend {
   std::stop_token closing() const { return closing_.get_token(); }
 
  private:
+  void update_status(client::ConnectionState state);
   void log_state(client::ConnectionState state);
 
   const pid_t process_ = ::getpid();
   const std::string id_;
+  const std::string chroot_;
   const LockLayout layout_;
   const bool has_private_nodes_;
+  const TlsHint tls_hint_;
+  std::atomic<uint64_t> status_changes_ = 0;
   std::stop_source closing_;
   std::condition_variable changed_;
-  std::mutex lock_;  // guards the next three fields
+  std::mutex lock_;  // guards the next four fields
+  ConnectionStatus status_;
   int running_ = 0;
   bool is_closing_ = false;
   std::unique_ptr<LogQueue> log_;  // null after close() has waited for it

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "client/facade/await_token.h"
 #include "protocol/base/paths.h"
 
 namespace paddock::facade {
@@ -57,6 +58,13 @@ std::string_view description(Errc code) {
   return "the server rejected the request";
 }
 
+// Without another request, the client cannot always tell a missing node from a missing chroot.
+std::string chroot_note(const std::string& chroot, bool is_missing) {
+  if (chroot.empty()) return {};
+  if (!is_missing) return "paths are relative to the chroot " + chroot + ", which must exist";
+  return "the chroot " + chroot + " does not exist; create it through a connection without the chroot";
+}
+
 }  // namespace
 
 Error call_error(const CallRequest& request, Errc code, const std::string& detail) {
@@ -66,8 +74,10 @@ Error call_error(const CallRequest& request, Errc code, const std::string& detai
 
 Error call_error(Backend& backend, const CallRequest& request, ErrorCode err, const std::string& detail) {
   switch (err) {
-    case ErrorCode::no_node:
-      return call_error(request, Errc::no_node, detail);
+    case ErrorCode::no_node: {
+      const std::string note = chroot_note(backend.chroot(), false);
+      return call_error(request, Errc::no_node, detail + (detail.empty() || note.empty() ? "" : "; ") + note);
+    }
     case ErrorCode::node_exists:
       return call_error(request, Errc::node_exists, detail);
     case ErrorCode::bad_version:
@@ -98,7 +108,7 @@ Error call_error(Backend& backend, const CallRequest& request, ErrorCode err, co
     return call_error(request, Errc::auth_failed);
   const bool is_connected = backend.zk().connection_state() == client::ConnectionState::connected;
   return call_error(request, Errc::unavailable,
-                    is_connected ? "no response arrived in time" : backend.zk().last_error());
+                    is_connected ? "no response arrived in time" : backend.connection_problem());
 }
 
 CancelCallsBy::CancelCallsBy(const std::stop_token& stop) {
@@ -120,7 +130,7 @@ std::optional<Error> admit(const Core* core, const CallRequest& request) {
 Call::Call(const Core& core, CallRequest request)
     : backend_(core.backend()),
       request_(std::move(request)),
-      held_locks_(HeldLock::around_call(*backend_, core.lock())),
+      held_locks_(HeldLock::around_call(*backend_, core.locks())),
       thread_stop_(stop_of_this_thread != nullptr ? *stop_of_this_thread : std::stop_token()),
       limits_(request_.timeout.duration, stop_.get_token()) {
   const auto stop = [this] { stop_.request_stop(); };
@@ -156,7 +166,8 @@ ErrorCode Call::await_connection() const {
   const auto soon = std::min(limits_.deadline.at(), client::Deadline::in(std::chrono::seconds(10)).at());
   const ErrorCode err = zk().wait_connected({client::Deadline::until(soon), limits_.stop}).err;
   if (err != ErrorCode::operation_timeout || limits_.reached()) return err;
-  backend_->log(LogLevel::warning, error(Errc::unavailable, "still trying; " + zk().last_error()).what());
+  backend_->log(LogLevel::warning,
+                error(Errc::unavailable, "still trying; " + backend_->connection_problem()).what());
   return zk().wait_connected(limits_).err;
 }
 
@@ -179,9 +190,8 @@ bool Call::may_retry(ErrorCode err) const {
   return true;
 }
 
-void Call::pause() const {
-  constexpr int64_t kPauseMs = 200;
-  zk().run([this] { return client::pause_ms(zk().client()->executor(), kPauseMs, limits_.stop); });
+void Call::pause(std::chrono::milliseconds duration) const {
+  await_token(limits_.stop, duration);
 }
 
 Error Call::error(ErrorCode err, const std::string& detail) const {
@@ -192,6 +202,10 @@ Error Call::error(ErrorCode err, const std::string& detail) const {
     if (is_cancelled()) return error(Errc::cancelled);
   }
   return call_error(*backend_, request_, err, detail);
+}
+
+Error Call::creation_error(ErrorCode err) const {
+  return err == ErrorCode::no_node ? error(Errc::no_node, chroot_note(backend_->chroot(), true)) : error(err);
 }
 
 }  // namespace paddock::facade

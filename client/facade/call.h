@@ -70,8 +70,8 @@ class Call {
   std::optional<Error> catch_up() const;
   // True if a request that failed with `err` was not applied and may succeed now. May pause first.
   bool may_retry(ErrorCode err) const;
-  // Waits briefly before a retry.
-  void pause() const;
+  // Waits before a retry, unless the call is stopped.
+  void pause(std::chrono::milliseconds duration = std::chrono::milliseconds(200)) const;
   // Repeats `read`, which returns an Outcome, until it has a lasting result.
   template <class Read>
   auto read(const Read& read) const {
@@ -83,6 +83,8 @@ class Call {
 
   Error error(Errc code, const std::string& detail = {}) const { return call_error(request_, code, detail); }
   Error error(ErrorCode err, const std::string& detail = {}) const;
+  // The same for a request that creates its missing parents, where no_node means that the chroot is missing.
+  Error creation_error(ErrorCode err) const;
 
  private:
   const std::shared_ptr<Backend> backend_;

@@ -15,25 +15,27 @@ namespace paddock::facade {
 
 class Core {
  public:
-  Core(std::shared_ptr<Backend> backend, std::shared_ptr<HeldLock> lock)
-      : backend_(std::move(backend)), lock_(std::move(lock)) {}
+  Core(std::shared_ptr<Backend> backend, HeldLocks locks)
+      : backend_(std::move(backend)), locks_(std::move(locks)) {}
 
   static Connection connection(std::shared_ptr<Backend> backend) {
-    return Connection(std::make_shared<Core>(std::move(backend), nullptr));
+    return Connection(std::make_shared<Core>(std::move(backend), HeldLocks()));
   }
-  static LockScope scope(std::shared_ptr<Backend> backend, std::shared_ptr<HeldLock> lock) {
-    return LockScope(std::make_shared<Core>(std::move(backend), std::move(lock)));
+  static LockScope scope(std::shared_ptr<Backend> backend, HeldLocks locks) {
+    return LockScope(std::make_shared<Core>(std::move(backend), std::move(locks)));
   }
   // Null for a Connection that was moved from.
   static const std::shared_ptr<Core>& of(const Connection& connection) { return connection.core_; }
 
   const std::shared_ptr<Backend>& backend() const { return backend_; }
   // Null unless this belongs to a LockScope.
-  const std::shared_ptr<HeldLock>& lock() const { return lock_; }
+  HeldLock* lock() const { return locks_.empty() ? nullptr : locks_.front().get(); }
+  // That lock, and those that LockScope::combined_with() has added.
+  const HeldLocks& locks() const { return locks_; }
 
  private:
   const std::shared_ptr<Backend> backend_;
-  const std::shared_ptr<HeldLock> lock_;
+  const HeldLocks locks_;
 };
 
 }  // namespace paddock::facade

@@ -1,29 +1,12 @@
 #include "client/facade/departures.h"
 
 #include <algorithm>
-#include <condition_variable>
 #include <utility>
 
+#include "client/facade/await_token.h"
 #include "protocol/base/paths.h"
 
 namespace paddock::facade {
-namespace {
-
-bool await_token(const std::stop_token& token, const client::Limits& limits) {
-  std::mutex lock;
-  std::condition_variable changed;
-  const auto notify = [&] {
-    const std::scoped_lock notifying(lock);
-    changed.notify_one();
-  };
-  const std::stop_callback on_token(token, notify);
-  const std::stop_callback on_stop(limits.stop, notify);
-  std::unique_lock guard(lock);
-  changed.wait_until(guard, limits.deadline.at(), [&] { return token.stop_requested() || limits.reached(); });
-  return token.stop_requested();
-}
-
-}  // namespace
 
 void Departures::add(std::string group, const std::stop_token& cleaned_up, const client::Limits& limits) {
   std::unique_lock guard(lock_);

@@ -41,17 +41,17 @@ HeldLock::HeldLock(Backend& backend, std::string path, const recipes::Hold& hold
   }
 }
 
-HeldLocks HeldLock::around_call(const Backend& backend, const std::shared_ptr<HeldLock>& scope) {
+HeldLocks HeldLock::around_call(const Backend& backend, const HeldLocks& scope) {
   HeldLocks locks;
   const auto add = [&](const std::shared_ptr<HeldLock>& lock) {
     if (std::find(locks.begin(), locks.end(), lock) == locks.end()) locks.push_back(lock);
   };
   const auto add_with_outer = [&](const std::shared_ptr<HeldLock>& lock) {
-    if (!lock || lock->backend_ != &backend) return;
+    if (lock->backend_ != &backend) return;
     add(lock);
     std::for_each(lock->outer_.begin(), lock->outer_.end(), add);
   };
-  add_with_outer(scope);
+  std::for_each(scope.begin(), scope.end(), add_with_outer);
   for (const OnThisThread* frame = innermost_lock; frame != nullptr; frame = frame->previous_)
     add_with_outer(frame->lock_);
   return locks;

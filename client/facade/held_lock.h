@@ -52,8 +52,8 @@ class HeldLock {
   // `backend` must live until end() has returned.
   HeldLock(Backend& backend, std::string path, const recipes::Hold& hold, HeldLocks outer,
            std::stop_token shutdown);
-  // The locks that apply to a call of this thread through `scope`, which may be null, with their outer locks.
-  static HeldLocks around_call(const Backend& backend, const std::shared_ptr<HeldLock>& scope);
+  // The locks that apply to a call of this thread through `scope`, with their outer locks.
+  static HeldLocks around_call(const Backend& backend, const HeldLocks& scope);
 
   const std::string& path() const { return path_; }
   const std::string& node() const { return node_; }

@@ -1,13 +1,15 @@
 // The locks and elections of a Connection.
 #include <paddock/paddock.h>
 
+#include <algorithm>
+#include <cmath>
 #include <ostream>
 
 #include "client/facade/call.h"
+#include "client/facade/term.h"
 #include "client/recipes/election.h"
 #include "client/recipes/read_write_lock.h"
 #include "client/recipes/semaphore.h"
-#include "client/recipes/session_heartbeat.h"
 
 namespace paddock::facade {
 namespace {
@@ -17,10 +19,16 @@ using client::Outcome;
 using recipes::Claim;
 using recipes::Hold;
 
+// So that a leader whose connection keeps breaking does not campaign at full speed.
+constexpr std::chrono::seconds kPauseAfterInterruption(1);
+// How long a failed call may look for the details of its message.
+constexpr std::chrono::milliseconds kDetailTimeout(250);
+
 struct LockKind {
   Claim claim = Claim::lock;
   int permits = 1;
   bool waits = true;
+  std::chrono::duration<double> min_hold = {};
 };
 
 // What an attempt has found. The recipe may still write it after the caller has given up.
@@ -76,18 +84,52 @@ Async<Outcome<Hold>> take_lock(const Call& call, const LockKind& kind, std::shar
   co_return hold;
 }
 
-Error acquisition_error(const Call& call, const Outcome<Hold>& hold, const Obstacles& found) {
-  if (hold.busy()) return call.error(Errc::timeout, "the lock is taken");
-  if (hold.err == ErrorCode::bad_version)
-    return call.error(hold.err, "the semaphore has another number of permits");
+Async<Outcome<recipes::Leader>> read_leader(const Call& call, client::Limits limits) {
+  recipes::Election election(call.zk().client(), call.path());
+  Outcome<recipes::Leader> leader = co_await election.leader(limits);
+  co_return leader;
+}
+
+// Other clients may store any bytes in their nodes.
+bool fits_a_message(const std::string& text) {
+  constexpr size_t kMaxLength = 100;
+  const auto is_printable = [](char letter) { return letter >= ' ' && letter <= '~'; };
+  return !text.empty() && text.size() <= kMaxLength && std::all_of(text.begin(), text.end(), is_printable);
+}
+
+Error taken_error(const Call& call, const LockKind& kind) {
+  Outcome<recipes::Leader> holder;
+  if (kind.claim != Claim::lease) {
+    const client::Limits limits(kDetailTimeout, call.limits().stop);
+    holder = call.zk().run([&] { return read_leader(call, limits); });
+  }
+  const std::string& id = holder.value.identifier;
+  if (holder && fits_a_message(id)) return call.error(Errc::timeout, "the lock is taken by " + id);
+  return call.error(Errc::timeout, kind.waits ? "" : "the lock is taken");
+}
+
+Error permits_error(const Call& call, const LockKind& kind) {
+  const auto stored = call.zk().get(call.path(), {kDetailTimeout, call.limits().stop});
+  const std::string actual =
+      stored && fits_a_message(stored.value.data) ? stored.value.data : "another number of";
+  const std::string wanted = std::to_string(kind.permits);
+  return call.error(Errc::bad_version, "the semaphore has " + actual + " permits, not " + wanted +
+                                           "; to change that, stop its users and set the data of " +
+                                           call.path() + " to " + wanted);
+}
+
+Error acquisition_error(const Call& call, const LockKind& kind, const Outcome<Hold>& hold,
+                        const Obstacles& found) {
+  if (hold.busy()) return taken_error(call, kind);
+  if (hold.err == ErrorCode::bad_version) return permits_error(call, kind);
   if (found.leftover) {
     return call.error(hold.err,
                       "an earlier node of this client cannot be deleted; " + std::string(kLeftoverRemedy));
   }
-  Error error = call.error(hold.err);
+  Error error = call.creation_error(hold.err);
   const bool was_waiting = hold.timed_out() && error.code() == Errc::unavailable &&
                            call.zk().connection_state() == client::ConnectionState::connected;
-  if (was_waiting && found.other_holder) return call.error(Errc::timeout);
+  if (was_waiting && found.other_holder) return taken_error(call, kind);
   if (!was_waiting || !found.other_contender) return error;
   return {Errc::unavailable,
           "with_semaphore " + call.path() +
@@ -95,110 +137,7 @@ Error acquisition_error(const Call& call, const Outcome<Hold>& hold, const Obsta
               "timeout (one that has crashed blocks the others until its session expires)"};
 }
 
-Async<Outcome<recipes::Leader>> read_leader(const Call& call) {
-  recipes::Election election(call.zk().client(), call.path());
-  Outcome<recipes::Leader> leader = co_await election.leader(call.limits());
-  co_return leader;
-}
-
-// no_node: the lock was lost, and the news was still on its way. The deletion is itself the check. A read
-// before it would cost a round trip, and one beside it can be answered after it (Client::freshly).
-Async<Outcome<client::Nothing>> release_checked(Hold hold, client::Limits limits) {
-  const std::shared_ptr<recipes::Holding> holding = hold.holding();
-  Outcome<client::Nothing> released = co_await hold.release(limits);
-  if (holding->was_missing()) released.err = ErrorCode::no_node;
-  co_return released;
-}
-
-// One run of a work. It owns the lock's node, which the destructor releases if the work throws.
-class Term {
- public:
-  Term(const Call& call, Hold hold, const std::stop_token& shutdown)
-      : call_(call),
-        hold_(std::move(hold)),
-        lock_(
-            make_process_local<HeldLock>(*call.backend(), call.path(), hold_, call.held_locks(), shutdown)) {
-    for (const auto& outer : call.held_locks())
-      hooks_.emplace_back(outer->gone(), [this] { outer_gone_.request_stop(); });
-    if (!shutdown.stop_possible()) return;
-    // The program's own callbacks on `shutdown` can run before ours, and may wait for the work.
-    heartbeats_ = call.zk().loop()->subscribe([this](const client::CallbackScope&) {
-      const auto heartbeat = recipes::SessionHeartbeat::of(call_.zk().client());
-      return std::make_shared<client::Subscription>(
-          heartbeat->listen([this](const recipes::SessionConfirmation&) { lock_->refresh(); }));
-    });
-  }
-  ~Term() {
-    end_scope();
-    release();
-  }
-  Term(const Term&) = delete;
-  Term& operator=(const Term&) = delete;
-
-  bool may_start() const { return !lock_->is_stopping(); }
-
-  Expected<> run(const ScopedWork& work, Claim claim) {
-    try {
-      const HeldLock::OnThisThread current(lock_);
-      work(Core::scope(call_.backend(), lock_));
-    } catch (const Error& thrown) {
-      if (claim != Claim::leader || !reports_own_loss(thrown)) throw;
-      return call_.error(Errc::lost, std::string("the work threw: ") + thrown.what());
-    }
-    if (call_.backend()->is_forked()) return call_.error(Errc::forked);
-    const bool is_gone = lock_->is_gone();
-    end_scope();
-    if (is_gone) return call_.error(Errc::lost);
-    const bool is_closing = call_.backend()->closing().stop_requested();
-    const ErrorCode err = release();
-    const bool is_refused = err != ErrorCode::ok && err != ErrorCode::no_node &&
-                            err != ErrorCode::operation_timeout && !call_.zk().client()->ended();
-    if (err == ErrorCode::no_node || (is_refused && is_node_missing())) return call_.error(Errc::lost);
-    if (is_closing) return call_.error(Errc::closed);
-    if (!is_refused) return {};
-    return call_.error(Errc::not_released, std::string(name_of(err)) + "; " + std::string(kLeftoverRemedy));
-  }
-
- private:
-  bool is_connected() const { return call_.zk().connection_state() == client::ConnectionState::connected; }
-  // The waits of an inner lock must not use up the time in which an outer work has to stop.
-  client::Limits limits() const { return {kReleaseTimeout, outer_gone_.get_token()}; }
-
-  void end_scope() {
-    heartbeats_.cancel();
-    lock_->end();
-  }
-
-  bool reports_own_loss(const Error& thrown) const {
-    if (call_.backend()->is_forked()) return false;
-    if (thrown.code() != Errc::lost && thrown.code() != Errc::unknown_outcome) return false;
-    // A partition or an expiry breaks the connection, and so fails a write, before it loses the lock.
-    if (!lock_->refresh()) call_.zk().wait_connected(lock_->stopping());
-    return lock_->is_gone();
-  }
-
-  // A server checks the ACL first, so a refused deletion does not show that the node exists.
-  bool is_node_missing() const {
-    if (!is_connected()) return false;
-    const ErrorCode err = call_.zk().fresh().exists(lock_->node(), limits()).err;
-    return err == ErrorCode::no_node || err == ErrorCode::session_expired;
-  }
-
-  // After operation_timeout, the client deletes the node when it can.
-  ErrorCode release() {
-    if (!hold_ || !is_connected()) return ErrorCode::operation_timeout;
-    return call_.zk().run([this] { return release_checked(std::move(hold_), limits()); }).err;
-  }
-
-  const Call& call_;
-  Hold hold_;
-  const std::shared_ptr<HeldLock> lock_;
-  std::stop_source outer_gone_;
-  std::list<StopHook> hooks_;
-  client::Subscription heartbeats_;
-};
-
-// Acquires the lock and runs `work` once.
+// Acquires the lock and runs `work` once. A leader's work runs again after an interruption has ended it.
 Expected<> run_term(const Call& call, const LockKind& kind, const std::stop_token& shutdown,
                     const ScopedWork& work) {
   if (call.has_lost_a_lock()) return call.error(Errc::lost);
@@ -219,10 +158,13 @@ Expected<> run_term(const Call& call, const LockKind& kind, const std::stop_toke
       call.pause();
       continue;
     }
-    if (!hold) return acquisition_error(call, hold, *found);
+    if (!hold) return acquisition_error(call, kind, hold, *found);
     // The work may fork, and the child may return through this frame.
-    const auto term = make_process_local<Term>(call, std::move(hold.value), shutdown);
-    if (term->may_start() && !call.is_cancelled()) return term->run(work, kind.claim);
+    auto term = make_process_local<Term>(call, std::move(hold.value), shutdown);
+    if (!term->may_start() || call.is_cancelled()) continue;
+    if (auto result = term->run(work, kind.claim, kind.min_hold)) return *std::move(result);
+    term.reset();
+    call.pause(kPauseAfterInterruption);
   }
 }
 
@@ -246,6 +188,9 @@ Expected<> run_locked(std::shared_ptr<Core> core, CallRequest request, LockKind 
   if (!kind.waits) request.timeout.duration = Timeout().duration;  // the server still has to answer
   if (kind.permits < 1)
     return logged(core, call_error(request, Errc::bad_arguments, "permits must be at least 1"));
+  if (!std::isfinite(kind.min_hold.count()) || kind.min_hold.count() < 0)
+    return logged(core,
+                  call_error(request, Errc::bad_arguments, "a minimum hold must be finite and not negative"));
   if (kind.claim == Claim::lease && core && core->backend()->naming() == recipes::Naming::bridge) {
     return logged(core, call_error(request, Errc::bad_arguments, "LockLayout::both has no semaphores"));
   }
@@ -273,9 +218,15 @@ std::ostream& operator<<(std::ostream& out, Fence fence) {
   return out << to_string(fence);
 }
 
+MinHold min_hold(std::chrono::duration<double> duration, const Timeout& timeout) {
+  return {std::in_place, duration, timeout};
+}
+
 // A LockScope has no lock after it was moved or assigned to as a Connection.
 bool LockScope::is_lost() const {
-  return !core_ || !core_->lock() || core_->lock()->check();
+  if (!core_ || !core_->lock()) return true;
+  return std::any_of(core_->locks().begin(), core_->locks().end(),
+                     [](const auto& lock) { return lock->check(); });
 }
 
 std::stop_token LockScope::lost() const {
@@ -284,6 +235,14 @@ std::stop_token LockScope::lost() const {
 
 Fence LockScope::fence() const {
   return core_ && core_->lock() ? core_->lock()->fence() : Fence();
+}
+
+LockScope LockScope::combined_with(const LockScope& other) const {
+  if (!core_ || !other.core_ || core_->backend() != other.core_->backend())
+    throw Error(Errc::bad_arguments, "combined_with: both locks must belong to the same connection");
+  facade::HeldLocks locks = core_->locks();
+  locks.insert(locks.end(), other.core_->locks().begin(), other.core_->locks().end());
+  return facade::Core::scope(core_->backend(), std::move(locks));
 }
 
 Expected<> Connection::with_lock(std::string_view path, const Timeout& timeout,
@@ -312,6 +271,17 @@ Expected<> Connection::with_write_lock(std::string_view path, const Timeout& tim
 Expected<> Connection::with_write_lock(std::string_view path, const Timeout& timeout,
                                        const Work& work) const {
   return with_write_lock(path, timeout, facade::scoped(work));
+}
+
+Expected<> Connection::with_lock(std::string_view path, const MinHold& hold, const ScopedWork& work) const {
+  return facade::run_locked(core_, {"with_lock", path, hold.timeout()},
+                            {.claim = recipes::Claim::lock, .min_hold = hold.duration()}, work);
+}
+
+Expected<> Connection::with_write_lock(std::string_view path, const MinHold& hold,
+                                       const ScopedWork& work) const {
+  return facade::run_locked(core_, {"with_write_lock", path, hold.timeout()},
+                            {.claim = recipes::Claim::write, .min_hold = hold.duration()}, work);
 }
 
 Expected<> Connection::with_semaphore(std::string_view path, int permits, const Timeout& timeout,
@@ -346,8 +316,8 @@ Expected<std::string> Connection::leader(std::string_view path, const Timeout& t
   return facade::perform<std::string>(
       core_, {"leader", path, timeout}, [](const facade::Call& call) -> Expected<std::string> {
         if (const auto error = call.catch_up()) return *error;
-        const auto found =
-            call.read([&] { return call.zk().run([&] { return facade::read_leader(call); }); });
+        const auto found = call.read(
+            [&] { return call.zk().run([&] { return facade::read_leader(call, call.limits()); }); });
         if (!found) return call.error(found.err);
         return found.value.identifier;
       });

@@ -10,11 +10,11 @@ namespace {
 
 constexpr size_t kMaxQueuedMessages = 1000;
 
+}  // namespace
+
 void print_warning(LogLevel level, std::string_view message) {
   if (level == LogLevel::warning) std::fputs(("paddock: " + std::string(message) + "\n").c_str(), stderr);
 }
-
-}  // namespace
 
 struct LogQueue::State {
   using Message = std::pair<LogLevel, std::string>;

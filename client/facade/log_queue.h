@@ -13,10 +13,13 @@
 
 namespace paddock::facade {
 
+// The default hook: writes warnings to standard error, and drops the rest.
+void print_warning(LogLevel level, std::string_view message);
+
 class LogQueue {
  public:
   using Hook = decltype(ConnectOptions::log);
-  // Without a hook, warnings go to standard error.
+  // An empty hook stands for print_warning().
   explicit LogQueue(Hook hook);
   ~LogQueue();
 

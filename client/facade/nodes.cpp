@@ -2,6 +2,7 @@
 #include <paddock/paddock.h>
 
 #include <algorithm>
+#include <chrono>
 
 #include "client/facade/call.h"
 #include "protocol/base/paths.h"
@@ -70,12 +71,28 @@ Expected<> create_with_parents(const Call& call, const std::string& path, const 
       level = parent_path(level);
       continue;
     }
+    if (created.code() == Errc::no_node) return call.creation_error(ErrorCode::no_node);
     // If the outcome for a parent is unknown, the next attempt shows it.
     const bool may_exist =
         created || created.code() == Errc::node_exists || created.code() == Errc::unknown_outcome;
     if (is_last || !may_exist) return created;
     level = std::string_view(path).substr(0, path.find('/', level.size() + 1));
   }
+}
+
+NodeInfo node_info(const client::Stat& stat) {
+  using Time = std::chrono::system_clock::time_point;
+  return {.version = stat.version,
+          .children_version = stat.cversion,
+          .acl_version = stat.aversion,
+          .data_size = stat.data_length,
+          .child_count = stat.num_children,
+          .owner_session = stat.ephemeral_owner,
+          .created_zxid = stat.czxid,
+          .modified_zxid = stat.mzxid,
+          .children_zxid = stat.pzxid,
+          .created = Time(std::chrono::milliseconds(stat.ctime)),
+          .modified = Time(std::chrono::milliseconds(stat.mtime))};
 }
 
 template <class Body>
@@ -128,6 +145,15 @@ Expected<std::vector<std::string>> Connection::children(std::string_view path, c
         if (!listed) return call.error(listed.err);
         std::sort(listed.value.names.begin(), listed.value.names.end());
         return std::move(listed.value.names);
+      });
+}
+
+Expected<NodeInfo> Connection::exists(std::string_view path, const Timeout& timeout) const {
+  return facade::perform<NodeInfo>(
+      core_, {"exists", path, timeout}, [](const facade::Call& call) -> Expected<NodeInfo> {
+        const auto stat = call.read([&] { return call.zk().fresh().exists(call.path(), call.limits()); });
+        if (!stat) return call.error(stat.err);
+        return facade::node_info(stat.value);
       });
 }
 

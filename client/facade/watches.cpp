@@ -2,7 +2,10 @@
 #include <paddock/paddock.h>
 
 #include <algorithm>
+#include <array>
 #include <exception>
+#include <list>
+#include <type_traits>
 
 #include "client/facade/call.h"
 #include "client/recipes/watch.h"
@@ -15,8 +18,8 @@ using MemberNames = std::vector<std::string>;
 // How long a watch may be disconnected, or wait for its first value, before it reports that.
 constexpr std::chrono::seconds kWatchOutage(5);
 
-// Passes the results of one watch from the client's thread to the program, one at a time. A result replaces
-// one that still waits.
+// Passes the results of one watch from the client's thread to the program, one at a time. If too many wait,
+// the oldest is dropped.
 template <class T>
 class Delivery : public std::enable_shared_from_this<Delivery<T>> {
  public:
@@ -28,7 +31,8 @@ class Delivery : public std::enable_shared_from_this<Delivery<T>> {
   // On the client's thread.
   void offer(Expected<T> result) {
     const std::scoped_lock guard(lock_);
-    waiting_ = std::move(result);
+    if (waiting_.size() == kMaxWaiting) waiting_.pop_front();
+    waiting_.push_back(std::move(result));
     if (std::exchange(is_scheduled_, true)) return;
     backend_.run_callback([self = this->shared_from_this()] { self->deliver_all(); });
   }
@@ -36,7 +40,7 @@ class Delivery : public std::enable_shared_from_this<Delivery<T>> {
   // Waits for a running callback, unless that is the caller. Afterwards the callback is not called again.
   void end() {
     std::list<StopHook> hooks;
-    for (const auto& held : HeldLock::around_call(backend_, nullptr))
+    for (const auto& held : HeldLock::around_call(backend_, {}))
       hooks.emplace_back(held->gone(), [this] { cancel_.request_stop(); });
     Callback destroyed_after_unlock;
     std::unique_lock guard(lock_);
@@ -47,11 +51,15 @@ class Delivery : public std::enable_shared_from_this<Delivery<T>> {
   }
 
  private:
+  // Only the latest value of a node matters, but a program must see that a session has expired.
+  static constexpr size_t kMaxWaiting = std::is_same_v<T, ConnectionStatus> ? 1000 : 1;
+
   void deliver_all() {
     std::unique_lock guard(lock_);
     running_on_ = std::this_thread::get_id();
-    while (waiting_ && !has_ended_) {
-      Expected<T> result = *std::exchange(waiting_, std::nullopt);
+    while (!waiting_.empty() && !has_ended_) {
+      Expected<T> result = std::move(waiting_.front());
+      waiting_.pop_front();
       auto kept = owner_.lock();  // the callback may destroy the watch and the Connection
       guard.unlock();
       const bool is_repeated =
@@ -90,7 +98,7 @@ class Delivery : public std::enable_shared_from_this<Delivery<T>> {
   std::optional<Expected<T>> last_;
   std::mutex lock_;  // guards the fields below
   std::condition_variable idle_;
-  std::optional<Expected<T>> waiting_;
+  std::list<Expected<T>> waiting_;
   std::thread::id running_on_;
   bool is_scheduled_ = false;
   bool has_ended_ = false;
@@ -168,21 +176,24 @@ class WatchSource : public std::enable_shared_from_this<WatchSource<T>> {
   std::shared_ptr<void> recipe_;
 };
 
+// Runs on the client's thread. The result keeps the source, which calls `offer` on that thread.
+template <class T>
+using StartSource =
+    std::function<std::shared_ptr<void>(Backend&, const typename WatchSource<T>::Tell& offer)>;
+
 // The state of a watch's Registration.
 template <class T>
 class Watch {
  public:
-  Watch(std::shared_ptr<Backend> backend, const std::string& path,
-        typename WatchSource<T>::StartRecipe start_recipe, const typename Delivery<T>::Callback& callback)
-      : backend_(std::move(backend)), delivery_(make_process_local<Delivery<T>>(backend_, path, callback)) {
+  Watch(std::shared_ptr<Backend> backend, const std::string& subject, const StartSource<T>& start_source,
+        const typename Delivery<T>::Callback& callback)
+      : backend_(std::move(backend)),
+        delivery_(make_process_local<Delivery<T>>(backend_, subject, callback)) {
     const auto offer = [delivery = delivery_.get()](Expected<T> result) {
       delivery->offer(std::move(result));
     };
-    source_ = backend_->zk().loop()->subscribe([&](const client::CallbackScope&) {
-      auto source = std::make_shared<WatchSource<T>>(*backend_, path, start_recipe, offer);
-      source->start();
-      return source;
-    });
+    source_ = backend_->zk().loop()->subscribe(
+        [&](const client::CallbackScope&) { return start_source(*backend_, offer); });
   }
   ~Watch() {
     source_.cancel();
@@ -198,26 +209,61 @@ class Watch {
 };
 
 template <class T>
-std::shared_ptr<void> start_watch(const std::shared_ptr<Core>& core, std::string_view path,
-                                  typename WatchSource<T>::StartRecipe start_recipe,
-                                  const std::function<void(const Expected<T>&)>& callback) {
-  const CallRequest request{"watch", path, {}};
+std::shared_ptr<void> register_watch(const std::shared_ptr<Core>& core, const CallRequest& request,
+                                     const StartSource<T>& start_source,
+                                     const std::function<void(const Expected<T>&)>& callback) {
   if (const auto error = admit(core.get(), request)) {
     callback(*error);
     return nullptr;
   }
   const Call call(*core, request);
-  return make_process_local<Watch<T>>(call.backend(), call.path(), start_recipe, callback);
+  const std::string subject = std::is_same_v<T, ConnectionStatus> ? "the status" : call.path();
+  return make_process_local<Watch<T>>(call.backend(), subject, start_source, callback);
+}
+
+template <class T>
+std::shared_ptr<void> start_watch(const std::shared_ptr<Core>& core, std::string_view path,
+                                  typename WatchSource<T>::StartRecipe start_recipe,
+                                  const std::function<void(const Expected<T>&)>& callback) {
+  const CallRequest request{"watch", path, {}};
+  const auto start_source = [&](Backend& backend, const typename WatchSource<T>::Tell& offer) {
+    auto source = std::make_shared<WatchSource<T>>(backend, request.path, start_recipe, offer);
+    source->start();
+    return source;
+  };
+  return register_watch<T>(core, request, start_source, callback);
+}
+
+Expected<ConnectionStatus> read_status(Backend& backend) {
+  if (backend.zk().client()->state() == client::SessionState::auth_failed)
+    return call_error({"status", "/", {}}, Errc::auth_failed);
+  return backend.status();
+}
+
+std::shared_ptr<void> follow_status(Backend& backend, const WatchSource<ConnectionStatus>::Tell& offer) {
+  offer(read_status(backend));
+  return std::make_shared<client::Subscription>(backend.zk().client()->listen_state(
+      [&backend, offer](const client::ConnectionState&) { offer(read_status(backend)); }));
 }
 
 std::shared_ptr<void> follow_node(Backend& backend, const std::string& path,
                                   const WatchSource<Node>::Tell& tell,
                                   const recipes::OnWatchError& on_error) {
-  const auto convert = [tell, path](const std::optional<client::NodeData>& node) {
-    if (!node) return tell(call_error({"watch", path, {}}, Errc::no_node));
+  const auto convert = [&backend, tell, path](const std::optional<client::NodeData>& node) {
+    if (!node) return tell(call_error(backend, {"watch", path, {}}, ErrorCode::no_node));
     tell(Node{node->data, node->stat.version});
   };
   return std::make_shared<recipes::DataWatch>(backend.zk().client(), path, convert, on_error);
+}
+
+std::shared_ptr<void> follow_children(Backend& backend, const std::string& path,
+                                      const WatchSource<MemberNames>::Tell& tell,
+                                      const recipes::OnWatchError& on_error) {
+  const auto convert = [&backend, tell, path](const std::optional<MemberNames>& names) {
+    if (!names) return tell(call_error(backend, {"watch", path, {}}, ErrorCode::no_node));
+    tell(*names);
+  };
+  return std::make_shared<recipes::ChildrenWatch>(backend.zk().client(), path, convert, on_error);
 }
 
 std::shared_ptr<void> follow_members(Backend& backend, const std::string& path,
@@ -273,10 +319,10 @@ class Membership {
 
  private:
   // The work that has joined may be waiting for the thread that leaves.
-  std::shared_ptr<HeldLock> running_scope() const {
+  HeldLocks running_scope() const {
     const auto found = std::find_if(joined_under_.begin(), joined_under_.end(),
                                     [](const auto& lock) { return !lock->has_ended(); });
-    return found == joined_under_.end() ? nullptr : *found;
+    return found == joined_under_.end() ? HeldLocks() : HeldLocks{*found};
   }
 
   const std::shared_ptr<Backend> backend_;
@@ -294,7 +340,8 @@ Expected<std::shared_ptr<void>> join_group(const Call& call, const std::string& 
     return call.error(Errc::bad_arguments, "in Curator's layout, a member is the name of a node");
   }
   const auto membership = make_process_local<Membership>(call, name);
-  if (const ErrorCode err = membership->await_node(call); err != ErrorCode::ok) return call.error(err);
+  if (const ErrorCode err = membership->await_node(call); err != ErrorCode::ok)
+    return call.creation_error(err);
   call.zk().call([&] { call.backend()->check_directory_of(recipes::child_path(call.path(), "member")); });
   return std::shared_ptr<void>(membership);
 }
@@ -315,6 +362,31 @@ Registration Connection::watch_members(
     const std::function<void(const Expected<std::vector<std::string>>&)>& callback) const {
   return Registration(
       facade::start_watch<facade::MemberNames>(core_, group, facade::follow_members, callback));
+}
+
+Registration Connection::watch_children(
+    std::string_view path,
+    const std::function<void(const Expected<std::vector<std::string>>&)>& callback) const {
+  return Registration(
+      facade::start_watch<facade::MemberNames>(core_, path, facade::follow_children, callback));
+}
+
+std::string to_string(ConnectionStatus::State state) {
+  constexpr std::array kNames = {"connecting", "connected", "suspended", "expired"};
+  return kNames.at(static_cast<size_t>(state));
+}
+
+Expected<ConnectionStatus> Connection::status() const {
+  const facade::CallRequest request{"status", "/", {}};
+  if (const auto error = facade::admit(core_.get(), request)) return *error;
+  const facade::Call call(*core_, request);
+  return facade::read_status(*call.backend());
+}
+
+Registration Connection::watch_status(
+    const std::function<void(const Expected<ConnectionStatus>&)>& callback) const {
+  return Registration(
+      facade::register_watch<ConnectionStatus>(core_, {"status", "/", {}}, facade::follow_status, callback));
 }
 
 Expected<Registration> Connection::join(std::string_view group, std::string_view member,

@@ -75,8 +75,13 @@ if(nlohmann_json_FOUND)
   target_link_libraries(paddock_recipes PUBLIC paddock_client PRIVATE nlohmann_json::nlohmann_json)
   add_library(paddock::recipes ALIAS paddock_recipes)
 
+  # The shared library reads profiles with the shell's parser.
+  paddock_embedded(paddock_profiles protocol/config client/cli)
+  target_link_libraries(paddock_profiles PRIVATE paddock_client)
+  set_target_properties(paddock_profiles PROPERTIES EXCLUDE_FROM_ALL ON)
+
   include(PaddockSharedLibrary)
-  paddock_shared_library(paddock_recipes)
+  paddock_shared_library(paddock_recipes paddock_profiles)
   paddock_embedded_options(paddock_shared)
   set_target_properties(paddock_shared PROPERTIES UNITY_BUILD ON EXCLUDE_FROM_ALL ON)
   add_library(paddock::paddock ALIAS paddock_shared)

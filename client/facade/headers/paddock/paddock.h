@@ -13,7 +13,7 @@
 // for the session timeout. The client reconnects and starts new sessions by itself.
 //
 // Threads: any number of threads may call a Connection at the same time. Each call blocks until it is done.
-// Errors: calls return an Expected. Only connect() and Expected::value() throw an Error.
+// Errors: calls return an Expected. Expected::value() and the functions that say so throw an Error.
 // fork(): the parent keeps its locks. In the child, calls on an inherited Connection fail with Errc::forked,
 // no callback runs, and `lost` never fires. The child can destroy what it inherited, and connect() anew.
 // The process: it may exit at any moment, and a child program inherits no descriptor of the library. The
@@ -149,6 +149,29 @@ struct Timeout {
 
 // --- Locks
 
+// The result of min_hold(), which with_lock() and with_write_lock() take in place of a Timeout.
+class MinHold {
+ public:
+  std::chrono::duration<double> duration() const { return duration_; }
+  const Timeout& timeout() const { return timeout_; }
+
+ private:
+  friend MinHold min_hold(std::chrono::duration<double> duration, const Timeout& timeout);
+  // The tag keeps a Timeout in braces, such as {10s, token}, from matching this constructor too.
+  MinHold(std::in_place_t, std::chrono::duration<double> duration, Timeout timeout)
+      : duration_(duration), timeout_(std::move(timeout)) {}
+  std::chrono::duration<double> duration_;
+  Timeout timeout_;
+};
+
+// Keeps a lock for at least `duration` from its acquisition, so that hosts whose clocks differ do not run a
+// short cron job in turn. By default, the call does not wait for a lock that is taken.
+//
+// When the work returns or throws, its LockScope ends, and the call waits for the rest of the time. The stop
+// token of `timeout`, close(), and the loss of this or an outer lock end that wait without changing the
+// result. The loss of this lock is logged.
+MinHold min_hold(std::chrono::duration<double> duration, const Timeout& timeout = std::chrono::seconds(0));
+
 // A fencing token. Each holder of an exclusive lock and each leader gets a larger one than all before it.
 // A process can pause between a check of `lost` and its next action. To be safe against that, send the fence
 // with each write to the protected resource, which must reject a fence below the largest that it has seen.
@@ -217,6 +240,23 @@ struct Node {
   std::string data;
   std::int32_t version = 0;  // 0 when the node is created; each write adds 1
   friend bool operator==(const Node&, const Node&) = default;
+};
+
+// The metadata of a node, which ZooKeeper calls its stat. A zxid is the number of a transaction.
+struct NodeInfo {
+  std::int32_t version = 0;  // as in Node
+  std::int32_t children_version = 0;
+  std::int32_t acl_version = 0;
+  std::int32_t data_size = 0;  // in bytes
+  std::int32_t child_count = 0;
+  std::int64_t owner_session = 0;  // of an ephemeral node, such as a lock's; otherwise 0
+  std::int64_t created_zxid = 0;
+  std::int64_t modified_zxid = 0;  // of the last write of the data
+  std::int64_t children_zxid = 0;  // of the last creation or deletion of a child
+  // By the servers' clock.
+  std::chrono::system_clock::time_point created;
+  std::chrono::system_clock::time_point modified;
+  friend bool operator==(const NodeInfo&, const NodeInfo&) = default;
 };
 
 // One operation of Connection::multi(). With a version, it fails unless the node has that version.
@@ -310,6 +350,22 @@ struct ConnectOptions {
   std::function<void(LogLevel level, std::string_view message)> log = {};
 };
 
+// For logs, metrics and readiness probes. It never replaces LockScope::is_lost(): a lock survives a short
+// suspension, and can be lost in any state.
+struct ConnectionStatus {
+  enum class State {
+    connecting,  // there has been no session yet
+    connected,
+    suspended,  // no server is connected, but the session may still live
+    expired,    // the session has ended with its locks, and the client is starting a new one
+  };
+  State state = State::connecting;
+  std::int64_t session_id = 0;  // of the latest session; 0 before the first
+  std::string server = {};      // "host:port" while connected, otherwise empty
+  friend bool operator==(const ConnectionStatus&, const ConnectionStatus&) = default;
+};
+std::string to_string(ConnectionStatus::State state);  // the enumerator's name
+
 class Connection {
  public:
   Connection(Connection&&) noexcept = default;
@@ -328,6 +384,9 @@ class Connection {
   Expected<> with_read_lock(std::string_view path, const Timeout& timeout, const Work& work) const;
   Expected<> with_write_lock(std::string_view path, const Timeout& timeout, const ScopedWork& work) const;
   Expected<> with_write_lock(std::string_view path, const Timeout& timeout, const Work& work) const;
+  // The same for the exclusive locks with a minimum hold: with_lock(path, paddock::min_hold(5min), work).
+  Expected<> with_lock(std::string_view path, const MinHold& hold, const ScopedWork& work) const;
+  Expected<> with_write_lock(std::string_view path, const MinHold& hold, const ScopedWork& work) const;
   // The same for a counted lock, which admits `permits` holders. All of them must give the same number.
   // Only kazoo's layout checks that, for which it stores the number at `path`. Contenders take their permits
   // one at a time, so even 0s waits for earlier ones while permits are free. If one of them stalls, the
@@ -341,8 +400,11 @@ class Connection {
   // `work` to return and campaigns again. Returns success after `shutdown`, or when `work` returns without a
   // loss. Fails only if a retry would not help.
   //
-  // An exception from `work` ends lead(), except for an Error with Errc::lost or Errc::unknown_outcome when
-  // the leadership is lost. Without a connection, lead() first waits for the reconnection or the loss.
+  // An exception from `work` ends lead(), except for an Error of these kinds, which ends only the term:
+  // - Errc::unknown_outcome or Errc::unavailable, if the connection was interrupted during the term. lead()
+  //   logs a warning, resigns, and campaigns again after a second. It does not repeat the write.
+  // - Those two or Errc::lost, if the leadership is lost.
+  // If it cannot tell yet, lead() first waits for a server's response or the loss.
   //
   // `shutdown` ends the campaign, and fires `lost` of the leader and of its inner locks. Calls for inner
   // locks then fail with Errc::cancelled, unless their work has started: its lock is still held, so the call
@@ -372,6 +434,8 @@ class Connection {
   // These, leader() and members() see every write that was complete when they began. Names are sorted.
   Expected<Node> get(std::string_view path, const Timeout& timeout = {}) const;
   Expected<std::vector<std::string>> children(std::string_view path, const Timeout& timeout = {}) const;
+  // A missing node is Errc::no_node. Check the code to tell that from an outage.
+  Expected<NodeInfo> exists(std::string_view path, const Timeout& timeout = {}) const;
 
   // A write is never applied twice. After Errc::unknown_outcome, read the node or write with a version.
   // create() and this set() create missing parents. set() also creates the node.
@@ -399,10 +463,20 @@ class Connection {
   Registration watch_members(
       std::string_view group,
       const std::function<void(const Expected<std::vector<std::string>>&)>& callback) const;
+  // The same for children(). It also shows nodes that are no members, such as the instances of a service.
+  Registration watch_children(
+      std::string_view path,
+      const std::function<void(const Expected<std::vector<std::string>>&)>& callback) const;
+
+  // Does not wait. Fails only with Errc::auth_failed, Errc::closed or Errc::forked.
+  Expected<ConnectionStatus> status() const;
+  // As watch() for status(), but a callback that blocks misses no change, unless it falls 1,000 behind.
+  Registration watch_status(const std::function<void(const Expected<ConnectionStatus>&)>& callback) const;
 
   // Ends all waits with Errc::closed, stops all watches, and fires every `lost`. Waits until the running
   // calls and callbacks have returned, and only then ends the session, so that no lock passes on while its
-  // work runs. Inside a work or a callback, it returns at once and the rest happens later.
+  // work runs. Inside a work or a callback, it returns at once and the rest happens later. A warning names
+  // each lock whose work is still running after 2 s.
   void close() const;
 
   // These only add the warning that ScopedWork describes to the forms that take a Work.
@@ -467,6 +541,10 @@ class LockScope : public Connection {
   std::stop_token lost() const;
   Fence fence() const;
 
+  // A scope whose calls and is_lost() belong to both locks, for locks that are not nested. Its lost() and
+  // fence() are those of this scope. Throws an Error unless both locks belong to the same Connection.
+  [[nodiscard]] LockScope combined_with(const LockScope& other) const;
+
   // A scope does not own the session, so Connection::close() does nothing here.
   void close() const = delete;
 
@@ -479,6 +557,22 @@ class LockScope : public Connection {
 // "zk1,zk2/app", must exist and becomes the root of all paths. Returns at once, even if no server is
 // running: each call waits for the connection. Throws an Error if `servers` or an option is invalid.
 [[nodiscard]] Connection connect(std::string_view servers, const ConnectOptions& options = {});
+
+// The arguments of connect() that a profile stands for.
+struct ConnectProfile {
+  std::string servers;
+  ConnectOptions options;
+};
+
+// Reads a profile of the shell, such as one from `paddock init`, and adds its TLS files and its login to
+// `options`, unless those have their own. `private-locks` and `digest` set private_nodes. File names become
+// absolute. No environment variable and no default profile applies.
+//
+// Throws an Error if the file is invalid, or has a security key that ConnectOptions cannot express. Starts no
+// thread: a warning about a secret that all users can read goes to options.log on the calling thread.
+[[nodiscard]] ConnectProfile read_profile(std::string_view path, const ConnectOptions& options = {});
+// connect() with the result of read_profile().
+[[nodiscard]] Connection connect_profile(std::string_view path, const ConnectOptions& options = {});
 
 }  // namespace v1
 }  // namespace paddock
