@@ -31,6 +31,7 @@ paddock_stage(long
   agent_locks agent_stale_reads agent_dead_hosts agent_dead_servers agent_healthy_hosts
   # The libraries, the shell and the manual's procedures
   restored_locks followed_failover guarded_token facade_elections facade_random install
+  facade_restarts facade_older_binary
   python_frameworks python_sessions python_interoperation python_api_apache
   shell_exports shell_tree_faults shell_tree_outcomes shell_random_mirrors shell_options manual_jobs)
 

@@ -113,25 +113,27 @@ Term::Ending Term::end_work() {
   work_ended_.request_stop();
   if (is_gone) return Ending::lost;
   const client::Limits rest(hold_until_.value_or(client::Deadline::in_ms(0)), call_.limits().stop);
-  if (rest.reached()) return Ending::intact;
+  if (rest.reached()) return Ending::unconfirmed;
   // The release comes too late to show whether the node has lasted as long as the work.
   if (is_node_missing()) return Ending::lost;
-  if (!await_token(hold_.lost(), rest)) return Ending::intact;
-  call_.backend()->log(LogLevel::warning,
-                       std::string(call_.error(Errc::lost).what()) +
-                           " during the minimum hold; another client may run the work again");
-  return Ending::lost_after_work;
+  if (await_token(hold_.lost(), rest)) {
+    const std::string loss = call_.error(Errc::lost).what();
+    call_.backend()->log(LogLevel::warning,
+                         loss + " during the minimum hold; another client may run the work again");
+  }
+  return Ending::confirmed;
 }
 
 Expected<> Term::finish() {
   const bool is_closing = call_.backend()->closing().stop_requested();
   const Ending ending = end_work();
   if (ending == Ending::lost) return call_.error(Errc::lost);
-  if (ending == Ending::lost_after_work) return {};
+  if (ending == Ending::confirmed && hold_.lost().stop_requested()) return {};
   const ErrorCode err = release();
   const bool is_refused = err != ErrorCode::ok && err != ErrorCode::no_node &&
                           err != ErrorCode::operation_timeout && !call_.zk().client()->ended();
-  if (err == ErrorCode::no_node || (is_refused && is_node_missing())) return call_.error(Errc::lost);
+  if (err == ErrorCode::no_node || (is_refused && is_node_missing()))
+    return ending == Ending::confirmed ? Expected<>() : call_.error(Errc::lost);
   if (is_closing) return call_.error(Errc::closed);
   if (!is_refused) return {};
   return call_.error(Errc::not_released, std::string(name_of(err)) + "; " + std::string(kLeftoverRemedy));

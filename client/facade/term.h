@@ -33,7 +33,8 @@ class Term {
                                 std::chrono::duration<double> min_hold);
 
  private:
-  enum class Ending { intact, lost, lost_after_work };
+  // What is known of the lock at the end of the work. If it is unconfirmed, the release decides.
+  enum class Ending { lost, unconfirmed, confirmed };
 
   bool is_connected() const;
   // The waits of an inner lock must not use up the time in which an outer work has to stop.

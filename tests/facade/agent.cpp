@@ -7,10 +7,15 @@
 //   TAG try PATH                         tries once for one of two permits, and reports the result
 //   TAG join PATH                        is the member worker-1 until the release
 //   TAG save PATH                        campaigns; reports `started`, writes, and reports the result
+//   TAG write-often PATH                 campaigns, and writes 50 times a second with value(); reports
+//                                        `started TIME FENCE` and `stopped TIME`
+//   TAG exists PATH                      reports the result after at most a second
 //   TAG members PATH                     reports the size of the group whenever it changes
 //   TAG exit CODE                        calls exit() while all its threads run
 //   TAG lead PATH                        campaigns; reports `started TIME FENCE` and `stopped TIME
 //   LAST_WRITE_TIME`
+//
+// SERVERS may be the path of a profile, which ends in .profile.
 //
 // Its logging hook, its watch and a callback of each `lost` block, as a careless program's would.
 #include <paddock/paddock.h>
@@ -19,6 +24,7 @@
 #include <future>
 #include <iostream>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <thread>
 
@@ -101,6 +107,30 @@ void lead(const paddock::Connection& zk, const std::string& tag, const std::stri
   if (!result) say(tag + " " + result.message());
 }
 
+void write_as_leader(const paddock::Connection& zk, const std::string& tag, const std::string& path,
+                     const std::stop_token& shutdown) {
+  const auto work = [&](const paddock::LockScope& leader) {
+    say(tag + " started " + now_ms() + " " + to_string(leader.fence()));
+    const auto report_end = [&](const void*) { say(tag + " stopped " + now_ms()); };
+    const std::unique_ptr<const void, decltype(report_end)> at_end(&leader, report_end);
+    for (auto next = std::chrono::steady_clock::now(); !leader.is_lost();
+         std::this_thread::sleep_until(next)) {
+      next = std::chrono::steady_clock::now() + 20ms;
+      leader.set(path + "-state", to_string(leader.fence())).value();
+    }
+  };
+  try {
+    zk.lead(path, shutdown, work).value();
+  } catch (const paddock::Error& error) {
+    say(tag + " " + error.what());
+  }
+}
+
+void exists(const paddock::Connection& zk, const std::string& tag, const std::string& path) {
+  const auto result = zk.exists(path, 1s);
+  say(tag + " " + (result ? "ok" : result.message()));
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -114,7 +144,9 @@ int main(int argc, char** argv) {
                                   .layout = layouts.at(argv[3]),
                                   .log = block};
   if (argc == 7) options.tls = paddock::TlsFiles{.ca = argv[4], .certificate = argv[5], .key = argv[6]};
-  const auto zk = paddock::connect(argv[1], options);
+  const std::string_view servers = argv[1];
+  const auto zk = servers.ends_with(".profile") ? paddock::connect_profile(servers, options)
+                                                : paddock::connect(servers, options);
   const paddock::Registration watch = zk.watch("/setting", block);
 
   std::map<std::string, std::jthread> requests;
@@ -136,6 +168,8 @@ int main(int argc, char** argv) {
       if (command == "try") return try_semaphore(zk, tag, argument);
       if (command == "join") return join(zk, tag, argument, stop);
       if (command == "save") return save(zk, tag, argument, stop);
+      if (command == "write-often") return write_as_leader(zk, tag, argument, stop);
+      if (command == "exists") return exists(zk, tag, argument);
       command == "lead" ? lead(zk, tag, argument, stop) : hold(zk, tag, command, argument, stop);
     });
   }

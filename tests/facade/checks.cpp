@@ -7,102 +7,23 @@
 #include <unistd.h>
 
 #include <atomic>
-#include <condition_variable>
 #include <csignal>
 #include <cstdlib>
-#include <deque>
 #include <filesystem>
 #include <fstream>
 #include <future>
 #include <iostream>
 #include <map>
-#include <mutex>
 #include <set>
 #include <sstream>
 #include <thread>
 
+#include "checks.h"
+
 namespace {
 
 using namespace paddock;
-using namespace std::chrono_literals;
-using testing::Server;
-using Names = std::vector<std::string>;
-
-constexpr auto kPatience = 60s;  // for waits that must succeed, on a machine that may be busy
-
-void expect(bool holds, int line, const std::string& what) {
-  if (holds) return;
-  std::cerr << "checks.cpp:" << line << ": " << what << std::endl;
-  std::_Exit(1);
-}
-
-template <class T>
-void expect_code(const Expected<T>& result, Errc wanted, int line) {
-  expect(result.code() == wanted, line, result ? "the call succeeded" : result.message());
-}
-
-#define EXPECT(...) expect(static_cast<bool>(__VA_ARGS__), __LINE__, #__VA_ARGS__)
-#define OK(...) expect_code((__VA_ARGS__), Errc::ok, __LINE__)
-#define FAILS(code, ...) expect_code((__VA_ARGS__), Errc::code, __LINE__)
-
-template <class T>
-class Mailbox {
- public:
-  void put(T value) {
-    const std::scoped_lock guard(lock_);
-    values_.push_back(std::move(value));
-    changed_.notify_all();
-  }
-  T take() {
-    std::unique_lock guard(lock_);
-    EXPECT(changed_.wait_for(guard, kPatience, [this] { return !values_.empty(); }));
-    T value = std::move(values_.front());
-    values_.pop_front();
-    return value;
-  }
-  void skip_until(const T& wanted) {
-    while (take() != wanted) continue;
-  }
-
- private:
-  std::mutex lock_;
-  std::condition_variable changed_;
-  std::deque<T> values_;
-};
-
-void await(const std::stop_token& token) {
-  Mailbox<bool> fired;
-  const std::stop_callback callback(token, [&] { fired.put(true); });
-  fired.take();
-}
-
-void idle(const std::stop_token&, Fence) {}
-void never_runs(const std::stop_token&, Fence) {
-  EXPECT(false);
-}
-
-// For a state that no callback announces.
-void await_children(const Connection& zk, const std::string& path, size_t count) {
-  const auto deadline = std::chrono::steady_clock::now() + kPatience;
-  for (auto names = zk.children(path); !names || names->size() != count; names = zk.children(path)) {
-    EXPECT(std::chrono::steady_clock::now() < deadline);
-    std::this_thread::sleep_for(5ms);
-  }
-}
-
-void delete_lock_node(const Connection& zk, const std::string& path) {
-  OK(zk.remove(path + "/" + zk.children(path)->at(0)));
-}
-
-template <class Action>
-Errc thrown_by(const Action& action) {
-  try {
-    action();
-  } catch (const Error& error) {
-    return error.code();
-  }
-  return Errc::ok;
-}
+using namespace paddock::checks;
 
 std::string summary(const Expected<Node>& node) {
   if (node) return node->data;
@@ -158,7 +79,7 @@ void waits_end(Server& server) {
     FAILS(timeout, zk.with_lock("/lock", 0s, never_runs));
     // On a busy machine, the server may not answer in that time.
     while (zk.with_lock("/lock", 50ms, never_runs).code() == Errc::unavailable) continue;
-    log.skip_until("with_lock /lock: timed out");
+    while (!log.take().starts_with("with_lock /lock: timed out")) continue;
     await_children(zk, "/lock", 1);
     const std::jthread waiter(
         [&](const std::stop_token& stop) { FAILS(cancelled, zk.with_lock("/lock", stop, never_runs)); });
@@ -835,7 +756,7 @@ extern "C" int __lsan_is_turned_off() {
 }
 
 int main(int argc, char** argv) {
-  const std::map<std::string, void (*)(Server&)> checks = {
+  Checks all = {
       {"threads of one connection exclude each other, with increasing fences", threads_exclude_each_other},
       {"an exception releases the lock and reaches the caller", exception_releases},
       {"a wait ends at its timeout or stop token, is logged, and leaves no node", waits_end},
@@ -875,10 +796,11 @@ int main(int argc, char** argv) {
       {"a test program that is killed leaves no files", killed},
       {"a forked child gets errors and exits, and the parent keeps its lock", forked_child},
   };
+  all.merge(service_checks());
   if (argc == 1) {
-    for (const auto& [name, check] : checks) std::cout << name << '\n';
+    for (const auto& [name, check] : all) std::cout << name << '\n';
     return 0;
   }
   Server server;
-  checks.at(argv[1])(server);
+  all.at(argv[1])(server);
 }

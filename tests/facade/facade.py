@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""<paddock/paddock.h> under faults: facade.py SERVER --programs DIRECTORY [--tsan]
+"""<paddock/paddock.h> under faults: facade.py SERVER --programs DIRECTORY [--tsan] [--restarts NUMBER]
 
 With --tsan, that directory holds a build of the project in sanitized/, which uses ThreadSanitizer."""
 import contextlib
@@ -23,7 +23,8 @@ from kazoo.client import KazooClient
 from sanitized import FIXED_ADDRESSES
 
 ELECTIONS = ("/first", "/second", "/third")
-OPTIONS = (("--programs", {"type": Path, "required": True}), ("--tsan", {"action": "store_true"}))
+OPTIONS = (("--programs", {"type": Path, "required": True}), ("--tsan", {"action": "store_true"}),
+           ("--restarts", {"type": int, "default": 2}))
 
 
 def setUpModule():
@@ -178,6 +179,66 @@ class ThreeElections(cases.ServerCase):
             term.was_paused = True
         print("ms from the end of the pause to the end of the work:", [round(term.stopped_ms - resumed_ms) for term in paused], file=sys.stderr)
         self.finish()
+
+
+class TwoContenders(cases.ServerCase):
+    """Their work writes 50 times a second, and throws if a write fails."""
+
+    def setUp(self):
+        super().setUp()
+        self.ensemble = Ensemble(self.directory, [cases.options.server] * 3, leadership.SETTINGS | {"maxSessionTimeout": 30000})
+        self.addCleanup(self.ensemble.kill)
+        self.ensemble.start()
+        servers = ",".join(f"{host}:{port}" for host, port in self.ensemble.addresses)
+        self.agents = {name: Agent(*program("facade_agent"), servers, 30000, "kazoo") for name in "ab"}
+        for agent in self.agents.values():
+            self.addCleanup(agent.kill)
+        self.tags = {name: agent.begin("write-often", "/election") for name, agent in self.agents.items()}
+        self.terms = []
+
+    def working(self):
+        for name, agent in self.agents.items():
+            with contextlib.suppress(queue.Empty):
+                while words := agent.next(self.tags[name], 0):
+                    self.assertIn(words[0], ("started", "stopped"), f"lead() has ended: {' '.join(words)}")
+                    if words[0] == "started":
+                        self.terms.append(Term(name, int(words[1]), int(words[2])))
+                    else:
+                        [term for term in self.terms if term.instance == name][-1].stopped_ms = int(words[1])
+        return [term for term in self.terms if term.stopped_ms is None]
+
+    def wait_for_a_writing_leader(self):
+        client = KazooClient(f"127.0.0.1:{self.ensemble[self.ensemble.wait_leader()].port}", timeout=30)
+        client.start(60)
+        try:
+            self.wait_for("the first write", lambda: client.retry(client.exists, "/election-state"), 120)
+            before = client.retry(client.exists, "/election-state").version
+
+            def has_written():
+                data, stat = client.retry(client.get, "/election-state")
+                return [term.fence for term in self.working()] == [int(data)] and stat.version > before + 5
+
+            self.wait_for("one leader that writes", has_written, 120)
+        finally:
+            client.stop()
+            client.close()
+
+    def test_one_leads_after_every_restart_and_never_both(self):
+        self.wait_for_a_writing_leader()
+        for number, member in itertools.product(range(cases.options.restarts), self.ensemble):
+            if number % 2:
+                member.kill()
+            else:
+                member.terminate(60)
+            self.ensemble.start()
+            self.wait_for_a_writing_leader()
+        for agent in self.agents.values():
+            agent.process.stdin.close()
+        self.assertEqual([agent.process.wait(120) for agent in self.agents.values()], [0, 0])
+        self.wait_for("the end of every term", lambda: not self.working())
+        print(f"{len(self.terms)} terms in {cases.options.restarts} rolling restarts", file=sys.stderr)
+        for old, new in itertools.pairwise(sorted(self.terms, key=lambda term: term.fence)):
+            self.assertLessEqual(old.stopped_ms, new.started_ms, (old, new))
 
 
 if __name__ == "__main__":

@@ -1,5 +1,8 @@
 #!/usr/bin/python3
-"""The installed shared library: package.py SERVER --build BUILD-DIRECTORY [--cmake PROGRAM] [--compiler PROGRAM]"""
+"""The installed shared library: package.py SERVER --build BUILD-DIRECTORY [--cmake PROGRAM] [--compiler PROGRAM] [--commit COMMIT]
+
+COMMIT is the previous release."""
+import functools
 import os
 import re
 import resource
@@ -18,6 +21,7 @@ from harness.agent import Agent
 from harness.keys import Keys
 from harness.servers import free_port
 from kazoo.client import KazooClient
+from kazoo.exceptions import NoAuthError
 from recipes import Holders
 
 HERE = Path(__file__).resolve().parent
@@ -52,7 +56,11 @@ class InstalledCase(cases.ServerCase):
         [description] = cls.prefix.rglob("paddock.pc")
         cls.library = description.parents[1] / "libpaddock.so"
         cls.flags = shlex.split(run("pkg-config", "--cflags", "--libs", "paddock", env=os.environ | {"PKG_CONFIG_PATH": str(description.parent)}))
-        cls.agent_program = cls.compile(HERE / "agent.cpp")
+
+    @classmethod
+    @functools.cache
+    def agent_program(cls):
+        return cls.compile(HERE / "agent.cpp")
 
     @classmethod
     def compile(cls, source, *options):
@@ -66,12 +74,12 @@ class InstalledCase(cases.ServerCase):
         self.address = f"127.0.0.1:{self.server.port}"
 
     def agent(self, layout, *tls):
-        agent = Agent(self.agent_program, self.address, 30000, layout, *tls)
+        agent = Agent(self.agent_program(), self.address, 30000, layout, *tls)
         self.addCleanup(agent.close)
         return agent
 
     def kazoo(self):
-        client = KazooClient(self.address, timeout=30)
+        client = KazooClient(f"127.0.0.1:{self.server.port}", timeout=30)
         client.start(60)
         self.addCleanup(client.stop)
         return client
@@ -213,6 +221,23 @@ class Package(InstalledCase):
         self.server.start()
         agent.ask("lock", "/with-the-new-files")
 
+    def test_a_missing_tls_option_is_named_and_a_profile_supplies_it(self):
+        files = self.start_with_tls()
+        self.address += f",127.0.0.1:{free_port()}"  # a server that is down must not hide the cause
+        plain = self.agent("kazoo")
+        hint = "; if the servers expect TLS, set the option tls)"
+        self.wait_for("the hint", lambda: " ".join(plain.next(plain.begin("exists", "/"))).endswith(hint), 60)
+        profile = self.directory / "app.profile"
+        names = [os.path.relpath(file, self.directory) for file in files]
+        profile.write_text("server={}\nca={}\ncert={}\nkey={}\nprivate-locks=true\n".format(self.address, *names))
+        self.address = profile
+        self.agent("kazoo").ask("lock", "/locks/a")
+        self.assertRaises(NoAuthError, self.kazoo().get_children, "/locks/a")
+
+    def test_a_server_that_is_down_gives_no_hint_about_tls(self):
+        agent = self.agent("kazoo")
+        self.assertRegex(" ".join(agent.next(agent.begin("exists", "/"))), r"^exists /: no server is available(?!.*TLS)")
+
     def test_the_process_can_exit_during_a_tls_handshake(self):
         files = self.start_with_tls()
         for number in range(40):
@@ -222,6 +247,24 @@ class Package(InstalledCase):
             time.sleep(number % 10 / 5000)  # varies the moment
             agent.begin("exit", 7)
             self.assertEqual(agent.process.wait(120), 7)
+
+
+class OlderBinary(InstalledCase):
+    # Together they pass every type of the two headers to the library or back.
+    CHECKS = ("threads of one connection exclude each other", "an exception releases the lock", "shared and counted locks",
+              "writes respect versions", "a member stays through a new session", "invalid options throw", "a login protects private nodes",
+              "private nodes share /locks", "shutdown stops inner locks", "lead campaigns again after a loss", "a callback may destroy its watch")
+
+    def test_checks_that_are_compiled_with_the_previous_releases_headers_pass(self):
+        archive = self.directory / "release.tar"
+        run("git", "-C", HERE.parents[1], "archive", "-o", archive, cases.options.commit, "client/facade/headers", "tests/facade")
+        run("tar", "-xf", archive, "-C", self.directory)
+        sources = sorted(self.directory.glob("tests/facade/*checks.cpp"))
+        program = self.compile(sources[0], "-I", self.directory / "client/facade/headers", *sources[1:])
+        names = run(program).splitlines()
+        for beginning in self.CHECKS:
+            [name] = [name for name in names if name.startswith(beginning)]
+            run(program, name, cwd=self.directory, env=os.environ | {"PADDOCKD": str(Path(cases.options.server).resolve())}, timeout=240)
 
 
 class BesideCurator(InstalledCase):
@@ -237,5 +280,6 @@ class BesideCurator(InstalledCase):
 
 
 if __name__ == "__main__":
-    cases.parse(("--build", {"type": Path, "required": True}), ("--cmake", {"default": "cmake"}), ("--compiler", {"default": "c++"}))
+    cases.parse(("--build", {"type": Path, "required": True}), ("--cmake", {"default": "cmake"}), ("--compiler", {"default": "c++"}),
+                ("--commit", {}))
     cases.run()

@@ -145,12 +145,11 @@ class Races(cases.ServerCase):
         self.assertEqual([agent.next(tag), agent.next(tag)], [["started"], ["started"]])
         self.assertEqual(agent.next(tag), ["ok"])
 
-    def test_an_unknown_outcome_ends_lead_if_the_leadership_survives(self) -> None:
+    def test_a_write_that_a_reconnection_interrupts_ends_only_the_term(self) -> None:
         agent, relay = self.client()
         relay.before({MULTI}, "/saved", relay.disconnect)
         tag = agent.begin("save", "/reconnected")
-        self.assertEqual(agent.next(tag), ["started"])
-        self.assertIn("set /saved: no response arrived", " ".join(agent.next(tag)))
+        self.assertEqual([agent.next(tag) for _ in range(3)], [["started"], ["started"], ["ok"]])
         self.wait_until_empty("/reconnected")
 
     def test_registrations_of_one_name_share_the_node_until_the_last_ends(self) -> None:

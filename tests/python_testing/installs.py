@@ -19,6 +19,7 @@ from harness import ONLINE, cases, missing
 from install.release_number import RELEASE
 from manual.pages import TOP, code_blocks
 
+NEWEST_ON_RHEL_9 = {"GLIBC": (2, 34), "GLIBCXX": (3, 4, 29), "CXXABI": (1, 3, 13), "GCC": (7, 0, 0), "OPENSSL": (3, 0, 0)}
 START_SERVER = "import paddock.testing; paddock.testing.Server().close()"
 
 
@@ -62,7 +63,7 @@ class Wheel(InstallCase):
         self.run_command(TOP / "scripts/package", "wheel", PADDOCK_BUILD=str(build))
         [wheel] = build.glob("packages/*.whl")
         if platform.libc_ver() == ("glibc", "2.36"):
-            self.assertIn("-py3-none-manylinux_2_35_", wheel.name)
+            self.assertIn("-py3-none-manylinux_2_34_", wheel.name)
         with zipfile.ZipFile(wheel) as archive:
             self.assertIn("/licenses/libsnappy", " ".join(archive.namelist()))
             self.assertIn("/licenses/libre2", " ".join(archive.namelist()))
@@ -72,6 +73,11 @@ class Wheel(InstallCase):
         loaded = re.findall(r"(\S+)\.so\S* => (.*)", self.run_command("ldd", *package.glob("bin/*"), *package.glob("*.so*")))
         self.assertEqual({name for name, path in loaded if not path.startswith(str(package))} - {"libm", "libresolv"},
                          {"libc", "libgcc_s", "libstdc++", "libssl", "libcrypto"})
+        if "manylinux_2_34_" in wheel.name:
+            headers = self.run_command("objdump", "-p", *package.glob("bin/*"), *package.rglob("*.so*"))
+            for library, newest in NEWEST_ON_RHEL_9.items():
+                needed = [tuple(map(int, version.split("."))) for version in re.findall(rf" {library}_([\d.]+)", headers)]
+                self.assertLessEqual(max(needed), newest, library)
 
         output = self.python("-c", "import paddock.testing, subprocess\n"
                              "with paddock.testing.Server(program='paddockd') as server:\n"
