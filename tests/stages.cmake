@@ -10,7 +10,7 @@ paddock_stage(quick
   admin_access admin_commands admin_constant_metrics admin_metrics admin_port_list console_questions
   etcd_basics etcd_port etcd_writers discovery_ports agent_basics
   recipes recipes_at_scale recipes_failover lock_handover facade facade_package facade_races
-  python_api python_examples python_fixture python_processes
+  python_api python_concurrency python_examples python_fixture python_processes
   shell_advice shell_minimum_hold shell_profiles shell_signals shell_transcripts shell_tree_rules
   readme tutorial documented_values dev_server init quickstart dependencies packages_entry_point)
 
@@ -32,7 +32,7 @@ paddock_stage(long
   # The libraries, the shell and the manual's procedures
   restored_locks followed_failover guarded_token facade_elections facade_random install
   facade_restarts facade_older_binary
-  python_frameworks python_sessions python_interoperation python_api_apache
+  python_frameworks python_sessions python_interoperation python_api_apache python_exits python_restarts
   shell_exports shell_tree_faults shell_tree_outcomes shell_random_mirrors shell_options manual_jobs)
 
 paddock_stage(asan asan_use_after_return sanitized_*)

@@ -6,6 +6,7 @@ set(exports "${CMAKE_CURRENT_SOURCE_DIR}/native/exports.map")
 file(GLOB sources CONFIGURE_DEPENDS native/*.cpp)
 add_library(paddock_python MODULE ${sources})
 target_include_directories(paddock_python PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}/../..")
+target_compile_definitions(paddock_python PRIVATE PADDOCK_PYTHON_VERSION="${PROJECT_VERSION}")
 target_link_libraries(paddock_python PRIVATE paddock_shared Threads::Threads)
 target_link_options(paddock_python PRIVATE "LINKER:--version-script=${exports}" LINKER:-z,nodelete)
 set_target_properties(paddock_python PROPERTIES LIBRARY_OUTPUT_DIRECTORY "${package}" LINK_DEPENDS "${exports}"

@@ -4,9 +4,14 @@ import asyncio
 import contextlib
 import inspect
 import math
+import os
 import pickle
+import re
 import threading
+import time
 import unittest
+from pathlib import Path
+from unittest import mock
 
 import paddock
 from paddock import WriteOp
@@ -24,6 +29,9 @@ class Awaited:
         if name in ("fence", "check", "is_lost"):
             return member
         return lambda *arguments, **keywords: Awaited(member(*arguments, **keywords))
+
+    def __repr__(self):
+        return repr(self.value)
 
     def __await__(self):
         yield from ()
@@ -230,7 +238,8 @@ class BothApis:
         self.assertEqual((len({held.fence for held in terms}), self.nodes("/")), (5, ["e"]))
 
     async def test_other_exceptions_end_lead_and_so_does_the_loss_of_another_lock(self):
-        for error in (KeyError(), SystemExit(), paddock.LockLost("another lock"), paddock.UnknownOutcome()):
+        for error in (KeyError(), SystemExit(), paddock.LockLost("another lock"), paddock.UnknownOutcome(),
+                      paddock.Unavailable(), ExceptionGroup("subtasks", [paddock.Unavailable()])):
             async def work(_, error=error):
                 raise error
 
@@ -238,6 +247,163 @@ class BothApis:
                 await self.zk.lead("/e", work)
             self.assertIs(raised.exception, error)
             self.wait_for_nodes("/e", 0)
+
+    async def test_an_interrupted_connection_ends_only_the_term_and_the_write_is_not_repeated(self):
+        relay, hosts = self.relay()
+        zk, fences = self.open(hosts), []
+        await zk.create("/progress")
+
+        async def work(held):
+            fences.append(held.fence)
+            if len(fences) == 3:
+                return
+            try:
+                relay.flows.clear()
+                await held.set("/progress", b"", timeout=0.2)
+            except (paddock.UnknownOutcome, paddock.Unavailable) as error:
+                raise error if len(fences) == 1 else ExceptionGroup("subtasks", [paddock.Unavailable("no server")]) from None
+            finally:
+                relay.disconnect()
+                relay.flows.set()
+
+        with self.assertLogs("paddock", "WARNING") as logged:
+            await zk.lead("/e", work)
+        self.assertRegex(str(logged.output), "lead /e: .*interrupted.*set /progress.*lead /e: .*interrupted.*no server")
+        self.assertEqual(len(set(fences)), 3)
+        self.assertLessEqual(self.other.get("/progress").version, 2)
+
+    async def test_a_minimum_hold_outlasts_the_block_also_if_that_fails(self):
+        for lock, error in ((self.zk.lock, None), (self.zk.write_lock, KeyError), (self.zk.lock, SystemExit)):
+            began = time.monotonic()
+            with self.assertRaises(error) if error else contextlib.nullcontext():
+                async with lock("/l", LIMIT, min_hold=0.2):
+                    if error:
+                        raise error
+            self.assertGreaterEqual(time.monotonic() - began, 0.2)
+            self.wait_for_nodes("/l", 0)
+
+    async def test_a_minimum_hold_excludes_a_late_host_until_it_is_cancelled_lost_or_closed(self):
+        def come_late(held, end):
+            try:
+                self.wait_for("the end of the block", held.is_lost, LIMIT)
+                return self.is_free(self.other.lock("/l", min_hold=0))
+            finally:
+                end()
+
+        cancel = threading.Event()
+        async with self.zk.lock("/l", min_hold=LONG_SESSION, cancel=cancel) as held:
+            late = in_thread(come_late, held, cancel.set)
+        self.assertFalse(late.result(LIMIT))
+        with self.assertRaises(KeyboardInterrupt):
+            async with self.zk.lock("/l", None, min_hold=LONG_SESSION):
+                raise KeyboardInterrupt
+        with self.assertRaises(paddock.LockLost):
+            async with self.zk.lock("/l", None, min_hold=LONG_SESSION):
+                self.depose("/l")
+        with self.assertRaises(paddock.Closed):
+            async with self.zk.lock("/l", min_hold=LONG_SESSION):
+                await self.zk.close()
+        self.wait_for_nodes("/l", 0)
+
+    async def test_a_minimum_hold_needs_a_block_and_a_finite_time(self):
+        with self.assertRaisesRegex(paddock.BadArguments, "use `with`"):
+            await self.zk.lock("/l", min_hold=1).acquire()
+        for seconds in (-1, math.nan, math.inf):
+            self.assertRaisesRegex(paddock.BadArguments, "min_hold", self.zk.lock, "/l", min_hold=seconds)
+        self.assertRaisesRegex(TypeError, "min_hold", self.zk.lock, "/l", min_hold="5m")
+
+    async def test_exists_returns_the_metadata_that_kazoo_sees_or_none(self):
+        self.assertIsNone(await self.zk.exists("/a"))
+        for path in ("/a/1", "/a/2", "/a/3"):
+            await self.zk.create(path)
+        await self.zk.set("/a", b"12345")
+        await self.zk.remove("/a/3")
+        stat = self.kazoo.exists("/a")
+        self.assertEqual(await self.zk.exists("/a"), paddock.NodeInfo(
+            version=1, children_version=stat.cversion, acl_version=0, data_size=5, child_count=2, owner_session=0,
+            created_zxid=stat.czxid, modified_zxid=stat.mzxid, children_zxid=stat.pzxid, created=stat.created,
+            modified=stat.last_modified))
+        async with self.zk.lock("/l"):
+            node = await self.zk.exists(f"/l/{self.nodes('/l')[0]}")
+            self.assertEqual(node.owner_session, (await self.zk.status()).session_id)
+
+    async def test_a_watch_of_children_follows_a_node_that_comes_and_goes(self):
+        async with self.zk.watch_children("/services/web") as states:
+            self.assertIsInstance((await self.next_state(states)).error, paddock.NoNode)
+            self.other.create("/services")
+            self.other.multi([WriteOp.create("/services/web" + name) for name in ("", "/b:80", "/a:80")])
+            self.assertEqual(await self.next_state(states), paddock.ChildrenState(["a:80", "b:80"]))
+            self.other.remove("/services/web/a:80")
+            self.assertEqual((await self.next_state(states)).children, ["b:80"])
+            self.other.multi([WriteOp.remove("/services/web/b:80"), WriteOp.remove("/services/web")])
+            self.assertIsInstance((await self.next_state(states)).error, paddock.NoNode)
+
+    async def test_a_slow_reader_of_the_status_gets_each_change_with_its_session(self):
+        relay, hosts = self.relay()
+        relay.flows.clear()
+        zk = self.open(hosts)
+        async with zk.watch_status() as changes:
+            self.assertEqual(await changes.next(LIMIT), paddock.ConnectionStatus("connecting", 0))
+            relay.flows.set()
+            await zk.get("/")
+            connected = await zk.status()
+            relay.disconnect()
+            await zk.get("/")
+            self.assertEqual((connected.state, connected.server), ("connected", relay.address))
+            self.assertEqual([await changes.next(LIMIT) for _ in range(3)],
+                             [connected, paddock.ConnectionStatus("suspended", connected.session_id), connected])
+            with self.assertRaises(TimeoutError):
+                await changes.next(0)
+
+    async def test_a_missing_chroot_is_named_and_works_once_it_is_created(self):
+        zk = self.open(self.hosts + "/app")
+        for call in (lambda: zk.set("/a", b""), lambda: zk.get("/a"), lambda: zk.lock("/l").acquire(), lambda: zk.join("/g", "a")):
+            with self.assertRaisesRegex(paddock.NoNode, f"chroot {re.escape(self.root)}/app"):
+                await call()
+        self.other.create("/app")
+        await zk.set("/a", b"")
+
+    async def test_objects_describe_themselves_without_secrets(self):
+        zk = self.open(login=paddock.UserLogin("app", "hidden"))
+        async with zk.watch_children("/a") as states, zk.join("/g", "worker-1") as member:
+            self.assertEqual([repr(states), repr(member)], ["<Watch watch_children /a>", "<Membership join /g worker-1>"])
+        self.assertEqual([repr(states), repr(zk.lock("/l"))], ["<Watch watch_children /a, closed>", f"<Lock lock /l on {self.hosts}>"])
+        self.assertRaisesRegex(AttributeError, "returns a handle", lambda: zk.lock("/l").release)
+        await zk.close()
+        self.assertEqual(repr(zk).replace("aio.", ""), f"<paddock.Connection {self.hosts}, closed>")
+        self.assertIn(f"project(paddock VERSION {paddock.__version__} ", (Path(__file__).parents[2] / "CMakeLists.txt").read_text())
+
+    async def test_a_profile_gives_the_servers_and_the_login_and_the_environment_does_not(self):
+        profile = self.directory / "app.profile"
+        profile.write_text(f"\ufeffserver={self.hosts}\r\ndigest=app\r\npassword-file=secret\r\n")
+        (self.directory / "secret").write_text("hidden\n")
+        (self.directory / "secret").chmod(0o600)
+        connect = (paddock if isinstance(self.zk, Awaited) else paddock.aio).connect
+        zk = connect(profile=profile, id="worker-1")
+        zk = Awaited(zk) if isinstance(self.zk, Awaited) else zk
+        async with zk, zk.lock("/locks/a"):
+            await zk.set("/private", b"1")
+            self.assertEqual(await zk.leader("/locks/a"), "worker-1")
+        self.assertRaises(paddock.NoAuth, self.other.get, "/private")
+        self.assertEqual(self.connect(login=paddock.UserLogin("app", "hidden")).get("/private").data, b"1")
+        with mock.patch.dict(os.environ, PADDOCK_PROFILE=str(profile), PADDOCK_SERVER=self.hosts, PADDOCK_PASSWORD="hidden"):
+            self.assertRaisesRegex(TypeError, "either", connect)
+            self.assertRaisesRegex(TypeError, "either", connect, self.hosts, profile=profile)
+            self.assertRaisesRegex(paddock.BadArguments, "missing.profile", connect, profile=self.directory / "missing.profile")
+            for line, cause in (("jaas=secret", "jaas"), ("digest=app", "pass login= to connect"), ("colour=red", "colour")):
+                profile.write_text(f"server={self.hosts}\n{line}\n")
+                self.assertRaisesRegex(paddock.BadArguments, cause, connect, profile=profile)
+
+    async def test_close_warns_of_each_handle_and_releases_none(self):
+        handles = [await self.zk.lock(path).acquire() for path in ("/1", "/2")]
+        with self.assertLogs("paddock", "WARNING") as logged:
+            await self.zk.close()
+        self.assertRegex(str(logged.output), "close: lock /1 stays held.*close: lock /2 stays held")
+        self.assertFalse(self.is_free(self.other.lock("/1", 0)))
+        for held in handles:
+            with self.assertRaises(paddock.Closed):
+                await held.release()
+        self.wait_for_nodes("/1", 0)
 
     async def test_shutdown_ends_a_leader_that_can_still_save_its_state(self):
         async def sleeps(held):
@@ -504,6 +670,27 @@ class Tasks(BothApis, Case, unittest.IsolatedAsyncioTestCase):
                     has_cleaned_up = await asyncio.sleep(0.1, True)
                     raise
         self.assertEqual((has_cleaned_up, asyncio.current_task().cancelling()), (True, 0))
+
+    async def test_work_that_ignores_the_cancellation_is_logged_and_keeps_running(self):
+        async def work(path):
+            if path in finished:
+                return
+            with contextlib.suppress(asyncio.CancelledError):
+                self.depose(path)
+                await asyncio.sleep(LIMIT)
+            await asyncio.to_thread(self.wait_for, "a warning", lambda: f"{path}: the lock was lost, but" in str(logged.output), LIMIT)
+            finished.append(path)
+
+        async def block():
+            with self.assertRaises(paddock.LockLost):
+                async with self.zk.lock("/l"):
+                    await work("/l")
+
+        finished = []
+        with self.assertLogs("paddock", "WARNING") as logged:
+            await asyncio.gather(block(), self.zk.lead("/e", lambda _: work("/e")))
+        self.assertCountEqual(finished, ["/e", "/l"])
+        self.assertIn("asyncio.timeout()", str(logged.output))
 
     async def test_the_programs_own_cancellation_survives_a_simultaneous_loss(self):
         async def work(_):

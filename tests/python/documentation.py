@@ -1,15 +1,19 @@
 #!/usr/bin/python3
 """The examples of docs/python.md, and the package's type hints: documentation.py SERVER"""
+import json
 import os
 import re
+import shlex
+import subprocess
 import sys
 from pathlib import Path
 
 sys.path[1:1] = [str(Path(__file__).resolve().parents[1] / folder) for folder in (".", "runner")]
 import checkers
 from harness import cases
+from harness.servers import free_port
 from manual.pages import TOP, code_blocks
-from python_case import Case
+from python_case import LIMIT, Case, paddock
 
 MISTAKES = """\
 import paddock
@@ -18,16 +22,51 @@ paddock.connect("127.0.0.1", layout="java")
 paddock.aio.connect("127.0.0.1").set("/a", b"")
 fence: str = paddock.connect("127.0.0.1").lock("/a").acquire().fence
 """
+NEEDS_PROFILE, NEEDS_PLAIN_PORT = "Connecting with a profile", "Options"  # the sections that say so
 
 
-def examples(language):
-    return "\n".join(block.text for block in code_blocks(TOP / "docs/python.md") if block.language == language)
+def examples(language, without=None):
+    blocks = code_blocks(TOP / "docs/python.md")
+    return "\n".join(block.text for block in blocks if block.language == language and block.heading != without)
 
 
 class Examples(Case):
     def test_the_examples_print_what_the_page_shows(self):
-        program = self.python("-X", "dev", "-c", examples("python").replace("127.0.0.1:2181", self.hosts))
-        self.assertEqual(program.finish(), (examples("text").splitlines(), 0))
+        address = f"127.0.0.1:{self.server.port}"  # a chroot would appear in the messages
+        program = self.python("-X", "dev", "-c", examples("python", NEEDS_PROFILE).replace("127.0.0.1:2181", address))
+        self.assertEqual(program.finish(), (examples("text", NEEDS_PROFILE).splitlines(), 0))
+
+    def shell(self, *words):
+        program = Path(cases.options.server).resolve().with_name("paddock")
+        return subprocess.check_output([program, *words], cwd=self.directory, env={"HOME": self.directory}, timeout=LIMIT)
+
+    def start_secure_server(self):
+        """Runs `paddock init` and the commands that it prints, on a free port. Returns the server's address."""
+        commands = json.loads(self.shell("-o", "json", "init", "prod", "127.0.0.1", "--client", "web"))["commands"]
+        port, files = free_port(), self.directory / "prod/servers/127.0.0.1"
+        for profile in self.directory.glob("prod/**/*.profile"):
+            profile.write_text(profile.read_text().replace(":2281", f":{port}"))
+        config = (files / "zoo.cfg").read_text().replace("/etc/paddock", str(files))
+        settings = dict(re.findall(r"(?m)^((?:ssl\.\w+Store|\w+AuthenticationProvider)\.\w+)=(.*)$", config))
+        self.make_server(settings | {"secureClientPort": port, "secureClientPortAddress": "127.0.0.1"},
+                         {"zookeeper.DigestAuthenticationProvider.superDigest": settings["DigestAuthenticationProvider.superDigest"]}).start()
+        for command in commands:
+            if command.startswith("paddock "):
+                self.shell(*shlex.split(command.replace("\\\n", ""))[1:])
+        return f"127.0.0.1:{port}"
+
+    def test_the_examples_work_with_the_profile_of_an_application(self):
+        address, profile = self.start_secure_server(), "prod/clients/web/web.profile"
+        source = examples("python", NEEDS_PLAIN_PORT).replace('"127.0.0.1:2181"', f'profile="{profile}"')
+        program = self.python("-X", "dev", "-c", source.replace("/etc/web/web.profile", profile))
+        self.assertEqual(program.finish(), (examples("text", NEEDS_PLAIN_PORT).splitlines(), 0))
+        with paddock.connect(address) as zk:
+            self.wait_for("the hint", lambda: "pass tls= or profile= to connect()" in self.failure_of(zk), LIMIT)
+
+    def failure_of(self, zk):
+        with self.assertRaises(paddock.Unavailable) as raised:
+            zk.get("/", timeout=0.2)
+        return str(raised.exception)
 
 
 class Types(cases.ServerCase):

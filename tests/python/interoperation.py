@@ -41,6 +41,7 @@ class Security(LoginCase):
         server = self.start_with_sasl('Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_app="right"; };')
         hosts = f"127.0.0.1:{server.port}"
         self.assertRaises(paddock.AuthFailed, self.connect(hosts, login=UserLogin("app", "wrong", "sasl")).get, "/")
+        self.assertRaises(paddock.AuthFailed, list, self.connect(hosts, login=UserLogin("app", "wrong", "sasl")).watch_status())
         self.assert_private(hosts, login=UserLogin("app", "right", "sasl"))
 
     def start_with_tls(self):
@@ -73,7 +74,7 @@ class Security(LoginCase):
         _, port, _ = self.start_with_tls()
         # This handler runs after the clean-up that `import ssl` registers. A connection that is open by then can crash.
         handler = "import ctypes; libc = ctypes.CDLL(None); libc.__cxa_atexit(libc._exit, ctypes.c_void_p(4), None); import ssl"
-        for ending, code in (("held.release(); zk.close()", 4), ("", 3)):
+        for ending, code in (("held.release(); zk.close()", 4), ("zk.close()", 4), ("", 3)):
             program = self.program(f"""
                 paddock._native.logger.disabled = True
                 zk = paddock.connect(hosts, tls=paddock.TlsFiles("keys/ca.pem", "keys/client.pem"))

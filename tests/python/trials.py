@@ -281,6 +281,55 @@ class Processes(Case):
         self.assertEqual(code, 0)
 
 
+class Exits(Case):
+    """The sessions outlast LIMIT, so only the program can have removed a node."""
+
+    def test_the_lock_of_a_closed_connection_passes_on_if_no_other_thread_lives(self):
+        for source in ('with zk: held = zk.lock("/l").acquire()',
+                       'atexit.register(zk.close); held = zk.lock("/l").acquire()',
+                       'a = paddock.aio.connect(hosts, session_timeout=600); asyncio.run(a.lock("/l").acquire()); asyncio.run(a.close())'):
+            self.assertEqual(self.program(source, first="import atexit").finish()[1], 0)
+            self.wait_for_nodes("/l", 0)
+
+    def test_exit_waits_for_the_blocks_that_the_last_exit_handler_has_stopped(self):
+        program = self.program("""
+            def work(held):
+                try:
+                    started.set()
+                    held.sleep(None)
+                finally:
+                    time.sleep(0.1)
+                    print("stopped")
+
+            started = threading.Event()
+            for job in (lambda: zk.lead("/e", work), lambda: zk.lead("/e", work), lambda: time.sleep(600)):
+                threading.Thread(target=job, daemon=True).start()
+            started.wait()
+            while len(zk.children("/e")) < 2:
+                time.sleep(0.01)
+            """, first="import atexit; atexit.register(lambda: zk.close())")
+        self.assertEqual(program.finish(), (["stopped"], 0))
+        self.wait_for_nodes("/e", 0)
+
+    def test_a_handle_stays_held_during_the_exit_handlers_and_while_another_thread_lives(self):
+        for number, (thread, remaining) in enumerate((("pass", 0), ("import _thread; _thread.start_new_thread(work, ())", 1))):
+            program = self.program(f"""
+                def work():
+                    started.set()
+                    time.sleep(600)
+
+                paddock._native.logger.disabled = True
+                started = threading.Event()
+                with zk:
+                    held = zk.lock("/{number}").acquire()
+                {thread}
+                started.wait({remaining} * 600)
+                """, first="import atexit; atexit.register(input, 'exiting\\n')")
+            self.assertEqual((program.line(), len(self.nodes(f"/{number}"))), ("exiting", 1))
+            program.proceed()
+            self.assertEqual((program.finish(), len(self.nodes(f"/{number}"))), (([], 0), remaining))
+
+
 class Frameworks(Case):
     def test_100_greenlets_exclude_each_other_and_killed_ones_leave_no_node(self):
         importlib.import_module("gevent")
@@ -393,6 +442,21 @@ class Sessions(Case):
         with self.connect().lock("/l", LIMIT):
             program.process.send_signal(signal.SIGCONT)
             self.assertEqual(program.finish(), (["True"], 0))
+
+    def test_the_status_shows_an_expiry_and_then_a_new_session(self):
+        relay, hosts = self.relay()
+        zk = self.connect(hosts, session_timeout=4)
+        with zk.join("/g", "worker-1"), zk.watch_status() as changes:
+            first = changes.next(LIMIT)
+            relay.flows.clear()
+            self.wait_for_nodes("/g", 0)
+            relay.flows.set()
+            while (change := changes.next(LIMIT)).state != "expired":
+                self.assertEqual(change.session_id, first.session_id)
+            self.assertEqual(change.session_id, first.session_id)
+            renewed = changes.next(LIMIT)
+            self.assertEqual(renewed.state, "connected")
+            self.assertNotIn(renewed.session_id, (0, first.session_id))
 
     def test_exit_does_not_wait_for_a_server_that_is_cut_off(self):
         relay, hosts = self.relay()

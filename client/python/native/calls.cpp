@@ -4,11 +4,13 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cmath>
 #include <cstdio>
 #include <cstdlib>
+#include <deque>
+#include <sstream>
 #include <system_error>
 
+#include "client/python/native/call_queue.h"
 #include "client/python/native/interface.h"
 #include "client/python/native/operation.h"
 #include "client/python/native/session.h"
@@ -18,17 +20,19 @@ namespace {
 
 constexpr std::chrono::seconds kExitTimeout(5);
 constexpr uint64_t kDone = 2;  // the status of a closed connection or an unknown handle
+constexpr size_t kKeptStatusChanges = 100;
+constexpr size_t kBytesPerField = 32;  // an allowance for a write's header, chroot and ACL
 
 using OperationPtr = std::shared_ptr<Operation>;
 
 struct Request {
   std::string call;
   Fields fields;  // the first one is the path, except for "multi"
-  Timeout timeout;
 };
 
+// The first field belongs to the caller, and the second has the servers.
 ConnectOptions connect_options(const Fields& fields) {
-  size_t index = 1;
+  size_t index = 2;
   const auto text = [&] { return fields.at(index++); };
   const auto number = [&] { return std::stoi(text()); };
   ConnectOptions options;
@@ -42,15 +46,51 @@ ConnectOptions connect_options(const Fields& fields) {
   return options;
 }
 
-// Four fields for each operation. An empty version matches any.
+// The inverse of connect_options(), from the servers on.
+Fields connection_fields(const ConnectProfile& profile) {
+  const auto number = [](auto value) { return std::to_string(static_cast<int64_t>(value)); };
+  const ConnectOptions& options = profile.options;
+  Fields fields{profile.servers, number(options.session_timeout.count()), number(options.layout),
+                options.id,      number(options.private_nodes),           number(options.tls.has_value())};
+  if (const auto& tls = options.tls) {
+    fields.insert(fields.end(), {tls->ca, tls->certificate, tls->key, tls->password, tls->ca_password,
+                                 number(tls->verify_host)});
+  }
+  fields.push_back(number(options.login.has_value()));
+  if (const auto& login = options.login)
+    fields.insert(fields.end(), {number(login->method), login->user, login->secret});
+  return fields;
+}
+
+// An empty version matches any.
+WriteOp::Version version_of(const std::string& field) {
+  return field.empty() ? WriteOp::Version() : std::stoi(field);
+}
+
+// Four fields for each operation.
 std::vector<WriteOp> write_operations(const Fields& fields) {
   std::vector<WriteOp> operations;
   for (size_t index = 0; index < fields.size(); index += 4) {
-    const std::string& version = fields.at(index + 3);
+    const WriteOp::Version version = version_of(fields.at(index + 3));
     operations.push_back({static_cast<WriteOp::Kind>(std::stoi(fields[index])), fields[index + 1],
-                          fields[index + 2], version.empty() ? WriteOp::Version() : std::stoi(version)});
+                          fields[index + 2], version});
   }
   return operations;
+}
+
+// In the order of the fields of paddock.NodeInfo. Times are in milliseconds.
+Fields node_info_fields(const NodeInfo& node) {
+  const auto milliseconds = [](std::chrono::system_clock::time_point time) -> int64_t {
+    return std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch()).count();
+  };
+  Fields fields;
+  for (const int64_t number : std::initializer_list<int64_t>{
+           node.version, node.children_version, node.acl_version, node.data_size, node.child_count,
+           node.owner_session, node.created_zxid, node.modified_zxid, node.children_zxid,
+           milliseconds(node.created), milliseconds(node.modified)}) {
+    fields.push_back(std::to_string(number));
+  }
+  return fields;
 }
 
 template <class T>
@@ -60,6 +100,11 @@ Expected<Fields> as_fields(const Expected<T>& result) {
     return Fields();
   } else if constexpr (std::is_same_v<T, Node>) {
     return Fields{result->data, std::to_string(result->version)};
+  } else if constexpr (std::is_same_v<T, NodeInfo>) {
+    return node_info_fields(result.value());
+  } else if constexpr (std::is_same_v<T, ConnectionStatus>) {
+    return Fields{std::to_string(static_cast<int>(result->state)), std::to_string(result->session_id),
+                  result->server};
   } else if constexpr (std::is_same_v<T, std::string>) {
     return Fields{result.value()};
   } else {
@@ -81,32 +126,71 @@ void keep_registration(const OperationPtr& op, Registration registration) {
   keep_until_end(op, [kept = std::make_shared<Registration>(std::move(registration))] { *kept = {}; });
 }
 
-void start_watch(const OperationPtr& op, const Connection& zk, const Request& request) {
-  // Only a watch that cannot start calls back on the thread that starts it.
-  static thread_local bool starts_watches = false;
-  starts_watches = true;
-  const auto deliver = [op](const auto& value) {
-    starts_watches ? op->finish(as_fields(value)) : op->publish(as_fields(value));
-  };
-  const std::string& path = request.fields.at(0);
-  keep_registration(op, request.call == "watch" ? zk.watch(path, deliver) : zk.watch_members(path, deliver));
+// Only a watch that cannot start calls back on the thread that starts it.
+thread_local bool starts_watches = false;
+
+void deliver(const OperationPtr& op, const Expected<Fields>& value) {
+  starts_watches ? op->finish(value) : op->publish(value);
 }
 
-void perform(const OperationPtr& op, const Connection& zk, const Request& request) {
-  const auto& [call, fields, timeout] = request;
+// A reader must not miss an expiry, so the value is the number of all changes, and then the latest ones.
+Registration watch_status(const OperationPtr& op, const Connection& zk) {
+  struct Changes {
+    uint64_t count = 0;
+    std::deque<Fields> latest;
+  };
+  return zk.watch_status([op, changes = std::make_shared<Changes>()](const auto& status) {
+    if (!status) return deliver(op, as_fields(status));
+    changes->latest.push_back(as_fields(status).value());
+    if (changes->latest.size() > kKeptStatusChanges) changes->latest.pop_front();
+    Fields value{std::to_string(++changes->count)};
+    for (const Fields& change : changes->latest) value.insert(value.end(), change.begin(), change.end());
+    deliver(op, value);
+  });
+}
+
+void start_watch(const OperationPtr& op, const Connection& zk, const Request& request) {
+  starts_watches = true;
+  if (request.call == "watch_status") return keep_registration(op, watch_status(op, zk));
+  const auto callback = [op](const auto& value) { deliver(op, as_fields(value)); };
+  const std::string& path = request.fields.at(0);
+  if (request.call == "watch_children") return keep_registration(op, zk.watch_children(path, callback));
+  if (request.call == "watch_members") return keep_registration(op, zk.watch_members(path, callback));
+  keep_registration(op, zk.watch(path, callback));
+}
+
+bool is_lock(const std::string& call) {
+  return call.ends_with("lock") || call == "semaphore" || call == "lead";
+}
+
+// The fields are the path, the permits, and the minimum hold in milliseconds, which may be empty.
+Expected<> take_lock(const OperationPtr& op, const Connection& zk, const Request& request,
+                     const Timeout& timeout) {
+  const auto& [call, fields] = request;
+  const std::string& path = fields.at(0);
+  const ScopedWork hold = [&op](const LockScope& lock) { op->hold(lock); };
+  if (call == "lead") return zk.lead(path, timeout.stop, hold);
+  if (call == "semaphore") return zk.with_semaphore(path, std::stoi(fields.at(1)), timeout, hold);
+  if (call == "read_lock") return zk.with_read_lock(path, timeout, hold);
+  const auto exclusive = [&](const auto& limit) {
+    return request.call == "lock" ? zk.with_lock(path, limit, hold) : zk.with_write_lock(path, limit, hold);
+  };
+  if (fields.at(2).empty()) return exclusive(timeout);
+  return exclusive(min_hold(std::chrono::milliseconds(std::stoll(fields[2])), timeout));
+}
+
+void perform(const OperationPtr& op, const Connection& zk, const Request& request, const Timeout& timeout) {
+  const auto& [call, fields] = request;
   const auto finish = [&op](const auto& result) { op->finish(as_fields(result)); };
   const auto number = [&request](size_t index) { return std::stoi(request.fields.at(index)); };
-  const ScopedWork hold = [&op](const LockScope& lock) { op->hold(lock); };
   if (call == "multi") return finish(zk.multi(write_operations(fields), timeout));
+  if (call == "status") return finish(zk.status());
+  if (call.starts_with("watch")) return start_watch(op, zk, request);
   const std::string& path = fields.at(0);
-  if (call == "lock") return finish(zk.with_lock(path, timeout, hold));
-  if (call == "read_lock") return finish(zk.with_read_lock(path, timeout, hold));
-  if (call == "write_lock") return finish(zk.with_write_lock(path, timeout, hold));
-  if (call == "semaphore") return finish(zk.with_semaphore(path, number(1), timeout, hold));
-  if (call == "lead") return finish(zk.lead(path, timeout.stop, hold));
   if (call == "leader") return finish(zk.leader(path, timeout));
   if (call == "members") return finish(zk.members(path, timeout));
   if (call == "get") return finish(zk.get(path, timeout));
+  if (call == "exists") return finish(zk.exists(path, timeout));
   if (call == "children") return finish(zk.children(path, timeout));
   if (call == "create") return finish(zk.create(path, fields.at(1), timeout));
   if (call == "set" && fields.at(2).empty()) return finish(zk.set(path, fields[1], timeout));
@@ -114,29 +198,85 @@ void perform(const OperationPtr& op, const Connection& zk, const Request& reques
   if (call == "remove" && fields.at(1).empty()) return finish(zk.remove(path, timeout));
   if (call == "remove") return finish(zk.remove(path, number(1), timeout));
   if (call == "join") return keep_registration(op, zk.join(path, fields.at(1), timeout).value());
-  if (call == "watch" || call == "watch_members") return start_watch(op, zk, request);
   throw Error(Errc::bad_arguments, "unknown call " + call);
 }
 
+// Does nothing unless the request is a write.
+void order_write(const Request& request, QueuedCall& queued) {
+  const auto& [call, fields] = request;
+  queued.is_ordered_write = call == "create" || call == "set" || call == "remove" || call == "multi";
+  for (const std::string& field : fields) queued.bytes += field.size() + kBytesPerField;
+  if (!queued.is_ordered_write || queued.bytes > QueuedCall::kMaxSharedBytes) return;
+  if (call == "multi") queued.writes = write_operations(fields);
+  if (call == "create") queued.writes = {WriteOp::create(fields.at(0), fields.at(1))};
+  if (call == "set") queued.writes = {WriteOp::set(fields.at(0), fields.at(1), version_of(fields.at(2)))};
+  if (call == "remove") queued.writes = {WriteOp::remove(fields.at(0), version_of(fields.at(1)))};
+  queued.creates_node = call == "set" && fields[2].empty();
+}
+
+// The fields are whether writes are ordered, and those of connect_options().
 void start_connection(uint64_t handle, const Fields& fields) {
-  const auto session = std::make_shared<Session>(fields.at(0), connect_options(fields));
+  const auto session = std::make_shared<Session>(fields.at(1), connect_options(fields), fields[0] == "1");
   const auto op = Table::instance().add_operation(handle, session);
   Table::instance().remember_connection(op);
   keep_until_end(op, [session] { session->close(); });
 }
 
-void start_call(uint64_t handle, const OperationPtr& scope, uint64_t term, Request request) {
-  const auto lock = scope ? scope->lock_of(term) : nullptr;
-  if (term != 0 && !lock) throw Error(Errc::lost, request.call + ": the lock has been released");
+// The fields are the file, and those of connect_options().
+void load_profile(uint64_t handle, const Fields& fields) {
+  ConnectOptions options = connect_options(fields);
+  options.log = [](LogLevel level, std::string_view message) { Table::instance().log(level, message); };
+  const Fields connection = connection_fields(read_profile(fields[0], options));
+  Table::instance().add_operation(handle, nullptr)->finish(connection);
+}
+
+// Null for the term 0, which stands for the connection.
+std::shared_ptr<const LockScope> running_lock(const OperationPtr& scope, uint64_t term,
+                                              const std::string& call) {
+  auto lock = scope ? scope->lock_of(term) : nullptr;
+  if (term != 0 && !lock) throw Error(Errc::lost, call + ": the lock has been released");
+  return lock;
+}
+
+std::shared_ptr<const LockScope> with_more_locks(std::shared_ptr<const LockScope> lock, const char* pairs,
+                                                 const std::string& call) {
+  if (*pairs == '\0') return lock;
+  std::istringstream numbers(pairs);
+  for (uint64_t handle = 0, term = 0; numbers >> handle >> term;) {
+    const auto other = running_lock(Table::instance().operation(handle), term, call);
+    lock = lock ? std::make_shared<const LockScope>(lock->combined_with(*other)) : other;
+  }
+  return lock;
+}
+
+void start_call(uint64_t handle, const OperationPtr& scope, const std::shared_ptr<const LockScope>& lock,
+                Request request, std::chrono::duration<double> timeout) {
   if (!scope || !scope->session()) throw Error(Errc::closed, request.call + ": the connection is closed");
   const auto op = Table::instance().add_operation(handle, scope->session());
-  request.timeout.stop = op->stop_token();
-  op->session()->run([op, lock, request = std::move(request)] {
-    op->attempt([&] {
-      const std::shared_ptr<const Connection> zk = lock ? lock : op->session()->connection();
-      perform(op, *zk, request);
+  Session& session = *op->session();
+  if (is_lock(request.call)) {
+    return session.run([op, lock, timeout, request = std::move(request)] {
+      op->attempt([&] {
+        const std::shared_ptr<const Connection> zk = lock ? lock : op->session()->connection();
+        op->finish(as_fields(take_lock(op, *zk, request, {timeout, op->stop_token()})));
+      });
     });
-  });
+  }
+  using Clock = std::chrono::steady_clock;
+  const bool is_local = request.call == "status" || request.call.starts_with("watch");
+  QueuedCall queued;
+  queued.op = op;
+  if (!is_local) queued.lock = lock;
+  queued.name = request.call;
+  if (!request.fields.empty()) queued.path = request.fields.at(request.call == "multi" ? 1 : 0);
+  queued.deadline = timeout == Timeout::never().duration
+                        ? Clock::time_point::max()
+                        : Clock::now() + std::chrono::ceil<Clock::duration>(timeout);
+  if (session.orders_writes()) order_write(request, queued);
+  queued.run = [op, request = std::move(request)](const Connection& zk, const Timeout& remaining) {
+    perform(op, zk, request, remaining);
+  };
+  (is_local ? session.local_calls() : session.requests()).submit(std::move(queued));
 }
 
 // If Python has used OpenSSL before the library, as `import asyncio` does, exit() frees OpenSSL's state, and
@@ -156,14 +296,17 @@ void exit_before_openssl_cleanup() {
 
 using paddock::python::Table;
 
-void paddock_op_start(uint64_t op, uint64_t scope, uint64_t term, const char* call, double timeout_s,
-                      const char* fields, size_t size) noexcept {
+void paddock_op_start(uint64_t op, uint64_t scope, uint64_t term, const char* more_locks, const char* call,
+                      double timeout_s, const char* fields, size_t size) noexcept {
   using namespace paddock::python;
   try {
-    Request request{call, decode_fields({fields, size}), paddock::Timeout::never()};
-    if (std::isfinite(timeout_s)) request.timeout = std::chrono::duration<double>(timeout_s);
+    Request request{call, decode_fields({fields, size})};
+    if (request.call == "profile") return load_profile(op, request.fields);
     if (request.call == "connect") return start_connection(op, request.fields);
-    start_call(op, Table::instance().operation(scope), term, std::move(request));
+    const auto parent = Table::instance().operation(scope);
+    const auto lock = with_more_locks(running_lock(parent, term, request.call), more_locks, request.call);
+    const std::chrono::duration<double> timeout(timeout_s);
+    start_call(op, parent, lock, std::move(request), std::min(timeout, paddock::Timeout::never().duration));
   } catch (const std::exception&) {
     Table::instance().add_operation(op, nullptr)->attempt([] { throw; });
   }
@@ -189,8 +332,10 @@ void paddock_op_stop(uint64_t op) noexcept {
   if (const auto found = Table::instance().operation(op)) found->stop();
 }
 
-void paddock_op_end_term(uint64_t op, bool throws) noexcept {
-  if (const auto found = Table::instance().operation(op)) found->end_term(throws);
+void paddock_op_end_term(uint64_t op, int code, const char* message) noexcept {
+  std::optional<paddock::Error> thrown;
+  if (code != 0) thrown.emplace(static_cast<paddock::Errc>(code), message);
+  if (const auto found = Table::instance().operation(op)) found->end_term(std::move(thrown));
 }
 
 void paddock_op_end(uint64_t op) noexcept {
@@ -233,9 +378,18 @@ uint64_t paddock_fork_count() noexcept {
   return Table::fork_count();
 }
 
+const char* paddock_version() noexcept {
+  return PADDOCK_PYTHON_VERSION;
+}
+
+void paddock_op_release_at_exit(uint64_t op) noexcept {
+  Table::instance().release_at_exit(op);
+}
+
 void paddock_at_exit() noexcept {
   using namespace paddock::python;
   const auto deadline = std::chrono::steady_clock::now() + kExitTimeout;
+  for (const uint64_t lock : Table::instance().released_at_exit()) paddock_op_end(lock);
   const auto connections = Table::instance().connections_without_locks();
   for (const auto& connection : connections) connection->end();
   for (const auto& connection : connections) connection->wait_until_done(deadline);

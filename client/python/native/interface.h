@@ -19,9 +19,11 @@
 extern "C" {
 
 // Starts `call`; calls.cpp lists the calls and their arguments. `scope` is a connection, or an operation that
-// holds a lock in its term number `term`. A failure to start is the operation's result.
-void paddock_op_start(uint64_t op, uint64_t scope, uint64_t term, const char* call, double timeout_s,
-                      const char* fields, size_t size) noexcept;
+// holds a lock in its term number `term`. `more_locks` has further such pairs that a read or write belongs
+// to, as decimal numbers between spaces. A failure to start is the operation's result. "profile" needs no
+// scope and starts no thread: it reads its file, and is done when this returns.
+void paddock_op_start(uint64_t op, uint64_t scope, uint64_t term, const char* more_locks, const char* call,
+                      double timeout_s, const char* fields, size_t size) noexcept;
 // 4 * serial + state. The states are waiting, active and done (0 to 2). The serial number counts the terms
 // of a lock or the values of a watch.
 uint64_t paddock_op_status(uint64_t op) noexcept;
@@ -32,8 +34,9 @@ size_t paddock_op_result(uint64_t op, char* buffer, size_t capacity) noexcept;
 bool paddock_op_is_lost(uint64_t op, uint64_t term) noexcept;
 // Triggers the call's stop token. A lock that is held stays held.
 void paddock_op_stop(uint64_t op) noexcept;
-// Lets the work of the current term return, or throw Errc::lost. lead() decides whether it continues.
-void paddock_op_end_term(uint64_t op, bool throws) noexcept;
+// Lets the work of the current term return, or throw an Error if `code` is not 0. lead() decides whether it
+// continues. A lock with a minimum hold is done after that time.
+void paddock_op_end_term(uint64_t op, int code, const char* message) noexcept;
 // Cancels, releases or closes. One call does all, so a lock that is granted meanwhile cannot leak.
 void paddock_op_end(uint64_t op) noexcept;
 // The same, and forgets the handle.
@@ -51,8 +54,12 @@ void paddock_queue_free(uint64_t queue) noexcept;
 size_t paddock_log_take(char* buffer, size_t capacity) noexcept;
 // Differs from the value in every ancestor process, which a process ID does not guarantee.
 uint64_t paddock_fork_count() noexcept;
-// For Py_AtExit(). Closes the connections that hold no lock, and waits a bounded time for that. The other
-// sessions must expire, because a daemon thread may still be at work in native code.
+// The number of the release, such as "1.2.3".
+const char* paddock_version() noexcept;
+// Lets paddock_at_exit() release this lock. The caller knows that no thread can then run its work.
+void paddock_op_release_at_exit(uint64_t op) noexcept;
+// For Py_AtExit(). Closes the connections that hold no other lock, and waits a bounded time for that. The
+// other sessions must expire, because a daemon thread may still be at work in native code.
 void paddock_at_exit() noexcept;
 
 }  // extern "C"

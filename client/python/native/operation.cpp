@@ -110,11 +110,11 @@ size_t Operation::copy_result(char* buffer, size_t capacity) {
   return result_.size();
 }
 
-void Operation::end_term(bool throws) {
+void Operation::end_term(std::optional<Error> thrown) {
   std::unique_lock guard(mutex_);
   const auto ended = std::exchange(lock_, nullptr);
   if (!ended) return;
-  work_throws_ = throws;
+  work_error_ = std::move(thrown);
   state_ = State::waiting;
   notify_queues();
   guard.unlock();
@@ -127,7 +127,7 @@ void Operation::end() {
   const auto on_end = std::exchange(on_end_, nullptr);
   guard.unlock();
   stop();
-  end_term(false);
+  end_term(std::nullopt);
   if (on_end) attempt(on_end);
 }
 
@@ -139,6 +139,16 @@ std::shared_ptr<const LockScope> Operation::lock_of(uint64_t term) {
 bool Operation::holds_lock() {
   const std::scoped_lock guard(mutex_);
   return lock_ != nullptr;
+}
+
+bool Operation::is_done() {
+  const std::scoped_lock guard(mutex_);
+  return state_ == State::done;
+}
+
+bool Operation::has_succeeded() {
+  const std::scoped_lock guard(mutex_);
+  return has_succeeded_;
 }
 
 void Operation::wait_until_done(std::chrono::steady_clock::time_point deadline) {
@@ -162,6 +172,7 @@ void Operation::finish(const Expected<Fields>& result) {
   const std::scoped_lock guard(mutex_);
   if (std::exchange(state_, State::done) == State::done) return;
   result_ = std::move(encoded);
+  has_succeeded_ = static_cast<bool>(result);
   changed_.notify_all();
   notify_queues();
 }
@@ -180,7 +191,7 @@ void Operation::hold(const LockScope& lock) {
   ++serial_;
   notify_queues();
   changed_.wait(guard, [this] { return lock_ == nullptr; });
-  if (work_throws_) throw Error(Errc::lost, "LockLost");
+  if (work_error_) throw Error(*work_error_);
 }
 
 void Operation::activate(std::function<void()> on_end) {
@@ -268,6 +279,16 @@ std::vector<std::shared_ptr<Operation>> Table::connections_without_locks() {
   return found;
 }
 
+void Table::release_at_exit(uint64_t handle) {
+  const std::scoped_lock guard(mutex_);
+  released_at_exit_.push_back(handle);
+}
+
+std::vector<uint64_t> Table::released_at_exit() {
+  const std::scoped_lock guard(mutex_);
+  return released_at_exit_;
+}
+
 void Table::log(LogLevel level, std::string_view message) {
   const std::scoped_lock guard(mutex_);
   if (is_log_full_) return;
@@ -296,9 +317,10 @@ void start_thread(std::function<void()> body) {
   try {
     std::thread(std::move(body)).detach();
   } catch (const std::system_error& error) {
-    throw Error(Errc::rejected, std::string("cannot start a thread (") + error.what() +
-                                    "); each pending call and held lock needs one, so make fewer calls at a "
-                                    "time, or raise the process's limits on threads and address space");
+    throw Error(Errc::rejected,
+                std::string("cannot start a thread (") + error.what() +
+                    "); each lock that is held or awaited needs one, so make fewer calls at a "
+                    "time, or raise the process's limits on threads and address space");
   }
 }
 

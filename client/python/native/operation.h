@@ -57,11 +57,13 @@ class Operation {
   uint64_t status();
   size_t copy_result(char* buffer, size_t capacity);
   void stop() { stop_.request_stop(); }
-  void end_term(bool throws);
+  void end_term(std::optional<Error> thrown);
   void end();
   // Null unless that term is running.
   std::shared_ptr<const LockScope> lock_of(uint64_t term);
   bool holds_lock();
+  bool is_done();
+  bool has_succeeded();
   void wait_until_done(std::chrono::steady_clock::time_point deadline);
 
   // Runs `step`. If it throws, the operation is done with that error.
@@ -86,7 +88,8 @@ class Operation {
   State state_ = State::waiting;
   uint64_t serial_ = 0;
   bool has_ended_ = false;
-  bool work_throws_ = false;
+  bool has_succeeded_ = false;
+  std::optional<Error> work_error_;
   std::string result_;
   std::shared_ptr<const LockScope> lock_;
   std::function<void()> on_end_;
@@ -111,6 +114,9 @@ class Table {
   void remember_connection(const std::shared_ptr<Operation>& connection);
   std::vector<std::shared_ptr<Operation>> connections();
   std::vector<std::shared_ptr<Operation>> connections_without_locks();
+  // The locks whose work can no longer run when the interpreter has ended.
+  void release_at_exit(uint64_t handle);
+  std::vector<uint64_t> released_at_exit();
 
   void log(LogLevel level, std::string_view message);
   size_t take_log(char* buffer, size_t capacity);
@@ -120,6 +126,7 @@ class Table {
   std::map<uint64_t, std::shared_ptr<Operation>> operations_;
   std::map<uint64_t, std::shared_ptr<Queue>> queues_;
   std::vector<std::weak_ptr<Operation>> connections_;
+  std::vector<uint64_t> released_at_exit_;
   std::string log_;
   bool is_log_full_ = false;
 };

@@ -1,7 +1,8 @@
 // A Connection, which is made at its first use, and the threads that run its blocking calls.
 //
 // Owner: shared by its operations and threads. Threads: any.
-// Invariant: every job has a thread at once, because it may be the one that the other jobs wait for.
+// Invariant: every job of run() has a thread at once, because it may be the one that the other jobs wait for.
+// Locks, releases and close() are such jobs. All other calls go through a queue.
 #pragma once
 
 #include <paddock/paddock.h>
@@ -14,12 +15,20 @@
 #include <string>
 #include <utility>
 
+#include "client/python/native/call_queue.h"
+
 namespace paddock::python {
 
 class Session : public std::enable_shared_from_this<Session> {
  public:
-  Session(std::string servers, ConnectOptions options)
-      : servers_(std::move(servers)), options_(std::move(options)) {}
+  Session(std::string servers, ConnectOptions options, bool orders_writes)
+      : servers_(std::move(servers)), options_(std::move(options)), orders_writes_(orders_writes) {}
+
+  // True for asyncio, where one thread can start a write before its previous one has ended.
+  bool orders_writes() const { return orders_writes_; }
+  // For calls that wait for a server, and for those that do not, which an outage must not delay.
+  CallQueue& requests() { return requests_; }
+  CallQueue& local_calls() { return local_calls_; }
 
   // Does not block. Throws an Error if no thread is idle and none can start. `job` must not throw.
   void run(std::function<void()> job);
@@ -32,10 +41,15 @@ class Session : public std::enable_shared_from_this<Session> {
   }
 
  private:
+  static constexpr size_t kRequestThreads = 40;
+  static constexpr size_t kLocalThreads = 2;
   std::function<void()> next_job();
 
   const std::string servers_;
   const ConnectOptions options_;
+  const bool orders_writes_;
+  CallQueue requests_{*this, kRequestThreads};
+  CallQueue local_calls_{*this, kLocalThreads};
 
   std::mutex connection_mutex_;  // guards these two
   std::shared_ptr<const Connection> connection_;

@@ -7,11 +7,13 @@
             store(page, held.fence)
 
 Times are in seconds, values are bytes, and messages go to the logger "paddock". paddock.aio has the same calls for asyncio,
-and paddock.testing a server for tests. Native code is loaded, and threads are started, at the first call of a connection.
+and paddock.testing a server for tests. Threads are started at the first call of a connection. Native code is loaded then too,
+or when a profile is read.
 """
 import importlib
 from typing import TYPE_CHECKING
 
+from . import _native
 from ._errors import (
     AlreadyHeld,
     AuthFailed,
@@ -33,20 +35,37 @@ from ._errors import (
     UnknownOutcome,
 )
 from ._sync import Calls, Connection, Held, Lock, Membership, Watch, connect
-from ._values import GroupState, Node, NodeState, TlsFiles, UserLogin, WriteOp
+from ._values import (
+    ChildrenState,
+    ConnectionStatus,
+    GroupState,
+    Node,
+    NodeInfo,
+    NodeState,
+    TlsFiles,
+    UserLogin,
+    WriteOp,
+)
 
 __all__ = [
-    "AlreadyHeld", "AuthFailed", "BadArguments", "BadVersion", "Calls", "Cancelled", "Closed", "Connection", "Error",
-    "Forked", "GroupState", "Held", "Lock", "LockLost", "LockTimeout", "Membership", "NoAuth", "NoNode", "Node",
-    "NodeExists", "NodeState", "NotEmpty", "NotReleased", "Rejected", "TlsFiles", "Unavailable", "UnknownOutcome",
-    "UserLogin", "Watch", "WriteOp", "connect",
+    "AlreadyHeld", "AuthFailed", "BadArguments", "BadVersion", "Calls", "Cancelled", "ChildrenState", "Closed", "Connection",
+    "ConnectionStatus", "Error", "Forked", "GroupState", "Held", "Lock", "LockLost", "LockTimeout", "Membership", "NoAuth",
+    "NoNode", "Node", "NodeExists", "NodeInfo", "NodeState", "NotEmpty", "NotReleased", "Rejected", "TlsFiles", "Unavailable",
+    "UnknownOutcome", "UserLogin", "Watch", "WriteOp", "connect",
 ]
 
 if TYPE_CHECKING:
     from . import aio as aio
     from . import testing as testing
+
+    __version__: str
 else:
     def __getattr__(name: str) -> object:
         if name in ("aio", "testing"):
             return importlib.import_module(f"{__name__}.{name}")
+        if name == "__version__":  # the build writes it into the native library
+            try:
+                return _native.library().paddock_version().decode()
+            except ImportError as error:
+                raise AttributeError(str(error)) from None
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

@@ -7,35 +7,63 @@ Any thread may use any object. There are no mutexes, which a signal handler, a f
 locked: shared state changes only by single operations on a container or attribute. An interrupt can arrive between any two
 statements, so each operation has its handle before it starts, and ending it twice is harmless.
 """
+import atexit
 import contextlib
+import contextvars
 import math
 import sys
 import threading
 import time
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
-from typing import Generic, NoReturn, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar, get_args
 
 from . import _native, _values
 from ._errors import (
     AlreadyHeld,
+    BadArguments,
     Cancelled,
     Closed,
     Error,
     Forked,
     LockLost,
+    NoNode,
+    Unavailable,
     UnknownOutcome,
+    code_of,
 )
 from ._native import ACTIVE, DONE, WAITING, library, logger
-from ._values import Data, Event, GroupState, Node, NodeState, WriteOp
+from ._values import (
+    ChildrenState,
+    ConnectionState,
+    ConnectionStatus,
+    Data,
+    Default,
+    Event,
+    File,
+    GroupState,
+    Layout,
+    Node,
+    NodeInfo,
+    NodeState,
+    TlsFiles,
+    UserLogin,
+    WriteOp,
+)
 from ._waiting import Steps, Stops, Wait, forward_stops
 
 T = TypeVar("T")
 
-_WARNING_SECONDS = 2  # after which a wait that the program may not expect is logged
+WARNING_SECONDS = 2  # after which a wait that the program may not expect is logged
+_GRACE_SECONDS = 2  # for which a release waits for other contexts' calls, and the exit for a closed connection's blocks
+_POLL_SECONDS = 0.005  # of those two waits, whose conditions have no descriptor
+_UNWIND_SECONDS = 0.1  # for a thread to end after it has left its block at exit
+_TERM_ERRORS = (UnknownOutcome, Unavailable, LockLost)  # which may end only a leader's term; a group counts as its first
 
 # Every lock that has not been released. It keeps their connections alive, so the garbage collector never ends a lock.
 _holds: "dict[Hold, None]" = {}
+# The entry numbers of the blocks that this context has entered. A pooled thread runs each request in another context.
+_entered: contextvars.ContextVar[tuple[int, ...]] = contextvars.ContextVar("paddock_blocks", default=())
 
 
 def _until_done(op: int, stops: Stops = (), deadline: float = math.inf) -> Wait:
@@ -48,6 +76,61 @@ def _until_started(op: int, stops: Stops, deadline: float = math.inf) -> Wait:
 
 def _consists_of(error: BaseException, *kinds: type[Error]) -> bool:
     return error.split(kinds)[1] is None if isinstance(error, BaseExceptionGroup) else isinstance(error, kinds)
+
+
+def _contains(error: BaseException, kind: type[Error]) -> bool:
+    return error.subgroup(kind) is not None if isinstance(error, BaseExceptionGroup) else isinstance(error, kind)
+
+
+def _thrown(failure: Exception | None) -> tuple[int, bytes]:
+    """The code and the message with which the library's work ends."""
+    if failure is None:
+        return 0, b""
+    kind = next(kind for kind in _TERM_ERRORS if _contains(failure, kind))
+    cause: BaseException = failure
+    while isinstance(cause, BaseExceptionGroup):
+        cause = next(each for each in cause.exceptions if _contains(each, kind))
+    return code_of(kind), b"LockLost" if kind is LockLost else (str(cause) or kind.__name__).encode(errors="backslashreplace")
+
+
+def _status(fields: list[bytes]) -> ConnectionStatus:
+    return ConnectionStatus(get_args(ConnectionState)[int(fields[0])], int(fields[1]), _native.text(fields[2]))
+
+
+def _has_other_threads() -> bool:
+    return len(sys._current_frames()) > 1  # unlike threading.enumerate(), this has no greenlets and all real threads
+
+
+class _AfterExitHandlers:
+    """Lets the exit end the sessions of closed connections, unless the work of a lock can still run.
+
+    atexit runs older handlers later, and they may close a connection or work under its lock. It drops its references after
+    the last one, while daemon threads still run. So this is a finalizer.
+    """
+
+    is_exiting = False  # atexit also drops its references in a child of multiprocessing
+
+    def arm(self) -> None:
+        self.is_exiting = True
+
+    @staticmethod
+    def _remaining() -> "list[Hold]":
+        return [hold for hold in _holds.copy() if hold.client.is_closed and not hold.claim.is_inherited()]
+
+    def __del__(self) -> None:
+        if not self.is_exiting or not self._remaining():
+            return
+        deadline = time.monotonic() + _GRACE_SECONDS
+        while _has_other_threads() and time.monotonic() < deadline:
+            if not self._remaining():  # Python aborts if it stops a daemon thread that is printing its LockLost
+                deadline = min(deadline, time.monotonic() + _UNWIND_SECONDS)
+            time.sleep(_POLL_SECONDS)
+        if not _has_other_threads():
+            for hold in self._remaining():
+                library().paddock_op_release_at_exit(hold.claim.op)
+
+
+atexit.register(_AfterExitHandlers().arm)
 
 
 def perform(start: Callable[[int], object], stops: Stops = ()) -> Steps[list[bytes]]:
@@ -73,12 +156,18 @@ class Session:
 class Client:
     """What connect() creates. Each process gets its own session at its first call."""
 
-    def __init__(self, fields: list[bytes], current_owner: Callable[[], object]) -> None:
-        self._fields = fields
+    def __init__(self, fields: list[bytes], current_owner: Callable[[], object], is_async: bool) -> None:
+        self._fields = [b"%d" % is_async, *fields]
+        self.servers = _native.text(fields[0])
+        self.is_async = is_async
         self._sessions: dict[int, Session] = {}  # by fork count
         self.current_owner = current_owner
         self.claims: set[int] = set()  # the operations of all contenders, waiting or holding
         self.is_closed = False
+        self.is_closed_by_exit = False
+
+    def __str__(self) -> str:
+        return f"{self.servers}{', closed' if self.is_closed else ''}"
 
     def __reduce__(self) -> NoReturn:
         raise TypeError("a Paddock connection or lock cannot be pickled; call connect() in the other process, "
@@ -99,11 +188,19 @@ class Client:
         return [hold for hold in _holds.copy() if hold.client is self and hold.claim.process == process]
 
     def holds_of_caller(self) -> "list[Hold]":
+        """The locks whose blocks the caller's thread, greenlet or task has entered, in any context."""
         if not _holds or (owner := self.current_owner()) is None:
             return []
         return [hold for hold in self.holds() if hold.owner is owner]
 
+    def holds_around_caller(self) -> "list[Hold]":
+        """Those of holds_of_caller() that the caller is inside. A task serves one request, so it is inside all of them."""
+        return [hold for hold in self.holds_of_caller() if self.is_async or hold.entry_number in _entered.get()]
+
     def close(self) -> Steps[None]:
+        main = threading.main_thread()
+        is_exiting = threading.get_ident() == main.ident and not main.is_alive()
+        was_closed, self.is_closed_by_exit = self.is_closed, is_exiting
         self.is_closed = True
         if not self._sessions or (session := self._sessions.get(_native.fork_count())) is None:
             return
@@ -112,15 +209,35 @@ class Client:
         for op in self.claims - {hold.claim.op for hold in self.holds()}:
             library().paddock_op_end(op)
         # Only the caller might release a lock without an owner, and at exit nobody releases that of a daemon thread.
-        caller, main = self.current_owner(), threading.main_thread()
-        is_exiting = threading.get_ident() == main.ident and not main.is_alive()
+        caller = self.current_owner()
+        for hold in self.holds():
+            if hold.owner is None and not was_closed and (not is_exiting or _has_other_threads()):
+                logger.warning("close: %s stays held, and its session open, until the handle from acquire() is released; "
+                               "release it first, or use `with`", hold.claim.request)
         if any(hold.owner is None or hold.owner is caller or is_exiting for hold in self.holds()):
             return
-        yield _until_done(session.handle, deadline=time.monotonic() + _WARNING_SECONDS)
+        yield _until_done(session.handle, deadline=time.monotonic() + WARNING_SECONDS)
         for hold in self.holds():
             logger.warning("close: waiting for the work under %s; it must call check() or is_lost(), and stop", hold.claim.request)
         yield _until_done(session.handle)
         _native.result(session.handle)
+
+
+def connection_fields(servers: str | None, profile: File | None, session_timeout: float, layout: Layout, identifier: str,
+                      tls: TlsFiles | None, login: UserLogin | None, private_nodes: bool) -> list[bytes]:
+    """Checks the arguments of connect(), and reads the profile."""
+    if (servers is None) == (profile is None):
+        raise TypeError("connect() needs either `servers` or a `profile`, which names its own servers")
+    fields = _values.connection(servers, session_timeout, layout, identifier, tls, login, private_nodes)
+    if profile is None:
+        return fields
+    native, op = library(), _native.new_handle()
+    try:
+        _native.start(op, 0, 0, "profile", math.inf, [_values.profile(profile), *fields])
+        _native.forward_log()
+        return _native.result(op)
+    finally:
+        native.paddock_op_free(op)
 
 
 @dataclass(slots=True)
@@ -129,11 +246,23 @@ class Scope:
 
     client: Client
     hold: "Hold | None" = None
+    beside: "tuple[Hold, ...]" = ()  # locks of the same thread in other contexts, which fence a read or write too
+
+    def _innermost(self, holds: "list[Hold]") -> "Hold | None":
+        inside = [hold for hold in holds if self.hold is None or self.hold in hold.outer]
+        return max(inside, key=lambda hold: hold.entry_number) if inside else self.hold
+
+    def around_caller(self) -> "Scope":
+        """Narrows the scope to the innermost lock whose block the caller is in. A new lock is nested in that one."""
+        return Scope(self.client, self._innermost(self.client.holds_around_caller()))
 
     def of_caller(self) -> "Scope":
-        """Narrows the scope to the innermost lock whose block the caller is in."""
-        inside = [hold for hold in self.client.holds_of_caller() if self.hold is None or self.hold in hold.outer]
-        return Scope(self.client, max(inside, key=lambda hold: hold.entry_number)) if inside else self
+        """The scope of a read or write. The thread's blocks in other contexts count too, because they may be the caller's."""
+        if not (holds := self.client.holds_of_caller()):
+            return self
+        around = self.client.holds_around_caller()
+        beside = [hold for hold in holds if hold not in around and (self.hold is None or self.hold in hold.outer)]
+        return Scope(self.client, self._innermost(around), tuple(beside))
 
     @property
     def stops(self) -> Stops:
@@ -145,11 +274,30 @@ class Scope:
         session = self.client.session()
         forward_stops(self.stops)
         scope, term = (self.hold.claim.op, self.hold.term) if self.hold else (session.handle, 0)
-        _native.start(op, scope, term, call, timeout, fields)
+        more_locks = b" ".join([b"%d %d" % (hold.claim.op, hold.term) for hold in self.beside if not hold.has_ended()])
+        _native.start(op, scope, term, call, timeout, fields, more_locks)
 
     def _call(self, call: str, timeout: float | None, *fields: bytes) -> Steps[list[bytes]]:
         seconds = _values.seconds("timeout", timeout)
-        return perform(lambda op: self.start(op, call, seconds, fields), self.stops)
+        try:
+            # A release marks its lock as ended and then waits for its guests, so it cannot miss a call that start() fences.
+            for hold in self.beside:
+                hold.guests.add(id(self))
+            return (yield from perform(lambda op: self.start(op, call, seconds, fields), self.stops))
+        finally:
+            for hold in self.beside:
+                hold.guests.discard(id(self))
+
+    def status(self) -> Steps[ConnectionStatus]:
+        return _status((yield from Scope(self.client)._call("status", None)))
+
+    def exists(self, path: str, timeout: float | None) -> Steps[NodeInfo | None]:
+        try:
+            *numbers, created_ms, modified_ms = map(int, (yield from self._call("exists", timeout, _values.text("path", path))))
+        except NoNode:
+            return None
+        values: list[Any] = [*numbers, created_ms / 1000, modified_ms / 1000]
+        return NodeInfo(*values)
 
     def get(self, path: str, timeout: float | None) -> Steps[Node]:
         data, version = yield from self._call("get", timeout, _values.text("path", path))
@@ -205,7 +353,7 @@ class Resource:
             return
         try:
             self.has_ended = True
-            self._forget()
+            yield from self._prepare_end(in_flight)
             library().paddock_op_end(self.op)
             if isinstance(in_flight, GeneratorExit):
                 return  # a generator that is being destroyed cannot wait
@@ -216,6 +364,10 @@ class Resource:
         finally:
             self.abandon()
 
+    def _prepare_end(self, in_flight: BaseException | None) -> Iterable[Wait]:
+        """Returns the waits that must come before the end."""
+        return ()
+
     def _await_end(self) -> Steps[None]:
         yield _until_done(self.op)
 
@@ -223,9 +375,12 @@ class Resource:
 class LockRequest:
     """The checked arguments of a lock or campaign. Each use makes a new Claim."""
 
-    def __init__(self, scope: Scope, call: str, path: str, timeout: float | None, stop: Event | None, permits: int = 1) -> None:
-        self.scope, self.call, self.path = scope, call, path
-        self.fields = (_values.text("path", path), _values.integer("permits", permits, 1))
+    def __init__(self, scope: Scope, call: str, path: str, timeout: float | Default | None, stop: Event | None, permits: int = 1,
+                 min_hold: float | None = None) -> None:
+        self.scope, self.call, self.path, self.min_hold = scope, call, path, min_hold
+        self.fields = (_values.text("path", path), _values.integer("permits", permits, 1), _values.min_hold(min_hold))
+        if timeout is Default.TIMEOUT:
+            timeout = None if min_hold is None else 0
         self.timeout = _values.seconds("timeout", timeout)
         self.stop = _values.event("shutdown" if call == "lead" else "cancel", stop)
         self.blocks: dict[Claim, object] = {}  # the `with` blocks that have not been left, and their owners
@@ -242,24 +397,40 @@ class LockRequest:
         return next(iter(blocks))
 
 
+class LockBase:
+    """What the Lock classes for threads and for asyncio have in common."""
+
+    _request: LockRequest
+
+    def __repr__(self) -> str:
+        return f"<Lock {self._request} on {self._request.scope.client}>"
+
+    if not TYPE_CHECKING:  # a type checker must still reject unknown names
+        def __getattr__(self, name: str) -> NoReturn:
+            hint = "; acquire() returns a handle, so call release() on that" if name == "release" else ""
+            raise AttributeError(f"'Lock' object has no attribute {name!r}{hint}")
+
+
 class Claim(Resource):
     """One contender. That of a lock has at most one term, and that of a campaign any number."""
 
     def __init__(self, request: LockRequest) -> None:
         super().__init__(request.scope.client)
         self.request = request
-        self.scope = request.scope.of_caller()
+        self.scope = request.scope.around_caller()
         self.stops = self.scope.stops if request.stop is None else (*self.scope.stops, (request.stop, self.op))
         self.hold: Hold | None = None
         self.caller = self.client.current_owner()
         self._failure: Exception | None = None
+        self._has_started = self._was_closed = False
 
     def start(self) -> None:
         request = self.request
-        if any(hold.claim.request.path == request.path and not hold.is_lost() for hold in self.client.holds_of_caller()):
+        if any(hold.claim.request.path == request.path and not hold.is_lost() for hold in self.client.holds_around_caller()):
             raise AlreadyHeld(f"{request}: the caller already holds this lock, which is not reentrant; pass its handle on")
         self.client.claims.add(self.op)
         self.scope.start(self.op, request.call, request.timeout, request.fields)
+        self._has_started = True
 
     def abandon(self) -> None:
         super().abandon()
@@ -273,9 +444,9 @@ class Claim(Resource):
         if self.hold:
             self._forget()
             forward_stops(self.stops)
-            library().paddock_op_end_term(self.op, failure is not None)
+            library().paddock_op_end_term(self.op, *_thrown(failure))
         yield _until_started(self.op, self.stops)
-        if failure is not None and isinstance(_native.outcome(self.op), LockLost):
+        if failure is not None and isinstance(_native.outcome(self.op), _TERM_ERRORS):
             raise failure
         if fields := _native.result(self.op):
             self.hold = Hold(self, int(fields[0]), owner)
@@ -288,27 +459,39 @@ class Claim(Resource):
     def absorb(self, error: Exception) -> bool:
         """Takes an exception from a leader's work if it may report only the end of the term.
 
-        A write can fail before the loss is known. So the library decides, and next_term() raises it if the term survived.
+        A write can fail before the loss is known, or because the connection was interrupted. So the library decides, and
+        next_term() raises it if neither has happened.
         """
         if self.hold is None:
             return False
         if (self.hold.is_shutting_down() or self.client.is_closed) and _consists_of(error, LockLost, Cancelled):
             return True
-        self._failure = error if _consists_of(error, LockLost, UnknownOutcome) else None
+        self._failure = error if _consists_of(error, *_TERM_ERRORS) else None
         return self._failure is not None
+
+    def is_stopped_by_exit(self, error: BaseException) -> bool:
+        """Whether an exit handler's close() has ended this campaign. Its daemon thread then ends without a traceback."""
+        return isinstance(error, Closed) and self._has_started and self.client.is_closed_by_exit
 
     def _warn_of_own_handle(self) -> Steps[None]:
         """This is no error, because the caller may have passed its handle on."""
         own = [hold for hold in self.client.holds()
                if hold.claim.caller is self.caller and hold.claim.request.path == self.request.path]
         if own and self.request.call != "semaphore":
-            yield _until_started(self.op, self.stops, time.monotonic() + _WARNING_SECONDS)
-            if _native.state(self.op) == WAITING and not own[0].has_ended():
+            yield _until_started(self.op, self.stops, time.monotonic() + WARNING_SECONDS)
+            if _native.state(self.op) != WAITING or own[0].has_ended():
+                return
+            if own[0].owner is self.caller:
+                logger.warning("%s: waiting for a block that this thread has entered in another context; locks are not "
+                               "reentrant, so another thread must end that block", self.request)
+            else:
                 logger.warning("%s: waiting for the caller's own earlier acquire(); locks are not reentrant, so release "
                                "that handle", self.request)
 
     def acquire(self, for_block: bool) -> "Steps[Hold]":
         owner = self.caller if for_block else None
+        if not for_block and self.request.min_hold is not None:
+            raise BadArguments(f"{self.request}: min_hold is only for a block; use `with` instead of acquire()")
         try:
             self.start()
             yield from self._warn_of_own_handle()
@@ -336,14 +519,27 @@ class Claim(Resource):
             _holds.pop(self.hold, None)
             self.hold = None
 
+    def _prepare_end(self, in_flight: BaseException | None) -> Steps[None]:
+        hold = self.hold
+        self._forget()
+        self._was_closed = self.client.is_closed  # is_lost() may have stopped the work before the library learned of close()
+        # An interrupt or a cancellation releases at once. sys.exit() is an ordinary end of a job.
+        if hold is None or self.is_inherited() or not isinstance(in_flight, Exception | SystemExit | None):
+            return
+        deadline = time.monotonic() + _GRACE_SECONDS
+        while hold.guests and time.monotonic() < deadline:
+            yield Wait((), lambda: not hold.guests, deadline=time.monotonic() + _POLL_SECONDS)
+        if self.request.min_hold is not None:
+            library().paddock_op_end_term(self.op, *_thrown(None))
+            yield _until_done(self.op, self.stops)
+
     def _await_end(self) -> Steps[None]:
         if self.is_inherited():
             raise self.inherited_loss()
-        was_closed = self.client.is_closed  # is_lost() may have stopped the work before the library learned of close()
         yield _until_done(self.op)
         with contextlib.suppress(Forked):  # another thread has released the lock at the same time, and freed the handle
             _native.result(self.op)
-        if was_closed and self.request.call != "lead":
+        if self._was_closed and self.request.call != "lead":
             raise Closed(f"{self.request}: the connection is closed")
 
     def inherited_loss(self) -> LockLost:
@@ -356,7 +552,10 @@ class Hold:
     def __init__(self, claim: Claim, fence: int, owner: object) -> None:
         self.claim, self.client, self.fence, self.owner = claim, claim.client, fence, owner
         self.term = _native.serial(claim.op)
-        self.entry_number = _native.new_handle()
+        self.entry_number = 0
+        self.guests: set[int] = set()  # the running calls that have this lock in Scope.beside
+        if owner is not None:
+            self._record_entry()
         parent = claim.scope.hold
         self.outer: tuple[Hold, ...] = (parent, *parent.outer) if parent else ()
         # `cancel` ends only the wait for a lock, but `shutdown` also ends the work.
@@ -366,6 +565,12 @@ class Hold:
     def __str__(self) -> str:
         return f"{self.claim.request}, fence {self.fence}{', lost' if self.is_lost() else ''}"
 
+    def _record_entry(self) -> None:
+        self.entry_number = _native.new_handle()
+        if not self.client.is_async:
+            entered = _entered.get()
+            _entered.set((*(hold.entry_number for hold in _holds.copy() if hold.entry_number in entered), self.entry_number))
+
     def enter(self) -> None:
         if self.owner is not None:
             raise AlreadyHeld(f"{self.claim.request}: this handle is already in use by a block or by lead()")
@@ -373,7 +578,8 @@ class Hold:
             error = self.loss()
             self.claim.abandon()
             raise error
-        self.entry_number, self.owner = _native.new_handle(), self.client.current_owner()
+        self._record_entry()
+        self.owner = self.client.current_owner()
 
     def has_ended(self) -> bool:
         return self.claim.hold is not self or self.claim.is_inherited()
@@ -469,6 +675,13 @@ class Registration(Resource):
         self._session = self.client.session()
         self._cancel_finalizer = _native.when_collected(self, _end_collected, self.op, self._session, warning)
 
+    def __str__(self) -> str:
+        name = " ".join([self._call, *map(_native.text, self._fields)]).rstrip()
+        return f"{name}{', closed' if self.is_closed() else ''}"
+
+    def is_closed(self) -> bool:
+        return self.has_ended or self.client.is_closed or self.is_inherited()
+
     def open(self) -> Steps[None]:
         try:
             self._scope.start(self.op, self._call, self._timeout, self._fields)
@@ -485,7 +698,7 @@ class Registration(Resource):
 
     def _wait(self, condition: Callable[[], bool], deadline: float = math.inf) -> "Steps[Hold | None]":
         """Also stops waiting at the loss of the caller's lock, or of the one that this was started through. Returns that lock."""
-        holds = [hold for hold in (Scope(self.client).of_caller().hold, self._scope.hold) if hold and not hold.has_ended()]
+        holds = [hold for hold in (*self.client.holds_of_caller(), self._scope.hold) if hold and not hold.has_ended()]
 
         def lost() -> Hold | None:
             return next((hold for hold in holds if hold.is_lost() and not hold.has_ended()), None)
@@ -501,7 +714,7 @@ class Registration(Resource):
 
 
 def membership(scope: Scope, group: str, member: str, timeout: float | None) -> Registration:
-    return Registration(scope, "join", timeout, [_values.text("group", group), _values.text("member", member)],
+    return Registration(scope.around_caller(), "join", timeout, [_values.text("group", group), _values.text("member", member)],
                         f"join {group}: {member} has left, because its Membership was discarded; keep it, or use `with`")
 
 
@@ -513,20 +726,29 @@ def group_state(found: list[bytes] | Error) -> GroupState:
     return GroupState(error=found) if isinstance(found, Error) else GroupState(list(map(_native.text, found)))
 
 
+def children_state(found: list[bytes] | Error) -> ChildrenState:
+    return ChildrenState(error=found) if isinstance(found, Error) else ChildrenState(list(map(_native.text, found)))
+
+
 class Subscription(Registration, Generic[T]):
     """A watch. The library keeps only its latest state."""
 
     def __init__(self, scope: Scope, call: str, path: str, convert: Callable[[list[bytes] | Error], T]) -> None:
         super().__init__(scope, call, None, [_values.text("path", path)])
-        self._name, self._convert = f"{call} {path}", convert
+        self._name, self._convert = f"{call} {path}".rstrip(), convert
         self._serial = 0
         self._previous: object = None
 
-    def _is_closed(self) -> bool:
-        return self.has_ended or self.client.is_closed or self.is_inherited()
-
     def _has_news(self) -> bool:
-        return self._is_closed() or _native.serial(self.op) != self._serial
+        return self.is_closed() or _native.serial(self.op) != self._serial
+
+    def _take(self, serial: int, found: list[bytes] | Error) -> T | None:
+        """Returns the state to report, if there is a new one."""
+        if serial == self._serial:
+            return None
+        current = type(found) if isinstance(found, Error) else found
+        self._serial, previous, self._previous = serial, self._previous, current
+        return self._convert(found) if current != previous else None
 
     def next(self, timeout: float | None) -> Steps[T]:
         deadline = time.monotonic() + _values.seconds("timeout", timeout)
@@ -536,12 +758,31 @@ class Subscription(Registration, Generic[T]):
             serial, found = _native.serial(self.op), _native.outcome(self.op)
             if self.is_inherited():
                 raise Forked(f"{self._name}: the watch belongs to the parent process; start another after fork()")
-            if self._is_closed():
+            if self.is_closed():
                 raise Closed(f"{self._name}: the watch or its connection is closed")
-            if serial != self._serial:
-                current = type(found) if isinstance(found, Error) else found
-                self._serial, previous, self._previous = serial, self._previous, current
-                if current != previous:
-                    return self._convert(found)
+            if (state := self._take(serial, found)) is not None:
+                return state
             if time.monotonic() >= deadline:
                 raise TimeoutError(f"{self._name}: no change within {timeout} seconds")
+
+
+def _status_or_raise(found: list[bytes] | Error) -> ConnectionStatus:
+    if isinstance(found, Error):
+        raise found
+    return _status(found)
+
+
+class StatusSubscription(Subscription[ConnectionStatus]):
+    """A watch of the connection. Its value is the number of changes, and then three fields for each of the latest ones."""
+
+    def __init__(self, scope: Scope) -> None:
+        super().__init__(scope, "watch_status", "", _status_or_raise)
+
+    def _take(self, serial: int, found: list[bytes] | Error) -> ConnectionStatus | None:
+        if isinstance(found, Error):
+            return self._convert(found)
+        unread = min(int(found[0]) - self._serial, len(found) // 3)
+        if unread <= 0:
+            return None
+        self._serial = int(found[0]) - unread + 1
+        return self._convert(found[-3 * unread:])

@@ -81,9 +81,22 @@ for _class in (Error, *_BY_CODE.values()):
     _class.__module__ = "paddock"  # so that a traceback shows the name to catch
 
 
+_PYTHON_TERMS = {
+    "(LockLayout::both ": '(layout="both" ',
+    "set the option tls": "pass tls= or profile= to connect()",
+    "set the option login": "pass login= to connect()",
+}
+
+
 def in_python_terms(message: str) -> str:
     """Replaces the C++ names in a message of the library."""
-    return message.removeprefix("with_").removesuffix(" (the work threw: LockLost)").replace("(LockLayout::both ", '(layout="both" ')
+    for theirs, ours in _PYTHON_TERMS.items():
+        message = message.replace(theirs, ours)
+    return message.removeprefix("with_").removesuffix(" (the work threw: LockLost)")
+
+
+def code_of(kind: type[Error]) -> int:
+    return next(code for code, each in _BY_CODE.items() if each is kind)
 
 
 def error_of(code: int, message: str) -> Error:

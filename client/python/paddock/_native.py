@@ -25,20 +25,22 @@ new_handle = itertools.count(1 + (int.from_bytes(os.urandom(8)) >> 1)).__next__
 
 _LENGTH = struct.Struct("=Q")
 _SIGNATURES: dict[str, tuple[Any, ...]] = {  # the result, then the arguments
-    "op_start": (None, c_uint64, c_uint64, c_uint64, c_char_p, c_double, c_char_p, c_size_t),
+    "op_start": (None, c_uint64, c_uint64, c_uint64, c_char_p, c_char_p, c_double, c_char_p, c_size_t),
     "op_status": (c_uint64, c_uint64),
     "op_result": (c_size_t, c_uint64, c_char_p, c_size_t),
     "op_is_lost": (c_bool, c_uint64, c_uint64),
     "op_stop": (None, c_uint64),
-    "op_end_term": (None, c_uint64, c_bool),
+    "op_end_term": (None, c_uint64, c_int, c_char_p),
     "op_end": (None, c_uint64),
     "op_free": (None, c_uint64),
+    "op_release_at_exit": (None, c_uint64),
     "queue_open": (c_int, c_uint64),
     "queue_subscribe": (None, c_uint64, c_uint64),
     "queue_next": (c_uint64, c_uint64),
     "queue_free": (None, c_uint64),
     "log_take": (c_size_t, c_char_p, c_size_t),
     "fork_count": (c_uint64,),
+    "version": (c_char_p,),
 }
 
 
@@ -68,9 +70,9 @@ def when_collected(owner: object, function: Callable[..., object], *arguments: o
     return detach
 
 
-def start(op: int, scope: int, term: int, call: str, timeout: float, fields: Iterable[bytes]) -> None:
+def start(op: int, scope: int, term: int, call: str, timeout: float, fields: Iterable[bytes], more_locks: bytes = b"") -> None:
     encoded = b"".join([_LENGTH.pack(len(field)) + field for field in fields])
-    library().paddock_op_start(op, scope, term, call.encode(), timeout, encoded, len(encoded))
+    library().paddock_op_start(op, scope, term, more_locks, call.encode(), timeout, encoded, len(encoded))
 
 
 def state(op: int) -> int:
@@ -128,4 +130,5 @@ def forward_log() -> None:
     for level, message in zip(fields[::2], map(text, fields[1::2]), strict=True):
         # The library warns of a lock that it did not get, because C++ can ignore the result. Python gets an exception.
         is_raised = message.startswith("with_") and "still trying" not in message and "was lost" not in message
-        logger.log(logging.INFO if level == b"0" or is_raised else logging.WARNING, "%s", in_python_terms(message))
+        is_repeated = message.startswith("close: ")  # Client.close() warns with the remedy for Python
+        logger.log(logging.INFO if level == b"0" or is_raised or is_repeated else logging.WARNING, "%s", in_python_terms(message))

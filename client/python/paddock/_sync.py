@@ -8,15 +8,20 @@ import weakref
 from collections.abc import Callable, Iterable
 from typing import Any, Generic, Self, TypeVar, cast
 
-from . import _core, _values
+from . import _core
 from ._errors import Closed
 from ._values import (
     DEFAULT_TIMEOUT,
+    ChildrenState,
+    ConnectionStatus,
     Data,
+    Default,
     Event,
+    File,
     GroupState,
     Layout,
     Node,
+    NodeInfo,
     NodeState,
     TlsFiles,
     UserLogin,
@@ -80,7 +85,7 @@ def _raise_replaced_exit(error: BaseException, already_handled: BaseException | 
         error = earlier
 
 
-class Lock:
+class Lock(_core.LockBase):
     """A lock that has not been taken yet. Use it in a `with` statement, or call acquire().
 
     Each use contends separately, so threads may share the object. Inside the block, the calls that the same thread or
@@ -119,6 +124,9 @@ class _Registered:
     def __init__(self, registration: _core.Registration) -> None:
         self._registration = registration
         run(registration.open())
+
+    def __repr__(self) -> str:
+        return f"<{type(self).__name__} {self._registration}>"
 
     def close(self) -> None:
         """Ends it. Any thread may call this, and more than once."""
@@ -170,20 +178,26 @@ class Calls:
 
     _scope: _core.Scope
 
-    def lock(self, path: str, timeout: float | None = None, *, cancel: Event | None = None) -> Lock:
+    def lock(self, path: str, timeout: float | Default | None = Default.TIMEOUT, *, cancel: Event | None = None,
+             min_hold: float | None = None) -> Lock:
         """Returns an exclusive lock, which serves its contenders in order of arrival and is not reentrant.
 
         The wait for it raises LockTimeout after `timeout` (0 tries once), and Cancelled when `cancel` is set.
+
+        `min_hold` is for a job that several hosts start at the same time. Leaving the block then waits until the lock has
+        been held for that many seconds, also after an exception, and the default timeout is 0. Ctrl-C, `cancel` and
+        close() end that wait.
         """
-        return Lock(_core.LockRequest(self._scope, "lock", path, timeout, cancel))
+        return Lock(_core.LockRequest(self._scope, "lock", path, timeout, cancel, min_hold=min_hold))
 
     def read_lock(self, path: str, timeout: float | None = None, *, cancel: Event | None = None) -> Lock:
         """Like lock(), but admits any number of readers while there is no writer."""
         return Lock(_core.LockRequest(self._scope, "read_lock", path, timeout, cancel))
 
-    def write_lock(self, path: str, timeout: float | None = None, *, cancel: Event | None = None) -> Lock:
+    def write_lock(self, path: str, timeout: float | Default | None = Default.TIMEOUT, *, cancel: Event | None = None,
+                   min_hold: float | None = None) -> Lock:
         """Like lock(), and excludes the holders of read_lock()."""
-        return Lock(_core.LockRequest(self._scope, "write_lock", path, timeout, cancel))
+        return Lock(_core.LockRequest(self._scope, "write_lock", path, timeout, cancel, min_hold=min_hold))
 
     def semaphore(self, path: str, permits: int, timeout: float | None = None, *, cancel: Event | None = None) -> Lock:
         """Like lock(), but admits `permits` holders. All of them must give the same number."""
@@ -194,7 +208,8 @@ class Calls:
 
         Returns when `work` returns without a loss, or after `shutdown` is set, which a signal handler may do. That makes
         is_lost() true, but the leader can still read and write to save its state. An exception from `work` ends the
-        campaign and passes on, unless it reports only the loss of the leadership.
+        campaign and passes on, unless it reports only the loss of the leadership. If the connection was interrupted during
+        the term, UnknownOutcome and Unavailable end only that term: lead() logs a warning, and campaigns again after 1 s.
         """
         wrong_work = "lead() needs a plain function; use paddock.aio for `async def`, and no generator"
         is_lazy = inspect.iscoroutinefunction(work) or inspect.isgeneratorfunction(work) or inspect.isasyncgenfunction(work)
@@ -220,7 +235,8 @@ class Calls:
             run(claim.end())
         except BaseException as error:
             run(claim.end(error))
-            raise
+            if not claim.is_stopped_by_exit(error):
+                raise
         finally:
             claim.abandon()
 
@@ -230,7 +246,7 @@ class Calls:
 
     def join(self, group: str, member: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> Membership:
         """Adds `member` to the group until the result is closed. A crashed process stays until its session expires."""
-        return Membership(_core.membership(self._scope.of_caller(), group, member, timeout))
+        return Membership(_core.membership(self._scope, group, member, timeout))
 
     def members(self, group: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> list[str]:
         """Returns the sorted members. A group that nobody has joined is empty."""
@@ -239,6 +255,10 @@ class Calls:
     def get(self, path: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> Node:
         """Returns the node's data and version, or raises NoNode."""
         return run(self._scope.of_caller().get(path, timeout))
+
+    def exists(self, path: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> NodeInfo | None:
+        """Returns the node's metadata, or None if it does not exist."""
+        return run(self._scope.of_caller().exists(path, timeout))
 
     def children(self, path: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> list[str]:
         """Returns the sorted names of the node's children, or raises NoNode."""
@@ -267,6 +287,21 @@ class Calls:
     def watch_members(self, group: str) -> Watch[GroupState]:
         """Follows members(), as watch() follows a node."""
         return Watch(_core.Subscription(self._scope, "watch_members", group, _core.group_state))
+
+    def watch_children(self, path: str) -> Watch[ChildrenState]:
+        """Follows children(), as watch() follows a node."""
+        return Watch(_core.Subscription(self._scope, "watch_children", path, _core.children_state))
+
+    def status(self) -> ConnectionStatus:
+        """Returns the state of the connection and the session's id, without waiting for a server."""
+        return run(self._scope.status())
+
+    def watch_status(self) -> Watch[ConnectionStatus]:
+        """Follows status(). A slow reader gets the last 100 changes in order. A rejected login raises AuthFailed.
+
+        Use it for logs and health checks. A lock can be lost in any state, so it never replaces is_lost().
+        """
+        return Watch(_core.StatusSubscription(self._scope))
 
 
 class Held(Calls, _core.HeldBase):
@@ -306,10 +341,14 @@ class Connection(Calls):
         self._client = client
         self._scope = _core.Scope(client)
 
+    def __repr__(self) -> str:
+        return f"<paddock.Connection {self._client}>"
+
     def close(self) -> None:
         """Ends all waits and watches, and makes every is_lost() true. The session ends when all locks are released.
 
         It waits for that, unless the caller is inside a lock's block or a handle from acquire() has not been released.
+        It releases no handle, and logs a warning for each.
         """
         run(self._client.close())
 
@@ -320,15 +359,17 @@ class Connection(Calls):
         self.close()
 
 
-def connect(servers: str, *, session_timeout: float = 30, layout: Layout = "kazoo", id: str = "", tls: TlsFiles | None = None,
-            login: UserLogin | None = None, private_nodes: bool = False) -> Connection:
+def connect(servers: str | None = None, *, profile: File | None = None, session_timeout: float = 30, layout: Layout = "kazoo",
+            id: str = "", tls: TlsFiles | None = None, login: UserLogin | None = None, private_nodes: bool = False) -> Connection:
     """Returns a connection at once. It connects at its first call, and reconnects and starts new sessions by itself.
 
     servers: such as "zk1,zk2:2182,[fd00::3]". A path at the end must exist, and becomes the root of all paths.
+    profile: instead of `servers`, the path of a profile, such as one from `paddock init`. It has the servers, the TLS files
+        and the login, and is read at once. `tls` and `login` replace its own. The environment is never read.
     session_timeout: for how many seconds the locks of a crashed process stay taken.
     layout: the library with which locks, elections and groups are shared. "both" has no semaphores.
     id: what others see as the holder or leader. The default is "host:pid".
     private_nodes: only clients with the same login or certificate may use the nodes that this one creates.
     """
-    fields = _values.connection(servers, session_timeout, layout, id, tls, login, private_nodes)
-    return Connection(_core.Client(fields, _current_owner))
+    fields = _core.connection_fields(servers, profile, session_timeout, layout, id, tls, login, private_nodes)
+    return Connection(_core.Client(fields, _current_owner, is_async=False))

@@ -2,6 +2,7 @@
 
 A wrong type raises TypeError, and a wrong value BadArguments. Times are in seconds.
 """
+import enum
 import math
 import os
 import re
@@ -14,14 +15,24 @@ from ._errors import BadArguments, Error
 T = TypeVar("T")
 Data = bytes | bytearray | memoryview
 File = str | os.PathLike[str]
-# These three are in the order of the C++ enumerations.
+# These four are in the order of the C++ enumerations.
 Layout = Literal["kazoo", "curator", "both"]
 LoginMethod = Literal["digest", "sasl", "kerberos"]
 WriteKind = Literal["create", "set", "remove", "check"]
+ConnectionState = Literal["connecting", "connected", "suspended", "expired"]
 
 DEFAULT_TIMEOUT = 30.0
 _INT32_MAX = 2**31 - 1
 _SERVER = re.compile(r"(?:\[[^]]+\]|[^:\[\]]+)(?::([0-9]{1,5}))?")
+
+
+class Default(enum.Enum):
+    """The default timeout of an exclusive lock: None, or 0 with `min_hold`."""
+
+    TIMEOUT = enum.auto()
+
+    def __repr__(self) -> str:
+        return "<None, or 0 with min_hold>"
 
 
 class Event(Protocol):
@@ -39,6 +50,28 @@ class Node:
 
 
 @dataclass(frozen=True)
+class NodeInfo:
+    """The metadata of a node, which ZooKeeper calls its Stat.
+
+    The versions count the changes of its data, children and ACL. `owner_session` is the session of an ephemeral node, and
+    otherwise 0. The zxids identify the transactions that created it, and last changed its data and its children. `created`
+    and `modified` are seconds since 1970, by the server's clock.
+    """
+
+    version: int
+    children_version: int
+    acl_version: int
+    data_size: int
+    child_count: int
+    owner_session: int
+    created_zxid: int
+    modified_zxid: int
+    children_zxid: int
+    created: float
+    modified: float
+
+
+@dataclass(frozen=True)
 class NodeState:
     """What watch() reports: `data` and `version`, or else `error`."""
 
@@ -53,6 +86,32 @@ class GroupState:
 
     members: list[str] | None = None
     error: Error | None = None
+
+
+@dataclass(frozen=True)
+class ChildrenState:
+    """What watch_children() reports: the sorted names of the `children`, or else `error`."""
+
+    children: list[str] | None = None
+    error: Error | None = None
+
+
+@dataclass(frozen=True)
+class ConnectionStatus:
+    """What status() and watch_status() report. It does not tell whether a lock is held: only is_lost() does.
+
+    "connecting": there is no session yet, and `session_id` is 0.
+    "connected": `server` is the "host:port" that serves the session. In the other states it is empty.
+    "suspended": no server is connected, but the session may still be alive.
+    "expired": the session with this id has ended, and the client starts a new one.
+    """
+
+    state: ConnectionState
+    session_id: int
+    server: str = ""
+
+    def __repr__(self) -> str:
+        return f"ConnectionStatus(state={self.state!r}, session_id={self.session_id:#x}, server={self.server!r})"
 
 
 @dataclass(frozen=True)
@@ -161,6 +220,13 @@ def seconds(name: str, value: float | None) -> float:
     return float(value) if value < _INT32_MAX else math.inf
 
 
+def min_hold(value: float | None) -> bytes:
+    if value is None:
+        return b""
+    _require(seconds("min_hold", value) < math.inf, "min_hold must be a finite number of seconds")
+    return b"%d" % math.ceil(value * 1000)
+
+
 def event(name: str, value: Event | None) -> Event | None:
     if value is not None and (isinstance(value, type) or not callable(getattr(value, "is_set", None))):
         raise _wrong_type(name, "an Event", value)
@@ -220,12 +286,24 @@ def _login(login: UserLogin | None) -> list[bytes]:
             text("login.secret", login.secret)]
 
 
-def connection(servers: str, session_timeout: float, layout: Layout, identifier: str, tls: TlsFiles | None,
+def profile(value: File) -> bytes:
+    if not isinstance(value, str | os.PathLike):
+        raise _wrong_type("profile", "a path", value)
+    path = os.fsencode(value)
+    _require(path and b"\0" not in path, f"profile must be the path of a file, not {os.fspath(value)!r}")
+    return path
+
+
+def connection(servers: str | None, session_timeout: float, layout: Layout, identifier: str, tls: TlsFiles | None,
                login: UserLogin | None, private_nodes: bool) -> list[bytes]:
-    """The library checks its options too, but only at the first call, because it starts its threads in doing so."""
+    """The library checks its options too, but only at the first call, because it starts its threads in doing so.
+
+    Without `servers`, the result is for a profile to complete.
+    """
     timeout_ms = seconds("session_timeout", session_timeout) * 1000
     _require(1 <= timeout_ms <= _INT32_MAX, "session_timeout must be between 0.001 seconds and 24 days")
-    fields = [_servers(servers), b"%d" % round(timeout_ms), _choice("layout", layout, Layout), text("id", identifier),
-              _flag("private_nodes", private_nodes), *_tls(tls), *_login(login)]
-    _require(not private_nodes or login or (tls and tls.certificate), "private_nodes needs a login or a client certificate")
+    fields = [b"" if servers is None else _servers(servers), b"%d" % round(timeout_ms), _choice("layout", layout, Layout),
+              text("id", identifier), _flag("private_nodes", private_nodes), *_tls(tls), *_login(login)]
+    _require(servers is None or not private_nodes or login or (tls and tls.certificate),
+             "private_nodes needs a login or a client certificate")
     return fields

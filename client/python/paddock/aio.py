@@ -6,6 +6,7 @@
 
 Cancellation cannot stop code that blocks the loop or runs in a thread, so call held.check() and use held.fence there too.
 Any task of any event loop may use a connection. Cancelling a wait removes its node. A cancelled write may still happen.
+The writes of a connection take effect in the order in which they start, and a read sees the writes that started before it.
 """
 import asyncio
 import inspect
@@ -13,15 +14,21 @@ import sys
 from collections.abc import Awaitable, Callable, Coroutine, Generator, Iterable
 from typing import Any, Generic, Self, TypeVar
 
-from . import _core, _values
+from . import _core
 from ._errors import Closed
+from ._native import logger
 from ._values import (
     DEFAULT_TIMEOUT,
+    ChildrenState,
+    ConnectionStatus,
     Data,
+    Default,
     Event,
+    File,
     GroupState,
     Layout,
     Node,
+    NodeInfo,
     NodeState,
     TlsFiles,
     UserLogin,
@@ -55,6 +62,7 @@ class _CancelAtLoss:
             self._hold, self._task = hold, task
             self._earlier_cancellations = task.cancelling()
             self._has_cancelled = False
+            self._warning: asyncio.TimerHandle | None = None
             self._monitor = Monitor(task.get_loop(), hold.until_lost(), self._cancel)
         except BaseException:
             hold.claim.abandon()
@@ -64,6 +72,19 @@ class _CancelAtLoss:
         # A leader that has noticed the shutdown may be saving its state.
         if not self._hold.has_ended() and not self._hold.owner_saw_shutdown:
             self._has_cancelled = self._task.cancel()
+            self._warning = self._task.get_loop().call_later(_core.WARNING_SECONDS, self._warn)
+
+    def _warn(self) -> None:
+        # A second cancellation would abort the work's `finally` clauses.
+        if not self._hold.has_ended() and not self._hold.owner_saw_shutdown:
+            logger.warning("%s, but its work still runs %d s after it was cancelled; call held.check() before each action, and "
+                           "use asyncio.timeout() instead of wait_for(), which can drop a cancellation in Python 3.11",
+                           self._hold.loss(), _core.WARNING_SECONDS)
+
+    def _stop_monitoring(self) -> None:
+        self._monitor.cancel()
+        if self._warning:
+            self._warning.cancel()
 
     def is_task_cancelled(self) -> bool:
         return self._task.cancelling() > self._earlier_cancellations
@@ -72,7 +93,7 @@ class _CancelAtLoss:
         pass
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        self._monitor.cancel()
+        self._stop_monitoring()
         if self._has_cancelled:
             self._task.uncancel()
             if isinstance(error, asyncio.CancelledError) and not self.is_task_cancelled():
@@ -92,7 +113,7 @@ class _CancelAtLoss:
         except (KeyboardInterrupt, SystemExit) as exiting:
             return exiting
         finally:
-            self._monitor.cancel()  # a later cancellation would replace the work's exception
+            self._stop_monitoring()  # a later cancellation would replace the work's exception
         return None
 
     async def leave_block(self, error: BaseException | None) -> None:
@@ -102,7 +123,7 @@ class _CancelAtLoss:
             await run_async(self._hold.claim.leave_block(error))
 
 
-class Lock:
+class Lock(_core.LockBase):
     """A lock that has not been taken yet. Use it in `async with`, or await acquire().
 
     Each use contends separately, so tasks may share the object. Inside the block, the calls that the same task makes on
@@ -142,6 +163,9 @@ class _Registered:
     async def _open(self) -> Self:
         await run_async(self._registration.open())
         return self
+
+    def __repr__(self) -> str:
+        return f"<{type(self).__name__} {self._registration}>"
 
     async def close(self) -> None:
         """Ends it. Any task may call this, and more than once."""
@@ -214,17 +238,22 @@ class Calls:
 
     _scope: _core.Scope
 
-    def lock(self, path: str, timeout: float | None = None, *, cancel: Event | None = None) -> Lock:
-        """Returns an exclusive lock. The wait for it raises LockTimeout after `timeout` seconds; 0 tries once."""
-        return Lock(_core.LockRequest(self._scope, "lock", path, timeout, cancel))
+    def lock(self, path: str, timeout: float | Default | None = Default.TIMEOUT, *, cancel: Event | None = None,
+             min_hold: float | None = None) -> Lock:
+        """Returns an exclusive lock. The wait for it raises LockTimeout after `timeout` seconds; 0 tries once.
+
+        With `min_hold`, leaving the block waits until the lock has been held for that long, unless the task is cancelled.
+        """
+        return Lock(_core.LockRequest(self._scope, "lock", path, timeout, cancel, min_hold=min_hold))
 
     def read_lock(self, path: str, timeout: float | None = None, *, cancel: Event | None = None) -> Lock:
         """Like lock(), but admits any number of readers while there is no writer."""
         return Lock(_core.LockRequest(self._scope, "read_lock", path, timeout, cancel))
 
-    def write_lock(self, path: str, timeout: float | None = None, *, cancel: Event | None = None) -> Lock:
+    def write_lock(self, path: str, timeout: float | Default | None = Default.TIMEOUT, *, cancel: Event | None = None,
+                   min_hold: float | None = None) -> Lock:
         """Like lock(), and excludes the holders of read_lock()."""
-        return Lock(_core.LockRequest(self._scope, "write_lock", path, timeout, cancel))
+        return Lock(_core.LockRequest(self._scope, "write_lock", path, timeout, cancel, min_hold=min_hold))
 
     def semaphore(self, path: str, permits: int, timeout: float | None = None, *, cancel: Event | None = None) -> Lock:
         """Like lock(), but admits `permits` holders. All of them must give the same number."""
@@ -255,7 +284,8 @@ class Calls:
             await run_async(claim.end())
         except BaseException as error:
             await run_async(claim.end(error))
-            raise
+            if not claim.is_stopped_by_exit(error):
+                raise
 
     def leader(self, path: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> _Call[str]:
         """Returns the `id` of the leader, or of an exclusive lock's holder. Raises NoNode if there is none."""
@@ -263,7 +293,7 @@ class Calls:
 
     def join(self, group: str, member: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> _Opening[Membership]:
         """Adds `member` to the group. Use `async with`, or await it and keep the result."""
-        return _Opening(Membership(_core.membership(self._scope.of_caller(), group, member, timeout)))
+        return _Opening(Membership(_core.membership(self._scope, group, member, timeout)))
 
     def members(self, group: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> _Call[list[str]]:
         """Returns the sorted members. A group that nobody has joined is empty."""
@@ -272,6 +302,10 @@ class Calls:
     def get(self, path: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> _Call[Node]:
         """Returns the node's data and version, or raises NoNode."""
         return run_async(self._scope.of_caller().get(path, timeout))
+
+    def exists(self, path: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> _Call[NodeInfo | None]:
+        """Returns the node's metadata, or None if it does not exist."""
+        return run_async(self._scope.of_caller().exists(path, timeout))
 
     def children(self, path: str, *, timeout: float | None = DEFAULT_TIMEOUT) -> _Call[list[str]]:
         """Returns the sorted names of the node's children, or raises NoNode."""
@@ -300,6 +334,18 @@ class Calls:
     def watch_members(self, group: str) -> _Opening[Watch[GroupState]]:
         """Follows members(), as watch() follows a node."""
         return _Opening(Watch(_core.Subscription(self._scope, "watch_members", group, _core.group_state)))
+
+    def watch_children(self, path: str) -> _Opening[Watch[ChildrenState]]:
+        """Follows children(), as watch() follows a node."""
+        return _Opening(Watch(_core.Subscription(self._scope, "watch_children", path, _core.children_state)))
+
+    def status(self) -> _Call[ConnectionStatus]:
+        """Returns the state of the connection and the session's id, without waiting for a server."""
+        return run_async(self._scope.status())
+
+    def watch_status(self) -> _Opening[Watch[ConnectionStatus]]:
+        """Follows status(), and reports each change in order. It never replaces is_lost()."""
+        return _Opening(Watch(_core.StatusSubscription(self._scope)))
 
 
 class Held(Calls, _core.HeldBase):
@@ -334,6 +380,9 @@ class Connection(Calls):
         self._client = client
         self._scope = _core.Scope(client)
 
+    def __repr__(self) -> str:
+        return f"<paddock.aio.Connection {self._client}>"
+
     async def close(self) -> None:
         """Ends all waits and watches, and cancels the blocks of all locks. See paddock.Connection.close()."""
         await run_async(self._client.close())
@@ -348,8 +397,8 @@ class Connection(Calls):
         await self.close()
 
 
-def connect(servers: str, *, session_timeout: float = 30, layout: Layout = "kazoo", id: str = "", tls: TlsFiles | None = None,
-            login: UserLogin | None = None, private_nodes: bool = False) -> Connection:
+def connect(servers: str | None = None, *, profile: File | None = None, session_timeout: float = 30, layout: Layout = "kazoo",
+            id: str = "", tls: TlsFiles | None = None, login: UserLogin | None = None, private_nodes: bool = False) -> Connection:
     """Returns a connection at once, so it needs no running loop and `await` is optional. See paddock.connect()."""
-    fields = _values.connection(servers, session_timeout, layout, id, tls, login, private_nodes)
-    return Connection(_core.Client(fields, _current_owner))
+    fields = _core.connection_fields(servers, profile, session_timeout, layout, id, tls, login, private_nodes)
+    return Connection(_core.Client(fields, _current_owner, is_async=True))
