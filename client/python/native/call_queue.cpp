@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 #include <string_view>
 #include <thread>
 #include <utility>
@@ -15,6 +14,8 @@ namespace {
 
 // A LockScope has no token for the loss alone, because lost() also fires at a shutdown. So the queue polls.
 constexpr std::chrono::milliseconds kQueueCheckInterval(20);
+// After this time, the writes that wait for a lookup of their nodes are sent one by one.
+constexpr std::chrono::seconds kLookupTimeout(5);
 
 bool is_overdue(const QueuedCall& call) {
   return call.op->stop_token().stop_requested() || std::chrono::steady_clock::now() >= call.deadline;
@@ -35,22 +36,52 @@ Error obstacle_of(const QueuedCall& call) {
   const Timeout no_time(std::chrono::seconds(0), call.op->stop_token());
   Error error = as_error_of(call, connection_for(call)->multi({WriteOp::check("/")}, no_time), "/");
   if (error.code() != Errc::unavailable) return error;
-  return {error.code(), std::string(error.what()) + "; the call was queued behind earlier calls"};
+  return {error.code(), std::string(error.what()) +
+                            "; the call was queued behind earlier calls, so it may need a longer timeout"};
 }
 
-// With `as_new_nodes`, the first set() of each node creates it.
+// From the top down, without the root.
+std::vector<std::string> parents_of(const std::string& path) {
+  std::vector<std::string> parents;
+  for (size_t end = path.find('/', 1); end != std::string::npos; end = path.find('/', end + 1))
+    parents.push_back(path.substr(0, end));
+  return parents;
+}
+
+// The operations that the calls would send one after another. If `missing` is wrong, the transaction fails.
 std::vector<WriteOp> transaction_of(const std::vector<std::shared_ptr<QueuedCall>>& group,
-                                    bool as_new_nodes) {
+                                    std::set<std::string> missing) {
   std::vector<WriteOp> transaction;
-  std::set<std::string_view> paths;
   for (const auto& call : group) {
-    for (const WriteOp& write : call->writes) {
-      transaction.push_back(write);
-      if (as_new_nodes && paths.insert(write.path).second && call->creates_node)
-        transaction.back().kind = WriteOp::Kind::create;
+    if (call->op->is_done()) continue;
+    for (WriteOp write : call->writes) {
+      if (call->creates_node && missing.contains(write.path)) {
+        for (const std::string& parent : parents_of(write.path)) {
+          if (missing.erase(parent) > 0) transaction.push_back(WriteOp::create(parent, ""));
+        }
+        write.kind = WriteOp::Kind::create;
+      }
+      if (write.kind == WriteOp::Kind::create) missing.erase(write.path);
+      if (write.kind == WriteOp::Kind::remove) missing.insert(write.path);
+      transaction.push_back(std::move(write));
     }
   }
   return transaction;
+}
+
+// A read that succeeds if the node is missing. Its number is 0, so it waits for no write.
+std::shared_ptr<QueuedCall> lookup_of(const std::string& path, const QueuedCall& write,
+                                      std::chrono::steady_clock::time_point deadline) {
+  auto lookup = std::make_shared<QueuedCall>();
+  lookup->op = std::make_shared<Operation>(0, write.op->session());
+  lookup->lock = write.lock;
+  lookup->path = path;
+  lookup->deadline = deadline;
+  lookup->run = [op = lookup->op, path](const Connection& zk, const Timeout& timeout) {
+    if (zk.exists(path, timeout).code() == Errc::no_node) return op->finish(Fields());
+    op->finish(Error(Errc::node_exists, path));
+  };
+  return lookup;
 }
 
 }  // namespace
@@ -160,30 +191,51 @@ bool CallQueue::run_together(const Calls& group) {
   std::unique_lock guard(mutex_);
   const Timeout until_stopped(group_stop_.get_token());
   guard.unlock();
-  const QueuedCall& first = *group.front();
-  const auto creates_node = [](const CallPtr& call) { return call->creates_node; };
+  std::vector<WriteOp> transaction;
+  const auto first_path = [&] { return transaction.empty() ? std::string() : transaction.front().path; };
   Expected<> result;
   try {
-    const auto zk = connection_for(first);
-    result = zk->multi(transaction_of(group, expects_new_nodes_), until_stopped);
-    const bool is_refused = !result && result.code() != Errc::unknown_outcome;
-    const bool may_have_guessed_wrong = expects_new_nodes_ ? is_refused : result.code() == Errc::no_node;
-    if (may_have_guessed_wrong && std::any_of(group.begin(), group.end(), creates_node)) {
-      expects_new_nodes_ = !expects_new_nodes_;
-      result = zk->multi(transaction_of(group, expects_new_nodes_), until_stopped);
+    const auto zk = connection_for(*group.front());
+    transaction = transaction_of(group, {});
+    result = zk->multi(transaction, until_stopped);
+    if (result.code() == Errc::no_node) {
+      if (auto missing = find_missing_nodes(group); !missing.empty()) {
+        transaction = transaction_of(group, std::move(missing));
+        result = zk->multi(transaction, until_stopped);
+      }
     }
   } catch (const Error& error) {  // the connection is closed
     result = error;
   } catch (const std::exception& error) {
-    result = Error(Errc::unknown_outcome, "multi " + first.writes.front().path + ": " + error.what());
+    result = Error(Errc::unknown_outcome, "multi " + first_path() + ": " + error.what());
   }
   group_limit_ = std::clamp<size_t>(result ? 2 * group_limit_ : group.size() / 4, 2, kMaxGroup);
   for (const CallPtr& call : group) {
     if (result) call->op->finish(Fields());
-    if (result.code() == Errc::unknown_outcome)
-      call->op->finish(as_error_of(*call, result, first.writes.front().path));
+    if (result.code() == Errc::unknown_outcome) call->op->finish(as_error_of(*call, result, first_path()));
   }
   return static_cast<bool>(result);
+}
+
+std::set<std::string> CallQueue::find_missing_nodes(const Calls& group) {
+  std::set<std::string> paths;
+  for (const CallPtr& call : group) {
+    if (!call->creates_node) continue;
+    paths.insert(call->path);
+    for (std::string& parent : parents_of(call->path)) paths.insert(std::move(parent));
+  }
+  const auto deadline = std::chrono::steady_clock::now() + kLookupTimeout;
+  Calls lookups;
+  for (const std::string& path : paths) lookups.push_back(lookup_of(path, *group.front(), deadline));
+  std::unique_lock guard(mutex_);
+  calls_.insert(calls_.begin(), lookups.begin(), lookups.end());
+  start_threads();
+  guard.unlock();
+  for (const CallPtr& lookup : lookups) {
+    lookup->op->wait_until_done(deadline);
+    if (!lookup->op->has_succeeded()) paths.erase(lookup->path);
+  }
+  return paths;
 }
 
 void CallQueue::check_calls() {

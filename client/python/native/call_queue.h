@@ -2,8 +2,9 @@
 //
 // An ordered write starts when all earlier ones have ended, and so does every other call. Sending a write
 // before the previous response would break that order, because set() and create() can take several requests.
-// Instead, consecutive writes are sent as one transaction. If it fails, it has changed nothing, and its
-// writes are tried again in smaller groups, so each one gets the result that it would have had alone.
+// Instead, consecutive writes are sent as one transaction. If it fails, it has changed nothing. Missing nodes
+// are then looked up and added to it. After any other failure its writes are tried again in smaller groups,
+// so each one gets the result that it would have had alone.
 //
 // A queued call ends at its deadline, at its stop token and at the loss of its lock, without being sent.
 //
@@ -19,6 +20,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -42,8 +44,8 @@ struct QueuedCall {
 
   bool is_ordered_write = false;
   std::vector<WriteOp> writes;  // the call as a part of a transaction; empty: it must be sent alone
-  size_t bytes = 0;             // of `writes`
-  bool creates_node = false;    // `writes` is one set, which becomes a create if the node is missing
+  size_t bytes = 0;             // of `writes`, and of the parents that it may create
+  bool creates_node = false;    // `writes` is one create or set, which creates its missing node and parents
 
   // The queue's mutex guards these.
   uint64_t number = 0;
@@ -73,15 +75,15 @@ class CallQueue {
   // These return whether the server has applied the writes.
   bool run_alone(const QueuedCall& call);
   bool run_together(const Calls& group);
+  // Those that `group` would create, as far as the server answers in time.
+  std::set<std::string> find_missing_nodes(const Calls& group);
   void check_calls();
   void end_calls(const Calls& overdue);
 
   Session& session_;
   const size_t max_threads_;
 
-  // These belong to the thread that writes.
-  size_t group_limit_ = kMaxGroup;
-  bool expects_new_nodes_ = false;
+  size_t group_limit_ = kMaxGroup;  // belongs to the thread that writes
 
   std::mutex mutex_;  // guards the fields below
   uint64_t submitted_ = 0;

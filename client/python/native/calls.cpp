@@ -206,12 +206,16 @@ void order_write(const Request& request, QueuedCall& queued) {
   const auto& [call, fields] = request;
   queued.is_ordered_write = call == "create" || call == "set" || call == "remove" || call == "multi";
   for (const std::string& field : fields) queued.bytes += field.size() + kBytesPerField;
+  queued.creates_node = call == "create" || (call == "set" && fields.at(2).empty());
+  if (queued.creates_node) {
+    const auto levels = static_cast<size_t>(std::count(queued.path.begin(), queued.path.end(), '/'));
+    queued.bytes += levels * (queued.path.size() + kBytesPerField);
+  }
   if (!queued.is_ordered_write || queued.bytes > QueuedCall::kMaxSharedBytes) return;
   if (call == "multi") queued.writes = write_operations(fields);
   if (call == "create") queued.writes = {WriteOp::create(fields.at(0), fields.at(1))};
   if (call == "set") queued.writes = {WriteOp::set(fields.at(0), fields.at(1), version_of(fields.at(2)))};
   if (call == "remove") queued.writes = {WriteOp::remove(fields.at(0), version_of(fields.at(1)))};
-  queued.creates_node = call == "set" && fields[2].empty();
 }
 
 // The fields are whether writes are ordered, and those of connect_options().
