@@ -355,6 +355,16 @@ class BothApis:
             with self.assertRaises(TimeoutError):
                 await changes.next(0)
 
+    async def test_polling_a_new_watch_of_the_status_gives_a_state_or_a_timeout(self):
+        await self.zk.get("/")
+        for _ in range(50):
+            async with self.zk.watch_status() as changes:
+                try:
+                    status = await changes.next(0)
+                except TimeoutError:
+                    status = await changes.next(LIMIT)
+                self.assertEqual(status.state, "connected")
+
     async def test_a_missing_chroot_is_named_and_works_once_it_is_created(self):
         zk = self.open(self.hosts + "/app")
         for call in (lambda: zk.set("/a", b""), lambda: zk.get("/a"), lambda: zk.lock("/l").acquire(), lambda: zk.join("/g", "a")):

@@ -45,7 +45,8 @@ class Queues(Case, unittest.IsolatedAsyncioTestCase):
 
     async def test_concurrent_writes_get_the_results_that_they_would_get_one_after_another(self):
         def random_write(choices, root):
-            path = root + choices.choice(("/a", "/a/b", "/c", "/d", "/e/f", f"/{choices.randrange(1000)}"))
+            path = root + choices.choice(("/a", "/a/b", "/c", "/d", "/e/f", f"/{choices.randrange(1000)}",
+                                          f"/{choices.randrange(50)}/g/{choices.randrange(3)}"))
             data, version = b"%d" % choices.randrange(1000), choices.randrange(3)
             return choices.choices(
                 [("set", path, data), ("create", path, data), ("remove", path), ("set", path, data, version),
@@ -66,17 +67,21 @@ class Queues(Case, unittest.IsolatedAsyncioTestCase):
         self.assertEqual(together, [await result(*write) for write in writes["/alone"]])
         self.assertEqual(tree("/together"), tree("/alone"))
 
-    async def test_waiting_writes_share_transactions_whether_or_not_their_nodes_exist(self):
+    async def test_waiting_writes_share_transactions_whether_or_not_their_nodes_and_parents_exist(self):
         await self.zk.create("/items")
-        for version in range(2):
+        for write, paths, versions in ((self.zk.set, [f"/items/{number}" for number in range(0, 50, 2)], [0] * 25),
+                                       (self.zk.set, [f"/items/{number}" for number in range(50)], [1, 0] * 25),
+                                       (self.zk.set, [f"/jobs/{number // 2}/a/{number}" for number in range(20)], [0] * 20),
+                                       (self.zk.create, [f"/jobs/{number}/b" for number in range(20)], [0] * 20)):
             self.link.flows.clear()
-            writes = start(*(self.zk.set(f"/items/{number}", b"") for number in range(50)))
+            writes = start(*(write(path, b"1") for path in paths))
             await asyncio.sleep(0)
             self.link.flows.set()
-            await outcomes(writes)
-            nodes = [self.other.exists(f"/items/{number}") for number in range(50)]
-            self.assertEqual({node.version for node in nodes}, {version})
-            self.assertEqual(len({node.modified_zxid for node in nodes}), 2)
+            self.assertEqual(set(await outcomes(writes)), {None})
+            nodes = [self.other.exists(path) for path in paths]
+            self.assertEqual([(node.version, node.data_size) for node in nodes], [(version, 1) for version in versions])
+            self.assertLessEqual(len({node.modified_zxid for node in nodes}), 2)
+        self.assertEqual(self.other.get("/jobs/9/a"), paddock.Node(b"", 0))
 
     async def test_a_write_under_a_lost_lock_does_not_pass_with_an_unfenced_one(self):
         for path in ("/free", "/fenced"):
@@ -93,8 +98,13 @@ class Queues(Case, unittest.IsolatedAsyncioTestCase):
         with self.assertRaises(paddock.LockLost):
             await held.release()
 
+    async def connect_without_writing(self):
+        """Writes that closely follow a successful one can share a transaction, and are then sent at once."""
+        self.other.create("/a")
+        await self.zk.get("/a")
+
     async def block_all_threads(self):
-        await self.zk.create("/a")
+        await self.connect_without_writing()
         self.link.flows.clear()
         blocked = start(*(self.zk.get("/a", timeout=None) for _ in range(100)), self.zk.set("/a", b"", timeout=None))
         await asyncio.sleep(0)
@@ -141,7 +151,7 @@ class Queues(Case, unittest.IsolatedAsyncioTestCase):
         self.assertEqual(await outcomes(closed), [paddock.Closed, None])
 
     async def test_a_timeout_in_a_shared_transaction_ends_only_its_own_write(self):
-        await self.zk.create("/a")
+        await self.connect_without_writing()
         queued, passing = threading.Event(), iter((True, True))  # the first write and its response
         self.link.flows.clear()
         self.link.flows.wait = lambda wait=self.link.flows.wait: (queued.wait() and next(passing, False)) or wait()
@@ -206,6 +216,16 @@ class Contexts(Case):
         self.assertRaises(paddock.LockTimeout, self.enter, "/l", 0)
         in_thread(lambda: (self.wait_for_nodes("/l", 2), leave()))
         self.enter("/l")[1]()
+
+    def test_a_second_task_of_an_event_loop_is_refused_instead_of_blocking_the_holder(self):
+        async def request():
+            with self.zk.lock("/l", 0):
+                await asyncio.sleep(0)
+
+        async def requests():
+            return await outcomes(start(request(), request()))
+
+        self.assertEqual(asyncio.run(requests()), [None, paddock.AlreadyHeld])
 
     def test_the_threads_writes_are_fenced_by_its_blocks_in_all_contexts(self):
         for lost in ("/1", "/2", "/own"):

@@ -101,6 +101,11 @@ def _has_other_threads() -> bool:
     return len(sys._current_frames()) > 1  # unlike threading.enumerate(), this has no greenlets and all real threads
 
 
+def _runs_event_loop() -> bool:
+    running_loop = getattr(sys.modules.get("asyncio"), "_get_running_loop", None)
+    return running_loop is not None and running_loop() is not None
+
+
 class _AfterExitHandlers:
     """Lets the exit end the sessions of closed connections, unless the work of a lock can still run.
 
@@ -426,7 +431,9 @@ class Claim(Resource):
 
     def start(self) -> None:
         request = self.request
-        if any(hold.claim.request.path == request.path and not hold.is_lost() for hold in self.client.holds_around_caller()):
+        # A wait on an event loop's thread would stop the task that has entered the other block.
+        holds = self.client.holds_of_caller() if _runs_event_loop() else self.client.holds_around_caller()
+        if any(hold.claim.request.path == request.path and not hold.is_lost() for hold in holds):
             raise AlreadyHeld(f"{request}: the caller already holds this lock, which is not reentrant; pass its handle on")
         self.client.claims.add(self.op)
         self.scope.start(self.op, request.call, request.timeout, request.fields)
@@ -779,6 +786,8 @@ class StatusSubscription(Subscription[ConnectionStatus]):
         super().__init__(scope, "watch_status", "", _status_or_raise)
 
     def _take(self, serial: int, found: list[bytes] | Error) -> ConnectionStatus | None:
+        if serial == self._serial:
+            return None
         if isinstance(found, Error):
             return self._convert(found)
         unread = min(int(found[0]) - self._serial, len(found) // 3)
