@@ -6,6 +6,7 @@
 import os
 import platform
 import re
+import runpy
 import shutil
 import signal
 import subprocess
@@ -57,6 +58,12 @@ class InstallCase(cases.ServerCase):
 
 
 class Wheel(InstallCase):
+    def test_the_tag_covers_what_a_newer_compiler_needs(self):
+        platform_tag = runpy.run_path(str(TOP / "scripts/write-wheel"))["platform_tag"]
+        for needed, tag in (("GLIBCXX_3.4.29 CXXABI_1.3.13", "manylinux_2_34"), ("GLIBCXX_3.4.30", "manylinux_2_35"), ("GLIBC_2.38", "manylinux_2_38"),
+                            ("CXXABI_1.3.15", "manylinux_2_39"), ("CXXABI_1.3.99", "linux"), ("GLIBCXX_3.4.99", "linux")):
+            self.assertEqual(platform_tag(f" GLIBC_2.17 {needed}"), f"{tag}_{platform.machine()}", needed)
+
     def test_one_install_gives_the_library_the_server_and_the_shell_without_a_compiler(self):
         missing.require("patchelf")
         build = cases.options.build.resolve()
