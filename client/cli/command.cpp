@@ -4,7 +4,8 @@ namespace paddock::client::cli {
 
 const std::vector<FlagSpec>& global_options() {
   constexpr unsigned kAccess = kInherited | kSecurity;
-  static const std::vector<FlagSpec> options = {
+  // Never destroyed, because a program may read a profile through libpaddock while it exits.
+  static const auto& options = *new std::vector<FlagSpec>{
       {"--server", "SERVERS",
        "servers to connect to, as HOST:PORT[,HOST:PORT...][/CHROOT] (default: $PADDOCK_SERVER, or "
        "127.0.0.1:2181)",

@@ -31,7 +31,7 @@ Fault unknown_key(const std::vector<FlagSpec>& keys, const std::string& key) {
 
 Status add_setting(std::string_view line, const fs::path& directory, std::set<std::string>& seen,
                    Arguments& settings) {
-  static const std::vector<FlagSpec> keys = profile_keys();
+  const std::vector<FlagSpec> keys = profile_keys();
   const size_t equals = line.find('=');
   const std::string key = to_lower(trim(line.substr(0, equals)));
   // Such a line may be part of a password, so the message does not repeat it.

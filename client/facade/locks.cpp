@@ -21,14 +21,16 @@ using recipes::Hold;
 
 // So that a leader whose connection keeps breaking does not campaign at full speed.
 constexpr std::chrono::seconds kPauseAfterInterruption(1);
-// How long a failed call may look for the details of its message.
-constexpr std::chrono::milliseconds kDetailTimeout(250);
+// How long a failed call may look for the details of its message. It may do so after its deadline, so a call
+// that waits gets at most a tenth of its timeout.
+constexpr std::chrono::duration<double> kDetailTimeout(0.25);
 
 struct LockKind {
   Claim claim = Claim::lock;
   int permits = 1;
   bool waits = true;
   std::chrono::duration<double> min_hold = {};
+  std::chrono::duration<double> detail_timeout = kDetailTimeout;
 };
 
 // What an attempt has found. The recipe may still write it after the caller has given up.
@@ -100,7 +102,7 @@ bool fits_a_message(const std::string& text) {
 Error taken_error(const Call& call, const LockKind& kind) {
   Outcome<recipes::Leader> holder;
   if (kind.claim != Claim::lease) {
-    const client::Limits limits(kDetailTimeout, call.limits().stop);
+    const client::Limits limits(kind.detail_timeout, call.limits().stop);
     holder = call.zk().run([&] { return read_leader(call, limits); });
   }
   const std::string& id = holder.value.identifier;
@@ -109,7 +111,7 @@ Error taken_error(const Call& call, const LockKind& kind) {
 }
 
 Error permits_error(const Call& call, const LockKind& kind) {
-  const auto stored = call.zk().get(call.path(), {kDetailTimeout, call.limits().stop});
+  const auto stored = call.zk().get(call.path(), {kind.detail_timeout, call.limits().stop});
   const std::string actual =
       stored && fits_a_message(stored.value.data) ? stored.value.data : "another number of";
   const std::string wanted = std::to_string(kind.permits);
@@ -186,6 +188,7 @@ Expected<> run_locked(std::shared_ptr<Core> core, CallRequest request, LockKind 
   request.is_for_a_lock = true;
   kind.waits = request.timeout.duration.count() > 0;
   if (!kind.waits) request.timeout.duration = Timeout().duration;  // the server still has to answer
+  kind.detail_timeout = std::min(kDetailTimeout, request.timeout.duration / 10);
   if (kind.permits < 1)
     return logged(core, call_error(request, Errc::bad_arguments, "permits must be at least 1"));
   if (!std::isfinite(kind.min_hold.count()) || kind.min_hold.count() < 0)

@@ -28,9 +28,8 @@ Status check_keys(const Arguments& settings) {
     if (settings.has(key.name) &&
         std::find(kHonoredKeys.begin(), kHonoredKeys.end(), key.name) == kHonoredKeys.end()) {
       return make_fault(
-          "the library does not support the key {}; use ca, cert and key for TLS, and digest, sasl, kerberos "
-          "or "
-          "keytab for the login",
+          "the library does not support the key {}; use ca, cert and key for TLS, "
+          "and digest, sasl, kerberos or keytab for the login",
           key.name.substr(2));
     }
   }

@@ -309,7 +309,7 @@ void errors_name_the_holder_and_the_permits(Server& server) {
     while (!contains(call().message(), words)) EXPECT(Clock::now() < deadline);
   };
   OK(ann.with_lock("/lock", kPatience, [&](const LockScope&) {
-    for (const auto timeout : {0ms, 100ms}) {
+    for (const auto timeout : {0ms, 1000ms}) {
       expect_message([&] { return zk.with_lock("/lock", timeout, forbidden_work); },
                      "with_lock /lock: timed out (the lock is taken by ann)");
     }
@@ -397,6 +397,20 @@ void profiles_are_refused(Server&) {
   expect_refusal(profile("ca=missing.pem"), "refused/missing.pem");
 }
 
+void profiles_are_read_during_the_exit(Server&) {
+  const auto read = [] {
+    const std::string file = write_file("exiting/app.profile", "server=127.0.0.1:1\njaas=jaas.conf");
+    try {
+      static_cast<void>(read_profile(file));
+      EXPECT(false);
+    } catch (const Error& error) {
+      EXPECT(contains(error.what(), "does not support the key jaas"));
+    }
+  };
+  std::atexit(read);  // so it runs after the destructors of what the first call creates
+  read();
+}
+
 }  // namespace
 
 Checks service_checks() {
@@ -416,6 +430,7 @@ Checks service_checks() {
       {"errors name a lock's holder and a semaphore's permits", errors_name_the_holder_and_the_permits},
       {"a profile gives the servers, the TLS files and the login", profiles_connect},
       {"a profile that cannot be honored is refused, and variables do not count", profiles_are_refused},
+      {"a profile can be read while the process exits", profiles_are_read_during_the_exit},
   };
 }
 
