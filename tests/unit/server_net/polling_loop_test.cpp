@@ -18,7 +18,7 @@ constexpr microseconds kMoment{200};
 int tries(PollingChance& chance, int sleeps, bool met_work) {
   int count = 0;
   for (int sleep = 0; sleep < sleeps; ++sleep) {
-    if (!chance.is_worth_a_try()) continue;
+    if (!chance.is_worth_a_try({})) continue;
     ++count;
     chance.tried(met_work);
   }
@@ -40,8 +40,37 @@ TEST_CASE("gaps that are short every second time keep the loop trying") {
   PollingChance chance;
   tries(chance, 61, true);
   for (int gap = 0; gap < 1000; ++gap) {
-    REQUIRE(chance.is_worth_a_try());
+    REQUIRE(chance.is_worth_a_try({}));
     chance.tried(gap % 2 == 0);
+  }
+}
+
+TEST_CASE("beside a busy process a loop loses few time slices, and it polls again soon after that has ended") {
+  PollingChance chance;
+  tries(chance, 100, true);
+  PollingChance::Clock::time_point now;
+  // A request every 100 us. Returns the tries, of which every `period`th loses a slice of 3 ms.
+  const auto run = [&](std::chrono::seconds time, int period) {
+    int count = 0;
+    for (const auto end = now + time; now < end; now += microseconds{100}) {
+      if (!chance.is_worth_a_try(now)) continue;
+      ++count % period == 0 ? chance.lost_slice(now += milliseconds{3}) : chance.tried(true);
+    }
+    return count;
+  };
+  const int period = GENERATE(1, 2, 20);
+  CHECK(run(std::chrono::seconds{20}, period) / period <= 20);
+  run(std::chrono::seconds{2}, 1'000'000);
+  CHECK(run(std::chrono::seconds{1}, 1'000'000) == 10'000);
+}
+
+TEST_CASE("an occasional lost time slice does not stop the polling") {
+  PollingChance chance;
+  tries(chance, 100, true);
+  for (int i = 0; i < 100; ++i) {
+    chance.lost_slice({});
+    chance.lost_slice({});
+    REQUIRE(tries(chance, 200, true) == 200);
   }
 }
 
