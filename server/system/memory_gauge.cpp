@@ -17,6 +17,8 @@ constexpr int64_t kMinMeasuredBytes = 256 << 10;
 // The limit of a running container can change.
 constexpr int64_t kGroupReadingIntervalMs = 5'000;
 constexpr int64_t kMinTrimPauseMs = 250;
+// The time of a trim can include a pause of the process.
+constexpr int64_t kMaxTrimPauseMs = 10'000;
 constexpr int64_t kPausePerTrimTime = 50;
 
 constexpr int64_t kWarningPercent = 70;  // where health warns, and where etcd's alarm is cleared
@@ -83,7 +85,8 @@ bool MemoryGauge::update(Instant now, const Contents& contents) {
   if (wants_trim(now)) {
     process_.trim();
     const Instant end = process_.clock();
-    next_trim_ = end.plus_ms(std::max(kMinTrimPauseMs, (end.ms() - now.ms()) * kPausePerTrimTime));
+    const int64_t pause_ms = (end.ms() - now.ms()) * kPausePerTrimTime;
+    next_trim_ = end.plus_ms(std::clamp(pause_ms, kMinTrimPauseMs, kMaxTrimPauseMs));
     peak_tree_bytes_ = contents.tree_bytes;
     used_bytes_ = process_.used_bytes();
   }
@@ -91,7 +94,7 @@ bool MemoryGauge::update(Instant now, const Contents& contents) {
   return true;
 }
 
-// A trim blocks the loop, so it takes at most a fiftieth of the time. The exceptions happen once for each
+// A trim blocks the loop, so it takes about a fiftieth of the time. The exceptions happen once for each
 // shortage and each large deletion: freed memory must neither refuse a write nor cost the history its room.
 bool MemoryGauge::wants_trim(Instant now) const {
   if (is_too_full() && !refuses_growth_) return true;

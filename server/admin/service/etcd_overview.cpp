@@ -17,6 +17,8 @@ namespace {
 constexpr int64_t kScanSliceUnits = 4096;
 constexpr std::chrono::milliseconds kPauseBetweenSlices{1};
 constexpr std::chrono::seconds kMinPauseBetweenScans{3};
+// The time of a scan can include a pause of the process.
+constexpr std::chrono::seconds kMaxPauseBetweenScans{120};
 // A page that is opened later waits for a new result.
 constexpr std::chrono::seconds kUsageIsOutdated{30};
 
@@ -96,7 +98,8 @@ void EtcdOverview::scan_slice() {
     usage_ = std::make_shared<const etcd::PrefixUsage>(scan_->result());
     scan_.reset();
     const Clock::time_point time = Clock::now();
-    next_scan_ = time + std::max<Clock::duration>(kMinPauseBetweenScans, 9 * (time - scan_began_));
+    const Clock::duration pause = 9 * (time - scan_began_);
+    next_scan_ = time + std::clamp<Clock::duration>(pause, kMinPauseBetweenScans, kMaxPauseBetweenScans);
     return;
   }
   pause_.expires_after(kPauseBetweenSlices);

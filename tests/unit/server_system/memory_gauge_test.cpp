@@ -26,6 +26,7 @@ struct GaugedProcess {
   bool has_keyspace = false;
   int readings = 0;
   int trims = 0;
+  int64_t trim_ms = 0;
   Instant now = Instant{}.plus_ms(1000);
   MemoryGauge gauge{{[this] {
                        ++readings;
@@ -35,6 +36,7 @@ struct GaugedProcess {
                      [this] {
                        ++trims;
                        freed = 0;
+                       now = now.plus_ms(trim_ms);
                      },
                      [this] { return now; }, 400 * kUnit}};
 };
@@ -52,6 +54,15 @@ TEST_CASE("a burst of writes is measured without waiting for the clock") {
   process.gauge.note_written(2 * GaugedProcess::kUnit);
   CHECK(process.update());
   CHECK(process.gauge.refuses_growth());
+}
+
+TEST_CASE("a pause of the process during a trim delays the next trim by seconds only") {
+  GaugedProcess process;
+  process.tree = 75;
+  process.trim_ms = 2000;
+  process.update();
+  process.update(10'000);
+  CHECK(process.trims == 2);
 }
 
 TEST_CASE("freed memory refuses no write, even between two periodic trims") {
