@@ -67,7 +67,7 @@ void serve_in_part(Rules& rules) {
     rules.serve("socket", {equals(0, static_cast<uint64_t>(family))});
   }
   // Whether a socket blocks, what it holds, whether a stream is a terminal; the interface of fe80::1%eth0.
-  for (const unsigned request : {FIONBIO, FIONREAD, TCGETS, SIOCGIFINDEX, SIOCGIFNAME})
+  for (const unsigned request : {FIONBIO, FIONREAD, SIOCOUTQ, SIOCOUTQNSD, TCGETS, SIOCGIFINDEX, SIOCGIFNAME})
     rules.serve("ioctl", {equals(1, request)});
   rules.serve("prctl", {equals(0, PR_SET_NAME)});
   rules.serve("prctl", {equals(0, PR_SET_VMA)});

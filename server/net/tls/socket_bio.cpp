@@ -1,10 +1,12 @@
 #include "server/net/tls/socket_bio.h"
 
 #include <linux/sock_diag.h>
+#include <linux/sockios.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <openssl/bio.h>
 #include <openssl/ssl.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -26,12 +28,17 @@ size_t free_send_space(int socket) {
   std::array<uint32_t, SK_MEMINFO_VARS> memory{};
   socklen_t size = sizeof memory;
   if (::getsockopt(socket, SOL_SOCKET, SO_MEMINFO, memory.data(), &size) != 0) return 0;
-  uint32_t limit = memory[SK_MEMINFO_SNDBUF] / 4 * 3;  // the kernel also counts its own overhead
+  const uint32_t queued = memory[SK_MEMINFO_WMEM_QUEUED];
+  const uint32_t limit = memory[SK_MEMINFO_SNDBUF] / 4 * 3;  // the kernel also counts its own overhead
+  const uint32_t space = limit - std::min(limit, queued);
   uint32_t unsent_limit = 0;
   size = sizeof unsent_limit;
-  if (::getsockopt(socket, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_limit, &size) == 0 && unsent_limit != 0)
-    limit = std::min(limit, unsent_limit);
-  return limit - std::min(limit, memory[SK_MEMINFO_WMEM_QUEUED]);
+  if (::getsockopt(socket, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_limit, &size) != 0 || unsent_limit == 0)
+    return space;
+  // That limit leaves out the bytes in flight, which are most of the queue for a fast reader.
+  uint32_t unsent = queued;
+  if (queued > 0) ::ioctl(socket, SIOCOUTQNSD, &unsent);
+  return std::min(space, unsent_limit - std::min(unsent_limit, unsent));
 }
 
 }  // namespace

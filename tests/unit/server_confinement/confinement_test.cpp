@@ -2,9 +2,11 @@
 
 #include <fcntl.h>
 #include <linux/sched.h>
+#include <linux/sockios.h>
 #include <net/if.h>
 #include <netdb.h>
 #include <netinet/in.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -46,6 +48,14 @@ TEST_CASE("a confined process becomes no other program") {
 TEST_CASE("a confined process makes no other process") {
   CHECK(ends([] { return fork() == 0 ? 1 : 2; }) == kKilled);
   CHECK(ends([] { return static_cast<int>(syscall(SYS_unshare, CLONE_NEWNS)); }) == kKilled);
+}
+
+TEST_CASE("a confined process can read the length of a socket's send queue") {
+  CHECK(ends([] {
+          const int descriptor = socket(AF_INET, SOCK_STREAM, 0);
+          int bytes = 0;
+          return ioctl(descriptor, SIOCOUTQ, &bytes) | ioctl(descriptor, SIOCOUTQNSD, &bytes);
+        }) == 0);
 }
 
 TEST_CASE("a confined process makes threads, before and after, and all are confined") {
